@@ -21,6 +21,7 @@ const layers = {
   relay: ['base'],
   satellites: ['base', 'relay'],
   services: ['base', 'sync', 'host', 'protocol', 'replication', 'relay', 'satellites'],
+  backbone: ['base', 'protocol', 'net', 'knet', 'totem', 'node', 'services'],
   sdk: [
     ...['base', 'platform', 'protocol', 'client', 'sync', 'host', 'node', 'replication', 'supervision'],
     ...['services', 'cli'],
@@ -31,7 +32,7 @@ const layers = {
   monitoring: ['base', 'platform', 'protocol', 'net', 'knet', 'host', 'node', 'services', 'config', 'log'],
   daemon: [
     ...['base', 'platform', 'protocol', 'client', 'net', 'knet', 'totem', 'sync', 'host', 'node', 'recorder', 'ipc'],
-    ...['services', 'satellites', 'config', 'log', 'monitoring'],
+    ...['services', 'satellites', 'backbone', 'config', 'log', 'monitoring'],
   ],
   journal: ['base', 'platform', 'protocol', 'client', 'recorder', 'log', 'daemon'],
   doctor: ['base', 'platform', 'protocol', 'client', 'net', 'knet', 'config', 'daemon'],
@@ -47,7 +48,18 @@ const layers = {
 };
 
 /** These layers get clock, entropy, store, log and transport by injection, so that the simulator can run them. */
-const pureLayers = ['base', 'knet', 'totem', 'sync', 'replication', 'relay', 'supervision', 'satellites', 'services'];
+const pureLayers = [
+  'backbone',
+  'base',
+  'knet',
+  'totem',
+  'sync',
+  'replication',
+  'relay',
+  'supervision',
+  'satellites',
+  'services',
+];
 
 const impureGlobals = [
   'process',

@@ -17,7 +17,15 @@ import { CoordinationWorker } from './coordination-work.js';
 import { DaemonRing } from './daemon-ring.js';
 import type { Values } from './figures.js';
 import { GroupWorker } from './group-work.js';
-import { COORDINATION_RING, DIVIDED_RING, groupWarmUpSeconds, isMembersRing, isServicesRing, nameOf, needsWarmUp } from './plan.js';
+import {
+  COORDINATION_RING,
+  DIVIDED_RING,
+  groupWarmUpSeconds,
+  isMembersRing,
+  isServicesRing,
+  nameOf,
+  needsWarmUp,
+} from './plan.js';
 import type { Job, Step } from './plan.js';
 import type { Measurement } from './results.js';
 import { RingsWorker } from './rings-work.js';

@@ -97,7 +97,8 @@ export function rowsOf(jobs: readonly Job[], measurements: readonly Measurement[
 
 function rowOf(job: Job, figure: Figure, measurements: readonly Measurement[]): Row {
   const systems = bySystem(measurements, figure.key);
-  const [ours, theirs] = job.ring === DIVIDED_RING ? (['four rings', 'chorale'] as const) : (['chorale', 'corosync'] as const);
+  const [ours, theirs] =
+    job.ring === DIVIDED_RING ? (['four rings', 'chorale'] as const) : (['chorale', 'corosync'] as const);
   const ratio = ratioOf(systems[ours], systems[theirs]);
   const goal = goalOf(job, figure);
   const met = goal && isMet(goal, systems[ours]?.median, ratio);

@@ -47,15 +47,22 @@ export class RingsWorker implements Worker {
   }
 
   async measure(work: Work): Promise<Values> {
-    if (work.kind !== 'mixed flood' && work.kind !== 'mixed ping') throw new Error(`a ${work.kind} needs no wide group`);
+    if (work.kind !== 'mixed flood' && work.kind !== 'mixed ping')
+      throw new Error(`a ${work.kind} needs no wide group`);
     const start = Date.now() / 1000 + 0.5;
     // The last node of each group pings; it is rarely a gateway.
-    const windowOf = (at: number): number => (work.kind === 'mixed flood' ? WINDOW : Number((at + 1) % GROUP_NODES === 0));
-    this.members.forEach(({ child }, at) => child.stdin!.write(`${start} ${WARM_SECONDS} ${work.seconds} ${windowOf(at)} ${work.size}\n`));
+    const windowOf = (at: number): number =>
+      work.kind === 'mixed flood' ? WINDOW : Number((at + 1) % GROUP_NODES === 0);
+    this.members.forEach(({ child }, at) =>
+      child.stdin!.write(`${start} ${WARM_SECONDS} ${work.seconds} ${windowOf(at)} ${work.size}\n`),
+    );
     const results = (await this.nextLines()).map((line) => JSON.parse(line) as MemberResult);
     if (results.some(({ errors }) => errors > 0)) throw new Error('a message was lost or reordered, or a member left');
     const senders = results.filter((_, at) => windowOf(at) > 0);
-    const [microsecondsP50, wideMicroseconds] = [median(senders.map((one) => one.localP50)), median(senders.map((one) => one.wideP50))];
+    const [microsecondsP50, wideMicroseconds] = [
+      median(senders.map((one) => one.localP50)),
+      median(senders.map((one) => one.wideP50)),
+    ];
     return {
       messagesPerSecond: senders.reduce((sum, { local, wide }) => sum + local + wide, 0) / work.seconds,
       microsecondsP50,
@@ -79,7 +86,14 @@ export class RingsWorker implements Worker {
       const directory = join(this.directory, `${host}`);
       const file = join(directory, 'corosync.conf');
       const addressOf = (id: number): string => hosts.addressOf(id);
-      const ring = configurationOf({ nodes: ringNodes, firstId, transport, addressOf, network: hosts.network, spinning: false });
+      const ring = configurationOf({
+        nodes: ringNodes,
+        firstId,
+        transport,
+        addressOf,
+        network: hosts.network,
+        spinning: false,
+      });
       const section = `rings {\n  name: ring${firstId}\n  keyfile: ${key}\n  wide: wide\n  token: 10000\n}\n`;
       mkdirSync(directory);
       writeFileSync(file, ringNodes < nodes ? ring + section : ring);

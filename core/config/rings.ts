@@ -132,7 +132,11 @@ class RingsReader {
       if (family === undefined ? !HOST_NAME.test(seed) : scopeOf(seed) === 'unassignable') {
         this.problem('seed', 'is not a host name or the address of a host; all rings use the port rings.port', seed);
       } else if (family !== undefined && own !== undefined && family !== familyOf(own)) {
-        this.problem('seed', `is an IPv${family} address, unlike ${own}, on which this node listens; set rings.listen`, seed);
+        this.problem(
+          'seed',
+          `is an IPv${family} address, unlike ${own}, on which this node listens; set rings.listen`,
+          seed,
+        );
       } else if (family && own && scopeOf(own) === 'loopback' && scopeOf(seed) !== 'loopback') {
         this.problem('seed', `cannot be reached from the loopback address ${own}; set rings.listen`, seed);
       }

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -9,17 +10,34 @@ export const NODE_IDS: readonly number[] = [1, 2, 3];
 /** The longest temporary directory that leaves room in a socket path for the rest. */
 const MAX_BASE_LENGTH = 50;
 const PORT_TRIES = 20;
+const KEY_BYTES = 256;
+const RING_NAMES = ['red', 'green', 'blue', 'yellow', 'purple', 'orange'];
+export const MAX_LOOPBACK_RINGS = RING_NAMES.length;
+/** The wide groups of a layout with several rings. */
+const WIDE = 'demo wide*';
 
 export function addressOf(node: number): string {
   return `127.0.0.${node}`;
 }
 
-/** The files and ports of three nodes on this machine. */
+/** The nodes of the ring that has this node: three consecutive ids. */
+export function ringOf(node: number): number[] {
+  return NODE_IDS.map((id) => id + node - 1 - ((node - 1) % NODE_IDS.length));
+}
+
+export function ringNameOf(node: number): string {
+  return RING_NAMES[Math.floor((node - 1) / NODE_IDS.length)]!;
+}
+
+/** The files and ports of one or more rings of three nodes on this machine. */
 export interface LoopbackLayout {
   /** All files are below it. */
   readonly directory: string;
   readonly runDirectory: string;
   readonly port: number;
+  readonly nodeIds: readonly number[];
+  /** With several rings: the UDP port of the announcements, and the TCP port of each node's web page. */
+  readonly ringsPort?: number;
 }
 
 /** A new directory for temporary files, with a name short enough for sockets in it. */
@@ -31,12 +49,21 @@ export function temporaryDirectory(prefix: string): Promise<string> {
  * Creates directories and a configuration for each node in an empty directory, and finds a free port. `totem` holds extra lines for
  * that section. On failure it removes the directory and rejects with the remedy.
  */
-export async function makeLayout(directory: string, totem: readonly string[] = []): Promise<LoopbackLayout> {
+export async function makeLayout(directory: string, totem: readonly string[] = [], rings = 1): Promise<LoopbackLayout> {
   try {
-    const port = await freePort(NODE_IDS.map(addressOf));
-    const layout: LoopbackLayout = { directory, runDirectory: join(directory, 'run'), port };
+    const nodeIds = Array.from({ length: rings * NODE_IDS.length }, (_, at) => at + 1);
+    const port = await freePort(nodeIds.map(addressOf), rings === 1 ? 1 : 3);
+    const runDirectory = join(directory, 'run');
+    const layout: LoopbackLayout = {
+      directory,
+      runDirectory,
+      port,
+      nodeIds,
+      ...(rings > 1 && { ringsPort: port + 1 }),
+    };
+    if (rings > 1) await writeFile(ringsKeyFile(layout), randomBytes(KEY_BYTES), { mode: 0o400 });
     await mkdir(layout.runDirectory, { mode: 0o700 });
-    for (const node of NODE_IDS) {
+    for (const node of nodeIds) {
       await mkdir(stateDirectory(layout, node));
       await writeFile(configFile(layout, node), configText(layout, node, totem));
     }
@@ -56,6 +83,10 @@ export function instanceOf(node: number): string {
   return `node-${node}`;
 }
 
+function ringsKeyFile(layout: LoopbackLayout): string {
+  return join(layout.directory, 'rings.key');
+}
+
 function stateDirectory(layout: LoopbackLayout, node: number): string {
   return join(layout.directory, `state-${node}`);
 }
@@ -71,7 +102,7 @@ function configText(layout: LoopbackLayout, node: number, totem: readonly string
     '  cluster_name: demo',
     '  transport: udpu',
     '  ip_version: ipv4',
-    '  token: 1000',
+    `  token: ${layout.ringsPort === undefined ? 1000 : 3000}`,
     '  token_coefficient: 0',
     ...totem.map((line) => `  ${line}`),
     '  interface {',
@@ -80,7 +111,7 @@ function configText(layout: LoopbackLayout, node: number, totem: readonly string
     '  }',
     '}',
     'nodelist {',
-    ...NODE_IDS.flatMap((id) => [
+    ...ringOf(node).flatMap((id) => [
       '  node {',
       `    name: ${instanceOf(id)}`,
       `    nodeid: ${id}`,
@@ -96,16 +127,39 @@ function configText(layout: LoopbackLayout, node: number, totem: readonly string
     'system {',
     `  state_dir: ${stateDirectory(layout, node)}`,
     '  sched_rr: no',
+    ...(layout.ringsPort === undefined ? [] : [`  http: ${addressOf(node)}:${layout.ringsPort}`]),
     '}',
+    ...(layout.ringsPort === undefined ? [] : ringsSections(layout, node)),
     '',
   ].join('\n');
 }
 
-/** A UDP port that is free at all these addresses of this machine. */
-export async function freePort(addresses: readonly string[]): Promise<number> {
+/** The node listens on its loopback address, from which nothing can leave this machine. Seeds help where multicast is not allowed. */
+function ringsSections(layout: LoopbackLayout, node: number): string[] {
+  const firstNodes = layout.nodeIds.filter((id) => ringOf(id)[0] === id);
+  return [
+    'quorum {',
+    '  provider: corosync_votequorum',
+    '}',
+    'rings {',
+    `  name: ${ringNameOf(node)}`,
+    `  keyfile: ${ringsKeyFile(layout)}`,
+    `  wide: ${WIDE}`,
+    `  listen: ${addressOf(node)}`,
+    `  port: ${layout.ringsPort}`,
+    `  seed: ${firstNodes.map(addressOf).join(' ')}`,
+    ...firstNodes.flatMap((id) => ['  ring {', `    name: ${ringNameOf(id)}`, '  }']),
+    '}',
+  ];
+}
+
+/** A UDP port that is free at all these addresses of this machine; the first of `count` in a row. */
+export async function freePort(addresses: readonly string[], count = 1): Promise<number> {
   for (let i = 0; i < PORT_TRIES; i++) {
     const port = await freeAt(addresses[0]!, 0);
-    const others = await Promise.all(addresses.slice(1).map((address) => freeAt(address, port!)));
+    const ports = Array.from({ length: count }, (_, offset) => port! + offset);
+    if (ports.at(-1)! > 65_535) continue;
+    const others = await Promise.all(addresses.flatMap((address) => ports.map((one) => freeAt(address, one))));
     if (others.every((free) => free !== undefined)) return port!;
   }
   throw new Error(`no UDP port is free at ${addresses.join(', ')}: try again when fewer programs use UDP ports.`);

@@ -1278,6 +1278,430 @@ function readSatellitesView(reader: protobuf.Reader, length: number): Satellites
   return message;
 }
 
+/** One ring of a cluster with several. */
+export interface RingView {
+  name: string;
+  /** local (this node's), connected, heard (it replies to probes but is not on the backbone) or unreachable. */
+  state: string;
+  /** Its nodes that take part in wide groups on this side. */
+  nodes: number[];
+  gateways: number[];
+  /** Its nodes on this side have their ring's quorum. */
+  quorate: boolean;
+  /** Its processes in wide groups. */
+  processes: number;
+  /** Missing if no ring section names it. */
+  votes?: number;
+  /** From this node; missing for its own ring and for one that does not reply. */
+  roundTripMs?: number;
+  /** Its backlog holds back the senders of all rings. Only gateways know that. */
+  slow: boolean;
+}
+
+export const RingView = codec('RingView', writeRingView, readRingView, false);
+
+function writeRingView(writer: protobuf.Writer, message: RingView): void {
+  if (message.name !== '') writer.uint32(10).string(message.name);
+  if (message.state !== '') writer.uint32(18).string(message.state);
+  if (message.nodes.length > 0) {
+    writer.uint32(26).fork();
+    for (const one of message.nodes) writer.uint32(one);
+    writer.ldelim();
+  }
+  if (message.gateways.length > 0) {
+    writer.uint32(34).fork();
+    for (const one of message.gateways) writer.uint32(one);
+    writer.ldelim();
+  }
+  if (message.quorate !== false) writer.uint32(40).bool(message.quorate);
+  if (message.processes !== 0) writer.uint32(48).uint32(message.processes);
+  if (message.votes !== undefined) writer.uint32(56).uint32(message.votes);
+  if (message.roundTripMs !== undefined) writer.uint32(65).double(message.roundTripMs);
+  if (message.slow !== false) writer.uint32(72).bool(message.slow);
+}
+
+function readRingView(reader: protobuf.Reader, length: number): RingView {
+  const end = reader.pos + length;
+  const message: RingView = {
+    name: '',
+    state: '',
+    nodes: [],
+    gateways: [],
+    quorate: false,
+    processes: 0,
+    slow: false,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.name = reader.string();
+        break;
+      case 18:
+        message.state = reader.string();
+        break;
+      case 24:
+        message.nodes.push(reader.uint32());
+        break;
+      case 26:
+        for (const last = packedEnd(reader); reader.pos < last;) message.nodes.push(reader.uint32());
+        break;
+      case 32:
+        message.gateways.push(reader.uint32());
+        break;
+      case 34:
+        for (const last = packedEnd(reader); reader.pos < last;) message.gateways.push(reader.uint32());
+        break;
+      case 40:
+        message.quorate = reader.bool();
+        break;
+      case 48:
+        message.processes = reader.uint32();
+        break;
+      case 56:
+        message.votes = reader.uint32();
+        break;
+      case 65:
+        message.roundTripMs = reader.double();
+        break;
+      case 72:
+        message.slow = reader.bool();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** The votes of the rings on this side. A ring counts only where it is quorate, so a split ring counts once. */
+export interface MajorityView {
+  hasMajority: boolean;
+  votes: number;
+  needed: number;
+  total: number;
+}
+
+export const MajorityView = codec('MajorityView', writeMajorityView, readMajorityView, false);
+
+function writeMajorityView(writer: protobuf.Writer, message: MajorityView): void {
+  if (message.hasMajority !== false) writer.uint32(8).bool(message.hasMajority);
+  if (message.votes !== 0) writer.uint32(16).uint32(message.votes);
+  if (message.needed !== 0) writer.uint32(24).uint32(message.needed);
+  if (message.total !== 0) writer.uint32(32).uint32(message.total);
+}
+
+function readMajorityView(reader: protobuf.Reader, length: number): MajorityView {
+  const end = reader.pos + length;
+  const message: MajorityView = {
+    hasMajority: false,
+    votes: 0,
+    needed: 0,
+    total: 0,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 8:
+        message.hasMajority = reader.bool();
+        break;
+      case 16:
+        message.votes = reader.uint32();
+        break;
+      case 24:
+        message.needed = reader.uint32();
+        break;
+      case 32:
+        message.total = reader.uint32();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** The ring of gateways. */
+export interface BackboneView {
+  members: number[];
+  rotationMs: number;
+  tokenTimeoutMs: number;
+  /** This counter and the next begin when the node becomes a gateway. */
+  retransmitted: number;
+  tokensLost: number;
+}
+
+export const BackboneView = codec('BackboneView', writeBackboneView, readBackboneView, false);
+
+function writeBackboneView(writer: protobuf.Writer, message: BackboneView): void {
+  if (message.members.length > 0) {
+    writer.uint32(10).fork();
+    for (const one of message.members) writer.uint32(one);
+    writer.ldelim();
+  }
+  if (!Object.is(message.rotationMs, 0)) writer.uint32(17).double(message.rotationMs);
+  if (message.tokenTimeoutMs !== 0) writer.uint32(24).uint32(message.tokenTimeoutMs);
+  if (message.retransmitted !== 0) writer.uint32(32).uint64(whole(message.retransmitted));
+  if (message.tokensLost !== 0) writer.uint32(40).uint64(whole(message.tokensLost));
+}
+
+function readBackboneView(reader: protobuf.Reader, length: number): BackboneView {
+  const end = reader.pos + length;
+  const message: BackboneView = {
+    members: [],
+    rotationMs: 0,
+    tokenTimeoutMs: 0,
+    retransmitted: 0,
+    tokensLost: 0,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 8:
+        message.members.push(reader.uint32());
+        break;
+      case 10:
+        for (const last = packedEnd(reader); reader.pos < last;) message.members.push(reader.uint32());
+        break;
+      case 17:
+        message.rotationMs = reader.double();
+        break;
+      case 24:
+        message.tokenTimeoutMs = reader.uint32();
+        break;
+      case 32:
+        message.retransmitted = whole(reader.uint64());
+        break;
+      case 40:
+        message.tokensLost = whole(reader.uint64());
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** Wide messages in transit. */
+export interface BacklogView {
+  /** Sent by this node and not delivered yet. */
+  nodeBytes: number;
+  /** Sent by this ring and not delivered yet. */
+  outgoingBytes: number;
+  /** On a gateway: ordered by the backbone, and not yet delivered on this ring. */
+  incomingBytes: number;
+}
+
+export const BacklogView = codec('BacklogView', writeBacklogView, readBacklogView, false);
+
+function writeBacklogView(writer: protobuf.Writer, message: BacklogView): void {
+  if (message.nodeBytes !== 0) writer.uint32(8).uint64(whole(message.nodeBytes));
+  if (message.outgoingBytes !== 0) writer.uint32(16).uint64(whole(message.outgoingBytes));
+  if (message.incomingBytes !== 0) writer.uint32(24).uint64(whole(message.incomingBytes));
+}
+
+function readBacklogView(reader: protobuf.Reader, length: number): BacklogView {
+  const end = reader.pos + length;
+  const message: BacklogView = {
+    nodeBytes: 0,
+    outgoingBytes: 0,
+    incomingBytes: 0,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 8:
+        message.nodeBytes = whole(reader.uint64());
+        break;
+      case 16:
+        message.outgoingBytes = whole(reader.uint64());
+        break;
+      case 24:
+        message.incomingBytes = whole(reader.uint64());
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** A node that is kept off the backbone, or that keeps this one off. */
+export interface RefusedPeerView {
+  /** With the cause "key", the id and the ring are not authenticated. */
+  nodeId: number;
+  ring: string;
+  address: string;
+  /** key, cluster name, wide groups, node id, ring name, or refused by peer. */
+  cause: string;
+  /** The explanation, with the remedy. */
+  text: string;
+}
+
+export const RefusedPeerView = codec('RefusedPeerView', writeRefusedPeerView, readRefusedPeerView, false);
+
+function writeRefusedPeerView(writer: protobuf.Writer, message: RefusedPeerView): void {
+  if (message.nodeId !== 0) writer.uint32(8).uint32(message.nodeId);
+  if (message.ring !== '') writer.uint32(18).string(message.ring);
+  if (message.address !== '') writer.uint32(26).string(message.address);
+  if (message.cause !== '') writer.uint32(34).string(message.cause);
+  if (message.text !== '') writer.uint32(42).string(message.text);
+}
+
+function readRefusedPeerView(reader: protobuf.Reader, length: number): RefusedPeerView {
+  const end = reader.pos + length;
+  const message: RefusedPeerView = {
+    nodeId: 0,
+    ring: '',
+    address: '',
+    cause: '',
+    text: '',
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 8:
+        message.nodeId = reader.uint32();
+        break;
+      case 18:
+        message.ring = reader.string();
+        break;
+      case 26:
+        message.address = reader.string();
+        break;
+      case 34:
+        message.cause = reader.string();
+        break;
+      case 42:
+        message.text = reader.string();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** The rings of the cluster as one node sees them. */
+export interface RingsView {
+  /** The name of this node's ring. */
+  ring: string;
+  nodeId: number;
+  /** member, standby or active; the last two are gateways. */
+  role: string;
+  /** connected, alone (this ring has no gateway), or waiting (wide messages are held during a change). */
+  state: string;
+  /** The active gateway of this ring; 0 if there is none. */
+  activeGateway: number;
+  /** rings.wide. */
+  wide: string[];
+  /** By name. */
+  rings: RingView[];
+  /** Missing if the configuration does not list the rings. */
+  majority?: MajorityView;
+  /** Only on a gateway. */
+  backbone?: BackboneView;
+  backlog?: BacklogView;
+  refused: RefusedPeerView[];
+  /** Each names a problem and its remedy. */
+  warnings: string[];
+  /** Wide messages since the daemon started. */
+  sent: number;
+  delivered: number;
+}
+
+export const RingsView = codec('RingsView', writeRingsView, readRingsView, false);
+
+function writeRingsView(writer: protobuf.Writer, message: RingsView): void {
+  if (message.ring !== '') writer.uint32(10).string(message.ring);
+  if (message.nodeId !== 0) writer.uint32(16).uint32(message.nodeId);
+  if (message.role !== '') writer.uint32(26).string(message.role);
+  if (message.state !== '') writer.uint32(34).string(message.state);
+  if (message.activeGateway !== 0) writer.uint32(40).uint32(message.activeGateway);
+  for (const one of message.wide) writer.uint32(50).string(one);
+  for (const one of message.rings) nested(writer.uint32(58), one, writeRingView);
+  if (message.majority !== undefined) nested(writer.uint32(66), message.majority, writeMajorityView);
+  if (message.backbone !== undefined) nested(writer.uint32(74), message.backbone, writeBackboneView);
+  if (message.backlog !== undefined) nested(writer.uint32(82), message.backlog, writeBacklogView);
+  for (const one of message.refused) nested(writer.uint32(90), one, writeRefusedPeerView);
+  for (const one of message.warnings) writer.uint32(98).string(one);
+  if (message.sent !== 0) writer.uint32(104).uint64(whole(message.sent));
+  if (message.delivered !== 0) writer.uint32(112).uint64(whole(message.delivered));
+}
+
+function readRingsView(reader: protobuf.Reader, length: number): RingsView {
+  const end = reader.pos + length;
+  const message: RingsView = {
+    ring: '',
+    nodeId: 0,
+    role: '',
+    state: '',
+    activeGateway: 0,
+    wide: [],
+    rings: [],
+    refused: [],
+    warnings: [],
+    sent: 0,
+    delivered: 0,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.ring = reader.string();
+        break;
+      case 16:
+        message.nodeId = reader.uint32();
+        break;
+      case 26:
+        message.role = reader.string();
+        break;
+      case 34:
+        message.state = reader.string();
+        break;
+      case 40:
+        message.activeGateway = reader.uint32();
+        break;
+      case 50:
+        message.wide.push(reader.string());
+        break;
+      case 58:
+        message.rings.push(readRingView(reader, reader.uint32()));
+        break;
+      case 66:
+        message.majority = readMajorityView(reader, reader.uint32());
+        break;
+      case 74:
+        message.backbone = readBackboneView(reader, reader.uint32());
+        break;
+      case 82:
+        message.backlog = readBacklogView(reader, reader.uint32());
+        break;
+      case 90:
+        message.refused.push(readRefusedPeerView(reader, reader.uint32()));
+        break;
+      case 98:
+        message.warnings.push(reader.string());
+        break;
+      case 104:
+        message.sent = whole(reader.uint64());
+        break;
+      case 112:
+        message.delivered = whole(reader.uint64());
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
 export interface OverviewReply {
   status?: StatusReply;
   version: string;
@@ -1318,6 +1742,8 @@ export interface OverviewReply {
   rejected?: RejectedView;
   /** The plugins that have a status section or commands. */
   plugins: PluginView[];
+  /** Missing without a rings section. */
+  rings?: RingsView;
 }
 
 export const OverviewReply = codec('OverviewReply', writeOverviewReply, readOverviewReply, false);
@@ -1350,6 +1776,7 @@ function writeOverviewReply(writer: protobuf.Writer, message: OverviewReply): vo
   if (message.keys !== undefined) nested(writer.uint32(242), message.keys, writeKeysView);
   if (message.rejected !== undefined) nested(writer.uint32(250), message.rejected, writeRejectedView);
   for (const one of message.plugins) nested(writer.uint32(330), one, writePluginView);
+  if (message.rings !== undefined) nested(writer.uint32(482), message.rings, writeRingsView);
 }
 
 function readOverviewReply(reader: protobuf.Reader, length: number): OverviewReply {
@@ -1453,6 +1880,9 @@ function readOverviewReply(reader: protobuf.Reader, length: number): OverviewRep
         break;
       case 330:
         message.plugins.push(readPluginView(reader, reader.uint32()));
+        break;
+      case 482:
+        message.rings = readRingsView(reader, reader.uint32());
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

@@ -18,6 +18,7 @@ export function warningsOf(overview: Overview): string[] {
     ...memberWarnings(overview),
     ...networkWarnings(overview),
     ...leaseWarnings(overview),
+    ...(overview.rings?.warnings ?? []),
     ...serviceWarnings(overview),
     ...overview.plugins.flatMap(({ warnings }) => warnings),
     ...clientWarnings(overview),

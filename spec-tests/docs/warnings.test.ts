@@ -11,6 +11,7 @@ const HEADINGS = [...PAGE.matchAll(/^### `(.*)`$/gm)].map(([, heading]) => headi
 /** The files with warning texts; the last has those that the ring reports. */
 const SOURCES = [
   'core/protocol/node-warnings.ts',
+  'core/backbone/view.ts',
   'plugins/amf/warnings.ts',
   'plugins/fence/warnings.ts',
   'core/replication/durable/status.ts',

@@ -1,6 +1,8 @@
 /** Settings shared by all nodes of a test cluster. */
 export interface ClusterSettings {
   readonly nodes: number;
+  /** The lowest host and node id; default 1. */
+  readonly firstId?: number;
   readonly transport: 'knet' | 'udpu' | 'udp' | 'iba';
   /** The number of host networks. With knet each is a link. */
   readonly networks?: number;
@@ -56,7 +58,7 @@ export function configurationText(settings: ClusterSettings, keyFile: string): s
     transport === 'udp' && group !== 'automatic'
       ? ['  interface {', `    ${bindnet}`, `    ${destination}`, '    mcastport: 5405', '  }']
       : [];
-  const nodeSections = Array.from({ length: nodes }, (_, i) => i + 1).flatMap((id) => [
+  const nodeSections = Array.from({ length: nodes }, (_, i) => i + (settings.firstId ?? 1)).flatMap((id) => [
     '  node {',
     ...links.map((link) => `    ring${link}_addr: ${addressOf(id, familyOf(link), link)}`),
     `    name: n${id}`,

@@ -33,6 +33,7 @@ const FAMILIES: readonly Family[] = [
   family(NODE, 'list', async () => (await import('./list.js')).listFamily),
   family(NODE, 'doctor', async () => (await import('./doctor.js')).doctorFamily),
   family(NODE, 'satellites', async () => (await import('./satellites.js')).satellitesFamily),
+  family(NODE, 'rings', async () => (await import('./rings.js')).ringsFamily),
   family(NODE, 'log', async () => (await import('./log.js')).logFamily),
   family(NODE, 'accept-loss', async () => (await import('./accept-loss.js')).acceptLossFamily),
   family(NODE, 'backup restore', async () => (await import('./backup.js')).backupFamily),

@@ -1,4 +1,5 @@
-import { Option } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
+import { MAX_LOOPBACK_RINGS } from '../../platform/loopback-layout.js';
 import { CommandExit } from './exit-codes.js';
 import { positive } from './options.js';
 import type { ReplayOptions } from './replay.js';
@@ -16,8 +17,13 @@ export const offlineFamily: CommandFamily = (program, { io, finish }) => {
     .option('--plain', 'run non-interactively for a limited time (the default without a terminal)')
     .addOption(new Option('--seconds <n>', 'how long the plain run sends').argParser(positive).default(15))
     .addOption(new Option('--rate <n>', 'messages per second per node').argParser(positive).default(100))
-    .action(async (options: { plain?: true; seconds: number; rate: number }) => {
-      const good = await io.demo({ plain: options.plain === true, seconds: options.seconds, rate: options.rate });
+    .option(
+      '--rings <n>',
+      `run this many rings of three nodes, with one wide group (at most ${MAX_LOOPBACK_RINGS})`,
+      ringCount,
+    )
+    .action(async ({ plain, ...numbers }: { plain?: true; seconds: number; rate: number; rings?: number }) => {
+      const good = await io.demo({ plain: plain === true, ...numbers });
       if (!good) finish(CommandExit.FAILED);
     });
   program
@@ -48,3 +54,9 @@ export const offlineFamily: CommandFamily = (program, { io, finish }) => {
       (await import('./proto.js')).makeCodecs(files, options, io),
     );
 };
+
+function ringCount(text: string): number {
+  const count = positive(text);
+  if (count > MAX_LOOPBACK_RINGS) throw new InvalidArgumentError(`The demo runs at most ${MAX_LOOPBACK_RINGS} rings.`);
+  return count;
+}

@@ -9,3 +9,13 @@ export function short(number: number): string {
   }
   return `${Math.round(number)}`;
 }
+
+export function shortBytes(count: number): string {
+  const units: readonly [number, string][] = [
+    [1e9, 'GB'],
+    [1e6, 'MB'],
+    [1e3, 'kB'],
+  ];
+  for (const [size, unit] of units) if (count >= size) return `${(count / size).toFixed(1)} ${unit}`;
+  return `${count} B`;
+}

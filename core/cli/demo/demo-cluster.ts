@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NODE_IDS } from '../../platform/loopback-layout.js';
+import { RateLimit } from '../../base/log-limits.js';
+import { ringOf } from '../../platform/loopback-layout.js';
 import type { LoopbackLayout } from '../../platform/loopback-layout.js';
+import type { RingsView } from '../../protocol/control.proto.js';
 import { DemoNode } from './demo-node.js';
 import type { NodeListener } from './demo-node.js';
 import type { DemoEvent } from './event-log.js';
@@ -19,9 +21,11 @@ export interface Verdict {
   readonly text: string;
 }
 
-/** The three nodes, their load, and the check of the delivery order. */
+/** The nodes, their load, and the check of the delivery order. */
 export class DemoCluster {
   readonly nodes: readonly DemoNode[];
+  /** Several rings, whose nodes are in one wide group. */
+  readonly hasRings: boolean;
   readonly check = new OrderCheck();
   /** Messages per second and node. */
   rate = 0;
@@ -29,12 +33,14 @@ export class DemoCluster {
   private ticker: NodeJS.Timeout | undefined;
   private lastTick = 0;
   private due = 0;
+  private readonly shown = new RateLimit(1);
 
   constructor(
     layout: LoopbackLayout,
     private readonly onEvent: (event: DemoEvent) => void,
   ) {
-    this.nodes = NODE_IDS.map((id) => new DemoNode(id, layout, this.listener));
+    this.hasRings = layout.ringsPort !== undefined;
+    this.nodes = layout.nodeIds.map((id) => new DemoNode(id, layout, this.listener));
   }
 
   get elapsedMs(): number {
@@ -49,6 +55,11 @@ export class DemoCluster {
 
   node(id: number): DemoNode {
     return this.nodes[id - 1]!;
+  }
+
+  /** The rings as the first node that is up sees them. */
+  get rings(): RingsView | undefined {
+    return this.up[0]?.rings;
   }
 
   get up(): readonly DemoNode[] {
@@ -70,14 +81,15 @@ export class DemoCluster {
     this.node(id).start();
   }
 
-  /** Whether exactly these nodes are up, on one ring, synchronized, and members of the group. */
+  /** Whether exactly these nodes are up, each on one ring with those of its nodelist, synchronized, and members of the group. */
   isCluster(ids: readonly number[]): boolean {
     const wanted = ids.join(' ');
     const nodes = ids.map((id) => this.node(id));
+    const mates = (id: number): number[] => ringOf(id).filter((mate) => ids.includes(mate));
     return (
       this.up.map(({ id }) => id).join(' ') === wanted &&
-      nodes.every(({ status }) => status?.state === 'operational' && status.members.join(' ') === wanted) &&
-      new Set(nodes.map(({ status }) => status!.ringId)).size === 1 &&
+      nodes.every(({ id, status }) => status?.state === 'operational' && `${status.members}` === `${mates(id)}`) &&
+      nodes.every(({ id, status }) => status!.ringId === this.node(mates(id)[0]!).status!.ringId) &&
       nodes.every(({ id }) => this.check.progress(id)?.epoch.endsWith(`with ${wanted}`))
     );
   }
@@ -114,6 +126,11 @@ export class DemoCluster {
       .join(', ');
   }
 
+  /** With many nodes, only the first that logs an event is shown. */
+  private isRepeated(text: string): boolean {
+    return !this.shown.admits(text, this.elapsedMs);
+  }
+
   private report(text: string): void {
     this.onEvent({ atMs: this.elapsedMs, nodes: [], text });
   }
@@ -133,7 +150,8 @@ export class DemoCluster {
     changed: (node, key, members) => this.check.begin(node, key, members),
     delivered: (node, delivery) => this.check.deliver(node, delivery),
     logged: (node, line) => {
-      if (isClusterEvent(line)) this.onEvent({ atMs: this.elapsedMs, nodes: [node], text: line.text });
+      if (!isClusterEvent(line) || (this.hasRings && this.isRepeated(line.text))) return;
+      this.onEvent({ atMs: this.elapsedMs, nodes: [node], text: line.text });
     },
     ended: (node, failure) => {
       this.check.gone(node);

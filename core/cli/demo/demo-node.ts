@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { CsError } from '../../base/errors.js';
 import { nodeClock } from '../../platform/node-clock.js';
+import type { RingsView } from '../../protocol/control.proto.js';
 import type { NodeStatus } from '../../protocol/node-status.js';
 import { connect } from '../../client/connect.js';
 import { ControlClient } from '../../client/control-client.js';
@@ -49,6 +50,8 @@ type DaemonProcess = ChildProcessByStdio<Writable, null, Readable>;
 export class DemoNode {
   life: NodeLife = 'left';
   status: NodeStatus | undefined;
+  /** Only with several rings. */
+  rings: RingsView | undefined;
   /** Messages sent since the node was last started. */
   sent = 0;
   private delivered = 0;
@@ -176,7 +179,8 @@ export class DemoNode {
   private async pollStatus(child: DaemonProcess, control: ControlClient | undefined): Promise<void> {
     while (control !== undefined && this.child === child) {
       try {
-        this.status = await control.status();
+        if (this.layout.ringsPort === undefined) this.status = await control.status();
+        else ({ status: this.status, rings: this.rings } = await control.overview());
       } catch (error) {
         if (error instanceof CsError) break;
         throw error;
@@ -194,7 +198,13 @@ export class DemoNode {
       return;
     }
     if (event.kind === 'ring') this.ringId = formatRingId(event.ringId);
-    else this.members = event.members.map(({ nodeId }) => nodeId);
+    else this.members = event.members.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
+    if (this.layout.ringsPort !== undefined) {
+      // A ring's own changes are no part of a wide group's order.
+      if (event.kind !== 'ring')
+        this.listener.changed(this.id, `the group with ${this.members.join(' ')}`, this.members);
+      return;
+    }
     // The ring event follows the first group change; nothing is delivered in between.
     if (this.ringId === undefined) return;
     this.listener.changed(this.id, `ring ${this.ringId} with ${this.members.join(' ')}`, this.members);
@@ -212,6 +222,7 @@ export class DemoNode {
     this.client?.close();
     this.client = undefined;
     this.status = undefined;
+    this.rings = undefined;
     this.ringId = undefined;
     this.members = [];
     this.life = this.asked ?? 'failed';

@@ -1,5 +1,5 @@
 import type { Style } from '../commands/style.js';
-import { addressOf } from '../../platform/loopback-layout.js';
+import { addressOf, ringNameOf } from '../../platform/loopback-layout.js';
 import type { DemoCluster, Verdict } from './demo-cluster.js';
 import type { EventLog } from './event-log.js';
 import { Screen } from '../commands/screen.js';
@@ -86,7 +86,7 @@ class Controls {
   private key(key: string): void {
     if (key === 'q' || key === 'Q' || key === CTRL_C) {
       this.quit();
-    } else if (key >= '1' && key <= '3') {
+    } else if (key >= '1' && key <= '9' && Number(key) <= this.cluster.nodes.length) {
       this.toggle(Number(key));
       this.leaving = false;
     } else {
@@ -120,8 +120,9 @@ class Controls {
 
   private readonly draw = (): void => {
     const { cluster, screen } = this;
-    const nodes = cluster.nodes.map(({ id, pid, life, status }) => {
-      return { id, pid, life, status, address: addressOf(id), progress: cluster.check.progress(id) };
+    const nodes = cluster.nodes.map(({ id, pid, life, status, rings }) => {
+      const site = cluster.hasRings && { site: { name: ringNameOf(id), view: rings } };
+      return { id, pid, life, status, address: addressOf(id), progress: cluster.check.progress(id), ...site };
     });
     const { compared, faults } = cluster.check;
     const { elapsedMs, rate } = cluster;

@@ -16,6 +16,6 @@ export function readLogLine(line: string): LogLine {
 /** Whether a line reports an error, a membership change or its cause. */
 export function isClusterEvent({ severity, subsystem, text }: LogLine): boolean {
   if (SEVERE.has(severity)) return true;
-  if (subsystem === 'TOTEM') return severity === 'notice' || severity === 'warning';
+  if (subsystem === 'TOTEM' || subsystem === 'RINGS') return severity === 'notice' || severity === 'warning';
   return subsystem === 'MAIN' && text.startsWith('Node was shut down');
 }

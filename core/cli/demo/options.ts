@@ -5,4 +5,6 @@ export interface DemoOptions {
   readonly seconds: number;
   /** Messages per second per node. */
   readonly rate: number;
+  /** Rings of three nodes; 1 if not given. */
+  readonly rings?: number;
 }

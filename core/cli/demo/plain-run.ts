@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeStatus } from '../../protocol/node-status.js';
-import { NODE_IDS } from '../../platform/loopback-layout.js';
+import { ringNameOf, ringOf } from '../../platform/loopback-layout.js';
+import { ringsText } from '../commands/status/rings-text.js';
+import { styleFor } from '../commands/style.js';
 import type { DemoCluster, Verdict } from './demo-cluster.js';
 import type { DemoNode } from './demo-node.js';
 import type { DemoEvent } from './event-log.js';
@@ -11,7 +13,7 @@ const OVERHEAD_MS = 30_000;
 const CHANGE_MS = 30_000;
 const POLL_MS = 50;
 const LINE_MS = 1000;
-/** The node that is killed and restarted. */
+/** The node that is killed and restarted; with several rings, the last ring's active gateway takes its place. */
 const VICTIM = 3;
 
 /** Prints a line that begins with the time since the start. */
@@ -32,24 +34,27 @@ export async function runPlain(
   interrupt: AbortSignal,
 ): Promise<Verdict> {
   const stop = AbortSignal.any([interrupt, AbortSignal.timeout(options.seconds * 1000 + OVERHEAD_MS)]);
-  const survivors = NODE_IDS.filter((id) => id !== VICTIM);
+  const all = cluster.nodes.map(({ id }) => id);
   const phaseMs = (options.seconds * 1000) / 3;
   const lines = setInterval(() => print(cluster.elapsedMs, summary(cluster)), LINE_MS);
   try {
-    await until(cluster, () => cluster.isCluster(NODE_IDS), 'three nodes to form one ring', stop);
+    const formed = cluster.hasRings ? 'the rings to find each other' : 'three nodes to form one ring';
+    await until(cluster, () => cluster.isCluster(all) && hasAllGateways(cluster), formed, stop);
     print(cluster.elapsedMs, `the cluster has formed; each node sends ${options.rate} messages per second`);
+    printRings(cluster, print);
     cluster.rate = options.rate;
     await sending(phaseMs, stop);
-    cluster.kill(VICTIM);
-    await until(
-      cluster,
-      () => cluster.isCluster(survivors),
-      `nodes ${survivors.join(' and ')} to form a new ring`,
-      stop,
-    );
+    const victim = cluster.nodes.at(-1)!.rings?.activeGateway || VICTIM;
+    const survivors = all.filter((id) => id !== victim);
+    if (cluster.hasRings)
+      print(cluster.elapsedMs, `node ${victim} is the active gateway of ring ${ringNameOf(victim)}`);
+    cluster.kill(victim);
+    const mates = ringOf(victim).filter((id) => id !== victim);
+    await until(cluster, () => cluster.isCluster(survivors), `nodes ${mates.join(' and ')} to form a new ring`, stop);
     await sending(phaseMs, stop);
-    cluster.restart(VICTIM);
-    await until(cluster, () => cluster.isCluster(NODE_IDS), `node ${VICTIM} to rejoin`, stop);
+    printRings(cluster, print);
+    cluster.restart(victim);
+    await until(cluster, () => cluster.isCluster(all), `node ${victim} to rejoin`, stop);
     await sending(phaseMs, stop);
     const verdict = await cluster.judge();
     print(cluster.elapsedMs, summary(cluster));
@@ -61,8 +66,32 @@ export async function runPlain(
   }
 }
 
+function hasAllGateways({ rings }: DemoCluster): boolean {
+  return rings?.rings.every(({ gateways, quorate }) => quorate && gateways.length > 1) ?? true;
+}
+
+function printRings({ rings, elapsedMs }: DemoCluster, print: PrintAt): void {
+  if (rings === undefined) return;
+  print(elapsedMs, `"chorale rings" on node ${rings.nodeId}:`);
+  for (const line of ringsText(rings, styleFor(process.stdout)).split('\n').filter(Boolean))
+    print(elapsedMs, `  ${line}`);
+}
+
+/** Each ring's nodes with the digest of the wide group that they have delivered. */
+function ringsSummary({ nodes, check }: DemoCluster): string {
+  const names = [...new Set(nodes.map(({ id }) => ringNameOf(id)))];
+  const textOf = (name: string): string => {
+    const up = nodes.filter(({ id, life }) => life === 'up' && ringNameOf(id) === name);
+    const places = up.flatMap(({ id }) => check.progress(id) ?? []).map((at) => `#${at.commonPosition} ${at.digest}`);
+    const ids = up.map(({ id, rings }) => (rings?.role === 'active' ? `${id}*` : id));
+    return `${name} [${ids.join(' ')}] ${[...new Set(places)].join(' and ')}`.trimEnd();
+  };
+  return names.map(textOf).join(' | ');
+}
+
 /** The cluster's state in one line, with nodes grouped by state and ring. */
 export function summary(cluster: DemoCluster): string {
+  if (cluster.hasRings) return ringsSummary(cluster);
   const groups = new Map<string, DemoNode[]>();
   for (const node of cluster.nodes) {
     const { status, life } = node;

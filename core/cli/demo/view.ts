@@ -1,3 +1,4 @@
+import type { RingsView } from '../../protocol/control.proto.js';
 import type { NodeStatus } from '../../protocol/node-status.js';
 import type { Style } from '../commands/style.js';
 import type { NodeLife } from './demo-node.js';
@@ -11,6 +12,8 @@ export interface NodeView {
   readonly life: NodeLife;
   readonly status: NodeStatus | undefined;
   readonly progress: Progress | undefined;
+  /** With several rings: the name of the node's ring, and its view of all. */
+  readonly site?: { readonly name: string; readonly view: RingsView | undefined };
 }
 
 export interface DemoModel {
@@ -49,6 +52,25 @@ const COLUMNS: readonly Column[] = [
   { title: 'delivered/s', width: 11, rank: 3, right: true, cell: ({ status }) => rate(status?.rates.delivered) },
 ];
 
+/** With several rings, each node's place in the order is in the table, so that all nodes fit on the screen. */
+const RINGS_COLUMNS: readonly Column[] = [
+  ...COLUMNS.filter(({ title }) => title === 'node' || title === 'state'),
+  { title: 'ring', width: 6, rank: 0, cell: ({ site }) => site!.name },
+  { title: 'gateway', width: 7, rank: 1, cell: ({ site }) => site!.view?.role.replace('member', '') ?? '' },
+  { title: 'majority', width: 8, rank: 2, cell: ({ site }) => yesOrNo(site!.view?.majority?.hasMajority) },
+  { title: 'message', width: 8, rank: 3, right: true, cell: ({ progress }) => `${progress?.commonPosition ?? ''}` },
+  {
+    title: 'digest',
+    width: 16,
+    rank: 1,
+    cell: ({ progress }) => progress?.digest ?? '',
+    color: (_, style) => style.cyan,
+  },
+];
+
+const yesOrNo = (value: boolean | undefined): string => (value === undefined ? '' : value ? 'yes' : 'no');
+const hasRings = (nodes: readonly NodeView[]): boolean => nodes[0]?.site !== undefined;
+
 /** Renders a frame for a terminal of this size. The last line lists the keys. */
 export function view(model: DemoModel, width: number, height: number, style: Style): string[] {
   const roomy = height >= 20;
@@ -68,16 +90,17 @@ export function view(model: DemoModel, width: number, height: number, style: Sty
   return [...head, ...events, ...filler, ...foot];
 }
 
-function heading({ elapsedMs }: DemoModel, width: number, style: Style): string {
+function heading({ elapsedMs, nodes }: DemoModel, width: number, style: Style): string {
   const seconds = Math.floor(elapsedMs / 1000);
   const time = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
-  const long = ' Chorale: three nodes on this machine, one order of messages';
+  const what = hasRings(nodes) ? `${nodes.length / 3} rings` : 'three nodes';
+  const long = ` Chorale: ${what} on this machine, one order of messages`;
   const title = long.length + time.length + 2 <= width ? long : ' Chorale';
   return `${style.bold(title)}${' '.repeat(Math.max(1, width - title.length - time.length - 1))}${style.dim(time)}`;
 }
 
 function table(nodes: readonly NodeView[], width: number, style: Style): string[] {
-  const columns = fitting(width - 1);
+  const columns = fitting(hasRings(nodes) ? RINGS_COLUMNS : COLUMNS, width - 1);
   const pad = (text: string, { width: room, right }: Column): string =>
     right ? text.padStart(room) : text.padEnd(room);
   const row = (cell: (column: Column) => string): string => ` ${columns.map(cell).join(' ')}`;
@@ -90,17 +113,18 @@ function table(nodes: readonly NodeView[], width: number, style: Style): string[
 }
 
 /** Drops the least important columns until the rest fit. */
-function fitting(width: number): readonly Column[] {
+function fitting(all: readonly Column[], width: number): readonly Column[] {
   for (let rank = 5; rank > 0; rank--) {
-    const columns = COLUMNS.filter((column) => column.rank <= rank);
+    const columns = all.filter((column) => column.rank <= rank);
     if (columns.reduce((sum, column) => sum + column.width + 1, -1) <= width) return columns;
   }
-  return COLUMNS.filter((column) => column.rank === 0);
+  return all.filter((column) => column.rank === 0);
 }
 
 function orderLines({ nodes, compared, faults }: DemoModel, style: Style): string[] {
   const judgement = faults.length > 0 ? style.red(faults[0]!) : style.green('the same order everywhere');
   const verdict = compared === 0 ? ' the nodes are forming a ring ...' : ` ${compared} messages compared: ${judgement}`;
+  if (hasRings(nodes)) return [verdict];
   return [
     style.dim(' order: message number and digest of all messages up to it'),
     ...nodes.map((node) => orderLine(node, nodes, style)),
@@ -126,9 +150,11 @@ function eventText({ atMs, nodes, text }: DemoEvent, style: Style): string {
 }
 
 function keys({ nodes, rate: speed, leaving }: DemoModel, width: number, style: Style): string {
-  if (leaving) return ` ${style.yellow('Which node leaves gracefully? 1, 2 or 3; any other key cancels')}`;
-  const alive = nodes.filter(({ pid }) => pid !== 0).map(({ id }) => id);
-  const dead = nodes.filter(({ pid }) => pid === 0).map(({ id }) => id);
+  const withKey = nodes.filter(({ id }) => id <= 9);
+  const which = hasRings(nodes) ? `1 to ${withKey.length}` : '1, 2 or 3';
+  if (leaving) return ` ${style.yellow(`Which node leaves gracefully? ${which}; any other key cancels`)}`;
+  const alive = withKey.filter(({ pid }) => pid !== 0).map(({ id }) => id);
+  const dead = withKey.filter(({ pid }) => pid === 0).map(({ id }) => id);
   const narrow = width < 70;
   const pace = speed === 0 ? 'paused' : `${speed}/s`;
   const parts = [

@@ -15,6 +15,9 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   top: [['Append a line to a file every ten seconds:', ['chorale top --delay 10 >>/var/log/chorale-top.log']]],
   plugin: [['Try a changed plugin in the running node:', ['chorale plugin restart counter --fresh']]],
+  rings: [
+    ['Check in a script that this side has the majority:', ['chorale rings --json | jq -e .majority.hasMajority']],
+  ],
   satellites: [
     [
       'List the satellites without a parent:',

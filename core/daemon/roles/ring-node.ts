@@ -24,6 +24,7 @@ import { definePart } from '../parts/part.js';
 import type { Composition, Part } from '../parts/part.js';
 import { recorderPart } from '../parts/recorder.js';
 import { pluginsPart, reloadPart } from '../parts/reload.js';
+import { ringsPart } from '../parts/rings.js';
 import { satelliteServerPart } from '../parts/satellite-server.js';
 import { cmapPart } from '../parts/cmap.js';
 import { effectsPart, nodePart } from '../parts/services.js';
@@ -55,7 +56,16 @@ export const encryptionNoticePart = definePart('encryption notice', ({ config, l
 export const ringNode: Role = {
   parts: [
     ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, failureDetectorPart, reloadPart, peersPart],
-    ...[effectsPart, portsPart, cmapPart, ringServicesPart, satelliteServerPart, managementPart, capabilitiesPart],
+    ...[
+      effectsPart,
+      portsPart,
+      cmapPart,
+      ringServicesPart,
+      satelliteServerPart,
+      ringsPart,
+      managementPart,
+      capabilitiesPart,
+    ],
     ...[controlPart, ipcPart, nodePart, encryptionNoticePart, httpPart],
   ],
   openTransport: openNodeTransport,

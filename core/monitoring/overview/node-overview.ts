@@ -12,6 +12,7 @@ import type {
   KeysView,
   NodeView,
   RejectedView,
+  RingsView,
   TotalsView,
 } from '../../protocol/control.proto.js';
 import type { Overview } from '../../protocol/overview.js';
@@ -45,6 +46,8 @@ export interface OverviewDependencies {
   onLinkChange(listener: (change: LinkChange) => void): void;
   /** Missing on a satellite. */
   readonly failureDetector?: Pick<TcpFailureDetector, 'hasLivenessConnection'>;
+  /** Missing without a `rings` section. */
+  rings?(): RingsView;
   /** The clock of the ring's statistics. */
   now(): number;
 }
@@ -116,6 +119,7 @@ export class NodeOverview {
       ...(log.failure === undefined ? {} : { logFailure: log.failure }),
       ...(storeFailure === undefined ? {} : { storeFailure }),
       failover: this.failover(config),
+      ...(this.dependencies.rings && { rings: this.dependencies.rings() }),
       ...(node.failover.changeTookMs === undefined ? {} : { changeTookMs: node.failover.changeTookMs }),
     });
   }

@@ -5,11 +5,12 @@ import type { NodeState } from '../../../protocol/node-status.js';
 import { quorumPluginOf } from '../../../protocol/overview.js';
 import type { Overview } from '../../../protocol/overview.js';
 import { formatTime } from '../../../log/line.js';
-import { short } from '../short-number.js';
+import { short, shortBytes } from '../short-number.js';
 import type { Style } from '../style.js';
 import { fieldLines, tableLines } from '../table.js';
 import { failoverField } from './failover-text.js';
 import { linkTable } from './link-table.js';
+import { ringsField } from './rings-text.js';
 import { warningsOf } from '../../../protocol/node-warnings.js';
 
 const MEANING: Readonly<Record<NodeState, string>> = {
@@ -100,6 +101,7 @@ function fieldsOf(overview: Overview, style: Style): [string, string][] {
     ]),
     ...encryptionField(overview, style),
     ...satellitesField(overview),
+    ...ringsField(overview.rings, style),
     [
       'rates',
       `${perSecond(rates.sent)} sent, ${perSecond(rates.delivered)} delivered, ` +
@@ -107,8 +109,8 @@ function fieldsOf(overview: Overview, style: Style): [string, string][] {
     ],
     [
       'totals',
-      `${short(totals.sent)} sent, ${short(totals.delivered)} delivered; ${bytes(totals.bytesSent)} out, ` +
-        `${bytes(totals.bytesReceived)} in`,
+      `${short(totals.sent)} sent, ${short(totals.delivered)} delivered; ${shortBytes(totals.bytesSent)} out, ` +
+        `${shortBytes(totals.bytesReceived)} in`,
     ],
     [
       'losses',
@@ -274,14 +276,4 @@ function more(count: number, what: string, style: Style): string[] {
 
 function perSecond(rate: number): string {
   return `${Math.round(rate)}/s`;
-}
-
-function bytes(count: number): string {
-  const units: readonly [number, string][] = [
-    [1e9, 'GB'],
-    [1e6, 'MB'],
-    [1e3, 'kB'],
-  ];
-  for (const [size, unit] of units) if (count >= size) return `${(count / size).toFixed(1)} ${unit}`;
-  return `${count} B`;
 }

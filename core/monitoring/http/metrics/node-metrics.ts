@@ -2,6 +2,7 @@ import type { NodeState } from '../../../protocol/node-status.js';
 import type { Overview } from '../../../protocol/overview.js';
 import type { NodeSnapshot } from '../queries.js';
 import type { Metric, Sample } from './exposition.js';
+import { RINGS_METRICS } from './rings-metrics.js';
 
 const STATES: readonly NodeState[] = [
   'waiting',
@@ -160,4 +161,4 @@ function votes({ provider }: Overview['quorum'], count: number): number | undefi
   return provider === 'none' ? undefined : count;
 }
 
-export const NODE_METRICS: readonly Metric<NodeSnapshot>[] = [...RING, ...TRAFFIC, ...SERVICES];
+export const NODE_METRICS: readonly Metric<NodeSnapshot>[] = [...RING, ...TRAFFIC, ...SERVICES, ...RINGS_METRICS];

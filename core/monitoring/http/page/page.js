@@ -3,6 +3,7 @@ import { graphsPart } from './graphs.js';
 import { listParts } from './lists.js';
 import { detailParts, freshnessText, nodesPart, ringPart, summary, warningsPart } from './parts.js';
 import { loadSections, pluginParts } from './plugins.js';
+import { ringsPart } from './rings.js';
 import { historyPart } from './timeline.js';
 import { plain } from './words.js';
 
@@ -75,6 +76,7 @@ function draw() {
   show(at('summary'), ...summary(snapshot));
   show(at('freshness'), freshnessText(snapshot, false));
   show(at('warnings'), ...warningsPart(snapshot));
+  show(at('rings'), ...ringsPart(snapshot));
   show(at('nodes'), ...nodesPart(snapshot));
   show(at('ring'), ...ringPart(snapshot));
   show(at('history'), ...historyPart(snapshot));

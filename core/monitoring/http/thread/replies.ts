@@ -43,6 +43,7 @@ const FILES = [
   ['/lists.js', 'lists.js', SCRIPT],
   ['/link-faults.js', 'link-faults.js', SCRIPT],
   ['/parts.js', 'parts.js', SCRIPT],
+  ['/rings.js', 'rings.js', SCRIPT],
   ['/plugins.js', 'plugins.js', SCRIPT],
   ['/timeline.js', 'timeline.js', SCRIPT],
   ['/words.js', 'words.js', SCRIPT],

@@ -1,0 +1,52 @@
+import type { Peer } from '../net/transport.js';
+import type { RingIdentity } from './announcement.proto.js';
+import type { Neighbour } from './neighbour.js';
+import type { RefusedPeer } from './strangers.js';
+
+/** What discovery knows at one moment. */
+export interface Findings {
+  /** The other rings that this node reaches and may join, by name, with the shortest round trip to each. */
+  readonly rings: readonly { readonly name: string; readonly roundTripMs: number }[];
+  /** The other gateways, by node id. A silent one stays for a while, so that the backbone merges as soon as it returns. */
+  readonly gateways: readonly Peer[];
+  /** The longest rotation that a reachable gateway estimates. */
+  readonly rotationMs: number;
+  readonly refused: readonly RefusedPeer[];
+  /** Rings whose `ring` sections differ from this node's. */
+  readonly otherVotes: readonly string[];
+}
+
+export const NO_FINDINGS: Findings = { rings: [], gateways: [], rotationMs: 0, refused: [], otherVotes: [] };
+
+/** @param isRefused this node has lost a conflict, and joins nobody */
+export function findingsOf(
+  own: RingIdentity,
+  neighbours: readonly Neighbour[],
+  strangers: readonly RefusedPeer[],
+  isRefused: boolean,
+  now: number,
+): Findings {
+  const accepted = isRefused ? [] : neighbours.filter(({ isAccepted }) => isAccepted);
+  const alive = accepted.filter((one) => one.isAlive(now));
+  const roundTrips = new Map<string, number>();
+  for (const { ring, roundTripMs } of alive) {
+    if (ring.name !== own.name) roundTrips.set(ring.name, Math.min(roundTripMs, roundTrips.get(ring.name) ?? Infinity));
+  }
+  // Of several runs of one node, the one that replied last.
+  const latest = new Map([...accepted].sort((a, b) => a.repliedAt - b.repliedAt).map((one) => [one.nodeId, one]));
+  const refused = neighbours.filter((one) => one.isAlive(now) && !one.isAccepted).map(refusedPeerOf);
+  return {
+    rings: [...roundTrips.keys()].sort().map((name) => ({ name, roundTripMs: roundTrips.get(name)! })),
+    gateways: [...latest.values()]
+      .filter(({ last }) => last.isGateway)
+      .map(({ nodeId, address }) => ({ nodeId, address }))
+      .sort((a, b) => a.nodeId - b.nodeId),
+    rotationMs: Math.max(0, ...alive.map(({ last }) => last.rotationMs)),
+    refused: [...refused, ...strangers].sort((a, b) => a.nodeId - b.nodeId),
+    otherVotes: [...new Set(alive.filter(({ ring }) => ring.votes !== own.votes).map(({ ring }) => ring.name))].sort(),
+  };
+}
+
+function refusedPeerOf({ nodeId, ring, address, refusal, objection }: Neighbour): RefusedPeer {
+  return { nodeId, ring: ring.name, address, ...(refusal ?? { cause: 'refused by peer', text: objection }) };
+}

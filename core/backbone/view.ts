@@ -1,0 +1,137 @@
+import type { BackboneView, MajorityView, RingView, RingsView } from '../protocol/control.proto.js';
+import type { WideStatus } from '../protocol/wide.js';
+import type { Findings } from './findings.js';
+import { refusalText } from './strangers.js';
+import type { RefusedPeer } from './strangers.js';
+
+/** The sources of a node's view of the rings. */
+export interface ViewSources {
+  readonly nodeId: number;
+  readonly config: {
+    readonly name: string;
+    readonly wide: readonly string[];
+    readonly rings: readonly { readonly name: string; readonly votes: number }[];
+  };
+  /** Undefined while the wide service does not run. */
+  readonly wide: WideStatus | undefined;
+  readonly findings: Findings;
+  readonly backbone: BackboneView | undefined;
+  /** Rings that were connected recently. */
+  readonly remembered: readonly string[];
+  readonly problems: readonly string[];
+}
+
+export function ringsViewOf(sources: ViewSources): RingsView {
+  const { nodeId, config, wide, findings, backbone } = sources;
+  const rings = ringViews(sources);
+  const majority = config.rings.length === 0 ? undefined : majorityOf(rings);
+  return {
+    ring: config.name,
+    nodeId,
+    role: wide?.role ?? 'member',
+    state: wide?.state ?? 'waiting',
+    activeGateway: wide?.active ?? 0,
+    wide: [...config.wide],
+    rings,
+    ...(majority && { majority }),
+    ...(backbone && { backbone }),
+    backlog: {
+      nodeBytes: wide?.sendingBytes ?? 0,
+      outgoingBytes: wide?.upBacklogBytes ?? 0,
+      incomingBytes: wide?.downBacklogBytes ?? 0,
+    },
+    refused: [...findings.refused],
+    warnings: warningsOf(sources, rings, majority),
+    sent: wide?.sent ?? 0,
+    delivered: wide?.delivered ?? 0,
+  };
+}
+
+function ringViews({ config, wide, findings, remembered }: ViewSources): RingView[] {
+  const named = [config, ...config.rings, ...(wide?.rings ?? []), ...findings.rings].map(({ name }) => name);
+  return [...new Set([...named, ...remembered])].sort().map((name) => {
+    const [reached, heard, listed] = [
+      byName(wide?.rings, name),
+      byName(findings.rings, name),
+      byName(config.rings, name),
+    ];
+    const isLocal = name === config.name;
+    return {
+      name,
+      state: isLocal ? 'local' : reached ? 'connected' : heard ? 'heard' : 'unreachable',
+      nodes: [...(reached?.nodes ?? [])],
+      gateways: [...((isLocal ? wide : reached)?.gateways ?? [])],
+      quorate: reached?.quorate ?? false,
+      processes: reached?.processes ?? 0,
+      ...(listed && { votes: listed.votes }),
+      ...(heard && { roundTripMs: heard.roundTripMs }),
+      slow: wide?.slowRings.includes(name) ?? false,
+    };
+  });
+}
+
+function byName<Ring extends { readonly name: string }>(
+  rings: readonly Ring[] | undefined,
+  name: string,
+): Ring | undefined {
+  return rings?.find((ring) => ring.name === name);
+}
+
+function majorityOf(rings: readonly RingView[]): MajorityView {
+  const votesOf = (some: readonly RingView[]): number => some.reduce((sum, { votes = 0 }) => sum + votes, 0);
+  const [total, votes] = [votesOf(rings), votesOf(rings.filter(({ quorate }) => quorate))];
+  const needed = Math.floor(total / 2) + 1;
+  return { hasMajority: votes >= needed, votes, needed, total };
+}
+
+function warningsOf(
+  { wide, findings, problems }: ViewSources,
+  rings: readonly RingView[],
+  majority: MajorityView | undefined,
+): string[] {
+  const warnings = [...problems, ...grouped(findings.refused).map(refusalText)];
+  const warn = (names: readonly string[], text: (names: string) => string): void => {
+    if (names.length > 0) warnings.push(text(names.join(', ')));
+  };
+  const where = (test: (ring: RingView) => boolean): string[] => rings.filter(test).map(({ name }) => name);
+  if (majority?.hasMajority === false) {
+    warnings.push(`this side lacks the majority of all rings: ${majority.votes} of ${majority.needed} votes needed`);
+  }
+  if (rings.length === 1 && findings.refused.length === 0) {
+    warnings.push('no other ring has been found: check rings.seed, or whether multicast passes between the rings');
+  }
+  warn(
+    where(({ state, name }) => state === 'unreachable' && !findings.refused.some(({ ring }) => ring === name)),
+    (names) => `ring ${names} cannot be reached: check its daemons, the line, and firewalls for rings.port`,
+  );
+  warn(
+    where(({ state }) => state === 'heard'),
+    (names) =>
+      `ring ${names} replies but is not on the backbone: if that lasts, open the port after rings.port, and check rings.mtu`,
+  );
+  warn(
+    where(({ slow }) => slow),
+    (names) => `ring ${names} is slow, and holds back the senders of wide messages: see its status`,
+  );
+  warn(
+    where(({ state, votes }) => majority !== undefined && state === 'connected' && votes === undefined),
+    (names) => `ring ${names} has no vote in the majority: add a ring section for it on all nodes and reload`,
+  );
+  warn(
+    findings.otherVotes,
+    (names) => `the ring sections differ on nodes of ring ${names}, so two sides may see a majority: make them equal`,
+  );
+  return [
+    ...warnings,
+    ...(wide?.excluded ?? []).map(({ nodeId, reason }) => `node ${nodeId} takes no part in wide groups: ${reason}`),
+  ];
+}
+
+function grouped(refused: readonly RefusedPeer[]): RefusedPeer[][] {
+  const groups = new Map<string, RefusedPeer[]>();
+  for (const peer of refused) {
+    const key = `${peer.ring} ${peer.cause} ${peer.text}`;
+    groups.set(key, [...(groups.get(key) ?? []), peer]);
+  }
+  return [...groups.values()];
+}
