@@ -198,6 +198,10 @@ export class Domain {
 
   private avert(nodeId: number, one: Case, cause: Cause): void {
     const record = this.recordOf(nodeId);
+    const boots = [record.bootId ?? '', this.nodes.get(nodeId)?.bootId ?? ''];
+    // A machine can be back sooner than the wait for its watchdog ends, and the request has then succeeded.
+    const wasReset = this.watchdogMsOf(nodeId) > 0 && !boots.includes('') && boots[0] !== boots[1];
+    if (wasReset && one.waiters.length > 0) return this.fenced(nodeId, 'watchdog', 'it has been reset', cause);
     const isClean = this.nodes.get(nodeId)?.run !== record.run;
     this.admit(nodeId);
     record.lastRejoin = cause;
@@ -225,6 +229,7 @@ export class Domain {
     delete record.case;
     record.state = node?.joined === true ? 'member' : 'outside';
     record.run = node?.run ?? 0;
+    record.bootId = node?.bootId ?? '';
     record.watchdogMs = node?.joined === true ? node.watchdogMs : 0;
   }
 

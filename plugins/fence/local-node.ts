@@ -18,6 +18,7 @@ import { SelfFencing } from './watchdog.js';
 
 /** An entry in one of these is a lockspace or a mount that outlives the daemon. */
 const KERNEL_STATE = ['/sys/kernel/dlm', '/sys/fs/gfs', '/sys/fs/gfs2'];
+const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 const SETTLING_POLL_MS = 10;
 
 /** The engine, as its local part sees it. */
@@ -29,7 +30,7 @@ export interface Replica {
   updated(): void;
 }
 
-/** What this node does for the fence domain. None of it is replicated. */
+/** This node's part in the fence domain. None of it is replicated. */
 export class LocalNode {
   configuration: FenceConfiguration;
   /** The domain of the last synchronized ring. */
@@ -93,7 +94,7 @@ export class LocalNode {
   }
 
   get announcement(): Announcement {
-    return { ...this.membership, served: this.hasServed, hasKernelState: this.hasKernelState };
+    return { ...this.membership, served: this.hasServed, hasKernelState: this.hasKernelState, bootId: this.bootId };
   }
 
   get status(): FenceStatus {
@@ -219,6 +220,14 @@ export class LocalNode {
 
   private get isMember(): boolean {
     return this.domain !== undefined && this.replica.state().stateOf(this.context.nodeId) === 'member';
+  }
+
+  private get bootId(): string {
+    try {
+      return this.context.capability<Files>('files').read(BOOT_ID)?.trim() ?? '';
+    } catch {
+      return '';
+    }
   }
 
   private get hasKernelState(): boolean {

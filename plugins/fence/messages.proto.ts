@@ -12,6 +12,8 @@ export interface Announcement {
   /** As in Membership. */
   ready: boolean;
   watchdogMs: number;
+  /** It changes when the machine restarts. Empty if it is unknown. */
+  bootId: string;
 }
 
 export const Announcement = codec('Announcement', writeAnnouncement, readAnnouncement, false);
@@ -22,6 +24,7 @@ function writeAnnouncement(writer: protobuf.Writer, message: Announcement): void
   if (message.hasKernelState !== false) writer.uint32(24).bool(message.hasKernelState);
   if (message.ready !== false) writer.uint32(32).bool(message.ready);
   if (!Object.is(message.watchdogMs, 0)) writer.uint32(41).double(message.watchdogMs);
+  if (message.bootId !== '') writer.uint32(50).string(message.bootId);
 }
 
 function readAnnouncement(reader: protobuf.Reader, length: number): Announcement {
@@ -32,6 +35,7 @@ function readAnnouncement(reader: protobuf.Reader, length: number): Announcement
     hasKernelState: false,
     ready: false,
     watchdogMs: 0,
+    bootId: '',
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -50,6 +54,9 @@ function readAnnouncement(reader: protobuf.Reader, length: number): Announcement
         break;
       case 41:
         message.watchdogMs = reader.double();
+        break;
+      case 50:
+        message.bootId = reader.string();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

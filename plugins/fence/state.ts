@@ -53,6 +53,8 @@ export interface NodeRecord {
   state: FenceState;
   /** The run of the node's engine when it was last a member; 0 if it never was. */
   run: number;
+  /** Its machine's boot id at that time. */
+  bootId?: string;
   /** Present exactly for a victim. */
   case?: Case;
   lastFence?: { readonly timeMs: number; readonly reporter: number; readonly how: FencedBy };
@@ -69,6 +71,7 @@ export interface DomainNode {
   ready: boolean;
   watchdogMs: number;
   readonly served: boolean;
+  readonly bootId: string;
   readonly hasKernelState: boolean;
 }
 

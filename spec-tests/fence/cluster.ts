@@ -77,6 +77,7 @@ export class FenceCluster {
   /** Called when an agent has switched a node off or cut it off. */
   switched: (run: AgentRun) => void = () => undefined;
   workStarted: (nodeId: number) => void = () => undefined;
+  private readonly boots = new Map<number, number>();
   private readonly frozen = new Set<number>();
   private readonly reloads = new Map<number, () => void>();
 
@@ -133,6 +134,7 @@ export class FenceCluster {
   }
 
   powerOff(nodeId: number): void {
+    this.boots.set(nodeId, (this.boots.get(nodeId) ?? 0) + 1);
     this.watchdogs.get(nodeId)?.close();
     this.killDaemon(nodeId);
   }
@@ -220,7 +222,10 @@ export class FenceCluster {
     };
     const files: Files = {
       configuration: '/etc/corosync.conf',
-      read: (path) => (path === 'amf.json' ? JSON.stringify(amf) : undefined),
+      read: (path) =>
+        ({ 'amf.json': JSON.stringify(amf), '/proc/sys/kernel/random/boot_id': `${this.boots.get(nodeId) ?? 0}` })[
+          path
+        ],
       list: (path) => (path === '/sys/kernel/dlm' && this.lockspaces.has(nodeId) ? ['shared'] : []),
       variable: () => undefined,
     };

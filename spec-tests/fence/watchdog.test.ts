@@ -1,4 +1,6 @@
 import { expect } from 'chai';
+import { silentLogger } from '../../core/base/logger.js';
+import { LocalPower } from '../../core/daemon/machine/local-power.js';
 import { warningsOf } from '../../plugins/fence/warnings.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
 import { FenceCluster } from './cluster.js';
@@ -76,6 +78,16 @@ describe('fence: watchdog self-fencing', () => {
     expect(other.switches.length).to.be.above(1);
   });
 
+  it('grants a request if the node is back from its reset before the wait has ended', async () => {
+    const world = await FenceCluster.started(OPTIONS);
+    const request = (await world.client(1)).fence('n3');
+    await world.until(() => !world.up.has(3), 'the reset');
+    world.start(3);
+    await world.cluster.settled(request);
+    expect(world.engine(2).history.at(-1)).to.include({ kind: 'fenced', text: 'it has been reset' });
+    await world.until(() => world.engine(3).mayStartWork, 'its return');
+  });
+
   it('a node whose device cannot be armed takes no work, and nobody relies on it', async () => {
     const world = new FenceCluster(OPTIONS);
     world.watchdogOf(3).error = 'ENOENT';
@@ -86,6 +98,10 @@ describe('fence: watchdog self-fencing', () => {
     world.freeze(3);
     await world.cluster.run(60_000);
     expect(world.engine(1).stateOf(3)).to.equal('victim');
+  });
+
+  it('refuses a device that is no watchdog', () => {
+    expect(() => new LocalPower(silentLogger).arm('/dev/null', 5)).to.throw('WDIOC_GETSUPPORT');
   });
 
   it('is not used where both sides could be quorate', async () => {

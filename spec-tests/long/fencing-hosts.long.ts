@@ -1,14 +1,16 @@
 import { execFile } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { CHORALE, CHORALED } from '../cli/processes.js';
 import { HMC_PASSWORD, writeMockHmc } from '../fence/mock-hmc.js';
 import { addressOf } from '../interop/lab-configuration.js';
 import { Lab, namespaceOf, needsLab } from '../interop/lab.js';
 import type { Daemon } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
 
+const CHORALE = fileURLToPath(new URL('../../dist/core/cli/chorale.js', import.meta.url));
+const CHORALED = CHORALE.replace(/\.js$/, 'd.js');
 const IDS = [1, 2, 3];
 const PATIENCE_MS = 120_000;
 const SUITE = process.env['CLUSTER_SUITE_BIN'];
