@@ -1,4 +1,4 @@
-import { CLUSTER_DOCUMENT_KEY, LATER, ReplicatedEngine, formatRingId, parseClusterDocument } from 'chorale/sdk/engine';
+import { CLUSTER_DOCUMENT_KEY, LATER, ReplicatedEngine, assertFromNode, assertPrivileged, formatRingId, parseClusterDocument } from 'chorale/sdk/engine';
 import type {
   Activation,
   Branch,
@@ -172,8 +172,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   // ReplicatedEngine
 
   protected override allow({ uid }: Client, operation: number): void {
-    if (FOR_ROOT.includes(operation) && uid !== 0 && uid !== this.context.capability<Machine>('machine').userId())
-      throw new SaError('ERR_ACCESS', 'this operation requires root or the user that the daemon runs as');
+    if (FOR_ROOT.includes(operation)) assertPrivileged(uid, this.context.capability<Machine>('machine'));
   }
 
   protected override stage(): ManagerState {
@@ -218,7 +217,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   }
 
   private installParticipants(): void {
-    install(this.cluster, new Map([...this.participants].map(([nodeId, { run }]) => [nodeId, run])));
+    install(this.cluster, new Map([...this.participants].map(([nodeId, { run }]) => [nodeId, run])), this.members);
   }
 
   private serveNodes(): void {
@@ -254,8 +253,9 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   }
 
   private fromNodes<Q>(operation: Operation<Q, Nothing>, handle: (request: Q, node: number) => void): void {
-    this.serve(operation, (request, { owner, node, time }) => {
-      if (!owner.endsWith('.0')) throw new SaError('ERR_BAD_OPERATION', 'only nodes may send this operation');
+    this.serve(operation, (request, context) => {
+      const { node, time } = context;
+      assertFromNode(context);
       this.cluster.timeMs = Number(time / 1_000_000n);
       handle(request, node);
       schedule(this.cluster);

@@ -58,6 +58,8 @@ export interface ManagerClusterOptions {
   readonly seed?: number;
   /** Default: true. */
   readonly hasFence?: boolean;
+  /** False: every partition is quorate, as with `two_node`. */
+  readonly hasQuorum?: boolean;
 }
 
 const RELOADING = 'config.totemconfig_reload_in_progress';
@@ -88,7 +90,7 @@ export class ManagerCluster {
     this.cluster = new SimulatedCluster({
       nodes: this.ids,
       seed: options.seed ?? 1,
-      coreServices: true,
+      coreServices: options.hasQuorum ?? true,
       parameters: QUICK_RING,
       plugins: (nodeId) => [...(options.hasFence === false ? [] : [fencePlugin]), this.plugin(nodeId)],
       capabilities: (nodeId) => this.capabilities(nodeId),

@@ -57,6 +57,18 @@ describe('rgmanager: safety', () => {
     await world.reaches('web', 'started', 2);
   });
 
+  it('starts a stopped service on neither side of a two_node split before the fencing', async () => {
+    const world = await started([service('web')], { nodes: 2, hasQuorum: false });
+    await world.request('stop', 'web');
+    world.canFence = false;
+    world.cluster.partition([1], [2]);
+    await world.cluster.run(4000);
+    expect(world.nodesWith(WEB)).to.deep.equal([]);
+    world.canFence = true;
+    await world.cluster.until(() => world.nodesWith(WEB).length > 0, 'a start');
+    expect(world.up.size).to.equal(1);
+  });
+
   it('stops its services when it loses quorum, frozen ones too', async () => {
     const world = await started([domain({}, 1), service('web', { domain: 'd' }), service('db', { domain: 'd' })]);
     await world.request('freeze', 'db');
@@ -164,7 +176,7 @@ describe('rgmanager: configuration updates', () => {
   const { started } = useClusters();
   const web = (...more: ReturnType<typeof script>[]) => service('web', {}, script('web'), ...more);
 
-  it('changes only what has changed, as the preview says', async () => {
+  it('changes only what has changed', async () => {
     const world = await started([web(script('old')), service('db'), service('gone')]);
     world.configure([web(script('new')), service('db', { recovery: 'relocate' }), service('added')]);
     await world.settle();
@@ -213,6 +225,18 @@ describe('rgmanager: configuration updates', () => {
     world.configure([web(script('new'))], [3], 2);
     await world.settle();
     expect(world.actions.slice(2)).to.deep.equal(['stop script:db on 2', 'start script:new on 3']);
+  });
+
+  it('fails a service whose daemon restarts before it has stopped a removed resource', async () => {
+    const world = await started([web(script('moved')), service('db')], { hasFence: false });
+    world.behaviour = on('stop', 'hangs');
+    world.configure([web(), service('db', {}, script('db'), script('moved'))]);
+    await world.settle();
+    world.killDaemon(1);
+    world.start(1);
+    await world.settle();
+    expect(world.status('web')!.reason).to.contain('script:moved may still run');
+    expect(world.status('db')!.reason).to.equal('its update waits: service:web must first stop script:moved');
   });
 
   it('updates a frozen service when it is unfrozen', async () => {

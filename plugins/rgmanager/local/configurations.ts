@@ -27,7 +27,11 @@ export class Configurations {
   ) {}
 
   get inEffect(): KnownConfiguration | undefined {
-    return this.known.get(this.hashInEffect());
+    return this.withHash();
+  }
+
+  withHash(hash = this.hashInEffect()): KnownConfiguration | undefined {
+    return this.known.get(hash);
   }
 
   get summary(): Presence['configurations'] {

@@ -40,6 +40,8 @@ export class Executor {
   private readonly unconfirmed = new Set<string>();
   /** Services that this node has stopped by itself. Some agents report every resource as running, and would be stopped without end. */
   private readonly abandoned = new Set<string>();
+  /** Services that this engine has started or adopted. */
+  private readonly started = new Set<string>();
   private probes = 0;
   private abandoning = 0;
 
@@ -97,7 +99,8 @@ export class Executor {
       this.begin(cluster, record, record.tasks[nodeId]!, mayStart);
     if (mayStart && this.probes === 0) this.abandoned.clear();
     for (const record of records) if (!(nodeId in record.tasks)) this.keep(cluster, record);
-    for (const name of this.begun.keys()) if (!(name in services)) this.begun.delete(name);
+    for (const names of [this.begun, this.started])
+      for (const name of names.keys()) if (!(name in services)) names.delete(name);
     for (const [name, { service }] of this.instances)
       if (!(name in services) && !service.destroyOnDelete) this.release(name);
     // After a merge, the cluster may not know a service that runs here.
@@ -106,10 +109,10 @@ export class Executor {
 
   private begin(cluster: Cluster, record: ServiceRecord, task: Task, mayStart: boolean): void {
     const { runner, generation, instances } = this;
-    const { configurations, report } = this.dependencies;
+    const { nodeId, configurations, report } = this.dependencies;
     const { name } = record.policy;
     const { kind } = task;
-    const configured = configurations.inEffect?.services.get(name);
+    const configured = configurations.withHash(task.hash)?.services.get(name);
     const service = instances.get(name)?.service ?? configurations.definitionOf(name);
     if (kind !== 'probe' && kind !== 'stop' && kind !== 'stopChanged' && !mayStart) return;
     // The runner must know all users of a shared resource before it stops one.
@@ -123,11 +126,16 @@ export class Executor {
     const done = (outcome: Outcome): void => (outcome.ok ? end('ok') : end('failed', outcome.reason));
     const wanted = kind === 'start' || kind === 'stopChanged' ? configured : service;
     if (wanted === undefined) return end(kind === 'probe' ? 'unknown' : 'failed', 'the node has no valid definition');
+    // A new engine does not have the definitions of resources that an update has removed.
+    const left = record.owner === nodeId && !this.started.has(name) ? (record.releasing ?? []) : [];
+    if (kind === 'probe' && left.length > 0)
+      return end('failed', `the node has restarted during an update, and ${left.join(', ')} may still run`);
     if (kind === 'probe') return this.probe(wanted, isCurrent, end);
     if (kind === 'stop') return this.stop(wanted, done);
     if (kind === 'start') {
       const instance = { service: wanted, isUp: false };
       instances.set(name, instance);
+      this.started.add(name);
       this.abandoned.delete(name);
       return runner.start(wanted, (outcome) => {
         instance.isUp = outcome.ok && this.begun.get(name) === task.id && !instances.get(name)?.isAbandoned;
@@ -209,6 +217,7 @@ export class Executor {
   private adopt(service: Service): Instance {
     const instance = { service, isUp: true };
     this.instances.set(service.name, instance);
+    this.started.add(service.name);
     this.runner.adopt(service);
     return instance;
   }

@@ -217,7 +217,7 @@ export class Member {
       nodeId in record.tasks ||
       record.copies[nodeId] === 'incoming' ||
       (record.owner === nodeId && !cluster.has(record, 'frozen'));
-    const isKnown = cluster.state.nodes[nodeId]?.presence !== undefined || dependencies.executor.services.length > 0;
+    const isKnown = nodeId in cluster.state.nodes;
     if (isKnown && (!cluster.isLeaving(nodeId) || this.isIntroducing || cluster.records.some(isBusy))) return;
     this.whenLeft = undefined;
     whenLeft();

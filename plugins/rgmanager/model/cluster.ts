@@ -82,7 +82,8 @@ export class Cluster {
 
   /** It replaces the node's task for this service, whose report is then ignored. */
   assign(record: ServiceRecord, nodeId: number, kind: TaskKind, target?: number): void {
-    record.tasks[nodeId] = { id: ++this.state.lastId, kind, ...(target !== undefined && { target }) };
+    const details = kind === 'start' ? { hash: this.state.policy.hash } : target !== undefined && { target };
+    record.tasks[nodeId] = { id: ++this.state.lastId, kind, ...details };
     this.changes++;
   }
 

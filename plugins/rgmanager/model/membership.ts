@@ -26,9 +26,9 @@ export function mergeStates(branches: readonly { nodes: readonly number[]; state
 }
 
 /** Brings the nodes up to date. `runs` has those whose engine is on the ring. It depends on no time, and publishes nothing. */
-export function install(cluster: Cluster, runs: ReadonlyMap<number, number>): void {
+export function install(cluster: Cluster, runs: ReadonlyMap<number, number>, members: readonly number[]): void {
   const { state } = cluster;
-  for (const nodeId of cluster.participants) if (!runs.has(nodeId)) leave(cluster, nodeId);
+  for (const nodeId of cluster.participants) if (!runs.has(nodeId)) leave(cluster, nodeId, members.includes(nodeId));
   for (const [nodeId, run] of runs) {
     if (state.nodes[nodeId]?.run === run) continue;
     state.nodes[nodeId] = { run, saved: 0, hasDiskError: false };
@@ -71,6 +71,8 @@ export function lostNodes(cluster: Cluster): Map<number, { isNeeded: boolean }> 
       lost.set(nodeId, { isNeeded: lost.get(nodeId)?.isNeeded === true || !cluster.has(record, 'frozen') });
     }
   }
+  for (const nodeId of nodesIn(cluster.state.nodes))
+    if (cluster.state.nodes[nodeId]!.isUnknown === true) lost.set(nodeId, { isNeeded: true });
   return lost;
 }
 
@@ -92,17 +94,18 @@ export function release(cluster: Cluster, nodeId: number, isFenced: boolean): vo
   }
 }
 
-function leave(cluster: Cluster, nodeId: number): void {
+function leave(cluster: Cluster, nodeId: number, isOnRing: boolean): void {
   const { state } = cluster;
   const node = state.nodes[nodeId]!;
   const isGraceful = cluster.isLeaving(nodeId);
-  // Without services there is no probe that would remember it.
-  if (!isGraceful && state.policyKey === '') node.isUnknown = true;
+  // It may be quorate too, as with `two_node`, and start any service that has no owner.
+  if (!isGraceful && !isOnRing) node.isUnknown = true;
   node.run = 0;
   delete node.presence;
   for (const record of cluster.records) {
     const { copies } = record;
-    if (record.tasks[nodeId]?.kind === 'probe' && record.owner === 0 && !isGraceful) copies[nodeId] ??= 'unknown';
+    const mayRun = node.isUnknown === true || (record.tasks[nodeId]?.kind === 'probe' && !isGraceful);
+    if (mayRun && record.owner === 0) copies[nodeId] ??= 'unknown';
     if (isGraceful && copies[nodeId] === 'failed') remove(copies, nodeId);
     dropTask(cluster, record, nodeId);
     reconsider(record);

@@ -23,6 +23,7 @@ export class Placement {
   private readonly releasing: readonly ServiceRecord[];
   /** Exclusive services need empty nodes, so the others are not spread. */
   private readonly packs: boolean;
+  private readonly isAnyProbing: boolean;
 
   constructor(private readonly cluster: Cluster) {
     const { records, participants, state } = cluster;
@@ -30,6 +31,7 @@ export class Placement {
     this.domains = new Map(state.policy.domains.map((domain) => [domain.name, domain]));
     this.releasing = records.filter(({ releasing }) => releasing !== undefined);
     this.packs = records.some(({ policy }) => policy.exclusive);
+    this.isAnyProbing = records.some(({ tasks }) => Object.values(tasks).some(({ kind }) => kind === 'probe'));
     for (const record of records) {
       this.add(record, record.owner);
       if (record.state === 'migrating') this.add(record, record.tasks[record.owner]?.target ?? 0);
@@ -125,7 +127,9 @@ export class Placement {
     if (lost !== undefined) return { code: 'fencing', text: `${cluster.nameOf(lost)} may run it, and is not fenced` };
     const release = this.releaseObstacle(record);
     if (release !== undefined) return release;
-    if (cluster.isProbing(record)) return brief('the nodes are finding out whether it runs');
+    // New services wait for each other, so that priorities and not the speed of probes decide their order.
+    if (cluster.isProbing(record) || (record.isNew === true && this.isAnyProbing))
+      return brief('the nodes are finding out what runs');
     if (holders.length > 0) {
       const text = `it may still run on ${cluster.nameOf(holders[0]!)}`;
       return { code: 'tryAgain', text, isBrief: holders[0]! in record.tasks };

@@ -15,9 +15,10 @@ export function schedule(cluster: Cluster): void {
     before = cluster.changes;
     pass = new Pass(cluster);
     const records = cluster.records.sort((a, b) => rankOf(a) - rankOf(b));
-    // Stops come first, because starts wait for those that are under way.
+    // Stops, probes and adoptions come first, because starts depend on them.
     for (const record of records) if (record.owner !== 0) pass.stepOwned(record);
     for (const record of records) pass.stepCopies(record);
+    if (cluster.changes !== before) continue;
     for (const record of records) if (record.owner === 0) pass.stepIdle(record);
   } while (cluster.changes !== before);
   for (const record of cluster.records) answerWaiter(cluster, pass.placement, record);
@@ -88,7 +89,7 @@ class Pass {
       if (record.isRemoved === true) return forget(cluster, record);
     }
     const state = idleStateOf(cluster, record);
-    if (state !== record.state) cluster.enter(record, state, record.reason);
+    if (state !== record.state) this.restore(record, state);
     if (state === 'disabled' || isFailed || record.held !== undefined || record.isRemoved === true) return;
     if (cluster.has(record, 'frozen') || placement.obstacle(record) !== undefined) return;
     const candidates = placement.candidates(record);
@@ -105,6 +106,18 @@ class Pass {
     if (candidates.length > 0) record.held = 'exhausted';
     delete record.plan;
     cluster.enter(record, 'stopped', record.reason, 'error');
+  }
+
+  /** The state follows from flags that a node has brought along, or from `autostart`. */
+  private restore(record: ServiceRecord, state: ServiceRecord['state']): void {
+    const { cluster } = this;
+    let { reason } = record;
+    if (state === 'disabled' && cluster.has(record, 'disabled')) reason = 'it was disabled earlier';
+    if (state === 'failed') {
+      record.lastOwner = cluster.flag(record, 'failed');
+      reason = `it has failed to stop on ${cluster.nameOf(record.lastOwner)} earlier`;
+    }
+    cluster.enter(record, state, reason);
   }
 
   private decideStop(record: ServiceRecord): void {

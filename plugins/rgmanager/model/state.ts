@@ -10,6 +10,8 @@ export interface Task {
   readonly kind: TaskKind;
   /** For `migrate`. */
   readonly target?: number;
+  /** For `start`: the configuration. An update that follows may have resources that are not free yet. */
+  readonly hash?: string;
 }
 
 /**
@@ -123,7 +125,7 @@ export interface NodeRecord {
   run: number;
   /** Missing until this run has introduced itself to this state. */
   presence?: Presence;
-  /** It has failed before it could say what it runs. */
+  /** It has left the ring without notice, and is not fenced yet. */
   isUnknown?: boolean;
   /** The last `flagsVersion` that it has written to its disk, or has failed to. */
   saved: number;

@@ -44,7 +44,11 @@ class ManagerRun extends ClusterRun {
 
   /** An update moves one resource between two services. */
   private get rm(): ClusterElement[] {
-    const limited = (name: string) => script(name, { __enforce_timeouts: '1' });
+    const timeouts = ['start', 'stop', 'status'].map((name) => element('action', { name, depth: '*', timeout: '4' }));
+    const limited = (name: string): ClusterElement => {
+      const [, attributes, actions] = script(name, { __enforce_timeouts: '1' });
+      return element('script', attributes, ...actions, ...timeouts);
+    };
     const moved = (isHere: boolean) => (isHere ? [limited('moved')] : []);
     return [
       domain({ ordered: '1', restricted: '1' }, 3, 2),
@@ -142,10 +146,18 @@ class ManagerRun extends ClusterRun {
       () => world.start(...nodeIds),
       () => (world.canFence = !world.canFence),
       () => world.resources.get(victim)!.delete(random.pick([...world.resources.get(victim)!])!),
+      () => this.update(),
       () => void world.ask({ action: 'freeze', service: name }, victim),
     ];
     random.pick(faults)!();
     for (const node of paused) if (!world.up.has(node)) paused.delete(node);
+  }
+
+  /** A host that is down may have resources that only the old configuration names. */
+  private update(): void {
+    if (this.world.up.size < this.nodeIds.length || this.paused.size > 0) return;
+    this.isMoved = !this.isMoved;
+    this.world.configure(this.rm);
   }
 
   private resume(): void {
