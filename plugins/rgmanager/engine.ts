@@ -1,4 +1,12 @@
-import { CLUSTER_DOCUMENT_KEY, LATER, ReplicatedEngine, assertFromNode, assertPrivileged, formatRingId, parseClusterDocument } from 'chorale/sdk/engine';
+import {
+  CLUSTER_DOCUMENT_KEY,
+  LATER,
+  ReplicatedEngine,
+  assertFromNode,
+  assertPrivileged,
+  formatRingId,
+  parseClusterDocument,
+} from 'chorale/sdk/engine';
 import type {
   Activation,
   Branch,

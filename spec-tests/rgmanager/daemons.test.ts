@@ -11,7 +11,6 @@ describe('rgmanager on real daemons', () => {
   const actions = (): string[] =>
     existsSync(fileOf('actions')) ? readFileSync(fileOf('actions'), 'utf8').trim().split('\n') : [];
 
-  /** Each node has its own path for the script, from which the script tells its node. */
   const configure = (version: number, more = ''): void => {
     writeClusterConf(cluster, {
       version,
@@ -56,7 +55,7 @@ echo "fence $node" >>${cluster.directory}/actions
 
   it('runs, updates, hands over and fails over a service', async () => {
     const next = async (...expected: string[]): Promise<void> => {
-      await eventually(() => actions().length >= expected.length, expected.join());
+      await eventually(expected.join(), () => actions().length >= expected.length);
       expect(actions()).to.deep.equal(expected);
       rmSync(fileOf('actions'));
     };
@@ -74,7 +73,7 @@ echo "fence $node" >>${cluster.directory}/actions
     await daemons[0]!.kill();
     await next('fence 1', 'start web on 2', 'start extra on 2');
     await cluster.start(1).isWith(cluster, [1, 2, 3]);
-    daemons[1]!.process.kill('SIGTERM');
+    daemons[1]!.child.kill('SIGTERM');
     await next('stop extra on 2', 'stop web on 2', 'start web on 1', 'start extra on 1');
     expect(await daemons[1]!.ended()).to.equal(0);
   });

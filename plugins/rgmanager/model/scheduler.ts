@@ -64,7 +64,9 @@ class Pass {
     const nodes = nodesIn(copies);
     if (nodes.length === 0) return;
     const isFrozen = cluster.has(record, 'frozen');
-    const found = nodes.filter((nodeId) => copies[nodeId] === 'running' || (isFrozen && copies[nodeId] === 'mixed'));
+    const running = nodes.filter((nodeId) => copies[nodeId] === 'running');
+    // An operator may be working on a frozen service, with only a part of it running.
+    const found = isFrozen && running.length === 0 ? nodes.filter((nodeId) => copies[nodeId] === 'mixed') : running;
     const mayAdopt = record.owner === 0 && found.length === 1 && this.mayAdopt(record, found[0]!);
     if (mayAdopt && !cluster.isProbing(record) && cluster.isReady(found[0]!)) return this.adopt(record, found[0]!);
     if (isFrozen) return;

@@ -33,6 +33,7 @@ export interface Mutation {
     | 'cman'
     | 'votes'
     | 'fence'
+    | 'rgmanager'
     | 'watchdog'
     | 'trees'
     | 'clustermap'

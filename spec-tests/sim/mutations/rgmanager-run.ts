@@ -32,6 +32,8 @@ class ManagerRun extends ClusterRun {
   private readonly held = new Set<string>();
   private isCalm = true;
   private isMoved = false;
+  /** Nothing has failed yet. */
+  private isFresh = true;
 
   constructor(seed: number) {
     super();
@@ -52,9 +54,9 @@ class ManagerRun extends ClusterRun {
     const moved = (isHere: boolean) => (isHere ? [limited('moved')] : []);
     return [
       domain({ ordered: '1', restricted: '1' }, 3, 2),
+      service('app', { depend: 'service:db' }, limited('app')),
       service('web', { max_restarts: '1', restart_expire_time: '60' }, limited('web'), ...moved(!this.isMoved)),
       service('db', { domain: 'd', recovery: 'relocate' }, limited('db'), ...moved(this.isMoved)),
-      service('app', { depend: 'service:db' }, limited('app')),
       element('vm', { name: 'guest', xmlfile: '/etc/guest.xml' }),
     ];
   }
@@ -63,8 +65,12 @@ class ManagerRun extends ClusterRun {
     const { world, random } = this;
     world.start(...this.nodeIds);
     await this.repair();
-    await random.pick([this.loseQuorum, this.updateCalmly, this.holdOverRestart, this.failStop])!.call(this);
-    await this.repair();
+    this.isFresh = false;
+    for (const scene of [this.updateCalmly, this.failStop, this.holdOverRestart, this.loseQuorum, this.killOwner]) {
+      if (random.chance(0.4)) continue;
+      await scene.call(this);
+      await this.repair();
+    }
     for (let fault = 0; fault < FAULTS && world.duplicates.length === 0; fault++) {
       this.isCalm = false;
       this.fault();
@@ -87,15 +93,23 @@ class ManagerRun extends ClusterRun {
     if (world.resources.get(3)!.size > 0) this.violate(QUORUM, `node 3 runs ${[...world.resources.get(3)!]}`);
   }
 
+  private async killOwner(): Promise<void> {
+    this.world.killDaemon(this.world.status('db')!.owner!);
+    await this.cluster.run(4000);
+  }
+
   private async updateCalmly(): Promise<void> {
     const { world } = this;
     const before = world.actions.length;
+    const { behaviour } = world;
+    world.behaviour = ({ action }) => (action === 'stop' ? { afterMs: 50 } : 'works');
     this.isMoved = !this.isMoved;
     world.configure(this.rm, [1], 100);
     await this.cluster.run(300);
     if (world.actions.length > before) this.violate(UPDATE, `before all nodes had it: ${world.actions.at(-1)}`);
     world.configure(this.rm, [...this.nodeIds], 100);
     await world.settle();
+    world.behaviour = behaviour;
     const actions = world.actions.slice(before);
     if (actions.length !== 2 || !actions.every((one) => one.includes('moved'))) this.violate(UPDATE, actions.join());
   }
@@ -107,8 +121,12 @@ class ManagerRun extends ClusterRun {
     this.held.add(name);
     const hasPower = random.chance(0.5);
     for (const node of nodeIds) world[hasPower ? 'killDaemon' : 'powerOff'](node);
+    const { behaviour } = world;
+    world.behaviour = (call) => (call.action === 'probe' ? { afterMs: 1 + random.below(200) } : behaviour(call));
     world.start(...nodeIds);
     await world.settle();
+    await this.cluster.run(500);
+    world.behaviour = behaviour;
   }
 
   private async failStop(): Promise<void> {
@@ -199,6 +217,8 @@ class ManagerRun extends ClusterRun {
   private called({ action, id, node, at }: Call): Behaviour {
     const text = `${id} starts on node ${node} at ${Math.round(at)} ms`;
     if (action === 'start' && this.held.has(id.replace('script:', 'service:'))) this.violate(FLAGS, text);
+    if (action === 'start' && id === 'script:app' && this.isFresh && this.world.nodesWith('script:db').length === 0)
+      this.violate(PLACE, `${text}, before its dependency`);
     if (action === 'start' && id === 'script:db' && node !== 2 && node !== 3) this.violate(PLACE, text);
     if (this.isCalm || !this.random.chance(action === 'status' ? 0.03 : 0.2)) return 'works';
     const behaviour = this.random.pick(FAULTY)!;

@@ -6,6 +6,7 @@ import { cmanMutations } from './catalog/cman.js';
 import { durableMutations } from './catalog/durable.js';
 import { storageMutations } from './catalog/storage.js';
 import { failoverMutations } from './catalog/failover.js';
+import { managerMutations } from './catalog/rgmanager.js';
 import { fenceMutations } from './catalog/fence.js';
 import { linkMutations } from './catalog/links.js';
 import { managementMutations } from './catalog/management.js';
@@ -34,6 +35,7 @@ export const mutations: readonly Mutation[] = [
   ...applicationMutations,
   ...cmanMutations,
   ...fenceMutations,
+  ...managerMutations,
   ...resourceTreeMutations,
   ...sessionMutations,
   ...clusterMapMutations,

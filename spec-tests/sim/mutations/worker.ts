@@ -32,6 +32,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   restarts: async (seed) => (await import('./restart-run.js')).runRestarts(seed),
   applications: async (seed) => (await import('./application-run.js')).runApplications(seed),
   cman: async (seed) => (await import('./cman-run.js')).runCman(seed),
+  rgmanager: async (seed) => (await import('./rgmanager-run.js')).runManager(seed),
   fence: async (seed) => (await import('./fence-run.js')).runFence(seed),
   watchdog: async (seed) => (await import('./watchdog-run.js')).runWatchdog(seed),
   trees: async () => (await import('./tree-run.js')).runTreeRules(),

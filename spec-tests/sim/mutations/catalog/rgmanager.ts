@@ -1,0 +1,110 @@
+import { mutationsOf } from '../mutation.js';
+import type { Mutation } from '../mutation.js';
+
+const mutation = mutationsOf('rgmanager', 'plugins/rgmanager', 'rgmanager', ['rgmanager: no resource runs on two']);
+const FLAGS = ['rgmanager: a disabled or frozen'];
+const PLACE = ['rgmanager: a service starts only where'];
+const UPDATE = ['rgmanager: an update changes only'];
+const END = ['rgmanager: every service runs'];
+
+/** Bugs in the resource manager. */
+export const managerMutations: readonly Mutation[] = [
+  mutation(
+    'does-not-wait',
+    "a lost node's services wait for its fencing",
+    'local/member.ts',
+    "fencing?.stateOf(nodeId) === 'fenced'",
+    '!isOnRing',
+  ),
+  mutation(
+    'fencing-optional',
+    'only the configuration can do without fencing',
+    'local/member.ts',
+    'isNeeded && !isOnRing && this.doesWithoutFencing',
+    'isNeeded && !isOnRing && fencing === undefined',
+  ),
+  mutation(
+    'ignores-quorum',
+    'a node that loses quorum stops its services',
+    'local/member.ts',
+    'if (!isLost && !isExcluded && !isLate) return;',
+    'if (!isExcluded) return;',
+    ['rgmanager: a node without quorum'],
+  ),
+  mutation(
+    'failed-stop-counts',
+    'a service that has failed to stop starts nowhere',
+    'model/transitions.ts',
+    'if (record.isForced === true) {',
+    'if (record.isForced !== undefined) {',
+  ),
+  mutation(
+    'starts-before-probes',
+    'nothing starts before all nodes have probed',
+    'model/placement.ts',
+    'cluster.isProbing(record) || (record.isNew === true && this.isAnyProbing)',
+    'record.needsProbe === true',
+  ),
+  mutation(
+    'flags-not-saved',
+    'disable and freeze survive a restart of all nodes',
+    'local/flag-store.ts',
+    'if (text !== this.text) this.store.save(',
+    "if (text === '') this.store.save(",
+    FLAGS,
+  ),
+  mutation(
+    'frozen-starts',
+    'a frozen service does not start',
+    'model/scheduler.ts',
+    "cluster.has(record, 'frozen') || placement.obstacle(record)",
+    'placement.obstacle(record)',
+    FLAGS,
+  ),
+  mutation(
+    'leaves-domain',
+    'a service stays in its restricted domain',
+    'model/placement.ts',
+    '?.restricted !== true ||',
+    '?.restricted !== undefined ||',
+    [...PLACE, ...END],
+  ),
+  mutation(
+    'ignores-dependency',
+    'a service starts after its dependency',
+    'model/placement.ts',
+    'return this.dependencyObstacle(record);',
+    'return record.isNew === true ? undefined : this.dependencyObstacle(record);',
+    PLACE,
+  ),
+  mutation(
+    'update-from-one-node',
+    'an update waits for all nodes',
+    'model/updates.ts',
+    'offers.every((offer)',
+    'offers.some((offer)',
+    UPDATE,
+  ),
+  mutation(
+    'update-starts-early',
+    'a resource stops in one service before it starts in another',
+    'model/scheduler.ts',
+    "update === 'startChanged' && !placement.releaseObstacle(record)",
+    "update === 'startChanged'",
+  ),
+  mutation(
+    'no-recovery',
+    'a failed service is recovered',
+    'model/transitions.ts',
+    "if (!cluster.has(record, 'frozen')) recover(",
+    "if (cluster.has(record, 'frozen')) recover(",
+    END,
+  ),
+  mutation(
+    'failed-start-not-stopped',
+    'a failed start is stopped before the next',
+    'model/transitions.ts',
+    "beginStop(cluster, record, `it has failed to start on ${node}: ${text}`, plan, 'error');",
+    'disown(cluster, record, text);',
+  ),
+];
