@@ -4,8 +4,8 @@ import type { Logger } from 'chorale/sdk/engine';
 import { flagOf } from '../configuration/findings.js';
 import type { Host } from '../configuration/load.js';
 import type { AgentCall, AgentResult, ResourceAgents } from '../node/types.js';
-import { checkLink } from './link.js';
-import { MAPPINGS, mappedPath } from './mappings.js';
+import { MAPPINGS, definitionsOf, mappedPath } from './mappings.js';
+import { checkLink, findFile } from './queries.js';
 
 /** An OCF agent needs a time limit, even where the configuration has none. */
 const ADVISED_TIMEOUT_MS = 60_000;
@@ -24,6 +24,21 @@ export class InstalledAgents implements ResourceAgents {
   }
 
   run(call: AgentCall, done: (result: AgentResult) => void): () => void {
+    const { agent, type, parameters } = call.resource;
+    const files = agent.kind === 'mapped' && type === 'vm' ? definitionsOf(parameters) : [];
+    if (files.length < 2) return this.runAgent(call, done);
+    let isKilled = false;
+    let { kill } = findFile(this.host.processes, files, (xmlfile = files[0]!) => {
+      if (isKilled) return done({ code: undefined, text: 'the search for its definition was killed' });
+      kill = this.runAgent({ ...call, resource: { ...call.resource, parameters: { ...parameters, xmlfile } } }, done);
+    });
+    return () => {
+      isKilled = true;
+      kill();
+    };
+  }
+
+  private runAgent(call: AgentCall, done: (result: AgentResult) => void): () => void {
     const { resource, action, isProbe } = call;
     const command = this.commandOf(call);
     if (command === undefined) {
@@ -86,7 +101,7 @@ export class InstalledAgents implements ResourceAgents {
     // Unlike the original agents, Filesystem knows nothing of a mount's other users.
     if (action === 'stop' && (call.references > 0 || flagOf(parameters['no_unmount']) === true)) return undefined;
     const mapping = MAPPINGS[type]!;
-    const translated = mapping.translate(parameters, call, this.host.files);
+    const translated = mapping.translate(parameters, call);
     const given = Object.entries(translated.parameters).filter(
       (entry): entry is [string, string] => entry[1] !== undefined,
     );

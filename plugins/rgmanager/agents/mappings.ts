@@ -1,9 +1,7 @@
-import type { Files } from 'chorale/sdk/engine';
 import { flagOf } from '../configuration/findings.js';
 import type { AgentCall } from '../node/types.js';
 
 type Values = Readonly<Record<string, string | undefined>>;
-type Listing = Pick<Files, 'list'>;
 
 /** A call of one of the agents in Debian's resource-agents. */
 export interface Translation {
@@ -15,7 +13,7 @@ export interface Translation {
 interface Mapping {
   /** Of the provider `heartbeat`. */
   readonly agent: string;
-  readonly translate: (values: Values, call: AgentCall, files: Listing) => Translation;
+  readonly translate: (values: Values, call: AgentCall) => Translation;
 }
 
 const LIBVIRT_DIRECTORY = '/etc/libvirt/qemu';
@@ -76,7 +74,7 @@ function volume(values: Values): Translation {
   return { parameters: { vgname, lvname, vg_access_mode: mode.toLowerCase() } };
 }
 
-function machine(values: Values, { depth, target }: AgentCall, files: Listing): Translation {
+function machine(values: Values, { depth, target }: AgentCall): Translation {
   const given = (name: string): string | undefined => (values[name] === 'auto' ? undefined : values[name]);
   const pairs = values['migration_mapping']?.split(',').map((pair) => pair.trim().split(/:(.*)/)) ?? [];
   const host = pairs.find(([node]) => node === target)?.[1] ?? target;
@@ -85,7 +83,7 @@ function machine(values: Values, { depth, target }: AgentCall, files: Listing): 
   const uri = given('migration_uri');
   return {
     parameters: {
-      config: definitionOf(values, files),
+      config: definitionsOf(values)[0],
       hypervisor: given('hypervisor_uri') ?? { qemu: 'qemu:///system', xen: 'xen:///' }[given('hypervisor') ?? ''],
       snapshot: values['snapshot'],
       monitor_scripts: depth >= READ_DEPTH ? values['status_program'] : undefined,
@@ -103,13 +101,9 @@ function machine(values: Values, { depth, target }: AgentCall, files: Listing): 
   };
 }
 
-/** The libvirt definition of a machine: `xmlfile`, or the first in the directories of `path`, or libvirt's own. */
-function definitionOf({ name, xmlfile, path }: Values, files: Listing): string {
-  if (xmlfile !== undefined) return xmlfile;
-  const directories = path?.split(':') ?? [];
-  for (const directory of directories) {
-    const file = [`${name}.xml`, name!].find((one) => files.list?.(directory).includes(one));
-    if (file !== undefined) return `${directory}/${file}`;
-  }
-  return `${LIBVIRT_DIRECTORY}/${name}.xml`;
+/** The files that can be the libvirt definition of a machine, in order of preference. */
+export function definitionsOf({ name, xmlfile, path }: Values): string[] {
+  if (xmlfile !== undefined) return [xmlfile];
+  const files = path?.split(':').flatMap((directory) => [`${directory}/${name}.xml`, `${directory}/${name}`]) ?? [];
+  return [...files, `${LIBVIRT_DIRECTORY}/${name}.xml`];
 }

@@ -1,7 +1,7 @@
 import { childrenOf } from 'chorale/sdk/engine';
 import type { ClusterElement } from 'chorale/sdk/engine';
 import { checkParameters } from '../agents/validation.js';
-import { quoted, suggestion } from './findings.js';
+import { quoted } from './findings.js';
 import type { Findings } from './findings.js';
 import { POLICY_ATTRIBUTES, typeKeyOf } from './resource-type.js';
 import type { ResourceType, ResourceTypes } from './resource-type.js';
@@ -55,10 +55,7 @@ export class Definitions {
           this.findings.warn(element, `the attribute ${name} is ignored beside ref: set it in <resources>`);
       return definition;
     }
-    const names = [...this.globals.keys()].flatMap((one) =>
-      one.startsWith(`${type}:`) ? one.slice(type.length + 1) : [],
-    );
-    const hint = suggestion(ref, names) || ': define it there, or correct the reference';
+    const hint = this.findings.suggest(id, this.globals.keys()) || ': define it there, or correct the reference';
     return this.findings.error(element, `<resources> has no ${type} ${quoted(ref)}${hint}`);
   }
 
@@ -83,7 +80,8 @@ export class Definitions {
     const { findings } = this;
     const [name, attributes] = element;
     const key = typeKeyOf(element);
-    const type = this.types.get(key) ?? `no agent is known for ${quoted(key)}${suggestion(key, this.types.keys())}`;
+    const type =
+      this.types.get(key) ?? `no agent is known for ${quoted(key)}${findings.suggest(key, this.types.keys())}`;
     if (typeof type === 'string') return findings.error(element, type);
     const errors = findings.errorCount;
     const defaults = this.defaults.get(key);

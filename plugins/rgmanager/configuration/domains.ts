@@ -1,6 +1,5 @@
 import { childrenOf } from 'chorale/sdk/engine';
 import type { ClusterElement } from 'chorale/sdk/engine';
-import { suggestion } from './findings.js';
 import type { Findings } from './findings.js';
 import type { FailoverDomain } from './types.js';
 
@@ -33,7 +32,7 @@ function domainOf(element: ClusterElement, nodeIds: ReadonlyMap<string, number>,
     if (nodeId === undefined)
       findings.warn(
         member,
-        `it is ignored, because <clusternodes> has no such node${suggestion(name, nodeIds.keys())}`,
+        `it is ignored, because <clusternodes> has no such node${findings.suggest(name, nodeIds.keys())}`,
       );
     else if (members.has(name)) findings.warn(member, 'it is ignored, because the domain already has this node');
     else members.set(name, { nodeId, name, priority: ordered ? priority : 0 });

@@ -6,11 +6,14 @@ import type { Problem } from './types.js';
 const SECONDS_OF: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400, w: 604_800, y: 31_536_000 };
 const MAX_QUOTED_LENGTH = 80;
 const MAX_TIME_LENGTH = 40;
+/** Each search for a similar name can read all names of the file. */
+const MAX_SUGGESTIONS = 50;
 
 /** Collects the problems of a configuration, and reads attribute values that can have one. */
 export class Findings {
   /** Counts repetitions too, so that a caller can tell whether a step has failed. */
   errorCount = 0;
+  private suggestions = 0;
   private readonly lines = new Map<ClusterElement, number>();
   private readonly found = { errors: new Map<string, Problem>(), warnings: new Map<string, Problem>() };
 
@@ -43,6 +46,11 @@ export class Findings {
   warn(element: ClusterElement, text: string): undefined {
     this.add('warnings', element, text);
     return undefined;
+  }
+
+  /** As `suggestion`, for a list that grows with the file. */
+  suggest(word: string, known: Iterable<string>): string {
+    return this.suggestions++ < MAX_SUGGESTIONS ? suggestion(word, known) : '';
   }
 
   /** Warns of the attributes that have no effect. It quotes no value, which could be a password under a misspelled name. */

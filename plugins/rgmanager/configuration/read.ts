@@ -3,7 +3,7 @@ import type { ClusterElement } from 'chorale/sdk/engine';
 import { builtInTypes } from './built-in-types.js';
 import { Definitions } from './definitions.js';
 import { domainsOf } from './domains.js';
-import { Findings, quoted, suggestion } from './findings.js';
+import { Findings, quoted } from './findings.js';
 import type { ResourceTypes } from './resource-type.js';
 import type { Source } from './source.js';
 import { Trees, limitOf } from './trees.js';
@@ -93,7 +93,7 @@ function serviceOf(place: Place, trees: Trees, domains: Domains, findings: Findi
   const [domainName = '', depend = ''] = [written['domain']?.trim(), written['depend']?.trim()];
   const domain = domains.get(domainName);
   if (domainName !== '' && !domains.has(domainName)) {
-    const hint = suggestion(domainName, domains.keys());
+    const hint = findings.suggest(domainName, domains.keys());
     findings.warn(element, `the failover domain ${quoted(domainName)} is not defined, so any node may run it${hint}`);
   }
   const restartLimit = limitOf(values, 'max_restarts', 'restart_expire_time');
@@ -143,7 +143,7 @@ function checkDependencies(
       else if (!byName.has(wanted) && !invalid.has(wanted))
         findings.error(
           element,
-          `it depends on ${quoted(wanted)}, which is not defined${suggestion(wanted, byName.keys())}`,
+          `it depends on ${quoted(wanted)}, which is not defined${findings.suggest(wanted, byName.keys())}`,
         );
       service = chain.has(wanted) ? undefined : byName.get(wanted);
     }
