@@ -18,6 +18,7 @@ const SLOW = [
   'spec-tests/fence/daemons.test.ts',
   'spec-tests/rgmanager/tree/debian-agents.test.ts',
   'spec-tests/rgmanager/{daemons,scale,seeds}.test.ts',
+  'spec-tests/rgmanager/commands.test.ts',
   'spec-tests/direct/peers.test.ts',
   'spec-tests/embedded/nodes.test.ts',
   'spec-tests/net/{native-loader,verbs,verbs-ring}.test.ts',

@@ -54,7 +54,7 @@ const { EPERM, ENOENT, EBUSY, EINVAL, ENOTCONN, ETIMEDOUT, EALREADY, EADDRINUSE 
 const MEANING = new Map<number, string>([
   [-EPERM, 'only root and the user of the daemon may do that'],
   [-ENOENT, 'there is no such node, or this one is not on a ring yet'],
-  [-EBUSY, 'a program has refused, or the node is busy: try again'],
+  [-EBUSY, 'a program or the resource manager has refused, or the node is busy: see the log, and try again'],
   [-EINVAL, 'the value is invalid, or the operation is not possible now'],
   [-EADDRINUSE, 'another program has this port'],
   [-ENOTCONN, 'that node is not a member'],

@@ -145,6 +145,17 @@ describe('cluster.conf: the node', () => {
     expect(await entry(text, 'logging.logging_daemon.fenced.debug')).to.equal('on');
   });
 
+  it("gives the resource manager rgmanager's settings, the most specific ones last", async () => {
+    const targetsOf = async (logging: string) => {
+      const more = `<service name="chorale/rgmanager"/><rm log_level="3" log_facility="local6"/>${logging}`;
+      return (await loadCluster(clusterConf(more))).config.logging.subsystems.get('RGMANAGER');
+    };
+    expect(await targetsOf('')).to.include({ syslogPriority: 'error', syslogFacility: 'local6' });
+    const daemon = '<logging_daemon name="rgmanager" logfile="/tmp/rm" syslog_facility="local2"/>';
+    const targets = await targetsOf(`<logging syslog_priority="notice" to_logfile="yes">${daemon}</logging>`);
+    expect(targets).to.include({ syslogPriority: 'notice', syslogFacility: 'local2', logfile: '/tmp/rm' });
+  });
+
   it('lets users in, and loads service engines', async () => {
     const more =
       '<uidgid uid="7"/><uidgid gid="9"/><service name="openais_lck" ver="0"/><service name="corosync_quorum"/>';

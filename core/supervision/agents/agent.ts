@@ -1,7 +1,7 @@
 /** Where Debian's resource-agents are installed. */
 export const OCF_ROOT = '/usr/lib/ocf';
 
-/** What controls a resource. */
+/** The program or unit that controls a resource. */
 export type ResourceAgent =
   /** An OCF agent. `root` is its OCF_ROOT. */
   | { readonly kind: 'ocf'; readonly path: string; readonly root: string }

@@ -7,7 +7,7 @@ export const AGENT_KEYS = ['agent', 'parameters', 'monitorInterval', 'monitorTim
 const NOT_WITH_AGENT = ['command', 'instantiate', 'terminate', 'cleanup', 'user', 'directory', 'openFiles'];
 const PARAMETER_NAME = /^[\w-]+$/;
 
-/** What an agent adds to a component's configuration; nothing if it has none. */
+/** The settings that an agent adds to a component's configuration; none if it has no agent. */
 export function agentSettings(
   component: Readonly<Record<string, unknown>>,
   entries: readonly Entry[],

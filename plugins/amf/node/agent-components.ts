@@ -14,7 +14,7 @@ type Dependencies = Pick<SupervisorDependencies, 'clock' | 'log' | 'processes' |
 /** This node's components that an agent controls. */
 export class AgentComponents {
   private readonly runner: AgentRunner;
-  /** Those that may be active here, in the order of their starts. */
+  /** The resources that may be active here, in the order of their starts. */
   private readonly resources = new Map<string, AgentResource>();
   private readonly retries = new Set<Timer>();
 

@@ -3,7 +3,6 @@ import type { Style } from 'chorale/sdk/cli';
 import { nodeNameOf, placeText, stateText } from '../service-text.js';
 import type { Explanation, ManagerEvent, ManagerStatus, Preview, ServiceStatus } from '../types.js';
 
-const columns = (...titles: string[]) => titles.map((title) => ({ title }));
 const timeText = (timeMs: number): string => (timeMs > 0 ? new Date(timeMs).toLocaleString('sv-SE') : '-');
 const marked = (mark: string, texts: readonly string[]): string[] => texts.map((text) => `${mark} ${printable(text)}`);
 
@@ -37,15 +36,14 @@ export function statusText(status: ManagerStatus, style: Style): string {
   });
   const notes = [
     ...(status.quorate ? [] : ['this node has no quorum: it runs no service, and the states below may be outdated']),
-    ...(status.locked ? ['no service starts until "chorale rgmanager unlock"'] : []),
     ...status.warnings,
   ];
   return joined(
     marked(style.yellow('!'), notes),
-    tableLines(columns('node', 'id', 'state'), nodes, style),
+    tableLines(['node', 'id', 'state'], nodes, style),
     services.length === 0
       ? ['no service is configured: add one to <rm> in cluster.conf']
-      : tableLines(columns('service', 'state', 'owner (last)', 'restarts', 'since', 'reason'), services, style),
+      : tableLines(['service', 'state', 'owner (last)', 'restarts', 'since', 'reason'], services, style),
   );
 }
 
@@ -69,7 +67,7 @@ export function explanationText({ service, nodes, history }: Explanation, status
   ]);
   return joined(
     fieldLines(fields, style),
-    tableLines(columns('node', 'may run it', 'reason'), rows, style),
+    tableLines(['node', 'may run it', 'reason'], rows, style),
     history.map((event) => eventLine(event, style)),
   );
 }
