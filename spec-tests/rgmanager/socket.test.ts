@@ -3,7 +3,7 @@ import { silentLogger } from 'chorale/sdk';
 import { SimulatedSockets } from 'chorale/testing';
 import { monitoring } from '../../plugins/rgmanager/monitoring.js';
 import { ToolServer } from '../../plugins/rgmanager/socket/server.js';
-import type { Manager } from '../../plugins/rgmanager/types.js';
+import type { ManagerEngine } from '../../plugins/rgmanager/engine.js';
 import { EngineUser } from '../daemon/engine-user.js';
 import { ManagerCluster, domain, service } from './cluster.js';
 import { ACTION, replies, request } from './tool-messages.js';
@@ -15,7 +15,7 @@ const NOBODY = 65534;
 describe("the resource manager's socket and monitoring", () => {
   let hosts: ManagerCluster;
   let sockets: SimulatedSockets;
-  let manager: Manager;
+  let manager: ManagerEngine;
   beforeEach(async () => {
     hosts = new ManagerCluster({ rm: [domain({ ordered: '1' }, 1, 2, 3), service('web', { domain: 'd' })] });
     hosts.start(1, 2, 3);
