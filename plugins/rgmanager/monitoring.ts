@@ -23,7 +23,7 @@ export const monitoring: PluginMonitoring<Manager & ServiceEngine> = {
   status: ({ status, history }) => ({
     fields: fieldsOf(status),
     warnings: status.warnings,
-    events: history.flatMap(notificationOf).slice(-MAX_EVENTS),
+    events: history.flatMap((event) => notificationOf(event, status)).slice(-MAX_EVENTS),
   }),
   metrics: [
     {
@@ -80,9 +80,10 @@ function fieldsOf(status: ManagerStatus): Record<string, string> {
   return Object.fromEntries([['services', counts.join(', ')], ...fields(unusual.slice(0, MAX_FIELDS))]);
 }
 
-function notificationOf({ service, timeMs, text }: ManagerEvent): PluginEvent[] {
+function notificationOf({ service, timeMs }: ManagerEvent, status: ManagerStatus): PluginEvent[] {
   if (service === undefined || !NOTIFIED.includes(service.state)) return [];
-  const { name, state, owner, frozen, partial } = service;
+  const { name, state, owner, frozen, partial, reason } = service;
+  const text = owner === undefined ? reason : `on ${nodeNameOf(status, owner)}, because ${reason}`;
   const id = `${name} ${state} ${owner} ${frozen} ${partial} ${timeMs}`;
   return [{ id, state, timeMs, subject: name, text, ...(owner !== undefined && { nodeId: owner }) }];
 }

@@ -79,11 +79,13 @@ describe("Debian's resource agents under the shipped systemd unit", function () 
     before(async () => {
       const file = JSON.stringify({ applications: { shop: { nodes: ['n1', 'n2'], components: COMPONENTS } } });
       for (const host of IDS) await hosts.write(host, '/etc/corosync/amf.json', file);
-      await startWith(CLUSTER_CONF.replace(/<service name="chorale\/fence"\/>[^]*?manager"\/>/, '<service name="chorale/amf"/>'));
+      await startWith(
+        CLUSTER_CONF.replace(/<service name="chorale\/fence"\/>[^]*?manager"\/>/, '<service name="chorale/amf"/>'),
+      );
       await runsWeb(1);
     });
 
-    it("restarts a unit when its main process exits, long before the next check", async () => {
+    it('restarts a unit when its main process exits, long before the next check', async () => {
       await hosts.untilShown(1, 'chorale amf', 'fully assigned');
       await hosts.exec(1, 'systemctl kill --signal=KILL web');
       await hosts.untilShown(1, 'journalctl -t choraled', 'found the unit failed');

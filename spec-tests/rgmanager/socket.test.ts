@@ -40,7 +40,10 @@ describe("the resource manager's socket and monitoring", () => {
     expect(await act(RELOCATE, { nodeId: 2 })).to.deep.equal([['service:web', 0, 2]]);
     expect(await act(FREEZE)).to.deep.equal([['service:web', 0, 2]]);
     const seconds = Math.floor(manager.status.services[0]!.lastTransitionMs / 1000);
-    expect(await ask(request(STATUS), NOBODY)).to.deep.equal([['service:web', 112, 2, 1, 0, seconds, 1], [SUCCESS, 0]]);
+    expect(await ask(request(STATUS), NOBODY)).to.deep.equal([
+      ['service:web', 112, 2, 1, 0, seconds, 1],
+      [SUCCESS, 0],
+    ]);
     expect(await ask(request(STATUS_NODE))).to.deep.equal([...[1, 2, 3].map((id) => [STATUS_NODE, id]), [SUCCESS, 0]]);
     expect(await act(RELOCATE)).to.deep.equal([['service:web', -11, 2]]);
     expect(await act(ENABLE, { service: 'service:none' })).to.deep.equal([['service:none', -4, 0]]);

@@ -124,14 +124,13 @@ function addPreview(family: Command, context: CommandContext): void {
     .argument('<file>', 'the new cluster.conf')
     .action(async (file: string, json: JsonOption) => {
       const { readConfigurationFile } = await import('./read-file.js');
-      const { document, configuration } = await readConfigurationFile(file).catch((error: unknown) => {
+      const status = await query(context, (client) => client.status());
+      const { document, configuration } = await readConfigurationFile(file, status.nodeId).catch((error: unknown) => {
         throw new CommandError(CommandExit.FAILED, messageOf(error));
       });
       // The daemon's findings have no line numbers, so those of the file come first.
       const [errors, warnings] = [configuration.errors.map(problemText), configuration.warnings.map(problemText)];
-      const [status, planned] = await follow(context, (client) =>
-        Promise.all([client.status(), errors.length === 0 ? client.preview(document) : undefined]),
-      );
+      const planned = errors.length > 0 ? undefined : await follow(context, (client) => client.preview(document));
       const further = planned?.warnings.filter(
         (text) => !configuration.warnings.some((one) => text.endsWith(one.text)),
       );
