@@ -1,5 +1,8 @@
 import { silentLogger } from '../../core/base/logger.js';
 import { CpgClient } from '../../core/client/cpg/client.js';
+import type { Capabilities } from '../../core/host/capabilities.js';
+import type { ClientGate } from '../../core/host/client-hub.js';
+import type { Plugin } from '../../core/host/plugin.js';
 import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
 import { satelliteKey } from '../../core/satellites/link/keys.js';
 import { Satellite } from '../../core/satellites/satellite/satellite.js';
@@ -14,6 +17,7 @@ import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import { SimulatedLinks } from './simulated-links.js';
 import { VirtualClock } from '../../core/sim/virtual-clock.js';
+import type { VirtualStreams } from '../../core/sim/virtual-streams.js';
 import { quorumPlugins } from '../ais/quorum-plugins.js';
 import { EngineConnection } from '../support/engine-connection.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
@@ -36,61 +40,47 @@ interface SatelliteTraits extends Partial<SatelliteOptions> {
   readonly clockRate?: number;
 }
 
-/** Three ring nodes that take satellites, and satellites around them. */
-export class SatelliteCluster {
-  readonly cluster: SimulatedCluster;
+/** Satellites around the nodes of one ring, and what those nodes need to be parents. */
+export abstract class Satellites {
   readonly satellites = new Map<number, ClusterSatellite>();
-  private readonly random: Random;
-  private runs = 0;
   /** The ring nodes take each other for Chorale's; if not, for Corosync's. */
   hasChoraleAlone = true;
+  protected abstract readonly streams: VirtualStreams;
+  private readonly random: Random;
+  private runs = 0;
 
   constructor(
-    readonly nodes: readonly number[] = [1, 2, 3],
-    seed = 1,
-    times = TIMES,
+    readonly nodes: readonly number[],
+    seed: number,
+    private readonly times: LinkTimes,
   ) {
     this.random = new Random(seed, 'satellites');
-    const votes = new Map(nodes.map((nodeId) => [nodeId, 1]));
-    const rules = { master: MASTER, nodeIds: [[1000, 9999]] as const, refused: [], limit: 1000 };
-    this.cluster = new SimulatedCluster({
-      nodes,
-      seed,
-      parameters: QUICK_RING,
-      plugins: (nodeId) => [
-        ...quorumPlugins(nodeId, votes),
-        cpgPlugin(),
-        satellitesPlugin({
-          counted: true,
-          times: () => times,
-          isChorale: () => this.hasChoraleAlone,
-          clients: () => this.cluster.node(nodeId).clients,
-          address: `${hostOf(nodeId)}:${PORT}`,
-        }),
-      ],
-      capabilities: (nodeId) => ({
-        [SATELLITE_LINKS]: (user) =>
-          new SimulatedLinks(user, {
-            streams: this.cluster.streams,
-            cipher: sodiumCipher,
-            nodeId,
-            host: hostOf(nodeId),
-            port: PORT,
-            rules,
-          }),
-      }),
-    });
   }
 
-  async formed(): Promise<void> {
-    this.cluster.start();
-    await this.cluster.formed(...this.nodes);
+  protected pluginsOf(nodeId: number, clients: () => ClientGate): Plugin[] {
+    return [
+      ...quorumPlugins(nodeId, new Map(this.nodes.map((member) => [member, 1]))),
+      cpgPlugin(),
+      satellitesPlugin({
+        counted: true,
+        times: () => this.times,
+        isChorale: () => this.hasChoraleAlone,
+        clients,
+        address: `${hostOf(nodeId)}:${PORT}`,
+      }),
+    ];
+  }
+
+  protected capabilitiesOf(nodeId: number): Capabilities {
+    const rules = { master: MASTER, nodeIds: [[1000, 9999]] as const, refused: [], limit: 1000 };
+    const options = { cipher: sodiumCipher, nodeId, host: hostOf(nodeId), port: PORT, rules };
+    return { [SATELLITE_LINKS]: (user) => new SimulatedLinks(user, { streams: this.streams, ...options }) };
   }
 
   /** Starts a satellite; one that runs with this id dies without a word. `clockRate`: its milliseconds in one of virtual time. */
   satellite(nodeId: number, { clockRate = 1, ...options }: SatelliteTraits = {}): ClusterSatellite {
     this.satellites.get(nodeId)?.die();
-    const { streams } = this.cluster;
+    const { streams } = this;
     const words: { at: number; quorate: boolean; members: readonly number[] }[] = [];
     const log: string[] = [];
     const clock = new VirtualClock(streams.scheduler, clockRate);
@@ -114,7 +104,7 @@ export class SatelliteCluster {
       run: () => ++this.runs,
       parents: () => this.nodes.map((parent) => ({ host: hostOf(parent), port: PORT })),
       listener: {
-        cluster: (_ringId, members, _word, quorate) => words.push({ at: this.cluster.now, quorate, members }),
+        cluster: (_ringId, members, _word, quorate) => words.push({ at: streams.scheduler.now, quorate, members }),
         keys: () => undefined,
         moved: () => undefined,
         ordered: (entries) => entries.forEach((entry) => cpg.apply(entry)),
@@ -135,6 +125,29 @@ export class SatelliteCluster {
     const made = { satellite, words, log, cpg, program, die };
     this.satellites.set(nodeId, made);
     return made;
+  }
+}
+
+/** Three ring nodes that take satellites, and satellites around them. */
+export class SatelliteCluster extends Satellites {
+  readonly cluster: SimulatedCluster;
+  protected readonly streams: VirtualStreams;
+
+  constructor(nodes: readonly number[] = [1, 2, 3], seed = 1, times = TIMES) {
+    super(nodes, seed, times);
+    this.cluster = new SimulatedCluster({
+      nodes,
+      seed,
+      parameters: QUICK_RING,
+      plugins: (nodeId) => this.pluginsOf(nodeId, () => this.cluster.node(nodeId).clients),
+      capabilities: (nodeId) => this.capabilitiesOf(nodeId),
+    });
+    this.streams = this.cluster.streams;
+  }
+
+  async formed(): Promise<void> {
+    this.cluster.start();
+    await this.cluster.formed(...this.nodes);
   }
 
   /** What a ring node knows of all satellites. */

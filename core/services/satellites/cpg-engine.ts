@@ -187,7 +187,7 @@ export class SatelliteCpgEngine extends CpgEngine {
 
   /** The ring has removed a process that did not ask to leave. Libraries treat their own leave as final and would wait forever. */
   private expel(session: Session, group: Group): void {
-    const text = `process ${session.pid} was removed from group ${group.text}, as the cluster had declared this satellite gone; connect and join again`;
+    const text = `process ${session.pid} was removed from group ${group.text}, as the cluster had declared this satellite gone, or has lost the node that sent for it to a wide group; connect and join again`;
     this.log.log('warning', text);
     this.membership.disconnect(session);
     session.client.end?.(new CsError('ERR_LIBRARY', text));

@@ -120,7 +120,7 @@ export class SatelliteGroups implements OutsideNodes {
   compared(unheard: readonly number[], merged: boolean): void {
     const missed = new Set(merged ? unheard : []);
     const { table, rejoin } = this.outside;
-    rejoin(table.all.filter((process) => missed.has(process.nodeId) && !this.arrived.has(process)));
+    rejoin(table.local.filter((process) => missed.has(process.nodeId) && !this.arrived.has(process)));
     this.arrived.clear();
     this.tap.compared(unheard);
   }
@@ -229,10 +229,10 @@ export class SatelliteGroups implements OutsideNodes {
   changed(group: Group, joined: readonly Address[], left: readonly Address[]): void {
     this.limit.changed(group, joined, left);
     for (const { nodeId, pid, reason } of joined) {
-      if (reason === Reason.NODE_UP && !this.ringMembers.has(nodeId)) this.arrived.add(group.find(nodeId, pid)!);
+      if (reason === Reason.NODE_UP && !group.isWide && !this.ringMembers.has(nodeId)) this.arrived.add(group.find(nodeId, pid)!);
     }
     const before = this.followed.get(group);
-    const came = new Set(joined.map(({ nodeId }) => nodeId).filter((nodeId) => !this.ringMembers.has(nodeId)));
+    const came = new Set(joined.map(({ nodeId }) => nodeId).filter((nodeId) => this.isSatellite(nodeId, group)));
     if (before === undefined && came.size === 0) return;
     const satellites = before ?? new Set();
     this.followed.set(group, satellites);
@@ -254,10 +254,15 @@ export class SatelliteGroups implements OutsideNodes {
     if (satellites.size === 0) this.followed.delete(group);
   }
 
+  /** A wide group also has members on other rings. */
+  private isSatellite(nodeId: number, group: Group): boolean {
+    return !this.ringMembers.has(nodeId) && (!group.isWide || this.options.proxies().get(nodeId) !== undefined);
+  }
+
   /** Satellites may have joined groups before this node or this service started. */
   private findFollowedGroups(): void {
     for (const { nodeId, group } of this.outside.table.all) {
-      if (this.ringMembers.has(nodeId)) continue;
+      if (!this.isSatellite(nodeId, group)) continue;
       this.followed.set(group, (this.followed.get(group) ?? new Set()).add(nodeId));
     }
   }

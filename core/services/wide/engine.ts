@@ -70,6 +70,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
   private candidate: Candidate | undefined;
   /** This node's position until its first synchronization. No other node has it. */
   private readonly firstPosition: WidePosition;
+  private topicService: TopicService | undefined;
   private isSynchronized = false;
   /** The members that have been on every ring with this node since its last synchronization. */
   private stayed: readonly number[] = [];
@@ -160,7 +161,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
       (heard) => candidate.hear(heard),
       (event) => this.gateways.real?.backboneEvent(event),
     );
-    this.context.service?.<TopicService>('coordination')?.serveWide?.(this.programs);
+    this.offerTopics();
   }
 
   /** What this node has sent is dropped when it leaves, so it waits for that to come back. */
@@ -216,10 +217,11 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     this.backlog.reset(members.hellos);
     this.isSynchronized = true;
     this.uplink.resend();
-    this.programs.satellites.ringChanged([...members.hellos.keys()], this.stayed);
+    this.programs.satellites.ringChanged(this.stayed);
     this.stayed = [...members.hellos.keys()];
     this.gateways.real?.assess(true);
     this.follow();
+    this.offerTopics();
     this.quorumTimer.start(0);
   }
 
@@ -256,6 +258,8 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     if (!this.isSynchronized) return;
     const { ringId, runs, roles, reports } = this.members;
     this.gateways.follow({ ringId, members: runs, roles, own: reports.get(this.context.nodeId)! });
+    // Not a gateway if possible, whose failure nobody should notice.
+    this.programs.satellites.next = (runs.findLast(({ nodeId }) => !roles.gateways.includes(nodeId)) ?? runs.at(-1)!).nodeId;
     this.report();
     const ring = {
       ringId,
@@ -286,6 +290,13 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     if (!this.isSynchronized || text === this.reported) return;
     this.reported = text;
     this.outbox.send(Fn.REPORT, Report.encode(report));
+  }
+
+  /** A restart of that service is followed by a synchronization. */
+  private offerTopics(): void {
+    const service = this.context.service?.<TopicService>('coordination');
+    if (service !== this.topicService) service?.serveWide?.(this.programs);
+    this.topicService = service;
   }
 
   private readQuorum(): void {

@@ -54,7 +54,10 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
   stop(): void {
     this.isStopped = true;
     const reason = new CsError('ERR_LIBRARY', 'the service for wide groups has stopped; see the log of the daemon');
-    for (const { group, client } of this.cpg.membership.sessions) if (group?.isWide === true) client.end?.(reason);
+    const { membership } = this.cpg;
+    for (const { group, client } of membership.sessions) if (group?.isWide === true) client.end?.(reason);
+    const wide = membership.table.all.filter(({ group }) => group.isWide);
+    membership.removeAll(wide, Reason.NODE_DOWN);
   }
 
   isWide(name: Uint8Array): boolean {

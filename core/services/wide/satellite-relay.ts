@@ -28,12 +28,13 @@ interface Relayed {
 }
 
 /**
- * Satellites in wide groups. The ring orders a satellite's messages once, whichever parent it has. One member, the highest at the time
- * of a process's join, then sends them up in its own batches. The process leaves with that member, and its satellite disconnects it.
+ * Satellites in wide groups. The ring orders a satellite's messages once, whichever parent it has. One member, chosen when
+ * the process joins, then sends them up in its own batches. The process leaves with that member, and its satellite disconnects it.
  */
 export class SatelliteRelay {
   private readonly processes = new Map<string, Relayed>();
-  private highest = 0;
+  /** The relay of the processes that join now. All members set it alike. */
+  next = 0;
 
   constructor(
     private readonly nodeId: number,
@@ -41,9 +42,8 @@ export class SatelliteRelay {
     private readonly log: Logger,
   ) {}
 
-  /** `stayed` are the members that come from this node's previous ring. Both lists are in ascending order. */
-  ringChanged(members: readonly number[], stayed: readonly number[]): void {
-    this.highest = members.at(-1)!;
+  /** `stayed` are the members that come from this node's previous ring. They are in ascending order. */
+  ringChanged(stayed: readonly number[]): void {
     for (const process of this.processes.values()) {
       if (stayed.includes(process.relay)) continue;
       // The program would wait forever for a join that was lost with its relay.
@@ -62,7 +62,7 @@ export class SatelliteRelay {
     const process = this.processes.get(nameOf(subject));
     if (fn === RingFn.PROCJOIN) {
       if (process !== undefined) this.leave(process, Reason.NODE_DOWN);
-      this.join({ ...subject, relay: this.highest, hasJoined: false });
+      this.join({ ...subject, relay: this.next, hasJoined: false });
     } else if (fn === RingFn.PROCLEAVE) {
       if (process !== undefined) this.leave(process, message.u32(160));
     } else if (process?.relay === this.nodeId) this.multicast(process, fn, message);

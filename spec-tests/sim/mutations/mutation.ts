@@ -24,7 +24,7 @@ export interface Mutation {
    * (application-run.ts), `cman` (cman-run.ts), `votes` (cman-votes-run.ts), `clustermap`, `durablemap` and `upgrade`
    * (cluster-map-run.ts), `map` (map-run.ts), `durable` (durable-run.ts), `locks` (lock-run.ts), `satellites`
    * (cluster-map-run.ts), `map` (map-run.ts), `management` (management-run.ts), `durable` (durable-run.ts), `satellites`
-   * (satellite-run.ts), `groups` (group-run.ts), `slow` (slow-satellite-run.ts) or `events` (event-run.ts).
+   * (satellite-run.ts), `groups` (group-run.ts), `slow` (slow-satellite-run.ts), `rings` (rings-run.ts) or `events` (event-run.ts).
    */
   readonly runs?:
     | 'services'
@@ -47,6 +47,7 @@ export interface Mutation {
     | 'satellites'
     | 'groups'
     | 'slow'
+    | 'rings'
     | 'events';
   readonly change?: (plan: Plan) => Plan;
 }

@@ -100,7 +100,7 @@ export class RingsRun implements ServiceRunResult {
     // Messages are on their way at the moment of the fault.
     this.burst();
     await rings.run(random.uniform(0, 4));
-    switch (random.weighted({ kill: 3, upgrade: 2, cut: 4, split: 2 })) {
+    switch (random.weighted({ kill: 3, upgrade: 2, cut: 3, down: 1, split: 2 })) {
       case 'kill':
         this.kill(gateway);
         break;
@@ -109,6 +109,9 @@ export class RingsRun implements ServiceRunResult {
         break;
       case 'cut':
         rings.backbone.partition([gateway]);
+        break;
+      case 'down':
+        this.begin(rings.backbone, { kind: 'linkDown', nodes: rings.backbone.positionsOf([gateway]) });
         break;
       case 'split':
         this.disturbed.add(ring);
@@ -165,7 +168,10 @@ export class RingsRun implements ServiceRunResult {
   heal(): void {
     const { rings } = this;
     for (const segment of [...rings.rings.values(), rings.backbone]) segment.partition([]);
-    for (const [{ conditions }, fault] of this.faults.splice(0)) conditions.end(fault);
+    for (const [{ conditions, nodes }, fault] of this.faults.splice(0)) {
+      conditions.end(fault);
+      for (const node of nodes.values()) node.interfaceChanges(100);
+    }
     for (const nodeId of this.paused) rings.pause(nodeId, false);
     this.paused.clear();
     rings.start();
@@ -207,10 +213,14 @@ export class RingsRun implements ServiceRunResult {
   }
 
   private lose(segment: SimSegment): void {
-    const fault = { kind: 'loss', probability: this.random.logUniform(0.005, 0.1) } as const;
+    this.begin(segment, { kind: 'loss', probability: this.random.logUniform(0.005, 0.1) });
+  }
+
+  private begin(segment: SimSegment, fault: NetworkFault): void {
     this.disturbed.add(segment);
     this.faults.push([segment, fault]);
     segment.conditions.begin(fault);
+    for (const node of segment.nodes.values()) node.interfaceChanges(100);
   }
 
   /** A partition that may separate the gateways of several rings from each other. */

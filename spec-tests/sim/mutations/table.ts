@@ -19,6 +19,7 @@ import { satelliteGroupMutations } from './catalog/satellite-groups.js';
 import { satelliteMutations } from './catalog/satellites.js';
 import { serviceMutations } from './catalog/services.js';
 import { sessionMutations } from './catalog/sessions.js';
+import { wideMutations } from './catalog/wide.js';
 import { windowMutations } from './catalog/windows.js';
 import type { Mutation } from './mutation.js';
 
@@ -46,4 +47,5 @@ export const mutations: readonly Mutation[] = [
   ...managementMutations,
   ...satelliteMutations,
   ...satelliteGroupMutations,
+  ...wideMutations,
 ];

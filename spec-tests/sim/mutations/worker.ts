@@ -47,6 +47,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   locks: async (seed) => (await import('./lock-run.js')).runLocks(seed),
   satellites: async (seed) => (await import('./satellite-run.js')).runSatellites(seed),
   events: async (seed) => (await import('./event-run.js')).runEvents(seed),
+  rings: async (seed) => (await import('./rings-run.js')).runRings(seed),
   groups: async (seed) => (await import('./group-run.js')).runGroups(seed),
   slow: async (seed) => (await import('./slow-satellite-run.js')).runSlowSatellite(seed),
 };
