@@ -15,10 +15,10 @@ export const SERVICE_IDS = {
   fence: 40,
   rgmanager: 41,
   // Reserved
-  wideGroups: 42,
   durableFirst: 43,
   durableLast: 46,
   // Core services
+  wideGroups: 42,
   coordination: 43,
   management: 44,
   clustermap: 47,

@@ -38,6 +38,6 @@ export interface WideStatus {
   /** Counters since the daemon started. */
   readonly sent: number;
   readonly delivered: number;
-  /** How often this node entered the wide order anew, at its start or after it had lost its position. */
+  /** How often this node was admitted to the wide order: at its start, and after it had lost its position. */
   readonly admissions: number;
 }

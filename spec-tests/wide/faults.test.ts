@@ -5,7 +5,8 @@ import { times } from '../support/effort.js';
 describe('wide groups under random faults', function () {
   this.timeout(120_000);
 
-  for (let seed = 1; seed <= times(16) + 1; seed++) {
+  // Seed 237 merges a ring whose sides have ordered the same batches differently.
+  for (const seed of [237, ...Array.from({ length: times(16) }, (_, at) => at + 2)]) {
     it(`keep W1 to W7 with seed ${seed}`, async () => {
       expect((await runRings(seed)).violations).to.deep.equal([]);
     });

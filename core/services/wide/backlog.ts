@@ -18,12 +18,15 @@ export class Backlog {
   private senders = new Map<number, Sender>();
   private serial = 0;
 
-  /** The members of a new ring. They send their batches again, which fills in what this node lacks. */
-  reset(members: ReadonlyMap<number, { readonly run: number; readonly taken: number }>): void {
-    const before = this.senders;
+  /**
+   * Takes the members of a new ring, which then send their batches again. After a merge, only the order of those copies is common to
+   * all. Otherwise the old order stays, in which a lost gateway may have forwarded them.
+   */
+  reset(members: ReadonlyMap<number, { readonly run: number; readonly taken: number }>, isMerge: boolean): void {
+    const before = isMerge ? undefined : this.senders;
     this.senders = new Map();
     for (const [nodeId, { run, taken }] of members) {
-      const known = before.get(nodeId);
+      const known = before?.get(nodeId);
       this.senders.set(
         nodeId,
         known?.run === run && known.taken <= taken ? known : { run, taken, batches: new Fifo() },

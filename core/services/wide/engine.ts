@@ -164,7 +164,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     this.offerTopics();
   }
 
-  /** What this node has sent is dropped when it leaves, so it waits for that to come back. */
+  /** A node's batches are dropped when it leaves, so it waits for them to come back. */
   prepareStop(done: () => void): void {
     const { uplink } = this;
     const last = uplink.last;
@@ -214,7 +214,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     this.cohorts.reset(
       new Map([...members.hellos].map(([nodeId, { position }]) => [nodeId, decodePosition(position)])),
     );
-    this.backlog.reset(members.hellos);
+    this.backlog.reset(members.hellos, members.hellos.size > this.stayed.length);
     this.isSynchronized = true;
     this.uplink.resend();
     this.programs.satellites.ringChanged(this.stayed);

@@ -34,7 +34,7 @@ export interface GatewayRing {
   reportChanged(): void;
 }
 
-/** What the election asks of a gateway. */
+/** A gateway's tasks, by the election. */
 export interface Duties {
   /** The ring's members, or none if the ring follows another backbone ring. */
   readonly claimed: readonly NodeRun[];

@@ -2,7 +2,7 @@
 
 /** A node's senders wait while this much of what it has sent has not come back. */
 export const SEND_WINDOW_BYTES = 1 << 20;
-/** What a batch costs in memory beside its bytes. It counts towards the window. */
+/** The memory of a batch beside its bytes. It counts towards the window. */
 export const BATCH_COST = 256;
 /** Satellites cannot be held back by that window. Beyond this backlog, one that sends is removed from its group. */
 export const SATELLITE_BACKLOG_BYTES = 32 << 20;
@@ -11,7 +11,7 @@ export const MAX_NODE_PROCESSES = 1024;
 
 /** Longer messages travel in pieces, so that they do not delay a ring's other traffic. */
 export const PIECE_BYTES = 32 << 10;
-/** What a node has queued on its own ring at a time, and a gateway on the backbone. */
+/** The bytes that a node queues on its own ring at a time, and a gateway on the backbone. */
 export const RING_WINDOW_BYTES = 128 << 10;
 export const BACKBONE_WINDOW_BYTES = 1 << 20;
 

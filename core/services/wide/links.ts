@@ -3,7 +3,7 @@ import type { RingId } from '../../base/ring.js';
 /** The capability under which the node provides `RingLinks`. */
 export const RING_LINKS = 'ring links';
 
-/** What discovery has heard from the accepted nodes of other rings. */
+/** The accepted nodes of other rings, as discovery hears them. */
 export interface Heard {
   /** The number of other rings. A node that hears none does not become a gateway. */
   readonly rings: number;
@@ -28,7 +28,7 @@ export type BackboneEvent =
   /** The listener keeps `bytes`. */
   | { readonly kind: 'message'; readonly sender: number; readonly bytes: Uint8Array };
 
-/** What the wide service needs from outside its ring. All arguments are plain data, and no call invokes a listener before it returns. */
+/** The wide service's dependencies outside its ring. All arguments are plain data, and no call invokes a listener before it returns. */
 export interface RingLinks {
   /** Sets the listeners, once. `heard` is called when its value changes. */
   listen(heard: (heard: Heard) => void, backbone: (event: BackboneEvent) => void): void;

@@ -43,7 +43,7 @@ function readWideProcess(reader: protobuf.Reader, length: number): WideProcess {
   return message;
 }
 
-/** What the wide order knows of one node. */
+/** One node's part of the wide state. */
 export interface NodeRecord {
   nodeId: number;
   /** Random; it names one run of the node's daemon. */

@@ -2,7 +2,7 @@ import type { GatewayName, NodeRecord, Update } from './messages.proto.js';
 import { EntryKind, forEachEntry } from './wire.js';
 import type { Batch, Entry } from './wire.js';
 
-/** What the wide order decides. Each gateway has it at the end of its log, and each node at its own position. */
+/** The state that the wide order determines. Each gateway has it at the end of its log, and each node at its own position. */
 export class WideState {
   readonly nodes = new Map<number, NodeRecord>();
   gateways: readonly GatewayName[] = [];
