@@ -70,6 +70,16 @@ describe('wide groups', function () {
     expect([a, b].map(({ messages }) => messages.map(({ number }) => number))).to.deep.equal([[1, 2], [2]]);
   });
 
+  it('lose the members of a dead node as soon as its own ring has', async () => {
+    create();
+    await rings.connected();
+    const [far] = (await join('news', 13, 3)) as [Member];
+    rings.crash(3);
+    await rings.until(() => rings.node(1).members.length === 2, 'the new ring');
+    await rings.run(50);
+    expect(changesOf(far).at(-1)).to.equal('3 node down');
+  });
+
   it('go on among the nodes of a ring that has lost both gateways', async () => {
     create({ rings: { a: [1, 2, 3, 4], b: [11, 12] } });
     await rings.connected();
