@@ -33,7 +33,9 @@ describe('several rings in the simulator', function () {
       }
     });
     expect(violations).to.deep.equal([]);
-    expect(members.filter(({ isAlive, group, messages }) => isAlive && group !== 'local' && messages.length > 0)).to.have.length(300);
+    expect(
+      members.filter(({ isAlive, group, messages }) => isAlive && group !== 'local' && messages.length > 0),
+    ).to.have.length(300);
   });
 
   describe('with a sender that never pauses', () => {
@@ -50,7 +52,10 @@ describe('several rings in the simulator', function () {
 
     async function check(): Promise<void> {
       await rings.connected();
-      await rings.until(() => members.every(({ messages }) => messages.at(-1) === members[0]!.sent.at(-1)), 'the last message');
+      await rings.until(
+        () => members.every(({ messages }) => messages.at(-1) === members[0]!.sent.at(-1)),
+        'the last message',
+      );
       checkWideGroups(members, (property, text) => expect.fail(`${property}: ${text}`));
     }
 
@@ -87,7 +92,10 @@ describe('several rings in the simulator', function () {
       members[0]!.send();
       await check();
       for (const { changes } of members) {
-        expect(changes.slice(-2).map(({ left, joined }) => [...left, ...joined][0]!.reason)).to.deep.equal(['node down', 'node up']);
+        expect(changes.slice(-2).map(({ left, joined }) => [...left, ...joined][0]!.reason)).to.deep.equal([
+          'node down',
+          'node up',
+        ]);
       }
     });
   });

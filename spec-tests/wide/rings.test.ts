@@ -99,7 +99,8 @@ describe('wide groups', function () {
     create({ hasPromises: true });
     await rings.connected();
     const [sender, receiver] = [3, 13].map(
-      (nodeId) => new CpgClient(rings.node(nodeId).connect('cpg'), { clock: new VirtualClock(rings.scheduler, 1), pid: nodeId }),
+      (nodeId) =>
+        new CpgClient(rings.node(nodeId).connect('cpg'), { clock: new VirtualClock(rings.scheduler, 1), pid: nodeId }),
     ) as [CpgClient, CpgClient];
     const large = Uint8Array.from({ length: 1_100_000 }, (_, at) => at % 251);
     const got: Uint8Array[] = [];
@@ -140,7 +141,10 @@ describe('wide groups', function () {
     create({ rings: { a: [1] }, candidates: [] });
     await rings.connected();
     const members = Array.from({ length: MAX_NODE_PROCESSES + 1 }, (_, at) => new Member(rings, all, 1, `news${at}`));
-    expect(members.slice(-2).map(({ joinError }) => joinError)).to.deep.equal([CsErrorCode.OK, CsErrorCode.ERR_TOO_MANY_GROUPS]);
+    expect(members.slice(-2).map(({ joinError }) => joinError)).to.deep.equal([
+      CsErrorCode.OK,
+      CsErrorCode.ERR_TOO_MANY_GROUPS,
+    ]);
     expect(rings.lines.at(-1)).to.include('which is the limit');
     members[0]!.exit();
     expect(new Member(rings, all, 1, 'news').joinError).to.equal(CsErrorCode.OK);
@@ -149,7 +153,10 @@ describe('wide groups', function () {
   it('do not mix with the local group of a node that has none, or another list', async () => {
     create({
       rings: { a: [1, 2, 3, 4], b: [11, 12] },
-      plugins: (nodeId, options) => [cpgPlugin(), ...(nodeId === 3 ? [] : [widePlugin(nodeId === 4 ? { ...options, wide: ['news'] } : options)])],
+      plugins: (nodeId, options) => [
+        cpgPlugin(),
+        ...(nodeId === 3 ? [] : [widePlugin(nodeId === 4 ? { ...options, wide: ['news'] } : options)]),
+      ],
     });
     await rings.connected([1, 2, 11, 12]);
     const members = await join('news', 1, 3, 4, 11);
@@ -166,7 +173,11 @@ describe('wide groups', function () {
   it('tell which part of a split ring is quorate', async () => {
     const votes = (first: number) => new Map([0, 1, 2].map((at) => [first + at, 1]));
     create({
-      plugins: (nodeId, options) => [...quorumPlugins(nodeId, votes(nodeId < 10 ? 1 : 11)), cpgPlugin(), widePlugin(options)],
+      plugins: (nodeId, options) => [
+        ...quorumPlugins(nodeId, votes(nodeId < 10 ? 1 : 11)),
+        cpgPlugin(),
+        widePlugin(options),
+      ],
     });
     await rings.connected();
     rings.ringOf(1).partition([1]);

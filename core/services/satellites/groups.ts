@@ -229,7 +229,8 @@ export class SatelliteGroups implements OutsideNodes {
   changed(group: Group, joined: readonly Address[], left: readonly Address[]): void {
     this.limit.changed(group, joined, left);
     for (const { nodeId, pid, reason } of joined) {
-      if (reason === Reason.NODE_UP && !group.isWide && !this.ringMembers.has(nodeId)) this.arrived.add(group.find(nodeId, pid)!);
+      if (reason === Reason.NODE_UP && !group.isWide && !this.ringMembers.has(nodeId))
+        this.arrived.add(group.find(nodeId, pid)!);
     }
     const before = this.followed.get(group);
     const came = new Set(joined.map(({ nodeId }) => nodeId).filter((nodeId) => this.isSatellite(nodeId, group)));

@@ -259,7 +259,9 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     const { ringId, runs, roles, reports } = this.members;
     this.gateways.follow({ ringId, members: runs, roles, own: reports.get(this.context.nodeId)! });
     // Not a gateway if possible, whose failure nobody should notice.
-    this.programs.satellites.next = (runs.findLast(({ nodeId }) => !roles.gateways.includes(nodeId)) ?? runs.at(-1)!).nodeId;
+    this.programs.satellites.next = (
+      runs.findLast(({ nodeId }) => !roles.gateways.includes(nodeId)) ?? runs.at(-1)!
+    ).nodeId;
     this.report();
     const ring = {
       ringId,
