@@ -97,12 +97,12 @@ describe('fencing with real agents and daemons', () => {
         <fencedevices><fencedevice name="pdu" agent="${agent}"/></fencedevices>`,
     });
     const daemons = await cluster.formed();
-    // A daemon's process helper starts after the daemon, and this waits for it. The later victims fall right after a restart.
+    // A daemon's process helper starts after the daemon, and this waits for it.
     await Promise.all(IDS.map((id) => cluster.command(id, 'fence', 'check')));
     const times: number[] = [];
-    // The second victim is the master.
-    for (const id of [3, 1, 2]) {
-      const { log } = daemons[id % 3]!;
+    // The first victim is the master. The second falls while the master's process helper is still starting.
+    for (const id of [1, 3, 1]) {
+      const { log } = daemons[1]!;
       const seen = log.all.length;
       const killedMs = Date.now();
       await daemons[id - 1]!.kill();

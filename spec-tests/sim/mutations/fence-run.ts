@@ -228,7 +228,9 @@ class FenceRun extends ClusterRun {
         cluster.node(other.executor).status.ringId === status.ringId;
       if (world.switches.some(isRival)) this.violate(ONE_EXECUTOR, text);
     }
-    if (action === 'on' && this.random.chance(0.6)) return 'fails';
+    // A node's first attempts outlast startup fencing, so that only unfencing holds its work back.
+    const unfencings = world.runs.filter((one) => one.action === 'on' && one.executor === executor).length;
+    if (action === 'on' && (unfencings <= 3 || this.random.chance(0.6))) return 'fails';
     return this.isCalm ? 'works' : this.random.pick(BEHAVIOURS);
   }
 
