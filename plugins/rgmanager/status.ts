@@ -15,6 +15,7 @@ import type {
   ServiceChange,
   ServiceStatus,
 } from './types.js';
+import { warningsOf } from './warnings.js';
 
 /** What only this node knows. */
 export interface LocalView {
@@ -135,26 +136,4 @@ function currentStatusOf(
   if (held === 'exhausted') return { ...status, reason: `no node could start it; ${reason}. Enable it to try again` };
   if (!view.quorate) return { ...status, reason: 'this node is not quorate' };
   return { ...status, reason: (placement.obstacle(record) ?? placement.noNodeObstacle(record)).text };
-}
-
-function warningsOf(cluster: Cluster, view: LocalView): string[] {
-  const { state, records } = cluster;
-  const warnings: string[] = [];
-  if (view.obstacle !== undefined) warnings.push(`this node starts no service, because ${view.obstacle}`);
-  if (!view.hasFencing && !view.doesWithoutFencing)
-    warnings.push('the services of a failed node will not move: load chorale/fence, or set <rm fencing="no">');
-  for (const [nodeId, { isNeeded }] of lostNodes(cluster)) {
-    const remedy = view.members.includes(nodeId) ? 'loads chorale/rgmanager again' : 'is fenced or returns';
-    if (isNeeded) warnings.push(`the services of ${cluster.nameOf(nodeId)} wait until it ${remedy}`);
-  }
-  for (const nodeId of cluster.participants) {
-    const { error, hash, version } = { error: undefined, ...(state.nodes[nodeId]!.presence?.offer ?? state.policy) };
-    const subject = `configuration ${version} of ${cluster.nameOf(nodeId)}`;
-    if (error !== undefined) warnings.push(`${subject} is invalid: ${error}`);
-    else if (hash !== state.policy.hash) warnings.push(`${subject} is not in effect until all nodes have the same`);
-  }
-  for (const record of records.filter((one) => cluster.has(one, 'failed')))
-    warnings.push(`${record.policy.name} has failed to stop on ${cluster.nameOf(cluster.flag(record, 'failed'))}`);
-  if (state.isLocked) warnings.push('services are locked, and none starts');
-  return warnings;
 }

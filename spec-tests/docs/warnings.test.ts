@@ -14,6 +14,7 @@ const SOURCES = [
   'core/backbone/view.ts',
   'plugins/amf/warnings.ts',
   'plugins/fence/warnings.ts',
+  'plugins/rgmanager/warnings.ts',
   'core/replication/durable/status.ts',
   'core/monitoring/overview/plugin-views.ts',
   'core/totem/srp/receive-stall.ts',

@@ -2,6 +2,7 @@ import { AgentRunner } from 'chorale/sdk/agents';
 import type { ActionDone, Timer } from 'chorale/sdk/engine';
 import type { Component } from '../model/entities.js';
 import type { Order } from '../model/records.js';
+import { isSameJson } from '../reconfiguration.js';
 import { AgentResource } from './agent-resource.js';
 import type { SupervisorDependencies } from './supervisor.js';
 
@@ -31,6 +32,14 @@ export class AgentComponents {
   /** Has the next `stopAll` check these too: an earlier daemon may have left them active. */
   suspect(components: readonly Component[]): void {
     for (const one of components) if (one.configuration.agent !== undefined) this.resourceOf(one, {});
+  }
+
+  /** Takes over the settings that need no restart. */
+  refresh(component: Component): void {
+    const resource = this.resources.get(component.name);
+    if (resource === undefined || resource.component === component) return;
+    const isSame = isSameJson(resource.component.configuration.instantiate, component.configuration.instantiate);
+    if (isSame && component.configuration.agent !== undefined) resource.component = component;
   }
 
   carryOut(component: Component, { id, kind }: Order, environment: Record<string, string>, done: ActionDone): void {

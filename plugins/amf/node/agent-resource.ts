@@ -31,7 +31,8 @@ export class AgentResource {
   private readonly instance: string;
 
   constructor(
-    readonly component: Component,
+    /** Replaced when a new configuration changes only its timeouts. */
+    public component: Component,
     private readonly environment: Readonly<Record<string, string>>,
     private readonly dependencies: Dependencies,
   ) {

@@ -41,6 +41,7 @@ export class Supervisor {
   }
 
   update(component: Component): void {
+    this.agents.refresh(component);
     const { order } = component.state;
     if (order === undefined || component.unit.node.state.member !== this.dependencies.nodeId) return;
     if (this.begun.get(component.name) === order.id || !isOurs(component, order)) return;

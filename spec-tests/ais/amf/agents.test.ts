@@ -1,6 +1,8 @@
 import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';
+import { Random } from '../../../core/sim/random.js';
 import amfPlugin, { readConfiguration } from '../../../plugins/amf/index.js';
+import { times } from '../../support/effort.js';
 import { AisCluster } from '../cluster.js';
 import { libraries } from '../libraries.js';
 import { olderPlugin } from '../older.js';
@@ -59,7 +61,7 @@ async function threeNodes({ file = fileOf(), older, prepare }: Setup = {}) {
     return ais.settled(amf.load(text, 'new.json'));
   };
   await run(2000);
-  return { ais, first: machines.get(1)!, holders, run, kill, load };
+  return { ais, machines, first: machines.get(1)!, holders, run, kill, load };
 }
 
 describe('AMF components with an agent', () => {
@@ -133,6 +135,47 @@ describe('AMF components with an agent', () => {
     expect(holders()).to.deep.equal([]);
     expect(first.calls).to.include('stop a').and.not.include('stop b');
   });
+
+  it('take a new monitoring interval without a restart', async () => {
+    const { first, run, load } = await threeNodes();
+    await load(fileOf({ monitorInterval: 60_000 }));
+    await run(1000);
+    first.calls.length = 0;
+    await run(2000);
+    expect(first.calls).to.deep.equal([]);
+  });
+
+  for (let seed = 1; seed <= times(16); seed++) {
+    it(`are never active twice under random faults, and run in the end (seed ${seed})`, async () => {
+      const random = new Random(seed);
+      const prepare = (machine: AgentMachine): unknown => (machine.delayMs = () => random.pick([20, 200, 900]));
+      const { ais, machines, holders, run, kill } = await threeNodes({
+        file: fileOf({}, { takeoverDelay: 12_000 }),
+        prepare,
+      });
+      for (let round = 0; round < 6; round++) {
+        const id = random.pick([...holders(), ...NODES]);
+        const machine = machines.get(id)!;
+        const kind = random.pick(['kill', 'cut', 'crash', 'start'] as const);
+        if (kind === 'kill') kill(id);
+        if (kind === 'cut')
+          ais.cluster.partition(
+            [id],
+            NODES.filter((other) => other !== id),
+          );
+        if (kind === 'start')
+          machine.fault = (action) => (action === 'start' ? random.pick([1, 'hang'] as const) : undefined);
+        if (kind === 'crash' || kind === 'start') machine.active.clear();
+        await run(random.pick([100, 1000, 5000, 20_000]));
+        machine.fault = () => undefined;
+        ais.cluster.partition(NODES);
+        if (kind === 'kill') ais.cluster.start(id);
+        await run(random.pick([100, 3000]));
+      }
+      await run(30_000);
+      expect(holders()).to.have.length(1);
+    });
+  }
 
   it('are refused while a node of an earlier release is on the ring', async () => {
     const { ais, holders, load } = await threeNodes({ older: 3 });
