@@ -21,7 +21,7 @@ export class CoordinationWorker implements Worker {
   async measure(work: Work): Promise<Values> {
     if (work.kind !== 'coordination') throw new Error(`a ${work.kind} is not a coordination workload`);
     const options = ['--system', this.system, '--seconds', `${work.seconds}`, '--directory', this.directory];
-    const limit = ['timeout', `${Math.ceil(TIMEOUT_SECONDS + 4 * work.seconds)}`];
+    const limit = ['timeout', `${Math.ceil(TIMEOUT_SECONDS + 6 * work.seconds)}`];
     const child = this.hosts.spawn(1, [...limit, process.execPath, PROGRAM, ...options], ['ignore', 'pipe', 'pipe']);
     const [printed, complaints] = await Promise.all([text(child.stdout!), text(child.stderr!)]);
     if (printed === '') throw new Error(`${this.system} failed: ${complaints || 'it timed out'}`);

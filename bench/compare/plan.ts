@@ -273,7 +273,7 @@ function secondsOfWork(work: Work): number {
     case 'call':
       return 3 + 2 * work.seconds;
     case 'coordination':
-      return 2 + 4 * work.seconds;
+      return 2 + 6 * work.seconds;
     case 'first pings':
     case 'ping':
     case 'group ping':

@@ -12,7 +12,7 @@ const PROBE_MS = 20;
 
 type Call = (number: number) => Promise<unknown>;
 
-/** Runs each workload for `seconds`, from a client of a node that is not the leader. It ends by killing the leader. */
+/** Runs each workload for `seconds` to warm up, and then as long again, from a client of a node that is not the leader. It ends by killing the leader. */
 export async function measure(system: System, servers: Servers, seconds: number): Promise<Values> {
   const leader = await retried(() => system.leader());
   const client = await retried(async () => {
@@ -21,7 +21,10 @@ export async function measure(system: System, servers: Servers, seconds: number)
     return opened;
   });
   const put: Call = (number) => client.put(`k${number % KEYS}`, VALUE);
-  await rate(put, IN_FLIGHT / 4, seconds);
+  // Each workload has paths of its own that V8 must compile first, in the clients of all systems and in Chorale's daemons.
+  await rate(put, IN_FLIGHT, seconds);
+  if (client.lockCycle) await latency(client.lockCycle, seconds);
+  await latency(put, seconds);
   return {
     writeMicroseconds: await latency(put, seconds),
     writesPerSecond: await rate(put, IN_FLIGHT, seconds),
