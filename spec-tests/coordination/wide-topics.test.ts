@@ -1,5 +1,14 @@
 import { expect } from 'chai';
+import { connect } from 'chorale';
 import type { SimulatedCluster } from 'chorale/testing';
+import { IDLE_DISK } from '../../core/base/service-disk.js';
+import { SimulatedProgram } from '../../core/sim/program.js';
+import { Random } from '../../core/sim/random.js';
+import { SimulatedRings } from '../../core/sim/rings.js';
+import { VirtualClock } from '../../core/sim/virtual-clock.js';
+import { coordinationPlugin } from '../../core/services/coordination/index.js';
+import { cpgPlugin } from '../../core/services/cpg/index.js';
+import { widePlugin } from '../../core/services/wide/index.js';
 import type { WideTopicListener, WideTopics } from '../../core/services/wide/topics.js';
 import { failure, scenario } from './scenario.js';
 
@@ -35,6 +44,48 @@ class Backbone {
 }
 
 describe('wide topics', () => {
+  it('reach the subscribers on all rings in one order, also with 1 MiB, and other topics stay in their ring', async () => {
+    const rings = new SimulatedRings({
+      rings: { a: [1, 2], b: [3] },
+      wide: ['news*'],
+      plugins: (_, options) => [cpgPlugin(), coordinationPlugin(), widePlugin(options)],
+      capabilities: () => ({ disk: () => IDLE_DISK }),
+      hasPromises: true,
+    });
+    const clientOn = (node: number) => {
+      const clock = new VirtualClock(rings.scheduler, 1, (callback) => callback());
+      return connect(new SimulatedProgram((name) => rings.node(node).connect(name), clock, new Random(node)));
+    };
+    const seen: Record<string, unknown[]> = {};
+    const read = async (name: string, subscription: AsyncIterable<{ data: unknown }>): Promise<void> => {
+      for await (const { data } of subscription) (seen[name] ??= []).push(String(data).slice(0, 5));
+    };
+    const use = async (): Promise<void> => {
+      const clients = await Promise.all([2, 3].map(clientOn));
+      for (const client of clients) {
+        for (const name of ['news', 'sport']) {
+          const subscription = client.topic(name).subscribe();
+          void read(`${name} on ${client.nodeId}`, subscription);
+          await subscription.ready;
+        }
+      }
+      await clients[0]!.topic('sport').publish('near');
+      await Promise.all(clients.map((client) => client.topic('news').publish(client.nodeId)));
+      await clients[1]!.topic('news').publish('large'.padEnd(1 << 20));
+    };
+    try {
+      rings.start();
+      await rings.connected();
+      const used = use();
+      await rings.until(() => seen['news on 2']?.length === 3 && seen['news on 3']?.length === 3, 'the messages');
+      await used;
+      expect(seen['news on 2']).to.have.members(['2', '3', 'large']);
+      expect(seen).to.deep.equal({ 'sport on 2': ['near'], 'news on 2': seen['news on 3'], 'news on 3': seen['news on 2'] });
+    } finally {
+      rings.close();
+    }
+  });
+
   scenario('wait for the other rings, in order, and delay no local topic', async ({ cluster, one, two, sleep }) => {
     const backbone = new Backbone(cluster);
     const [wide, local] = [two.topic('wide').subscribe(), two.topic('local').subscribe()];
