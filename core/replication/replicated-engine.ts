@@ -5,7 +5,7 @@ import { MalformedMessage } from '../base/message-view.js';
 import type { Logger } from '../base/logger.js';
 import { DURABILITY } from '../host/durability.js';
 import type { Durability } from '../host/durability.js';
-import type { PluginContext, QuorumView } from '../host/plugin.js';
+import type { PluginContext } from '../host/plugin.js';
 import type { PluginMachine } from '../host/plugin-machine.js';
 import { RequestPostponed } from '../host/service-engine.js';
 import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../host/service-engine.js';
@@ -15,37 +15,27 @@ import { Guarantee } from '../base/ring.js';
 import type { MessageReceiver, RingId } from '../base/ring.js';
 import { SaError, SaErrorCode } from '../protocol/ais/error.js';
 import type { SaErrorName } from '../protocol/ais/error.js';
-import { EventWriter, callOf, partsOf, requestBody, viewed } from '../protocol/operations.js';
+import { callOf, requestBody, viewed } from '../protocol/operations.js';
 import type { Notice, Operation } from '../protocol/operations.js';
 import { bodyOf } from '../protocol/packet.js';
-import { CatchUp } from './catch-up.js';
 import { DURABLE, DurableMode, participantsOf } from './durable/mode.js';
 import type { EnginePort } from './durable/mode.js';
 import { EntryKind, u32At } from './durable/wire.js';
 import { refusalOf } from './engine-types.js';
-import type { Activation, EngineIdentity, OrderedContext, Refusal, ReplyTo } from './engine-types.js';
+import type { Activation, EngineIdentity, OrderedContext, ReplyTo } from './engine-types.js';
+import { Fn, OPERATION_BYTES, OperationField, operationOf } from './engine-wire.js';
 import { Expiries } from './expiries.js';
+import { LocalClients, NO_CALL } from './local-clients.js';
+import { MemoryMode } from './memory-mode.js';
+import type { MemoryPort } from './memory-mode.js';
 import { Expired, Gone } from './messages.proto.js';
 import { OwnerNames, nodeOfOwner, ownerId, runOfOwner } from './owner.js';
 import type { OwnerId } from './owner.js';
-import { encoded } from './snapshot-blocks.js';
 import type { SnapshotRecord } from './snapshot-blocks.js';
-import { StateTransfer } from './state-transfer.js';
-import type { Branch, Participant, TransferResult } from './state-transfer.js';
+import type { Branch, Participant } from './state-transfer.js';
 
+export { mayLive, speaksFor } from './authority.js';
 export type { Activation, EngineIdentity, OrderedContext, ReplyTo };
-
-/** Functions on the ring. Those of the durable mode follow. */
-const Fn = { OPERATION: 0, GONE: 1, EXPIRED: 2, HELLO: 3, CHUNK: 4 } as const;
-
-/** u32 operation, u32 call, u32 connection, u32 run, i64 time, all little-endian; the operation's request follows. */
-const OPERATION_BYTES = 24;
-
-/** The call number of an operation that no client waits for. No client's call counter gets this high, and no reply is sent. */
-const NO_CALL = 2 ** 32 - 1;
-
-/** Interval between log lines about a catch-up that is still running. */
-const PROGRESS_INTERVAL_MS = 5000;
 
 /** Returned by a handler that will answer later with `reply` or `refuse`. */
 export const LATER = Symbol('later');
@@ -94,31 +84,17 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected generation = 0;
 
   // Members with # cannot collide with those of subclasses that were written before they existed.
-  readonly #hostRing: ServiceRing;
-  private readonly quorum: QuorumView;
+  readonly #memory: MemoryMode<S>;
+  readonly #clients: LocalClients;
   private readonly run: number;
-  private readonly transfer: StateTransfer<S>;
-  readonly #catchUp: CatchUp;
   private readonly outbox: Outbox;
-  private readonly events = new EventWriter();
   private readonly ordered: (OrderedHandler | undefined)[] = [];
   /** Ids of the operations that are delivered safe. */
   readonly #safe = new Set<number>();
-  private readonly clients = new Map<OwnerId, Client>();
-  private readonly owners = new Map<Client, OwnerId>();
   private readonly ownerNames = new OwnerNames();
-  /** Clients of this node that other nodes know of. */
-  private readonly known = new Set<OwnerId>();
-  /** Runs of engines that have stopped since the last synchronization began, by node. */
-  private readonly stopped = new Map<number, number>();
   private readonly header = new Uint8Array(OPERATION_BYTES);
   private readonly headerData = new DataView(this.header.buffer);
   private sequence = 0;
-  #transferring = false;
-  #catchUpBegan = 0;
-  #progressLogged = 0;
-  /** The state may have changed since the engine started empty. */
-  private touched = false;
 
   constructor(context: PluginContext, identity: EngineIdentity, initial: S) {
     const { id, name, priority = 10, version = 0, generation = 0, catchUp = true } = identity;
@@ -127,29 +103,27 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.priority = priority;
     this.version = version;
     // For the service, synchronization lasts until it has caught up.
-    const synchronizing = (): boolean => context.ring.synchronizing || this.#catchUp.blocks;
+    const synchronizing = (): boolean => context.ring.synchronizing || this.#memory.catchUp.blocks;
     this.ring = withSynchronizing(context.ring, synchronizing);
-    this.#hostRing = context.ring;
     this.clock = context.clock;
     this.log = context.log;
     this.machine = context.machine;
     this.nodeId = context.nodeId;
-    this.quorum = context.quorum;
     this.run = newRun(context.entropy);
+    this.#clients = new LocalClients(this.nodeId, this.run);
     this.outbox = new Outbox(this.ring, true);
     this.expiries = new Expiries({
       clock: this.clock,
       rank: () => [...this.participants.keys()].indexOf(this.nodeId),
       announce: (key, stamp) => this.#originate('EXPIRED', Expired.encode({ key, stamp })),
     });
-    this.transfer = new StateTransfer(this.transferSource(generation, catchUp));
-    this.#catchUp = new CatchUp(context.ring, this.clock, this.transfer);
+    const memory = (this.#memory = new MemoryMode(context, this.#memoryPort(generation, catchUp)));
     this.messages = [
       (message, sender) => this.operationCame(bodyOf(message), sender),
       (message, sender) => this.gone(bodyOf(message), sender),
       (message) => this.expiredCame(Expired.decode(bodyOf(message))),
-      (message, sender) => this.transfer.hello(bodyOf(message), sender),
-      (message, sender) => this.#chunkCame(bodyOf(message), sender),
+      (message, sender) => memory.transfer.hello(bodyOf(message), sender),
+      (message, sender) => memory.chunkCame(bodyOf(message), sender),
     ];
     this.state = initial;
     if (identity.durable !== true) return;
@@ -245,7 +219,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.answer(operation.id, (owner, call, body) => {
       // A malformed request is refused here, so that it is never multicast.
       viewed(request, body);
-      const suffix = this.orderedRequestSuffix?.(this.clients.get(owner)!, operation.id);
+      const suffix = this.orderedRequestSuffix?.(this.#clients.byOwner.get(owner)!, operation.id);
       if (!this.send(operation, call, owner, suffix === undefined ? body : concat([body, suffix]))) {
         throw new SaError('ERR_TRY_AGAIN', 'the ring is busy');
       }
@@ -264,20 +238,17 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
   /** Answers a call, if its client is connected to this node. Each call is answered once. */
   protected reply<R>(to: ReplyTo, operation: Pick<Operation<unknown, R>, 'reply'>, reply: R): void {
-    const client = this.clients.get(to.owner);
-    if (client === undefined || to.call === NO_CALL) return;
-    client.event(this.events.completion(to.call, partsOf(operation.reply, reply)));
+    this.#clients.reply(to, operation.reply, reply);
   }
 
   /** Answers a call with an error and a readable cause, if its client is connected to this node. */
   protected refuse(to: ReplyTo, error: SaErrorName, cause = ''): void {
-    this.fail(to, { code: SaErrorCode[error], cause });
+    this.#clients.fail(to, { code: SaErrorCode[error], cause });
   }
 
   /** Sends a notice to a client, if it is connected to this node. */
   protected notify<B>(owner: OwnerId, what: Notice<B>, body: B): void {
-    const client = this.clients.get(owner);
-    if (client !== undefined) client.event(this.events.notice(what, body));
+    this.#clients.notify(owner, what, body);
   }
 
   /** Multicasts an ordered operation on this node's own behalf, as soon as possible. No reply is sent. */
@@ -296,37 +267,32 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
    * if nothing can be sent now, and the caller must retry later.
    */
   protected askFor<Q>(operation: Operation<Q, unknown>, request: Q, owner: OwnerId, call = NO_CALL): boolean {
-    const client = this.clients.get(owner);
-    if (client === undefined || this.ring.synchronizing) return false;
+    if (!this.#clients.byOwner.has(owner) || this.ring.synchronizing) return false;
     if (this[DURABLE]?.replica.requests.takesChanges === false) return false;
     return this.send(operation, call, owner, operation.request.encode(request));
   }
 
   /** Whether the client is connected to this node. */
   protected isLocal(owner: OwnerId): boolean {
-    return this.clients.has(owner);
+    return this.#clients.byOwner.has(owner);
   }
 
   /** The client, if it is connected to this node. */
   protected clientOf(owner: OwnerId): Client | undefined {
-    return this.clients.get(owner);
+    return this.#clients.byOwner.get(owner);
   }
 
   // Methods that the host calls
 
   clientConnected(client: Client): void {
-    const owner = ownerId(this.nodeId, this.run, client.id);
-    this.clients.set(owner, client);
-    this.owners.set(client, owner);
+    this.#clients.add(client);
   }
 
   clientDisconnected(client: Client): void {
-    const owner = this.owners.get(client);
+    const owner = this.#clients.remove(client);
     if (owner === undefined) return;
-    this.owners.delete(client);
-    this.clients.delete(owner);
     this.clientGone?.(owner);
-    if (this.known.delete(owner)) this.#originate('GONE', Gone.encode({ run: this.run, connection: client.id }));
+    if (this.#clients.known.delete(owner)) this.#originate('GONE', Gone.encode({ run: this.run, connection: client.id }));
   }
 
   stop(): void {
@@ -337,82 +303,30 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   get isTransferring(): boolean {
-    return this[DURABLE]?.replica.isRecovering ?? this.#transferring;
+    return this[DURABLE]?.replica.isRecovering ?? this.#memory.isTransferring;
   }
 
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
-    if (this[DURABLE] !== undefined) return this[DURABLE].replica.syncInit(members, ringId);
-    this.stopped.clear();
-    this.#transferring = true;
-    this.transfer.init(transitional, members, ringId);
+    if (this[DURABLE] === undefined) this.#memory.syncInit(transitional, members, ringId);
+    else this[DURABLE].replica.syncInit(members, ringId);
   }
 
   syncProcess(): boolean {
-    return this[DURABLE]?.replica.syncProcess() ?? this.transfer.process();
+    return this[DURABLE]?.replica.syncProcess() ?? this.#memory.transfer.process();
   }
 
   syncActivate(): void {
-    if (this[DURABLE] !== undefined) return this[DURABLE].replica.syncActivate();
-    if (!this.transfer.needsCatchUp) return this.#activate();
-    this.log.log(
-      'notice',
-      `Service ${this.name} transfers its state in the background; its requests wait until that is done`,
-    );
-    this.#catchUpBegan = this.#progressLogged = this.clock.now();
-    this.#catchUp.begin();
+    (this[DURABLE]?.replica ?? this.#memory).syncActivate();
   }
 
   syncAbort(): void {
-    if (this[DURABLE] === undefined) this.transfer.abort();
+    if (this[DURABLE] === undefined) this.#memory.transfer.abort();
   }
 
   /** Sends a message of the node itself, as soon as possible. */
   #originate(kind: 'OPERATION' | 'GONE' | 'EXPIRED', body: Uint8Array, guarantee?: Guarantee): void {
     if (this[DURABLE] === undefined) this.outbox.send(Fn[kind], body, guarantee);
     else this[DURABLE].propose(EntryKind[kind], body);
-  }
-
-  #chunkCame(message: Uint8Array, sender: number): void {
-    this.transfer.chunk(message, sender);
-    // After a transitional configuration, the next ring's transfer takes over.
-    if (!this.#catchUp.frozen || this.#hostRing.synchronizing) return;
-    const now = this.clock.now();
-    const { bytes, isCaughtUp } = this.transfer;
-    if (isCaughtUp || now - this.#progressLogged >= PROGRESS_INTERVAL_MS) {
-      this.#progressLogged = now;
-      const amount = `${Math.round(bytes / 1024)} KiB in ${((now - this.#catchUpBegan) / 1000).toFixed(1)} s`;
-      const verb = isCaughtUp ? 'has transferred' : 'is still transferring';
-      this.log.log('notice', `Service ${this.name} ${verb} its state: ${amount}`);
-    }
-    if (isCaughtUp) this.#activate();
-    else this.#catchUp.schedule();
-  }
-
-  #activate(): void {
-    const { ringId, members, branches, deadlines, own, sequence, generation, ...result }: TransferResult<S> =
-      this.transfer.activate();
-    this.#transferring = false;
-    this.#catchUp.end();
-    // An engine that stopped during the transfer had already sent its hello.
-    const participants = new Map([...result.participants].filter(([node, { run }]) => this.stopped.get(node) !== run));
-    const replaced = branches.length > 1 || (branches.length === 1 && own === undefined);
-    this.generation = generation;
-    this.touched ||= branches.length > 0;
-    if (branches.length > 1) this.state = result.merged ?? this.merge(branches);
-    else if (replaced) this.state = branches[0]!.state;
-    if (replaced) this.expiries.merge(deadlines);
-    this.sequence = sequence + 1;
-    const silent = [...this.participants.keys()].filter(
-      (node) => members.includes(node) && !result.participants.has(node),
-    );
-    if (silent.length > 0) {
-      this.log.log(
-        'warning',
-        `node ${silent.join(', ')} is on the ring but no longer runs service ${this.name}, so the resources of its clients are released: ` +
-          'see chorale status there',
-      );
-    }
-    this.#admit({ ringId, participants, merged: branches.length > 1, replaced });
   }
 
   #admit(activation: Activation): void {
@@ -432,15 +346,15 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.requests[id] = (client, message) => {
       const request = message.subarray(0, message.length);
       const call = callOf(request);
-      const owner = this.owners.get(client);
+      const owner = this.#clients.owners.get(client);
       if (owner === undefined) return;
-      if (this.#catchUp.blocks) throw new RequestPostponed();
+      if (this.#memory.catchUp.blocks) throw new RequestPostponed();
       try {
         this.allow?.(client, id);
         handle(owner, call, requestBody(request));
       } catch (thrown) {
         if (thrown instanceof RequestPostponed) throw thrown;
-        this.fail({ owner, call }, refusalOf(thrown));
+        this.#clients.fail({ owner, call }, refusalOf(thrown));
       }
     };
   }
@@ -449,40 +363,39 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     if (message.length < OPERATION_BYTES) throw new MalformedMessage('an operation without its header');
     const id = operationOf(message);
     if (this.ordered[id] === undefined) throw new MalformedMessage(`there is no operation ${id}`);
-    if (this.#catchUp.frozen) {
+    if (this.#memory.catchUp.frozen) {
       const guarantee = this.#safe.has(id) ? Guarantee.SAFE : Guarantee.AGREED;
-      if (sender === this.nodeId) this.#catchUp.skip(Fn.OPERATION, message, guarantee);
+      if (sender === this.nodeId) this.#memory.catchUp.skip(Fn.OPERATION, message, guarantee);
       return;
     }
     // An engine that has stopped may have had messages in flight.
-    if (this.participants.get(sender)?.run !== u32At(message, 12)) return;
-    this.touched = true;
-    this.transfer.noteQuorum();
+    if (this.participants.get(sender)?.run !== u32At(message, OperationField.RUN)) return;
+    this.#memory.changing();
     this.sequence++;
     this.#execute(message, sender);
   }
 
   #execute(message: Uint8Array, sender: number): void {
     const data = new DataView(message.buffer, message.byteOffset, message.byteLength);
-    const handler = this.ordered[data.getUint32(0, true)]!;
-    const call = data.getUint32(4, true);
-    const owner = this.ownerNames.of(sender, data.getUint32(12, true), data.getUint32(8, true));
+    const handler = this.ordered[data.getUint32(OperationField.ID, true)]!;
+    const call = data.getUint32(OperationField.CALL, true);
+    const owner = this.ownerNames.of(sender, data.getUint32(OperationField.RUN, true), data.getUint32(OperationField.CONNECTION, true));
     const { sequence } = this;
-    const context = { owner, call, node: sender, time: data.getBigInt64(16, true), sequence, revision: sequence };
+    const context = { owner, call, node: sender, time: data.getBigInt64(OperationField.TIME, true), sequence, revision: sequence };
     try {
       handler(message.subarray(OPERATION_BYTES), context);
     } catch (thrown) {
       // A committed entry cannot be dropped as malformed: it is refused, on all nodes alike.
       if (!(thrown instanceof SaError) && this[DURABLE] === undefined) throw thrown;
-      this.fail(context, refusalOf(thrown));
+      this.#clients.fail(context, refusalOf(thrown));
     }
   }
 
   private gone(message: Uint8Array, sender: number): void {
     const { run, connection } = Gone.decode(message);
-    if (connection === undefined) this.stopped.set(sender, run);
-    if (this.#catchUp.frozen) {
-      if (sender === this.nodeId && run === this.run) this.#catchUp.skip(Fn.GONE, message, Guarantee.AGREED);
+    if (connection === undefined) this.#memory.stopped.set(sender, run);
+    if (this.#memory.catchUp.frozen) {
+      if (sender === this.nodeId && run === this.run) this.#memory.catchUp.skip(Fn.GONE, message, Guarantee.AGREED);
       return;
     }
     if (this.participants.get(sender)?.run !== run) return;
@@ -500,7 +413,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
   private expiredCame({ key, stamp }: Expired): void {
     // The expiry is announced again until it has been handled.
-    if (this.#catchUp.frozen) return;
+    if (this.#memory.catchUp.frozen) return;
     this.sequence++;
     if (this.expiries.take(key, stamp)) this.expired?.(key, this.sequence);
   }
@@ -511,32 +424,23 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     owner: OwnerId,
     body: Uint8Array,
   ): boolean {
-    this.writeHeader(id, call, this.clients.get(owner)!.id);
+    this.writeHeader(id, call, this.#clients.byOwner.get(owner)!.id);
     if (this[DURABLE]?.volatile.has(id) === false) {
       this[DURABLE].replica.requests.change([this.header, body], { owner, call });
-      this.known.add(owner);
+      this.#clients.known.add(owner);
       return true;
     }
-    if (this[DURABLE] === undefined) this.known.add(owner);
+    if (this[DURABLE] === undefined) this.#clients.known.add(owner);
     return this.ring.multicast(Fn.OPERATION, [this.header, body], safe ? Guarantee.SAFE : Guarantee.AGREED);
   }
 
   private writeHeader(operation: number, call: number, connection: number): void {
     const data = this.headerData;
-    data.setUint32(0, operation, true);
-    data.setUint32(4, call, true);
-    data.setUint32(8, connection, true);
-    data.setUint32(12, this.run, true);
-    data.setBigInt64(16, this.machine.epochNs(), true);
-  }
-
-  private fail({ owner, call }: ReplyTo, { code, cause }: Refusal): void {
-    if (call === NO_CALL) return;
-    this.clients.get(owner)?.event(this.events.completion(call, [encoder.encode(cause)], code));
-  }
-
-  private get isUntouched(): boolean {
-    return !this.touched && sameRecords(encoded(this.snapshot(this.state)), encoded(this.snapshot(this.stage())));
+    data.setUint32(OperationField.ID, operation, true);
+    data.setUint32(OperationField.CALL, call, true);
+    data.setUint32(OperationField.CONNECTION, connection, true);
+    data.setUint32(OperationField.RUN, this.run, true);
+    data.setBigInt64(OperationField.TIME, this.machine.epochNs(), true);
   }
 
   #durablePort(generation: number): EnginePort<S> {
@@ -547,7 +451,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       load: (stage, record) => this.load(stage, record),
       snapshot: () => this.snapshot(this.state),
       isParticipant: (node) => this.participants.has(node),
-      fail: (to, refusal) => this.fail(to, refusal),
+      fail: (to, refusal) => this.#clients.fail(to, refusal),
       replace: (state, start) => {
         this.state = state;
         this.generation = start?.generation ?? 0;
@@ -573,66 +477,31 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     };
   }
 
-  private transferSource(generation: number, mayCatchUp: boolean): ConstructorParameters<typeof StateTransfer<S>>[0] {
-    // eslint-disable-next-line @typescript-eslint/no-this-alias -- its getters have to see the engine's present state
-    const engine = this;
+  #memoryPort(generation: number, mayCatchUp: boolean): MemoryPort<S> {
     return {
-      nodeId: this.nodeId,
-      run: this.run,
-      generation,
-      mayCatchUp,
-      get resends() {
-        return engine.#catchUp.hasSkipped;
-      },
-      hasService: (node) => this.ring.servicesOf?.(node)?.has(this.id) ?? true,
-      get isUntouched() {
-        return engine.isUntouched;
-      },
-      get epochMs() {
-        return Number(engine.machine.epochNs() / NS_IN_MS);
-      },
-      get sequence() {
-        return engine.sequence;
-      },
-      get state() {
-        return engine.state;
-      },
-      expiries: this.expiries,
-      get quorate() {
-        return engine.quorum.wasQuorate ?? engine.quorum.quorate;
-      },
+      ...{ id: this.id, name: this.name, run: this.run, generation, mayCatchUp, expiries: this.expiries },
+      state: () => this.state,
+      sequence: () => this.sequence,
+      participants: () => this.participants,
       announcement: () => this.announcement(),
-      snapshot: () => this.snapshot(this.state),
+      snapshot: (state) => this.snapshot(state),
       stage: () => this.stage(),
       load: (stage, record) => this.load(stage, record),
       mergeInSteps: (branches) => this.mergeInSteps?.(branches),
-      multicastHello: (body) => this.ring.multicast(Fn.HELLO, [body]),
-      multicastChunk: (body) => this.ring.multicast(Fn.CHUNK, [body]),
+      activate: ({ ringId, participants, branches, deadlines, own, sequence, generation, merged }) => {
+        const replaced = branches.length > 1 || (branches.length === 1 && own === undefined);
+        this.generation = generation;
+        if (branches.length > 1) this.state = merged ?? this.merge(branches);
+        else if (replaced) this.state = branches[0]!.state;
+        if (replaced) this.expiries.merge(deadlines);
+        this.sequence = sequence + 1;
+        this.#admit({ ringId, participants, merged: branches.length > 1, replaced });
+      },
     };
   }
 }
 
-/** Whether a branch is authoritative for an owner: the owner's node is in this branch, or in none. */
-export function speaksFor<S>(branch: Branch<S>, owner: OwnerId, branches: readonly Branch<S>[]): boolean {
-  const node = nodeOfOwner(owner);
-  return branch.nodes.includes(node) || !branches.some((other) => other.nodes.includes(node));
-}
-
-/**
- * Whether an owner may still be alive: no branch has another run of its node's engine. Otherwise that node is not authoritative for
- * objects that outlive the owner. Always true unless all members know this rule.
- */
-export function mayLive<S>(owner: OwnerId, branches: readonly Branch<S>[]): boolean {
-  return branches.every(({ runs }) => (runs?.get(nodeOfOwner(owner)) ?? runOfOwner(owner)) === runOfOwner(owner));
-}
-
 const nothing = new Uint8Array(0);
-const encoder = new TextEncoder();
-const NS_IN_MS = 1_000_000n;
-
-function operationOf(message: Uint8Array): number {
-  return u32At(message, 0);
-}
 
 function withSynchronizing(ring: ServiceRing, get: () => boolean): ServiceRing {
   return Object.create(ring, { synchronizing: { get } }) as ServiceRing;
@@ -646,16 +515,6 @@ function cached(isGone: (owner: OwnerId) => boolean): (owner: OwnerId) => boolea
     if (answer === undefined) answers.set(owner, (answer = isGone(owner)));
     return answer;
   };
-}
-
-function sameRecords(one: Iterable<Uint8Array>, other: Iterable<Uint8Array>): boolean {
-  const others = other[Symbol.iterator]();
-  for (const record of one) {
-    const { done, value } = others.next();
-    if (done === true || value.length !== record.length || !record.every((byte, at) => byte === value[at]))
-      return false;
-  }
-  return others.next().done === true;
 }
 
 /** A random incarnation number for the engine. 0 is reserved for "none". */

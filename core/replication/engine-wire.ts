@@ -1,0 +1,12 @@
+import { u32At } from './durable/wire.js';
+
+/** The functions of a replicated engine on the ring. Those of the durable mode follow. */
+export const Fn = { OPERATION: 0, GONE: 1, EXPIRED: 2, HELLO: 3, CHUNK: 4 } as const;
+
+/** The header of an operation has four u32 and an i64, all little-endian. The operation's request follows. */
+export const OperationField = { ID: 0, CALL: 4, CONNECTION: 8, RUN: 12, TIME: 16 } as const;
+export const OPERATION_BYTES = 24;
+
+export function operationOf(message: Uint8Array): number {
+  return u32At(message, OperationField.ID);
+}

@@ -1,0 +1,50 @@
+import type { Client } from '../host/service-engine.js';
+import { EventWriter, partsOf } from '../protocol/operations.js';
+import type { Codec, Notice } from '../protocol/operations.js';
+import type { Refusal, ReplyTo } from './engine-types.js';
+import { ownerId } from './owner.js';
+import type { OwnerId } from './owner.js';
+
+/** The call number of an operation that no client waits for. No client's call counter gets this high, and no reply is sent. */
+export const NO_CALL = 2 ** 32 - 1;
+
+const encoder = new TextEncoder();
+
+/** The clients of an engine on this node. Output for a client of another node is dropped. */
+export class LocalClients {
+  readonly byOwner = new Map<OwnerId, Client>();
+  readonly owners = new Map<Client, OwnerId>();
+  /** Those that other nodes know of. */
+  readonly known = new Set<OwnerId>();
+  private readonly events = new EventWriter();
+
+  constructor(
+    private readonly nodeId: number,
+    private readonly run: number,
+  ) {}
+
+  add(client: Client): void {
+    const owner = ownerId(this.nodeId, this.run, client.id);
+    this.byOwner.set(owner, client);
+    this.owners.set(client, owner);
+  }
+
+  remove(client: Client): OwnerId | undefined {
+    const owner = this.owners.get(client);
+    this.owners.delete(client);
+    if (owner !== undefined) this.byOwner.delete(owner);
+    return owner;
+  }
+
+  reply<R>({ owner, call }: ReplyTo, codec: Codec<R>, reply: R): void {
+    if (call !== NO_CALL) this.byOwner.get(owner)?.event(this.events.completion(call, partsOf(codec, reply)));
+  }
+
+  fail({ owner, call }: ReplyTo, { code, cause }: Refusal): void {
+    if (call !== NO_CALL) this.byOwner.get(owner)?.event(this.events.completion(call, [encoder.encode(cause)], code));
+  }
+
+  notify<B>(owner: OwnerId, what: Notice<B>, body: B): void {
+    this.byOwner.get(owner)?.event(this.events.notice(what, body));
+  }
+}
