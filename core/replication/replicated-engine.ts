@@ -292,7 +292,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     const owner = this.#clients.remove(client);
     if (owner === undefined) return;
     this.clientGone?.(owner);
-    if (this.#clients.known.delete(owner)) this.#originate('GONE', Gone.encode({ run: this.run, connection: client.id }));
+    if (this.#clients.known.delete(owner))
+      this.#originate('GONE', Gone.encode({ run: this.run, connection: client.id }));
   }
 
   stop(): void {
@@ -379,9 +380,20 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     const data = new DataView(message.buffer, message.byteOffset, message.byteLength);
     const handler = this.ordered[data.getUint32(OperationField.ID, true)]!;
     const call = data.getUint32(OperationField.CALL, true);
-    const owner = this.ownerNames.of(sender, data.getUint32(OperationField.RUN, true), data.getUint32(OperationField.CONNECTION, true));
+    const owner = this.ownerNames.of(
+      sender,
+      data.getUint32(OperationField.RUN, true),
+      data.getUint32(OperationField.CONNECTION, true),
+    );
     const { sequence } = this;
-    const context = { owner, call, node: sender, time: data.getBigInt64(OperationField.TIME, true), sequence, revision: sequence };
+    const context = {
+      owner,
+      call,
+      node: sender,
+      time: data.getBigInt64(OperationField.TIME, true),
+      sequence,
+      revision: sequence,
+    };
     try {
       handler(message.subarray(OPERATION_BYTES), context);
     } catch (thrown) {

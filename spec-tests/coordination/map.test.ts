@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import type { MapEntry } from '../../core/client/cluster/index.js';
 import { Action } from '../../core/protocol/coordination/map.proto.js';
 import { encodeValue } from '../../core/protocol/coordination/values.js';
+import { Entry } from '../../core/services/coordination/map/entry.js';
 import { SortedKeys } from '../../core/services/coordination/map/sorted-keys.js';
 import { MapState } from '../../core/services/coordination/map/state.js';
 import { checkTransaction } from '../../core/services/coordination/map/transaction.js';
@@ -189,11 +190,12 @@ describe("the map's state", () => {
   it('holds 100,000 keys and 256 MiB, and accepts writes that take no more room', () => {
     const [small, large] = [encodeValue(''), encodeValue(new Uint8Array(MIB))];
     const state = new MapState();
-    for (let at = 0; at < 100_000; at++)
-      state.put({ key: `${at}`, value: at < 255 ? large : small, revision: 1, session: '' });
+    const shared = new Entry('', large, 1);
+    for (let at = 0; at < 255; at++) state.put(Object.create(shared, { key: { value: `${at}` } }) as Entry);
+    for (let at = 255; at < 100_000; at++) state.put(new Entry(`${at}`, small, 1));
     expect(set(state, 'new', small)).to.throw('limit of 100,000 keys');
     expect(set(state, '255', large)).not.to.throw();
-    state.put({ key: '255', value: large, revision: 2, session: '' });
+    state.put(new Entry('255', large, 2));
     expect(set(state, '256', encodeValue('x'))).to.throw('limit of 256 MiB');
     expect(set(state, '0', large)).not.to.throw();
   });
@@ -202,9 +204,9 @@ describe("the map's state", () => {
     const build = (): MapState => {
       const state = new MapState();
       for (const [revision, key] of ['a', 'cluster.b', 'a'].entries()) {
-        const entry = { key, value: new Uint8Array([1, 65 + revision]), revision, session: revision > 0 ? 'one' : '' };
+        const entry = new Entry(key, new Uint8Array([1, 254 - revision]), revision, revision > 0 ? 'one' : '');
         state.put(entry);
-        state.history.add(revision > 0 ? entry : { key, value: entry.value, revision });
+        state.history.add(entry);
       }
       state.cluster.set('cluster.gone', undefined, true);
       state.cluster.set('cluster.b', { type: 12, bytes: new Uint8Array([66]) }, false);
@@ -213,7 +215,7 @@ describe("the map's state", () => {
     };
     const [state, loaded] = [build(), new MapState()];
     const records = state.snapshot();
-    state.put({ key: 'a', value: new Uint8Array(0), revision: 9, session: '' });
+    state.put(new Entry('a', new Uint8Array(0), 9));
     state.cluster.set('cluster.b', undefined, false);
     for (const record of records) loaded.load(record);
     expect(loaded).to.deep.equal(build());

@@ -80,7 +80,11 @@ describe('wide topics', () => {
       await rings.until(() => seen['news on 2']?.length === 3 && seen['news on 3']?.length === 3, 'the messages');
       await used;
       expect(seen['news on 2']).to.have.members(['2', '3', 'large']);
-      expect(seen).to.deep.equal({ 'sport on 2': ['near'], 'news on 2': seen['news on 3'], 'news on 3': seen['news on 2'] });
+      expect(seen).to.deep.equal({
+        'sport on 2': ['near'],
+        'news on 2': seen['news on 3'],
+        'news on 3': seen['news on 2'],
+      });
     } finally {
       rings.close();
     }

@@ -27,6 +27,9 @@ export class PendingCall<R = unknown> {
   /** The whole request has been sent at least once. */
   wasSent = false;
   isSettled = false;
+  /** The neighbours in the list of pending calls. */
+  previous: PendingCall | undefined;
+  next: PendingCall | undefined;
 
   constructor(
     readonly operation: Omit<SessionOperation<unknown, R>, 'request'>,

@@ -21,16 +21,13 @@ export class ChangeQueue {
   private abandonedCalls = 0;
   /** The bytes of the next waiting call that have been sent as fragments. */
   private offset = 0;
-  /** The changes after `acknowledged`, by number. */
-  private readonly slots = new Map<number, Slot>();
+  /** The highest number that was ever sent. */
+  sent = 0;
+  /** The changes after `acknowledged`, by number modulo the window. A Map would retain them until a full garbage collection. */
+  private readonly slots: (Slot | undefined)[] = [undefined];
   private bytes = 0;
   /** The number of the next change to send. It goes back when changes are sent again. */
   private cursor = 1;
-
-  /** The highest number that was ever sent. */
-  get sent(): number {
-    return this.acknowledged + this.slots.size;
-  }
 
   add(call: PendingCall): void {
     this.waiting.push(call);
@@ -45,7 +42,7 @@ export class ChangeQueue {
     const first = (this.cursor = Math.max(this.cursor, this.acknowledged + 1));
     const calls: Call[] = [];
     for (let bytes = 0; bytes < FRAGMENT_BYTES && calls.length < BATCH_CALLS; this.cursor++) {
-      const slot = this.slots.get(this.cursor) ?? this.nextSlot();
+      const slot = this.slotOf(this.cursor) ?? this.nextSlot();
       if (slot === undefined) break;
       // A change whose caller has given up must not take effect long afterwards.
       const call = slot.call.isSettled ? SKIP : slot;
@@ -58,7 +55,7 @@ export class ChangeQueue {
   /** Results come in order. One that is repeated, or follows a lost one, is ignored. */
   answer(result: OutputEntry): 'taken' | 'repeated' | 'gap' {
     if (result.id <= this.acknowledged) return 'repeated';
-    const slot = this.slots.get(this.acknowledged + 1);
+    const slot = this.slotOf(this.acknowledged + 1);
     if (slot === undefined || result.id > this.acknowledged + 1) return 'gap';
     if (slot.operation !== SessionChange.FRAGMENT || result.error !== '') slot.call.answer(result);
     this.release(slot);
@@ -67,8 +64,8 @@ export class ChangeQueue {
 
   /** The cluster has no results up to this number. */
   forgotten(upTo: number): void {
-    while (this.acknowledged < upTo && this.slots.size > 0) {
-      const slot = this.slots.get(this.acknowledged + 1)!;
+    while (this.acknowledged < upTo && this.acknowledged < this.sent) {
+      const slot = this.slotOf(this.acknowledged + 1)!;
       const why = 'the cluster no longer knows this session, so it cannot tell whether the change took effect';
       slot.call.fail(new ClusterError('OUTCOME_UNKNOWN', `${why}: read the state to find out`));
       this.release(slot);
@@ -80,6 +77,10 @@ export class ChangeQueue {
     if (2 * ++this.abandonedCalls > this.waiting.length) this.prune();
   }
 
+  private slotOf(number: number): Slot | undefined {
+    return number > this.sent ? undefined : this.slots[number % WINDOW_CALLS];
+  }
+
   private prune(): void {
     const kept = this.nextWaiting + (this.offset > 0 ? 1 : 0);
     this.waiting = this.waiting.filter((call, at) => at >= this.nextWaiting && (at < kept || !call.isSettled));
@@ -87,12 +88,12 @@ export class ChangeQueue {
   }
 
   private release(slot: Slot): void {
-    this.slots.delete(++this.acknowledged);
+    this.slots[++this.acknowledged % WINDOW_CALLS] = undefined;
     this.bytes -= slot.body.length;
   }
 
   private nextSlot(): Slot | undefined {
-    if (this.slots.size >= WINDOW_CALLS || this.bytes >= WINDOW_BYTES) return undefined;
+    if (this.sent - this.acknowledged >= WINDOW_CALLS || this.bytes >= WINDOW_BYTES) return undefined;
     // A call that was given up between its fragments still needs a slot, which discards them.
     while (this.offset === 0 && this.waiting[this.nextWaiting]?.isSettled) this.nextWaiting++;
     const call = this.waiting[this.nextWaiting];
@@ -101,7 +102,7 @@ export class ChangeQueue {
     const isLast = call.isSettled || call.body.length - offset <= FRAGMENT_BYTES;
     const body = offset === 0 && isLast ? call.body : call.body.subarray(offset, offset + FRAGMENT_BYTES);
     const slot = { operation: isLast ? call.operation.id : SessionChange.FRAGMENT, body, number: 0, call };
-    this.slots.set(this.sent + 1, slot);
+    this.slots[++this.sent % WINDOW_CALLS] = slot;
     this.bytes += body.length;
     this.offset = isLast ? 0 : offset + FRAGMENT_BYTES;
     call.wasSent = isLast;

@@ -8,7 +8,8 @@ const PAUSE_MS = 250;
 
 /** All pending calls, with one timer for their timeouts and one listener for each signal. */
 export class PendingCalls {
-  readonly calls = new Set<PendingCall>();
+  /** The end of a linked list. A Set would retain answered calls until a full garbage collection. */
+  private last: PendingCall | undefined;
   private readonly bySignal = new Map<AbortSignal, { readonly calls: Set<PendingCall>; readonly abort: () => void }>();
   private readonly timer: Timer;
   private due = Infinity;
@@ -24,8 +25,17 @@ export class PendingCalls {
     this.timer = clock.timer(() => this.scan());
   }
 
+  /** A copy, oldest first. */
+  get calls(): PendingCall[] {
+    const calls = [];
+    for (let call = this.last; call !== undefined; call = call.previous) calls.push(call);
+    return calls.reverse();
+  }
+
   add(call: PendingCall): void {
-    this.calls.add(call);
+    call.previous = this.last;
+    if (this.last !== undefined) this.last.next = call;
+    this.last = call;
     this.arm(this.deadlineOf(call), call.began);
     const { signal } = call.options;
     if (signal === undefined) return;
@@ -39,7 +49,11 @@ export class PendingCalls {
   }
 
   remove(call: PendingCall, isAnswered: boolean): void {
-    this.calls.delete(call);
+    const { previous, next } = call;
+    if (previous !== undefined) previous.next = next;
+    if (next !== undefined) next.previous = previous;
+    else this.last = previous;
+    call.previous = call.next = undefined;
     const { kind } = call.operation;
     if (isAnswered && kind !== 'query') this.progress[kind] = this.clock.now();
     const { signal } = call.options;

@@ -26,7 +26,7 @@ export function exists({ value }: Item): boolean {
 }
 
 /** The size that counts towards the limits: an encoded value begins with one byte for its type. */
-export function valueSize(value: Uint8Array | undefined): number {
+export function valueSize(value: { readonly length: number } | undefined): number {
   return value === undefined ? 0 : Math.max(0, value.length - 1);
 }
 

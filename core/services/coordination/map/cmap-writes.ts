@@ -12,7 +12,8 @@ import { MAX_BYTES as MAX_CMAP_BYTES, MAX_KEYS as MAX_CMAP_KEYS } from '../../cl
 import { cmapSize, cmapValue } from './cluster-keys.js';
 import type { ClusterKeys, DurableKeys, DurableListener } from './cluster-keys.js';
 import { fromCmap } from './cmap-values.js';
-import type { Entry, MapState } from './state.js';
+import { Entry } from './entry.js';
+import type { MapState } from './state.js';
 
 const { OK, ERR_INVALID_PARAM, ERR_NO_SPACE, ERR_NOT_EXIST } = CsErrorCode;
 const STOPPED = unavailable('waiting', 'the coordination service has stopped on this node');
@@ -105,10 +106,6 @@ export class CmapWrites implements DurableKeys {
   }
 
   private put(key: string, value: CmapValue | undefined, revision: number, imported: boolean): void {
-    this.write(
-      { key, value: value === undefined ? new Uint8Array(0) : fromCmap(value), revision, session: '' },
-      value,
-      imported,
-    );
+    this.write(new Entry(key, value === undefined ? new Uint8Array(0) : fromCmap(value), revision), value, imported);
   }
 }

@@ -1,4 +1,5 @@
-import type { Gap, Item } from '../../../protocol/coordination/map.proto.js';
+import type { Gap } from '../../../protocol/coordination/map.proto.js';
+import type { Entry } from './entry.js';
 import { firstWhere } from './sorted-keys.js';
 
 /** Watches can resume within the latest changes, up to these limits. */
@@ -11,11 +12,11 @@ export class History {
   compacted = 0;
   /** Clients that come from one of these have seen changes that are lost. */
   readonly gaps: Gap[] = [];
-  private changes: (Item | undefined)[] = [];
+  private changes: (Entry | undefined)[] = [];
   private first = 0;
   private bytes = 0;
 
-  add(change: Item): void {
+  add(change: Entry): void {
     this.changes.push(change);
     this.bytes += sizeOf(change);
     while (this.changes.length - this.first > MAX_HISTORY_CHANGES || this.bytes > MAX_HISTORY_BYTES) {
@@ -30,17 +31,17 @@ export class History {
   }
 
   /** The changes after a revision. None may be added meanwhile. */
-  *after(revision: number): Iterable<Item> {
+  *after(revision: number): Iterable<Entry> {
     const { changes } = this;
     const start = firstWhere(changes.length, (at) => changes[at]!.revision > revision, this.first);
     for (let at = start; at < changes.length; at++) yield changes[at]!;
   }
 
-  all(): Item[] {
-    return this.changes.slice(this.first) as Item[];
+  all(): Entry[] {
+    return this.changes.slice(this.first) as Entry[];
   }
 }
 
-export function sizeOf({ key, value }: Item): number {
-  return key.length + value.length;
+export function sizeOf({ key, length }: Entry): number {
+  return key.length + length;
 }

@@ -4,7 +4,8 @@ import { valueSize } from '../../../protocol/coordination/map.js';
 import type { PartHost } from '../../../replication/sessions/part.js';
 import type { SessionEngine } from '../../../replication/sessions/session-engine.js';
 import { MapPart } from './part.js';
-import type { Entry, MapState } from './state.js';
+import type { Entry } from './entry.js';
+import type { MapState } from './state.js';
 
 /** The keys for `chorale list` and the web page. Values may be secrets, so it has none. */
 export const mapList: PluginList<SessionEngine> = {

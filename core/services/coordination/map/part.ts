@@ -5,9 +5,9 @@ import type { Outcome, Step } from '../../../protocol/coordination/map.proto.js'
 import type { Part, PartHost, Session } from '../../../replication/sessions/part.js';
 import { isClusterKey } from './cmap-values.js';
 import { CmapWrites } from './cmap-writes.js';
+import { Entry } from './entry.js';
 import { MapReads } from './reads.js';
 import { MapState } from './state.js';
-import type { Entry } from './state.js';
 import { checkTransaction } from './transaction.js';
 
 const NO_VALUE = new Uint8Array(0);
@@ -89,12 +89,8 @@ export class MapPart implements Part<MapState> {
       if (!isSet && (action === Action.CHECK || !host.state.entries.has(key))) continue;
       revision ||= host.nextRevision();
       if (!isSet) deleted++;
-      const value = isSet ? step.value.slice() : NO_VALUE;
-      this.write(
-        { key, value, revision, session: isSet && step.session ? session.id : '' },
-        cmapValues?.get(key),
-        false,
-      );
+      const entry = new Entry(key, isSet ? step.value : NO_VALUE, revision, isSet && step.session ? session.id : '');
+      this.write(entry, cmapValues?.get(key), false);
       if (isSet && ttlMs > 0) host.startTimer(key, ttlMs);
     }
     return { revision: revision || host.revision, deleted };
@@ -102,7 +98,7 @@ export class MapPart implements Part<MapState> {
 
   private remove(key: string): void {
     if (!this.host.state.entries.has(key)) return;
-    this.write({ key, value: NO_VALUE, revision: this.host.nextRevision(), session: '' }, undefined, false);
+    this.write(new Entry(key, NO_VALUE, this.host.nextRevision()), undefined, false);
   }
 
   private write(entry: Entry, cmap: CmapValue | undefined, imported: boolean): void {

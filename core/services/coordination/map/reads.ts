@@ -1,11 +1,12 @@
 import type { Timer } from '../../../base/clock.js';
 import { MapOperations, quoted } from '../../../protocol/coordination/map.js';
-import type { Item, Page, Poll, Range } from '../../../protocol/coordination/map.proto.js';
+import type { Page, Poll, Range } from '../../../protocol/coordination/map.proto.js';
 import { ClusterError } from '../../../protocol/sessions.js';
 import { LATER } from '../../../replication/replicated-engine.js';
 import type { OpenCall, PartHost } from '../../../replication/sessions/part.js';
 import type { DurableKeys } from './cluster-keys.js';
 import { isClusterKey } from './cmap-values.js';
+import type { Entry } from './entry.js';
 import { MAX_HISTORY_BYTES, MAX_HISTORY_CHANGES, sizeOf } from './history.js';
 import type { MapState } from './state.js';
 
@@ -55,7 +56,7 @@ export class MapReads {
   }
 
   /** The polls are answered in a later turn, when the transaction and the rest of its batch have been applied. */
-  changed(change: Item): void {
+  changed(change: Entry): void {
     const { key, revision } = change;
     this.wake(this.byKey, key, revision - 1);
     for (const prefix of this.byPrefix.keys())
@@ -77,7 +78,7 @@ export class MapReads {
       const entry = state.entries.get(key);
       return { items: entry === undefined ? [] : [entry], revision, more: false };
     }
-    const items: Item[] = [];
+    const items: Entry[] = [];
     let bytes = 0;
     for (const found of state.sorted.from(after ?? key)) {
       if (!found.startsWith(key)) break;
@@ -106,7 +107,7 @@ export class MapReads {
   /** A page ends between two revisions. */
   private changesAfter({ key, prefix }: Poll, after: number): Page {
     const { state, revision } = this.host;
-    const items: Item[] = [];
+    const items: Entry[] = [];
     if (state.history.gaps.some((gap) => after > gap.after && after < gap.before)) {
       const text = `revision ${after} was lost when the cluster was restored from a backup, or the operator accepted a loss`;
       throw new ClusterError('COMPACTED', `${text}. ${REMEDY}`);

@@ -1,15 +1,10 @@
-import { exists, valueSize } from '../../../protocol/coordination/map.js';
+import { valueSize } from '../../../protocol/coordination/map.js';
 import { MapRecord } from '../../../protocol/coordination/map.proto.js';
 import type { CmapKey, Item } from '../../../protocol/coordination/map.proto.js';
 import { ClusterKeys } from './cluster-keys.js';
+import { Entry } from './entry.js';
 import { History } from './history.js';
 import { SortedKeys } from './sorted-keys.js';
-
-/** A key's value. It is never modified, so the history and a snapshot in progress can share it. */
-export interface Entry extends Item {
-  /** The session with which the key ends; empty if there is none. */
-  readonly session: string;
-}
 
 /** The replicated state of the map. */
 export class MapState {
@@ -26,13 +21,13 @@ export class MapState {
   put(entry: Entry): void {
     const { key, session } = entry;
     const old = this.entries.get(key);
-    this.bytes += valueSize(entry.value) - valueSize(old?.value);
+    this.bytes += valueSize(entry) - valueSize(old);
     if (old !== undefined && old.session !== '') {
       const keys = this.sessionKeys.get(old.session)!;
       keys.delete(key);
       if (keys.size === 0) this.sessionKeys.delete(old.session);
     }
-    if (!exists(entry)) {
+    if (entry.length === 0) {
       if (this.entries.delete(key)) this.sorted.delete(key);
       return;
     }
@@ -55,11 +50,12 @@ export class MapState {
 
   load(bytes: Uint8Array): void {
     const { entry, session, change, compacted, counters, gaps, cmapKey } = MapRecord.view(bytes);
-    if (entry !== undefined)
-      this.put({ key: entry.key, value: entry.value.slice(), revision: entry.revision, session });
+    if (entry !== undefined) this.put(new Entry(entry.key, entry.value, entry.revision, session));
     if (change !== undefined) {
       const present = this.entries.get(change.key);
-      this.history.add(present?.revision === change.revision ? present : { ...change, value: change.value.slice() });
+      this.history.add(
+        present?.revision === change.revision ? present : new Entry(change.key, change.value, change.revision),
+      );
     }
     if (compacted !== undefined) this.history.compacted = compacted;
     this.history.gaps.push(...gaps);

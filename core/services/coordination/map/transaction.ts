@@ -20,7 +20,10 @@ export function checkTransaction(state: MapState, steps: readonly Step[]): Map<s
   checkSteps(steps);
   const { entries, cluster } = state;
   let cmapValues: Map<string, CmapValue> | undefined;
-  let [keys, bytes, cmapKeys, cmapBytes] = [0, 0, 0, 0];
+  let keys = 0;
+  let bytes = 0;
+  let cmapKeys = 0;
+  let cmapBytes = 0;
   for (const { action, key, value, ifRevision } of steps) {
     const old = entries.get(key);
     if (ifRevision !== undefined && ifRevision !== (old?.revision ?? 0)) throw conflict(key, ifRevision, old?.revision);
@@ -28,7 +31,7 @@ export function checkTransaction(state: MapState, steps: readonly Step[]): Map<s
     const isSet = action === Action.SET;
     const added = Number(isSet) - Number(old !== undefined);
     keys += added;
-    bytes += (isSet ? valueSize(value) : 0) - valueSize(old?.value);
+    bytes += (isSet ? valueSize(value) : 0) - valueSize(old);
     if (!isClusterKey(key)) continue;
     const cmap = isSet ? toCmap(key, value, cluster.get(key)) : undefined;
     if (cmap !== undefined) (cmapValues ??= new Map()).set(key, cmap);
