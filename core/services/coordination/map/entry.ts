@@ -1,3 +1,4 @@
+/* eslint-disable no-restricted-globals -- the conversions of Buffer are pure functions */
 import type { Item } from '../../../protocol/coordination/map.proto.js';
 
 /** A value up to this size is kept as a string. An array of its own would take 400 bytes more, and slow down the garbage collector. */
