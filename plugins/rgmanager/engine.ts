@@ -47,6 +47,8 @@ import type { Explanation, Manager, ManagerEvent, ManagerRequest, ManagerStatus,
 const FOR_ROOT: readonly number[] = [Operations.request.id, Operations.preview.id];
 const ACTIONS: readonly string[] = [...SERVICE_ACTIONS, 'lock', 'unlock'];
 const MAX_HISTORY = 500;
+/** In one message. */
+const MAX_REPORTS = 100;
 const MAX_NAME_LENGTH = 256;
 /** The time that a shutdown allows for a resource whose agent names no timeout, and for the probes and messages. */
 const DEFAULT_STOP_MS = 60_000;
@@ -73,12 +75,12 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   private ringId = '';
   private members: readonly number[] = [];
   /** Reports wait here while earlier ones are on their way, so that a burst takes few messages. */
-  private reports: Report[] = [];
+  private readonly reports: Report[] = [];
   private isReporting = false;
 
   constructor(
     private readonly context: PluginContext,
-    private readonly environment: Environment,
+    environment: Environment,
   ) {
     super(context, { ...SERVICE, catchUp: false }, new ManagerState());
     const { configurations, nodeId } = this;
@@ -297,7 +299,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
         throw new SaError('ERR_INVALID_PARAM', (error as Error).message);
       }
       const keys = { get: (key: string) => (key === CLUSTER_DOCUMENT_KEY ? text : undefined), keys: () => [] };
-      this.environment.load(keys, (_root, next) => {
+      this.loader.load(keys, (_root, next) => {
         const current = this.configurations.inEffect?.configuration;
         this.reply(to, Operations.preview, json(previewOf(this.cluster, current, next)));
       });
@@ -309,8 +311,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     this.reports.push(...reports);
     if (this.isReporting || this.reports.length === 0) return;
     this.isReporting = true;
-    this.command(NodeOperations.report, { json: JSON.stringify(this.reports) });
-    this.reports = [];
+    this.command(NodeOperations.report, { json: JSON.stringify(this.reports.splice(0, MAX_REPORTS)) });
   }
 
   private get effects(): Effects {

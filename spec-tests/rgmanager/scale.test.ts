@@ -7,7 +7,7 @@ describe('rgmanager: 200 services of five resources', () => {
 
   it('start and fail over with each agent run once, and a bounded history', async () => {
     const scripts = (name: string) =>
-      [1, 2, 3, 4, 5].map((at) => element('script', { name: `${name}-${at}`, file: '/s' }));
+      [1, 2, 3, 4, 5].map((at) => element('script', { name: `${name}-${at}`, file: `/${name}-${at}` }));
     const names = Array.from({ length: 200 }, (_, at) => `s${at}`);
     const world = create([domain({}, 1), ...names.map((name) => service(name, { domain: 'd' }, ...scripts(name)))]);
     const countOf = (action: string): number => world.calls.filter((call) => call.action === action).length;

@@ -7,6 +7,8 @@ import type { Offer, Presence } from '../model/state.js';
 
 /** The cluster may still switch to a configuration that this node has offered and then replaced. */
 const MAX_KEPT = 3;
+/** A policy is multicast as one message. */
+const MAX_POLICY_KIB = 512;
 
 export interface KnownConfiguration {
   readonly configuration: RmConfiguration;
@@ -59,6 +61,14 @@ export class Configurations {
     const all = [this.inEffect, ...[...this.known.values()].reverse()];
     return all.find((one) => one?.services.has(name))?.services.get(name);
   }
+}
+
+/** A configuration that is too large for the cluster becomes an invalid one. */
+export function withinLimits(root: ClusterElement, configuration: RmConfiguration): RmConfiguration {
+  const kib = Math.ceil(new TextEncoder().encode(JSON.stringify(policyOf(root, configuration))).length / 1024);
+  if (kib <= MAX_POLICY_KIB) return configuration;
+  const text = `the names and placement rules take ${kib} KiB, and the limit is ${MAX_POLICY_KIB}: use fewer services`;
+  return { ...configuration, services: [], domains: [], invalidServices: [], errors: [{ line: 0, text }] };
 }
 
 function policyOf(root: ClusterElement, { domains, services }: RmConfiguration): Policy {

@@ -1,6 +1,7 @@
 import type { ClusterElement, ConfigurationView, NodeControl, PluginContext, Timer } from 'chorale/sdk/engine';
 import { problemText } from '../configuration/types.js';
 import type { RmConfiguration } from '../configuration/types.js';
+import { withinLimits } from './configurations.js';
 
 /** The document itself is not followed: a change of only a password would be missing in a replay. */
 const RELOADING = 'config.totemconfig_reload_in_progress';
@@ -20,14 +21,16 @@ export class Loader {
 
   constructor(
     private readonly context: PluginContext,
-    private readonly load: Load,
+    private readonly source: Load,
     loaded: Parameters<Load>[1],
   ) {
     this.reload = context.clock.timer(() => {
       const number = ++this.loads;
-      load(this.keys, (root, configuration) => number === this.loads && loaded(root, configuration));
+      this.load(this.keys, (root, configuration) => number === this.loads && loaded(root, configuration));
     });
   }
+
+  readonly load: Load = (keys, done) => this.source(keys, (root, read) => done(root, withinLimits(root, read)));
 
   start(): void {
     const { keys, reload } = this;
