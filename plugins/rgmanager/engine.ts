@@ -1,5 +1,4 @@
 import {
-  CLUSTER_DOCUMENT_KEY,
   LATER,
   ReplicatedEngine,
   assertFromNode,
@@ -298,8 +297,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
       } catch (error) {
         throw new SaError('ERR_INVALID_PARAM', (error as Error).message);
       }
-      const keys = { get: (key: string) => (key === CLUSTER_DOCUMENT_KEY ? text : undefined), keys: () => [] };
-      this.loader.load(keys, (_root, next) => {
+      this.loader.loadDocument(text, (_root, next) => {
         const current = this.configurations.inEffect?.configuration;
         this.reply(to, Operations.preview, json(previewOf(this.cluster, current, next)));
       });

@@ -1,3 +1,4 @@
+import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY } from 'chorale/sdk/engine';
 import type { ClusterElement, ConfigurationView, NodeControl, PluginContext, Timer } from 'chorale/sdk/engine';
 import { problemText } from '../configuration/types.js';
 import type { RmConfiguration } from '../configuration/types.js';
@@ -30,7 +31,14 @@ export class Loader {
     });
   }
 
-  readonly load: Load = (keys, done) => this.source(keys, (root, read) => done(root, withinLimits(root, read)));
+  private readonly load: Load = (keys, done) => this.source(keys, (root, read) => done(root, withinLimits(root, read)));
+
+  /** Reads another document as this node would. */
+  loadDocument(document: string, done: Parameters<Load>[1]): void {
+    const { keys } = this;
+    const get = (key: string): ReturnType<Keys['get']> => (key === CLUSTER_LINES_KEY ? undefined : keys.get(key));
+    this.load({ get: (key) => (key === CLUSTER_DOCUMENT_KEY ? document : get(key)), keys: () => [] }, done);
+  }
 
   start(): void {
     const { keys, reload } = this;

@@ -156,7 +156,9 @@ function ownerProbed(cluster: Cluster, record: ServiceRecord, finding: Report['f
   const { owner, state } = record;
   const node = cluster.nameOf(owner);
   const isCertain = record.isUncertain !== true;
-  const plan = record.plan ?? { excluded: [], isRecovery: true };
+  // An agent of the previous daemon may still be starting it there.
+  const plan = record.plan ?? { target: owner, excluded: [], isRecovery: true };
+  if (!isCertain && state === 'starting') plan.target = owner;
   if (finding === 'unknown') {
     record.copies[owner] = 'unknown';
     disown(cluster, record, `${node} has no valid definition of it, and may still run it`, 'error');
