@@ -55,7 +55,9 @@ export class Definitions {
           this.findings.warn(element, `the attribute ${name} is ignored beside ref: set it in <resources>`);
       return definition;
     }
-    const hint = this.findings.suggest(id, this.globals.keys()) || ': define it there, or correct the reference';
+    const hint =
+      this.findings.suggest(id, this.globals.keys()).replace(` ${type}:`, ' ') ||
+      ': define it there, or correct the reference';
     return this.findings.error(element, `<resources> has no ${type} ${quoted(ref)}${hint}`);
   }
 

@@ -41,6 +41,7 @@ describe("the reader of cluster.conf's <rm> section", () => {
     ['<systemd name="nginx"/>', 'put it into a <service>'],
     [inService('<systemd name="-H host"/>'), 'give the name of a unit'],
     [inService('<scirpt name="x"/>'), 'did you mean script?'],
+    [`<resources>${app('pages')}</resources>${inService('<app ref="page"/>')}`, 'did you mean pages?'],
     [inService('<constructor name="x"/>'), 'no agent is known for "constructor"'],
     [inService('<script name="x" file="x"/>'), 'give an absolute path'],
     [inService('<ip address="10.0.0.1/33"/>'), 'give an IPv4 or IPv6 address'],
