@@ -42,6 +42,8 @@ export interface SimulatedRingsOptions {
 const LATENCY_MS = 0.2;
 /** Discovery is not simulated: at this interval each node is told which rings it can reach. */
 const DISCOVERY_MS = 250;
+/** As the daemon waits for the wide service. */
+const MAX_STOP_MS = 10_000;
 const POLL_MS = 20;
 const LOG_LINES = 60;
 
@@ -154,7 +156,7 @@ export class SimulatedRings {
     void this.node(nodeId)
       .host.prepareStop()
       .then(() => (isPrepared = true));
-    for (let waited = 0; !isPrepared && waited < 3000; waited += POLL_MS) await this.run(POLL_MS);
+    for (let waited = 0; !isPrepared && waited < MAX_STOP_MS; waited += POLL_MS) await this.run(POLL_MS);
     void this.simulated(nodeId).leave();
     await this.until(
       () => !this.isUp(nodeId) && this.backbone.nodes.get(nodeId)?.running !== true,

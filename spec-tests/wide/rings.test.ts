@@ -80,6 +80,36 @@ describe('wide groups', function () {
     expect(changesOf(far).at(-1)).to.equal('3 node down');
   });
 
+  it('lose nobody when both gateways are restarted in quick succession', async () => {
+    create();
+    await rings.connected();
+    const [far] = (await join('news', 13, 3)) as [Member];
+    const before = changesOf(far);
+    for (const nodeId of [1, 2]) {
+      await rings.leave(nodeId);
+      rings.start(nodeId);
+      await rings.until(() => rings.node(nodeId).members.length === 3, 'its return');
+      await rings.run(20);
+    }
+    await rings.connected();
+    expect(changesOf(far)).to.deep.equal(before);
+  });
+
+  it('do not delay the local messages of the active gateway, however many there are', async () => {
+    create();
+    await rings.connected();
+    const [sender] = (await join('news', 3, 13)) as [Member];
+    const [local] = (await join('local', rings.status(13).active)) as [Member];
+    rings.ringOf(13).conditions.begin({ kind: 'delay', leastMs: 2 });
+    for (let round = 0; round < 40; round++) {
+      sender.send(50_000);
+      if (round === 15) local.send();
+      await rings.run(2);
+    }
+    expect(rings.status(local.nodeId).downBacklogBytes).to.be.above(1 << 20);
+    expect(local.returned).to.equal(1);
+  });
+
   it('go on among the nodes of a ring that has lost both gateways', async () => {
     create({ rings: { a: [1, 2, 3, 4], b: [11, 12] } });
     await rings.connected();
@@ -125,7 +155,7 @@ describe('wide groups', function () {
     const [local] = (await join('local', 3)) as [Member];
     rings.crash(12);
     for (let tries = 0; tries < 30; tries++) {
-      members[0]!.send(50_000);
+      members[0]!.send(90_000);
       await rings.run(10);
     }
     expect(rings.status(3).sendingBytes).to.be.within(SEND_WINDOW_BYTES, SEND_WINDOW_BYTES + 100_000);

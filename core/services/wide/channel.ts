@@ -15,9 +15,14 @@ export interface Outgoing {
 export interface ChannelOptions {
   readonly nodeId: number;
   /** The limit for the bytes that are multicast and not delivered yet. */
-  readonly windowBytes: number;
+  readonly windowBytes: () => number;
   /** Never refuses, and does not deliver before it returns. */
   readonly multicast: (piece: Uint8Array, isSafe: boolean) => void;
+  /**
+   * For a ring with other senders, which are held back while its queue is long. With it, a full window empties completely, and fills
+   * again only when this calls the listener: after the next token, and after those senders.
+   */
+  readonly afterOthers?: (listener: () => void) => void;
   /** The next message to send when none is queued. */
   readonly pull: () => Outgoing | undefined;
   /** The receiver may keep `bytes`. */
@@ -31,6 +36,7 @@ export class Channel {
   private current: Outgoing | undefined;
   private offset = 0;
   private inFlight = 0;
+  private isYielding = false;
   /** By sender: the pieces of its incomplete message. */
   private readonly collected = new Map<number, { readonly pieces: Uint8Array[]; length: number }>();
 
@@ -47,12 +53,14 @@ export class Channel {
     this.collected.clear();
     this.current = undefined;
     this.inFlight = 0;
+    this.isYielding = false;
   }
 
   /** Call it when `pull` may have a message. */
   pump(): void {
-    const { windowBytes, pull, multicast } = this.options;
-    while (this.inFlight < windowBytes) {
+    const { windowBytes, pull, multicast, afterOthers } = this.options;
+    if (this.isYielding) return;
+    while (this.inFlight < windowBytes()) {
       if (this.current === undefined) {
         this.current = this.queue.shift() ?? pull();
         this.offset = 0;
@@ -63,6 +71,7 @@ export class Channel {
       this.inFlight += piece.length;
       multicast(piece, isSafe);
     }
+    this.isYielding = afterOthers !== undefined;
   }
 
   /** Takes a delivered piece, and keeps it. */
@@ -70,10 +79,16 @@ export class Channel {
     const isOwn = sender === this.options.nodeId;
     // Pieces from before a reset are still delivered.
     if (isOwn) this.inFlight = Math.max(0, this.inFlight - piece.length);
+    if (isOwn && this.isYielding && this.inFlight === 0) this.options.afterOthers!(this.resume);
     const whole = this.collect(piece, sender);
     if (whole !== undefined) this.options.receive(u32At(piece, 0), whole, sender);
     if (isOwn) this.pump();
   }
+
+  private readonly resume = (): void => {
+    this.isYielding = false;
+    this.pump();
+  };
 
   private nextPiece({ kind, parts }: Outgoing): Uint8Array {
     let total = 0;

@@ -32,6 +32,8 @@ const Fn = { PIECE: 0, HELLO: 1, REPORT: 2 } as const;
 const QUORUM_MS = 1000;
 /** How often a daemon that is about to stop looks whether its messages have come back. */
 const DRAIN_MS = 10;
+/** A node that has joined the ring within this time may be about to become a gateway, as in a rolling upgrade. */
+const SUCCESSOR_MS = 5000;
 
 export interface WideOptions {
   /** The name of this node's ring. */
@@ -74,6 +76,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
   private isSynchronized = false;
   /** The members that have been on every ring with this node since its last synchronization. */
   private stayed: readonly number[] = [];
+  private mergedAt = -Infinity;
   private isQuorate = false;
   private reported = '';
   private announced = '';
@@ -93,8 +96,9 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     this.outbox = new Outbox(ring, true);
     const channel = (this.channel = new Channel({
       nodeId,
-      windowBytes: RING_WINDOW_BYTES,
+      windowBytes: () => RING_WINDOW_BYTES,
       multicast: (piece) => this.outbox.send(Fn.PIECE, piece),
+      afterOthers: (listener) => ring.whenRoom(listener),
       pull: () => this.gateways.serving?.nextDown(),
       receive: (kind, bytes, sender) => this.receive(kind, bytes, sender),
     }));
@@ -164,13 +168,17 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     this.offerTopics();
   }
 
-  /** A node's batches are dropped when it leaves, so it waits for them to come back. */
+  /** A node's batches are dropped when it leaves, so it waits for them to come back. The last gateway waits for its successor. */
   prepareStop(done: () => void): void {
     const { uplink } = this;
     const last = uplink.last;
     const timer = this.context.clock.timer(() => check());
-    const check = (): void => (uplink.taken >= last ? done() : timer.start(DRAIN_MS));
+    const check = (): void => (uplink.taken >= last && !this.awaitsSuccessor ? done() : timer.start(DRAIN_MS));
     check();
+  }
+
+  get stopTimeoutMs(): number {
+    return this.awaitsSuccessor ? 2 * SUCCESSOR_MS : 0;
   }
 
   stop(): void {
@@ -214,7 +222,9 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     this.cohorts.reset(
       new Map([...members.hellos].map(([nodeId, { position }]) => [nodeId, decodePosition(position)])),
     );
-    this.backlog.reset(members.hellos, members.hellos.size > this.stayed.length);
+    const isMerge = members.hellos.size > this.stayed.length;
+    if (isMerge) this.mergedAt = this.context.clock.now();
+    this.backlog.reset(members.hellos, isMerge);
     this.isSynchronized = true;
     this.uplink.resend();
     this.programs.satellites.ringChanged(this.stayed);
@@ -273,6 +283,17 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     if (text !== this.announced) this.links.announce(ring);
     this.announced = text;
     this.onChange?.();
+  }
+
+  /** Other rings would see this ring leave if this node stopped now, and that may change soon. */
+  private get awaitsSuccessor(): boolean {
+    const { nodeId, clock } = this.context;
+    const { roles, reports } = this.members;
+    const isOther = (member: number): boolean => member !== nodeId;
+    if ((this.gateways.real?.report?.rings ?? 0) < 2) return false;
+    if (roles.followed?.some((member) => isOther(member) && reports.get(member)!.backbone?.loss === 0) === true)
+      return false;
+    return roles.elected.some(isOther) || clock.now() - this.mergedAt < SUCCESSOR_MS;
   }
 
   private get ownReport(): Report {

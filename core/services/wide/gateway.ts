@@ -50,6 +50,8 @@ export class Gateway {
   private duties: Duties = { claimed: [], isActive: false, forwards: false };
   private isTransitional = false;
   private sentClaim = '';
+  /** The rings that have a gateway on the backbone. */
+  private rings = 0;
   private loss = NO_POSITION;
   private readonly unforwarded = new Fifo<Batch>();
   /** The next chunk for the own ring; undefined if no member is at a position of the log. */
@@ -69,7 +71,7 @@ export class Gateway {
     });
     this.channel = new Channel({
       nodeId: ring.nodeId,
-      windowBytes: BACKBONE_WINDOW_BYTES,
+      windowBytes: () => BACKBONE_WINDOW_BYTES / Math.max(4, this.rings),
       multicast,
       pull: () => this.nextUp(),
       receive: (kind, bytes, sender) => this.receive(kind, bytes, sender),
@@ -83,9 +85,8 @@ export class Gateway {
   }
 
   get report(): BackboneReport | undefined {
-    const { backbone, claims } = this.sequencer;
-    const rings = new Set([...claims.values()].map(({ ring }) => ring)).size;
-    return backbone && { ...backbone.ringId, members: [...backbone.members], rings, loss: this.loss };
+    const { backbone } = this.sequencer;
+    return backbone && { ...backbone.ringId, members: [...backbone.members], rings: this.rings, loss: this.loss };
   }
 
   /** Bytes of the log that this node has not delivered. */
@@ -209,6 +210,7 @@ export class Gateway {
   }
 
   private merged(): void {
+    this.rings = new Set([...this.sequencer.claims.values()].map(({ ring }) => ring)).size;
     this.admissions.reset();
     this.assign({ claimed: this.duties.claimed, isActive: false, forwards: false });
     this.assess(true);

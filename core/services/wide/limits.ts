@@ -1,7 +1,7 @@
 /* The limits of wide groups; docs/internals/wide-groups.md explains them. */
 
 /** A node's senders wait while this much of what it has sent has not come back. */
-export const SEND_WINDOW_BYTES = 1 << 20;
+export const SEND_WINDOW_BYTES = 2 << 20;
 /** The memory of a batch beside its bytes. It counts towards the window. */
 export const BATCH_COST = 256;
 /** Satellites cannot be held back by that window. Beyond this backlog, one that sends is removed from its group. */
@@ -11,9 +11,10 @@ export const MAX_NODE_PROCESSES = 1024;
 
 /** Longer messages travel in pieces, so that they do not delay a ring's other traffic. */
 export const PIECE_BYTES = 32 << 10;
-/** The bytes that a node queues on its own ring at a time, and a gateway on the backbone. */
-export const RING_WINDOW_BYTES = 128 << 10;
-export const BACKBONE_WINDOW_BYTES = 1 << 20;
+/** The bytes that a node queues on its own ring at a time. */
+export const RING_WINDOW_BYTES = 64 << 10;
+/** The bytes that all rings together queue on the backbone. They still arrive after a slow ring has asked for a pause. */
+export const BACKBONE_WINDOW_BYTES = 12 << 20;
 
 /** A gateway's log of the backbone's order. */
 export const LOG_BYTES = 48 << 20;
