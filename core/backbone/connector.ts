@@ -7,11 +7,9 @@ import type { DiscoveryBindings, DiscoverySettings } from './discovery.js';
 import { NO_FINDINGS } from './findings.js';
 import type { Findings } from './findings.js';
 import { refusalText } from './strangers.js';
-import { backboneParameters, estimateRotation } from './timeouts.js';
+import { RotationEstimate, backboneParameters } from './timeouts.js';
 import type { BackboneEnd } from './timeouts.js';
 
-/** Of the previous estimate, each second: timeouts grow at once and shrink slowly. */
-const ROTATION_KEPT = 0.98;
 const REFUSALS_LOGGED = 8;
 
 export interface ConnectorSettings extends DiscoverySettings {
@@ -30,8 +28,7 @@ export class Connector implements RingLinks {
   findings = NO_FINDINGS;
   private listeners: { heard(heard: Heard): void; backbone(event: BackboneEvent): void } | undefined;
   private reportedRings = 0;
-  private rotationMs = 0;
-  private estimatedAt = 0;
+  private readonly rotation = new RotationEstimate();
   private leaving: Promise<void> = Promise.resolve();
   private readonly refusalLines = new RateLimit(REFUSALS_LOGGED);
 
@@ -83,16 +80,14 @@ export class Connector implements RingLinks {
   }
 
   private get parameters() {
-    return backboneParameters(Math.max(this.rotationMs, this.findings.rotationMs), this.settings.minTokenMs);
+    return backboneParameters(Math.max(this.rotation.ms, this.findings.rotationMs), this.settings.minTokenMs);
   }
 
   private found(findings: Findings): void {
     const now = this.bindings.clock.now();
     this.logRefusals(findings, now);
     this.findings = findings;
-    const kept = this.rotationMs * ROTATION_KEPT ** ((now - this.estimatedAt) / 1000);
-    this.rotationMs = Math.max(kept, estimateRotation(this.backbone?.view.rotationMs ?? 0, findings));
-    this.estimatedAt = now;
+    this.rotation.sample(this.backbone?.view.rotationMs ?? 0, findings, now);
     this.announceRole();
     this.backbone?.configure(findings.gateways, this.parameters);
     this.report(findings);
@@ -101,7 +96,7 @@ export class Connector implements RingLinks {
   private announceRole(): void {
     const isGateway = this.backbone !== undefined;
     const isConnected = this.bindings.isConnected();
-    this.discovery.setRole({ isGateway, isConnected, rotationMs: isGateway ? this.rotationMs : 0 });
+    this.discovery.setRole({ isGateway, isConnected, rotationMs: isGateway ? this.rotation.ms : 0 });
   }
 
   private report({ rings }: Findings): void {

@@ -15,16 +15,32 @@ const MAX_ROTATION_MS = 4000;
 /** Shorter rotations all get the same timeouts. */
 const MIN_ROTATION_MS = 10;
 const STEP = 1.25;
+const SAMPLES_MS = 8000;
+/** A rotation exceeds the lines' delay by this factor if the gateways' ids are badly ordered, and by this time for their work. */
+const MAX_DETOUR = 4;
+const MAX_WORK_MS = 200;
 /** On a LAN the retransmission of a held token waits this share of the timeout, so that an idle backbone is quiet. */
 const RETRANSMITS_PER_TIMEOUT = 12;
 
 /**
- * The rotation that a gateway announces. Before the backbone has formed, or while it lacks a distant ring, the round trips tell what is
- * coming: the token travels once to each ring.
+ * The rotation that a gateway announces. A stalled gateway must not lengthen the timeouts that are meant to detect it, so this is the
+ * shortest of the recent samples, and no longer than the lines can explain.
  */
-export function estimateRotation(measuredMs: number, { rings }: Pick<Findings, 'rings'>): number {
-  const oneWayMs = Math.max(0, ...rings.map(({ roundTripMs }) => roundTripMs / 2));
-  return Math.max(measuredMs, (rings.length + 1) * oneWayMs);
+export class RotationEstimate {
+  private samples: { readonly at: number; readonly ms: number }[] = [];
+
+  get ms(): number {
+    return this.samples.length === 0 ? 0 : Math.min(...this.samples.map(({ ms }) => ms));
+  }
+
+  /** Before the backbone has formed, or while it lacks a distant ring, the round trips stand in: the token travels once to each ring. */
+  sample(measuredMs: number, { rings }: Pick<Findings, 'rings'>, now: number): void {
+    // Without another ring nothing can be measured, and the estimate stays for the time when one returns.
+    if (rings.length === 0) return;
+    const linesMs = ((rings.length + 1) * Math.max(...rings.map(({ roundTripMs }) => roundTripMs))) / 2;
+    const ms = Math.max(linesMs, Math.min(measuredMs, MAX_DETOUR * linesMs + MAX_WORK_MS));
+    this.samples = [...this.samples.filter(({ at }) => now - at < SAMPLES_MS), { at: now, ms }];
+  }
 }
 
 /**

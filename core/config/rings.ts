@@ -84,9 +84,10 @@ class RingsReader {
     if (patterns.length === 0 && this.collected.store.string('rings.wide')) this.problem('wide', 'names no group');
     for (const pattern of patterns) {
       const prefix = pattern.replace(/\*$/, '');
-      if (prefix.includes('*')) this.problem('wide', 'may have "*" only at its end, as in "news*"', pattern);
-      else if (/^["'#]|["';]$/.test(pattern)) {
+      if (/^["'#]|["';]$/.test(pattern)) {
         this.problem('wide', 'is not a group name; write the names without quotes, semicolons or comments', pattern);
+      } else if (prefix.includes('*')) {
+        this.problem('wide', 'may have "*" only at its end, as in "news*"', pattern);
       } else if (Buffer.byteLength(prefix) > MAX_GROUP_BYTES) {
         this.problem('wide', `is longer than a group name, which has at most ${MAX_GROUP_BYTES} bytes`, pattern);
       }

@@ -492,9 +492,9 @@ export class Lab {
     netlab('unblock', hosts.join(','));
   }
 
-  /** Adds `ms` to each round trip between a host and the others on the first network. */
-  delay(host: number, ms: number): void {
-    netlab('delay', `${host}`, `${ms}`);
+  /** Adds `ms` to each round trip between a host and the others on a network. */
+  delay(host: number, ms: number, network = 0): void {
+    netlab('delay', `${host}`, `${ms}`, `${network}`);
   }
 
   /** Filters what reaches a host through nftables rules, until `heal`. */
