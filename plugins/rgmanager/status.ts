@@ -17,7 +17,7 @@ import type {
 } from './types.js';
 import { warningsOf } from './warnings.js';
 
-/** What only this node knows. */
+/** The facts that only this node knows. */
 export interface LocalView {
   readonly nodeId: number;
   readonly quorate: boolean;
