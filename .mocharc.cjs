@@ -18,7 +18,7 @@ const SLOW = [
   'spec-tests/durable/seeds.test.ts',
   'spec-tests/fence/daemons.test.ts',
   'spec-tests/rgmanager/tree/debian-agents.test.ts',
-  'spec-tests/rgmanager/{daemons,scale,seeds}.test.ts',
+  'spec-tests/rgmanager/{daemons,safety,scale,seeds}.test.ts',
   'spec-tests/rgmanager/commands.test.ts',
   'spec-tests/direct/peers.test.ts',
   'spec-tests/embedded/nodes.test.ts',

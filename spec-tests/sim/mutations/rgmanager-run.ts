@@ -2,7 +2,7 @@ import type { ClusterElement } from 'chorale/sdk';
 import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import type { ServiceAction } from '../../../plugins/rgmanager/types.js';
-import { ManagerCluster, domain, element, script, service } from '../../rgmanager/cluster.js';
+import { AGENT_MS, ManagerCluster, domain, element, script, service } from '../../rgmanager/cluster.js';
 import type { Behaviour, Call } from '../../rgmanager/cluster.js';
 import { ClusterRun } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
@@ -32,8 +32,6 @@ class ManagerRun extends ClusterRun {
   private readonly held = new Set<string>();
   private isCalm = true;
   private isMoved = false;
-  /** Nothing has failed yet. */
-  private isFresh = true;
 
   constructor(seed: number) {
     super();
@@ -65,7 +63,6 @@ class ManagerRun extends ClusterRun {
     const { world, random } = this;
     world.start(...this.nodeIds);
     await this.repair();
-    this.isFresh = false;
     for (const scene of [this.updateCalmly, this.failStop, this.holdOverRestart, this.loseQuorum, this.killOwner]) {
       if (random.chance(0.4)) continue;
       await scene.call(this);
@@ -77,6 +74,7 @@ class ManagerRun extends ClusterRun {
       await this.cluster.run(random.pick([1, 5, 20, 200, 1500, 3000])!);
     }
     await this.repair();
+    await this.loseFrozen();
   }
 
   override async play(property: string): Promise<ServiceRunResult> {
@@ -91,6 +89,14 @@ class ManagerRun extends ClusterRun {
     this.part([3]);
     await this.cluster.run(4000);
     if (world.resources.get(3)!.size > 0) this.violate(QUORUM, `node 3 runs ${[...world.resources.get(3)!]}`);
+  }
+
+  private async loseFrozen(): Promise<void> {
+    const { code, owner } = await this.world.request('freeze', 'web');
+    if (code !== 'success' || owner === undefined) return;
+    this.held.add('service:web');
+    this.world.powerOff(owner);
+    await this.cluster.run(3000);
   }
 
   private async killOwner(): Promise<void> {
@@ -217,7 +223,9 @@ class ManagerRun extends ClusterRun {
   private called({ action, id, node, at }: Call): Behaviour {
     const text = `${id} starts on node ${node} at ${Math.round(at)} ms`;
     if (action === 'start' && this.held.has(id.replace('script:', 'service:'))) this.violate(FLAGS, text);
-    if (action === 'start' && id === 'script:app' && this.isFresh && this.world.nodesWith('script:db').length === 0)
+    const hasStartedDb = (call: Call): boolean =>
+      call.action === 'start' && call.id === 'script:db' && call.at <= at - AGENT_MS;
+    if (action === 'start' && id === 'script:app' && !this.world.calls.some(hasStartedDb))
       this.violate(PLACE, `${text}, before its dependency`);
     if (action === 'start' && id === 'script:db' && node !== 2 && node !== 3) this.violate(PLACE, text);
     if (this.isCalm || !this.random.chance(action === 'status' ? 0.03 : 0.2)) return 'works';
