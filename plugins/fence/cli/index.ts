@@ -1,5 +1,7 @@
 import { userInfo } from 'node:os';
 import { createInterface } from 'node:readline/promises';
+import { text as readText } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   CommandError,
   CommandExit,
@@ -18,6 +20,7 @@ import { openFence } from '../client.js';
 import type { FenceClient, FenceStatus, PortStatus } from '../client.js';
 import { isUnprotected, warningsOf } from '../warnings.js';
 import { addAgents } from './agent-commands.js';
+import { awaitFencing, parseDlmRequest } from './dlm.js';
 import { historyLines, statusLines } from './lines.js';
 
 const fenceFamily: CommandFamily = (program, context) => {
@@ -35,6 +38,7 @@ const fenceFamily: CommandFamily = (program, context) => {
   addSwitching(fence, context);
   addDevices(fence, context);
   addAgents(fence, context);
+  addDlm(fence, context);
 };
 
 export default fenceFamily;
@@ -144,6 +148,21 @@ function addDevices(fence: Command, context: CommandContext): void {
         ].join('\n'),
       );
       if (problems.length > 0) finish(CommandExit.FAILED);
+    });
+}
+
+function addDlm(fence: Command, context: CommandContext): void {
+  const { io } = context;
+  fence
+    .command('dlm')
+    .summary("dlm_controld's fence agent")
+    .description(
+      'The command dlm_chorale runs this; name it in dlm.conf as "fence_all dlm_chorale". It reads the lines node=ID and fail_time=SECONDS from standard input, and waits until that node is fenced. It requests the fencing if the service has seen no failure.',
+    )
+    .action(async () => {
+      const request = parseDlmRequest(io.stdin.isTTY ? '' : await readText(io.stdin));
+      const progress = (line: string): void => io.err(printable(line));
+      await withAgents(context, (client) => awaitFencing(client, request, { sleep, progress }));
     });
 }
 
