@@ -14,7 +14,7 @@ const encoder = new TextEncoder();
 export class LocalClients {
   readonly byOwner = new Map<OwnerId, Client>();
   readonly owners = new Map<Client, OwnerId>();
-  /** Those that other nodes know of. */
+  /** The clients that other nodes know of. */
   readonly known = new Set<OwnerId>();
   private readonly events = new EventWriter();
 
