@@ -7,6 +7,7 @@ import { checkWideGroups } from '../wide/checker.js';
 import { Member } from '../wide/member.js';
 
 const SEEDS = Number(process.env['RINGS_SEEDS'] ?? 200);
+const ROUNDS = Number(process.env['RINGS_ROUNDS'] ?? 12);
 
 describe('several rings in the simulator', function () {
   this.timeout(1_800_000);
@@ -22,11 +23,12 @@ describe('several rings in the simulator', function () {
     const large = new RingsRun(1, Array<number>(10).fill(30), { candidates, slots: 1024 });
     // An event lists at most 128 members.
     large.groups = ['wide-a', 'wide-b', 'wide-c'];
+    large.intervalMs = 150;
     const { violations, members } = await large.play(async (run) => {
       const { rings, random } = run;
-      for (let round = 0; round < 12; round++) {
+      for (let round = 0; round < ROUNDS; round++) {
         run.heal();
-        if (round % 4 === 3) rings.backbone.partition([...rings.ringOf(random.pick(candidates)).nodes.keys()]);
+        if (round % 3 === 1) rings.backbone.partition([...rings.ringOf(random.pick(candidates)).nodes.keys()]);
         run.kill(random.pick(run.gateways));
         await rings.run(5000);
         console.log(`      ${Math.round(rings.now / 1000)} s of virtual time`);
