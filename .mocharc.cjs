@@ -16,6 +16,7 @@ const SLOW = [
   'spec-tests/cli/map.test.ts',
   'spec-tests/coordination/map-heavy.test.ts',
   'spec-tests/durable/seeds.test.ts',
+  'spec-tests/wide/faults.test.ts',
   'spec-tests/fence/daemons.test.ts',
   'spec-tests/rgmanager/tree/debian-agents.test.ts',
   'spec-tests/rgmanager/{daemons,safety,scale,seeds}.test.ts',
