@@ -70,6 +70,7 @@ export class RingsRun implements ServiceRunResult {
       this.heal();
       await rings.run(REFORM_MS);
       await this.settle();
+      this.burst();
       await rings.run(500);
       this.isSending = false;
       await rings.run(1000);
