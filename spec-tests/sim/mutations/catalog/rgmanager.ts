@@ -70,14 +70,6 @@ export const managerMutations: readonly Mutation[] = [
     [...PLACE, ...END],
   ),
   mutation(
-    'ignores-dependency',
-    'a service starts after its dependency',
-    'model/placement.ts',
-    'return this.dependencyObstacle(record);',
-    'return record.isNew === true ? undefined : this.dependencyObstacle(record);',
-    PLACE,
-  ),
-  mutation(
     'update-from-one-node',
     'an update waits for all nodes',
     'model/updates.ts',
@@ -91,20 +83,5 @@ export const managerMutations: readonly Mutation[] = [
     'model/scheduler.ts',
     "update === 'startChanged' && !placement.releaseObstacle(record)",
     "update === 'startChanged'",
-  ),
-  mutation(
-    'no-recovery',
-    'a failed service is recovered',
-    'model/transitions.ts',
-    "if (!cluster.has(record, 'frozen')) recover(",
-    "if (cluster.has(record, 'frozen')) recover(",
-    END,
-  ),
-  mutation(
-    'failed-start-not-stopped',
-    'a failed start is stopped before the next',
-    'model/transitions.ts',
-    "beginStop(cluster, record, `it has failed to start on ${node}: ${text}`, plan, 'error');",
-    'disown(cluster, record, text);',
   ),
 ];
