@@ -279,8 +279,9 @@ function secondsOfWork(work: Work): number {
     case 'group ping':
       return 0.3 + work.count * 0.0003;
     case 'mixed flood':
+      return work.seconds + 60;
     case 'mixed ping':
-      return work.seconds + 4;
+      return work.seconds + 3;
     case 'idle':
       return work.seconds + 1;
     default:

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { inCheckout } from '../checkout.js';
@@ -18,8 +18,10 @@ import type { Worker } from './worker.js';
 const GROUP_NODES = 8;
 /** Messages that each node keeps in flight in a flood. */
 const WINDOW = 64;
-const WARM_SECONDS = 3;
-const TIMEOUT_MS = 120_000;
+/** Each daemon needs about two seconds of CPU time until the JIT has compiled it, and all share this machine's CPUs. */
+const WARM_UP_SECONDS = Math.ceil(80 / availableParallelism());
+const WARM_SECONDS = 2;
+const TIMEOUT_MS = 180_000;
 
 interface MemberResult {
   readonly local: number;
@@ -44,6 +46,10 @@ export class RingsWorker implements Worker {
       await worker.close();
       throw error;
     }
+  }
+
+  async warmUp(): Promise<void> {
+    await this.measure({ kind: 'mixed flood', size: 1000, seconds: WARM_UP_SECONDS });
   }
 
   async measure(work: Work): Promise<Values> {

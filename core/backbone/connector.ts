@@ -6,7 +6,7 @@ import { Discovery } from './discovery.js';
 import type { DiscoveryBindings, DiscoverySettings } from './discovery.js';
 import { NO_FINDINGS } from './findings.js';
 import type { Findings } from './findings.js';
-import { refusalText } from './strangers.js';
+import { refusalText } from './refused-peers.js';
 import { RotationEstimate, backboneParameters } from './timeouts.js';
 import type { BackboneEnd } from './timeouts.js';
 

@@ -9,7 +9,7 @@ import type { ReceivedAnnouncement } from './datagram.js';
 import { NO_FINDINGS, findingsOf } from './findings.js';
 import type { Findings } from './findings.js';
 import { ALIVE_MS, Neighbour, ringKeyOf } from './neighbour.js';
-import { Strangers } from './strangers.js';
+import { UnauthenticatedSenders } from './refused-peers.js';
 
 const TICK_MS = 1000;
 /** Gateways, and nodes that have just started, announce themselves and probe at each tick; the others at this interval. */
@@ -65,7 +65,7 @@ export class Discovery {
   private readonly startedAt: number;
   /** By incarnation. */
   private readonly neighbours = new Map<number, Neighbour>();
-  private readonly strangers = new Strangers();
+  private readonly unauthenticated = new UnauthenticatedSenders();
   /** When each address that belongs to no neighbour was last probed. */
   private readonly tried = new Map<string, number>();
   private readonly ticking: Timer;
@@ -113,18 +113,18 @@ export class Discovery {
     const received = readDatagram(this.bindings.cipher, this.settings.keys, bytes);
     if (received === undefined) return;
     const { announcement, isAuthentic } = received;
-    if (!isAuthentic) this.strangerHeard(announcement, from, bytes.length);
+    if (!isAuthentic) this.unauthenticatedHeard(announcement, from, bytes.length);
     else if (announcement.incarnation !== this.incarnation && announcement.kind !== Kind.OTHER_KEY) {
       this.neighbourHeard(announcement, from);
     }
   }
 
-  private strangerHeard(announcement: Heard, from: string, bytes: number): void {
+  private unauthenticatedHeard(announcement: Heard, from: string, bytes: number): void {
     const { nodeId, ring, keys } = this.settings;
     const { clusterName, name } = ring;
     // Unrelated clusters share the multicast group.
     if (announcement.kind === Kind.HELLO && announcement.ring.clusterName !== clusterName) return;
-    if (!this.strangers.heard(announcement, from, announcement.kind === Kind.PROBE, this.bindings.clock.now())) return;
+    if (!this.unauthenticated.heard(announcement, from, announcement.kind === Kind.PROBE, this.bindings.clock.now())) return;
     const answer = writeDatagram(this.bindings.cipher, keys[0]!, {
       ...Announcement.decode(new Uint8Array(0)),
       kind: Kind.OTHER_KEY,
@@ -181,7 +181,7 @@ export class Discovery {
     const wasVerified = neighbour.isVerified;
     if (neighbour.replied(reply, from, roundTripMs, now)) this.reviewSoon();
     if (neighbour.repliedAt !== now) return;
-    this.strangers.forget(from);
+    this.unauthenticated.forget(from);
     if (!wasVerified) {
       // Only one daemon can have the port of an address, so an earlier one has ended.
       for (const [incarnation, other] of this.neighbours) {
@@ -245,7 +245,7 @@ export class Discovery {
       const isQuick = one.isInDoubt(now) ? now - one.heardAt < ALIVE_MS : this.role.isGateway && one.last.isGateway;
       if (now - one.probedAt >= (isQuick ? TICK_MS : SLOW_MS) - TICK_MS / 2) this.probe(one, now);
     }
-    this.findings = findingsOf(ring, all, this.strangers.list(now), refusals.has(own), now);
+    this.findings = findingsOf(ring, all, this.unauthenticated.list(now), refusals.has(own), now);
     this.bindings.found(this.findings);
   }
 

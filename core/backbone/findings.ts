@@ -1,7 +1,7 @@
 import type { Peer } from '../net/transport.js';
 import type { RingIdentity } from './announcement.proto.js';
 import type { Neighbour } from './neighbour.js';
-import type { RefusedPeer } from './strangers.js';
+import type { RefusedPeer } from './refused-peers.js';
 
 /** What discovery knows at one moment. */
 export interface Findings {
@@ -22,7 +22,7 @@ export const NO_FINDINGS: Findings = { rings: [], gateways: [], rotationMs: 0, r
 export function findingsOf(
   own: RingIdentity,
   neighbours: readonly Neighbour[],
-  strangers: readonly RefusedPeer[],
+  unauthenticated: readonly RefusedPeer[],
   isRefused: boolean,
   now: number,
 ): Findings {
@@ -42,7 +42,7 @@ export function findingsOf(
       .map(({ nodeId, address }) => ({ nodeId, address }))
       .sort((a, b) => a.nodeId - b.nodeId),
     rotationMs: Math.max(0, ...alive.map(({ last }) => last.rotationMs)),
-    refused: [...refused, ...strangers].sort((a, b) => a.nodeId - b.nodeId),
+    refused: [...refused, ...unauthenticated].sort((a, b) => a.nodeId - b.nodeId),
     otherVotes: [...new Set(alive.filter(({ ring }) => ring.votes !== own.votes).map(({ ring }) => ring.name))].sort(),
   };
 }

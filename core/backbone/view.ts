@@ -1,8 +1,8 @@
 import type { BackboneView, MajorityView, RingView, RingsView } from '../protocol/control.proto.js';
 import type { WideStatus } from '../protocol/wide.js';
 import type { Findings } from './findings.js';
-import { refusalText } from './strangers.js';
-import type { RefusedPeer } from './strangers.js';
+import { refusalText } from './refused-peers.js';
+import type { RefusedPeer } from './refused-peers.js';
 
 /** The sources of a node's view of the rings. */
 export interface ViewSources {

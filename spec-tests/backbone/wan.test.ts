@@ -27,7 +27,7 @@ describe('rings across a WAN', () => {
       wan.run(60, 2);
     }
     expectAllDelivered(wan);
-    for (const timeout of timeouts()) expect(timeout).to.be.within(15 * 3210, 19 * 3210);
+    for (const timeout of timeouts()) expect(timeout).to.be.within(15 * 3200, 19 * 3200);
   });
 
   it('do not lengthen the timeouts for a stalled gateway', () => {

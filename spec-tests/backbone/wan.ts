@@ -22,7 +22,8 @@ import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { AnnouncementNetwork, settingsOf } from './announcement-network.js';
 
 const SLOT_BYTES = 1536;
-const LOCAL_MS = 0.1;
+/** A slow LAN, because the simulation's cost grows with the rotations of the local tokens. */
+const LOCAL_MS = 0.5;
 const PING_MS = 97;
 const TICK_MS = 5;
 const UNOBSERVED = { sent: () => undefined, arrived: () => undefined, lost: () => undefined };

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { openRings } from '../../core/client/rings/index.js';
+import { ControlClient } from '../../core/client/control-client.js';
 import type { RingsView } from '../../core/client/rings/index.js';
 import { configurationText } from '../interop/lab-configuration.js';
 import { Lab, needsLab } from '../interop/lab.js';
@@ -19,8 +19,8 @@ const TOKEN_MS = 5000;
 const ringOf = ({ host }: Daemon): string => RINGS[Math.floor((host - 1) / NODES_EACH)]!;
 
 async function viewOf({ socket }: Daemon): Promise<RingsView | undefined> {
-  const client = await openRings({ path: socket }).catch(() => undefined);
-  return client?.status().finally(() => client.close());
+  const control = await ControlClient.connect({ path: socket }).catch(() => undefined);
+  return (await control?.overview().finally(() => control.close()))?.rings;
 }
 
 describe('4 rings of 4 daemons, one of them Corosync', function () {
@@ -32,7 +32,7 @@ describe('4 rings of 4 daemons, one of them Corosync', function () {
   let groups = 0;
 
   before(async () => {
-    const shared = { transport: 'udpu', token: TOKEN_MS, clientsOutside: true } as const;
+    const shared = { transport: 'udpu', token: TOKEN_MS } as const;
     lab = new Lab({ ...shared, nodes: RINGS.length * NODES_EACH, networks: 2 });
     const listed = RINGS.map((name) => `ring {\nname: ${name}\n}`).join('\n');
     for (let host = 1; host <= RINGS.length * NODES_EACH; host++) {
@@ -60,7 +60,7 @@ describe('4 rings of 4 daemons, one of them Corosync', function () {
       view.rings.flatMap(({ nodes }) => nodes).join() === wanted &&
       view.rings.every(({ nodes, gateways, quorate }) => nodes.length === 0 || (gateways.length === 2 && quorate));
     let views: (RingsView | undefined)[] = [];
-    const holds = async () => (views = await Promise.all(side.map(viewOf))).every(fits) && (views as RingsView[]);
+    const holds = async () => (views = await sleep(300).then(() => Promise.all(side.map(viewOf)))).every(fits) && (views as RingsView[]);
     return eventually(`nodes ${wanted} to be connected`, holds, PATIENCE_MS).catch((error: Error) => {
       throw new Error(`${error.message}: ${JSON.stringify(views.find((view) => !fits(view)))}`);
     });

@@ -3,7 +3,7 @@ import type { ReceivedAnnouncement } from './datagram.js';
 import type { Refusal } from './identity.js';
 
 /** Anybody can send these datagrams, so their number and text are limited. */
-const MAX_STRANGERS = 32;
+const MAX_SENDERS = 32;
 const MAX_NAME = 32;
 const FORGET_MS = 20_000;
 const ANSWER_MS = 1000;
@@ -21,7 +21,7 @@ export interface RefusedPeer extends Refusal {
 }
 
 /** The senders of announcements that no key of this node authenticates. They are only named, and affect nothing. */
-export class Strangers {
+export class UnauthenticatedSenders {
   private readonly byAddress = new Map<string, { peer: RefusedPeer; heardAt: number; answeredAt: number }>();
 
   /** Returns whether the sender may be answered now. */
@@ -32,7 +32,7 @@ export class Strangers {
     now: number,
   ): boolean {
     const known = this.byAddress.get(address);
-    if (known === undefined && this.byAddress.size >= MAX_STRANGERS) return false;
+    if (known === undefined && this.byAddress.size >= MAX_SENDERS) return false;
     const answeredAt = known?.answeredAt ?? -Infinity;
     const answers = wantsAnswer && now - answeredAt >= ANSWER_MS;
     const peer = { ...OTHER_KEY, nodeId, ring: printable(ring.name.slice(0, MAX_NAME)), address };
