@@ -124,7 +124,8 @@ export class Discovery {
     const { clusterName, name } = ring;
     // Unrelated clusters share the multicast group.
     if (announcement.kind === Kind.HELLO && announcement.ring.clusterName !== clusterName) return;
-    if (!this.unauthenticated.heard(announcement, from, announcement.kind === Kind.PROBE, this.bindings.clock.now())) return;
+    if (!this.unauthenticated.heard(announcement, from, announcement.kind === Kind.PROBE, this.bindings.clock.now()))
+      return;
     const answer = writeDatagram(this.bindings.cipher, keys[0]!, {
       ...Announcement.decode(new Uint8Array(0)),
       kind: Kind.OTHER_KEY,

@@ -3,7 +3,7 @@ import type { RingIdentity } from './announcement.proto.js';
 import type { Neighbour } from './neighbour.js';
 import type { RefusedPeer } from './refused-peers.js';
 
-/** What discovery knows at one moment. */
+/** The result of discovery at one moment. */
 export interface Findings {
   /** The other rings that this node reaches and may join, by name, with the shortest round trip to each. */
   readonly rings: readonly { readonly name: string; readonly roundTripMs: number }[];

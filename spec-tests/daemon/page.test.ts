@@ -57,13 +57,43 @@ describe('daemon: the page (needs chromium)', () => {
     const ring = (name: string, state: string, first: number, count: number) => {
       const nodes = Array.from({ length: count }, (_, at) => first + at);
       const roundTrip = state === 'connected' && { roundTripMs: first / 10 };
-      return { name, state, nodes, gateways: nodes.slice(0, 2), quorate: count > 0, processes: count, votes: 1, slow: false, ...roundTrip };
+      return {
+        name,
+        state,
+        nodes,
+        gateways: nodes.slice(0, 2),
+        quorate: count > 0,
+        processes: count,
+        votes: 1,
+        slow: false,
+        ...roundTrip,
+      };
     };
     const rings = {
-      ...{ ring: 'berlin', nodeId: 1, role: 'active', state: 'connected', activeGateway: 1, wide: ['news*'], sent: 5, delivered: 9 },
-      rings: [ring('berlin', 'local', 1, 4), ring('lisbon', 'connected', 401, 30), ring('paris', 'connected', 201, 3), ring('rome', 'unreachable', 0, 0)],
+      ...{
+        ring: 'berlin',
+        nodeId: 1,
+        role: 'active',
+        state: 'connected',
+        activeGateway: 1,
+        wide: ['news*'],
+        sent: 5,
+        delivered: 9,
+      },
+      rings: [
+        ring('berlin', 'local', 1, 4),
+        ring('lisbon', 'connected', 401, 30),
+        ring('paris', 'connected', 201, 3),
+        ring('rome', 'unreachable', 0, 0),
+      ],
       majority: { hasMajority: true, votes: 3, needed: 3, total: 4 },
-      backbone: { members: [1, 2, 201, 202, 401, 402], rotationMs: 52, tokenTimeoutMs: 3000, retransmitted: 0, tokensLost: 0 },
+      backbone: {
+        members: [1, 2, 201, 202, 401, 402],
+        rotationMs: 52,
+        tokenTimeoutMs: 3000,
+        retransmitted: 0,
+        tokensLost: 0,
+      },
       ...{ backlog: { nodeBytes: 0, outgoingBytes: 1200, incomingBytes: 0 }, refused: [], warnings: [] },
     };
     served.daemon.picture = clusterPicture({ rings });

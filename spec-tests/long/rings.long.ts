@@ -60,7 +60,8 @@ describe('4 rings of 4 daemons, one of them Corosync', function () {
       view.rings.flatMap(({ nodes }) => nodes).join() === wanted &&
       view.rings.every(({ nodes, gateways, quorate }) => nodes.length === 0 || (gateways.length === 2 && quorate));
     let views: (RingsView | undefined)[] = [];
-    const holds = async () => (views = await sleep(300).then(() => Promise.all(side.map(viewOf)))).every(fits) && (views as RingsView[]);
+    const holds = async () =>
+      (views = await sleep(300).then(() => Promise.all(side.map(viewOf)))).every(fits) && (views as RingsView[]);
     return eventually(`nodes ${wanted} to be connected`, holds, PATIENCE_MS).catch((error: Error) => {
       throw new Error(`${error.message}: ${JSON.stringify(views.find((view) => !fits(view)))}`);
     });
