@@ -6,6 +6,7 @@ import type { PluginMetric } from '../../core/host/plugin-monitoring.js';
 import { jobsMetric } from '../../core/services/coordination/queues/monitoring.js';
 import { monitoring as amf } from '../../plugins/amf/monitoring.js';
 import { monitoring as fence } from '../../plugins/fence/monitoring.js';
+import { monitoring as rgmanager } from '../../plugins/rgmanager/monitoring.js';
 
 const ofService = (service: string, metrics: readonly PluginMetric<never>[]) =>
   metrics.map((one) => ({ ...one, name: `chorale_${service}_${one.name}`, samples: () => [] }));
@@ -16,6 +17,7 @@ export const ALL_METRICS = [
   ...ofService('coordination', [jobsMetric]),
   ...ofService('fence', fence.metrics!),
   ...ofService('amf', amf.metrics!),
+  ...ofService('rgmanager', rgmanager.metrics!),
   ...EXPORTER_METRICS,
   ...PROCESS_METRICS,
 ];
