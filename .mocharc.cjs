@@ -1,8 +1,10 @@
 const { existsSync } = require('node:fs');
 const { availableParallelism } = require('node:os');
 
-/** Files and folders on the command line: they are tested, and nothing else. */
-const named = process.argv.slice(2).filter((argument) => existsSync(argument));
+/** Files and folders on the command line: they are tested, and nothing else. A mistyped path must not run everything. */
+const named = process.argv
+  .slice(2)
+  .filter((argument) => existsSync(argument) || /^(spec-tests|examples)\//.test(argument));
 
 /** These take a third of the CPU time, mostly for compilers and child processes. CI runs them; elsewhere, name them to run them. */
 const SLOW = [

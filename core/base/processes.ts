@@ -31,6 +31,11 @@ export interface ProcessCommand {
   /** The program keeps running, unobserved, after the engine stops. Missing: it is killed then, with its descendants. */
   readonly outlives?: boolean;
   /**
+   * With `outlives`: only what the program leaves behind survives. A program that is still running when the engine stops is killed with
+   * its process group, so that it cannot complete its work after the next engine has looked for the result.
+   */
+  readonly abortOnStop?: boolean;
+  /**
    * With `outlives`: if the daemon is a systemd service of root, the program gets a scope of its own. systemd otherwise kills it, and
    * its descendants, when the daemon ends.
    */

@@ -8,7 +8,7 @@ export interface SubreaperCommand {
   readonly directory?: string | undefined;
   readonly user?: string;
   readonly openFiles?: number | undefined;
-  readonly mode?: 'outlives' | 'foreground' | undefined;
+  readonly mode?: 'outlives' | 'abort' | 'foreground' | undefined;
   /** The program and its arguments. */
   readonly words: readonly string[];
   readonly environment: Readonly<Record<string, string | undefined>>;

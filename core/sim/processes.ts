@@ -57,7 +57,7 @@ export class SimulatedProcesses {
       const emit = (event: ProcessEvent): void => user.run(`process ${command.program}`, () => listener(event));
       const process = new SimulatedProcess(this.started.length + 1, command, emit);
       this.started.push(process);
-      if (!command.outlives) user.onEnd(() => process.signal('SIGKILL'));
+      if (!command.outlives || command.abortOnStop) user.onEnd(() => process.signal('SIGKILL'));
       // As on a real machine, the engine is notified after its call has returned.
       queueMicrotask(() => emit({ kind: 'started', pid: process.pid }));
       return process;

@@ -42,6 +42,9 @@ describe('processes of service engines', () => {
     }
   };
 
+  const parentOf = (pid: number) => Number(/^PPid:\t(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
+  const isSleeping = (pid: number) => /^State:\tS/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
+
   it('tell their pid, output and exit code', async () => {
     const script = 'echo "$WORD"; echo "$PWD" >&2; exit 3';
     const environment = { WORD: 'hello' };
@@ -142,7 +145,6 @@ describe('processes of service engines', () => {
   });
 
   it('are not started for a daemon that was killed, which would delay the end of the running ones', async () => {
-    const parentOf = (pid: number) => Number(/^PPid:\t(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
     const daemon = fork(new URL('./process-owner.ts', import.meta.url), { execArgv: ['--import=tsx'] });
     const [pid] = (await once(daemon, 'message')) as [number];
     let helper = pid;
@@ -159,6 +161,26 @@ describe('processes of service engines', () => {
     rmSync(file, { force: true });
     expect(wasStarted).to.equal(false);
   });
+
+  for (const isDone of [false, true]) {
+    it(`with abortOnStop, ${isDone ? 'leave their children running' : 'are killed if unfinished'} when the daemon is killed`, async () => {
+      const script = `sleep 1000 > /dev/null 2>&1 & echo $$ $! $PPID; ${isDone ? '' : 'wait'}`;
+      const command = { program: 'sh', arguments: ['-c', script], output: true, outlives: true, abortOnStop: true };
+      const words = [`test-${process.pid}-${++helpers}`, JSON.stringify(command)];
+      const daemon = fork(new URL('./process-owner.ts', import.meta.url), words, { execArgv: ['--import=tsx'] });
+      const [text] = (await once(daemon, 'message')) as [string];
+      const [shell, child, subreaper] = text.split(' ').map(Number) as [number, number, number];
+      const helper = parentOf(subreaper);
+      if (isDone) await user.until(() => !isAlive(shell) || undefined);
+      daemon.kill('SIGKILL');
+      if (isDone) {
+        await user.until(() => (!isAlive(helper) && isSleeping(subreaper)) || undefined);
+        expect(isAlive(child)).to.equal(true);
+        process.kill(child);
+      }
+      await user.until(() => ![shell, child, subreaper].some(isAlive) || undefined);
+    });
+  }
 
   it('end with their engine, but for those that outlive it', async () => {
     const one = await run({ program: 'sleep', arguments: ['1000'] }).next('started');

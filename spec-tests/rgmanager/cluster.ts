@@ -60,6 +60,8 @@ export interface ManagerClusterOptions {
   readonly hasFence?: boolean;
   /** False: every partition is quorate, as with `two_node`. */
   readonly hasQuorum?: boolean;
+  /** Of the service `chorale/rgmanager`. */
+  readonly settings?: Attributes;
 }
 
 const RELOADING = 'config.totemconfig_reload_in_progress';
@@ -79,6 +81,8 @@ export class ManagerCluster {
   readonly duplicates: string[] = [];
   behaviour: (call: Call) => Behaviour = () => 'works';
   canFence = true;
+  /** The nodes that have asked to reboot. */
+  readonly reboots: number[] = [];
   private readonly documents = new Map<number, string>();
   private readonly followers = new Map<number, (() => void)[]>();
   private version = 0;
@@ -193,7 +197,10 @@ export class ManagerCluster {
           createRunner: (events) =>
             new LocalRunner({ run: (call, done) => this.runAgent(nodeId, clock, call, done) }, clock, log, events),
         };
-        return new ManagerEngine(context, environment);
+        return new ManagerEngine(
+          Object.create(context, { settings: { value: this.options.settings ?? {} } }),
+          environment,
+        );
       },
     });
   }
@@ -238,7 +245,7 @@ export class ManagerCluster {
       files: () => ({ configuration: '/etc/cluster.conf', read: () => undefined, variable: () => undefined }),
       machine: () => ({ userId: () => 0, processName: () => '' }),
       sockets: () => ({ listen: () => ({ write() {}, end() {}, close() {} }) }),
-      power: () => ({}),
+      power: () => ({ restartMachine: () => void this.reboots.push(nodeId) }),
       configuration: (user): ConfigurationView => ({
         get: (key) => ({ [CLUSTER_DOCUMENT_KEY]: this.documents.get(nodeId), [RELOADING]: 0 })[key],
         keys: () => [],

@@ -39,7 +39,7 @@ export class LocalProcesses implements Processes {
         port.emit({ kind: 'output', bytes: masked.bytes });
       if (event.kind === 'started') {
         group = event.pid;
-        if (!command.outlives) this.groups.add(group);
+        if (!command.outlives || command.abortOnStop) this.groups.add(group);
         for (const name of waiting) signalGroup(group, name);
       } else if (event.kind === 'ended') {
         if (group !== undefined) this.groups.delete(group);

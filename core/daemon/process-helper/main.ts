@@ -34,7 +34,7 @@ function take(request: HelperRequest): void {
     isOrphaned = true;
     programs.killAllPrograms();
   }
-  if (isOrphaned && request.kind === 'start' && request.command.outlives !== true) return;
+  if (isOrphaned && request.kind === 'start' && (!request.command.outlives || request.command.abortOnStop)) return;
   const { id } = request;
   const answer = (event: HelperAnswer['event']): void => {
     if (process.connected) process.send!({ id, event } satisfies HelperAnswer, undefined, undefined, () => undefined);

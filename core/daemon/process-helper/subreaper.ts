@@ -10,7 +10,7 @@ import { killCgroup } from './cgroups.js';
 import type { ProgramEvent } from './messages.js';
 import { OutputLimit } from './output-limit.js';
 import { signalGroup } from './signals.js';
-import { wordsOf } from './systemd-scope.js';
+import { scopeWordsOf } from './systemd-scope.js';
 
 /** Variables that hold the mark of a program and of its subreaper, by which the next helper finds what this one left. */
 export const PROGRAM_MARK = 'CHORALE_PROCESS';
@@ -62,9 +62,9 @@ export class Subreaper {
     const { input } = launch.command;
     const out = launch.command.output ? 'pipe' : 'ignore';
     const env = launch.mark === undefined ? {} : { [SUBREAPER_MARK]: launch.mark };
-    this.child = spawn(subreaperPath(), {
-      argv0: 'chorale-subreaper',
-      env,
+    const [program, ...words] = [...scopeWordsOf(launch.command), subreaperPath()];
+    this.child = spawn(program, words, {
+      ...(words.length === 0 ? { argv0: 'chorale-subreaper', env } : { env: { ...env, PATH: DEFAULT_PATH } }),
       stdio: [input === undefined ? 'ignore' : 'pipe', out, out, 'pipe'],
       detached: true,
     });
@@ -160,14 +160,14 @@ function afterNextPoll(callback: () => void): void {
 }
 
 function encode(launch: Launch): Uint8Array {
-  const { directory, user = '', openFiles } = launch.command;
+  const { program, arguments: words = [], directory, user = '', openFiles, abortOnStop } = launch.command;
   return subreaperRequest({
     cgroup: launch.cgroup,
     directory,
     user: typeof user === 'string' ? user : `${user.uid}:${user.gid}`,
     openFiles,
-    mode: launch.mark === undefined ? 'outlives' : undefined,
-    words: wordsOf(launch.command),
+    mode: launch.mark !== undefined ? undefined : abortOnStop ? 'abort' : 'outlives',
+    words: [program, ...words],
     environment: environmentOf(launch),
   });
 }

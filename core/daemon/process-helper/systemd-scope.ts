@@ -4,17 +4,12 @@ import type { ProcessCommand } from '../../base/processes.js';
 /** Without default dependencies, a shutdown of the machine leaves the scope alone, so that the daemon stops its programs in order. */
 const SYSTEMD_RUN = ['systemd-run', '--scope', '--quiet', '--collect', '--property=DefaultDependencies=no'];
 
-/** The words that start a command. systemd-run replaces itself with the program, which keeps its pid and its streams. */
-export function wordsOf({
-  program,
-  arguments: words = [],
-  outlives,
-  ownScope,
-  name = program,
-}: ProcessCommand): string[] {
-  // A missing program must fail to start, which systemd-run would turn into an exit code.
-  const isScoped = outlives && ownScope && isRootService() && existsSync(program);
-  return [...(isScoped ? [...SYSTEMD_RUN, `--description=Chorale: ${name}`, '--'] : []), program, ...words];
+/**
+ * The words before a program's subreaper, which joins the scope so that it too survives the daemon's unit. systemd-run replaces itself
+ * with the subreaper, which keeps its pid and its file descriptors.
+ */
+export function scopeWordsOf({ program, outlives, ownScope, name = program }: ProcessCommand): string[] {
+  return outlives && ownScope && isRootService() ? [...SYSTEMD_RUN, `--description=Chorale: ${name}`, '--'] : [];
 }
 
 function isRootService(): boolean {

@@ -57,7 +57,7 @@ export interface ResourceAction {
   readonly intervalMs?: number;
   /** OCF_CHECK_LEVEL. */
   readonly depth?: number;
-  /** Processes that the agent leaves behind survive the daemon. Missing: they are killed when it ends or its lease expires. */
+  /** Processes that the agent leaves behind survive the daemon; an unfinished action does not. Missing: they are killed when it ends or its lease expires. */
   readonly outlives?: boolean;
   /** Gets each line of the output, for a log. */
   readonly onLine?: (line: string) => void;

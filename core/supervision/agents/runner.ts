@@ -93,7 +93,11 @@ class Run implements RunningAction {
       cleanEnvironment: true,
       output: true,
       ...(secrets.length > 0 && { secrets }),
-      ...(call.outlives === true && { outlives: true, ownScope: !LEAVE_NOTHING.includes(call.action) }),
+      ...(call.outlives === true && {
+        outlives: true,
+        abortOnStop: true,
+        ownScope: !LEAVE_NOTHING.includes(call.action),
+      }),
     };
     this.process = this.processes.start({ ...command, ...options }, (event) => {
       if (this.isOver || event.kind === 'started') return;

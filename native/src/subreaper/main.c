@@ -58,8 +58,9 @@ static bool read_command(struct command* command) {
   char** end = fields + SETTINGS + arguments;
   memmove(end + 1, end, (count - SETTINGS - arguments) * sizeof *fields);
   *end = NULL;
-  const bool outlives = strcmp(fields[4], "outlives") == 0, foreground = strcmp(fields[4], "foreground") == 0;
-  *command = (struct command){fields[0], fields[1], fields[2], fields[3], outlives, foreground, fields + SETTINGS, end + 1};
+  const bool aborts = strcmp(fields[4], "abort") == 0, outlives = aborts || strcmp(fields[4], "outlives") == 0;
+  const bool foreground = strcmp(fields[4], "foreground") == 0;
+  *command = (struct command){fields[0], fields[1], fields[2], fields[3], outlives, aborts, foreground, fields + SETTINGS, end + 1};
   return true;
 }
 
@@ -89,7 +90,8 @@ static bool reap(pid_t* program, struct pollfd* errors) {
 }
 
 static void supervise(const struct command* command, pid_t program, int signals, int launch_errors) {
-  struct pollfd sources[] = {{signals, POLLIN, 0}, {launch_errors, POLLIN, 0}, {command->outlives ? -1 : HELPER, POLLIN, 0}};
+  const int watched = command->outlives && !command->aborts ? -1 : HELPER;
+  struct pollfd sources[] = {{signals, POLLIN, 0}, {launch_errors, POLLIN, 0}, {watched, POLLIN, 0}};
   struct pollfd *children = &sources[0], *errors = &sources[1], *helper = &sources[2];
   bool killing = false;
   int denials = 0;
@@ -98,11 +100,13 @@ static void supervise(const struct command* command, pid_t program, int signals,
     struct signalfd_siginfo info;
     if (children->revents != 0 && read(signals, &info, sizeof info) < 0) continue;
     if (errors->revents != 0) report_launch(errors, program);
+    if (!reap(&program, errors)) return;
     if (helper->revents != 0) {
       helper->fd = -1;
-      killing = true;
+      killing = !command->aborts;
+      // The program has no group of its own until it has called setsid.
+      if (command->aborts && program != 0 && kill(program, SIGKILL) == 0) kill(-program, SIGKILL);
     }
-    if (!reap(&program, errors)) return;
     if (!killing) continue;
     rounds++;
     // The cgroup needs no right to signal, and no fork outruns it.

@@ -11,6 +11,8 @@ struct command {
   const char* open_files;
   /** The program keeps running when the helper is gone. */
   bool outlives;
+  /** With `outlives`: only what the program has left behind keeps running. Its process group is killed if it has not exited yet. */
+  bool aborts;
   /** The program stays in its caller's process group, with the caller's terminal and limits, as `chorale lock` needs. */
   bool foreground;
   char** arguments;

@@ -4,6 +4,7 @@ import { Random } from '../../../core/sim/random.js';
 import type { ServiceAction } from '../../../plugins/rgmanager/types.js';
 import { AGENT_MS, ManagerCluster, domain, element, script, service } from '../../rgmanager/cluster.js';
 import type { Behaviour, Call } from '../../rgmanager/cluster.js';
+import { crash } from '../../rgmanager/scenario.js';
 import { ClusterRun } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
@@ -12,6 +13,8 @@ const QUORUM = 'rgmanager: a node without quorum stops its services';
 const FLAGS = 'rgmanager: a disabled or frozen service does not start';
 const PLACE = 'rgmanager: a service starts only where it may';
 const UPDATE = 'rgmanager: an update changes only what has changed';
+const RECOVERY = 'rgmanager: a failure is handled by the recovery policy';
+const DEPEND = 'rgmanager: a service stops with its hard dependency';
 const AGREE = 'rgmanager: all nodes show what runs';
 const END = 'rgmanager: every service runs when it can';
 
@@ -74,6 +77,7 @@ class ManagerRun extends ClusterRun {
       await this.cluster.run(random.pick([1, 5, 20, 200, 1500, 3000])!);
     }
     await this.repair();
+    await this.recoverCalmly();
     await this.loseFrozen();
   }
 
@@ -89,6 +93,29 @@ class ManagerRun extends ClusterRun {
     this.part([3]);
     await this.cluster.run(4000);
     if (world.resources.get(3)!.size > 0) this.violate(QUORUM, `node 3 runs ${[...world.resources.get(3)!]}`);
+  }
+
+  private async recoverCalmly(): Promise<void> {
+    const { world } = this;
+    const expectRecovery = async (name: string, moves: boolean): Promise<void> => {
+      const before = world.status(name)!.owner;
+      await crash(world, `script:${name}`);
+      const { owner, state } = world.status(name)!;
+      if (state !== 'started' || moves !== (owner !== before))
+        this.violate(RECOVERY, `${name} was on node ${before}, and is ${state} on ${owner}`);
+    };
+    const { behaviour } = world;
+    // The first start fails after it has activated the resource. The move also resets the restart count.
+    let starts = 0;
+    world.behaviour = ({ action }) => (action === 'start' && starts++ === 0 ? 'fails' : 'works');
+    await world.request('relocate', 'web');
+    world.behaviour = behaviour;
+    await expectRecovery('web', false);
+    await expectRecovery('web', true);
+    const from = world.actions.length;
+    await expectRecovery('db', true);
+    const actions = world.actions.slice(from);
+    if (!actions.some((one) => one.startsWith('stop script:app'))) this.violate(DEPEND, actions.join());
   }
 
   private async loseFrozen(): Promise<void> {

@@ -5,6 +5,7 @@ const mutation = mutationsOf('rgmanager', 'plugins/rgmanager', 'rgmanager', ['rg
 const FLAGS = ['rgmanager: a disabled or frozen'];
 const PLACE = ['rgmanager: a service starts only where'];
 const UPDATE = ['rgmanager: an update changes only'];
+const RECOVERY = ['rgmanager: a failure is handled'];
 const END = ['rgmanager: every service runs'];
 
 /** Bugs in the resource manager. */
@@ -68,6 +69,37 @@ export const managerMutations: readonly Mutation[] = [
     '?.restricted !== true ||',
     '?.restricted !== undefined ||',
     [...PLACE, ...END],
+  ),
+  mutation(
+    'restarts-without-limit',
+    'a service moves when it has used up its restarts',
+    'model/transitions.ts',
+    'record.restartTimes.length >= limit.count',
+    'record.restartTimes.length > limit.count',
+    RECOVERY,
+  ),
+  mutation(
+    'relocates-in-place',
+    'the policy "relocate" moves a service that has failed',
+    'model/transitions.ts',
+    "recovery === 'restart') plan.excluded.push(owner);",
+    "recovery === 'restart') plan.target = owner;",
+    RECOVERY,
+  ),
+  mutation(
+    'failed-start-not-stopped',
+    'a service that has failed to start is stopped before it starts elsewhere',
+    'model/transitions.ts',
+    'beginStop(cluster, record, `it has failed to start on ${node}: ${text}`, plan, ',
+    'disown(cluster, Object.assign(record, { plan }), text, ',
+  ),
+  mutation(
+    'outlives-dependency',
+    'a service stops with its hard dependency',
+    'model/scheduler.ts',
+    "policy.depend?.mode === 'hard' && this.isDown(",
+    "policy.depend?.mode === 'soft' && this.isDown(",
+    ['rgmanager: a service stops with'],
   ),
   mutation(
     'update-from-one-node',
