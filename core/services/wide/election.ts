@@ -74,7 +74,7 @@ export function elect(reports: ReadonlyMap<number, Report>): Roles {
 }
 
 /** A gateway is replaced only by a node that has heard more rings for a while. */
-function meritOf({ ringsHeard, isSteady, isGateway, backbone }: Report): number {
-  if (isGateway) return ringsHeard + (backbone === undefined ? 0.4 : 0.5);
+function meritOf({ ringsHeard, isSteady, isGateway }: Report): number {
+  if (isGateway) return ringsHeard + 0.5;
   return isSteady ? ringsHeard : Math.min(ringsHeard, 0.25);
 }

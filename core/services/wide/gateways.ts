@@ -51,8 +51,7 @@ export class Gateways {
   follow({ ringId, members, roles, own }: Elected): void {
     const { nodeId } = this.ring;
     if (roles.elected.includes(nodeId)) this.start();
-    // A gateway that is not on the backbone yet was elected only until a later report.
-    else if (roles.isComplete || this.real?.report === undefined) this.stop();
+    else if (roles.isComplete) this.stop();
 
     if (!roles.isAlone || roles.active !== nodeId) this.stopStandIn();
     else {
