@@ -7,8 +7,9 @@ import type { LocalNode } from './local-node.js';
 import { NodeOperations, Operations } from './operations.js';
 import type { OperationServer } from './server.js';
 
-/** Serves the requests that run agents on the caller's node. */
-export function serveDevices(server: OperationServer, local: LocalNode, { nodeId, quorum }: PluginContext): void {
+/** Serves the requests that run agents on the caller's node. Call the function returned after every change of the domain or of quorum. */
+export function serveDevices(server: OperationServer, local: LocalNode, { nodeId, quorum }: PluginContext): () => void {
+  const unfencings = new Set<() => void>();
   const nodeNamed = (name: string): ConfiguredNode => {
     const node = local.configuration.nodes.find((one) => one.name === name);
     if (node === undefined) throw new SaError('ERR_NOT_EXIST', `the configuration has no node "${name}"`);
@@ -32,7 +33,8 @@ export function serveDevices(server: OperationServer, local: LocalNode, { nodeId
   server.local(Operations.unfence, ({ name }, to) => {
     const node = nodeNamed(name);
     const isOwn = node.nodeId === nodeId;
-    const state = local.domain?.state.stateOf(node.nodeId);
+    const stateNow = () => local.domain?.state.stateOf(node.nodeId);
+    const state = stateNow();
     if (!quorum.quorate) throw new SaError('ERR_FAILED_OPERATION', 'this node is not quorate');
     // Its work may have moved, and it may still write.
     if (state === 'victim' || (state === 'fenced' && !isOwn))
@@ -40,11 +42,23 @@ export function serveDevices(server: OperationServer, local: LocalNode, { nodeId
         'ERR_BAD_OPERATION',
         `${name} is ${state === 'victim' ? 'being ' : ''}fenced: restart it, and it unfences itself`,
       );
-    local.agents.run(unfenceNode(node), ({ ok, text }) => {
+    // An agent that went on could enable a port after another node has disabled it.
+    const cancelIfOvertaken = (): void => {
+      const isFenced = stateNow() === 'victim' || (stateNow() === 'fenced' && state !== 'fenced');
+      if (quorum.quorate && !isFenced) return;
+      unfencings.delete(cancelIfOvertaken);
+      cancel();
+      const cause = isFenced ? `${name} is being fenced` : 'this node has lost quorum';
+      server.refuse(to, 'ERR_FAILED_OPERATION', `the unfencing is cancelled: ${cause}`);
+    };
+    unfencings.add(cancelIfOvertaken);
+    const cancel = local.agents.run(unfenceNode(node), ({ ok, text }) => {
+      unfencings.delete(cancelIfOvertaken);
       if (!ok) return server.refuse(to, 'ERR_FAILED_OPERATION', text);
       if (isOwn) server.command(NodeOperations.readmit, {});
       server.reply(to, Operations.unfence, {});
     });
     return LATER;
   });
+  return () => unfencings.forEach((cancelIfOvertaken) => cancelIfOvertaken());
 }

@@ -60,7 +60,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     this.tools = new FencedTools(context, this.local, server);
     serveNodes(server, this.local, context);
     serveRequests(server);
-    serveDevices(server, this.local, context);
+    this.watch(serveDevices(server, this.local, context));
     this.serveQueries();
   }
 

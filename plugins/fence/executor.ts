@@ -124,12 +124,12 @@ export class Executor {
     return (delay === 'join' ? postJoinDelayMs : postFailDelayMs) + this.raceDelayMs(nodeId);
   }
 
-  /** Both halves of a split cluster of two are quorate, and would switch each other off. An agent's `delay` settles that too. */
+  /** Both halves of a split cluster of two are quorate, and would switch each other off. Unequal `delay`s of the first agents settle that too. */
   private raceDelayMs(victim: number): number {
     const { nodes, twoNodeDelayMs } = this.dependencies.configuration();
     if (nodes.length !== 2 || this.dependencies.nodeId < victim) return 0;
-    const uses = nodes.flatMap(({ methods }) => methods.flatMap((method) => method.uses));
-    return uses.some((use) => delayMsOf(use) > 0) ? 0 : twoNodeDelayMs;
+    const [one, other] = nodes.map(({ methods: [first] }) => (first === undefined ? 0 : delayMsOf(first.uses[0]!)));
+    return one !== other ? 0 : twoNodeDelayMs;
   }
 
   /** Starts the agents of this node's attempts, and kills those of attempts that are over. */

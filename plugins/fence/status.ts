@@ -110,12 +110,14 @@ export function statusOf({
   // A node that was removed from the configuration is shown for as long as it matters.
   const others = [...(domain?.members ?? []), ...state.cases.map(([nodeId]) => nodeId)];
   const nodeIds = [...new Set([...nodes.map(({ nodeId }) => nodeId), ...others])].sort((a, b) => a - b);
+  // Without monitoring, nothing would end an old error.
+  const errors = configuration.monitorIntervalMs > 0 ? state.deviceErrors : undefined;
   const master = domain?.executors[0];
   return {
     ...own,
     ...(master && { master }),
     nodes: nodeIds.map(nodeOf),
-    devices: devices.map(({ name, agent }) => ({ name, agent, error: state.deviceErrors.get(name) ?? '' })),
+    devices: devices.map(({ name, agent }) => ({ name, agent, error: errors?.get(name) ?? '' })),
     problems,
   };
 }

@@ -34,8 +34,15 @@ export class Unfencing {
     }
     if (this.isDone || this.cancel !== undefined || this.pause.running) return;
     const node = configuration().nodes.find((one) => one.nodeId === nodeId);
+    if (node?.unfenceProblem !== undefined) {
+      this.error = node.unfenceProblem;
+      return;
+    }
     this.isDone = node === undefined || node.unfence.length === 0;
-    if (this.isDone) return;
+    if (this.isDone) {
+      this.error = '';
+      return;
+    }
     this.cancel = agents.run(unfenceNode(node!), ({ ok, text }) => {
       if (ok) log.log('notice', `unfence ${node!.name} success`);
       else if (text !== this.error) log.log('error', `unfence ${node!.name} failed, so it takes no work: ${text}`);

@@ -31,8 +31,8 @@ function* switchAll(uses: readonly DeviceUse[], nodeName: string): AgentWork<str
 }
 
 /** Tries all devices, and succeeds if all do. A line without an action gets `on`, because the agent's default would fence. */
-export function* unfenceNode({ name, unfence }: ConfiguredNode): AgentWork<Outcome> {
-  const errors: string[] = [];
+export function* unfenceNode({ name, unfence, unfenceProblem }: ConfiguredNode): AgentWork<Outcome> {
+  const errors = unfenceProblem === undefined ? [] : [unfenceProblem];
   for (const use of unfence) {
     const { exitCode, text } = yield {
       use,

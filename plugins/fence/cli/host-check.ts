@@ -2,7 +2,7 @@ import { messageOf } from 'chorale/sdk/cli';
 import type { HostCheck } from 'chorale/sdk/cli';
 import { actionOf, argumentsOf } from '../agents/arguments.js';
 import { readConfiguration } from '../configuration/source.js';
-import type { ConfiguredNode, DeviceUse } from '../configuration/types.js';
+import type { ConfiguredNode, DeviceUse, Method } from '../configuration/types.js';
 import { findAgent, readMetadata } from './metadata.js';
 import type { AgentMetadata, AgentParameter } from './metadata.js';
 
@@ -41,6 +41,11 @@ export default hostCheck;
 
 function checkNode(node: ConfiguredNode, agents: ReadonlyMap<string, AgentMetadata>, found: Findings): void {
   const { name, methods, unfence } = node;
+  for (const method of methods.filter((one) => restoresPowerEarly(one, agents)))
+    found.warnings.add(
+      `method "${method.name}" of node ${name} switches one port on before the next is off, so a node with dual power supplies ` +
+        'never loses power: give its devices the actions off, off, on, on',
+    );
   for (const use of [...methods.flatMap(({ uses }) => uses), ...unfence]) {
     const metadata = agents.get(use.device.agent);
     if (metadata === undefined) continue;
@@ -48,6 +53,13 @@ function checkNode(node: ConfiguredNode, agents: ReadonlyMap<string, AgentMetada
     if (metadata.needsUnfencing && !unfence.some(({ device }) => device === use.device))
       found.warnings.add(`node ${name} needs device ${use.device.name} among its unfence devices`);
   }
+}
+
+/** Only power agents can reboot, which is their default action. */
+function restoresPowerEarly({ uses }: Method, agents: ReadonlyMap<string, AgentMetadata>): boolean {
+  const actions = uses.filter(({ device }) => agents.get(device.agent)?.actions.includes('reboot')).map(actionOf);
+  const restored = actions.findIndex((action) => action !== 'off');
+  return restored >= 0 && actions.slice(restored + 1).some((action) => action !== 'on');
 }
 
 /** The messages quote no value, which could be a password under a misspelled name. */

@@ -48,10 +48,21 @@ function nodeOf(element: ClusterElement, devices: ReadonlyMap<string, Device>, r
     report(`${where} switches nothing off: give one of its devices the action off or reboot`);
     return [];
   });
-  const unfence = usesOf(childrenOf([element], 'unfence'), devices, (problem) =>
-    report(`unfencing of node ${name} ${problem}`),
-  );
-  return { nodeId: Number(nodeid), name, methods, unfence: unfence ?? [] };
+  const node = { nodeId: Number(nodeid), name, methods };
+  const unfence = unfenceOf(element, devices);
+  if (typeof unfence !== 'string') return { ...node, unfence };
+  const unfenceProblem = `unfencing of node ${name} ${unfence}`;
+  report(unfenceProblem);
+  return { ...node, unfence: [], unfenceProblem };
+}
+
+/** A node's unfence devices, or the error. */
+function unfenceOf(node: ClusterElement, devices: ReadonlyMap<string, Device>): DeviceUse[] | string {
+  let error = '';
+  const uses = usesOf(childrenOf([node], 'unfence'), devices, (problem) => (error = problem));
+  const wrong = uses?.find((use) => actionOf(use) !== '' && FENCING_ACTIONS.includes(actionOf(use)));
+  if (wrong === undefined) return uses ?? error;
+  return `has the action "${actionOf(wrong)}" for device ${wrong.device.name}: write "on", and no action in the device's definition`;
 }
 
 /** Undefined if one is invalid: the rest of a method, such as one of two power supplies, would report a success without fencing. */

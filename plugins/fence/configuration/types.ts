@@ -26,6 +26,8 @@ export interface ConfiguredNode {
   /** They are tried in order until one succeeds. */
   readonly methods: readonly Method[];
   readonly unfence: readonly DeviceUse[];
+  /** The error in its unfence devices, of which none is used then. */
+  readonly unfenceProblem?: string;
 }
 
 export interface FenceSettings {
