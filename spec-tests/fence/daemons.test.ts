@@ -140,5 +140,8 @@ describe('fencing on real daemons', () => {
     await daemons[2]!.kill();
     await daemons[0]!.log.find(/fence n3 success/);
     expect(textOf('switched')).to.match(/^port=3\nnodename=n3\nagent=.*\nip=new\npasswd=correct-horse\n$/);
+    await daemons[1]!.kill();
+    await eventually('the loss of n2', async () => (await output(1, 'fence')).includes('n2 is not fenced yet'));
+    expect(await output(1, 'fence', 'ack', 'n2')).to.contain('This node is not quorate');
   });
 });

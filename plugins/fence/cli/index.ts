@@ -98,7 +98,11 @@ function addSwitching(fence: Command, context: CommandContext): void {
     .option('-y, --yes', 'do not ask on a terminal')
     .action(async (node: string, options: JsonOption & { readonly yes?: true }) => {
       if (!options.yes && io.stdin.isTTY) await confirm(io, node);
-      await withAgents(context, (client) => client.acknowledge(node, { by: caller() }));
+      const { quorate } = await withAgents(context, async (client) => {
+        await client.acknowledge(node, { by: caller() });
+        return client.status();
+      });
+      if (!quorate) io.err('This node is not quorate. If other nodes are, they still wait: acknowledge there too.');
       done(io, options, `${node} counts as fenced`);
     });
 }
