@@ -85,6 +85,8 @@ export interface PluginManifest<Client = unknown> {
   readonly provides?: readonly string[];
   /** Extensions of the ring that the engine needs. On a ring without one of them the plugin does not load. */
   readonly ringExtensions?: readonly RingExtensionName[];
+  /** Its first program must start without delay. A starting daemon then waits for its process helper before it joins a ring. */
+  readonly urgentProcesses?: boolean;
   /** Binds `tokens.ServiceEngine`. Either this or `create`. */
   readonly module?: ContainerModule;
   /** Creates the engine. Give either this or `module`. */
@@ -133,6 +135,7 @@ const FIELDS = [
   'requires',
   'provides',
   'ringExtensions',
+  'urgentProcesses',
   'module',
   'create',
   'check',
@@ -173,6 +176,8 @@ export function checkManifest(value: unknown, where: string): asserts value is P
   checkCapabilities('requires', manifest.requires, bad);
   checkCapabilities('provides', manifest.provides, bad);
   checkCapabilities('ringExtensions', manifest.ringExtensions, bad);
+  if (manifest.urgentProcesses !== undefined && typeof manifest.urgentProcesses !== 'boolean')
+    throw bad('urgentProcesses', manifest.urgentProcesses, 'true or false');
   if ((manifest.module === undefined) === (manifest.create === undefined)) {
     throw new PluginError(
       'PLUGIN_BAD_MANIFEST',

@@ -15,6 +15,7 @@ export default definePlugin({
   service: SERVICE,
   requires: ['configuration', 'files', 'machine', 'power', 'processes', 'sockets'],
   ringExtensions: ['contact'],
+  urgentProcesses: true,
   create: (context) => {
     refuseBesideFenced(context);
     return new FenceEngine(context, sourceOf(context.capability('configuration')));

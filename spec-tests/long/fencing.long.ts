@@ -97,10 +97,8 @@ describe('fencing with real agents and daemons', () => {
         <fencedevices><fencedevice name="pdu" agent="${agent}"/></fencedevices>`,
     });
     const daemons = await cluster.formed();
-    // A daemon's process helper starts after the daemon, and this waits for it.
-    await Promise.all(IDS.map((id) => cluster.command(id, 'fence', 'check')));
     const times: number[] = [];
-    // The first victim is the master. The second falls while the master's process helper is still starting.
+    // The first victim is the master, and falls when all daemons have just started. The second falls when the master has.
     for (const id of [1, 3, 1]) {
       const { log } = daemons[1]!;
       const seen = log.all.length;

@@ -21,6 +21,8 @@ import { recorderPart } from './recorder.js';
 
 /** The longest wait for pending disk writes when the daemon ends. */
 const LAST_WRITES_MS = 1000;
+/** The longest wait for the process helper, which needs about 0.2 s of CPU time to start. */
+const HELPER_START_MS = 5000;
 
 export const loggingPart = definePart('logging', (daemon): Part => {
   const { logging, recent } = daemon.get(dependencies.options);
@@ -56,7 +58,7 @@ export const portsPart = definePurePart('ports', (daemon): Part & { readonly por
 /** The capabilities that plugins may require. */
 export const capabilitiesPart = definePart(
   'capabilities',
-  (daemon): Part => {
+  async (daemon): Promise<Part> => {
     const { socketPath } = daemon.get(dependencies.options);
     const helper = new ProcessHelper(socketPath, loadNative(), daemon.get(peersPart).bindings.leases);
     const { ports } = daemon.get(portsPart);
@@ -65,6 +67,8 @@ export const capabilitiesPart = definePart(
     const disk = usesStateDir
       ? localDisks(daemon.config.system.stateDir, daemon.config.localNode.nodeId, ports)
       : () => IDLE_DISK;
+    if (usesStateDir && daemon.configured.some(({ request }) => request.plugin.urgentProcesses))
+      await helper.start(HELPER_START_MS);
     return { capabilities: { ...daemonCapabilities(daemon.map, new LocalPower(daemon.log), ports, helper), disk } };
   },
   (daemon) => ({ capabilities: replayedCapabilities(daemon.map, daemon.get(portsPart).ports) }),

@@ -32,6 +32,19 @@ export class ProcessHelper {
     this.mark = `${socket}@${statSync('/proc/self/ns/net').ino}`;
   }
 
+  /** Starts the helper now. Resolves when it answers or has died, and after `limitMs` at the latest. */
+  start(limitMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, limitMs);
+      // No program has this mark.
+      const id = this.ask({ kind: 'end', mark: `${this.mark}//` }, () => {
+        this.forget(id);
+        clearTimeout(timer);
+        resolve();
+      });
+    });
+  }
+
   /** Sends a request and returns its id. The listener receives events until `forget`. */
   ask(request: WithoutId<HelperRequest>, listener: Listener): number {
     const id = ++this.lastId;

@@ -51,7 +51,7 @@ export class Agents {
     private readonly timeoutMs: () => number,
   ) {}
 
-  /** Kills the agents of an earlier engine. This also starts the process helper, which would otherwise delay the first fencing. */
+  /** Kills the agents of an earlier engine. If a reload has loaded the service, this also starts the process helper. */
   prepare(ready: () => void): void {
     this.processes.end(PROCESS_NAME, ready);
   }
