@@ -52,7 +52,7 @@ const MAX_NAME_LENGTH = 256;
 /** The time that a shutdown allows for a resource whose agent names no timeout, and for the probes and messages. */
 const DEFAULT_STOP_MS = 60_000;
 
-/** What the engine needs of the machine. A simulation replaces it. */
+/** The engine's access to the machine. A simulation replaces it. */
 export interface Environment {
   readonly load: Load;
   createRunner(events: RunnerEvents): ServiceRunner;

@@ -67,7 +67,7 @@ export interface ManagerRequest {
 
 export interface RequestResult {
   readonly code: ResultCode;
-  /** What happened, or the cause and the remedy. */
+  /** The outcome, or the cause and the remedy. */
   readonly text: string;
   /** The node on which the service runs now. */
   readonly owner?: number | undefined;
@@ -116,7 +116,7 @@ export interface ManagerStatus {
   readonly nodes: readonly ManagerNodeStatus[];
   /** In the order of the configuration. */
   readonly services: readonly ServiceStatus[];
-  /** What an operator must attend to, such as a refused configuration. */
+  /** Problems that need an operator, such as a refused configuration. */
   readonly warnings: readonly string[];
 }
 
@@ -150,7 +150,7 @@ export interface ServiceChange {
   readonly change: 'added' | 'removed' | 'changed';
   /** The node on which it runs now. */
   readonly owner?: number | undefined;
-  /** What will happen, in order: "stop ip:10.0.0.1". */
+  /** The planned actions, in order: "stop ip:10.0.0.1". */
   readonly steps: readonly string[];
 }
 

@@ -5,7 +5,7 @@ import type { FenceClient, FenceNodeStatus } from '../client.js';
 const POLL_MS = 200;
 const RETRY_MS = 3000;
 
-/** What dlm_controld asks of its fence agent. */
+/** A request of dlm_controld to its fence agent. */
 export interface DlmRequest {
   readonly nodeId: number;
   /** The time at which dlm_controld saw the node fail. */

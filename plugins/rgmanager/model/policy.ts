@@ -1,6 +1,6 @@
 import type { FailoverDomain, Service } from '../configuration/types.js';
 
-/** What the cluster needs to know of a service. Its tree stays on each node, because it may hold passwords. */
+/** The replicated part of a service's definition. Its tree stays on each node, because it may hold passwords. */
 export interface ServicePolicy extends Omit<Service, 'root' | 'domain'> {
   readonly domain?: string;
   /** It changes with the tree. */

@@ -30,7 +30,7 @@ export interface Report {
   readonly text?: string;
 }
 
-/** What a node other than the owner has, or may have, of a service. `incoming`: it is the target of a migration. */
+/** The state of a service on a node other than its owner. `incoming`: the node is the target of a migration. */
 export type Copy = 'running' | 'mixed' | 'unknown' | 'failed' | 'incoming';
 
 /** Where a service starts next. */
@@ -108,7 +108,7 @@ export interface Offer {
   readonly error?: string | undefined;
 }
 
-/** What a node says of itself. */
+/** A node's report of its own state. */
 export interface Presence {
   /** It rises when the node has stopped its services by itself. Its earlier tasks are then void. */
   readonly generation: number;
