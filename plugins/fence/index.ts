@@ -7,6 +7,9 @@ import { refuseBesideFenced } from './other-fencers.js';
 
 export * from './client.js';
 
+const NO_PROVIDER =
+  'without a quorum provider, a node that is alone would switch all others off: add "quorum { provider: corosync_votequorum }"';
+
 /** Fencing (STONITH): `service { name: chorale/fence }`. */
 export default definePlugin({
   name: 'fence',
@@ -17,6 +20,7 @@ export default definePlugin({
   ringExtensions: ['contact'],
   urgentProcesses: true,
   create: (context) => {
+    if (context.service?.<{ hasProvider: boolean }>('quorum')?.hasProvider === false) throw new Error(NO_PROVIDER);
     refuseBesideFenced(context);
     return new FenceEngine(context, sourceOf(context.capability('configuration')));
   },

@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { CLUSTER_DOCUMENT_KEY } from 'chorale/sdk/engine';
-import type { ClusterElement } from 'chorale/sdk/engine';
+import type { ClusterElement, PluginContext } from 'chorale/sdk/engine';
 import hostCheck from '../../plugins/fence/cli/host-check.js';
+import fencePlugin from '../../plugins/fence/index.js';
 import { FenceCluster, device, methods } from './cluster.js';
 
 const fabric = (unfence: (port: string) => ClusterElement) => (id: number) => [
@@ -12,6 +13,13 @@ const fabric = (unfence: (port: string) => ClusterElement) => (id: number) => [
   ['unfence', {}, [unfence(`${id}`)]] as const,
 ];
 const WORKING = fabric((port) => device('fabric', { port }));
+
+describe('fence: without a quorum provider', () => {
+  it('refuses to start, because a lone node would switch all others off', () => {
+    const context = { service: () => ({ hasProvider: false }) };
+    expect(() => fencePlugin.create!(context as unknown as PluginContext)).to.throw('provider: corosync_votequorum');
+  });
+});
 
 describe('fence: the race of two nodes', () => {
   const power = (id: number, delay: string) => device('power', { port: `${id}`, delay });
