@@ -92,6 +92,18 @@ describe('rgmanager: safety', () => {
     expect(await world.request('enable', 'web', 2)).to.include({ code: 'success', owner: 1 });
   });
 
+  it('warns of a failed stop at each disable, until a later stop has succeeded', async () => {
+    const world = await started([service('web')]);
+    world.behaviour = on('stop', 'fails');
+    await world.request('stop', 'web');
+    await world.request('disable', 'web');
+    expect((await world.request('disable', 'web')).text).to.contain('is disabled, but it has failed to stop on n1');
+    world.behaviour = ({ action, node }) => (node === 1 && action !== 'start' ? 'fails' : 'works');
+    expect((await world.request('enable', 'web')).code).to.equal('aborted');
+    world.behaviour = () => 'works';
+    expect(await world.request('disable', 'web')).to.include({ code: 'success', text: 'service:web is disabled' });
+  });
+
   it('keeps disabled, frozen and failed services over a restart of all nodes, with any majority', async () => {
     const world = await started(['off', 'cold', 'bad', 'again'].map((name) => service(name)));
     await world.request('disable', 'again');
@@ -128,6 +140,17 @@ describe('rgmanager: safety', () => {
     await restartAll(world, 'killDaemon');
     await world.reaches('web', 'started', 3);
     expect(world.actions).to.deep.equal([]);
+  });
+
+  it('names the service whose probe delays the first starts, and does not wait for a disabled one', async () => {
+    const world = create([service('web'), service('slow'), service('off', { autostart: '0' })]);
+    world.behaviour = ({ action, id }) =>
+      action !== 'probe' || id === WEB ? 'works' : { afterMs: id === 'script:slow' ? 5000 : 50_000 };
+    world.start(1, 2, 3);
+    await world.cluster.run(4500);
+    expect(world.status('web')!.reason).to.equal('the nodes are finding out whether service:slow runs');
+    await world.cluster.run(5000);
+    expect(world.status('web')!.state).to.equal('started');
   });
 
   it('stops a service that runs in part or on two nodes, before it starts it', async () => {

@@ -23,7 +23,8 @@ export class Placement {
   private readonly releasing: readonly ServiceRecord[];
   /** Exclusive services need empty nodes, so the others are not spread. */
   private readonly packs: boolean;
-  private readonly isAnyProbing: boolean;
+  /** A service that is being probed, and may start or be adopted then. */
+  private readonly probed: ServiceRecord | undefined;
 
   constructor(private readonly cluster: Cluster) {
     const { records, participants, state } = cluster;
@@ -31,7 +32,9 @@ export class Placement {
     this.domains = new Map(state.policy.domains.map((domain) => [domain.name, domain]));
     this.releasing = records.filter(({ releasing }) => releasing !== undefined);
     this.packs = records.some(({ policy }) => policy.exclusive);
-    this.isAnyProbing = records.some(({ tasks }) => Object.values(tasks).some(({ kind }) => kind === 'probe'));
+    this.probed = records.find(
+      ({ state, tasks }) => state !== 'disabled' && Object.values(tasks).some(({ kind }) => kind === 'probe'),
+    );
     for (const record of records) {
       this.add(record, record.owner);
       if (record.state === 'migrating') this.add(record, record.tasks[record.owner]?.target ?? 0);
@@ -128,8 +131,8 @@ export class Placement {
     const release = this.releaseObstacle(record);
     if (release !== undefined) return release;
     // New services wait for each other, so that priorities and not the speed of probes decide their order.
-    if (cluster.isProbing(record) || (record.isNew === true && this.isAnyProbing))
-      return brief('the nodes are finding out what runs');
+    const probed = cluster.isProbing(record) ? record : record.isNew === true ? this.probed : undefined;
+    if (probed !== undefined) return brief(`the nodes are finding out whether ${probed.policy.name} runs`);
     if (holders.length > 0) {
       const text = `it may still run on ${cluster.nameOf(holders[0]!)}`;
       return { code: 'tryAgain', text, isBrief: holders[0]! in record.tasks };

@@ -51,7 +51,8 @@ class ServiceRequest {
     const obstacle = onTarget?.code === 'nodeDown' ? onTarget : placement.dependencyObstacle(record);
     const cannot = this.busy() ?? this.locked() ?? (obstacle?.isBrief === true ? undefined : this.because(obstacle));
     if (cannot !== undefined) return cannot;
-    if (record.isUnverified === true || !record.policy.initOnAdd) record.needsProbe = true;
+    if (record.unverified !== undefined || !record.policy.initOnAdd) record.needsProbe = true;
+    delete record.unverified;
     cluster.clearFlag(record, 'disabled');
     const plan = { target, excluded: [] };
     delete record.held;

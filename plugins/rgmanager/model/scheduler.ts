@@ -193,7 +193,8 @@ class Pass {
   private take(record: ServiceRecord, nodeId: number): void {
     record.owner = nodeId;
     this.placement.add(record, nodeId);
-    Object.assign(record, { isNew: false, isChanged: false, isUnverified: false, isForced: false });
+    Object.assign(record, { isNew: false, isChanged: false, isForced: false });
+    delete record.unverified;
     delete record.held;
     delete record.arrivals;
   }

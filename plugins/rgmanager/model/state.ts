@@ -80,8 +80,8 @@ export interface ServiceRecord {
   /** It has not run or been enabled yet, so `autostart` decides. */
   isNew?: boolean;
   needsProbe?: boolean;
-  /** A stop has failed, and an operator has disabled it nevertheless. */
-  isUnverified?: boolean;
+  /** The reason of a failed stop, after which an operator has disabled it nevertheless. It is probed when it is enabled. */
+  unverified?: string;
   /** A failed stop does not make it `failed` again. */
   isForced?: boolean;
   /** The owner's last task has no known end, so a probe proves nothing. */

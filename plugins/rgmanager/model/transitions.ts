@@ -127,7 +127,7 @@ function failed(cluster: Cluster, record: ServiceRecord, nodeId: number, { kind 
 function stopFailed(cluster: Cluster, record: ServiceRecord, nodeId: number, text: string): void {
   const reason = `it has failed to stop on ${cluster.nameOf(nodeId)}: ${text}`;
   if (record.isForced === true) {
-    record.isUnverified = true;
+    record.unverified = reason;
     remove(record.copies, nodeId);
     if (record.owner === nodeId) disown(cluster, record, reason, 'error');
     else cluster.enter(record, record.state, reason, 'error');

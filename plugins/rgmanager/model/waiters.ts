@@ -19,7 +19,7 @@ export function answerWaiter(cluster: Cluster, placement: Placement, record: Ser
     answer('aborted', `${name} is failed, because ${reason}. Make sure that it has stopped, then disable it`);
   } else if (action === 'disable' || action === 'stop') {
     if (owner !== 0 || nodesIn(record.copies).some((nodeId) => nodeId in record.tasks)) return;
-    if (record.isUnverified === true) answer('warning', `${name} is ${state}, but ${reason}`);
+    if (record.unverified !== undefined) answer('warning', `${name} is ${state}, but ${record.unverified}`);
     else answer('success', `${name} is ${state}`);
   } else if (state === 'started') {
     if (owner in record.tasks) return;

@@ -43,8 +43,8 @@ export const managerMutations: readonly Mutation[] = [
     'starts-before-probes',
     'nothing starts before all nodes have probed',
     'model/placement.ts',
-    'cluster.isProbing(record) || (record.isNew === true && this.isAnyProbing)',
-    'record.needsProbe === true',
+    'cluster.isProbing(record) ? record : record.isNew === true ? this.probed : undefined',
+    'record.needsProbe === true ? record : undefined',
   ),
   mutation(
     'flags-not-saved',
