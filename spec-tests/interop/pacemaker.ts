@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -54,8 +54,13 @@ export class Pacemaker {
   private readonly directory = mkdtempSync(join(tmpdir(), 'chorale-pacemaker-'));
   private readonly started = new Set<number>();
 
-  /** `cib`: what all nodes start with. `sbd`: each host runs sbd, which feeds the FIFO `watchdog(host)`. */
-  constructor(private readonly options: { readonly cib?: string; readonly sbd?: boolean } = {}) {}
+  /**
+   * `cib`: what all nodes start with. `sbd`: each host runs sbd, which feeds the FIFO `watchdog(host)`.
+   * `fenceAgent`: the program that runs as `fence_dummy`.
+   */
+  constructor(private readonly options: { readonly cib?: string; readonly sbd?: boolean; fenceAgent?: string } = {}) {
+    if (options.fenceAgent !== undefined) symlinkSync(options.fenceAgent, join(this.directory, 'fence_dummy'));
+  }
 
   start(...hosts: number[]): void {
     for (const host of hosts) {
@@ -159,7 +164,7 @@ export class Pacemaker {
   }
 
   /** Output of a command on a host, empty while Pacemaker does not answer there. */
-  private run(host: number, ...command: string[]): Promise<string> {
+  run(host: number, ...command: string[]): Promise<string> {
     return new Promise((resolve) => {
       const words = ['exec', `${host}`, 'timeout', '20', ...command];
       execFile(join(LAB, 'netlab'), words, { encoding: 'utf8' }, (error, stdout) => resolve(error ? '' : stdout));

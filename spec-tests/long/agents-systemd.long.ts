@@ -6,7 +6,7 @@ import { DebianHosts } from './debian-hosts.js';
 const IDS = [1, 2, 3];
 const ADDRESS = '10.77.0.100';
 const UNIT = '[Service]\nExecStart=/bin/sleep infinity\n';
-const FENCE_AGENT = '#!/bin/sh\ncat >/dev/null\n';
+const FENCE_AGENT = '#!/bin/sh\ncat >/dev/null\n[ ! -e /run/broken ]\n';
 const SCRIPT = `#!/bin/sh
 case $1 in
   start) setsid sleep infinity >/dev/null 2>&1 & echo $! >/run/job.pid ;;
@@ -45,7 +45,7 @@ describe("Debian's resource agents under the shipped systemd unit", function () 
   before(async () => {
     await hosts.start();
     for (const host of IDS) {
-      await hosts.exec(host, 'dpkg --force-depends --install /mnt/chorale_*.deb');
+      await hosts.exec(host, 'dpkg --force-depends --no-triggers --install /mnt/chorale_*.deb');
       await hosts.write(host, '/etc/default/choraled', 'CHORALED_OPTIONS=-c /etc/corosync/cluster.conf\n');
       await hosts.write(host, '/etc/systemd/system/web.service', UNIT);
       await hosts.write(host, '/usr/local/bin/fence_test', FENCE_AGENT);
@@ -96,6 +96,24 @@ describe("Debian's resource agents under the shipped systemd unit", function () 
       await hosts.exec(1, 'kill -9 $(systemctl show choraled -p MainPID --value)');
       await hosts.untilShown(1, WEB, '0 inactive');
       expect(await hosts.exec(2, WEB)).to.equal('0 inactive\n');
+      await runsWeb(2);
+    });
+  });
+
+  describe('with AMF and fencing', () => {
+    before(async () => {
+      await startWith(CLUSTER_CONF.replace('chorale/rgmanager', 'chorale/amf'));
+      await runsWeb(1);
+    });
+
+    it("starts a killed daemon's resources elsewhere only when its node is fenced", async () => {
+      await hosts.untilShown(1, 'chorale amf', 'fully assigned');
+      await onAll('touch /run/broken');
+      await hosts.exec(1, 'kill -9 $(systemctl show choraled -p MainPID --value)');
+      await hosts.untilShown(1, WEB, '0 inactive');
+      await hosts.untilShown(2, 'journalctl -t choraled', 'failed (attempt 5)');
+      expect(await hosts.exec(2, WEB)).to.equal('0 inactive\n');
+      await onAll('rm /run/broken');
       await runsWeb(2);
     });
   });
