@@ -230,7 +230,7 @@ export class LocalNode {
     }
   }
 
-  private get hasKernelState(): boolean {
+  get hasKernelState(): boolean {
     const files = this.context.capability<Files>('files');
     return KERNEL_STATE.some((directory) => (files.list?.(directory) ?? []).length > 0);
   }

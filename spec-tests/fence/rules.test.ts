@@ -229,6 +229,10 @@ describe('fence: the rules', () => {
     expect([...world.cutOff]).to.deep.equal([active]);
     expect(world.active).to.have.length(1).and.not.include(active);
     expect(await failureOf(world, (await world.client(other)).unfence(active))).to.contain('restart it');
+    world.lockspaces.add(active);
+    expect(await failureOf(world, (await world.client(active)).unfence())).to.contain('DLM lockspaces');
+    expect([...world.cutOff]).to.deep.equal([active]);
+    world.lockspaces.clear();
     await world.cluster.settled((await world.client(active)).unfence());
     await world.until(() => world.engine(active).mayStartWork, 'its return');
     expect([...world.cutOff]).to.deep.equal([]);
