@@ -44,7 +44,10 @@ export function serveDevices(server: OperationServer, local: LocalNode, { nodeId
       );
     // The other nodes have recovered its locks and its journal, and its pending writes would corrupt the storage.
     if (state === 'fenced' && local.hasKernelState)
-      throw new SaError('ERR_BAD_OPERATION', `${name} was fenced and still has DLM lockspaces or GFS2 mounts: reboot it`);
+      throw new SaError(
+        'ERR_BAD_OPERATION',
+        `${name} was fenced and still has DLM lockspaces or GFS2 mounts: reboot it`,
+      );
     // An agent that went on could enable a port after another node has disabled it.
     const cancelIfOvertaken = (): void => {
       const isFenced = stateNow() === 'victim' || (stateNow() === 'fenced' && state !== 'fenced');
