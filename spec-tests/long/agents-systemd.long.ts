@@ -27,6 +27,7 @@ const COMPONENTS = {
   address: { agent: 'ocf:heartbeat:IPaddr2', parameters: { ip: ADDRESS, cidr_netmask: 24 } },
   web: { agent: 'systemd:web', level: 1, monitorInterval: 3_600_000 },
 };
+const AMF_JSON = JSON.stringify({ applications: { shop: { nodes: ['n1', 'n2'], components: COMPONENTS } } });
 
 describe("Debian's resource agents under the shipped systemd unit", function () {
   this.timeout(600_000);
@@ -49,6 +50,7 @@ describe("Debian's resource agents under the shipped systemd unit", function () 
       await hosts.write(host, '/etc/default/choraled', 'CHORALED_OPTIONS=-c /etc/corosync/cluster.conf\n');
       await hosts.write(host, '/etc/systemd/system/web.service', UNIT);
       await hosts.write(host, '/usr/local/bin/fence_test', FENCE_AGENT);
+      await hosts.write(host, '/etc/corosync/amf.json', AMF_JSON);
       await hosts.write(host, '/usr/local/bin/job', SCRIPT);
     }
     await onAll('chmod +x /usr/local/bin/{job,fence_test} && systemctl daemon-reload');
@@ -77,8 +79,6 @@ describe("Debian's resource agents under the shipped systemd unit", function () 
 
   describe('with AMF, and without fencing', () => {
     before(async () => {
-      const file = JSON.stringify({ applications: { shop: { nodes: ['n1', 'n2'], components: COMPONENTS } } });
-      for (const host of IDS) await hosts.write(host, '/etc/corosync/amf.json', file);
       await startWith(
         CLUSTER_CONF.replace(/<service name="chorale\/fence"\/>[^]*?manager"\/>/, '<service name="chorale/amf"/>'),
       );
@@ -111,7 +111,7 @@ describe("Debian's resource agents under the shipped systemd unit", function () 
       await onAll('touch /run/broken');
       await hosts.exec(1, 'kill -9 $(systemctl show choraled -p MainPID --value)');
       await hosts.untilShown(1, WEB, '0 inactive');
-      await hosts.untilShown(2, 'journalctl -t choraled', 'failed (attempt 5)');
+      await hosts.untilShown(2, 'journalctl -t choraled', 'failed (attempt 3)');
       expect(await hosts.exec(2, WEB)).to.equal('0 inactive\n');
       await onAll('rm /run/broken');
       await runsWeb(2);

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { TestCluster } from '../cli/processes.js';
@@ -33,10 +33,11 @@ esac
     const fence = `#!/bin/sh\ncase $(cat) in *action=*) ;; *) rm ${cluster.directory}/runs-1/* ;; esac\n`;
     writeFileSync(fileOf('fence'), fence, { mode: 0o755 });
     const services = Array.from({ length: SERVICES }, (_, service) => {
-      const scripts = Array.from(
-        { length: RESOURCES },
-        (_, at) => `<script name="s${service}-${at}" file="${fileOf('script')}"/>`,
-      );
+      const scripts = Array.from({ length: RESOURCES }, (_, at) => {
+        const name = `s${service}-${at}`;
+        symlinkSync('script', fileOf(name));
+        return `<script name="${name}" file="${fileOf(name)}"/>`;
+      });
       return `<service name="s${service}" domain="first">${scripts.join('')}</service>`;
     });
     writeClusterConf(cluster, {

@@ -42,7 +42,7 @@ export function statusText(status: ManagerStatus, style: Style): string {
     marked(style.yellow('!'), notes),
     tableLines(['node', 'id', 'state'], nodes, style),
     services.length === 0
-      ? ['no service is configured: add one to <rm> in cluster.conf']
+      ? ['no valid service is configured: add one to <rm> in cluster.conf']
       : tableLines(['service', 'state', 'owner (last)', 'restarts', 'since', 'reason'], services, style),
   );
 }

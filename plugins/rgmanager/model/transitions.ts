@@ -166,7 +166,7 @@ function ownerProbed(cluster: Cluster, record: ServiceRecord, finding: Report['f
     if (state !== 'stopping') record.plan = plan;
     disown(cluster, record, state === 'stopping' ? record.reason : `it was found stopped on ${node}`);
   } else if (state !== 'stopping' && !(isCertain && (finding === 'running' || cluster.has(record, 'frozen'))))
-    beginStop(cluster, record, `only a part of it may run on ${node}`, plan, 'warning');
+    beginStop(cluster, record, `it may have been left incomplete on ${node}`, plan, 'warning');
 }
 
 function migrated(cluster: Cluster, record: ServiceRecord, { target = 0 }: Task, { finding, text }: Report): void {
