@@ -100,7 +100,7 @@ export interface PlanOptions {
   readonly idleSeconds: number;
 }
 
-/** The default plan takes about twenty minutes. The quick one checks in a few minutes that everything works. */
+/** The default plan takes about half an hour. The quick one checks in a few minutes that everything works. */
 export const DEFAULTS: Omit<PlanOptions, 'sections'> = { mainRuns: 3, otherRuns: 2, seconds: 1.2, idleSeconds: 10 };
 export const QUICK: typeof DEFAULTS = { mainRuns: 1, otherRuns: 1, seconds: 0.6, idleSeconds: 3 };
 

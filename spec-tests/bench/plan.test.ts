@@ -59,10 +59,10 @@ describe('the plan of a comparison', () => {
     expect(done('jgroups', '3 members, knet, encrypted')).to.have.members(works);
   });
 
-  it('takes about twenty minutes as it is', () => {
+  it('takes about half an hour as it is', () => {
     const all = stepsOf(planOf({ ...DEFAULTS, sections: new Set(SECTIONS) }));
     const minutes = all.reduce((sum, step) => sum + secondsOf(step), 0) / 60;
-    expect(minutes).to.be.within(17, 23);
+    expect(minutes).to.be.within(26, 33);
   });
 
   it('measures an idle node for ten seconds or more', () => {

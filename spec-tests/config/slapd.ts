@@ -60,7 +60,7 @@ const configuration = (directory: string): string =>
 
 const socketUrlOf = (directory: string): string => `ldapi://${encodeURIComponent(join(directory, 'ldapi'))}`;
 
-/** A LDAP server of this test alone, on the loopback interface. */
+/** An LDAP server of this test alone, on the loopback interface. */
 export class TestDirectory {
   private constructor(
     readonly url: string,
@@ -93,7 +93,10 @@ export class TestDirectory {
       });
     });
     const client = new Client({ url });
-    await bind(client);
+    await bind(client, () => (server.exitCode ?? server.signalCode) === null).catch((error: Error) => {
+      server.kill('SIGKILL');
+      throw new Error(`${error.message}; slapd logged:\n${lines.join('\n')}`);
+    });
     const test = new TestDirectory(url, tlsUrl, directory, server, client);
     await test.add({ [BASE]: {} });
     return test;
@@ -122,14 +125,14 @@ export class TestDirectory {
   }
 }
 
-/** It says that it starts a moment before it listens, and nothing after that. */
-async function bind(client: Client): Promise<void> {
+/** slapd logs its start before it listens, and nothing afterwards. */
+async function bind(client: Client, isRunning: () => boolean): Promise<void> {
   for (let tries = 1; ; tries++) {
     try {
       await client.bind(ADMINISTRATOR.name, ADMINISTRATOR.password);
       return;
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ECONNREFUSED' || tries === 100) throw error;
+      if ((error as NodeJS.ErrnoException).code !== 'ECONNREFUSED' || !isRunning() || tries === 600) throw error;
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
   }
