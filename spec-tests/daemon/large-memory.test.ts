@@ -18,7 +18,10 @@ const PROGRAM = `
 
 describe('a daemon with a large state', () => {
   it('leaves its memory to a child that holds none of its sockets, and ends after it', async () => {
+    // The peak RSS of a parent is inherited, and must not count.
+    const ballast = Buffer.alloc(200 << 20, 1);
     const daemon = spawn(process.execPath, ['--input-type=module', '-e', PROGRAM], { stdio: 'pipe' });
+    ballast.fill(0, 0, 1);
     const childrenWith = async (megabytes: number): Promise<string> => {
       daemon.stdin.write(`${megabytes}`);
       await once(daemon.stdout, 'data');

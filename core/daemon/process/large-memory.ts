@@ -3,7 +3,7 @@ import type { Logger } from '../../base/logger.js';
 import type { NativeAddon } from '../../platform/native.js';
 
 /** The kernel frees this much in about 20 ms. */
-const LARGE_KIB = 192 * 1024;
+const LARGE_BYTES = 192 << 20;
 const CHECK_MS = 1000;
 
 /**
@@ -16,10 +16,19 @@ export function watchForLargeMemory(
   log: Logger,
 ): () => void {
   const timer = clock.timer(() => {
-    if (process.resourceUsage().maxRSS < LARGE_KIB) return timer.start(CHECK_MS, CHECK_MS / 2);
+    if (residentBytes() < LARGE_BYTES) return timer.start(CHECK_MS, CHECK_MS / 2);
     if (native.holdMemoryAtExit()) return;
     log.log('info', 'The process chorale-memory cannot be started, so other nodes notice a crash of this daemon later');
   });
   timer.start(CHECK_MS, CHECK_MS / 2);
   return () => timer.stop();
+}
+
+/** Not getrusage's peak, which a process inherits from its parent. 0 while no file descriptor is free to read it. */
+function residentBytes(): number {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return 0;
+  }
 }

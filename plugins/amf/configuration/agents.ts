@@ -5,6 +5,8 @@ import type { AgentConfiguration, ClusterConfiguration, ComponentConfiguration }
 /** The settings that make up a component's `agent`. */
 export const AGENT_KEYS = ['agent', 'parameters', 'monitorInterval', 'monitorTimeout'];
 const NOT_WITH_AGENT = ['command', 'instantiate', 'terminate', 'cleanup', 'user', 'directory', 'openFiles'];
+/** Not a default in the schema, because an editor would fill it in for components without an agent. */
+const MONITOR_INTERVAL_MS = 10_000;
 const PARAMETER_NAME = /^[\w-]+$/;
 
 /** The settings that an agent adds to a component's configuration; none if it has no agent. */
@@ -22,7 +24,7 @@ export function agentSettings(
   const agent = {
     name: component['agent'],
     parameters: component['parameters'],
-    monitorInterval: component['monitorInterval'],
+    monitorInterval: component['monitorInterval'] ?? MONITOR_INTERVAL_MS,
     monitorTimeout: component['monitorTimeout'] ?? component['commandTimeout'],
   } as AgentConfiguration;
   const names = Object.keys(agent.parameters).sort();
