@@ -145,7 +145,16 @@ function layer(name) {
 }
 
 export default tseslint.config(
-  { ignores: ['dist/**', 'node_modules/**', 'native/build/**', '**/*.proto.js', '**/*.proto.d.ts'] },
+  {
+    ignores: [
+      'dist/**',
+      'node_modules/**',
+      'native/build/**',
+      '**/*.proto.js',
+      '**/*.proto.d.ts',
+      'spec-tests/*/.*/**',
+    ],
+  },
   ...tseslint.configs.strict,
   {
     rules: {

@@ -89,7 +89,13 @@ const COMPONENT: EntityClass = {
     row('cleanup', 'saAmfCompCleanupCmd', 'words', [], 'command that cleans up after its processes have been killed'),
     row('agent', undefined, 'text', '', 'instead of commands: ocf:PROVIDER:TYPE, systemd:UNIT or lsb:SCRIPT'),
     row('parameters', undefined, 'pairs', {}, 'parameters of its OCF agent'),
-    row('monitorInterval', undefined, 'milliseconds', undefined, "time between its agent's status checks, by default 10 s; 0: none"),
+    row(
+      'monitorInterval',
+      undefined,
+      'milliseconds',
+      undefined,
+      "time between its agent's status checks, by default 10 s; 0: none",
+    ),
     row('monitorTimeout', undefined, 'milliseconds', undefined, 'timeout of a status check'),
     row('environment', 'saAmfCompCmdEnv', 'pairs', {}, 'environment variables of its commands'),
     row(
