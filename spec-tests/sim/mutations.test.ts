@@ -8,7 +8,7 @@ import { mutations } from './mutations/table.js';
 /** Seeds tried for a mutation that the known seed does not show any more; `npm run mutations` tries more. */
 const MOST = 60;
 /** The long tests run every mutation. Other runs take a sample that is spread over the table. */
-const STEP = LONG ? 1 : Math.ceil((4 * mutations.length) / times(mutations.length));
+const STEP = LONG ? 1 : Math.ceil((8 * mutations.length) / times(mutations.length));
 
 describe('the checker', function () {
   // All take three minutes on two quiet processors: a process and two runs for each.
