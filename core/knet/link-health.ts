@@ -12,8 +12,10 @@ export interface LinkTiming {
 const INITIAL_BACKOFF = 10;
 const SECOND_MS = 1000;
 const SUSPECT_MS = 100;
-/** The PING interval if the host has another link. */
+/** The PING interval if the host has another link, and for a link that has just failed. */
 const WATCH_MS = 190;
+/** A failed link is pinged at that interval for this long, because the ring may survive a short outage. */
+const RECOVERY_MS = 10_000;
 
 /**
  * Failure detection for one link to one host: the link is up after several PONGs, and down after a timeout without any. A new or
@@ -31,6 +33,7 @@ export class LinkHealth {
   private askedAt = Infinity;
   /** The last time that a PING from the host triggered an early PING of this node. */
   private askedBackAt = -Infinity;
+  private failedAt = -Infinity;
   private backoff = INITIAL_BACKOFF;
   private backoffFrom = -Infinity;
   private limitMs = 0;
@@ -61,7 +64,7 @@ export class LinkHealth {
    * host has more links, so it pays to detect a failure early.
    */
   pingIsDue(now: number, hasOthers = false): boolean {
-    const isWatched = this.isUp && hasOthers && now - this.pingedAt >= WATCH_MS;
+    const isWatched = (this.isUp ? hasOthers : now - this.failedAt < RECOVERY_MS) && now - this.pingedAt >= WATCH_MS;
     if (now < this.nextPingAt && !this.isComingUp && !isWatched) return false;
     this.pingedAt = now;
     this.nextPingAt = now + this.timing.pingIntervalMs;
@@ -124,6 +127,7 @@ export class LinkHealth {
     this.isBroken = false;
     if (!goesDown) return false;
     this.isUp = false;
+    this.failedAt = now;
     this.askedAt = Infinity;
     this.pongs = 0;
     this.backoff = INITIAL_BACKOFF;

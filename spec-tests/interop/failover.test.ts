@@ -4,7 +4,6 @@ import {
   all,
   cutOffWithLeases,
   cutOffWithTimeouts,
-  filter,
   firewallOff,
   HOST_REPLACED_MS,
   KILL_DETECTED_MS,
@@ -45,11 +44,9 @@ describe('failure detection', function () {
   it('by default, outages, firewalls and reloads change nothing, and a killed daemon is detected at once', async () => {
     const cluster = await start(all('chorale'), TWO_LINKS);
     await unnoticed(cluster, 'an outage of 1 s', () => cluster.lab.block([3], 1000));
-    await unnoticed(cluster, 'a firewall that resets and rejects for 1 s', async () => {
-      const filtering = filter(cluster, [3], REJECT_ALL, 1000);
-      resetConnections(3);
-      await filtering;
-    });
+    await unnoticed(cluster, 'a firewall that resets and rejects for 1 s', () =>
+      cluster.lab.filter([3], REJECT_ALL, 1000, () => resetConnections(3)),
+    );
     await reconfigure(cluster, 1);
     await expectBestOfThree('killed daemon detected', KILL_DETECTED_MS, (host) => killDaemon(cluster, host));
   });
@@ -85,7 +82,7 @@ describe('failure detection', function () {
     });
     await unnoticed(cluster, 'a limit on ping and a slow line', async () => {
       moveAway(cluster, 3, 150);
-      await filter(cluster, [1, 2, 3], [PING_LIMIT], 2000);
+      await cluster.lab.filter([1, 2, 3], [PING_LIMIT], 2000);
     });
   });
 });

@@ -96,13 +96,6 @@ export async function survived(cluster: WatchedCluster, what: string, fault: () 
   expect(cluster.losses(from), `losses after ${what}`).to.deep.equal([]);
 }
 
-/** A firewall on each of `hosts`, for `ms`. */
-export async function filter(cluster: WatchedCluster, hosts: number[], rules: string[], ms: number): Promise<void> {
-  for (const host of hosts) cluster.lab.firewall(host, ...rules);
-  await sleep(ms);
-  cluster.lab.heal();
-}
-
 /** Resets a host's TCP connections, as a firewall does that has lost its state. Both ends live on. */
 export function resetConnections(host: number): void {
   execFileSync('ip', ['netns', 'exec', namespaceOf(host), 'ss', '--kill', '--tcp', 'state', 'established'], {

@@ -1,6 +1,7 @@
 import { execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import {
   accessSync,
   existsSync,
@@ -500,6 +501,12 @@ export class Lab {
   /** Filters what reaches a host through nftables rules, until `heal`. */
   firewall(host: number, ...rules: string[]): void {
     netlab('firewall', `${host}`, rules.join('\n'));
+  }
+
+  /** As `firewall`, for `ms`. `meanwhile` is called when the rules are in force. */
+  async filter(hosts: readonly number[], rules: readonly string[], ms: number, meanwhile?: () => void): Promise<void> {
+    const filtering = promisify(execFile)(NETLAB, ['filter', hosts.join(','), `${ms}`, rules.join('\n')]);
+    await Promise.all([filtering, once(filtering.child.stdout!, 'data').then(meanwhile)]);
   }
 
   /** Takes a host's link to a network down, or puts it back. */

@@ -59,6 +59,19 @@ describe('knet: the state of a link', () => {
     expect(link.tick(upAt + TICK_MS)).to.equal(true);
   });
 
+  it('is pinged at every tick just after it has failed, and later at the configured interval', () => {
+    const link = new LinkHealth(TIMING);
+    const upAt = changes(link, 0, true);
+    link.refused();
+    const pings: number[] = [];
+    for (let now = upAt + TICK_MS; now < 20_000; now += TICK_MS) {
+      link.tick(now);
+      if (link.pingIsDue(now)) pings.push(now);
+    }
+    expect(pings[20]! - pings[0]!).to.equal(20 * TICK_MS);
+    expect(pings.at(-1)! - pings.at(-2)!).to.equal(3 * TICK_MS);
+  });
+
   it('is not brought up by answers that come too late, or have a time that cannot be', () => {
     const link = new LinkHealth(TIMING);
     for (const sentAt of [NaN, -Infinity, Infinity, 5000, 0]) {

@@ -7,7 +7,6 @@ import {
   cutOff,
   cutOffWithLeases,
   cutOffWithTimeouts,
-  filter,
   firewallOff,
   HOST_REPLACED_MS,
   KILL_DETECTED_MS,
@@ -111,7 +110,7 @@ describe('failure detection on laboratory hosts', function () {
   describe('firewalls', () => {
     each(MODES, 'a limit on ping changes nothing', async (mode) => {
       const cluster = await startIn(mode);
-      await unnoticed(cluster, '5 pings a second', () => filter(cluster, [1, 2, 3], [PING_LIMIT], 14_000));
+      await unnoticed(cluster, '5 pings a second', () => cluster.lab.filter([1, 2, 3], [PING_LIMIT], 14_000));
     });
 
     each(MODES, 'a stateful firewall gives no two quorate sides', async (mode) => {
@@ -137,11 +136,7 @@ describe('failure detection on laboratory hosts', function () {
 
     each(MODES, 'TCP resets are no death, also on a slow line', async (mode) => {
       const cluster = await startIn(mode);
-      const reset = async (): Promise<void> => {
-        const filtering = filter(cluster, [3], [REJECT_TCP], 3000);
-        resetConnections(3);
-        await filtering;
-      };
+      const reset = () => cluster.lab.filter([3], [REJECT_TCP], 3000, () => resetConnections(3));
       await unnoticed(cluster, 'reset and refused connections', reset);
       await unnoticed(cluster, 'a slow line', () => moveAway(cluster, 3, mode.leases ? 150 : 300));
       await sleep(2000);
@@ -153,9 +148,7 @@ describe('failure detection on laboratory hosts', function () {
         const cluster = await startIn(mode, transport);
         for (const hosts of [[3], [1, 2, 3]]) {
           await survived(cluster, `TCP resets and ICMP rejects at ${hosts.join(' ')}`, async () => {
-            const filtering = filter(cluster, hosts, REJECT_ALL, 1500);
-            resetConnections(3);
-            await filtering;
+            await cluster.lab.filter(hosts, REJECT_ALL, 1500, () => resetConnections(3));
             await sleep(2000);
           });
         }

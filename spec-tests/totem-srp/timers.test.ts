@@ -44,6 +44,18 @@ describe('totem srp: timers in OPERATIONAL', () => {
     );
   });
 
+  it('token retransmit: with fast failover, the token moves on within 220 ms of the end of an outage', () => {
+    const bench = operational({ parameters: { detectsExits: true } });
+    bench.visit();
+    bench.clock.advance(1000);
+    for (let elapsed = 1000; elapsed < 3400; elapsed += 220) {
+      bench.take();
+      bench.clock.advance(220);
+      const types = bench.take().map(({ type }) => type);
+      expect(types, `${elapsed} ms after the token`).to.include('token');
+    }
+  });
+
   it('token warning: a log line at 75 % of the token timeout', () => {
     const bench = operational();
     bench.visit();

@@ -3,6 +3,8 @@ import type { RingState } from './ring-state.js';
 /** A late token is retransmitted after this time or this many typical rotations, and then with exponential backoff. */
 const LATE_MS = 50;
 const LATE_ROTATIONS = 10;
+/** The backoff ends at this share of `token_retransmit`, so that the token moves on soon after an outage. */
+const MAX_BACKOFF_SHARE = 0.25;
 /** The minimum delay on a lossy path, which leaves a busy member time to forward the token. */
 const MIN_DELAY_MS = 10;
 const ROTATIONS = 3;
@@ -52,8 +54,9 @@ export class TokenRetransmit {
     const isLossy = statistics.tokensReceived < this.lossyUntil;
     if (isLossy) return Math.min(parameters.tokenRetransmitMs, this.soonMs);
     if (!this.ring.hasFastFailover) return parameters.tokenRetransmitMs;
-    const lateMs = Math.max(LATE_MS, LATE_ROTATIONS * this.rotationMs) * 2 ** this.repeats;
-    return Math.min(parameters.tokenRetransmitMs, lateMs);
+    const lateMs = Math.max(LATE_MS, LATE_ROTATIONS * this.rotationMs);
+    const backoffMs = Math.min(lateMs * 2 ** this.repeats, MAX_BACKOFF_SHARE * parameters.tokenRetransmitMs);
+    return Math.min(parameters.tokenRetransmitMs, Math.max(lateMs, backoffMs));
   }
 
   private get soonMs(): number {
