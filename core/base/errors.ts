@@ -55,7 +55,21 @@ export class CsError extends Error {
   }
 }
 
+/** Whether a connection was refused because the node runs, and accepts no clients yet. */
+export function isStarting(thrown: unknown): boolean {
+  return thrown instanceof CsError && thrown.code === CsErrorCode.ERR_TRY_AGAIN;
+}
+
 /** The message of any thrown value. */
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
+}
+
+/** The result of an action whose failure is expected and needs no report; undefined if it throws. */
+export function attempt<T>(action: () => T): T | undefined {
+  try {
+    return action();
+  } catch {
+    return undefined;
+  }
 }

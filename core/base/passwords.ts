@@ -1,5 +1,6 @@
 import { CLUSTER_DOCUMENT_KEY, FENCING_DOCUMENT_KEY, parseClusterDocument } from './cluster-document.js';
 import type { ClusterElement } from './cluster-document.js';
+import { attempt } from './errors.js';
 
 /** Replaces a password. Its length is fixed, so that a replay shows what the recorded node showed. */
 export const MASK = '***';
@@ -19,12 +20,8 @@ export function isDocumentKey(key: string): boolean {
 
 /** The value of such a key with its passwords masked. A text that is not a document is returned as it is. */
 export function withoutPasswords(json: string): string {
-  let root: ClusterElement;
-  try {
-    root = parseClusterDocument(json);
-  } catch {
-    return json;
-  }
+  const root = attempt(() => parseClusterDocument(json));
+  if (root === undefined) return json;
   const shown = JSON.stringify(masked(root));
   return shown === JSON.stringify(root) ? json : shown;
 }

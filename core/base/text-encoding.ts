@@ -1,3 +1,5 @@
+import { attempt } from './errors.js';
+
 /** The decoded text of a hand-edited file. */
 export interface DecodedText {
   readonly text: string;
@@ -36,11 +38,7 @@ function wideEncodingOf(bytes: Buffer): 'utf-16le' | 'utf-16be' | undefined {
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 function utf8Of(bytes: Buffer): string | undefined {
-  try {
-    return utf8.decode(bytes);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => utf8.decode(bytes));
 }
 
 function narrowText(bytes: Buffer): { text: string; byteLines: ReadonlySet<number> } {

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Clock } from '../base/clock.js';
-import { CsError, CsErrorCode } from '../base/errors.js';
+import { CsError, isStarting } from '../base/errors.js';
 import { nodeClock } from '../platform/node-clock.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import { connectLibqb } from './libqb/connect.js';
@@ -61,10 +61,6 @@ async function connectThrough(
     }
     await new Promise<void>((resolve) => clock.timer(resolve).start(RETRY_MS));
   }
-}
-
-function isStarting(thrown: unknown): boolean {
-  return thrown instanceof CsError && thrown.code === CsErrorCode.ERR_TRY_AGAIN;
 }
 
 /** An ignored `host` or a misspelled `instance` would connect the program to the wrong daemon. */

@@ -44,8 +44,8 @@ export type { Bytes } from '../base/bytes.js';
 // Names and text from programs, for dumps and logs
 export { printable, printableName } from '../base/printable.js';
 
-// Connections
-export { CsError, CsErrorCode } from '../base/errors.js';
+// Connections and errors
+export { CsError, CsErrorCode, attempt, messageOf } from '../base/errors.js';
 export type { ServiceConnection } from '../protocol/service-connection.js';
 export {
   REQUEST_HEADER_BYTES,

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterConfig, ServiceConfig } from '../config/model.js';
 import { ExitCode, StartError } from '../host/errors.js';
-import { messageOf } from '../base/errors.js';
+import { attempt, messageOf } from '../base/errors.js';
 import { importPlugin } from '../host/import-plugin.js';
 import { locatePlugin } from '../host/locate-plugin.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
@@ -189,11 +189,7 @@ export class NodePlugins {
   }
 
   private placeOf(section: ServiceConfig): string | undefined {
-    try {
-      return locatePlugin(section.specifier, { directory: this.directory });
-    } catch {
-      return undefined;
-    }
+    return attempt(() => locatePlugin(section.specifier, { directory: this.directory }));
   }
 
   private versionOf({ service }: NodePlugin): number | undefined {

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { closeSync, readSync, writeSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
+import { attempt } from '../base/errors.js';
 import { loadNative } from '../platform/native.js';
 import { PendingProbes, measurePath } from './path.js';
 import type { Path } from './path.js';
@@ -32,7 +33,8 @@ export async function echoPath(
   const pending = new PendingProbes();
   const received = Buffer.alloc(128);
   const read = (): void => {
-    for (let length; (length = attempt(() => readSync(fd, received))) > 0;) {
+    // An empty queue and an ICMP error both mean that there is no reply.
+    for (let length; (length = attempt(() => readSync(fd, received)) ?? 0) > 0;) {
       // Only a raw IPv4 socket includes the IP header.
       const start = received.subarray(0, length).indexOf(mark) - ICMP_HEADER_BYTES;
       if (start >= 0 && received[start] === reply) pending.answered(received.readUInt16BE(start + SEQUENCE_AT));
@@ -54,15 +56,6 @@ export async function echoPath(
   } finally {
     clearInterval(poll);
     closeSync(fd);
-  }
-}
-
-/** An empty queue and an ICMP error both mean that there is no reply. */
-function attempt(call: () => number): number {
-  try {
-    return call();
-  } catch {
-    return 0;
   }
 }
 

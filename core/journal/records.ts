@@ -1,3 +1,4 @@
+import { attempt } from '../base/errors.js';
 import { SEVERITIES } from '../base/logger.js';
 import type { Severity } from '../base/logger.js';
 import type { RingId } from '../base/ring.js';
@@ -46,12 +47,7 @@ function parseRingId(text: string): RingId | undefined {
 
 /** Parses one line of a blackbox file; undefined if it is not a record. */
 export function parseRecord(line: string): LogRecord | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(line);
-  } catch {
-    return undefined;
-  }
+  const value = attempt((): unknown => JSON.parse(line));
   if (typeof value !== 'object' || value === null) return undefined;
   const { number, timeMs, severity, subsystem, text, nodeId, ring, sequence, members } = value as Partial<LogRecord>;
   const isRecord =

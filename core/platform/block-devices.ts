@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { attempt } from '../base/errors.js';
 
 /** The paths of this machine's block devices, without the components of a volume or an array, which expose the same data again. */
 export function blockDevices(system = '/sys/class/block', devices = '/dev'): string[] {
@@ -14,9 +15,5 @@ export function blockDevices(system = '/sys/class/block', devices = '/dev'): str
 }
 
 function namesIn(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
-  }
+  return attempt(() => readdirSync(folder)) ?? [];
 }

@@ -1,5 +1,6 @@
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
+import { attempt } from '../base/errors.js';
 
 /** The pid of Corosync's daemon in this network namespace, where it holds the ports and socket names that Chorale needs. */
 export function runningCorosync(proc = '/proc'): number | undefined {
@@ -15,12 +16,9 @@ export function runningCorosync(proc = '/proc'): number | undefined {
       return false; // The process has ended.
     }
   };
-  try {
-    const pid = readdirSync(proc).find((name) => /^\d+$/.test(name) && isCorosync(name));
-    return pid === undefined ? undefined : Number(pid);
-  } catch {
-    return undefined; // A chroot may have no /proc.
-  }
+  // A chroot may have no /proc.
+  const pid = attempt(() => readdirSync(proc))?.find((name) => /^\d+$/.test(name) && isCorosync(name));
+  return pid === undefined ? undefined : Number(pid);
 }
 
 /** The message for a user who expects Chorale, with the remedy. */

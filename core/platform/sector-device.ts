@@ -1,6 +1,7 @@
 import { constants, readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
+import { attempt } from '../base/errors.js';
 import { loadNative } from './native.js';
 
 const { O_DIRECT, O_EXCL, O_RDONLY, O_RDWR, O_SYNC } = constants;
@@ -101,9 +102,5 @@ function geometry(device: number): { readonly sectorBytes: number; readonly byte
 }
 
 function numberIn(path: string): number | undefined {
-  try {
-    return Number(readFileSync(path, 'utf8'));
-  } catch {
-    return undefined;
-  }
+  return attempt(() => Number(readFileSync(path, 'utf8')));
 }

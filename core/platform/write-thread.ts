@@ -1,5 +1,6 @@
 import { writev } from 'node:fs';
 import { getSystemErrorMap } from 'node:util';
+import { attempt } from '../base/errors.js';
 import { loadNative } from './native.js';
 import type { NativeFileWriter } from './native.js';
 
@@ -53,9 +54,6 @@ export function writeParts(
 }
 
 export function startWriteThread(): void {
-  try {
-    thread ??= new WriteThread();
-  } catch {
-    // The pool does the writes of a process that has reached its limit of threads.
-  }
+  // The pool does the writes of a process that has reached its limit of threads.
+  thread ??= attempt(() => new WriteThread());
 }

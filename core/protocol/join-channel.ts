@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
+import { attempt } from '../base/errors.js';
 
 /*
  * The channel between a joining host and a node: TLS 1.3 with an external pre-shared key (RFC 8446, psk_dhe_ke), then lines of JSON.
@@ -70,10 +71,6 @@ export function readLines(socket: Socket, maxBytes: number, listener: (message: 
 }
 
 function objectOf(line: string): object | undefined {
-  try {
-    const value: unknown = JSON.parse(line);
-    return typeof value === 'object' && value !== null ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = attempt((): unknown => JSON.parse(line));
+  return typeof value === 'object' && value !== null ? value : undefined;
 }

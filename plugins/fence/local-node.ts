@@ -1,5 +1,6 @@
 import { ringExtension } from 'chorale/sdk/engine';
 import type { Files, PluginContext, Power, Processes, Timer } from 'chorale/sdk/engine';
+import { attempt } from 'chorale/sdk/library';
 import type { Operation } from 'chorale/sdk/library';
 import { Agents } from './agents/agents.js';
 import type { ConfigurationSource, FenceConfiguration } from './configuration/types.js';
@@ -223,11 +224,7 @@ export class LocalNode {
   }
 
   private get bootId(): string {
-    try {
-      return this.context.capability<Files>('files').read(BOOT_ID)?.trim() ?? '';
-    } catch {
-      return '';
-    }
+    return attempt(() => this.context.capability<Files>('files').read(BOOT_ID))?.trim() ?? '';
   }
 
   get hasKernelState(): boolean {

@@ -1,4 +1,13 @@
-import { SaError, byteView, checkFlags, isTime, nameBytes, toBytes, toWritableBytes } from 'chorale/sdk/library';
+import {
+  SaError,
+  attempt,
+  byteView,
+  checkFlags,
+  isTime,
+  nameBytes,
+  toBytes,
+  toWritableBytes,
+} from 'chorale/sdk/library';
 import type { Bytes, SaName, SaTime } from 'chorale/sdk/library';
 import type { Attributes, Content, MessageRecord } from './messages.proto.js';
 import { CreationFlags, MAX_MESSAGE_BYTES, MessagePriority, PRIORITIES } from './operations.js';
@@ -110,11 +119,8 @@ export function checkRetention(time: SaTime): void {
 
 /** Decodes a name as a string, or returns its bytes if it is not valid UTF-8. */
 export function nameOf(bytes: Uint8Array): SaName {
-  try {
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
-  } catch {
-    return Uint8Array.from(bytes);
-  }
+  const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+  return attempt(() => decoder.decode(bytes)) ?? Uint8Array.from(bytes);
 }
 
 /** A dequeued message with its metadata. */

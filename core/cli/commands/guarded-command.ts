@@ -5,6 +5,7 @@ import { constants } from 'node:os';
 import { createInterface } from 'node:readline';
 import { getSystemErrorName } from 'node:util';
 import type { Command } from 'commander';
+import { attempt } from '../../base/errors.js';
 import { subreaperPath, subreaperRequest } from '../../platform/subreaper.js';
 import { CommandError } from './context.js';
 import { CommandExit } from './exit-codes.js';
@@ -112,11 +113,8 @@ export function checkSeparator(command: Command, words: readonly string[]): void
 }
 
 function trySignal(pid: number, signal: NodeJS.Signals): void {
-  try {
-    process.kill(pid, signal);
-  } catch {
-    // The command has just exited, or has become another user; the subreaper reports both.
-  }
+  // The command may have just exited, or have become another user; the subreaper reports both.
+  attempt(() => process.kill(pid, signal));
 }
 
 function launchError(program: string, errno: number, step: string): CommandError {

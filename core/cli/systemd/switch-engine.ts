@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { attempt } from '../../base/errors.js';
 import { packageFolder } from '../../platform/package-folder.js';
 import { runningCorosync } from '../../platform/running-corosync.js';
 import { CommandError } from '../commands/context.js';
@@ -122,9 +123,6 @@ async function refuseTwoUnits(): Promise<void> {
 /** The daemon in corosync.service. */
 async function mainProcess(): Promise<{ pid: number; name: string } | undefined> {
   const pid = Number(await systemctl('show', '--value', '--property=MainPID', COROSYNC));
-  try {
-    return { pid, name: readFileSync(`/proc/${pid}/comm`, 'utf8').trimEnd() };
-  } catch {
-    return undefined; // The pid of an inactive unit is 0.
-  }
+  // The pid of an inactive unit is 0, which has no such file.
+  return attempt(() => ({ pid, name: readFileSync(`/proc/${pid}/comm`, 'utf8').trimEnd() }));
 }

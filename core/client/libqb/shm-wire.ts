@@ -1,5 +1,6 @@
 import { rmdirSync, unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { attempt } from '../../base/errors.js';
 import { isRunning } from '../../platform/is-running.js';
 import type { ClientConnection } from '../../protocol/client-connection.js';
 import { MessageView } from '../../base/message-view.js';
@@ -171,19 +172,12 @@ export class ShmWire extends LibqbWire {
     if (serverPid <= 0) return;
     const remove = (): void => {
       if (isRunning(serverPid)) return;
+      // Another process may have removed them first.
       for (const base of [offer.request, offer.response, offer.event]) {
         for (const kind of ['header', 'data']) attempt(() => unlinkSync(`${base}-${kind}`));
       }
       attempt(() => rmdirSync(dirname(offer.request)));
     };
     setTimeout(remove, SERVER_GONE_MS);
-  }
-}
-
-function attempt(act: () => void): void {
-  try {
-    act();
-  } catch {
-    // Another process removed it first.
   }
 }

@@ -2,7 +2,7 @@ import { rmdirSync, unlinkSync } from 'node:fs';
 import { constants } from 'node:os';
 import { dirname } from 'node:path';
 import type { ClientConnection } from '../../protocol/client-connection.js';
-import { CsError } from '../../base/errors.js';
+import { CsError, attempt } from '../../base/errors.js';
 import { loadNative } from '../../platform/native.js';
 import { IPC_READY } from '../../platform/native-ipc.js';
 import type { NativeSharedMemory } from '../../platform/native-ipc.js';
@@ -98,16 +98,9 @@ export class SocketWire extends LibqbWire {
     for (const socket of [this.requests, this.events, this.offered.socket]) this.poller.close(socket);
     this.control.close();
     // As libqb's clients do; the server removes it too.
-    for (const remove of [
-      () => unlinkSync(this.offered.offer.request),
-      () => rmdirSync(dirname(this.offered.offer.request)),
-    ]) {
-      try {
-        remove();
-      } catch {
-        // Already removed, or the server still has files in the directory.
-      }
-    }
+    // The file may have been removed already, and the server may still have files in the directory.
+    attempt(() => unlinkSync(this.offered.offer.request));
+    attempt(() => rmdirSync(dirname(this.offered.offer.request)));
   }
 
   private takeResponse(): void {

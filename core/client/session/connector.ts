@@ -1,9 +1,10 @@
 import type { Timer } from '../../base/clock.js';
+import { isStarting } from '../../base/errors.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
 import type { LibraryBindings } from '../ais/library.js';
 import { Channel } from './channel.js';
 import type { ChannelListener } from './channel.js';
-import { causeOf, connectError, isStarting } from './errors.js';
+import { causeOf, connectError } from './errors.js';
 
 const FIRST_DELAY_MS = 10;
 const MAX_DELAY_MS = 250;

@@ -21,11 +21,6 @@ export function connectError(thrown: unknown): ClusterError {
   return new ClusterError(code ?? 'UNAVAILABLE', causeOf(thrown), { cause: thrown });
 }
 
-/** Whether the node runs, and accepts no clients yet. */
-export function isStarting(thrown: unknown): boolean {
-  return thrown instanceof CsError && thrown.code === CsErrorCode.ERR_TRY_AGAIN;
-}
-
 export function closedError(): ClusterError {
   return new ClusterError('CLOSED', 'the client is closed: call connect() again');
 }

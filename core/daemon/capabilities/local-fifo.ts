@@ -1,7 +1,7 @@
 import { constants, fstatSync, lstatSync, mkdirSync, openSync, unlinkSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { dirname } from 'node:path';
-import { messageOf } from '../../base/errors.js';
+import { attempt, messageOf } from '../../base/errors.js';
 import type { ListeningSocket, SocketEvent } from '../../base/sockets.js';
 import { loadNative } from '../../platform/native.js';
 import type { EventPort } from './event-ports.js';
@@ -34,11 +34,8 @@ export class LocalFifo implements ListeningSocket {
 
   close(): void {
     this.port.close();
-    try {
-      if (lstatSync(this.path).ino === this.inode) unlinkSync(this.path);
-    } catch {
-      // It has been removed already.
-    }
+    // It may have been removed already.
+    attempt(() => lstatSync(this.path).ino === this.inode && unlinkSync(this.path));
     this.inode = undefined;
     this.stream?.destroy();
     this.closed();

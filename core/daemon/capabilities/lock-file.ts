@@ -1,4 +1,5 @@
 import { closeSync, constants, ftruncateSync, openSync, rmSync } from 'node:fs';
+import { attempt } from '../../base/errors.js';
 import { loadNative } from '../../platform/native.js';
 
 /** Creates and locks an empty file, or throws. The function returned removes it. */
@@ -10,11 +11,8 @@ export function holdLockFile(path: string): () => void {
   }
   ftruncateSync(fd);
   return () => {
-    try {
-      rmSync(path, { force: true });
-    } catch {
-      // Without its lock, the file means nothing.
-    }
+    // A file that remains means nothing without its lock.
+    attempt(() => rmSync(path, { force: true }));
     closeSync(fd);
   };
 }

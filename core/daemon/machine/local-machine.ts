@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
+import { attempt } from '../../base/errors.js';
 import type { Machine } from '../../base/machine.js';
 
 /** Reads the local machine's state from `/proc`. */
@@ -43,9 +44,5 @@ export class LocalMachine implements Machine {
 }
 
 function read(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return undefined;
-  }
+  return attempt(() => readFileSync(path, 'utf8'));
 }

@@ -1,6 +1,6 @@
 import { closeSync, constants, fstatSync, openSync, readFileSync, writeSync } from 'node:fs';
 import type { Logger } from '../../base/logger.js';
-import { messageOf } from '../../base/errors.js';
+import { attempt, messageOf } from '../../base/errors.js';
 import type { Power, Watchdog } from '../../base/power.js';
 import { loadNative } from '../../platform/native.js';
 import { SysrqCommand, triggerSysrq } from '../../platform/sysrq.js';
@@ -74,12 +74,8 @@ class DeviceWatchdog implements Watchdog {
     // Major 10, minor 130 is /dev/watchdog, which is the same device as watchdog0.
     const minor = rdev & 0xff;
     const name = minor === 130 ? 'watchdog0' : `watchdog${minor}`;
-    try {
-      const timeout = Number(readFileSync(`/sys/class/watchdog/${name}/timeout`, 'utf8'));
-      return Number.isInteger(timeout) && timeout > 0 ? timeout : seconds;
-    } catch {
-      return seconds;
-    }
+    const timeout = Number(attempt(() => readFileSync(`/sys/class/watchdog/${name}/timeout`, 'utf8')));
+    return Number.isInteger(timeout) && timeout > 0 ? timeout : seconds;
   }
 
   close(): void {

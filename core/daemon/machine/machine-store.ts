@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { messageOf } from '../../base/errors.js';
+import { attempt, messageOf } from '../../base/errors.js';
 import type { Files } from '../../base/files.js';
 import type { Machine } from '../../base/machine.js';
 import type { Kept, Store } from '../../base/store.js';
@@ -73,11 +73,7 @@ export class MachineStore implements Store {
   }
 
   private directory(name: string): string[] {
-    try {
-      return readdirSync(resolve(dirname(this.configuration), name));
-    } catch {
-      return [];
-    }
+    return attempt(() => readdirSync(resolve(dirname(this.configuration), name))) ?? [];
   }
 
   private file(name: string): FileReading {

@@ -2,6 +2,7 @@ import { lstatSync, unlinkSync } from 'node:fs';
 import type { Stats } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { attempt } from '../../base/errors.js';
 import type { NativeIpc } from '../../platform/native-ipc.js';
 import type { ZeroCopyFile, ZeroCopyMapping, ZeroCopyMemory } from '../../services/cpg/index.js';
 
@@ -32,6 +33,7 @@ export class ZeroCopyFiles implements ZeroCopyMemory {
 
   remove({ path, uid }: Pick<ZeroCopyFile, 'path' | 'uid'>): void {
     if (!isBuffer(path)) return;
+    // It may have been removed already, or be no file.
     attempt(() => {
       if (lstatSync(path).uid === uid) unlinkSync(path);
     });
@@ -63,12 +65,4 @@ function check(path: string, length: number, uid: number, stat: Stats): void {
   if (!stat.isFile() || stat.nlink !== 1) throw new Error(`${path} is not a regular file with a single link`);
   if (stat.uid !== uid) throw new Error(`${path} belongs to user ${stat.uid}, the client is ${uid}`);
   if (stat.size < length) throw new Error(`${path} has ${stat.size} bytes, not ${length}`);
-}
-
-function attempt(act: () => void): void {
-  try {
-    act();
-  } catch {
-    // Already removed, or not a file.
-  }
 }

@@ -1,8 +1,11 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { attempt } from '../../base/errors.js';
 import type { NativeAddon } from '../../platform/native.js';
 import { readProcessFile } from './process-table.js';
+
+// Errors are ignored here: cgroups are a second safeguard beside the subreapers, and a program starts and is killed without them too.
 
 /** Where cgroup v2 is mounted: beside the hierarchies of v1, or alone. */
 const MOUNT_POINTS = ['/sys/fs/cgroup/unified', '/sys/fs/cgroup'];
@@ -58,13 +61,4 @@ export function removeCgroup(path: string): void {
 function childrenOf(path: string): string[] {
   const entries = attempt(() => readdirSync(path, { withFileTypes: true })) ?? [];
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => join(path, name));
-}
-
-/** Cgroups are a second safeguard beside the subreapers: a program starts and is killed without them too. */
-function attempt<T>(action: () => T): T | undefined {
-  try {
-    return action();
-  } catch {
-    return undefined;
-  }
 }

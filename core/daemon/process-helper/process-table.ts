@@ -1,4 +1,5 @@
 import { readFileSync, readdirSync } from 'node:fs';
+import { attempt } from '../../base/errors.js';
 
 export interface ProcessEntry {
   readonly pid: number;
@@ -27,9 +28,5 @@ export function processTable(pids?: readonly number[]): ProcessEntry[] {
 
 /** Empty if the process has exited, or may not be inspected. */
 export function readProcessFile(pid: number, name: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/${name}`, 'utf8');
-  } catch {
-    return '';
-  }
+  return attempt(() => readFileSync(`/proc/${pid}/${name}`, 'utf8')) ?? '';
 }

@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.js';
+import { attempt } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { NativeAddon } from '../../platform/native.js';
 
@@ -26,9 +27,5 @@ export function watchForLargeMemory(
 
 /** Not getrusage's peak, which a process inherits from its parent. 0 while no file descriptor is free to read it. */
 function residentBytes(): number {
-  try {
-    return process.memoryUsage.rss();
-  } catch {
-    return 0;
-  }
+  return attempt(() => process.memoryUsage.rss()) ?? 0;
 }

@@ -1,6 +1,6 @@
 import { unlinkSync } from 'node:fs';
 import { StartError } from '../../host/errors.js';
-import { messageOf } from '../../base/errors.js';
+import { attempt, messageOf } from '../../base/errors.js';
 import { prepareDirectory } from '../../protocol/socket-path.js';
 import type { NativeAddon } from '../../platform/native.js';
 import { DaemonExit } from './exit-codes.js';
@@ -30,11 +30,8 @@ export class PidFile {
 
   /** Removes the file; the lock ends with the process. */
   remove(): void {
-    try {
-      unlinkSync(this.path);
-    } catch {
-      // The file or its directory is already gone.
-    }
+    // The file or its directory may be gone already.
+    attempt(() => unlinkSync(this.path));
   }
 }
 

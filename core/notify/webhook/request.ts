@@ -1,6 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
+import { attempt } from '../../base/errors.js';
 
 /** The timeout for a receiver's response. */
 const RESPONSE_TIMEOUT_MS = 10_000;
@@ -14,12 +15,8 @@ export interface Answer {
 
 /** Validates a webhook URL. Its errors show at most the host, because the path may be secret. */
 export function parseWebhook(text: string): URL {
-  let url: URL;
-  try {
-    url = new URL(text);
-  } catch {
-    throw new Error('the webhook is not a valid URL: give https://HOST/PATH');
-  }
+  const url = attempt(() => new URL(text));
+  if (url === undefined) throw new Error('the webhook is not a valid URL: give https://HOST/PATH');
   if (url.protocol !== 'http:' && url.protocol !== 'https:') {
     throw new Error(`the webhook begins with ${url.protocol}, but must begin with https: or http:`);
   }

@@ -1,4 +1,5 @@
 import { closeSync, constants, openSync, unlinkSync, writeSync } from 'node:fs';
+import { attempt } from '../../base/errors.js';
 import type { NativeAddon } from '../../platform/native.js';
 import type { NativeSharedMemory, SemaphorePlace } from '../../platform/native-ipc.js';
 import {
@@ -156,11 +157,6 @@ export class RingFiles implements RingMemory {
 }
 
 function removeFiles(paths: readonly string[]): void {
-  for (const path of paths) {
-    try {
-      unlinkSync(path);
-    } catch {
-      // The client may have removed it. Leftovers are removed with the directory.
-    }
-  }
+  // The client may have removed them. Leftovers are removed with the directory.
+  for (const path of paths) attempt(() => unlinkSync(path));
 }

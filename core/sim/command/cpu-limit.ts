@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { attempt } from '../../base/errors.js';
 
 /** The interval at which a process is checked. */
 const POLL_MS = 2000;
@@ -38,12 +39,8 @@ interface Usage {
 }
 
 function usageOf(pid: number): Usage {
-  let text: string;
-  try {
-    text = readFileSync(`/proc/${pid}/stat`, 'utf8');
-  } catch {
-    return { seconds: 0, sleeps: true };
-  }
+  const text = attempt(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
+  if (text === undefined) return { seconds: 0, sleeps: true };
   // The second field is the command's name in parentheses and may hold anything; the third is the state, utime and stime
   // are the 14th and 15th.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');

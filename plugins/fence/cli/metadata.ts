@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { accessSync, constants, readdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { attempt } from 'chorale/sdk/library';
 
 const TIMEOUT_MS = 30_000;
 /** An ordinary user's PATH lacks them, but the daemon's has them. */
@@ -126,12 +127,4 @@ function inside(root: Element, ...path: string[]): Element[] {
 
 function textOf(element: Element, name: string): string {
   return (inside(element, name)[0]?.text ?? '').replace(/\s+/g, ' ').trim();
-}
-
-function attempt<T>(call: () => T): T | undefined {
-  try {
-    return call();
-  } catch {
-    return undefined;
-  }
 }

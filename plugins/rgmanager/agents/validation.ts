@@ -1,5 +1,6 @@
 import { parseResourceAgent } from 'chorale/sdk/agents';
 import { ipBytes } from 'chorale/sdk/engine';
+import { attempt } from 'chorale/sdk/library';
 import type { Definition } from '../configuration/definitions.js';
 import { flagOf, quoted } from '../configuration/findings.js';
 import type { Findings } from '../configuration/findings.js';
@@ -42,9 +43,5 @@ function isAddress(text: string): boolean {
 }
 
 function isUnit(name: string): boolean {
-  try {
-    return parseResourceAgent(`systemd:${name}`).kind === 'systemd';
-  } catch {
-    return false;
-  }
+  return attempt(() => parseResourceAgent(`systemd:${name}`))?.kind === 'systemd';
 }

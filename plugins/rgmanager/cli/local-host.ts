@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import type { Clock, Processes } from 'chorale/sdk/engine';
+import { attempt } from 'chorale/sdk/library';
 import { loadConfiguration } from '../configuration/load.js';
 import type { Host } from '../configuration/load.js';
 import type { Source } from '../configuration/source.js';
@@ -46,16 +47,12 @@ const processes: Pick<Processes, 'start'> = {
   },
 };
 
-function list(directory: string): string[] {
-  try {
-    return readdirSync(directory);
-  } catch {
-    return [];
-  }
-}
-
 /** This machine, outside the daemon. */
-export const localHost: Host = { clock, processes: processes as Processes, files: { list } };
+export const localHost: Host = {
+  clock,
+  processes: processes as Processes,
+  files: { list: (directory) => attempt(() => readdirSync(directory)) ?? [] },
+};
 
 /** Reads a configuration with the agents of this machine. */
 export function loadHere(source: Source): Promise<RmConfiguration> {

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { attempt } from '../../../base/errors.js';
 import { plainJson } from '../../../base/plain-json.js';
 import type { OperationRequest } from '../../../host/plugin-monitoring.js';
 import { exposition, EXPOSITION_TYPE } from '../metrics/exposition.js';
@@ -142,10 +143,6 @@ async function operate(daemon: Daemon, service: string, body: string, from: stri
 }
 
 function requestOf(body: string): OperationRequest | undefined {
-  try {
-    const request = JSON.parse(body) as OperationRequest;
-    return typeof request.operation === 'string' && typeof request.name === 'string' ? request : undefined;
-  } catch {
-    return undefined;
-  }
+  const request = attempt(() => JSON.parse(body) as OperationRequest | null);
+  return typeof request?.operation === 'string' && typeof request.name === 'string' ? request : undefined;
 }

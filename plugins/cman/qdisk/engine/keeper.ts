@@ -1,4 +1,5 @@
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
+import { messageOf } from 'chorale/sdk/library';
 import { DiskState, idleBlock, readNodeBlock, writeNodeBlock } from '../layout-status.js';
 import type { NodeBlock } from '../layout-status.js';
 import { DiskOperation, neededScore } from './contracts.js';
@@ -127,7 +128,7 @@ export class Keeper {
       this.isRegistered = true;
       this.poll(false);
     } catch (error) {
-      this.fail(`cman refused the quorum disk: ${textOf(refusal ?? error)}`);
+      this.fail(`cman refused the quorum disk: ${messageOf(refusal ?? error)}`);
     }
     this.member.rest();
   }
@@ -148,7 +149,7 @@ export class Keeper {
     const { clock, disk, cman, score, report } = this.given;
     try {
       const answered = cman.members().catch((error: unknown) => {
-        throw new KeeperError(`cman does not answer: ${textOf(error)}`);
+        throw new KeeperError(`cman does not answer: ${messageOf(error)}`);
       });
       const [sectors, members] = await Promise.all([this.timed(DiskOperation.READ, disk.read()), answered]);
       // The data is too old to act on.
@@ -160,7 +161,7 @@ export class Keeper {
       else this.badCycle(turn.problem);
     } catch (error) {
       if (error instanceof KeeperError) this.fail(error.message);
-      else this.badCycle(textOf(error));
+      else this.badCycle(messageOf(error));
     }
     report(this.reported());
   }
@@ -195,7 +196,7 @@ export class Keeper {
     await this.timed(DiskOperation.WRITE, disk.write(node, writeNodeBlock(notice, disk.sectorBytes)));
     if (!this.rules.allowKill || !members.includes(node)) return;
     cman.killNode(node).catch((error: unknown) => {
-      log.log('error', `cman failed to kill node ${node}: ${textOf(error)}`);
+      log.log('error', `cman failed to kill node ${node}: ${messageOf(error)}`);
     });
   }
 
@@ -259,7 +260,7 @@ export class Keeper {
   }
 
   private ask(request: Promise<void>): void {
-    request.catch((error: unknown) => this.fail(`cman does not answer: ${textOf(error)}`));
+    request.catch((error: unknown) => this.fail(`cman does not answer: ${messageOf(error)}`));
   }
 
   private async leaveCluster(reason: string): Promise<void> {
@@ -267,7 +268,7 @@ export class Keeper {
     try {
       await this.given.cman.leave();
     } catch (error) {
-      this.restart(`${reason}, and cman failed to stop: ${textOf(error)}`);
+      this.restart(`${reason}, and cman failed to stop: ${messageOf(error)}`);
     }
   }
 
@@ -293,7 +294,7 @@ export class Keeper {
     if (this.running === undefined) await last.until(this.handOver(), this.handOverMs + this.leaseMs);
     else log.log('error', 'disk I/O hangs: cannot record that this node has left');
     if (!this.isRegistered) return;
-    const unregistered = cman.unregisterQuorumDevice().catch((error: unknown) => log.log('warning', textOf(error)));
+    const unregistered = cman.unregisterQuorumDevice().catch((error: unknown) => log.log('warning', messageOf(error)));
     await last.until(unregistered, this.leaseMs);
   }
 
@@ -316,7 +317,7 @@ export class Keeper {
       await wait.for(this.rules.intervalMs);
     }
     this.member.rest();
-    await this.writeOwn().catch((error: unknown) => log.log('error', textOf(error)));
+    await this.writeOwn().catch((error: unknown) => log.log('error', messageOf(error)));
   }
 
   /** An evicted node's daemon is killed, and without the daemon no cycle gets as far as the eviction notice. */
@@ -326,7 +327,7 @@ export class Keeper {
       const reason = this.member.evictionIn(readNodeBlock((await disk.read())[node - 1]!, node));
       if (reason !== undefined) this.restart(reason);
     } catch (error) {
-      log.log('error', textOf(error));
+      log.log('error', messageOf(error));
     }
   }
 
@@ -340,8 +341,4 @@ export class Keeper {
       ...{ state, initializing, visible, master, quorate, counts: this.counts },
     };
   }
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
