@@ -12,7 +12,7 @@ export type { Codec, Notice, Operation, OrderedOptions } from '../protocol/opera
 export { SERVICE_IDS, USER_SERVICE_IDS } from '../base/service-table.js';
 
 // SA Forum AIS
-export { SaError, SaErrorCode } from '../protocol/ais/error.js';
+export { SaError, SaErrorCode, invalid } from '../protocol/ais/error.js';
 export type { SaErrorName, SaErrorNumber } from '../protocol/ais/error.js';
 export { SA_MAX_NAME_LENGTH, keyBytes, nameBytes, nameKey, nameText } from '../protocol/ais/name.js';
 export type { SaName } from '../protocol/ais/name.js';
@@ -37,8 +37,8 @@ export type {
 export { daemonBindings } from '../client/ais/daemon-bindings.js';
 export type { LibraryOptions } from '../client/ais/daemon-bindings.js';
 
-// Arguments that are bytes
-export { byteView, toBytes, toWritableBytes } from '../base/bytes.js';
+// Bytes
+export { byteView, concat, toBytes, toWritableBytes } from '../base/bytes.js';
 export type { Bytes } from '../base/bytes.js';
 
 // Names and text from programs, for dumps and logs

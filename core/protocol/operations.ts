@@ -1,3 +1,4 @@
+import { u32At } from '../base/bytes.js';
 import { CsErrorCode } from '../base/errors.js';
 import { REQUEST_HEADER_BYTES, RESPONSE_HEADER_BYTES } from './client-message.js';
 import { MalformedMessage } from '../base/message-view.js';
@@ -116,7 +117,7 @@ export class RequestWriter {
 /** The call number of a request whose libqb header has been validated. Throws MalformedMessage. */
 export function callOf(message: Uint8Array): number {
   if (message.length < REQUEST_HEAD_BYTES) throw new MalformedMessage('a request without a call');
-  return u32(message, REQUEST_HEADER_BYTES);
+  return u32At(message, REQUEST_HEADER_BYTES);
 }
 
 /** The body of a request, in place. */
@@ -167,14 +168,9 @@ export type EngineMessage =
 /** The body is in place. Throws MalformedMessage. */
 export function decodeEvent(message: Uint8Array): EngineMessage {
   if (message.length < RESPONSE_HEADER_BYTES) throw new MalformedMessage('an event without a header');
-  const id = u32(message, 0);
+  const id = u32At(message, 0);
   if (id !== COMPLETION) return { kind: 'notice', id, body: message.subarray(RESPONSE_HEADER_BYTES) };
   if (message.length < RESPONSE_HEADER_BYTES + CALL_BYTES) throw new MalformedMessage('a completion without a call');
   const body = message.subarray(RESPONSE_HEADER_BYTES + CALL_BYTES);
-  return { kind: 'completion', call: u32(message, RESPONSE_HEADER_BYTES), error: u32(message, 16), body };
-}
-
-/** Avoids a DataView, whose creation costs more than the read. */
-function u32(bytes: Uint8Array, at: number): number {
-  return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
+  return { kind: 'completion', call: u32At(message, RESPONSE_HEADER_BYTES), error: u32At(message, 16), body };
 }

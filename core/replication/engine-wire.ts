@@ -1,4 +1,4 @@
-import { u32At } from './durable/wire.js';
+import { u32At } from '../base/bytes.js';
 
 /** The functions of a replicated engine on the ring. Those of the durable mode follow. */
 export const Fn = { OPERATION: 0, GONE: 1, EXPIRED: 2, HELLO: 3, CHUNK: 4 } as const;

@@ -35,3 +35,8 @@ export class OwnerNames {
     this.nodes.get(node)?.names.delete(connection);
   }
 }
+
+/** The cluster-wide key of an object that a client has open under this number. */
+export function openKey(owner: OwnerId, handle: number): string {
+  return `${owner}/${handle}`;
+}

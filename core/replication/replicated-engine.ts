@@ -1,4 +1,4 @@
-import { concat } from '../base/bytes.js';
+import { concat, u32At } from '../base/bytes.js';
 import type { Clock } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
 import { MalformedMessage } from '../base/message-view.js';
@@ -20,7 +20,7 @@ import type { Notice, Operation } from '../protocol/operations.js';
 import { bodyOf } from '../protocol/packet.js';
 import { DURABLE, DurableMode, participantsOf } from './durable/mode.js';
 import type { EnginePort } from './durable/mode.js';
-import { EntryKind, u32At } from './durable/wire.js';
+import { EntryKind } from './durable/wire.js';
 import { refusalOf } from './engine-types.js';
 import type { Activation, EngineIdentity, OrderedContext, ReplyTo } from './engine-types.js';
 import { Fn, OPERATION_BYTES, OperationField, operationOf } from './engine-wire.js';

@@ -1,3 +1,4 @@
+import { setU32, u32At } from '../base/bytes.js';
 import type { MessageView } from '../base/message-view.js';
 
 /**
@@ -30,9 +31,9 @@ export function decodeProbeMessage(view: MessageView, at: number, bodyBytes = 0)
   if (length < PROBE_HEADER_BYTES) return undefined;
   const { bytes } = view;
   const start = view.offset + at;
-  const message = u32(bytes, start);
-  const process = u32(bytes, start + 4);
-  const announced = u32(bytes, start + 8);
+  const message = u32At(bytes, start);
+  const process = u32At(bytes, start + 4);
+  const announced = u32At(bytes, start + 8);
   if (announced !== length) return { message, process, damage: `${length} bytes in place of ${announced}` };
   const filled = PROBE_HEADER_BYTES + bodyBytes;
   if (filled >= length) return { message, process };
@@ -56,12 +57,4 @@ function contents(message: number, length: number): Uint8Array {
   const bytes = new Uint8Array(Math.max(MIN_CACHED_BYTES, 2 * length));
   for (let at = 0; at < bytes.length; at++) bytes[at] = key + at * 7 + (at >> 8);
   return (known[key] = bytes);
-}
-
-function setU32(bytes: Uint8Array, at: number, value: number): void {
-  for (let i = 0; i < 4; i++) bytes[at + i] = value >>> (8 * i);
-}
-
-function u32(bytes: Uint8Array, at: number): number {
-  return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
 }

@@ -6,6 +6,7 @@ import {
   checkBuffer,
   daemonBindings,
   fillBuffer,
+  invalid,
   nameBytes,
   nameText,
   readTrackFlags,
@@ -387,10 +388,6 @@ function errorsOf(errors: number): number {
 function oneOf(what: string, values: Readonly<Record<string, number>>, value: number): void {
   if (Object.values(values).includes(value)) return;
   throw invalid(`${String(value)} is not a valid ${what}: use ${Object.keys(values).join(', ')}`);
-}
-
-function invalid(what: string): SaError {
-  return new SaError('ERR_INVALID_PARAM', what);
 }
 
 function descriptorOf({ flags, work, active, ha, transition, rank, attributes }: Callback): CsiDescriptor {

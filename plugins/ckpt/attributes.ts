@@ -1,4 +1,4 @@
-import { SaError, isTime } from 'chorale/sdk/library';
+import { invalid, isTime } from 'chorale/sdk/library';
 import type { SaTime } from 'chorale/sdk/library';
 import { CreationFlags } from './operations.js';
 
@@ -73,8 +73,4 @@ export function sameCheckpoint(a: CreationAttributes, b: CreationAttributes): bo
     a.maxSectionSize === b.maxSectionSize &&
     a.maxSectionIdSize === b.maxSectionIdSize
   );
-}
-
-function invalid(advice: string): SaError {
-  return new SaError('ERR_INVALID_PARAM', advice);
 }

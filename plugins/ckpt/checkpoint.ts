@@ -1,5 +1,5 @@
 import { nodeOfOwner } from 'chorale/sdk/engine';
-import { SA_TIME_END, SaError } from 'chorale/sdk/library';
+import { SA_TIME_END, SaError, invalid } from 'chorale/sdk/library';
 import type { OwnerId } from 'chorale/sdk/engine';
 import type { SaErrorName, SaTime } from 'chorale/sdk/library';
 import { MAX_ID_BYTES } from './attributes.js';
@@ -16,11 +16,6 @@ export interface Open {
   readonly handle: number;
   /** OpenFlags. */
   readonly flags: number;
-}
-
-/** The cluster-wide key of a handle. */
-export function openKey(owner: OwnerId, handle: number): string {
-  return `${owner}/${handle}`;
 }
 
 export class ElementError extends Error {
@@ -265,10 +260,6 @@ export class Checkpoint {
 export function idKey(bytes: Uint8Array): string {
   if (bytes.length > MAX_ID_BYTES) throw invalid(`a section id of ${bytes.length} bytes is too long`);
   return String.fromCharCode(...bytes);
-}
-
-function invalid(advice: string): SaError {
-  return new SaError('ERR_INVALID_PARAM', advice);
 }
 
 function noSpace(advice: string): SaError {

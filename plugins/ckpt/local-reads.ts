@@ -1,4 +1,4 @@
-import { SaError } from 'chorale/sdk/library';
+import { SaError, concat } from 'chorale/sdk/library';
 import type { OwnerId } from 'chorale/sdk/engine';
 import { PART_BYTES } from './operations.js';
 
@@ -32,12 +32,7 @@ export class LocalReads {
     if (waiting + length > MAX_READ_BYTES) {
       throw new SaError('ERR_NO_RESOURCES', `a client can read at most ${MAX_READ_BYTES} bytes at a time`);
     }
-    const data = new Uint8Array(length);
-    let at = 0;
-    for (const part of parts) {
-      data.set(part, at);
-      at += part.length;
-    }
+    const data = concat(parts);
     if (length <= PART_BYTES) return { data, rest: 0 };
     const reader = this.reader(owner);
     const rest = (this.lastRest = (this.lastRest % 0xffff_fffe) + 1);

@@ -1,6 +1,7 @@
+import { openKey } from 'chorale/sdk/engine';
 import type { SnapshotRecord } from 'chorale/sdk/engine';
 import { keyBytes, nameKey } from 'chorale/sdk/library';
-import { Checkpoint, idKey, openKey } from './checkpoint.js';
+import { Checkpoint, idKey } from './checkpoint.js';
 import type { Attributes, SectionRecord } from './messages.proto.js';
 import { StateRecord } from './messages.proto.js';
 import type { CreationAttributes } from './attributes.js';

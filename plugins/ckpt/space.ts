@@ -1,9 +1,10 @@
+import { openKey } from 'chorale/sdk/engine';
 import { SA_TIME_END, SaError, nameKey, toMilliseconds } from 'chorale/sdk/library';
 import type { OwnerId } from 'chorale/sdk/engine';
 import type { SaTime } from 'chorale/sdk/library';
 import { checkAttributes, sameCheckpoint } from './attributes.js';
 import type { CreationAttributes } from './attributes.js';
-import { Checkpoint, DEFAULT_ID, openKey } from './checkpoint.js';
+import { Checkpoint, DEFAULT_ID } from './checkpoint.js';
 import type { Open } from './checkpoint.js';
 import { OpenFlags } from './operations.js';
 import { Section } from './section.js';

@@ -1,4 +1,4 @@
-import { SaError } from 'chorale/sdk/library';
+import { SaError, concat } from 'chorale/sdk/library';
 import type { OwnerId } from 'chorale/sdk/engine';
 
 export interface Transfer {
@@ -35,12 +35,7 @@ export class Transfers {
     const known = this.transfers.get(key);
     if (known === undefined) return undefined;
     this.transfers.delete(key);
-    const whole = new Uint8Array(known.parts.reduce((sum, part) => sum + part.length, 0));
-    let at = 0;
-    for (const part of known.parts) {
-      whole.set(part, at);
-      at += part.length;
-    }
+    const whole = concat(known.parts);
     const left = this.bytes.get(owner)! - whole.length;
     if (left === 0) this.bytes.delete(owner);
     else this.bytes.set(owner, left);

@@ -1,3 +1,4 @@
+import { openKey } from 'chorale/sdk/engine';
 import { keyBytes, nameKey } from 'chorale/sdk/library';
 import type { OwnerId } from 'chorale/sdk/engine';
 import type { ChannelRecord, PublishedEvent } from './messages.proto.js';
@@ -53,11 +54,6 @@ export function sameRetained(one: Channel, other: Channel): boolean {
   const ids = other.retained.keys();
   for (const id of one.retained.keys()) if (ids.next().value !== id) return false;
   return true;
-}
-
-/** The cluster-wide key of a channel handle. */
-export function openKey(owner: OwnerId, channel: number): string {
-  return `${owner}/${channel}`;
 }
 
 /** The approximate size of an event, for the limits. */

@@ -1,7 +1,7 @@
-import { runOfOwner } from 'chorale/sdk/engine';
+import { openKey, runOfOwner } from 'chorale/sdk/engine';
 import { SaError, nameKey, toMilliseconds } from 'chorale/sdk/library';
 import type { OwnerId } from 'chorale/sdk/engine';
-import { Channel, bytesOf, openKey } from './channel.js';
+import { Channel, bytesOf } from './channel.js';
 import { EventIds } from './event-ids.js';
 import { PublishedEvent, StateRecord } from './messages.proto.js';
 import type { OpenRequest, PublishRequest } from './messages.proto.js';

@@ -1,5 +1,6 @@
+import { openKey } from 'chorale/sdk/engine';
 import type { Clock, OwnerId } from 'chorale/sdk/engine';
-import { openKey, sameRetained } from './channel.js';
+import { sameRetained } from './channel.js';
 import type { Channel, Retained } from './channel.js';
 import { matches } from './filter.js';
 import { PublishedEvent } from './messages.proto.js';

@@ -1,10 +1,11 @@
+import { openKey } from 'chorale/sdk/engine';
 import { SaError, nameKey } from 'chorale/sdk/library';
 import type { OwnerId, ReplyTo } from 'chorale/sdk/engine';
 import { inCycles } from './cycles.js';
 import { closesCycle } from './deadlock.js';
 import type { LockRequest, OpenRequest } from './messages.proto.js';
 import { LockFlags, LockMode, LockStatus } from './operations.js';
-import { Resource, conflict, lockKey, mayBeOrphan, openKey } from './resource.js';
+import { Resource, conflict, lockKey, mayBeOrphan } from './resource.js';
 import type { Lock, Open, Place } from './resource.js';
 
 /** Maximum locks and pending requests per resource; more are refused with NO_MORE. */

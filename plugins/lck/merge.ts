@@ -1,7 +1,7 @@
-import { mayLive, speaksFor } from 'chorale/sdk/engine';
+import { mayLive, openKey, speaksFor } from 'chorale/sdk/engine';
 import type { Branch } from 'chorale/sdk/engine';
 import { LockSpace } from './lock-space.js';
-import { Resource, conflict, lockKey, mayBeOrphan, openKey } from './resource.js';
+import { Resource, conflict, lockKey, mayBeOrphan } from './resource.js';
 import type { Lock } from './resource.js';
 
 /** Resources and locks merged per event loop iteration. */

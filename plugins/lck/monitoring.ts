@@ -1,9 +1,8 @@
-import { nodeOfOwner } from 'chorale/sdk/engine';
+import { nodeOfOwner, openKey } from 'chorale/sdk/engine';
 import type { ListedProcess, PluginMonitoring } from 'chorale/sdk/engine';
 import { printableName } from 'chorale/sdk/library';
 import type { LckEngine } from './engine.js';
 import { LockMode } from './operations.js';
-import { openKey } from './resource.js';
 import type { Lock, Resource } from './resource.js';
 
 export const monitoring: PluginMonitoring<LckEngine> = {

@@ -1,5 +1,5 @@
+import { openKey } from 'chorale/sdk/engine';
 import { keyBytes, nameKey } from 'chorale/sdk/library';
-import type { OwnerId } from 'chorale/sdk/engine';
 import { ResourceRecord } from './messages.proto.js';
 import type { LockRecord, OpenRecord } from './messages.proto.js';
 import { LockFlags, LockMode } from './operations.js';
@@ -61,11 +61,6 @@ export function conflict(a: number, b: number): boolean {
 
 export function mayBeOrphan({ flags }: Lock): boolean {
   return (flags & LockFlags.ORPHAN) !== 0;
-}
-
-/** The cluster-wide key of a resource handle. */
-export function openKey(owner: OwnerId, resource: number): string {
-  return `${owner}/${resource}`;
 }
 
 /** The cluster-wide key of a lock. It remains valid after the holder is gone. */

@@ -8,6 +8,7 @@ import {
   checkFlags,
   daemonBindings,
   fillBuffer,
+  invalid,
   nameBytes,
   nameKey,
   readTrackFlags,
@@ -15,7 +16,7 @@ import {
 import type { LibraryOptions, Operation, SaName, SaTime, Session } from 'chorale/sdk/library';
 import { GroupTracking, notificationsOf } from './group-tracking.js';
 import type { QueueGroupNotificationBuffer, TrackCallbackArguments } from './group-tracking.js';
-import { attributesOf, capacityOf, contentOf, invalid, messageOf, tooSmall } from './message.js';
+import { attributesOf, capacityOf, contentOf, messageOf, tooSmall } from './message.js';
 import type { MessageBuffer, MsgMessageInput, QueueCreationAttributes } from './message.js';
 import type { OpenRequest } from './messages.proto.js';
 import { MsgQueue } from './msg-queue.js';

@@ -3,6 +3,7 @@ import {
   attempt,
   byteView,
   checkFlags,
+  invalid,
   isTime,
   nameBytes,
   toBytes,
@@ -125,10 +126,6 @@ export function nameOf(bytes: Uint8Array): SaName {
 
 /** A dequeued message with its metadata. */
 export type Taken = MessageRecord & { readonly content: Content };
-
-export function invalid(advice: string): SaError {
-  return new SaError('ERR_INVALID_PARAM', advice);
-}
 
 function isUint32(value: unknown): boolean {
   return Number.isInteger(value) && (value as number) >= 0 && (value as number) < 2 ** 32;

@@ -1,4 +1,4 @@
-import { SaError, nameKey } from 'chorale/sdk/library';
+import { SaError, invalid, nameKey } from 'chorale/sdk/library';
 import type { SaTime } from 'chorale/sdk/library';
 import type { OrderedContext, OwnerId, ReplyTo } from 'chorale/sdk/engine';
 import type { Message } from './area.js';
@@ -360,8 +360,4 @@ function checkContent(content: Content | undefined): asserts content is Content 
   if (content === undefined || content.priority >= PRIORITIES)
     throw invalid('the message is missing or has an invalid priority');
   if (content.data.length > MAX_MESSAGE_BYTES) throw new SaError('ERR_TOO_BIG', 'the message is too large');
-}
-
-function invalid(advice: string): SaError {
-  return new SaError('ERR_INVALID_PARAM', advice);
 }

@@ -1,4 +1,4 @@
-import { SA_TIME_END, SaError, isTime } from 'chorale/sdk/library';
+import { SA_TIME_END, invalid, isTime } from 'chorale/sdk/library';
 import type { SaTime } from 'chorale/sdk/library';
 import { TimeType } from './operations.js';
 
@@ -27,8 +27,4 @@ export function checkedAttributes(attributes: TimerAttributes | null | undefined
     throw invalid('the duration to the first expiration is 0, or ends after SA_TIME_END');
   }
   return Object.freeze({ type, initialExpirationTime, timerPeriodDuration });
-}
-
-function invalid(advice: string): SaError {
-  return new SaError('ERR_INVALID_PARAM', advice);
 }

@@ -58,6 +58,11 @@ export class SaError extends Error {
   }
 }
 
+/** The error for an argument that is not acceptable. */
+export function invalid(advice: string): SaError {
+  return new SaError('ERR_INVALID_PARAM', advice);
+}
+
 /** Converts a connection's error to the specification's; cs_error_t has the same numbers. */
 export function saErrorOf(thrown: unknown): SaError {
   if (thrown instanceof SaError) return thrown;

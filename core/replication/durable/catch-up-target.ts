@@ -1,3 +1,4 @@
+import { concat } from '../../base/bytes.js';
 import { invariant } from '../../base/invariant.js';
 import type { DurableLog, Position } from '../storage/durable-log.js';
 import { logHas } from './catch-up-source.js';
@@ -146,12 +147,5 @@ export class CatchUpTarget<S> {
 }
 
 function joined(pieces: readonly Uint8Array[]): Uint8Array {
-  if (pieces.length === 1) return pieces[0]!;
-  const record = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const piece of pieces) {
-    record.set(piece, at);
-    at += piece.length;
-  }
-  return record;
+  return pieces.length === 1 ? pieces[0]! : concat(pieces);
 }

@@ -1,3 +1,4 @@
+import { u32At } from '../../base/bytes.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import { encoded } from '../snapshot-blocks.js';
 import type { DurableLog, Position } from '../storage/durable-log.js';
@@ -7,7 +8,7 @@ import type { DurableService } from './service.js';
 import { concatenated } from './snapshots.js';
 import type { StagedSnapshot } from './snapshots.js';
 import { sameVoters } from './voters.js';
-import { ENTRY_HEADER_BYTES, EntryField, EntryKind, checkedStart, startOf, u32At } from './wire.js';
+import { ENTRY_HEADER_BYTES, EntryField, EntryKind, checkedStart, startOf } from './wire.js';
 import type { EpochStart } from './wire.js';
 
 /** The work of one turn of the event loop, in bytes of entries or records, each of which also has a fixed cost. */

@@ -1,3 +1,4 @@
+import { setU32 } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import * as proto from './messages.proto.js';
 import type { LogPosition } from './messages.proto.js';
@@ -88,14 +89,6 @@ export function entryOf(
     at += part.length;
   }
   return entry;
-}
-
-export function u32At(bytes: Uint8Array, at: number): number {
-  return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
-}
-
-function setU32(bytes: Uint8Array, at: number, value: number): void {
-  for (let i = 0; i < 4; i++) bytes[at + i] = value >>> (8 * i);
 }
 
 const scratch = new DataView(new ArrayBuffer(8));

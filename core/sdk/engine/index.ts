@@ -50,7 +50,7 @@ export type { Availability, UnavailableReason } from '../../replication/durable/
 export type { ClusterView, QuorumRules } from '../../host/durability.js';
 export type { Branch, Participant } from '../../replication/state-transfer.js';
 export type { LazyRecord, SnapshotRecord } from '../../replication/snapshot-blocks.js';
-export { nodeOfOwner, runOfOwner } from '../../replication/owner.js';
+export { nodeOfOwner, openKey, runOfOwner } from '../../replication/owner.js';
 export type { OwnerId } from '../../replication/owner.js';
 export { assertFromNode, assertPrivileged, isFromNode, isPrivileged } from '../../replication/access.js';
 export { Expiries } from '../../replication/expiries.js';

@@ -1,3 +1,4 @@
+import { concat } from 'chorale/sdk/library';
 import { Fields } from './fields.js';
 import { Command, HEADER_BYTES, MAGIC, PROTOCOL_VERSION, REPLY, MAX_REQUEST_BYTES } from './protocol.js';
 
@@ -65,10 +66,7 @@ export class PacketReader {
 
   /** Yields the messages that these bytes complete. Throws a BrokenStream after yielding the valid ones before it. */
   *read(bytes: Uint8Array): Generator<Packet> {
-    const all = new Uint8Array(this.rest.length + bytes.length);
-    all.set(this.rest);
-    all.set(bytes, this.rest.length);
-    this.rest = all;
+    this.rest = concat([this.rest, bytes]);
     while (this.rest.length >= HEADER_BYTES) {
       const header = new Fields(HEADER_BYTES, this.rest.subarray(0, HEADER_BYTES));
       const length = header.u32(8);

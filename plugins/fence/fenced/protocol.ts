@@ -1,3 +1,4 @@
+import { concat } from 'chorale/sdk/library';
 import type { FenceEvent } from '../state.js';
 import type { FenceNodeStatus, FenceStatus } from '../status.js';
 
@@ -58,7 +59,7 @@ export function replyTo(
   history: readonly FenceEvent[],
 ): Uint8Array | undefined {
   const reply = (result: number, body: Uint8Array): Uint8Array =>
-    joined(words(MAGIC, VERSION, command, 0, HEADER_BYTES + body.length, result, 0, 0), body);
+    concat([words(MAGIC, VERSION, command, 0, HEADER_BYTES + body.length, result, 0, 0), body]);
   const { nodes, nodeId: own, master = 0, quorate } = status;
   const isJoined = nodes.some(({ nodeId, state }) => nodeId === own && state !== 'outside');
   const result = isJoined ? 0 : -ENOENT;
@@ -76,13 +77,7 @@ export function replyTo(
   if (command !== Command.DOMAIN_NODES) return undefined;
   const chosen = isJoined ? nodes.filter(SELECTIONS[option] ?? (() => false)) : [];
   const records = chosen.slice(0, Math.max(0, data)).map(nodeRecord);
-  return reply(result || (records.length < chosen.length ? -E2BIG : records.length), joined(...records));
-}
-
-export function joined(...parts: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
-  parts.reduce((at, part) => (bytes.set(part, at), at + part.length), 0);
-  return bytes;
+  return reply(result || (records.length < chosen.length ? -E2BIG : records.length), concat(records));
 }
 
 function isMember({ state }: FenceNodeStatus): boolean {

@@ -1,11 +1,12 @@
 import { isPrivileged, peerUserOf } from 'chorale/sdk/engine';
 import type { ListenOptions, ListeningSocket, Machine, PluginContext, Sockets } from 'chorale/sdk/engine';
+import { concat } from 'chorale/sdk/library';
 import type { ConfiguredNode } from '../configuration/types.js';
 import type { LocalNode } from '../local-node.js';
 import { NodeOperations } from '../operations.js';
 import { runDirectoryOf } from '../other-fencers.js';
 import type { OperationServer } from '../server.js';
-import { Command, joined, replyTo, requestIn } from './protocol.js';
+import { Command, replyTo, requestIn } from './protocol.js';
 import type { Request } from './protocol.js';
 
 const MAX_LINE_LENGTH = 256;
@@ -63,7 +64,7 @@ export class FencedTools {
         return void pending.set(connection, { uid: peerUserOf(event), bytes: new Uint8Array(0) });
       const peer = pending.get(connection);
       if (event.kind === 'ended' || peer === undefined) return void pending.delete(connection);
-      peer.bytes = joined(peer.bytes, event.bytes);
+      peer.bytes = concat([peer.bytes, event.bytes]);
       const request = requestIn(peer.bytes);
       if (request === undefined) return;
       pending.delete(connection);

@@ -1,3 +1,4 @@
+import { concat } from 'chorale/sdk/library';
 import { RESULT_NUMBERS, STATE_NUMBERS } from '../types.js';
 import type { ManagerRequest, RequestResult, ServiceStatus } from '../types.js';
 
@@ -54,9 +55,7 @@ export class RequestReader {
 
   /** Undefined if the bytes are not of this protocol. */
   read(bytes: Uint8Array): ToolRequest[] | undefined {
-    let all = new Uint8Array(this.rest.length + bytes.length);
-    all.set(this.rest);
-    all.set(bytes, this.rest.length);
+    let all = concat([this.rest, bytes]);
     const requests: ToolRequest[] = [];
     while (all.length >= FRAME_BYTES) {
       const length = viewOf(all).getUint32(0, true);
