@@ -2,24 +2,21 @@ import { CsError, CsErrorCode } from '../base/errors.js';
 import type { Capabilities } from '../host/capabilities.js';
 import type { Plugin } from '../host/plugin.js';
 import type { ChoraleNode } from '../node/node.js';
-import { DEFAULT_NETMTU } from '../node/node-options.js';
 import type { ClientConnection } from '../protocol/client-connection.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
-import { Conditions } from './conditions.js';
-import type { NetworkFault } from './conditions.js';
-import { simulatedAddress, withCoreServices } from './core-services.js';
-import { VirtualNetwork } from './network.js';
+import type { Conditions, NetworkFault } from './conditions.js';
+import { withCoreServices } from './core-services.js';
 import { SimulatedProgram } from './program.js';
 import { Random } from './random.js';
 import { Recorder } from './recorder.js';
 import { Scheduler } from './scheduler.js';
 import type { SimDisk } from './sim-disk.js';
-import { SimNode } from './sim-node.js';
+import type { SimNode } from './sim-node.js';
+import { SimSegment } from './sim-segment.js';
 import { turn } from './turn.js';
 import { VirtualClock } from './virtual-clock.js';
-import { VirtualHosts } from './virtual-hosts.js';
 import { VirtualStreams } from './virtual-streams.js';
 
 export interface SimulatedClusterOptions {
@@ -42,9 +39,8 @@ export interface SimulatedClusterOptions {
   readonly latencyMs?: number;
 }
 
-/** A node's frame memory: slots that each hold a whole frame, in multiples of 64 bytes. */
+/** The frames that a node can hold. */
 const SLOTS = 4096;
-const SLOT_BYTES = Math.ceil(DEFAULT_NETMTU / 64) * 64;
 /** Log lines kept for the text of an error. */
 const LOG_LINES = 40;
 /** More steps per node and virtual second than this indicate a packet storm. */
@@ -65,8 +61,7 @@ export class SimulatedCluster {
   readonly streams: VirtualStreams;
   private readonly recorder = new Recorder(this.scheduler, false);
   private readonly conditions: Conditions;
-  private readonly nodes = new Map<number, SimNode>();
-  private readonly positions: ReadonlyMap<number, number>;
+  private readonly nodes: ReadonlyMap<number, SimNode>;
   /** By node. Only those of nodes with the core services: tests from before them expect that a crash leaves connections open. */
   private readonly connections: ReadonlyMap<number, ServiceConnection[]>;
   private readonly lines: string[] = [];
@@ -84,47 +79,32 @@ export class SimulatedCluster {
     this.streams = new VirtualStreams(this.scheduler, options.latencyMs);
     this.hasCapabilities = options.capabilities !== undefined;
     this.programs = new Random(options.seed ?? 1, 'programs');
-    const random = new Random(options.seed ?? 1, 'cluster');
-    const { length } = options.nodes;
     const latencyMs = options.latencyMs ?? 0.2;
-    const traits = { style: 'udpu', latencyMs, jitterMs: latencyMs / 10, selfLatencyMs: latencyMs / 4 } as const;
-    this.conditions = new Conditions(length, random.split('conditions'));
-    const network = new VirtualNetwork(
-      this.scheduler,
-      { ...traits, wakeMs: 0, batchMost: 64, queueFrames: 4096 },
-      this.conditions,
-      random.split('network'),
-      length,
-      this.recorder,
-    );
     this.connections = new Map(options.nodes.map((nodeId) => [nodeId, []]));
-    this.positions = new Map(options.nodes.map((nodeId, position) => [nodeId, position]));
-    const peers = options.nodes.map((nodeId) => ({ nodeId, address: simulatedAddress(nodeId) }));
     const pluginsOf = (nodeId: number): readonly Plugin[] => {
       const own = options.plugins?.(nodeId) ?? [];
       const wanted = options.coreServices ?? (options.plugins === undefined || undefined);
       return withCoreServices(own, nodeId, options.nodes, wanted);
     };
-    const hosts = new VirtualHosts([network], this.positions);
-    for (const [nodeId, position] of this.positions) {
-      const dependencies = {
-        network,
-        hosts,
-        recorder: this.recorder,
-        random: random.split(`node ${nodeId}`),
-        positionOf: this.positions,
+    const segment = new SimSegment({
+      scheduler: this.scheduler,
+      recorder: this.recorder,
+      random: new Random(options.seed ?? 1, 'cluster'),
+      nodeIds: options.nodes,
+      parameters: options.parameters ?? DEFAULT_RING_PARAMETERS,
+      latencyMs,
+      selfLatencyMs: latencyMs / 4,
+      hasHosts: true,
+      slots: SLOTS,
+      dependenciesOf: (nodeId) => ({
         plugins: () => pluginsOf(nodeId).map((plugin) => ({ plugin })),
         capabilities: () => options.capabilities?.(nodeId) ?? {},
-        ran: () => {
-          this.ran = true;
-        },
-        log: (node: number, severity: string, subsystem: string, text: string) =>
-          this.log(node, severity, subsystem, text),
-      };
-      const nodeOptions = { nodeId, peers, parameters: options.parameters ?? DEFAULT_RING_PARAMETERS };
-      const nodeTraits = { options: nodeOptions, clockRate: 1, slotBytes: SLOT_BYTES, slots: SLOTS };
-      this.nodes.set(nodeId, new SimNode(position, nodeTraits, dependencies));
-    }
+        ran: () => void (this.ran = true),
+        log: (node, severity, subsystem, text) => this.log(node, severity, subsystem, text),
+      }),
+    });
+    this.nodes = segment.nodes;
+    this.conditions = segment.conditions;
   }
 
   /** Virtual milliseconds since the cluster was created. */
@@ -192,8 +172,8 @@ export class SimulatedCluster {
     if (groups.length === 0) return;
     const groupOf = (nodeId: number): number => groups.findIndex((group) => group.includes(nodeId));
     const links: [number, number][] = [];
-    for (const [a, from] of this.positions) {
-      for (const [b, to] of this.positions) {
+    for (const [a, { position: from }] of this.nodes) {
+      for (const [b, { position: to }] of this.nodes) {
         if (a !== b && (groupOf(a) < 0 || groupOf(a) !== groupOf(b))) links.push([from, to]);
       }
     }

@@ -9,7 +9,9 @@ import type { Recorder } from './recorder.js';
 import type { Scheduler } from './scheduler.js';
 import { SimNode } from './sim-node.js';
 import type { SimNodeDependencies } from './sim-node.js';
+import { VirtualHosts } from './virtual-hosts.js';
 
+/** A slot of a node's frame memory holds a whole frame, in multiples of 64 bytes. */
 const SLOT_BYTES = Math.ceil(DEFAULT_NETMTU / 64) * 64;
 
 export interface SegmentOptions {
@@ -19,12 +21,16 @@ export interface SegmentOptions {
   readonly nodeIds: readonly number[];
   readonly parameters: RingParameters;
   readonly latencyMs: number;
+  /** The time of a node's frame to itself. Default: a quarter of the latency, and at most 0.05 ms. */
+  readonly selfLatencyMs?: number;
+  /** The nodes have hosts, which run the failure detector and the lease agent. */
+  readonly hasHosts?: boolean;
   /** The frames that a node can hold. */
   readonly slots: number;
   readonly dependenciesOf: (nodeId: number) => Pick<SimNodeDependencies, 'plugins' | 'capabilities' | 'ran' | 'log'>;
 }
 
-/** One of several networks on a scheduler, with the nodes of the ring that runs on it. */
+/** A network on a scheduler, with the nodes of the ring that runs on it. */
 export class SimSegment {
   readonly nodes = new Map<number, SimNode>();
   /** Its faults name nodes by position: see `positionsOf`. */
@@ -32,9 +38,11 @@ export class SimSegment {
   private cut: NetworkFault | undefined;
   private side: readonly number[] = [];
 
-  constructor({ scheduler, recorder, random, nodeIds, parameters, latencyMs, slots, dependenciesOf }: SegmentOptions) {
+  constructor(options: SegmentOptions) {
+    const { scheduler, recorder, random, nodeIds, parameters, latencyMs, slots, dependenciesOf } = options;
+    const { selfLatencyMs = Math.min(0.05, latencyMs / 4), hasHosts } = options;
     this.conditions = new Conditions(nodeIds.length, random.split('conditions'));
-    const times = { latencyMs, jitterMs: latencyMs / 10, selfLatencyMs: Math.min(0.05, latencyMs / 4), wakeMs: 0 };
+    const times = { latencyMs, jitterMs: latencyMs / 10, selfLatencyMs, wakeMs: 0 };
     const traits = { style: 'udpu', ...times, batchMost: 64, queueFrames: 4096 } as const;
     const network = new VirtualNetwork(
       scheduler,
@@ -46,10 +54,11 @@ export class SimSegment {
     );
     const positionOf = new Map(nodeIds.map((nodeId, position) => [nodeId, position]));
     const peers = nodeIds.map((nodeId) => ({ nodeId, address: simulatedAddress(nodeId) }));
+    const hosts = hasHosts === true && { hosts: new VirtualHosts([network], positionOf) };
     for (const [nodeId, position] of positionOf) {
       const node = { options: { nodeId, peers, parameters }, clockRate: 1, slotBytes: SLOT_BYTES, slots };
       const shared = { network, recorder, positionOf, random: random.split(`node ${nodeId}`) };
-      this.nodes.set(nodeId, new SimNode(position, node, { ...shared, ...dependenciesOf(nodeId) }));
+      this.nodes.set(nodeId, new SimNode(position, node, { ...shared, ...hosts, ...dependenciesOf(nodeId) }));
     }
   }
 

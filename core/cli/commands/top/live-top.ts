@@ -1,5 +1,5 @@
 import type { Overview } from '../../../protocol/overview.js';
-import { Screen } from '../screen.js';
+import { InteractiveScreen } from '../interactive.js';
 import type { CountOption, JsonOption } from '../options.js';
 import type { DrawingTerminal, CommandIo } from '../command-io.js';
 import { ratesBetween } from './rates.js';
@@ -13,13 +13,12 @@ export interface TopOptions extends JsonOption, CountOption {
   readonly delay: number;
 }
 
-const CTRL_C = '\u0003';
 /** The refresh intervals that + and - step through, in seconds. */
 const DELAYS = [0.2, 0.5, 1, 2, 5, 10, 30] as const;
 
 /** The interactive mode of `chorale top`. */
 export class LiveTop {
-  private readonly screen: Screen;
+  private readonly screen: InteractiveScreen;
   private overview: Overview | undefined;
   private rates: Rates | undefined;
   private problem: string | undefined;
@@ -30,52 +29,27 @@ export class LiveTop {
   private shown = 0;
   private asking = false;
   private timer: NodeJS.Timeout | undefined;
-  private quit: () => void = () => undefined;
 
   constructor(
     private readonly source: OverviewSource,
     private readonly options: TopOptions,
     private readonly io: CommandIo,
-    private readonly terminal: DrawingTerminal,
+    terminal: DrawingTerminal,
   ) {
-    this.screen = new Screen(terminal);
+    this.screen = new InteractiveScreen(terminal, io.stdin);
     this.delaySeconds = options.delay;
   }
 
   /** Resolves when the user quits, `stop` is aborted, or `options.count` is reached. */
   async run(first: Overview, stop: AbortSignal): Promise<void> {
-    const { stdin } = this.io;
-    process.on('exit', this.restoreTerminal);
-    stdin.setRawMode(true).resume();
-    this.screen.enter();
-    stdin.on('data', this.typed);
-    this.terminal.on('resize', this.redraw);
-    process.on('SIGCONT', this.resume);
-    try {
-      await new Promise<void>((resolve) => {
-        this.quit = resolve;
-        stdin.on('end', () => resolve());
-        stop.addEventListener('abort', () => resolve(), { once: true });
-        if (stop.aborted) resolve();
-        this.take(first);
-        this.schedule();
-      });
-    } finally {
-      clearTimeout(this.timer);
-      stdin.off('data', this.typed);
-      this.terminal.off('resize', this.redraw);
-      process.off('SIGCONT', this.resume);
-      process.off('exit', this.restoreTerminal);
-      this.restoreTerminal();
-      stdin.pause();
-    }
+    const start = (): void => {
+      this.take(first);
+      this.schedule();
+    };
+    await this.screen
+      .run({ start, draw: () => this.draw(), key: (key) => this.key(key) }, stop)
+      .finally(() => clearTimeout(this.timer));
   }
-
-  /** Restores the terminal however the process exits. */
-  private readonly restoreTerminal = (): void => {
-    this.screen.leave();
-    this.io.stdin.setRawMode(false);
-  };
 
   private schedule(): void {
     clearTimeout(this.timer);
@@ -101,20 +75,11 @@ export class LiveTop {
     this.overview = overview;
     this.problem = undefined;
     this.draw();
-    if (++this.shown === this.options.count) this.quit();
+    if (++this.shown === this.options.count) this.screen.quit();
   }
 
-  private readonly typed = (bytes: Uint8Array): void => {
-    const text = Buffer.from(bytes).toString();
-    // Ignore escape sequences, such as arrow keys.
-    if (text.startsWith('\u001b')) return;
-    for (const key of text) this.key(key);
-    this.draw();
-  };
-
   private key(key: string): void {
-    if (key === 'q' || key === 'Q' || key === CTRL_C) this.quit();
-    else if (key === 'p' || key === ' ') this.paused = !this.paused;
+    if (key === 'p' || key === ' ') this.paused = !this.paused;
     else if (key === 's') this.sort = (this.sort + 1) % SORTS.length;
     else if (key === 'h' || key === '?') this.help = !this.help;
     else if (key === '+') this.changeDelay(DELAYS.filter((delay) => delay < this.delaySeconds).at(-1));
@@ -126,18 +91,6 @@ export class LiveTop {
     this.delaySeconds = seconds;
     this.schedule();
   }
-
-  private readonly redraw = (): void => {
-    this.screen.forget();
-    this.draw();
-  };
-
-  /** A shell that stopped and continued this process has reset the terminal. */
-  private readonly resume = (): void => {
-    this.io.stdin.setRawMode(true);
-    this.screen.enter();
-    this.draw();
-  };
 
   private draw(): void {
     const { overview, rates, problem, paused, help, delaySeconds, screen } = this;
