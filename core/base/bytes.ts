@@ -50,7 +50,7 @@ export function typeName(value: unknown): string {
 }
 
 /** The parts as one array, copied. */
-export function concat(parts: readonly Uint8Array[]): Uint8Array {
+export function concat(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   let length = 0;
   for (const part of parts) length += part.length;
   const whole = new Uint8Array(length);

@@ -29,10 +29,6 @@ export class RateMeter {
     this.timer.start(INTERVAL_MS, EARLY_MS);
   }
 
-  stop(): void {
-    this.timer.stop();
-  }
-
   private sample(): void {
     const now = this.clock.now();
     const seconds = (now - this.lastMs) / 1000;

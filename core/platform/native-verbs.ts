@@ -70,13 +70,10 @@ export interface NativeVerbsEndpoints {
   close(): void;
 }
 
-/** Error codes for unavailable RDMA. Each message ends with what to install or configure. */
-export type VerbsErrorCode = 'ERR_VERBS_LIBRARY' | 'ERR_VERBS_DEVICE' | 'ERR_VERBS_ADDRESS' | 'ERR_VERBS_MEMORY';
-
 export interface NativeVerbs {
   /**
-   * Opens the device that has a numeric address of this machine; `onEvent` gets a DEVICE_EVENT from the event loop. Throws an Error with a
-   * VerbsErrorCode.
+   * Opens the device that has a numeric address of this machine; `onEvent` gets a DEVICE_EVENT from the event loop. Throws an Error whose
+   * `code` is ERR_VERBS_ and LIBRARY, DEVICE, ADDRESS or MEMORY, and whose message ends with what to install or configure.
    */
   readonly VerbsDevice: new (localAddress: string, onEvent: (event: number) => void) => NativeVerbsDevice;
   /** `onReceive` gets a count, or QUEUES_FAILED once. */

@@ -20,8 +20,6 @@ interface Lent {
 export class SimFrameMemory extends FrameMemory {
   private static readonly idle = new Map<string, SimFrameMemory[]>();
 
-  /** Frames in use. */
-  inUse = 0;
   /** Frames that were released without being in use: each is a bug of the engine. */
   wrongReleases = 0;
   /** Frames that were changed while they were lent: each is a bug of the engine, too. */
@@ -64,7 +62,6 @@ export class SimFrameMemory extends FrameMemory {
     const frame = super.allocate(length);
     if (frame < 0) return frame;
     this.taken[frame] = 1;
-    this.inUse++;
     if (frame < this.buffers.slots && frame > this.highest) this.highest = frame;
     return frame;
   }
@@ -75,7 +72,6 @@ export class SimFrameMemory extends FrameMemory {
       return;
     }
     this.taken[frame] = 0;
-    this.inUse--;
     super.release(frame);
   }
 
@@ -123,7 +119,6 @@ export class SimFrameMemory extends FrameMemory {
     freeSmall[0] = slots;
     freeLarge[0] = largeSlots;
     this.taken.fill(0);
-    this.inUse = 0;
     this.wrongReleases = this.wrongWrites = 0;
     this.loanCount = 0;
     this.buffers.held.fill(0);

@@ -5,7 +5,6 @@ import type { Capabilities } from '../host/capabilities.js';
 import type { NodeOptions } from '../node/node-options.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { WriteBehindStore } from '../host/write-behind-store.js';
-import type { Peer } from '../net/transport.js';
 import { simulatedWorkers } from './workers.js';
 import type { ProcessInfo } from './checker/history.js';
 import type { VirtualNetwork } from './network.js';
@@ -221,10 +220,6 @@ export class SimNode {
     this.clock?.close();
     this.node = undefined;
     for (const frames of this.used.splice(0)) frames.recycle();
-  }
-
-  peers(): readonly Peer[] {
-    return this.traits.options.peers;
   }
 
   private finish(how: 'crash' | 'leave'): void {

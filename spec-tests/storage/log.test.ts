@@ -97,7 +97,7 @@ describe('the durable log', () => {
     expect([bench.loaded, bench.entries]).to.deep.equal([['state'], ['after']]);
   });
 
-  it('takes one block of a snapshot in a turn, and reads it back while a newer one replaces it', () => {
+  it('takes one block of a snapshot in a turn, reads it back, and removes it when a newer one replaces it', () => {
     const bench = opened();
     bench.store('a');
     let taken = 0;
@@ -108,11 +108,9 @@ describe('the durable log', () => {
       bench.log.saveSnapshot(1, records(), done);
       expect([taken, bench.log.saving]).to.deep.equal([2, true]);
     });
-    const reader = bench.log.readSnapshot();
+    bench.open(true);
+    expect(bench.loaded.map((record) => record.charCodeAt(9))).to.deep.equal([1, 2, 3, 4, 5]);
     save(bench, []);
-    const next = () => bench.wait<Uint8Array[] | undefined>((done) => reader.next(done))?.map((record) => record[9]);
-    expect([next(), next(), next(), next()]).to.deep.equal([[1, 2], [3, 4], [5], undefined]);
-    reader.close();
     bench.run(10);
     expect([...bench.files.keys()].filter((name) => name.includes('snapshot'))).to.have.length(1);
   });

@@ -20,10 +20,6 @@ const Field = {
 class Writer {
   private readonly bytes: number[] = [];
 
-  get length(): number {
-    return this.bytes.length;
-  }
-
   align(size: number): this {
     while (this.bytes.length % size !== 0) this.bytes.push(0);
     return this;

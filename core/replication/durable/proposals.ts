@@ -38,10 +38,6 @@ export class Proposals {
     private readonly service: Pick<DurableService<unknown>, 'run' | 'refuse'>,
   ) {}
 
-  get length(): number {
-    return this.queue.length;
-  }
-
   get isFull(): boolean {
     return this.queue.length >= MAX_PROPOSALS || this.bytes >= MAX_PROPOSED_BYTES;
   }

@@ -7,7 +7,7 @@ import type { Position, SnapshotFile } from './format.js';
 import { LogWriter } from './log-writer.js';
 import type { DiskHealth } from './monitored-disk.js';
 import { Recovery } from './recovery.js';
-import { SnapshotCursor, writeSnapshot } from './snapshot-file.js';
+import { writeSnapshot } from './snapshot-file.js';
 import { runSteps } from './steps.js';
 
 export type { DiskHealth, Position };
@@ -43,14 +43,6 @@ export interface OpenedLog {
   /** `damaged`: data that was durable may be missing. A torn tail is no damage. */
   readonly state: 'empty' | 'intact' | 'damaged';
   readonly problem?: string;
-}
-
-export interface SnapshotReader {
-  readonly position: Position;
-  /** The next records, or undefined at the end and after an error. At the end, `done` is called at once. */
-  next(done: (records: Uint8Array[] | undefined, error?: string) => void): void;
-  /** The file is kept until then. */
-  close(): void;
 }
 
 /**
@@ -262,22 +254,6 @@ export class DurableLog {
       if (error !== undefined) done?.(error);
       else if (done !== undefined) this.sync(done);
     });
-  }
-
-  /** Reads the file of `snapshot`. */
-  readSnapshot(): SnapshotReader {
-    const position = this.snapshotFile;
-    const cursor = new SnapshotCursor(position);
-    return {
-      position,
-      next: (done) => {
-        if (cursor.isAtEnd) return done(undefined);
-        runSteps(this.options.disk, cursor.next(), (block) =>
-          'error' in block ? done(undefined, block.error) : done(block.records),
-        );
-      },
-      close: this.writer.obsolete.keep(snapshotName(position.file)),
-    };
   }
 
   private useSnapshot(snapshot: SnapshotFile): void {

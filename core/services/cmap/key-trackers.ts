@@ -21,10 +21,6 @@ export interface Tracker {
 export class KeyTrackers {
   private readonly byKey = new Map<string, readonly Tracker[]>();
 
-  get all(): Tracker[] {
-    return [...this.byKey.values()].flat();
-  }
-
   get empty(): boolean {
     return this.byKey.size === 0;
   }

@@ -21,10 +21,6 @@ export class Trackers {
 
   constructor(private readonly electorate: Voters) {}
 
-  get length(): number {
-    return this.list.length;
-  }
-
   has(client: Client): boolean {
     return this.list.some((tracking) => tracking.client === client);
   }
