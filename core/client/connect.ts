@@ -36,17 +36,11 @@ export async function connect(service: string, options: ConnectOptions = {}): Pr
   checkOptions(options);
   const { instance, path = instancePath(instance), timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   const name = socketName(service, { path });
-  const deadline = performance.now() + timeoutMs;
-  for (;;) {
-    try {
-      return await connectLibqb(service, { name, timeoutMs, ...(name === path ? {} : { daemon: path }) });
-    } catch (thrown) {
-      if (!isStarting(thrown) || !(performance.now() + RETRY_MS < deadline)) throw thrown;
-    }
-    await delay(RETRY_MS);
-  }
+  const open = () => connectLibqb(service, { name, timeoutMs, ...(name === path ? {} : { daemon: path }) });
+  return connectThrough(open, service, options);
 }
 
+/** Retries while the node is starting. */
 async function connectThrough(
   open: NonNullable<ConnectOptions['connect']>,
   service: string,
@@ -57,7 +51,7 @@ async function connectThrough(
     try {
       return await open(service);
     } catch (thrown) {
-      if (!isStarting(thrown) || clock.now() + RETRY_MS >= deadline) throw thrown;
+      if (!isStarting(thrown) || !(clock.now() + RETRY_MS < deadline)) throw thrown;
     }
     await new Promise<void>((resolve) => clock.timer(resolve).start(RETRY_MS));
   }

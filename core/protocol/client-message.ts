@@ -1,7 +1,7 @@
 import { toBytes } from '../base/bytes.js';
 import type { Bytes } from '../base/bytes.js';
 import { CsError, CsErrorCode } from '../base/errors.js';
-import { REQUEST_HEADER, RESPONSE_HEADER } from './packet.js';
+import { REQUEST_HEADER, RESPONSE_HEADER, request, response } from './packet.js';
 
 export { REQUEST_HEADER as REQUEST_HEADER_BYTES, RESPONSE_HEADER as RESPONSE_HEADER_BYTES } from './packet.js';
 
@@ -10,24 +10,13 @@ const nothing = new Uint8Array(0);
 /** A request as a client sends it: its header, then `body`. */
 export function requestMessage(id: number, body: Bytes = nothing): Uint8Array {
   const bytes = toBytes(body, 'the body of a request');
-  const message = new Uint8Array(REQUEST_HEADER + bytes.length);
-  const view = new DataView(message.buffer);
-  view.setInt32(0, id, true);
-  view.setInt32(8, message.length, true);
-  message.set(bytes, REQUEST_HEADER);
-  return message;
+  return request(id, REQUEST_HEADER + bytes.length).put(REQUEST_HEADER, bytes).bytes;
 }
 
 /** A response or an event as an engine sends it: its header with a cs_error_t, then `body`. */
 export function responseMessage(id: number, body: Bytes = nothing, error: number = CsErrorCode.OK): Uint8Array {
   const bytes = toBytes(body, 'the body of a response');
-  const message = new Uint8Array(RESPONSE_HEADER + bytes.length);
-  const view = new DataView(message.buffer);
-  view.setInt32(0, id, true);
-  view.setInt32(8, message.length, true);
-  view.setInt32(16, error, true);
-  message.set(bytes, RESPONSE_HEADER);
-  return message;
+  return response(id, error, RESPONSE_HEADER + bytes.length).put(RESPONSE_HEADER, bytes).bytes;
 }
 
 /** The id of a request, response or event. */

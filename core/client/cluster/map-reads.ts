@@ -3,6 +3,7 @@ import { exists, MapOperations } from '../../protocol/coordination/map.js';
 import type { Item, Page, Poll, Range } from '../../protocol/coordination/map.proto.js';
 import type { SessionClient } from '../session/session-client.js';
 import type { WaitOptions } from './options.js';
+import { untilStopped } from './until-stopped.js';
 
 /** The keys of a range at one revision, in order. They are read in pages, and the changes made meanwhile are applied to them. */
 export async function readRange(
@@ -41,35 +42,14 @@ export function watchRange<T>(
   signal: AbortSignal | undefined,
   convert: (item: Item) => T,
 ): AsyncIterableIterator<T> & AsyncDisposable {
-  const stop = new AbortController();
-  const abort = (): void => stop.abort();
-  const isOver = (): boolean => stop.signal.aborted || signal?.aborted === true || link.isClosed;
-  const iterator = (async function* (): AsyncGenerator<T, undefined> {
-    if (signal?.aborted === true) return;
-    signal?.addEventListener('abort', abort);
-    try {
-      for await (const items of pages(link, range, afterRevision, stop.signal)) {
-        for (const item of items) {
-          if (isOver()) return;
-          yield convert(item);
-        }
+  return untilStopped(link, signal, async function* (stop) {
+    for await (const items of pages(link, range, afterRevision, stop)) {
+      for (const item of items) {
+        if (stop.aborted || link.isClosed) return;
+        yield convert(item);
       }
-    } catch (error) {
-      if (!isOver()) throw error;
-    } finally {
-      signal?.removeEventListener('abort', abort);
     }
-  })();
-  // A generator's own `return` would wait for the next change.
-  const end = (): Promise<IteratorResult<T>> => (abort(), iterator.return(undefined));
-  return {
-    next: () => iterator.next(),
-    return: end,
-    [Symbol.asyncIterator]() {
-      return this;
-    },
-    [Symbol.asyncDispose]: async () => void (await end()),
-  };
+  });
 }
 
 async function* pages(

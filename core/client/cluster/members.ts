@@ -2,6 +2,7 @@ import { NEXT_MEMBERS } from '../../protocol/coordination/members.js';
 import type { SessionClient } from '../session/session-client.js';
 import { WAIT_OPTIONS, checkOptions } from './options.js';
 import type { WaitOptions } from './options.js';
+import { untilStopped } from './until-stopped.js';
 
 /** A node of the ring. */
 export interface Member {
@@ -29,34 +30,11 @@ export class Members {
   watch(options?: Pick<WaitOptions, 'signal'>): AsyncIterableIterator<Member[]> & AsyncDisposable {
     checkOptions('members.watch', options, { signal: 'signal' });
     const link = this.#link;
-    const left = new AbortController();
-    const { signal } = left;
-    if (options?.signal?.aborted) left.abort();
-    else options?.signal?.addEventListener('abort', () => left.abort(), { signal });
-    const changes = (async function* () {
-      try {
-        for (let members: Member[] = []; ;) {
-          ({ members } = await link.call(NEXT_MEMBERS, { members }, { signal, timeoutMs: Infinity }));
-          yield members.map((member) => ({ ...member }));
-        }
-      } catch (thrown) {
-        if (!link.isClosed && !signal.aborted) throw thrown;
-      } finally {
-        left.abort();
+    return untilStopped(link, options?.signal, async function* (signal) {
+      for (let members: Member[] = []; ;) {
+        ({ members } = await link.call(NEXT_MEMBERS, { members }, { signal, timeoutMs: Infinity }));
+        yield members.map((member) => ({ ...member }));
       }
-    })();
-    // A generator's own `return` would wait for the next change.
-    const end = (): Promise<IteratorResult<Member[]>> => {
-      left.abort();
-      return changes.return();
-    };
-    return {
-      next: () => changes.next(),
-      return: end,
-      [Symbol.asyncDispose]: async () => void (await end()),
-      [Symbol.asyncIterator]() {
-        return this;
-      },
-    };
+    });
   }
 }
