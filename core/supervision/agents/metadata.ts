@@ -29,6 +29,8 @@ export interface AgentMetadata {
   readonly actions: readonly AdvisedAction[];
   /** The `resource-agent` element without its text, for extensions such as `special`. */
   readonly root: ClusterElement;
+  /** The text directly inside each element of `root` that has any. */
+  readonly texts: ReadonlyMap<ClusterElement, string>;
 }
 
 const UNITS_MS: Readonly<Record<string, number>> = {
@@ -46,17 +48,19 @@ const UNITS_MS: Readonly<Record<string, number>> = {
 
 /** Parses the output of the action `meta-data`, and ignores text around the XML. Throws an Error that names the cause. */
 export function parseAgentMetadata(output: string): AgentMetadata {
-  const root = rootOf(output);
+  const texts = new Map<ClusterElement, string>();
+  const root = rootOf(output, texts);
   const inside = (list: string, name: string): readonly ClusterElement[] => childrenOf(childrenOf([root], list), name);
   return {
     name: root[1]['name'] ?? '',
     parameters: inside('parameters', 'parameter').map(parameterOf),
     actions: inside('actions', 'action').map(actionOf),
     root,
+    texts,
   };
 }
 
-function rootOf(output: string): ClusterElement {
+function rootOf(output: string, texts: Map<ClusterElement, string>): ClusterElement {
   const END = '</resource-agent>';
   const [from, to] = [output.indexOf('<resource-agent'), output.lastIndexOf(END)];
   if (from < 0 || to < from) throw new Error('the metadata has no resource-agent element');
@@ -66,6 +70,10 @@ function rootOf(output: string): ClusterElement {
     const children: ClusterElement[] = [];
     open.at(-1)!.push([name, { ...attributes }, children]);
     open.push(children);
+  });
+  parser.on('text', (text) => {
+    const element = open.at(-2)?.at(-1);
+    if (element !== undefined) texts.set(element, (texts.get(element) ?? '') + text);
   });
   parser.on('closetag', () => open.pop());
   try {

@@ -1,7 +1,9 @@
 import { execFile } from 'node:child_process';
 import { accessSync, constants, readdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { attempt } from 'chorale/sdk/library';
+import type { ClusterElement } from 'chorale/sdk/engine';
+import { childrenOf } from 'chorale/sdk/engine';
+import { attempt, messageOf } from 'chorale/sdk/library';
 
 const TIMEOUT_MS = 30_000;
 /** An ordinary user's PATH lacks them, but the daemon's has them. */
@@ -71,60 +73,46 @@ export async function readMetadata(agent: string): Promise<AgentMetadata> {
   return parseMetadata(agent, xml);
 }
 
-interface Element {
-  readonly name: string;
-  readonly attributes: Readonly<Record<string, string>>;
-  readonly children: Element[];
-  text: string;
-}
-
 async function parseMetadata(name: string, xml: string): Promise<AgentMetadata> {
-  const { SaxesParser } = await import('saxes');
-  const parser = new SaxesParser();
-  const open: Element[] = [{ name: '', attributes: {}, children: [], text: '' }];
-  parser.on('opentag', (tag) => {
-    const element = { name: tag.name, attributes: tag.attributes, children: [], text: '' };
-    open.at(-1)!.children.push(element);
-    open.push(element);
-  });
-  parser.on('text', (text) => (open.at(-1)!.text += text));
-  parser.on('closetag', () => open.pop());
+  const { parseAgentMetadata } = await import('chorale/sdk/agents');
+  let parsed;
   try {
-    parser.write(xml.slice(xml.indexOf('<resource-agent'))).close();
+    parsed = parseAgentMetadata(xml);
   } catch (error) {
-    throw new Error(`the metadata of ${name} is not valid XML: ${(error as Error).message}`, { cause: error });
+    throw new Error(
+      messageOf(error).replace('the metadata', () => `the metadata of ${name}`),
+      { cause: error },
+    );
   }
-  const root = open[0]!.children[0]!;
-  const actions = inside(root, 'actions', 'action').map(({ attributes }) => attributes);
+  const { root, texts } = parsed;
+  const textOf = (element: ClusterElement, child: string): string =>
+    (texts.get(inside(element, child)[0]!) ?? '').replace(/\s+/g, ' ').trim();
+  const actions = inside(root, 'actions', 'action').map(([, attributes]) => attributes);
   return {
     name,
-    summary: root.attributes['shortdesc'] ?? '',
+    summary: root[1]['shortdesc'] ?? '',
     description: textOf(root, 'longdesc'),
-    parameters: inside(root, 'parameters', 'parameter').map(parameterOf),
+    parameters: inside(root, 'parameters', 'parameter').map((one) => parameterOf(one, textOf(one, 'shortdesc'))),
     actions: actions.map((action) => action['name'] ?? ''),
     needsUnfencing: actions.some((action) => action['name'] === 'on' && action['automatic'] === '1'),
   };
 }
 
-function parameterOf(element: Element): AgentParameter {
-  const { name = '', required, obsoletes, deprecated } = element.attributes;
-  const { type = 'string', default: usual } = inside(element, 'content')[0]?.attributes ?? {};
+function parameterOf(element: ClusterElement, description: string): AgentParameter {
+  const { name = '', required, obsoletes, deprecated } = element[1];
+  const { type = 'string', default: usual } = inside(element, 'content')[0]?.[1] ?? {};
   return {
     name,
     type,
     required: required === '1',
     ...(usual !== undefined && { default: usual }),
-    values: inside(element, 'content', 'option').map(({ attributes }) => attributes['value'] ?? ''),
+    values: inside(element, 'content', 'option').map(([, { value = '' }]) => value),
     ...(obsoletes !== undefined && { obsoletes }),
     deprecated: deprecated === '1',
-    description: textOf(element, 'shortdesc'),
+    description,
   };
 }
 
-function inside(root: Element, ...path: string[]): Element[] {
-  return path.reduce((all, name) => all.flatMap(({ children }) => children.filter((one) => one.name === name)), [root]);
-}
-
-function textOf(element: Element, name: string): string {
-  return (inside(element, name)[0]?.text ?? '').replace(/\s+/g, ' ').trim();
+function inside(root: ClusterElement, ...path: string[]): readonly ClusterElement[] {
+  return path.reduce(childrenOf, [root]);
 }

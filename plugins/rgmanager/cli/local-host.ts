@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { readdirSync } from 'node:fs';
-import type { Clock, Processes } from 'chorale/sdk/engine';
+import { nodeClock } from 'chorale/sdk/cli';
+import type { Processes } from 'chorale/sdk/engine';
 import { attempt } from 'chorale/sdk/library';
 import { loadConfiguration } from '../configuration/load.js';
 import type { Host } from '../configuration/load.js';
@@ -9,24 +10,6 @@ import type { RmConfiguration } from '../configuration/types.js';
 
 /** An ordinary user's PATH lacks them, but the daemon's has them. */
 const SYSTEM_DIRECTORIES = '/usr/local/sbin:/usr/sbin:/sbin';
-
-const clock: Clock = {
-  now: () => performance.now(),
-  timer(expired) {
-    let timeout: NodeJS.Timeout | undefined;
-    const stop = (): void => (timeout = void clearTimeout(timeout));
-    return {
-      start(delayMs) {
-        stop();
-        timeout = setTimeout(() => (stop(), expired()), delayMs);
-      },
-      stop,
-      get running() {
-        return timeout !== undefined;
-      },
-    };
-  },
-};
 
 const processes: Pick<Processes, 'start'> = {
   start({ program, arguments: given = [], environment }, listener) {
@@ -49,7 +32,7 @@ const processes: Pick<Processes, 'start'> = {
 
 /** This machine, outside the daemon. */
 export const localHost: Host = {
-  clock,
+  clock: nodeClock,
   processes: processes as Processes,
   files: { list: (directory) => attempt(() => readdirSync(directory)) ?? [] },
 };
