@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Clock } from '../base/clock.js';
 import { CsError, isStarting } from '../base/errors.js';
 import { nodeClock } from '../platform/node-clock.js';
