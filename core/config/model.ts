@@ -1,4 +1,5 @@
 import type { Severity } from '../base/logger.js';
+import type { ConfigurationEntry } from '../services/cmap/configuration.js';
 import type { FieldsOf } from './directives/fields.js';
 import type { INTERFACE_DIRECTIVES } from './directives/interface.js';
 import type { LOG_FORMAT, LOG_TARGETS } from './directives/logging.js';
@@ -229,13 +230,4 @@ export interface SatelliteConfig {
 export type CmapType = 'u8' | 'u16' | 'u32' | 'u64' | 'i32' | 'str';
 
 /** One key of the cmap service. */
-export type CmapEntry =
-  | { readonly path: string; readonly type: 'u8' | 'u16' | 'u32' | 'i32'; readonly value: number }
-  | { readonly path: string; readonly type: 'u64'; readonly value: bigint }
-  | {
-      readonly path: string;
-      readonly type: 'str';
-      readonly value: string;
-      /** The line was not UTF-8, and was decoded as Latin-1. */
-      readonly isBytes?: true;
-    };
+export type CmapEntry = ConfigurationEntry;

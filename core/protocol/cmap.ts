@@ -23,6 +23,22 @@ export function typeName(type: ValueType): string {
   return TYPE_NAMES[type - 1] ?? `type ${type}`;
 }
 
+export const RequestId = {
+  SET: 0,
+  DELETE: 1,
+  GET: 2,
+  ADJUST: 3,
+  ITERATOR_INIT: 4,
+  ITERATOR_NEXT: 5,
+  ITERATOR_FINALIZE: 6,
+  TRACK_ADD: 7,
+  TRACK_DELETE: 8,
+  SET_MAP: 9,
+} as const;
+
+/** A response has the id of its request, except that of SET_MAP. */
+export const ResponseId = { ...RequestId, NOTIFICATION: 9, SET_MAP: 10 } as const;
+
 /** A value as clients receive it: numbers little-endian in their exact size, text as UTF-8 with a terminating zero byte. */
 export interface CmapValue {
   readonly type: ValueType;

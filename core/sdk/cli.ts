@@ -7,7 +7,7 @@
 
 // Context and exit codes
 export type { CommandContext, CommandFamily, CommandIo, Finish } from '../cli/commands/command-io.js';
-export { CommandError, followService, socketOf, withControl, withService } from '../cli/commands/context.js';
+export { CommandError, callerOf, followService, socketOf, withControl, withService } from '../cli/commands/context.js';
 export type { DaemonChoice } from '../cli/commands/context.js';
 export { CommandExit } from '../cli/commands/exit-codes.js';
 export type { HostCheck } from '../host/plugin.js';

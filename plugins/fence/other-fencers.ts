@@ -1,4 +1,5 @@
 import type { Files, Machine, PluginContext } from 'chorale/sdk/engine';
+import { attempt } from 'chorale/sdk/library';
 import type { FenceStatus } from './status.js';
 
 /** The directory of fenced's pid file. */
@@ -22,11 +23,7 @@ export function refuseBesideFenced(context: PluginContext): void {
 }
 
 function fencedPid(context: PluginContext): number | undefined {
-  try {
-    const pid = Number(context.capability<Files>('files').read(`${runDirectoryOf(context)}/fenced.pid`));
-    return pid > 0 && context.capability<Machine>('machine').processName(pid) === 'fenced' ? pid : undefined;
-  } catch {
-    // An unreadable file proves nothing, and the status still warns of fenced's process group.
-    return undefined;
-  }
+  // An unreadable file proves nothing, and the status still warns of fenced's process group.
+  const pid = Number(attempt(() => context.capability<Files>('files').read(`${runDirectoryOf(context)}/fenced.pid`)));
+  return pid > 0 && context.capability<Machine>('machine').processName(pid) === 'fenced' ? pid : undefined;
 }

@@ -1,4 +1,5 @@
 import type { Files, Machine, PluginContext } from 'chorale/sdk/engine';
+import { attempt } from 'chorale/sdk/library';
 
 const PID_FILE = 'rgmanager.pid';
 /** Its name before version 3 is clurgmgrd. */
@@ -12,12 +13,8 @@ export function refuseBesideOriginal(context: PluginContext): void {
 }
 
 function originalPid(context: PluginContext): number | undefined {
-  try {
-    const path = `${context.settings['run_dir'] ?? '/var/run'}/${PID_FILE}`;
-    const pid = Number(context.capability<Files>('files').read(path));
-    return pid > 0 && PROGRAMS.includes(context.capability<Machine>('machine').processName(pid)) ? pid : undefined;
-  } catch {
-    // An unreadable file proves nothing, and cman's port still shows the original.
-    return undefined;
-  }
+  const path = `${context.settings['run_dir'] ?? '/var/run'}/${PID_FILE}`;
+  // An unreadable file proves nothing, and cman's port still shows the original.
+  const pid = Number(attempt(() => context.capability<Files>('files').read(path)));
+  return pid > 0 && PROGRAMS.includes(context.capability<Machine>('machine').processName(pid)) ? pid : undefined;
 }

@@ -1,3 +1,4 @@
+import { userInfo } from 'node:os';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { ConnectOptions } from '../../client/connect.js';
 import { ControlClient } from '../../client/control-client.js';
@@ -133,4 +134,10 @@ function remedyForNoDaemon({ instance, socket }: DaemonChoice): string {
 /** Strips the error code, which only scripts need. */
 function withoutCode(error: CsError): string {
   return error.message.replace(/^CS_\w+: /, '');
+}
+
+/** The user who runs a family's command, for a service's history: `anna (chorale FAMILY)`. */
+export function callerOf(family: string): string {
+  const user = process.env['SUDO_USER'] ?? (process.getuid!() === 0 ? 'root' : userInfo().username);
+  return `${user} (chorale ${family})`;
 }

@@ -8,7 +8,7 @@ import { ServiceClient } from '../service-client.js';
 import type { CallOptions, ServiceClientOptions } from '../service-client.js';
 import { fromWire, toWire, typeNameOf } from './values.js';
 import type { CmapEntry, CmapInput, CmapTypeName, CmapTypes } from './values.js';
-import { TrackEvent, VALUE_LIMIT } from '../../protocol/cmap.js';
+import { RequestId, ResponseId, TrackEvent, VALUE_LIMIT } from '../../protocol/cmap.js';
 
 export type * from './values.js';
 
@@ -49,19 +49,6 @@ export interface CmapTracker extends AsyncDisposable {
   stop(): Promise<void>;
 }
 
-const RequestId = {
-  SET: 0,
-  DELETE: 1,
-  GET: 2,
-  ADJUST: 3,
-  ITERATOR_INIT: 4,
-  ITERATOR_NEXT: 5,
-  ITERATOR_FINALIZE: 6,
-  TRACK_ADD: 7,
-  TRACK_DELETE: 8,
-  SET_MAP: 9,
-} as const;
-const NOTIFICATION = 9;
 const KEY_LIMIT = 255;
 const KEY_FIELD_BYTES = 256;
 /** The buffer size first requested for a value, which fits nearly all. */
@@ -212,7 +199,7 @@ export class CmapClient extends ServiceClient<CmapChange> {
 
   /** A change goes to its tracker; `listen` and `events()` receive the changes of all trackers. */
   protected read(message: MessageView): CmapChange | undefined {
-    if (message.i32(0) !== NOTIFICATION) return undefined;
+    if (message.i32(0) !== ResponseId.NOTIFICATION) return undefined;
     const event = message.u32(296);
     const newLength = Number(message.u64(320));
     const change: CmapChange = {

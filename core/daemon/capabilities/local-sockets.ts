@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { dirname } from 'node:path';
-import { messageOf } from '../../base/errors.js';
+import { attempt, messageOf } from '../../base/errors.js';
 import type { ListeningSocket, ListenOptions, SocketEvent, Sockets } from '../../base/sockets.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
 import { removeDeadSocket } from '../../platform/dead-socket.js';
@@ -137,12 +137,8 @@ class LocalSocket implements ListeningSocket {
 }
 
 function createDirectoryOf(path: string): void {
-  try {
-    // The daemon's umask must not keep other users from the socket.
-    if (mkdirSync(dirname(path), { recursive: true }) !== undefined) chmodSync(dirname(path), 0o755);
-  } catch {
-    // Listening fails next, and reports the path.
-  }
+  // The daemon's umask must not keep other users from the socket. After an error, listening fails too, and reports the path.
+  attempt(() => mkdirSync(dirname(path), { recursive: true }) !== undefined && chmodSync(dirname(path), 0o755));
 }
 
 /** Node.js has no public way to a socket's descriptor. */

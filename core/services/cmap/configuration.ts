@@ -2,7 +2,7 @@ import { CLUSTER_LINES_KEY, FENCING_DOCUMENT_KEY } from '../../base/cluster-docu
 import type { Icmap } from './icmap.js';
 import { readNumber, stringValue, textOf, ValueType } from '../../protocol/cmap.js';
 
-/** A typed configuration key, as the configuration model lists it. */
+/** A typed configuration key, as the configuration model lists it. `isBytes`: the line was not UTF-8, and was decoded as Latin-1. */
 export type ConfigurationEntry =
   | { readonly path: string; readonly type: 'u8' | 'u16' | 'u32' | 'i32'; readonly value: number }
   | { readonly path: string; readonly type: 'u64'; readonly value: bigint }

@@ -6,7 +6,7 @@ import type { Client, RequestHandler } from '../../host/service-engine.js';
 import { requestHandlers } from '../handlers.js';
 import type { Refusals } from '../handlers.js';
 import { event, response, RESPONSE_HEADER, textAt } from '../../protocol/packet.js';
-import { stringValue, textOf, typeName, VALUE_LIMIT, ValueType } from '../../protocol/cmap.js';
+import { ResponseId, VALUE_LIMIT, ValueType, stringValue, textOf, typeName } from '../../protocol/cmap.js';
 import type { Icmap, KeyMap } from './icmap.js';
 import type { KeyChange, Tracker } from './key-trackers.js';
 import type { KeyUpdate, SharedKeys } from './shared-keys.js';
@@ -17,20 +17,6 @@ const { OK, ERR_INVALID_PARAM, ERR_BAD_HANDLE, ERR_BUSY, ERR_ACCESS, ERR_NOT_EXI
 /** A key's name in a message: u16 length, then up to 256 bytes from 8. Clients end it with a zero byte. */
 const KEY = 264;
 const KEY_ROOM = 256;
-
-const ResponseId = {
-  SET: 0,
-  DELETE: 1,
-  GET: 2,
-  ADJUST: 3,
-  ITERATOR_INIT: 4,
-  ITERATOR_NEXT: 5,
-  ITERATOR_FINALIZE: 6,
-  TRACK_ADD: 7,
-  TRACK_DELETE: 8,
-  NOTIFICATION: 9,
-  SET_MAP: 10,
-} as const;
 
 /** An iterator that has ended stays ended, even if keys are added. */
 interface KeyIterator {

@@ -1,10 +1,10 @@
-import { userInfo } from 'node:os';
 import { createInterface } from 'node:readline/promises';
 import { text as readText } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   CommandError,
   CommandExit,
+  callerOf,
   done,
   followService,
   printable,
@@ -76,7 +76,7 @@ function addSwitching(fence: Command, context: CommandContext): void {
       if (since !== undefined && !(since.getTime() >= 0))
         throw new CommandError(CommandExit.USAGE, '--since takes a number of seconds since 1970');
       if (!options.json) io.err(`fencing ${node} ...`);
-      await withAgents(context, (client) => client.fence(node, { by: caller(), ...(since && { since }) }));
+      await withAgents(context, (client) => client.fence(node, { by: callerOf('fence'), ...(since && { since }) }));
       done(io, options, `${node} is fenced`);
     });
   withJson(fence.command('unfence'))
@@ -99,7 +99,7 @@ function addSwitching(fence: Command, context: CommandContext): void {
     .action(async (node: string, options: JsonOption & { readonly yes?: true }) => {
       if (!options.yes && io.stdin.isTTY) await confirm(io, node);
       const { quorate } = await withAgents(context, async (client) => {
-        await client.acknowledge(node, { by: caller() });
+        await client.acknowledge(node, { by: callerOf('fence') });
         return client.status();
       });
       if (!quorate) io.err('This node is not quorate. If other nodes are, they still wait: acknowledge there too.');
@@ -190,11 +190,6 @@ async function confirm(io: CommandIo, node: string): Promise<void> {
   io.err(`If ${node} is not off, two nodes will run its work, and shared storage may be destroyed.`);
   const answer = await terminal.question(`Is ${node} off? Type "yes": `).finally(() => terminal.close());
   if (answer.trim() !== 'yes') throw new CommandError(CommandExit.FAILED, 'nothing was acknowledged');
-}
-
-function caller(): string {
-  const user = process.env['SUDO_USER'] ?? (process.getuid!() === 0 ? 'root' : userInfo().username);
-  return `${user} (chorale fence)`;
 }
 
 /** Agents have their own timeouts, which are longer than that of a command. */

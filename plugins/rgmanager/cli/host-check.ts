@@ -1,5 +1,6 @@
 import { accessSync, constants } from 'node:fs';
 import type { HostCheck } from 'chorale/sdk/cli';
+import { attempt } from 'chorale/sdk/library';
 import { MAPPINGS, mappedPath } from '../agents/mappings.js';
 import { documentOf, mayRun } from '../configuration/source.js';
 import { problemText } from '../configuration/types.js';
@@ -14,7 +15,7 @@ const hostCheck: HostCheck = async (keys) => {
   const warnings = new Set(configuration.warnings.map(problemText));
   const check = ({ id, type, agent, parameters, children }: Resource): void => {
     const path = agent.kind !== 'mapped' ? undefined : (parameters['file'] ?? mappedPath(agent.root, MAPPINGS[type]!));
-    if (path !== undefined && !isExecutable(path)) {
+    if (path !== undefined && !attempt(() => (accessSync(path, constants.X_OK), true))) {
       // A script may be on one of its service's file systems.
       if (type === 'script') warnings.add(`${id}: ${path} is missing or not executable on this node`);
       else errors.add(`<${type}> needs ${path}: install the package resource-agents`);
@@ -26,12 +27,3 @@ const hostCheck: HostCheck = async (keys) => {
 };
 
 export default hostCheck;
-
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
-}

@@ -1,5 +1,4 @@
-import { userInfo } from 'node:os';
-import { CommandError, CommandExit, printable, show, withJson } from 'chorale/sdk/cli';
+import { CommandError, CommandExit, callerOf, printable, show, withJson } from 'chorale/sdk/cli';
 import type { Command, CommandContext, JsonOption } from 'chorale/sdk/cli';
 import { nodeNameOf } from '../service-text.js';
 import { fullNameOf } from '../types.js';
@@ -77,7 +76,7 @@ async function request(
   const [result, status] = await follow(context, async (client) => {
     // Read first, because the daemon may stop as soon as the request has ended.
     const before = await client.status();
-    return [await client.request(action, service, { node, by: caller(), progress }), before] as const;
+    return [await client.request(action, service, { node, by: callerOf('rgmanager'), progress }), before] as const;
   });
   const isDone = result.code === 'success' || result.code === 'alreadyRunning';
   if (!options.json && !isDone) throw new CommandError(CommandExit.FAILED, printable(result.text));
@@ -88,9 +87,4 @@ async function request(
   };
   if (options.json || !options.quiet) show(io, options, shown, () => printable(result.text));
   if (!isDone) finish(CommandExit.FAILED);
-}
-
-function caller(): string {
-  const user = process.env['SUDO_USER'] ?? (process.getuid!() === 0 ? 'root' : userInfo().username);
-  return `${user} (chorale rgmanager)`;
 }

@@ -73,24 +73,20 @@ function fieldsOf(overview: Overview, style: Style): [string, string][] {
   const name = nodes.find(({ local }) => local)?.name;
   const cluster = overview.clusterName === '' ? '' : ` of cluster ${overview.clusterName}`;
   const up = duration(nowMs - overview.startedMs);
-  if (parent !== undefined) {
-    return [
-      ['node', `${style.bold(`${status.nodeId}`)}${name === undefined ? '' : ` (${name})`}, a satellite${cluster}`],
-      ['daemon', `Chorale ${overview.version}, up ${up}`],
-      ['parent', parentText(parent, style)],
-      ['quorum', quorumText(overview, style)],
-      ['ring', status.ringId ?? 'none yet'],
-      ['members', status.members.length > 0 ? status.members.join(' ') : 'none'],
-      ['clients', clientsText(overview)],
-    ];
-  }
-  return [
-    ['node', `${style.bold(`${status.nodeId}`)}${name === undefined ? '' : ` (${name})`}${cluster}`],
+  const node = `${style.bold(`${status.nodeId}`)}${name === undefined ? '' : ` (${name})`}`;
+  const head: [string, string][] = [
+    ['node', `${node}${parent === undefined ? '' : ', a satellite'}${cluster}`],
     ['daemon', `Chorale ${overview.version}, up ${up}`],
-    ['state', `${stateText(status.state, style)} (${MEANING[status.state] ?? 'unknown to this version'})`],
+    parent === undefined
+      ? ['state', `${stateText(status.state, style)} (${MEANING[status.state] ?? 'unknown to this version'})`]
+      : ['parent', parentText(parent, style)],
     ['quorum', quorumText(overview, style)],
     ['ring', status.ringId ?? 'none yet'],
     ['members', status.members.length > 0 ? status.members.join(' ') : 'none'],
+  ];
+  if (parent !== undefined) return [...head, ['clients', clientsText(overview)]];
+  return [
+    ...head,
     ...changeField(overview),
     ['token', tokenText(overview)],
     ...tuningField(overview),

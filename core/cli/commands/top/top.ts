@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ControlClient } from '../../../client/control-client.js';
 import type { Overview } from '../../../protocol/overview.js';
 import { plainJson } from '../../../base/plain-json.js';
@@ -35,7 +36,7 @@ async function topLines(choice: DaemonChoice, options: TopOptions, io: CommandIo
     async (control) => {
       let before: Overview | undefined;
       for (let shown = 0; !stop.aborted && shown !== options.count; shown++) {
-        if (shown > 0) await pause(options.delay * 1000, stop);
+        if (shown > 0) await sleep(options.delay * 1000, undefined, { signal: stop }).catch(() => undefined);
         if (stop.aborted) return;
         const overview = await control.overview();
         const rates = ratesBetween(before, overview);
@@ -45,18 +46,4 @@ async function topLines(choice: DaemonChoice, options: TopOptions, io: CommandIo
       }
     },
   );
-}
-
-/** Resolves after the delay, or when `stop` is aborted. */
-export function pause(milliseconds: number, stop: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const over = (): void => {
-      clearTimeout(timer);
-      stop.removeEventListener('abort', over);
-      resolve();
-    };
-    const timer = setTimeout(over, milliseconds);
-    stop.addEventListener('abort', over);
-    if (stop.aborted) over();
-  });
 }
