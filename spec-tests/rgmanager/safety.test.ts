@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import type { QuorumEngine } from '../../core/services/quorum/engine.js';
 import { AGENT_MS, domain, element, script, service } from './cluster.js';
 import type { ManagerCluster } from './cluster.js';
 import { crash, on, useClusters } from './scenario.js';
@@ -78,6 +79,15 @@ describe('rgmanager: safety', () => {
     expect((await world.request('enable', 'web', 1, 1)).code).to.equal('noQuorum');
     await world.cluster.run(2000);
     expect(world.actions).to.deep.equal(['stop script:web on 1', 'stop script:db on 1']);
+  });
+
+  it('acts at once on a loss of quorum without a membership change', async () => {
+    // The fence service would pass the loss on.
+    const world = await started([domain({}, 1), service('web', { domain: 'd' })], { hasFence: false });
+    const quorum = world.cluster.node(1).host.service('quorum')!.engine as QuorumEngine;
+    quorum.decide({ quorate: false, members: world.ids, ringId: { representative: 1, seq: 0 } });
+    await world.cluster.run(0);
+    expect(world.actions).to.deep.equal(['stop script:web on 1']);
   });
 
   it('leaves a service failed after a failed stop, until it is disabled', async () => {

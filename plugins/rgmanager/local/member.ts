@@ -8,11 +8,11 @@ import type { Configurations } from './configurations.js';
 import type { Executor } from './executor.js';
 import type { FlagStore } from './flag-store.js';
 
-/** Quorum can change without a membership change, and without a notice to engines. */
+/** The poll notices what has no event: an expired wait, a newly loaded fence service, and the original rgmanager. */
 const POLL_MS = 100;
 /** A node that has just started usually joins a quorate ring within this time. Probing earlier would mean probing twice. */
 const JOIN_MS = 2000;
-/** How long the first ready node waits for the others. */
+/** The time for which the first ready node waits for the others. */
 const SETTLE_MS = 1000;
 /** A restarted daemon that finds services running stops them if it has no quorum after this time. */
 const QUORUM_GRACE_MS = 10_000;
@@ -53,11 +53,13 @@ export class Member {
   private whenLeft: (() => void) | undefined;
 
   constructor(private readonly dependencies: MemberDependencies) {
-    const { clock } = dependencies.context;
+    const { clock, cluster } = dependencies.context;
     this.startedAt = clock.now();
     this.poll = clock.timer(() => this.update());
     this.soon = clock.timer(() => this.update());
     this.settle = clock.timer(() => dependencies.settled());
+    // The report may come before this engine hears of a new ring, so only a loss is acted on here.
+    cluster?.followQuorum(() => this.checkQuorum(dependencies.cluster()));
   }
 
   get fencing(): Fencing | undefined {
@@ -71,7 +73,7 @@ export class Member {
     return this.fencing === undefined && /^(no|0|off|false)$/i.test(value);
   }
 
-  /** Why this node may start no service. */
+  /** The reason why this node may start no service. */
   get obstacle(): string | undefined {
     const { context, configurations, cluster } = this.dependencies;
     const { fencing, originals } = this;
