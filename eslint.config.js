@@ -97,7 +97,7 @@ const pluginClientsAndCommands = [
   'plugins/cman/qdisk/{program,layout-block}.ts',
 ];
 
-/** The files of core/ that may name AMF, cman or the quorum disk, by reason. */
+/** The files of core/ that may name AMF, cman, the quorum disk, the fence service or rgmanager, by reason. */
 const mayNamePlugins = [
   // The one list of bundled plugins and service ids.
   'core/base/service-table.ts',
@@ -108,16 +108,21 @@ const mayNamePlugins = [
   // `quorum.provider: quorum_cman` is Corosync's directive. It selects that plugin, and is a released JSON value.
   'core/config/{directives/other,model,quorum}.ts',
   'core/cli/commands/quorum/status.ts',
+  // The `fencing` section of corosync.conf is translated before any plugin is loaded, and warns if its service is missing.
+  'core/config/fencing.ts',
   // cman_tool starts the daemon, and passes its settings and a status pipe in CMAN_* environment variables.
   'core/config/{resolve,sources/join,sources/default}.ts',
   'core/daemon/process/{options,start-report}.ts',
 ];
 
+/** "Fence" alone is no plugin's name: `Fencing` is a contract of the SDK, and locks have fencing tokens. */
+const PLUGIN_NAMES = /(?<![a-zA-Z])amf|Amf|AMF|[cC]man|CMAN|[qQ]disk|[rR]gmanager|RGMANAGER|chorale[/ ]fence/g;
+
 /** Checks the whole text: an import, a string, an identifier and a comment each tie core to a plugin. */
 const noPluginNames = {
   create: (context) => ({
     Program() {
-      for (const found of context.sourceCode.text.matchAll(/(?<![a-zA-Z])amf|Amf|AMF|[cC]man|CMAN|[qQ]disk/g)) {
+      for (const found of context.sourceCode.text.matchAll(PLUGIN_NAMES)) {
         context.report({
           loc: context.sourceCode.getLocFromIndex(found.index),
           message: `core/ must not name a plugin ("${found[0]}"): use the commands and monitoring of its manifest.`,
