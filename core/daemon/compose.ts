@@ -42,7 +42,7 @@ export interface Daemon {
   reload(): Promise<string>;
   /** Leaves the ring gracefully and closes everything. A second call waits for the first. */
   leave(): Promise<void>;
-  /** How much longer than usual `leave` may take, because an engine has programs to stop. */
+  /** The extra time that `leave` may take, because an engine has programs to stop. */
   readonly extraLeaveMs: number;
   /** Resolves when the daemon has ended, for whatever reason. */
   readonly ended: Promise<DaemonEnd>;

@@ -38,6 +38,6 @@ export interface WideStatus {
   /** Counters since the daemon started. */
   readonly sent: number;
   readonly delivered: number;
-  /** How often this node was admitted to the wide order: at its start, and after it had lost its position. */
+  /** The number of times that this node was admitted to the wide order: at its start, and after it had lost its position. */
   readonly admissions: number;
 }

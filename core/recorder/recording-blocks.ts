@@ -10,7 +10,7 @@ export type ReadChunk = (position: number, length: number) => Uint8Array;
 
 /** Iterates over the payloads of a recording's valid blocks. */
 export class RecordingBlocks {
-  /** How the recording ended; known when the last block has been read. */
+  /** The reason why the recording ended; known when the last block has been read. */
   stop: StopReason | 'cut off' = 'cut off';
   private at = MAGIC.length;
   private number = 0;

@@ -211,7 +211,7 @@ export class ProgramSupervisor {
   }
 }
 
-/** How a process has ended, to follow its name in a message. */
+/** The way in which a process has ended, to follow its name in a message. */
 export function processEndText({ exitCode, signal, failure }: ProcessEnd): string {
   if (failure !== undefined) return `could not be started: ${failure}`;
   return signal === undefined ? `exited with code ${exitCode}` : `was killed by ${signal}`;

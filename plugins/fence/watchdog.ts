@@ -14,7 +14,7 @@ export interface WatchdogDependencies {
   readonly power: Power;
   readonly contact: RingContact;
   configuration(): FenceConfiguration;
-  /** Why two sides of a partition could both be quorate; empty if they cannot. */
+  /** The reason why two sides of a partition could both be quorate; empty if they cannot. */
   obstacle(): string;
   /** This node is a member of a quorate, synchronized domain. */
   isQuorateMember(): boolean;

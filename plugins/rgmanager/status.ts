@@ -24,7 +24,7 @@ export interface LocalView {
   readonly members: readonly number[];
   readonly hasFencing: boolean;
   readonly doesWithoutFencing: boolean;
-  /** Why this node may start no service. */
+  /** The reason why this node may start no service. */
   readonly obstacle: string | undefined;
 }
 

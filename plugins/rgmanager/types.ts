@@ -86,7 +86,7 @@ export interface ServiceStatus {
   readonly restarts: number;
   /** Milliseconds since 1970; 0 if it has never changed. */
   readonly lastTransitionMs: number;
-  /** Why it is in this state, or what it waits for. */
+  /** The reason for its state, or the event that it waits for. */
   readonly reason: string;
   readonly domain?: string | undefined;
 }

@@ -1,7 +1,7 @@
 export interface DemoOptions {
   /** Plain lines and a bounded run, also on a terminal. */
   readonly plain: boolean;
-  /** How long the plain run sends, in seconds. */
+  /** The seconds for which the plain run sends. */
   readonly seconds: number;
   /** Messages per second per node. */
   readonly rate: number;

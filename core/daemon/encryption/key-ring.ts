@@ -40,7 +40,7 @@ export class KeyRing implements KeyStore {
     return [...this.keys.keys()];
   }
 
-  /** How outgoing packets are encrypted. */
+  /** The encryption of outgoing packets. */
   get overhead(): CipherOverhead {
     return this.keys.get(this.sending)!.overhead;
   }

@@ -1,4 +1,4 @@
-/** Where Debian's resource-agents are installed. */
+/** The directory of Debian's resource-agents. */
 export const OCF_ROOT = '/usr/lib/ocf';
 
 /** The program or unit that controls a resource. */

@@ -24,7 +24,7 @@ export interface AgentResult {
   readonly exitCode: number | undefined;
   /** Standard output and error, without passwords. */
   readonly output: string;
-  /** How the agent ended, with its last line, for a log or a warning. */
+  /** The way in which the agent ended, with its last line, for a log or a warning. */
   readonly text: string;
 }
 

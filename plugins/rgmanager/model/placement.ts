@@ -4,7 +4,7 @@ import type { Cluster } from './cluster.js';
 import { nodesIn } from './state.js';
 import type { ServiceRecord } from './state.js';
 
-/** Why a service cannot start, at all or on one node. */
+/** The reason why a service cannot start, at all or on one node. */
 export interface Obstacle {
   readonly code: ResultCode;
   readonly text: string;
@@ -66,7 +66,7 @@ export class Placement {
     return this.domainOf(record)?.restricted !== true || this.isInDomain(record, nodeId);
   }
 
-  /** Why the service may not go to this node. */
+  /** The reason why the service may not go to this node. */
   obstacleOn(record: ServiceRecord, nodeId: number): Obstacle | undefined {
     const { cluster } = this;
     const obstacle = (code: ResultCode, text: string): Obstacle => ({
@@ -120,7 +120,7 @@ export class Placement {
     return undefined;
   }
 
-  /** Why a service without an owner may not start on any node. */
+  /** The reason why a service without an owner may not start on any node. */
   obstacle(record: ServiceRecord): Obstacle | undefined {
     const { cluster } = this;
     const { state } = cluster;
@@ -150,7 +150,7 @@ export class Placement {
     return { code: 'dependency', text, isBrief: needed?.state === 'starting' };
   }
 
-  /** Why no node is eligible. */
+  /** The reason why no node is eligible. */
   noNodeObstacle(record: ServiceRecord, except = 0): Obstacle {
     const { nodes } = this.cluster.state.policy;
     const all = nodes.flatMap(({ nodeId }) => (nodeId === except ? [] : (this.obstacleOn(record, nodeId) ?? [])));

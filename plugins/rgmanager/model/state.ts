@@ -33,7 +33,7 @@ export interface Report {
 /** The state of a service on a node other than its owner. `incoming`: the node is the target of a migration. */
 export type Copy = 'running' | 'mixed' | 'unknown' | 'failed' | 'incoming';
 
-/** Where a service starts next. */
+/** The choice of the node on which a service starts next. */
 export interface Plan {
   /** The first choice, if it is eligible. */
   target?: number | undefined;

@@ -3,7 +3,7 @@ import type { Policy, ServicePolicy } from './policy.js';
 import { nodesIn, remove } from './state.js';
 import type { Offer, ServiceRecord } from './state.js';
 
-/** How long the cleared flag of a removed service outweighs the copy of a node that was away. */
+/** The time for which the cleared flag of a removed service outweighs the copy of a node that was away. */
 const TOMBSTONE_MS = 30 * 24 * 3600 * 1000;
 
 /** Switches to another configuration if the nodes' offers allow it. */

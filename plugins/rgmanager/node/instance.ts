@@ -21,7 +21,7 @@ export class Allowance {
 export class Instance {
   children: readonly Instance[];
   isRunning = false;
-  /** Why this non-critical subtree was given up. It stays stopped until it convalesces or changes. */
+  /** The reason why this non-critical subtree was given up. It stays stopped until it convalesces or changes. */
   givenUp: string | undefined;
   needsReconfig = false;
   startedAt = 0;

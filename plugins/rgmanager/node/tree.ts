@@ -30,7 +30,7 @@ export class Tree {
     return this.root.resource;
   }
 
-  /** Why the first non-critical subtree that is stopped was given up. */
+  /** The reason why the first non-critical subtree that is stopped was given up. */
   get givenUp(): Failure {
     for (const { givenUp } of this.root.all()) if (givenUp !== undefined) return givenUp;
     return undefined;

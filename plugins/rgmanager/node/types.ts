@@ -18,7 +18,7 @@ export interface AgentCall {
 export interface AgentResult {
   /** An OCF exit code: 0 for success, 7 for not running. Undefined if the agent was killed. */
   readonly code: number | undefined;
-  /** How it ended, with the agent's own reason. */
+  /** The way in which the agent ended, with the agent's own reason. */
   readonly text: string;
 }
 
