@@ -78,7 +78,9 @@ function statusOf({ status, harmless, refusedValues }: Directive): string {
   const refused = Object.keys(refusedValues ?? {});
   if (refused.length > 0) return `${status}; ${refused.join(', ')} refused`;
   const words = harmless?.filter((word) => word !== '') ?? [];
-  return status === 'refused' && words.length > 0 ? `refused; ${words.join(', ')} taken` : status;
+  return status === 'refused' && words.length > 0
+    ? `refused, except ${words.map((word) => `\`${word}\``).join(', ')}`
+    : status;
 }
 
 function meaningOf({ meaning, note }: Directive): string {

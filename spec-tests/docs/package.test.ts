@@ -28,6 +28,7 @@ describe('the npm package', () => {
 
   it('contains the reference of every service and the examples, without their tests', () => {
     const services = ['clm', 'ckpt', 'evt', 'lck', 'msg', 'tmr', 'amf'].map((name) => `docs/programming/${name}.md`);
+    services.push('docs/operating/cman/cman.md', 'docs/operating/fencing.md', 'docs/operating/resource-manager.md');
     const examples = readdirSync(join(ROOT, 'examples'), { withFileTypes: true })
       .filter((entry) => entry.isDirectory())
       .map(({ name }) => `examples/${name}/README.md`);
