@@ -269,6 +269,9 @@ export interface GatewayState {
   nonce: number;
   claim?: Claim;
   nodes: NodeRecord[];
+  /** The last backbone ring on which it has merged; 0 if there is none. */
+  lastRepresentative: number;
+  lastSeq: number;
 }
 
 export const GatewayState = codec('GatewayState', writeGatewayState, readGatewayState, true);
@@ -279,6 +282,8 @@ function writeGatewayState(writer: protobuf.Writer, message: GatewayState): void
   if (message.nonce !== 0) writer.uint32(24).uint32(message.nonce);
   if (message.claim !== undefined) nested(writer.uint32(34), message.claim, writeClaim);
   for (const one of message.nodes) nested(writer.uint32(42), one, writeNodeRecord);
+  if (message.lastRepresentative !== 0) writer.uint32(48).uint32(message.lastRepresentative);
+  if (message.lastSeq !== 0) writer.uint32(56).uint64(whole(message.lastSeq));
 }
 
 function readGatewayState(reader: protobuf.Reader, length: number): GatewayState {
@@ -288,6 +293,8 @@ function readGatewayState(reader: protobuf.Reader, length: number): GatewayState
     seq: 0,
     nonce: 0,
     nodes: [],
+    lastRepresentative: 0,
+    lastSeq: 0,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -306,6 +313,12 @@ function readGatewayState(reader: protobuf.Reader, length: number): GatewayState
         break;
       case 42:
         message.nodes.push(readNodeRecord(reader, reader.uint32()));
+        break;
+      case 48:
+        message.lastRepresentative = reader.uint32();
+        break;
+      case 56:
+        message.lastSeq = whole(reader.uint64());
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

@@ -3,7 +3,7 @@ import { sameRing } from '../../base/ring.js';
 import type { RingId } from '../../base/ring.js';
 import { Admission, Claim, GatewayState, Update } from './messages.proto.js';
 import type { NodeRecord } from './messages.proto.js';
-import { WideState, mergeRecords, sameRecord } from './state.js';
+import { WideState, claimedBy, mergeRecords, sameRecord } from './state.js';
 import { WideLog } from './wide-log.js';
 import { Kind, decodeBatch, mix, outsidePosition } from './wire.js';
 import type { WidePosition } from './wire.js';
@@ -49,7 +49,9 @@ export class Sequencer {
   begin({ ringId, members }: Backbone, claim: Claim): Uint8Array {
     this.isStable = false;
     this.forming = { ringId, members, states: new Map() };
-    return GatewayState.encode({ ...ringId, nonce: this.entropy.below(2 ** 32), claim, nodes: this.state.whole.nodes });
+    const { representative: lastRepresentative = 0, seq: lastSeq = 0 } = this.backbone?.ringId ?? {};
+    const { nodes } = this.state.whole;
+    return GatewayState.encode({ ...ringId, nonce: this.entropy.below(2 ** 32), claim, nodes, lastRepresentative, lastSeq });
   }
 
   /** Messages that were queued for an earlier ring precede their sender's state. They are dropped, and sent again after the merge. */
@@ -76,14 +78,14 @@ export class Sequencer {
 
   private claim(claim: Claim, sender: number): void {
     this.claims.set(sender, claim);
-    const isClaimed = this.claimed();
+    const isClaimed = claimedBy([...this.claims.values()]);
     const lost = this.state.whole.nodes.filter((record) => record.isPresent && !isClaimed(record));
     if (lost.length > 0) this.change(lost.map((record) => ({ ...record, isPresent: false })));
   }
 
   /** A node that is still present has missed messages. Its new record makes all others see its processes leave and join. */
   private admit({ position, nodes: offered }: Admission, sender: number): void {
-    const isClaimed = this.claimed();
+    const isClaimed = claimedBy([...this.claims.values()]);
     const nodes = offered
       .filter((record) => isClaimed(record) && this.otherRingOf(record.nodeId, record.ring) === undefined)
       .map((record) => {
@@ -105,8 +107,8 @@ export class Sequencer {
     members.forEach((member, at) =>
       this.claims.set(member, states[at]!.claim ?? { ring: '', nodes: [], isSlow: false }),
     );
-    const isClaimed = this.claimed();
-    const changed = [...mergeRecords(states.map(({ nodes }) => nodes)).values()]
+    const isClaimed = claimedBy([...this.claims.values()]);
+    const changed = [...mergeRecords(states).values()]
       .map((record) => ({ ...record, isPresent: record.isPresent && isClaimed(record) }))
       .filter((record) => !sameRecord(record, this.state.nodes.get(record.nodeId)));
     this.change(changed, { ringId, frame: 0, digest: states.map(({ nonce }) => nonce).reduce(mix) });
@@ -114,13 +116,6 @@ export class Sequencer {
     this.backbone = { ringId, members };
     this.isStable = !isTransitional;
     this.listener.merged();
-  }
-
-  private claimed(): (record: NodeRecord) => boolean {
-    const runs = new Set(
-      [...this.claims.values()].flatMap(({ nodes }) => nodes.map(({ nodeId, run }) => `${nodeId} ${run}`)),
-    );
-    return ({ nodeId, run }) => runs.has(`${nodeId} ${run}`);
   }
 
   private change(nodes: NodeRecord[], first?: WidePosition): void {
