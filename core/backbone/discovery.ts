@@ -232,7 +232,8 @@ export class Discovery {
       if (now - one.heardAt > keptMs) this.neighbours.delete(incarnation);
     }
     const all = [...this.neighbours.values()];
-    const alive = all.filter((one) => one.isAlive(now));
+    const replying = all.filter((one) => one.isAlive(now));
+    const alive = replying.filter((one) => !replying.some((other) => other.succeeds(one)));
     const own = {
       nodeId,
       ring,

@@ -33,12 +33,12 @@ export function findingsOf(
     if (ring.name !== own.name) roundTrips.set(ring.name, Math.min(roundTripMs, roundTrips.get(ring.name) ?? Infinity));
   }
   // Of several runs of one node, the one that replied last.
-  const latest = new Map([...accepted].sort((a, b) => a.repliedAt - b.repliedAt).map((one) => [one.nodeId, one]));
+  const gateways = accepted.filter(({ last }) => last.isGateway).sort((a, b) => a.repliedAt - b.repliedAt);
+  const latest = new Map(gateways.map((one) => [one.nodeId, one]));
   const refused = neighbours.filter((one) => one.isAlive(now) && !one.isAccepted).map(refusedPeerOf);
   return {
     rings: [...roundTrips.keys()].sort().map((name) => ({ name, roundTripMs: roundTrips.get(name)! })),
     gateways: [...latest.values()]
-      .filter(({ last }) => last.isGateway)
       .map(({ nodeId, address }) => ({ nodeId, address }))
       .sort((a, b) => a.nodeId - b.nodeId),
     rotationMs: Math.max(0, ...alive.map(({ last }) => last.rotationMs)),

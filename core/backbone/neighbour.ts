@@ -67,6 +67,11 @@ export class Neighbour implements Applicant {
     return now - this.repliedAt >= DOUBT_MS;
   }
 
+  /** Whether `other` may be an earlier run of this node. A host with several networks may be heard at another address after a restart. */
+  succeeds(other: Neighbour): boolean {
+    return other.nodeId === this.nodeId && other.ringKey === this.ringKey && other.heardAt < this.startedAt;
+  }
+
   /** Returns whether the neighbour's role or configuration has changed. */
   heard(announcement: Heard, now: number): boolean {
     const { last, ringKey } = this;

@@ -92,6 +92,16 @@ describe('discovery of other rings', () => {
     expect([causes(first!), gateways(first!)]).to.deep.equal([[], ['m2', 'n4', 'n5']]);
   });
 
+  it('does not take a gateway for a duplicate that is heard on another network after its restart', () => {
+    const [first] = established();
+    network.stop('n4');
+    network.run(0.5);
+    const settings = settingsOf('n', [4, 5, 6], 4, (id) => `n${id}`);
+    elect([network.start('other4', settings)]);
+    network.run(0.5);
+    expect([causes(first!), gateways(first!)]).to.deep.equal([[], ['m2', 'other4', 'n5']]);
+  });
+
   it('accepts the nodes of a ring whose nodelists differ while a node is added', () => {
     const all = established();
     all[3]!.configure(settingsOf('n', [4, 5, 6, 7], 4, (id) => `n${id}`));
