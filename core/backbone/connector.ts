@@ -50,9 +50,6 @@ export class Connector implements RingLinks {
     this.reportedRings = 0;
   }
 
-  /** Discovery finds the other gateways of this ring as it finds all others. */
-  announce(): void {}
-
   startBackbone(): void {
     this.backbone ??= new BackboneNode(this.end, this.findings.gateways, this.parameters, this.bindings, (event) => {
       if (event.kind === 'regular')

@@ -223,7 +223,6 @@ export class SimulatedRings {
     const node = this.backbone.nodes.get(nodeId);
     return {
       listen: (heard, backbone) => Object.assign(links, { heard, backbone }),
-      announce: () => undefined,
       startBackbone: () => (links.isWanted = true),
       stopBackbone: () => {
         links.isWanted = false;

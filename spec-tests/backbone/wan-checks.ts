@@ -3,7 +3,7 @@ import { Latencies, Wan } from './wan.js';
 
 export const RATE = 2000;
 
-/** What the lines between the sites do. Each loses 1 % of the packets. */
+/** The conditions of the lines between the sites. Each loses 1 % of the packets. */
 export const LOSSES: Readonly<Record<string, (wan: Wan) => void>> = {
   'independent loss': (wan) => void wan.onLines({ kind: 'loss', probability: 0.01 }),
   'bursts of loss': (wan) => wan.loseInBursts(0.01, 50),

@@ -49,9 +49,9 @@ describe('rings across a WAN', () => {
       return wan.local.percentile(0.9);
     };
     const usual = localMs(3);
-    const mend = wan.onLines({ kind: 'loss', probability: 1 });
+    const restore = wan.onLines({ kind: 'loss', probability: 1 });
     expect(localMs(2)).to.be.below(1.25 * usual);
-    mend();
+    restore();
     expectAllDelivered(wan);
     wan.onLines({ kind: 'loss', probability: 1 });
     expect(localMs(12)).to.be.below(1.25 * usual);

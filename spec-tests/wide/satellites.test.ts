@@ -14,11 +14,11 @@ class RingsWithSatellites extends Satellites {
   readonly rings: SimulatedRings;
   readonly streams: VirtualStreams;
 
-  constructor() {
-    super([1, 2, 3], 1, TIMES);
+  constructor(nodes: readonly number[], candidates: readonly number[]) {
+    super(nodes, 1, TIMES);
     this.rings = new SimulatedRings({
       rings: { a: this.nodes, b: [11, 12] },
-      candidates: [1, 2, 11, 12],
+      candidates: [...candidates, 11, 12],
       wide: ['news'],
       parameters: QUICK_RING,
       hasPromises: true,
@@ -54,8 +54,8 @@ describe('a satellite in a wide group', function () {
     }
   }
 
-  beforeEach(async () => {
-    const around = new RingsWithSatellites();
+  async function create(nodes = [1, 2, 3], candidates = [1, 2]): Promise<void> {
+    const around = new RingsWithSatellites(nodes, candidates);
     ({ rings, streams } = around);
     rings.start();
     await rings.connected();
@@ -69,11 +69,12 @@ describe('a satellite in a wide group', function () {
     void watch(near, seen.near);
     await rings.until(() => seen.near.length > 0 && seen.far.length > 1, 'the joins');
     seen.near.length = seen.far.length = 0;
-  });
+  }
 
   afterEach(() => rings.close());
 
   it('shares one order with another ring, while its parent and gateway is killed', async () => {
+    await create();
     for (let round = 0; round < 20; round++) {
       void near.multicast(`${round}`);
       void far.multicast(`${round}`);
@@ -93,7 +94,22 @@ describe('a satellite in a wide group', function () {
     await rings.until(() => seen.far.at(-1) === '1001 leave', 'the leave');
   });
 
+  it('is disconnected when a short split of its ring has kept a message from the node that sends for it', async () => {
+    await create([1, 2, 3, 4, 5], [1, 4]);
+    rings.ringOf(1).partition([4, 5]);
+    await rings.until(() => rings.node(1).members.length === 3, 'the split');
+    void near.multicast('apart').catch(() => undefined);
+    await rings.run(200);
+    rings.ringOf(1).partition([]);
+    await rings.until(() => rings.node(1).members.length === 5, 'the merge');
+    void near.multicast('merged').catch(() => undefined);
+    await rings.until(() => seen.near.length > 0 && seen.far.length > 0, 'the leave');
+    expect(seen.far).to.deep.equal(['1001 node down']);
+    expect(seen.near.at(-1)).to.include('join again');
+  });
+
   it('is disconnected when the node that sends for it fails', async () => {
+    await create();
     rings.crash(3);
     await rings.until(() => seen.near.length > 0 && seen.far.length > 0, 'the leave');
     expect(seen.far).to.deep.equal(['1001 node down']);

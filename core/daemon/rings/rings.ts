@@ -69,7 +69,6 @@ function serviceOf(
         connector()?.stopBackbone();
       });
     },
-    announce: () => undefined,
     startBackbone: () => connector()?.startBackbone(),
     stopBackbone: () => connector()?.stopBackbone(),
     send: (bytes, isSafe) => connector()?.send(bytes, isSafe),

@@ -67,7 +67,7 @@ export function elect(reports: ReadonlyMap<number, Report>): Roles {
     ...roles,
     followed: followed.map(({ nodeId }) => nodeId),
     active: followed[0]!.nodeId,
-    // What the active gateway delivers is then on a second gateway already, so it need not wait until all have it.
+    // The active gateway's deliveries are then on a second gateway already, so it need not wait until all have them.
     forwarder: (followed[1] ?? followed[0]!).nodeId,
     isComplete: elected.every((nodeId) => followed.some((gateway) => gateway.nodeId === nodeId && gateway.loss === 0)),
   };

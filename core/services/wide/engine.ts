@@ -1,4 +1,3 @@
-import type { Timer } from '../../base/clock.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
 import { Outbox } from '../../host/outbox.js';
@@ -28,9 +27,7 @@ import { Kind, decodeBatch, decodePosition, encodePositions, outsidePosition, u3
 import type { WidePosition } from './wire.js';
 
 const Fn = { PIECE: 0, HELLO: 1, REPORT: 2 } as const;
-/** Quorum has no listener for engines, so it is read at this interval, and when the ring changes. */
-const QUORUM_MS = 1000;
-/** How often a daemon that is about to stop looks whether its messages have come back. */
+/** A stopping daemon checks at this interval whether its messages have come back. */
 const DRAIN_MS = 10;
 /** A node that has joined the ring within this time may be about to become a gateway, as in a rolling upgrade. */
 const SUCCESSOR_MS = 5000;
@@ -68,7 +65,6 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
   private readonly replica: Replica;
   private readonly receiver: Receiver;
   private readonly gateways: Gateways;
-  private readonly quorumTimer: Timer;
   private candidate: Candidate | undefined;
   /** This node's position until its first synchronization. No other node has it. */
   private readonly firstPosition: WidePosition;
@@ -79,7 +75,6 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
   private mergedAt = -Infinity;
   private isQuorate = false;
   private reported = '';
-  private announced = '';
 
   constructor(
     private readonly context: PluginContext,
@@ -115,7 +110,6 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
       links,
       log,
     );
-    this.quorumTimer = clock.timer(() => this.readQuorum());
     const takesPart = (sender: number): boolean => this.isSynchronized && this.members.hellos.has(sender);
     this.messages = [
       (message, sender) => void (takesPart(sender) && channel.delivered(new Uint8Array(bodyOf(message)), sender)),
@@ -165,6 +159,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
       (heard) => candidate.hear(heard),
       (event) => this.gateways.real?.backboneEvent(event),
     );
+    this.context.cluster?.followQuorum(() => this.readQuorum());
     this.offerTopics();
   }
 
@@ -227,12 +222,12 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     this.backlog.reset(members.hellos, isMerge);
     this.isSynchronized = true;
     this.uplink.resend();
-    this.programs.satellites.ringChanged(this.stayed);
+    this.programs.satellites.ringChanged(this.stayed, members.runs);
     this.stayed = [...members.hellos.keys()];
     this.gateways.real?.assess(true);
     this.follow();
     this.offerTopics();
-    this.quorumTimer.start(0);
+    this.readQuorum();
   }
 
   syncAbort(): void {
@@ -273,15 +268,6 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
       runs.findLast(({ nodeId }) => !roles.gateways.includes(nodeId)) ?? runs.at(-1)!
     ).nodeId;
     this.report();
-    const ring = {
-      ringId,
-      members: [...reports.keys()],
-      gateways: roles.gateways,
-      active: roles.isAlone ? 0 : roles.active,
-    };
-    const text = JSON.stringify(ring);
-    if (text !== this.announced) this.links.announce(ring);
-    this.announced = text;
     this.onChange?.();
   }
 
@@ -326,6 +312,5 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     const { quorate } = this.context.quorum;
     if (quorate !== this.isQuorate) this.programs.tellQuorum(quorate);
     this.isQuorate = quorate;
-    this.quorumTimer.start(QUORUM_MS, QUORUM_MS / 2);
   }
 }

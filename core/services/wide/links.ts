@@ -10,17 +10,6 @@ export interface Heard {
   readonly roundTripMs: number;
 }
 
-/** This node's place in its ring, for discovery to announce. */
-export interface OwnRing {
-  readonly ringId: RingId;
-  /** The members that take part in wide groups. */
-  readonly members: readonly number[];
-  /** The members that run a backbone node. */
-  readonly gateways: readonly number[];
-  /** The gateway that multicasts the backbone's order on this ring; 0 if there is none. */
-  readonly active: number;
-}
-
 /** The events of this node's backbone node, in the backbone's order. */
 export type BackboneEvent =
   | { readonly kind: 'transitional' }
@@ -32,8 +21,6 @@ export type BackboneEvent =
 export interface RingLinks {
   /** Sets the listeners, once. `heard` is called when its value changes. */
   listen(heard: (heard: Heard) => void, backbone: (event: BackboneEvent) => void): void;
-  /** Called when the value changes. */
-  announce(ring: OwnRing): void;
   /** Starts a node with this node's id on the backbone, whose only service is a `BackboneEngine`. If that fails, it keeps trying. */
   startBackbone(): void;
   /** Makes that node leave. No event of it may follow. */

@@ -5,6 +5,7 @@ import { Reason, RingFn, Size, nameAt } from '../../protocol/cpg.js';
 import { markOf } from '../cpg/outside.js';
 import { keyOf } from '../cpg/processes.js';
 import { MAX_NODE_PROCESSES, SATELLITE_BACKLOG_BYTES } from './limits.js';
+import type { NodeRun } from './messages.proto.js';
 import type { Uplink } from './uplink.js';
 import { EntryKind, entryHead } from './wire.js';
 import type { Entry } from './wire.js';
@@ -33,6 +34,8 @@ interface Relayed {
  */
 export class SatelliteRelay {
   private readonly processes = new Map<string, Relayed>();
+  /** By member, also by former ones: its last known run. */
+  private readonly runs = new Map<number, number>();
   /** The relay of the processes that join now. All members set it alike. */
   next = 0;
 
@@ -43,8 +46,12 @@ export class SatelliteRelay {
   ) {}
 
   /** `stayed` are the members that come from this node's previous ring. They are in ascending order. */
-  ringChanged(stayed: readonly number[]): void {
+  ringChanged(stayed: readonly number[], members: readonly NodeRun[]): void {
+    const hasMerged = members.some(({ nodeId, run }) => !stayed.includes(nodeId) && this.runs.get(nodeId) === run);
+    for (const { nodeId, run } of members) this.runs.set(nodeId, run);
     for (const process of this.processes.values()) {
+      // The other part of the ring had no relay for the process, and has dropped its messages.
+      if (hasMerged && process.relay === this.nodeId) this.expel(process, 'parts of its ring have merged');
       if (stayed.includes(process.relay)) continue;
       // The program would wait forever for a join that was lost with its relay.
       if (!process.hasJoined && stayed.at(-1) === this.nodeId) {

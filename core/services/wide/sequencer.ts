@@ -51,7 +51,14 @@ export class Sequencer {
     this.forming = { ringId, members, states: new Map() };
     const { representative: lastRepresentative = 0, seq: lastSeq = 0 } = this.backbone?.ringId ?? {};
     const { nodes } = this.state.whole;
-    return GatewayState.encode({ ...ringId, nonce: this.entropy.below(2 ** 32), claim, nodes, lastRepresentative, lastSeq });
+    return GatewayState.encode({
+      ...ringId,
+      nonce: this.entropy.below(2 ** 32),
+      claim,
+      nodes,
+      lastRepresentative,
+      lastSeq,
+    });
   }
 
   /** Messages that were queued for an earlier ring precede their sender's state. They are dropped, and sent again after the merge. */
