@@ -12,6 +12,8 @@ export interface ViewSources {
     readonly wide: readonly string[];
     readonly rings: readonly { readonly name: string; readonly votes: number }[];
   };
+  /** This node has an address in `rings.listen`. */
+  readonly hasAddress: boolean;
   /** Undefined while the wide service does not run. */
   readonly wide: WideStatus | undefined;
   readonly findings: Findings;
@@ -85,7 +87,7 @@ function majorityOf(rings: readonly RingView[]): MajorityView {
 }
 
 function warningsOf(
-  { wide, findings, problems }: ViewSources,
+  { wide, findings, problems, hasAddress }: ViewSources,
   rings: readonly RingView[],
   majority: MajorityView | undefined,
 ): string[] {
@@ -97,7 +99,11 @@ function warningsOf(
   if (majority?.hasMajority === false) {
     warnings.push(`this side lacks the majority of all rings: ${majority.votes} of ${majority.needed} votes needed`);
   }
-  if (rings.length === 1 && findings.refused.length === 0) {
+  if (!hasAddress && !rings.some(({ state }) => state === 'connected')) {
+    warnings.push(
+      'this node has no address in rings.listen, and its ring reaches no other: check rings.listen and the gateways',
+    );
+  } else if (rings.length === 1 && findings.refused.length === 0) {
     warnings.push('no other ring has been found: check rings.seed, or whether multicast passes between the rings');
   }
   warn(

@@ -11,7 +11,7 @@ const reached = (name: string, quorate = true): ReachedRing => ({
   processes: 0,
 });
 
-function viewOf(rings: readonly ReachedRing[], votes: Readonly<Record<string, number>>) {
+function viewOf(rings: readonly ReachedRing[], votes: Readonly<Record<string, number>>, hasAddress = true) {
   const wide = {
     role: 'member',
     state: 'connected',
@@ -24,6 +24,7 @@ function viewOf(rings: readonly ReachedRing[], votes: Readonly<Record<string, nu
   return ringsViewOf({
     nodeId: 1,
     config,
+    hasAddress,
     wide,
     findings: NO_FINDINGS,
     backbone: undefined,
@@ -52,5 +53,12 @@ describe('the majority of all rings', () => {
 
   it('is unknown if the configuration lists no rings', () => {
     expect(viewOf([reached('a')], {})).not.to.have.property('majority');
+  });
+});
+
+describe('a node without an address in rings.listen', () => {
+  it('names that cause while it reaches no other ring', () => {
+    expect(viewOf([reached('a')], {}, false).warnings.join()).to.match(/^this node has no address in rings.listen/);
+    expect(viewOf([reached('a'), reached('b')], {}, false).warnings).to.deep.equal([]);
   });
 });

@@ -97,6 +97,7 @@ class Rings {
     if (backbone?.problem !== undefined) problems.push(`this gateway cannot join the backbone: ${backbone.problem}`);
     return ringsViewOf({
       ...{ nodeId: config.localNode.nodeId, config: config.rings!, wide: this.readWide(), findings, problems },
+      hasAddress: config.rings!.address !== undefined,
       backbone: backbone?.view,
       remembered: [...this.connectedAt.keys()],
     });
