@@ -168,6 +168,7 @@ describe('daemon: HTTP', () => {
     const socket = connect(port, '127.0.0.1').on('error', () => undefined);
     socket.write('GET /cluster.json HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n');
     await once(socket, 'readable');
+    expect(String(socket.read(15))).to.equal('HTTP/1.1 200 OK');
     const [connection] = front.connections;
     if (connection !== undefined) await once(connection, 'close');
     expect(front.connections.size).to.equal(0);

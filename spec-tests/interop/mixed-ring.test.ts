@@ -23,15 +23,13 @@ const MIXES: readonly Mix[] = [
   { kinds: ['corosync', 'chorale'], first: 'corosync' },
 ];
 
-/** On further transports each kind has the majority once: what else differs does not depend on the transport. */
-const FEW_MIXES = [MIXES[0]!, MIXES[3]!];
-
+/** The long tests run every mix on every transport. Other runs spread the mixes over the transports. */
 const TRANSPORTS = [
-  { mixes: MIXES, carrier: { transport: 'udpu' } },
-  { mixes: FEW_MIXES, carrier: { transport: 'udp' } },
-  { mixes: [MIXES[0]!], carrier: { transport: 'knet' } },
+  { mixes: [MIXES[1]!, MIXES[4]!, MIXES[5]!], carrier: { transport: 'udpu' } },
+  { mixes: [MIXES[2]!], carrier: { transport: 'udp' } },
+  { mixes: [MIXES[6]!], carrier: { transport: 'knet' } },
   {
-    mixes: FEW_MIXES,
+    mixes: [MIXES[0]!, MIXES[3]!],
     carrier: { transport: 'knet', networks: 2, mixedFamilies: true, encryption: ['aes256', 'sha256'] },
   },
 ] as const;

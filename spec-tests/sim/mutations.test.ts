@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { LONG, times } from '../support/effort.js';
+import { LONG } from '../support/effort.js';
 import { knownSeeds } from './mutations/known-seeds.js';
 import { mutatedSource } from './mutations/patch.js';
 import { searchAll } from './mutations/search.js';
@@ -8,7 +8,7 @@ import { mutations } from './mutations/table.js';
 /** Seeds tried for a mutation that the known seed does not show any more; `npm run mutations` tries more. */
 const MOST = 60;
 /** The long tests run every mutation. Other runs take a sample that is spread over the table. */
-const STEP = LONG ? 1 : Math.ceil((8 * mutations.length) / times(mutations.length));
+const STEP = LONG ? 1 : 64;
 
 describe('the checker', function () {
   // All take three minutes on two quiet processors: a process and two runs for each.

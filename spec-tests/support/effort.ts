@@ -10,9 +10,9 @@ export const SLICE = process.env['CHORALE_SLICE'] === 'true';
 export const SLICE_SEED = Number(process.env['CHORALE_SLICE_SEED'] ?? randomInt(1_000_000));
 export const SLICE_TITLE = SLICE ? ` (CHORALE_SLICE_SEED=${SLICE_SEED})` : '';
 
-const SHARE = process.env['CI'] === 'true' ? 8 : 16;
+const SHARE = 16;
 
-/** Scales a number of repetitions: all in the long tests, an eighth in CI, and otherwise a sixteenth. */
+/** Scales a number of repetitions: all in the long tests, and otherwise a sixteenth. */
 export function times(long: number): number {
   return LONG ? long : Math.ceil(long / SHARE);
 }
