@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 
 /** The CPUs that this thread shares with the machine's other programs. */
 export interface Cpus {
-  /** Whether there are more runnable threads than CPUs that this process may run on. */
+  /** Whether there are as many runnable threads, including this one, as CPUs that this process may run on. */
   areAllBusy(): boolean;
   /** Blocks this thread. Unlike a timer, it can wait for less than a millisecond. */
   yieldFor(ms: number): void;
@@ -15,7 +15,7 @@ let count: number | undefined;
 let loadFile: number | undefined;
 
 export const cpus: Cpus = {
-  areAllBusy: () => runnableThreads() > (count ??= availableParallelism()),
+  areAllBusy: () => runnableThreads() >= (count ??= availableParallelism()),
   yieldFor: (ms) => void Atomics.wait(neverNotified, 0, 0, ms),
 };
 

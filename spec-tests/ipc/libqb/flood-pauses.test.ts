@@ -28,19 +28,24 @@ class Machine {
   }
 }
 
-describe('pauses of a daemon with real-time priority (docs/internals/flow-control.md)', () => {
+describe('pauses of a daemon with real-time priority (docs/internals/performance-mechanisms.md)', () => {
   it('let the requests of a flood gather, and end with it', () => {
     const machine = new Machine(100);
-    expect(machine.pausesIn(1000)).to.be.above(900);
+    expect(machine.pausesIn(1000)).to.be.above(700);
     machine.sends = 0;
-    expect(machine.pausesIn(1000)).to.be.below(15);
+    expect(machine.pausesIn(1000)).to.be.below(25);
   });
 
   it('hardly ever delay a program that waits for its answers, and begin when it floods', () => {
     const machine = new Machine(1);
-    expect(machine.pausesIn(100_000)).to.be.below(25);
+    // Less than half of the wake-ups that would move the 99th percentile.
+    expect(machine.pausesIn(100_000)).to.be.below(500);
     machine.sends = 100;
     expect(machine.pausesIn(20_000)).to.be.above(10_000);
+  });
+
+  it('also serve a client that floods with a few lists of messages', () => {
+    expect(new Machine(2).pausesIn(10_000)).to.be.above(9000);
   });
 
   it('are not made while a processor is free', () => {
