@@ -16,8 +16,8 @@ import type { Worker } from './worker.js';
 
 /** The nodes of a local group, and of a ring if there are several. */
 const GROUP_NODES = 8;
-/** Messages that each node keeps in flight in a flood. */
-const WINDOW = 64;
+/** Messages that each node keeps in flight in a flood. With 64, four rings are not saturated. */
+const WINDOW = 256;
 /** Each daemon needs about two seconds of CPU time until the JIT has compiled it, and all share this machine's CPUs. */
 const WARM_UP_SECONDS = Math.ceil(80 / availableParallelism());
 const WARM_SECONDS = 2;

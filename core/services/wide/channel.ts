@@ -1,6 +1,6 @@
 import { concat } from '../../base/bytes.js';
 import { Fifo } from '../../base/fifo.js';
-import { PIECE_BYTES } from './limits.js';
+import { MAX_WINDOW_FACTOR, PIECE_BYTES } from './limits.js';
 import { setU32, u32At } from './wire.js';
 
 /** u32 each: the message's kind, its length, and the offset of this piece. */
@@ -37,6 +37,7 @@ export class Channel {
   private offset = 0;
   private inFlight = 0;
   private isYielding = false;
+  private windowFactor = 1;
   /** By sender: the pieces of its incomplete message. */
   private readonly collected = new Map<number, { readonly pieces: Uint8Array[]; length: number }>();
 
@@ -53,6 +54,7 @@ export class Channel {
     this.collected.clear();
     this.current = undefined;
     this.inFlight = 0;
+    this.windowFactor = 1;
     this.isYielding = false;
   }
 
@@ -60,7 +62,7 @@ export class Channel {
   pump(): void {
     const { windowBytes, pull, multicast, afterOthers } = this.options;
     if (this.isYielding) return;
-    while (this.inFlight < windowBytes()) {
+    while (this.inFlight < this.windowFactor * windowBytes()) {
       if (this.current === undefined) {
         this.current = this.queue.shift() ?? pull();
         this.offset = 0;
@@ -72,6 +74,7 @@ export class Channel {
       multicast(piece, isSafe);
     }
     this.isYielding = afterOthers !== undefined;
+    afterOthers?.(this.adaptWindow);
   }
 
   /** Takes a delivered piece, and keeps it. */
@@ -84,6 +87,15 @@ export class Channel {
     if (whole !== undefined) this.options.receive(u32At(piece, 0), whole, sender);
     if (isOwn) this.pump();
   }
+
+  /**
+   * A gateway sends for all rings, so a fixed window would starve them where local traffic makes the rotation long. The window therefore
+   * grows while one token visit carries it, which delays no other sender by more than a rotation.
+   */
+  private readonly adaptWindow = (): void => {
+    const factor = this.inFlight === 0 ? 2 * this.windowFactor : this.windowFactor / 2;
+    this.windowFactor = Math.min(MAX_WINDOW_FACTOR, Math.max(1, factor));
+  };
 
   private readonly resume = (): void => {
     this.isYielding = false;

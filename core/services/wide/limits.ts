@@ -13,6 +13,8 @@ export const MAX_NODE_PROCESSES = 1024;
 export const PIECE_BYTES = 32 << 10;
 /** The bytes that a node queues on its own ring at a time. */
 export const RING_WINDOW_BYTES = 64 << 10;
+/** That window grows up to this factor on a ring that carries it in one token visit. */
+export const MAX_WINDOW_FACTOR = 8;
 /** The bytes that all rings together queue on the backbone. They still arrive after a slow ring has asked for a pause. */
 export const BACKBONE_WINDOW_BYTES = 12 << 20;
 
