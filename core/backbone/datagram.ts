@@ -35,8 +35,8 @@ export function readDatagram(
   const [signed, mac] = [bytes.subarray(0, -MAC_BYTES), bytes.subarray(-MAC_BYTES)];
   const isAuthentic = keys.some((key) => startsWith(cipher.hash(key, signed), mac));
   try {
-    const { ring, ...rest } = Announcement.decode(signed.subarray(HEADER.length));
-    return ring && { announcement: { ...rest, ring }, isAuthentic };
+    const announcement = Announcement.decode(signed.subarray(HEADER.length));
+    return announcement.ring && ({ announcement, isAuthentic } as ReceivedAnnouncement);
   } catch {
     return undefined;
   }

@@ -25,7 +25,7 @@ export interface ChannelOptions {
   readonly afterOthers?: (listener: () => void) => void;
   /** The next message to send when none is queued. */
   readonly pull: () => Outgoing | undefined;
-  /** The receiver may keep `bytes`. */
+  /** `bytes` may be part of the piece that `delivered` was given. */
   readonly receive: (kind: number, bytes: Uint8Array, sender: number) => void;
 }
 
@@ -77,7 +77,7 @@ export class Channel {
     afterOthers?.(this.adaptWindow);
   }
 
-  /** Takes a delivered piece, and keeps it. */
+  /** Takes a delivered piece, which need only be valid during the call. */
   delivered(piece: Uint8Array, sender: number): void {
     const isOwn = sender === this.options.nodeId;
     // Pieces from before a reset are still delivered.
@@ -130,7 +130,7 @@ export class Channel {
     const message = offset === 0 ? { pieces: [], length: 0 } : this.collected.get(sender);
     this.collected.delete(sender);
     if (message?.length !== offset) return undefined;
-    message.pieces.push(data);
+    message.pieces.push(new Uint8Array(data));
     message.length += data.length;
     if (message.length >= total) return concat(message.pieces);
     this.collected.set(sender, message);

@@ -112,7 +112,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     );
     const takesPart = (sender: number): boolean => this.isSynchronized && this.members.hellos.has(sender);
     this.messages = [
-      (message, sender) => void (takesPart(sender) && channel.delivered(new Uint8Array(bodyOf(message)), sender)),
+      (message, sender) => void (takesPart(sender) && channel.delivered(bodyOf(message), sender)),
       (message, sender) => this.members.hello(Hello.decode(bodyOf(message)), sender),
       (message, sender) =>
         void (takesPart(sender) && this.members.report(Report.view(bodyOf(message)), sender) && this.follow()),
@@ -234,8 +234,10 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     // `syncInit` follows.
   }
 
-  private receive(kind: number, bytes: Uint8Array, sender: number): void {
+  private receive(kind: number, inFrame: Uint8Array, sender: number): void {
     const { receiver, gateways } = this;
+    // Nearly all messages are on their way down, and nothing of those is kept.
+    const bytes = kind === Kind.DOWN_BATCH ? inFrame : new Uint8Array(inFrame);
     const isActive = sender === this.members.roles.active;
     if (kind === Kind.BATCH) {
       const batch = decodeBatch(bytes);

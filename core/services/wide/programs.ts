@@ -130,10 +130,12 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
       const group = membership.table.named(entry.group);
       const part = partOf(entry);
       const mark = nodeId === sender ? NO_MARK : entry.mark;
-      if (group !== undefined) this.cpg.deliver({ group, nodeId, pid, mark, data, ...(part && { part }) });
+      if (group === undefined) return;
+      const message = { group, nodeId, pid, mark, data };
+      this.cpg.deliver(part === undefined ? message : { ...message, part });
     } else if (kind === EntryKind.TOPIC) {
       this.delivered++;
-      this.topics?.message(data, sender);
+      this.topics?.message(data.slice(), sender);
     } else if (kind === EntryKind.JOIN) {
       if (nodeId !== sender) this.satellites.joined(entry);
       membership.join(membership.table.open(entry.group.slice()), nodeId, pid);
