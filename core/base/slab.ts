@@ -16,16 +16,22 @@ export class Slab {
   /** `length` bytes from `offset` of `bytes`, copied. */
   copy(bytes: Uint8Array, offset: number, length: number): Uint8Array {
     if (length > MAX_SHARED_BYTES) return bytes.slice(offset, offset + length);
+    const copy = this.allocate(length);
+    if (length <= SHORT_BYTES) for (let i = 0; i < length; i++) copy[i] = bytes[offset + i]!;
+    else copy.set(bytes.subarray(offset, offset + length));
+    return copy;
+  }
+
+  /** `length` zero bytes. */
+  allocate(length: number): Uint8Array {
+    if (length > MAX_SHARED_BYTES) return new Uint8Array(length);
     if (this.at + length > this.block.length) {
       this.block = new Uint8Array(BLOCK_BYTES);
       this.at = 0;
     }
     const start = this.at;
-    // Aligns the next copy to 8 bytes.
+    // Aligns the next one to 8 bytes.
     this.at = (start + length + 7) & ~7;
-    const copy = this.block.subarray(start, start + length);
-    if (length <= SHORT_BYTES) for (let i = 0; i < length; i++) copy[i] = bytes[offset + i]!;
-    else copy.set(bytes.subarray(offset, offset + length));
-    return copy;
+    return this.block.subarray(start, start + length);
   }
 }

@@ -1,6 +1,7 @@
 import { Guarantee } from '../../base/ring.js';
 import type { Configuration, MessageReceiver } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
+import { Slab } from '../../base/slab.js';
 import { Outbox } from '../../host/outbox.js';
 import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
@@ -22,8 +23,13 @@ export class BackboneEngine implements ServiceEngine {
     private readonly listener: (event: BackboneEvent) => void,
   ) {
     this.outbox = new Outbox(ring, true);
+    // The log keeps these messages in their order, so none retains a block for long.
+    const slab = new Slab();
     this.messages = [
-      (message, sender) => listener({ kind: 'message', sender, bytes: new Uint8Array(bodyOf(message)) }),
+      (message, sender) => {
+        const body = bodyOf(message);
+        listener({ kind: 'message', sender, bytes: slab.copy(body, 0, body.length) });
+      },
     ];
   }
 

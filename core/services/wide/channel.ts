@@ -1,5 +1,6 @@
 import { concat } from '../../base/bytes.js';
 import { Fifo } from '../../base/fifo.js';
+import { Slab } from '../../base/slab.js';
 import { MAX_WINDOW_FACTOR, PIECE_BYTES } from './limits.js';
 import { setU32, u32At } from './wire.js';
 
@@ -32,6 +33,7 @@ export interface ChannelOptions {
 /** Messages of any length on a ring, of which only a window is in the ring's send queue. */
 export class Channel {
   private readonly queue = new Fifo<Outgoing>();
+  private readonly slab = new Slab();
   /** The message whose pieces are being sent. */
   private current: Outgoing | undefined;
   private offset = 0;
@@ -106,7 +108,7 @@ export class Channel {
     let total = 0;
     for (const part of parts) total += part.length;
     const length = Math.min(PIECE_BYTES, total - this.offset);
-    const piece = new Uint8Array(PIECE_HEADER + length);
+    const piece = this.slab.allocate(PIECE_HEADER + length);
     setU32(piece, 0, kind);
     setU32(piece, 4, total);
     setU32(piece, 8, this.offset);

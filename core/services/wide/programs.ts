@@ -3,6 +3,7 @@ import type { Logger } from '../../base/logger.js';
 import type { MessageView } from '../../base/message-view.js';
 import { printableName } from '../../base/printable.js';
 import { Guarantee } from '../../base/ring.js';
+import { Slab } from '../../base/slab.js';
 import { RequestPostponed } from '../../host/service-engine.js';
 import { Reason } from '../../protocol/cpg.js';
 import type { CpgEngine } from '../cpg/engine.js';
@@ -32,6 +33,7 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
   delivered = 0;
   private readonly cpg: WideAccess;
   private readonly refusals: Refusals;
+  private readonly slab = new Slab();
   private topics: WideTopicListener | undefined;
   private processes = 0;
   private isStopped = false;
@@ -135,7 +137,7 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
       this.cpg.deliver(part === undefined ? message : { ...message, part });
     } else if (kind === EntryKind.TOPIC) {
       this.delivered++;
-      this.topics?.message(data.slice(), sender);
+      this.topics?.message(this.slab.copy(data, 0, data.length), sender);
     } else if (kind === EntryKind.JOIN) {
       if (nodeId !== sender) this.satellites.joined(entry);
       membership.join(membership.table.open(entry.group.slice()), nodeId, pid);
