@@ -40,10 +40,6 @@ export class Handshakes {
     private readonly log: (text: string) => void,
   ) {}
 
-  get count(): number {
-    return this.pending.size;
-  }
-
   has(socket: number): boolean {
     return this.pending.has(socket);
   }

@@ -1,12 +1,14 @@
 import type { Clock } from '../base/clock.js';
 import type { Fencing } from '../base/fencing.js';
 
-/** Quorum can be lost without a membership change, when votes or the quorum device change. */
+/** The poll opens the gate when it may, and notices a loss of quorum for a plugin that gives no `followQuorum`. */
 const QUORUM_POLL_MS = 100;
 
 export interface QuorumGateOptions {
   readonly clock: Clock;
   readonly quorum: { readonly quorate: boolean };
+  /** `context.cluster.followQuorum`. Quorum can be lost without a membership change, when votes or the quorum device change. */
+  followQuorum?(listener: () => void): void;
   /** The fence service, if it is loaded. The gate opens only when that allows work, and closes when this node is fenced. */
   fencing?(): Fencing | undefined;
   /** Whether the other nodes wait before they take over from a node that has left without an announcement. */
@@ -41,6 +43,9 @@ export class QuorumGate {
       poll.start(QUORUM_POLL_MS);
     });
     poll.start(QUORUM_POLL_MS);
+    options.followQuorum?.(() => {
+      if (!this.isClosed && !options.quorum.quorate) this.close();
+    });
   }
 
   /** Whether this node may start programs now. */

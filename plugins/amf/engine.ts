@@ -509,6 +509,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       clock,
       log,
       quorum: context.quorum,
+      followQuorum: (listener) => context.cluster?.followQuorum(listener),
       fencing: () => this.fencing,
       crashLoops: this.crashLoops,
       hostName: this.machine.name,

@@ -21,6 +21,7 @@ export interface DutyDependencies {
   readonly clock: Clock;
   readonly log: Logger;
   readonly quorum: QuorumView;
+  followQuorum(listener: () => void): void;
   fencing(): Fencing | undefined;
   readonly processes: Processes;
   readonly crashLoops: CrashLoops;

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';
+import type { QuorumEngine } from '../../../core/services/quorum/engine.js';
 import { Random } from '../../../core/sim/random.js';
 import amfPlugin, { readConfiguration } from '../../../plugins/amf/index.js';
 import { times } from '../../support/effort.js';
@@ -115,6 +116,16 @@ describe('AMF components with an agent', () => {
     ais.cluster.partition([1], [2, 3]);
     await run(30_000);
     expect(holders()).to.deep.equal([2]);
+  });
+
+  it('are stopped at once when quorum is lost without a membership change', async () => {
+    const { ais, first } = await threeNodes();
+    const actions: string[] = [];
+    first.delayMs = (action) => (actions.push(action), 1000);
+    const quorum = ais.cluster.node(1).host.service('quorum')!.engine as QuorumEngine;
+    quorum.decide({ quorate: false, members: NODES, ringId: { representative: 1, seq: 0 } });
+    await ais.cluster.run(0);
+    expect(actions).to.deep.equal(['stop']);
   });
 
   it('are stopped in a graceful shutdown, after which the others do not wait', async () => {
