@@ -109,6 +109,7 @@ export abstract class Satellites {
         moved: () => undefined,
         ordered: (entries) => entries.forEach((entry) => cpg.apply(entry)),
         groups: () => cpg.groups,
+        mayResumeAt: (parent) => cpg.mayResumeAt(parent),
         refused: (number, why) => cpg.messageRefused(number, why),
         restarted: (why) => cpg.restart(why),
       },

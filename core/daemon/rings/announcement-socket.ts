@@ -3,7 +3,7 @@ import type { Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIPv4 } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { messageOf } from '../../base/errors.js';
+import { attempt, messageOf } from '../../base/errors.js';
 import { scopeOf } from '../../config/addresses.js';
 import { ExitCode, StartError } from '../../host/errors.js';
 
@@ -56,6 +56,7 @@ export class AnnouncementSocket {
   multicast(bytes: Uint8Array): void {
     const { own, group } = this;
     if (own === undefined || group === undefined) return;
+    // An interface may vanish at any time, lack multicast, or be a member already.
     for (const name of attempt(() => this.interfaces()) ?? []) {
       attempt(() => group.addMembership(GROUPS[this.type], name));
       attempt(() => {
@@ -105,14 +106,5 @@ export class AnnouncementSocket {
       throw error;
     });
     return socket;
-  }
-}
-
-/** An interface may vanish at any time, lack multicast, or be a member already. */
-function attempt<Result>(action: () => Result): Result | undefined {
-  try {
-    return action();
-  } catch {
-    return undefined;
   }
 }

@@ -36,6 +36,8 @@ export const EntryType = {
   GIVEN_UP: 15,
   /** The number of a message that the parent refuses to multicast, and the reason. */
   REFUSED: 16,
+  /** See group-entries.ts. */
+  COHORT: 17,
   /** A message for a group. The function in the header is CPG's ring function. */
   SEND: 32,
   BEAT: 33,

@@ -142,6 +142,18 @@ export function readCompleted(body: MessageView): { readonly ringId: RingId; rea
   return { ringId, members: numbersFrom(body, 13) };
 }
 
+/**
+ * COHORT: the ring nodes that deliver the same messages of wide groups as the parent, from here on. It goes to all satellites when those
+ * nodes change, and with the group's name to a satellite that asks to join a wide group.
+ */
+export function writeCohort(body: Writer, name: Uint8Array, satellite: number, nodes: readonly number[]): void {
+  writeName(body, name).u32(satellite).u32s(nodes);
+}
+
+export function readCohort(body: MessageView): readonly number[] {
+  return numbersFrom(body, 5 + body.u8(0));
+}
+
 /** The recipients of an entry: its group (empty for all groups) and its satellite (0 for all satellites). */
 export function audienceOf(
   body: MessageView,

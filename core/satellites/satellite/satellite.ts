@@ -63,6 +63,8 @@ export interface SatelliteListener {
   ordered?(entries: readonly Entry[]): void;
   /** The names of the groups that the satellite is in. */
   groups?(): readonly Uint8Array[];
+  /** False if this parent has delivered other messages of those groups up to the satellite's position. */
+  mayResumeAt?(parent: number): boolean;
   /** A service of the parent has sent something to a program. */
   tunnelled?(entry: TunnelEntry): void;
   /** The parent has changed or is lost. */
@@ -318,6 +320,7 @@ export class Satellite implements LinkOwner {
       addresses: this.candidates(),
       open: (address, owner) =>
         new ParentLink(this.options, address, { run, link: ++this.links, wish, name, place, resumes }, owner),
+      mayResumeAt: (parent) => this.options.listener.mayResumeAt?.(parent) ?? true,
       told: ({ parents }: Welcome) => {
         if (parents.length > 0) this.others = parents;
       },

@@ -29,6 +29,8 @@ export interface SearchOptions {
   readonly clock: Clock;
   readonly addresses: readonly StreamAddress[];
   readonly open: (address: StreamAddress, owner: LinkOwner) => ParentLink;
+  /** Whether the satellite can continue at a parent that offers to resume. */
+  readonly mayResumeAt: (parent: number) => boolean;
   /** A parent has accepted the satellite. The link waits for a new owner and for `begin`. */
   readonly found: (link: ParentLink) => void;
   readonly failed: (refusals: readonly Refusal[]) => void;
@@ -60,11 +62,16 @@ export class Search implements LinkOwner {
 
   welcomed(link: ParentLink, welcome: Welcome): void {
     this.options.told(welcome);
-    if (isTaken(welcome.answer)) {
+    const isUsable = welcome.answer !== Answer.RESUMED || this.options.mayResumeAt(welcome.parent);
+    const answer = isUsable ? welcome.answer : Answer.UNKNOWN_PLACE;
+    if (isTaken(answer)) {
       this.links.delete(link);
       this.stop();
       this.options.found(link);
-    } else this.refused(link, { answer: welcome.answer, why: REASONS[welcome.answer] ?? 'it gives no reason' });
+    } else {
+      link.close();
+      this.refused(link, { answer, why: REASONS[answer] ?? 'it gives no reason' });
+    }
   }
 
   ended(link: ParentLink, why: string): void {

@@ -15,7 +15,7 @@ export interface LoggedChunk extends OrderChunk {
   readonly satellites: Uint32Array;
 }
 
-const FOR_ONE: ReadonlySet<number> = new Set([EntryType.GROUP, EntryType.LEFT, EntryType.CONFIRM]);
+const FOR_ONE: ReadonlySet<number> = new Set([EntryType.GROUP, EntryType.LEFT, EntryType.CONFIRM, EntryType.COHORT]);
 
 /** A unit that was read, and the reader's position after it. */
 export interface Reading {

@@ -1,3 +1,4 @@
+import { setU32 } from '../../base/bytes.js';
 import { CsErrorCode } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage } from '../../base/message-view.js';
@@ -131,6 +132,7 @@ export class CpgEngine implements ServiceEngine {
     membership.table.isWide = (name) => wide.isWide(name);
     return {
       membership,
+      cohortIs: (...cohort) => this.outside?.cohortIs(...cohort),
       deliver: (message) => {
         const { group, nodeId, pid, data, part } = message;
         if (this.outside?.follows(group) === true) this.outside.delivered(message);
@@ -400,12 +402,4 @@ function checkLength(message: MessageView, head: number, length: number): void {
   if (length > message.length - head) {
     throw new MalformedMessage(`it announces ${length} bytes of data, ${message.length - head} are present`);
   }
-}
-
-/** Little-endian, like everything sent to clients. */
-function setU32(bytes: Uint8Array, at: number, value: number): void {
-  bytes[at] = value;
-  bytes[at + 1] = value >>> 8;
-  bytes[at + 2] = value >>> 16;
-  bytes[at + 3] = value >>> 24;
 }

@@ -67,6 +67,8 @@ export interface OutsideNodes {
   /** Whether a node outside the ring needs the group's messages. */
   follows(group: Group): boolean;
   delivered(message: DeliveredMessage): void;
+  /** Names the ring nodes that deliver the same messages of wide groups as this one: to all, or to a node that asks to join one. */
+  cohortIs(nodes: readonly number[], name?: Uint8Array, nodeId?: number): void;
   /** CPG has completed synchronization on a new ring. */
   completed(ringId: RingId, members: readonly number[]): void;
 }

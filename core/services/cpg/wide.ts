@@ -2,7 +2,7 @@ import type { MessageView } from '../../base/message-view.js';
 import type { Guarantee } from '../../base/ring.js';
 import type { RequestPostponed } from '../../host/service-engine.js';
 import type { Membership } from './membership.js';
-import type { DeliveredMessage } from './outside.js';
+import type { DeliveredMessage, OutsideNodes } from './outside.js';
 import type { Group } from './processes.js';
 
 /** The service that orders the groups which span rings. CPG keeps their connections and member lists, and sends nothing for them. */
@@ -26,4 +26,5 @@ export interface WideGroups {
 export interface WideAccess {
   readonly membership: Membership;
   deliver(message: DeliveredMessage): void;
+  readonly cohortIs: OutsideNodes['cohortIs'];
 }

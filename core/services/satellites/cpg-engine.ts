@@ -9,13 +9,14 @@ import { EntryType, Question } from '../../satellites/link/entries.js';
 import type { Entry } from '../../satellites/link/entries.js';
 import {
   readChange,
+  readCohort,
   readCompleted,
   readGroup,
   readMessage,
   readName,
   readProcesses,
 } from '../../satellites/link/group-entries.js';
-import type { GroupProcess } from '../../satellites/link/group-entries.js';
+import type { ChangedProcess, GroupProcess } from '../../satellites/link/group-entries.js';
 import { Outgoing } from '../../satellites/satellite/outgoing.js';
 import { CpgEngine } from '../cpg/engine.js';
 import { ProcessTable } from '../cpg/processes.js';
@@ -73,6 +74,10 @@ export class SatelliteCpgEngine extends CpgEngine {
   private readonly ended = new Set<string>();
   /** Connections whose process has left its group. They stay in the group's session list until they close. */
   private readonly left = new WeakSet<Session>();
+  /** Connections that have asked to join a wide group. */
+  private readonly wide = new WeakSet<Session>();
+  /** The ring nodes that deliver the same messages of wide groups as the parent. */
+  private cohort: readonly number[] = [];
   private readonly nodeId: number;
   private readonly log: Logger;
 
@@ -88,9 +93,18 @@ export class SatelliteCpgEngine extends CpgEngine {
     return [...this.followed].map(({ name }) => name);
   }
 
+  mayResumeAt(parent: number): boolean {
+    const isWide = (session: Session): boolean => this.wide.has(session) && !this.left.has(session);
+    return this.cohort.includes(parent) || !this.membership.sessions.some(isWide);
+  }
+
   apply({ type, fn, body }: Entry): void {
     const { membership } = this;
     if (type === EntryType.CONFIRM) return this.outgoing.cameBack(body.u32(5), body.u32(9));
+    if (type === EntryType.COHORT) {
+      this.cohort = readCohort(body);
+      return membership.table.named(readName(body))?.sessions.forEach((session) => this.wide.add(session));
+    }
     if (type === EntryType.COMPLETED) {
       membership.completed = readCompleted(body);
       return membership.announceRing();
@@ -103,7 +117,8 @@ export class SatelliteCpgEngine extends CpgEngine {
         const { joined, left } = readChange(body);
         for (const { nodeId, pid } of left) if (nodeId === this.nodeId) this.leaveCame(group, pid);
         membership.change(group, joined, left);
-        return this.leaveStaleProcesses(group, joined);
+        this.leaveStaleProcesses(group, joined);
+        return this.endSkippedJoins(group, joined);
       }
       case EntryType.GROUP: {
         const processes = readGroup(body);
@@ -191,6 +206,18 @@ export class SatelliteCpgEngine extends CpgEngine {
     this.log.log('warning', text);
     this.membership.disconnect(session);
     session.client.end?.(new CsError('ERR_LIBRARY', text));
+  }
+
+  /** A parent that is admitted to the wide order after a join never delivers that join, and the program would wait forever. */
+  private endSkippedJoins(group: Group, joined: readonly ChangedProcess[]): void {
+    for (const { nodeId, pid, reason } of joined) {
+      if (nodeId !== this.nodeId || reason !== Reason.NODE_UP) continue;
+      const session = group.sessions.find((one) => one.pid === pid && one.state === 'join started');
+      if (session === undefined || !this.wide.has(session)) continue;
+      const text = `the parent has missed the join of process ${pid} to group ${group.text}; connect and join again`;
+      this.log.log('warning', text);
+      session.client.end?.(new CsError('ERR_LIBRARY', text));
+    }
   }
 
   /** Sends leaves for processes of this satellite that no longer exist, but that a node with stale state still lists. */

@@ -10,6 +10,7 @@ import { EntryType } from '../../satellites/link/entries.js';
 import {
   functionOf,
   writeChange,
+  writeCohort,
   writeCompleted,
   writeConfirm,
   writeGroup,
@@ -276,6 +277,10 @@ export class SatelliteGroups implements OutsideNodes {
     const message = { nodeId, pid, ...mark, ...(part && { part }) };
     const write = (body: Parameters<typeof writeMessage>[0]): void => writeMessage(body, group.name, message, data);
     this.tap.add(EntryType.MESSAGE, write, functionOf(message));
+  }
+
+  cohortIs(nodes: readonly number[], name: Uint8Array = new Uint8Array(0), satellite = 0): void {
+    this.tap.add(EntryType.COHORT, (body) => writeCohort(body, name, satellite, nodes));
   }
 
   completed(ringId: RingId, members: readonly number[]): void {

@@ -152,6 +152,10 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
     return this.dependencies.cpg.groups;
   }
 
+  mayResumeAt(parent: number): boolean {
+    return this.dependencies.cpg.mayResumeAt(parent);
+  }
+
   tunnelled(entry: TunnelEntry): void {
     this.dependencies.tunnel.came(entry);
   }

@@ -1,8 +1,8 @@
-import { concat } from '../../base/bytes.js';
+import { concat, setU32 } from '../../base/bytes.js';
 import { Fifo } from '../../base/fifo.js';
 import { Slab } from '../../base/slab.js';
 import { MAX_WINDOW_FACTOR, PIECE_BYTES } from './limits.js';
-import { setU32, u32At } from './wire.js';
+import { u32At } from './wire.js';
 
 /** u32 each: the message's kind, its length, and the offset of this piece. */
 const PIECE_HEADER = 12;

@@ -217,6 +217,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     this.cohorts.reset(
       new Map([...members.hellos].map(([nodeId, { position }]) => [nodeId, decodePosition(position)])),
     );
+    this.followCohort();
     const isMerge = members.hellos.size > this.stayed.length;
     if (isMerge) this.mergedAt = this.context.clock.now();
     this.backlog.reset(members.hellos, isMerge);
@@ -251,6 +252,12 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     else if (kind === Kind.ASK && u32At(bytes, 0) === this.context.nodeId) {
       this.channel.send({ kind: Kind.OFFER, parts: [Admission.encode(receiver.offer)] });
     }
+    this.followCohort();
+  }
+
+  private followCohort(): void {
+    const { nodeId } = this.context;
+    this.programs.setCohort(this.cohorts.of(nodeId)?.nodes ?? [nodeId]);
   }
 
   /** `left` is a position that members have left for another than the next. */

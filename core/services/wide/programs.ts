@@ -5,7 +5,7 @@ import { printableName } from '../../base/printable.js';
 import { Guarantee } from '../../base/ring.js';
 import { Slab } from '../../base/slab.js';
 import { RequestPostponed } from '../../host/service-engine.js';
-import { Reason } from '../../protocol/cpg.js';
+import { Reason, RingFn, nameAt } from '../../protocol/cpg.js';
 import type { CpgEngine } from '../cpg/engine.js';
 import { NO_MARK } from '../cpg/outside.js';
 import type { DeliveredMessage } from '../cpg/outside.js';
@@ -35,6 +35,7 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
   private readonly refusals: Refusals;
   private readonly slab = new Slab();
   private topics: WideTopicListener | undefined;
+  private cohort: readonly number[] = [];
   private processes = 0;
   private isStopped = false;
 
@@ -95,7 +96,15 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
   }
 
   relay(fn: number, message: MessageView, satellite: number): void {
+    if (fn === RingFn.PROCJOIN) this.cpg.cohortIs(this.cohort, nameAt(message, 16), satellite);
     this.satellites.relay(fn, message, satellite);
+  }
+
+  /** `nodes` are at this node's position. A satellite that resumed at another parent would miss or repeat messages. */
+  setCohort(nodes: readonly number[]): void {
+    if (nodes === this.cohort) return;
+    this.cohort = nodes;
+    this.cpg.cohortIs(nodes);
   }
 
   keepsOut(name: Uint8Array, nodeId: number): boolean {

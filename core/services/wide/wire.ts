@@ -1,3 +1,4 @@
+import { setU32 } from '../../base/bytes.js';
 import { MalformedMessage, MessageView } from '../../base/message-view.js';
 import { sameRing } from '../../base/ring.js';
 import type { Place } from '../../relay/place.js';
@@ -185,13 +186,6 @@ export class BatchWriter {
 export function u32At(bytes: Uint8Array, at: number): number {
   if (at + 4 > bytes.length) throw new MalformedMessage(`a field at ${at} is past the end of ${bytes.length} bytes`);
   return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
-}
-
-export function setU32(bytes: Uint8Array, at: number, value: number): void {
-  bytes[at] = value;
-  bytes[at + 1] = value >>> 8;
-  bytes[at + 2] = value >>> 16;
-  bytes[at + 3] = value >>> 24;
 }
 
 function u64At(bytes: Uint8Array, at: number): number {
