@@ -234,7 +234,7 @@ export class ClientHub implements ClientGate {
 
 /** One client of one service. */
 export class ClientSession implements Client, ClientPort {
-  /** One of its requests is held by flow control. */
+  /** One of its requests waits for room on the ring, rather than in a queue of its service. */
   waiting = false;
   /** Requests handled so far. */
   handled = 0;
@@ -350,7 +350,7 @@ export class ClientSession implements Client, ClientPort {
   }
 
   private keep(room?: RequestPostponed['room']): false {
-    this.waiting = true;
+    this.waiting = room === undefined;
     this.hub.hold(this, room);
     return false;
   }

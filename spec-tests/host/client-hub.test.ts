@@ -46,6 +46,8 @@ class EchoService implements ClientService {
   readonly handled: string[] = [];
   /** Times that it postpones the next request. */
   postpones = 0;
+  /** What a postponed request waits for, if not for the ring. */
+  queue: Room | undefined;
   readonly clients = new Set<Client>();
 
   constructor(private readonly room: Room) {}
@@ -72,7 +74,7 @@ class EchoService implements ClientService {
   }
 
   request(id: number, client: Client, request: { copy(at: number, length: number): Uint8Array; length: number }): void {
-    if (this.postpones-- > 0) throw new RequestPostponed();
+    if (this.postpones-- > 0) throw new RequestPostponed(this.queue);
     const body = request.copy(16, request.length - 16);
     this.handled.push(`${client.pid}:${id}:${Buffer.from(body).toString()}`);
     if (id !== ECHO) this.room.messages--;
@@ -219,6 +221,17 @@ describe('client hub', () => {
       expect(service.handled).to.deep.equal([`1:${id}:a`, '1:0:b']);
       expect(channel.responses.map(errorOf)).to.deep.equal([1, 1]);
     }
+  });
+
+  it('leaves a request to the queue that it waits for, after it has waited for the ring', () => {
+    const { room, service, connect } = setUp();
+    const queue = (service.queue = new Room());
+    service.postpones = 1;
+    connect(1).offer(text(SEND, 'a'));
+    room.free(9);
+    expect([room.waiters, queue.waiters]).to.deep.equal([0, 1]);
+    queue.free(1);
+    expect(service.handled).to.deep.equal([`1:${SEND}:a`]);
   });
 
   it('gives the next room to those who got nothing last time', () => {
