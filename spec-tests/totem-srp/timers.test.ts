@@ -56,6 +56,24 @@ describe('totem srp: timers in OPERATIONAL', () => {
     }
   });
 
+  it('token retransmit: none once a later message shows that the successor has received the token', () => {
+    const bench = operational();
+    const { seq } = bench.visit();
+    bench.receive(frameOf.mcast(3, bench.ringId, seq + 1, 'later'));
+    bench.take();
+    bench.clock.advance(3000);
+    expect(bench.take().filter(({ type }) => type === 'token')).to.deep.equal([]);
+  });
+
+  it('token retransmit: a late message from before the token proves nothing', () => {
+    const bench = operational();
+    bench.visit({ seq: 1 });
+    bench.receive(frameOf.mcast(1, bench.ringId, 1, 'earlier'));
+    bench.take();
+    bench.clock.advance(869);
+    expect(bench.take().filter(({ type }) => type === 'token')).to.have.length(1);
+  });
+
   it('token warning: a log line at 75 % of the token timeout', () => {
     const bench = operational();
     bench.visit();

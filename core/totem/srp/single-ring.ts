@@ -21,8 +21,6 @@ import {
   decodeHoldCancel,
   decodeJoin,
   decodeMergeDetect,
-  encodeHoldCancel,
-  HOLD_CANCEL_BYTES,
   type CommitToken,
 } from '../wire/membership.js';
 import type { ChangeCauses } from './change-causes.js';
@@ -41,15 +39,15 @@ import { RingState, type RingPhase, type SingleRingOptions } from './ring-state.
 import type { RingStatistics } from './statistics.js';
 import { ReceiveStall } from './receive-stall.js';
 import { TokenListeners } from './token-listeners.js';
-import { TokenRetransmit } from './token-retransmit.js';
+import { TokenTimers } from './token-timers.js';
 import { TokenVisit } from './token-visit.js';
 
 /**
  * Totem's single ring protocol (Corosync 3.1.7's totemsrp): a total order of messages for the members of a ring, and the formation of
  * a new ring when the membership changes. It is a pure state machine: frames and timers go in, frames and ordered messages come out.
  *
- * This class dispatches frames by type, starts and stops the timers, and moves between OPERATIONAL, GATHER (membership.ts), COMMIT
- * (commit.ts) and RECOVERY (recovery.ts, install.ts). Token handling is in token-visit.ts.
+ * This class dispatches frames by type and moves between OPERATIONAL, GATHER (membership.ts), COMMIT
+ * (commit.ts) and RECOVERY (recovery.ts, install.ts). Token handling is in token-visit.ts and token-timers.ts.
  */
 export class SingleRing implements RingPort, FrameReceiver {
   private readonly ring: RingState;
@@ -66,17 +64,8 @@ export class SingleRing implements RingPort, FrameReceiver {
   /** A commit token that waits until this node's grants to the nodes outside the new ring have expired. */
   private heldCommitToken: CommitToken | undefined;
   private commitTimer: Timer | undefined;
-  private readonly tokenTimer: Timer;
-  private readonly tokenWarningTimer: Timer;
-  private readonly retransmitTimer: Timer;
-  private readonly mergeTimer: Timer;
-  private readonly heartbeatTimer: Timer;
+  private readonly timers: TokenTimers;
   private readonly tokenListeners = new TokenListeners();
-  private readonly resend: TokenRetransmit;
-  /** This node has sent a HOLD CANCEL, and the token has not arrived yet. */
-  private cancelsHold = false;
-  /** A HOLD CANCEL was received: the token is on its way. */
-  private isTokenDue = false;
   /** The representative of a ring being recovered sends its first token once. */
   private originatedToken = false;
   /** Frames arrived that may be deliverable; checked once per batch. */
@@ -102,10 +91,10 @@ export class SingleRing implements RingPort, FrameReceiver {
     this.contact = new Contact(ring, this.leases);
     const forming = {
       abandonForming: () => this.abandonForming(),
-      gathering: () => this.stopTokenTimers(),
+      gathering: () => this.timers.stop(),
       formRing: (members: readonly number[], ringSeq: number) =>
         this.enterCommit(createCommitToken(ring, members, ringSeq)),
-      awaitCommitToken: () => this.startTokenTimer(),
+      awaitCommitToken: () => this.timers.awaitToken(),
       callToken: () => this.wantToken(),
       processEnded: (node: number) => this.contact.processEnded(node),
     };
@@ -119,23 +108,21 @@ export class SingleRing implements RingPort, FrameReceiver {
         this.contact.tokenArrived(now);
         this.membership.tokenArrived();
       },
-      tokenAccepted: () => this.tokenAccepted(),
-      ringIsIdle: () => this.startMergeTimer(),
-      ringIsBusy: () => this.mergeTimer.stop(),
+      tokenAccepted: () => this.timers.tokenAccepted(),
+      ringIsIdle: () => this.timers.ringIsIdle(),
+      ringIsBusy: () => this.timers.ringIsBusy(),
       tokenLost: () => this.tokenLost(),
       tokenPassed: () => {
         if (ring.phase === 'operational') this.tokenListeners.run();
       },
     });
     this.pause = new PauseDetector(ring);
-    this.resend = new TokenRetransmit(ring);
-    this.tokenTimer = ring.clock.timer(() => this.tokenLost());
-    this.tokenWarningTimer = ring.clock.timer(() => this.tokenIsLate());
-    this.retransmitTimer = ring.clock.timer(() => this.retransmitToken());
-    this.mergeTimer = ring.clock.timer(() => {
-      if (ring.phase === 'operational' && ring.isRepresentative) this.membership.sendMergeDetect();
+    this.timers = new TokenTimers(ring, this.visit, {
+      tokenLost: () => this.tokenLost(),
+      mergeDue: () => {
+        if (ring.phase === 'operational' && ring.isRepresentative) this.membership.sendMergeDetect();
+      },
     });
-    this.heartbeatTimer = ring.clock.timer(() => this.tokenLost());
   }
 
   get nodeId(): number {
@@ -287,12 +274,11 @@ export class SingleRing implements RingPort, FrameReceiver {
     const { ring } = this;
     ring.stopped = true;
     this.membership.stopTimers();
-    this.visit.stopTimers();
     this.pause.stop();
     this.leases?.stop();
     this.ring.witness?.close();
     this.excluded.stop();
-    this.stopTokenTimers();
+    this.timers.stop();
     ring.transport.close();
   }
 
@@ -323,17 +309,7 @@ export class SingleRing implements RingPort, FrameReceiver {
     const { ring } = this;
     if (!ring.tokenHeld || ring.phase !== 'operational' || ring.stopped) return;
     ring.tokenHeld = false;
-    this.cancelsHold = true;
-    this.cancelHold();
-  }
-
-  private cancelHold(): void {
-    const { ring } = this;
-    ring.statistics.holdCancelsSent++;
-    const cancel = { sender: ring.nodeId, target: 0, ringId: ring.ringId };
-    ring.multicastControl(HOLD_CANCEL_BYTES, (offset) =>
-      encodeHoldCancel(ring.view, offset, cancel, ring.littleEndian),
-    );
+    this.timers.callToken();
   }
 
   withdraw(): void {
@@ -544,10 +520,7 @@ export class SingleRing implements RingPort, FrameReceiver {
       return;
     }
     ring.seqUnchanged = 0;
-    if (ring.phase === 'gather' || this.isTokenDue) return;
-    this.isTokenDue = true;
-    if (ring.isRepresentative) this.visit.resend();
-    this.retransmitTimer.start(this.resend.delayMs);
+    if (ring.phase !== 'gather') this.timers.holdCancelled();
   }
 
   private handleCommitToken(offset: number, length: number, littleEndian: boolean): void {
@@ -605,8 +578,7 @@ export class SingleRing implements RingPort, FrameReceiver {
     ring.statistics.continuousGather = 0;
     ring.flow.reset();
     ring.logger.log('debug', `Entering COMMIT for ring ${ring.ringText} of ${token.members.join(' ')}.`);
-    this.startTokenTimer();
-    this.retransmitTimer.start(ring.parameters.tokenRetransmitMs);
+    this.timers.formingTokenSent();
     sendCommitToken(ring, token);
   }
 
@@ -621,16 +593,14 @@ export class SingleRing implements RingPort, FrameReceiver {
     this.leases?.ringForming(token.leases);
     this.visit.reset();
     ring.logger.log('debug', `Entering RECOVERY for ring ${ring.ringText}.`);
-    this.startTokenTimer();
-    this.retransmitTimer.start(ring.parameters.tokenRetransmitMs);
+    this.timers.formingTokenSent();
     sendCommitToken(ring, token);
   }
 
   private originateToken(): void {
     this.originatedToken = true;
     this.visit.sendInitial();
-    this.startTokenTimer();
-    this.retransmitTimer.start(this.ring.parameters.tokenRetransmitMs);
+    this.timers.formingTokenSent();
   }
 
   /**
@@ -660,57 +630,6 @@ export class SingleRing implements RingPort, FrameReceiver {
     this.excluded.hasReceiveFailure = true;
     ring.failedList.add(ring.nodeId);
     this.membership.enterGather('failed to receive');
-  }
-
-  // Timers
-
-  private tokenAccepted(): void {
-    const { ring } = this;
-    this.cancelsHold = this.isTokenDue = false;
-    this.startTokenTimer();
-    this.retransmitTimer.start(this.resend.accepted());
-    const { heartbeatFailuresAllowed, tokenRetransmitMs, maxNetworkDelayMs, tokenMs } = ring.parameters;
-    if (heartbeatFailuresAllowed === 0) return;
-    const heartbeatMs = heartbeatFailuresAllowed * tokenRetransmitMs + maxNetworkDelayMs;
-    const kept = ring.tokenHeld && ring.isRepresentative;
-    if (heartbeatMs < tokenMs && !kept) this.heartbeatTimer.start(heartbeatMs);
-    else this.heartbeatTimer.stop();
-  }
-
-  private startTokenTimer(): void {
-    const { tokenMs, tokenWarningPercent } = this.ring.parameters;
-    this.tokenTimer.start(tokenMs);
-    if (tokenWarningPercent > 0) this.tokenWarningTimer.start(tokenMs * (tokenWarningPercent / 100));
-  }
-
-  /** While the token is held, a MERGE may follow it at once: the members are awake then. */
-  private startMergeTimer(): void {
-    const { parameters, tokenHeld, holdMs } = this.ring;
-    const { mergeMs } = parameters;
-    if (!this.mergeTimer.running) this.mergeTimer.start(mergeMs, Math.min(mergeMs, tokenHeld ? holdMs : 0));
-  }
-
-  private stopTokenTimers(): void {
-    this.tokenTimer.stop();
-    this.tokenWarningTimer.stop();
-    this.retransmitTimer.stop();
-    this.mergeTimer.stop();
-    this.heartbeatTimer.stop();
-    this.visit.stopTimers();
-  }
-
-  private tokenIsLate(): void {
-    const { ring } = this;
-    if (ring.phase !== 'operational') return;
-    const late = Math.round(ring.clock.now() - ring.statistics.lastTokenAt);
-    ring.logger.log('notice', `Token has not been received in ${late} ms`);
-  }
-
-  private retransmitToken(): void {
-    if (this.ring.phase === 'gather') return;
-    if (this.cancelsHold) this.cancelHold();
-    this.visit.resend();
-    this.retransmitTimer.start(this.resend.again());
   }
 
   private tokenLost(): void {

@@ -41,7 +41,7 @@ export class TokenRetransmit {
     return ring.tokenHeld ? ring.parameters.tokenRetransmitMs : this.delayMs;
   }
 
-  /** The token was retransmitted. Returns the time until the next retransmission. */
+  /** The token is overdue. Returns the time until the next retransmission. */
   again(): number {
     this.resentAt = this.ring.clock.now();
     this.repeats++;

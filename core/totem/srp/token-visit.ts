@@ -40,6 +40,8 @@ const WORKLOAD_SAMPLES = 16;
 export class TokenVisit {
   private readonly token = new OrfToken();
   private myTokenSeq = 0;
+  /** The `seq` of the stored token. */
+  private passedSeq = 0;
   private readonly holdTimer: Timer;
   private readonly retransmission: Retransmission;
   private readonly newMessages: NewMessages;
@@ -148,6 +150,12 @@ export class TokenVisit {
     this.recovery.markInitialToken(token);
     ring.statistics.tokensOriginated++;
     this.pass(true);
+  }
+
+  /** A member has numbered a message after this node's last visit, so the successor has received the token. */
+  get hasMovedOn(): boolean {
+    const { phase, order } = this.ring;
+    return phase === 'operational' && before(this.passedSeq, order.highSeq);
   }
 
   /** Retransmits the stored token (an ORF or a commit token). */
@@ -263,6 +271,7 @@ export class TokenVisit {
     const { ring, token } = this;
     token.sender = ring.nodeId;
     token.target = 0;
+    this.passedSeq = token.seq;
     ring.storedTokenBytes = token.write(ring.view, ring.frames.offsetOf(ring.storedToken), ring.littleEndian);
     if (forward) {
       ring.statistics.tokensSent++;
