@@ -16,6 +16,7 @@ interface Options {
   readonly nodes: number;
   readonly size: readonly number[];
   readonly seconds: number;
+  readonly warmUp: number;
   readonly runs: number;
   readonly transport: Transport;
   readonly segmentation: 'on' | 'off' | 'both';
@@ -35,6 +36,7 @@ const command = new Command('ring')
   .option('--nodes <n>', 'nodes on the ring', wholeNumber(2, 32), 3)
   .option('--size <bytes,...>', 'message sizes, headers included', (text) => text.split(',').map(size), [64, 1000])
   .option('--seconds <s>', 'how long a run loads the ring', wholeNumber(1, 3600), 5)
+  .option('--warm-up <s>', "seconds of load before Chorale's measurement", wholeNumber(0, 3600), 0)
   .option('--runs <n>', 'runs of each kind', wholeNumber(1, 1000), 5)
   .addOption(
     new Option('--transport <name>')
@@ -54,10 +56,10 @@ const command = new Command('ring')
 type Turn = readonly [system: string, run: (size: number) => Promise<Run['measured']>];
 
 function turnsOf(options: Options, hosts: Hosts): Turn[] {
-  const { nodes, transport, seconds } = options;
+  const { nodes, transport, seconds, warmUp } = options;
   const nodeFlags = options.nodeFlags.split(' ').filter((flag) => flag !== '');
   const chorale = (segmentation: boolean, program?: string): Turn[1] => {
-    return (bytes) => runChorale(hosts, { nodes, transport, seconds, segmentation, nodeFlags, program }, bytes);
+    return (bytes) => runChorale(hosts, { nodes, transport, seconds, warmUp, segmentation, nodeFlags, program }, bytes);
   };
   const segmentation = options.segmentation !== 'off';
   const turns: Turn[] = [['chorale', chorale(segmentation)]];

@@ -26,6 +26,8 @@ export interface ChoraleOptions {
   readonly transport: Transport;
   readonly segmentation: boolean;
   readonly seconds: number;
+  /** Seconds of load before the measurement, in which V8 compiles the nodes' code. */
+  readonly warmUp?: number;
   /** Node's own options for the nodes, such as --cpu-prof. */
   readonly nodeFlags: readonly string[];
   /** A compiled chorale-node.js of another build; missing: this build's. */
@@ -134,7 +136,7 @@ export async function runChorale(hosts: Hosts, options: ChoraleOptions, size: nu
       processes.push(new ChoraleProcess(hosts, host, settings, options));
     }
     for (const one of processes) await one.onRingOf(nodes);
-    return await measure(hosts, processes, options.seconds, size);
+    return await measure(hosts, processes, options, size);
   } finally {
     await Promise.all(processes.map((one) => one.end()));
     rmSync(directory, { recursive: true, force: true });
@@ -144,27 +146,31 @@ export async function runChorale(hosts: Hosts, options: ChoraleOptions, size: nu
 async function measure(
   hosts: Hosts,
   processes: readonly ChoraleProcess[],
-  seconds: number,
+  { seconds, warmUp = 0 }: ChoraleOptions,
   size: number,
 ): Promise<Measured> {
-  using watch = new UsageWatch(processes.map((one) => one.pid));
-  const before = await Promise.all(processes.map((one) => one.report()));
+  const reports = (): Promise<NodeReport[]> => Promise.all(processes.map((one) => one.report()));
+  const formed = await reports();
   if (size > 0) for (const one of processes) one.tell({ load: { size } });
+  await delay(warmUp * 1000);
+  using watch = new UsageWatch(processes.map((one) => one.pid));
+  const before = warmUp > 0 ? await reports() : formed;
   await delay(seconds * 1000);
-  const during = await Promise.all(processes.map((one) => one.report()));
+  const during = await reports();
+  const usage = watch.stop();
   for (const one of processes) one.tell({ stop: true });
   const after = await drained(processes);
-  const usage = watch.stop();
 
-  if (after.some((report, i) => report.memberships !== before[i]!.memberships)) {
+  if (after.some((report, i) => report.memberships !== formed[i]!.memberships)) {
     throw new Error('the ring changed during the run: the machine is too busy to measure on');
   }
   const rotations = during.map((now, i) => (1000 * (now.at - before[i]!.at)) / (now.tokens - before[i]!.tokens));
-  const messagesPerSecond = Math.min(...after.map(({ load }) => load.messagesPerSecond));
-  const deliveries = after.reduce((sum, { load }) => sum + load.messages, 0);
+  const delivered = during.map((now, i) => now.load.messages - before[i]!.load.messages);
+  const messagesPerSecond = Math.min(...delivered.map((count, i) => (1000 * count) / (during[i]!.at - before[i]!.at)));
+  const deliveries = delivered.reduce((sum, count) => sum + count);
   return {
     messagesPerSecond,
-    megabytesPerSecond: Math.min(...after.map(({ load }) => load.megabytesPerSecond)),
+    megabytesPerSecond: (messagesPerSecond * size) / 1e6,
     rotationMicroseconds: rotations.reduce((sum, one) => sum + one) / rotations.length,
     cpuMicrosecondsPerDelivery: deliveries > 0 ? (1e6 * usage.cpuSeconds) / deliveries : 0,
     processors: usage.processors,

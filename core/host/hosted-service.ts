@@ -146,7 +146,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   deliver(fn: number, message: MessageView, sender: number): void {
     if (this.state !== 'running') return;
     try {
-      if (this.synchronizing) this.watched(`message handler ${fn}`, () => this.handle(fn, message, sender));
+      if (this.synchronizing) this.handleWatched(fn, message, sender);
       else this.handle(fn, message, sender);
     } catch (error) {
       if (isMalformed(error)) throw error;
@@ -279,6 +279,11 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   private handle(fn: number, message: MessageView, sender: number): void {
     this.messages[fn]!.call(this.engine, message, sender);
+  }
+
+  /** Apart from `deliver`, which would allocate the closure's context for every message. */
+  private handleWatched(fn: number, message: MessageView, sender: number): void {
+    this.watched(`message handler ${fn}`, () => this.handle(fn, message, sender));
   }
 
   private watched(what: string, work: () => void): void {

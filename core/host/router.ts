@@ -109,6 +109,7 @@ export class Router {
     });
   }
 
+  /** Contains no closure, because V8 would allocate its context for every message. */
   private receive(message: MessageView, sender: number): void {
     if (message.length < REQUEST_HEADER) {
       this.badHeader(sender, `${message.length} bytes are too short for a message header`);
@@ -127,24 +128,29 @@ export class Router {
       return;
     }
     const fn = id & 0xffff;
-    if (fn >= target.functions) {
-      this.counters.unknownFunction++;
-      this.warn(`fn ${service} ${sender}`, () => {
-        const has = `${target.name} of this node has functions 0 to ${target.functions - 1}`;
-        return `node ${sender} sent message ${fn} of service ${target.name}: ignored (${has}; is that node newer?)`;
-      });
-      return;
-    }
+    if (fn >= target.functions) return this.unknownFunction(target, fn, sender);
     target.counters.rx[fn]!++;
     try {
       target.deliver(fn, message, sender);
     } catch (error) {
       rethrowViolation(error);
-      this.counters.malformed++;
-      this.warn(`malformed ${id} ${sender}`, () => {
-        return `node ${sender} sent a malformed message ${fn} of service ${target.name}, dropped: ${(error as Error).message}`;
-      });
+      this.malformed(target, fn, sender, error as Error);
     }
+  }
+
+  private unknownFunction({ id, name, functions }: MessageTarget, fn: number, sender: number): void {
+    this.counters.unknownFunction++;
+    this.warn(`fn ${id} ${sender}`, () => {
+      const has = `${name} of this node has functions 0 to ${functions - 1}`;
+      return `node ${sender} sent message ${fn} of service ${name}: ignored (${has}; is that node newer?)`;
+    });
+  }
+
+  private malformed({ id, name }: MessageTarget, fn: number, sender: number, error: Error): void {
+    this.counters.malformed++;
+    this.warn(`malformed ${id} ${fn} ${sender}`, () => {
+      return `node ${sender} sent a malformed message ${fn} of service ${name}, dropped: ${error.message}`;
+    });
   }
 
   private warn(key: string, text: () => string): void {

@@ -8,6 +8,8 @@ export interface AssemblyBuffer {
 }
 
 const FIRST_BYTES = 16 * 1024;
+/** Up to this length, a loop is faster than allocating a view to copy from. */
+const SHORT_BYTES = 64;
 /** Idle buffers kept for the next fragmented message; more are left to the garbage collector. */
 const IDLE_BUFFERS = 4;
 
@@ -56,7 +58,9 @@ export class Assembly {
       buffer.bytes.set(this.held.bytes.subarray(0, this.length));
       this.held = buffer;
     }
-    buffer.bytes.set(bytes.subarray(offset, offset + length), this.length);
+    const { bytes: to } = buffer;
+    if (length > SHORT_BYTES) to.set(bytes.subarray(offset, offset + length), this.length);
+    else for (let from = offset, at = this.length; at < total; ) to[at++] = bytes[from++]!;
     this.length = total;
   }
 

@@ -53,6 +53,29 @@ export class GroupTable {
     sender: number,
     littleEndian: boolean,
   ): void {
+    // Nearly every message names only the first group, which is that of the services.
+    const group = this.groups[0];
+    const body = 4 + (group?.name.length ?? 0);
+    if (
+      group !== undefined &&
+      body <= length &&
+      data.getUint16(offset, littleEndian) === 1 &&
+      data.getUint16(offset + 2, littleEndian) === body - 4 &&
+      sameBytes(group.name, bytes, offset + 4)
+    ) {
+      this.message.set(bytes, data, offset + body, length - body, littleEndian);
+      this.deliver(group, sender);
+    } else this.dispatchToAny(bytes, data, offset, length, sender, littleEndian);
+  }
+
+  private dispatchToAny(
+    bytes: Uint8Array,
+    data: DataView,
+    offset: number,
+    length: number,
+    sender: number,
+    littleEndian: boolean,
+  ): void {
     const names = length < 2 ? 0 : data.getUint16(offset, littleEndian);
     let body = 2 + 2 * names;
     if (length < 2 || body > length) return this.malformed(sender, 'its group prefix is truncated');
