@@ -38,7 +38,7 @@ export { mayLive, speaksFor } from './authority.js';
 export type { Activation, EngineIdentity, OrderedContext, ReplyTo };
 
 /** Returned by a handler that will answer later with `reply` or `refuse`. */
-export const LATER = Symbol('later');
+export const LATER = Symbol.for('chorale.later');
 
 type OrderedHandler = (request: Uint8Array, context: OrderedContext) => void;
 

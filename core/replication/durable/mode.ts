@@ -11,7 +11,7 @@ import { EntryKind } from './wire.js';
 import type { EpochStart } from './wire.js';
 
 /** The key of an engine's `DurableMode`. A symbol cannot collide with a member of a subclass. */
-export const DURABLE = Symbol('durable');
+export const DURABLE = Symbol.for('chorale.durable');
 
 /** A `ReplicatedEngine` as its durable mode sees it. */
 export interface EnginePort<S> extends Pick<
