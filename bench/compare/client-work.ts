@@ -62,7 +62,9 @@ export class ClientWorker implements Worker {
   /** Runs cpg-bench on a node. Rejects if it did not receive exactly what it sent. */
   private async run(node: DaemonProcess, mode: 'flood' | 'ping', size: number, amount: number): Promise<Printed> {
     const timeout = TIMEOUT_MS + (mode === 'flood' ? amount * 1000 : 0);
-    const output = await node.execUntil({ timeout }, this.program, mode, `${size}`, `${amount}`).catch(reasonOf);
+    const output = await node
+      .execUntil({ timeout }, this.program, mode, `${size}`, `${amount}`)
+      .catch((error: Error) => reasonOf(error, node));
     return JSON.parse(output) as Printed;
   }
 
@@ -140,8 +142,10 @@ function latencies(printed: Printed): Values {
   };
 }
 
-/** Reports why cpg-bench failed: its own error count, or how it exited. */
-function reasonOf(error: Error & { stdout?: string; stderr?: string; killed?: boolean }): never {
+/** Reports why cpg-bench failed: its own error count, or how it exited, and what its daemon logged last. */
+function reasonOf(error: Error & { stdout?: string; stderr?: string; killed?: boolean }, node: DaemonProcess): never {
   const said = `${error.stdout ?? ''} ${error.stderr ?? ''}`.trim();
-  throw new Error(`cpg-bench ${error.killed === true ? 'timed out' : 'failed'}: ${said || error.message}`);
+  throw new Error(
+    `cpg-bench ${error.killed === true ? 'timed out' : 'failed'}: ${said || error.message}\n${node.tail}`,
+  );
 }

@@ -106,7 +106,8 @@ export class DaemonProcess {
     }
   }
 
-  private get tail(): string {
+  /** The last lines of its log. */
+  get tail(): string {
     return this.log.split('\n').slice(-8).join('\n');
   }
 

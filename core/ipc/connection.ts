@@ -1,5 +1,6 @@
 import { REQUEST_HEADER_BYTES } from '../protocol/client-message.js';
 import type { ChannelLoad, ClientChannel, ClientPort, Credentials } from '../host/client-hub.js';
+import { BacklogThrottle } from './backlog-throttle.js';
 import { BAD_MESSAGE, NO_MESSAGE } from './carrier.js';
 import type { Carrier } from './carrier.js';
 import { FlowControl } from '../protocol/libqb/layout.js';
@@ -14,6 +15,8 @@ export interface ConnectionHost {
   /** A request of any connection is being handled. */
   handling: boolean;
   readonly budget: QueueBudget;
+  /** The most that may be queued for one client. */
+  readonly queueBytes: number;
   /** Requests handled per client and round. */
   readonly requestsAtOnce: number;
   /** The connection has queued messages: schedule a `flush`. */
@@ -62,6 +65,7 @@ export class Connection implements ClientChannel {
   /** The client is being disconnected: nothing is read or written any more. */
   private cut = false;
   private flowControl: number = FlowControl.OPEN;
+  private readonly throttle: BacklogThrottle;
   private lagging = false;
   private readonly counts = { requests: 0, responses: 0, events: 0, sendRetries: 0, flowControl: 0 };
 
@@ -74,6 +78,7 @@ export class Connection implements ClientChannel {
   ) {
     this.responses = new MessageQueue(host.budget);
     this.events = new MessageQueue(host.budget);
+    this.throttle = new BacklogThrottle(host.queueBytes);
     const { counts, responses, events } = this;
     this.load = {
       get queued() {
@@ -197,11 +202,9 @@ export class Connection implements ClientChannel {
     if (this.ready) this.host.due(this);
   }
 
-  /**
-   * A client with a large backlog must stop multicasting, or it would eventually be disconnected. Requests that it has already sent
-   * are still handled: it may be waiting for a response before it reads events.
-   */
-  set behind(value: boolean) {
+  /** Requests that a throttled client has already sent are still handled: it may be waiting for a response before it reads events. */
+  private applyThrottle(): void {
+    const value = this.throttle.isClosed;
     if (value === this.lagging) return;
     if (value) this.counts.flowControl++;
     this.lagging = value;
@@ -218,6 +221,7 @@ export class Connection implements ClientChannel {
     const { carrier, counts } = this;
     if (!this.open || this.cut || carrier === undefined) return true;
     const one: Uint8Array[] = [];
+    const before = this.queuedBytes;
     for (const queue of [this.responses, this.events]) {
       while (queue.length > 0) {
         one[0] = queue.first;
@@ -232,6 +236,8 @@ export class Connection implements ClientChannel {
       this.host.drop(this, carrier.fault);
       return true;
     }
+    this.throttle.flushed(this.queuedBytes, this.queuedBytes < before, performance.now());
+    this.applyThrottle();
     return this.queuedBytes === 0;
   }
 
@@ -265,6 +271,8 @@ export class Connection implements ClientChannel {
       return false;
     }
     this.counts.requests++;
+    this.throttle.requested(length);
+    this.applyThrottle();
     this.offer(length);
     return true;
   }
@@ -290,6 +298,7 @@ export class Connection implements ClientChannel {
   private queue(queue: MessageQueue, parts: readonly Uint8Array[]): void {
     if (!this.open) return;
     queue.push(parts);
+    this.throttle.queued(this.queuedBytes);
     this.host.queued(this);
   }
 }

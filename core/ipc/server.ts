@@ -53,9 +53,6 @@ export const NAME_IN_USE =
 
 const QUEUE_BYTES = 64 * 1024 * 1024;
 const ALL_QUEUES_BYTES = 256 * 1024 * 1024;
-/** Fractions of a client's queue limit at which flow control is enabled and disabled again. */
-const BEHIND = 0.25;
-const CAUGHT_UP = 0.125;
 const BACKLOG = 128;
 /** Anyone may open a socket file: the daemon checks credentials itself. */
 const PATH_MODE = 0o777;
@@ -190,11 +187,14 @@ export class LibqbServer implements ConnectionHost {
     return this.rate.budget;
   }
 
+  get queueBytes(): number {
+    return this.options.queueBytes ?? QUEUE_BYTES;
+  }
+
   queued(connection: Connection): void {
-    const { queueBytes = QUEUE_BYTES, allQueuesBytes = ALL_QUEUES_BYTES } = this.options;
+    const { allQueuesBytes = ALL_QUEUES_BYTES } = this.options;
     if (connection.queuedBytes === 0) return;
-    if (connection.queuedBytes > queueBytes * BEHIND) connection.behind = true;
-    if (connection.queuedBytes > queueBytes) {
+    if (connection.queuedBytes > this.queueBytes) {
       this.drop(connection, `it does not read its messages: ${connection.queuedBytes} bytes are queued`);
       return;
     }
@@ -328,10 +328,8 @@ export class LibqbServer implements ConnectionHost {
   private readonly flushWaiting = (): void => {
     this.retry = undefined;
     const before = this.budget.bytes;
-    const { queueBytes = QUEUE_BYTES } = this.options;
     for (const connection of this.waiting) {
       if (!connection.open || connection.flush()) this.waiting.delete(connection);
-      if (connection.queuedBytes < queueBytes * CAUGHT_UP) connection.behind = false;
     }
     if (this.waiting.size === 0 || this.closed) return;
     this.retryMs = this.budget.bytes < before ? RETRY_MS : Math.min(2 * this.retryMs, MAX_RETRY_MS);

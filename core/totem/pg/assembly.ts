@@ -60,7 +60,7 @@ export class Assembly {
     }
     const { bytes: to } = buffer;
     if (length > SHORT_BYTES) to.set(bytes.subarray(offset, offset + length), this.length);
-    else for (let from = offset, at = this.length; at < total; ) to[at++] = bytes[from++]!;
+    else for (let from = offset, at = this.length; at < total;) to[at++] = bytes[from++]!;
     this.length = total;
   }
 

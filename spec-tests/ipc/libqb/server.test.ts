@@ -124,21 +124,47 @@ describe("libqb's server", function () {
     await reader.response();
   });
 
-  it('tells a client for which much waits not to multicast, and handles what it asks all the same', async () => {
-    fixture.server.close();
-    fixture = new Fixture({ queueBytes: 4 * 1024 * 1024 });
-    const client = await connect();
-    const other = await connect();
-    client.send(Request.EVENTS, u32s(3000, 1000));
-    await client.response();
-    expect(client.requests.flowControl).to.equal(2);
-    expect(fixture.server.status[0]).to.include({ flowControl: 2, flowControlCount: 1 });
-    expect(other.requests.flowControl).to.equal(0);
-    client.send(Request.ECHO, u32s(5));
-    expect(u32(await client.response(), 24)).to.equal(5);
-    for (let i = 0; i < 3000; i++) expect(u32(await client.event(), 24)).to.equal(i);
-    await client.until('the word', () => client.requests.flowControl === 0);
-    expect(fixture.server.status[0]).to.include({ flowControl: 0, flowControlCount: 1 });
+  describe('with a client that has a large backlog', () => {
+    let client: RawClient;
+
+    /** Sends more than its allowance of 8 KiB. */
+    async function sendMuch(bytes: number): Promise<void> {
+      client.send(Request.ECHO, new Uint8Array(bytes));
+      await client.response();
+      expect(client.requests.flowControl).to.equal(2);
+    }
+
+    beforeEach(async () => {
+      fixture.server.close();
+      fixture = new Fixture({ queueBytes: 4 * 1024 * 1024 });
+      client = await connect();
+      client.send(Request.EVENTS, u32s(3000, 1000));
+      await client.response();
+    });
+
+    it('lets it go on if it sends little', async () => {
+      client.send(Request.ECHO, u32s(5));
+      await client.response();
+      expect(fixture.server.status[0]).to.include({ flowControl: 0, flowControlCount: 0 });
+    });
+
+    it('stops its multicasts until it has caught up if it sends much, and still handles its requests', async () => {
+      const other = await connect();
+      await sendMuch(500_000);
+      expect(fixture.server.status[0]).to.include({ flowControl: 2, flowControlCount: 1 });
+      expect(other.requests.flowControl).to.equal(0);
+      client.send(Request.ECHO, u32s(5));
+      expect(u32(await client.response(), 24)).to.equal(5);
+      for (let i = 0; i < 3000; i++) expect(u32(await client.event(), 24)).to.equal(i);
+      await client.until('the word', () => client.requests.flowControl === 0, 3000);
+      expect(fixture.server.status[0]).to.include({ flowControl: 0, flowControlCount: 1 });
+    });
+
+    it('lets it send again if it retries without reading', async () => {
+      await sendMuch(30_000);
+      await client.until('the word', () => client.requests.flowControl === 0);
+      expect(fixture.server.status[0]!.queued).to.be.above(1000);
+    });
   });
 
   it('cuts off the client with most waiting when all together have too much', async () => {
