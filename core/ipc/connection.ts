@@ -148,9 +148,9 @@ export class Connection implements ClientChannel {
     return this.open && !this.blocked && this.carrier?.more === true;
   }
 
-  /** Requests that wait in shared memory. */
+  /** Requests that wait in shared memory. One that waits for the ring counts as any number: a few long ones fill that memory. */
   get unread(): number {
-    return this.carrier?.unread ?? 0;
+    return this.held >= 0 ? Infinity : (this.carrier?.unread ?? 0);
   }
 
   private get blocked(): boolean {

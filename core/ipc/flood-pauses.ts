@@ -4,7 +4,7 @@ import type { Cpus } from '../platform/cpus.js';
 const PAUSE_MS = 0.2;
 /** Requests during one pause that mark a client as flooding. One that waits for its replies sends at most one. */
 const FLOOD_REQUESTS = 2;
-/** With this many unread requests, no pause is needed. */
+/** A client with this many unread requests floods, and no pause is needed yet. */
 const ENOUGH_REQUESTS = 48;
 /** Consecutive pauses that may yield no flood, since the sender does not get a CPU in each. */
 const MAX_UNPRODUCTIVE_PAUSES = 16;
@@ -27,9 +27,12 @@ export class FloodPauses {
 
   /** Call before reading requests. */
   pauseIfWorthIt(): void {
-    if (this.pausesLeft === 0 && this.toSkip-- > 0) return;
     const before = this.waiting();
-    if (before >= ENOUGH_REQUESTS) return;
+    if (before >= ENOUGH_REQUESTS) {
+      this.pausesLeft = MAX_UNPRODUCTIVE_PAUSES;
+      return;
+    }
+    if (this.pausesLeft === 0 && this.toSkip-- > 0) return;
     const isFlood = this.cpus.areAllBusy() && this.pauseAndCount(before) >= FLOOD_REQUESTS;
     this.pausesLeft = isFlood ? MAX_UNPRODUCTIVE_PAUSES : Math.max(0, this.pausesLeft - 1);
     this.toSkip = TRIAL_INTERVAL;

@@ -48,6 +48,14 @@ describe('pauses of a daemon with real-time priority (docs/internals/performance
     expect(new Machine(2).pausesIn(10_000)).to.be.above(9000);
   });
 
+  it('begin at once when a client that was ahead of the ring has nothing more to read', () => {
+    const machine = new Machine(0);
+    machine.unread = Infinity;
+    expect(machine.pausesIn(1)).to.equal(0);
+    machine.unread = 0;
+    expect(machine.pausesIn(100)).to.equal(16);
+  });
+
   it('are not made while a processor is free', () => {
     const machine = new Machine(100);
     machine.isBusy = false;
