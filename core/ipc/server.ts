@@ -13,6 +13,7 @@ import type { AuthorizationRules } from './authorization.js';
 import { Wakeups } from '../protocol/libqb/wakeups.js';
 import type { Carrier, CarrierOptions, Scratch } from './carrier.js';
 import { removeDeadSocket } from '../platform/dead-socket.js';
+import { Backlogs } from './backlogs.js';
 import { Connection } from './connection.js';
 import type { ConnectionHost, ConnectionStatus } from './connection.js';
 import { makeDirectory, removeDirectory, removeLeftovers } from './directories.js';
@@ -39,7 +40,7 @@ export interface LibqbServerOptions {
   readonly isReady: (service: string) => boolean;
   /** Fill level of the ring's send queue, in percent. */
   readonly queueUsed: () => number;
-  /** Given if the daemon has a higher scheduling priority than its clients: see FloodPauses. */
+  /** Given if the daemon has a higher scheduling priority than its clients: see FloodPauses and Backlogs. */
   readonly cpus?: Cpus;
   readonly type?: 'native' | 'shm' | 'socket';
   /** Limits for queued bytes, per client and in total. Exceeding one disconnects a client. */
@@ -64,9 +65,8 @@ const MAX_LAST_ROUNDS = 2000;
 const SPARE_DESCRIPTORS = 32;
 /** Clients are refused when less than this fraction of memory is free, since the OOM killer might pick the daemon. */
 const SPARE_MEMORY = 1 / 50;
-/** Polling interval for a full client buffer or send queue, and its maximum for clients that do not read. */
+/** Polling interval for a full send queue. */
 const RETRY_MS = 1;
-const MAX_RETRY_MS = 16;
 
 type Request = HandshakeResult & { readonly kind: 'request' };
 
@@ -115,12 +115,10 @@ export class LibqbServer implements ConnectionHost {
   /** By each of a connection's sockets. */
   private readonly bySocket = new Map<number, Entry>();
   private readonly connections = new Map<Connection, Entry>();
-  private readonly waiting = new Set<Connection>();
+  private readonly backlogs: Backlogs<Connection>;
   private readonly ready = new Set<Connection>();
-  readonly recent: RecentClients;
+  private readonly recent: RecentClients;
   private roundIsDue = false;
-  private retry: NodeJS.Timeout | undefined;
-  private retryMs = RETRY_MS;
   private recheck: NodeJS.Timeout | undefined;
   private readonly descriptorLimit = descriptorLimit();
   private closed = false;
@@ -130,6 +128,7 @@ export class LibqbServer implements ConnectionHost {
     this.scratch = { bytes, data: new DataView(bytes.buffer) };
     this.poller = new this.native.IpcPoller((count) => this.wake(count));
     this.wakeups = new Wakeups(this.poller);
+    this.backlogs = new Backlogs(this.wakeups.flush, options.cpus);
     this.recent = new RecentClients(
       {
         serve: (connection) => this.serve(connection),
@@ -178,9 +177,16 @@ export class LibqbServer implements ConnectionHost {
     for (const { service } of [...this.listening.values()]) this.withdraw(service);
     this.handshakes.close();
     this.turns.close();
-    clearTimeout(this.retry);
+    this.backlogs.close();
     clearTimeout(this.recheck);
     this.poller.close();
+  }
+
+  /** Call before frames are handled, one of which may be the token. */
+  serveEarly(): void {
+    this.backlogs.pauseForReaders();
+    this.recent.pauseForFlood();
+    this.recent.serve();
   }
 
   get requestsAtOnce(): number {
@@ -198,13 +204,12 @@ export class LibqbServer implements ConnectionHost {
       this.drop(connection, `it does not read its messages: ${connection.queuedBytes} bytes are queued`);
       return;
     }
-    this.waiting.add(connection);
+    this.backlogs.add(connection);
     if (this.budget.bytes > allQueuesBytes) {
-      const longest = [...this.waiting].reduce((a, b) => (b.queuedBytes > a.queuedBytes ? b : a));
+      const { longest } = this.backlogs;
       const all = `${this.budget.bytes} bytes are queued for all clients`;
       this.drop(longest, `it does not read its messages: ${longest.queuedBytes} bytes are queued, and ${all}`);
     }
-    this.retry ??= setTimeout(this.flushWaiting, RETRY_MS);
   }
 
   drop(connection: Connection, why: string): void {
@@ -325,17 +330,6 @@ export class LibqbServer implements ConnectionHost {
     this.updateLevel();
   };
 
-  private readonly flushWaiting = (): void => {
-    this.retry = undefined;
-    const before = this.budget.bytes;
-    for (const connection of this.waiting) {
-      if (!connection.open || connection.flush()) this.waiting.delete(connection);
-    }
-    if (this.waiting.size === 0 || this.closed) return;
-    this.retryMs = this.budget.bytes < before ? RETRY_MS : Math.min(2 * this.retryMs, MAX_RETRY_MS);
-    this.retry = setTimeout(this.flushWaiting, this.retryMs);
-  };
-
   private updateLevel(): void {
     if (this.closed) return;
     if (this.rate.used(this.options.queueUsed())) this.applyFlowControl();
@@ -450,7 +444,7 @@ export class LibqbServer implements ConnectionHost {
     if (entry === undefined) return;
     this.turns.remove(connection.socket);
     this.connections.delete(connection);
-    this.waiting.delete(connection);
+    this.backlogs.delete(connection);
     this.ready.delete(connection);
     this.recent.forget(connection);
     this.counters.closed++;

@@ -27,10 +27,7 @@ export const ipcPart = definePart('ipc', (daemon): Part & { readonly serveEarly:
   const { socketPath: path } = daemon.get(dependencies.options);
   let server: LibqbServer | undefined;
   return {
-    serveEarly: () => {
-      server?.recent.pauseForFlood();
-      server?.recent.serve();
-    },
+    serveEarly: () => server?.serveEarly(),
     start: () => {
       const { node, map, config } = daemon;
       server = openLibqbServer({ node, map, config, log: daemon.loggerOf('IPC'), path });
