@@ -239,7 +239,7 @@ describe("libqb's server", function () {
     client.send(Request.MULTICAST, u32s(1));
     await client.until('the first multicast', () => cpg.multicasts.length === 1);
     client.send(Request.MULTICAST, u32s(2));
-    server.recent.serve();
+    server.serveEarly();
     expect(cpg.multicasts).to.deep.equal([1, 2]);
     client.send(Request.MULTICAST, u32s(3));
     await client.until('the third multicast', () => cpg.multicasts.length === 3);
