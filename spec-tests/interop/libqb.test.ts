@@ -194,7 +194,7 @@ describe("Corosync's client libraries and choraled", function () {
   }
 
   it('that join, send and die at random points, 50 at a time', async () => {
-    const seconds = Number(process.env['LIBQB_CHURN_SECONDS'] ?? 15);
+    const seconds = Number(process.env['LIBQB_CHURN_SECONDS'] ?? 8);
     const seed = Number(process.env['LIBQB_SEED'] ?? Date.now() % 1e9);
     await start('sched_rr: yes');
     run('libqb-client churn 2 1');

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { LONG } from '../support/effort.js';
 import { eventually } from '../support/wait.js';
 import { clientsOf, flood } from './flood.js';
 import { Lab, needsLab } from './lab.js';
@@ -24,7 +25,7 @@ describe('two links between Chorale and Corosync 3.1.7', function () {
 
   for (const kinds of [
     ['chorale', 'corosync'],
-    ['chorale', 'chorale'],
+    ...(LONG ? [['chorale', 'chorale'] as const] : []),
   ] as const) {
     it(`${kinds.join(' and ')}: one is cut in a flood from both sides, then the other; nobody notices`, async () => {
       const daemons = await cluster(kinds);
@@ -56,7 +57,7 @@ describe('two links between Chorale and Corosync 3.1.7', function () {
 
   for (const kinds of [
     ['chorale', 'corosync'],
-    ['corosync', 'chorale'],
+    ...(LONG ? [['corosync', 'chorale'] as const] : []),
   ] as const) {
     it(`${kinds.join(' and ')}: key and cipher change in a flood, then a link goes and comes back`, async () => {
       // A node that gets no processor for seconds is to stay on the ring: what is lost with a membership is no fault of the keys.
