@@ -141,11 +141,14 @@ export class Laboratory {
     }
   }
 
-  private async load({ ring, system }: Step, { size, seconds }: Job['work'] & { kind: 'load' }): Promise<Values> {
+  private async load(
+    { ring, system }: Step,
+    { size, seconds, warmUp = 0 }: Job['work'] & { kind: 'load' },
+  ): Promise<Values> {
     const hosts = this.hostsOf(ring.nodes);
     const { nodes, transport } = ring;
     if (system === 'chorale') {
-      const options = { nodes, transport, seconds, segmentation: true, nodeFlags: [] };
+      const options = { nodes, transport, seconds, warmUp, segmentation: true, nodeFlags: [] };
       return valuesOf(await runChorale(hosts, options, size));
     }
     const kind = `${ring.name} ${size}`;

@@ -65,7 +65,7 @@ export type Work =
   /** The same while another node's program floods. */
   | { readonly kind: 'loaded ping'; readonly size: number; readonly floodSize: number; readonly seconds: number }
   /** Every daemon multicasts as fast as it may: pload. */
-  | { readonly kind: 'load'; readonly size: number; readonly seconds: number }
+  | { readonly kind: 'load'; readonly size: number; readonly seconds: number; readonly warmUp?: number }
   /** Each node has a group member. One or all send at full speed; only messages that all have read count. */
   | { readonly kind: 'group flood'; readonly size: number; readonly senders: Senders; readonly seconds: number }
   /** Every node floods, or one of each eight pings. A tenth of the messages go to all nodes, and the others to the sender's eight. */
@@ -143,6 +143,9 @@ const LOAD_LONGER = 5 / 3;
 /** On the large ring the first rotation takes seconds. */
 const LARGE_LOAD_LONGER = 20 / 3;
 
+/** On two CPUs, V8 needs this long to compile the code of 32 nodes. */
+const LARGE_WARM_UP_SECONDS = 10;
+
 /** The jobs of these sections, in the order of the table. */
 export function planOf(options: PlanOptions): Job[] {
   const { sections, mainRuns, otherRuns, seconds, idleSeconds } = options;
@@ -171,7 +174,12 @@ export function planOf(options: PlanOptions): Job[] {
   for (const on of [MAIN_RING, ENCRYPTED_RING]) {
     add('start', on, mainRuns, { kind: 'first pings', size: 64, count: FIRST_PINGS }, { kind: 'start' });
   }
-  add('large-ring', LARGE_RING, otherRuns, { kind: 'load', size: 64, seconds: seconds * LARGE_LOAD_LONGER });
+  add('large-ring', LARGE_RING, otherRuns, {
+    kind: 'load',
+    size: 64,
+    seconds: seconds * LARGE_LOAD_LONGER,
+    warmUp: LARGE_WARM_UP_SECONDS,
+  });
   for (const kind of ['mixed flood', 'mixed ping'] as const) {
     add('rings', DIVIDED_RING, otherRuns, { kind, size: 1000, seconds: seconds * LARGE_LOAD_LONGER });
   }

@@ -164,12 +164,17 @@ describe("Corosync's client libraries and choraled", function () {
 
   it('that never read are cut off by name, and others do not notice', async () => {
     await start('ipc_queue_limit: 4194304');
-    const stuck = beside('libqb-client stuck 20');
+    const stuck = beside('libqb-client stuck 120');
     const pid = await stuck.pid;
     const flood = beside('cpg-bench flood 1000 2');
     const ping = json(run('cpg-bench ping 64 200'));
     expect(ping['us_max']).to.be.lessThan(1_000_000);
-    expect(json(await flood.output)).to.include({ errors: 0 });
+    // On a busy machine, one flood may not fill the queue.
+    for (let sent = 0, output = flood.output; ; output = beside('cpg-bench flood 1000 1').output) {
+      const { errors, delivered } = json(await output);
+      expect(errors).to.equal(0);
+      if ((sent += delivered!) > 8000) break;
+    }
     const line = new RegExp(`client ${pid} \\(libqb-client\\) of service cpg is disconnected: it does not read`);
     await daemon.output.find(line, 0, daemon.name);
     process.kill(pid, 'SIGKILL');
@@ -225,5 +230,5 @@ describe("Corosync's client libraries and choraled", function () {
       throw new Error(`LIBQB_SEED=${seed}: ${(error as Error).message}`, { cause: error });
     }
     console.log(`      seed ${seed}: ${said} in ${seconds} s; slowest of ${pings} pings ${slowest} us`);
-  }).timeout(120_000 + 1000 * Number(process.env['LIBQB_CHURN_SECONDS'] ?? 15));
+  }).timeout(120_000 + 1000 * Number(process.env['LIBQB_CHURN_SECONDS'] ?? 8));
 });

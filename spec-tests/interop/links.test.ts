@@ -23,10 +23,7 @@ describe('two links between Chorale and Corosync 3.1.7', function () {
     return daemons;
   }
 
-  for (const kinds of [
-    ['chorale', 'corosync'],
-    ...(LONG ? [['chorale', 'chorale'] as const] : []),
-  ] as const) {
+  for (const kinds of [['chorale', 'corosync'], ...(LONG ? [['chorale', 'chorale'] as const] : [])] as const) {
     it(`${kinds.join(' and ')}: one is cut in a flood from both sides, then the other; nobody notices`, async () => {
       const daemons = await cluster(kinds);
       // libknet multiplies the timeout of a new link by 10 and lowers that factor by one each second. It reports this nowhere.
@@ -55,10 +52,7 @@ describe('two links between Chorale and Corosync 3.1.7', function () {
     expect(await lab.oneRing()).to.equal(ring);
   }
 
-  for (const kinds of [
-    ['chorale', 'corosync'],
-    ...(LONG ? [['corosync', 'chorale'] as const] : []),
-  ] as const) {
+  for (const kinds of [['chorale', 'corosync'], ...(LONG ? [['corosync', 'chorale'] as const] : [])] as const) {
     it(`${kinds.join(' and ')}: key and cipher change in a flood, then a link goes and comes back`, async () => {
       // A node that gets no processor for seconds is to stay on the ring: what is lost with a membership is no fault of the keys.
       const settings = { ...SETTINGS, token: 10_000 } as const;
