@@ -271,8 +271,8 @@ export function secondsOf(step: Step): number {
 /** The warm-up on each ring's first node, which precedes all measurements but idle, and its approximate duration. */
 export const WARM_UP = { floodSeconds: 0.5, pings: 3000, seconds: 1 };
 
-/** Duration of a group's warm-up flood. A JVM keeps speeding up for ten seconds. */
-export const groupWarmUpSeconds = (peer: Peer): number => (peer === 'jgroups' ? 10 : 1);
+/** Duration of a group's warm-up flood. Programs with a JIT compiler keep speeding up for ten seconds. */
+export const groupWarmUpSeconds = (peer: Peer): number => (peer === 'jgroups' || peer === 'chorale/cpg' ? 10 : 1);
 
 function secondsOfWork(work: Work): number {
   switch (work.kind) {

@@ -5,7 +5,7 @@ import type { Transport } from '../net/transport.js';
 
 /** A larger window gains nothing on small rings; on large ones each member needs its share (docs/internals/flow-control.md). */
 const MAX_SMALL_RING_WINDOW = 160;
-const WINDOW_PER_NODE = 40;
+const WINDOW_PER_PEER = 80;
 /** The kernel's maximum overhead per frame, in the unit of the reported socket buffer size. */
 const FRAME_OVERHEAD = 640;
 /** Rotations that can queue in a receive buffer: a member that has not read one stops the token in the next. */
@@ -25,7 +25,7 @@ export function tuningLimitsOf(
   const { windowSize, maxMessages, netMtu } = totem;
   const buffered = Math.floor(receiveBuffer / (ROTATIONS_BUFFERED * (netMtu + FRAME_OVERHEAD)));
   const slots = netMtu <= slotBytesFor(netMtu) ? DEFAULT_SLOTS : KNET_LARGE_SLOTS;
-  const useful = Math.max(MAX_SMALL_RING_WINDOW, WINDOW_PER_NODE * nodes.length);
+  const useful = Math.max(MAX_SMALL_RING_WINDOW, WINDOW_PER_PEER * (nodes.length - 1));
   const limit = Math.max(windowSize, Math.min(useful, buffered, Math.floor(slots / MEMORY_SHARE)));
   const maxWindow = isSet('window_size') ? windowSize : limit;
   return {
