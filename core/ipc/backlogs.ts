@@ -1,13 +1,11 @@
 import type { Cpus } from '../platform/cpus.js';
+import { MAX_UNPRODUCTIVE_PAUSES, PAUSE_MS } from './flood-pauses.js';
 
 /** The polling interval for a full client buffer, and its maximum for clients that do not read. */
 const RETRY_MS = 1;
 const MAX_RETRY_MS = 16;
-const PAUSE_MS = 0.2;
 /** Bounds the delay of a token. */
 const MAX_PAUSES = 4;
-/** Consecutive pauses in which no client may read, since a reader does not get a CPU in each. */
-const MAX_UNPRODUCTIVE_PAUSES = 16;
 
 export interface Backlogged {
   readonly queuedBytes: number;

@@ -1,13 +1,13 @@
 import type { Cpus } from '../platform/cpus.js';
 
 /** libqb's client spins once 278 of its requests are unread, which takes slightly longer than this. */
-const PAUSE_MS = 0.2;
+export const PAUSE_MS = 0.2;
 /** Requests during one pause that mark a client as flooding. One that waits for its replies sends at most one. */
 const FLOOD_REQUESTS = 2;
 /** A client with this many unread requests floods, and no pause is needed yet. */
 const ENOUGH_REQUESTS = 48;
-/** Consecutive pauses that may yield no flood, since the sender does not get a CPU in each. */
-const MAX_UNPRODUCTIVE_PAUSES = 16;
+/** Consecutive pauses in which a client may make no progress, since it does not get a CPU in each. */
+export const MAX_UNPRODUCTIVE_PAUSES = 16;
 /** Wake-ups between trial pauses: few enough to leave the 99th percentile of latency alone. */
 const TRIAL_INTERVAL = 256;
 

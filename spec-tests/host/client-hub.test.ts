@@ -46,7 +46,7 @@ class EchoService implements ClientService {
   readonly handled: string[] = [];
   /** Times that it postpones the next request. */
   postpones = 0;
-  /** What a postponed request waits for, if not for the ring. */
+  /** The queue in which postponed requests wait. Default: the ring's. */
   queue: Room | undefined;
   readonly clients = new Set<Client>();
 

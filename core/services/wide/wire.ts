@@ -1,4 +1,4 @@
-import { setU32 } from '../../base/bytes.js';
+import { setU32, u32At as uncheckedU32At } from '../../base/bytes.js';
 import { MalformedMessage, MessageView } from '../../base/message-view.js';
 import { sameRing } from '../../base/ring.js';
 import type { Place } from '../../relay/place.js';
@@ -185,7 +185,7 @@ export class BatchWriter {
 
 export function u32At(bytes: Uint8Array, at: number): number {
   if (at + 4 > bytes.length) throw new MalformedMessage(`a field at ${at} is past the end of ${bytes.length} bytes`);
-  return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
+  return uncheckedU32At(bytes, at);
 }
 
 function u64At(bytes: Uint8Array, at: number): number {

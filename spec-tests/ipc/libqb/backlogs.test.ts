@@ -4,7 +4,7 @@ import { Backlogs } from '../../../core/ipc/backlogs.js';
 describe('pauses for clients with a backlog (docs/internals/performance-mechanisms.md)', () => {
   let backlogs: Backlogs<typeof client>;
   let isBusy: boolean;
-  /** What the client reads during a pause, and the room that this has made. */
+  /** The bytes that the client reads per pause, and the free bytes in its buffer. */
   let readsBytes: number;
   let room: number;
   let pauses: number;
