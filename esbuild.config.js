@@ -1,15 +1,14 @@
 /**
- * Bundles the output of tsc so that the daemon starts faster: Node.js takes about a millisecond per module, and the daemon has 700
- * including its libraries.
+ * Bundles the output of tsc into one script with a code cache (core/daemon/loader), so that the daemon starts faster: Node.js takes about
+ * a millisecond per module, and the daemon has 700 including its libraries.
  */
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, normalize, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
 
 /** Each of these wrappers is bundled with its library. */
 const LIBRARIES = ['dist/core/host/container.js', 'dist/core/log/winston.js'];
-const DAEMON = 'dist/core/daemon/process/main.js';
-const EMBEDDED = 'dist/core/daemon/embedded/main.js';
+const ENTRIES = 'dist/core/daemon/loader/entries.js';
 const BUNDLE = 'dist/core/daemon/bundle';
 /** These create their own nodes, which share no class or state with the daemon's. */
 const OTHER_NODES = ['dist/core/node/node.js', 'dist/core/sim/testing.js', 'dist/core/journal/index.js'];
@@ -23,10 +22,11 @@ const REQUIRE =
   "var require = /* @__PURE__ */ (() => process.getBuiltinModule('module').createRequire(import.meta.url))();";
 
 const common = { bundle: true, format: 'esm', platform: 'node', logLevel: 'warning', tsconfigRaw: {} };
-const ownCode = { ...common, ignoreAnnotations: true, splitting: true, outdir: BUNDLE };
+const ownCode = { ...common, ignoreAnnotations: true, outdir: BUNDLE };
 
 await bundleLibraries();
-await bundleDaemon(new Set([...LIBRARIES, ...(await sharedWithPlugins())]));
+await bundleDaemon(new Set(await sharedWithPlugins()));
+await import('./dist/core/daemon/loader/write-cache.js');
 
 async function bundleLibraries() {
   // winston's index loads all transports and formats.
@@ -57,39 +57,53 @@ async function sharedWithPlugins() {
   const entryPoints = Object.values(exports)
     .flatMap((entry) => (entry.default === undefined ? [] : [normalize(entry.default)]))
     .filter(isShared);
-  const { metafile } = await build({ ...ownCode, packages: 'external', entryPoints, metafile: true, write: false });
+  const { metafile } = await build({ ...ownCode, packages: 'external', splitting: true, entryPoints, metafile: true, write: false });
   const reached = new Set(entryPoints);
   for (const file of reached) {
     for (const { path, external } of metafile.inputs[file].imports) if (!external && isShared(path)) reached.add(path);
   }
-  return [...reached].filter((file) => HAS_IDENTITY.test(readFileSync(file, 'utf8')));
+  return [...reached].filter((file) => !LIBRARIES.includes(file) && HAS_IDENTITY.test(readFileSync(file, 'utf8')));
 }
 
 async function bundleDaemon(shared) {
+  const used = new Set();
   const setup = ({ onResolve, onLoad }) => {
     onResolve({ filter: /^\.\.?\// }, ({ path, resolveDir }) => {
       const file = relative('.', resolve(resolveDir, path));
-      return shared.has(file) ? { path: relative(BUNDLE, file), external: true } : undefined;
+      if (!shared.has(file)) return undefined;
+      used.add(relative(BUNDLE, file));
+      return { path: relative(BUNDLE, file), external: true };
     });
     onResolve({ filter: /^[^./]/ }, ({ path, kind }) =>
       kind === 'entry-point' || BUNDLED_PACKAGES.test(path) ? undefined : { path, external: true },
     );
-    // A module locates its workers and files relative to its original path.
+    // A script has neither import.meta nor import(). A module locates its workers and files relative to its original path.
     onLoad({ filter: /\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8')
-        .replaceAll('import.meta.url', `new URL('${relative(BUNDLE, path)}', import.meta.url).href`)
+        .replace(REQUIRE, '')
+        .replaceAll('import.meta.url', `new URL('${relative(BUNDLE, path)}', bundleUrl).href`)
         .replaceAll(
           'import.meta.dirname',
-          `process.getBuiltinModule('path').join(import.meta.dirname, '${relative(BUNDLE, dirname(path))}')`,
-        ),
+          `require('node:url').fileURLToPath(new URL('${relative(BUNDLE, dirname(path))}', bundleUrl))`,
+        )
+        .replace(/await import\((?!['"])/g, 'await importModule('),
     }));
   };
   rmSync(BUNDLE, { recursive: true, force: true });
   await build({
     ...ownCode,
-    entryPoints: { main: DAEMON, embedded: EMBEDDED },
+    format: 'iife',
+    globalName: 'entries',
+    supported: { 'dynamic-import': false },
+    entryPoints: { daemon: ENTRIES },
     sourcemap: true,
-    banner: { js: REQUIRE },
+    banner: { js: "(function (require, bundleUrl, importModule) {\n'use strict';" },
+    footer: { js: 'return entries;\n})' },
     plugins: [{ name: 'daemon', setup }],
   });
+  // Copied into plain objects, whose properties V8 reads faster than those of a module namespace.
+  const files = [...used].sort();
+  const imports = files.map((file, index) => `import * as module${index} from '${file}';\n`);
+  const entries = files.map((file, index) => `  '${file}': { ...module${index} },\n`);
+  writeFileSync(`${BUNDLE}/shared.js`, `${imports.join('')}\nexport default {\n${entries.join('')}};\n`);
 }

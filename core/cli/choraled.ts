@@ -1,10 +1,8 @@
 #!/usr/bin/env node
-import '../daemon/process/v8-flags.js';
-import type * as Daemon from '../daemon/process/main.js';
+import { loadEntries } from '../daemon/loader/load.js';
+import { setV8Flags } from '../daemon/process/v8-flags.js';
 
-/** The build bundles the daemon's modules (esbuild.config.js). */
-const MAIN = import.meta.url.endsWith('.ts') ? '../daemon/process/main.js' : '../daemon/bundle/main.js';
-
-// Imported after the V8 flags are set, because loading it grows the heap.
-const { main } = (await import(MAIN)) as typeof Daemon;
+// First, because loading the daemon grows the heap.
+setV8Flags();
+const { main } = await (await loadEntries()).daemon();
 process.exit(await main(process.argv.slice(2)));

@@ -1,4 +1,4 @@
-import { getRandomValues } from 'node:crypto';
+import { randomFillSync } from 'node:crypto';
 import type { Entropy } from '../base/entropy.js';
 
 const POOL = 256;
@@ -17,7 +17,7 @@ export class NodeEntropy implements Entropy {
     const fair = TWO_32 - (TWO_32 % limit);
     for (;;) {
       if (this.used === POOL) {
-        getRandomValues(this.pool);
+        randomFillSync(this.pool);
         this.used = 0;
       }
       const number = this.pool[this.used++]!;

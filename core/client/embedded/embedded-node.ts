@@ -14,8 +14,7 @@ import type { StartNodeOptions } from './options.js';
 import { connectToThread, nodeHasStopped } from './port-wire.js';
 
 const isSource = import.meta.url.endsWith('.ts');
-/** The build bundles the daemon's modules (esbuild.config.js). */
-const MAIN = new URL(isSource ? '../../daemon/embedded/main.ts' : '../../daemon/bundle/embedded.js', import.meta.url);
+const MAIN = new URL(`../../daemon/embedded/thread.${isSource ? 'ts' : 'js'}`, import.meta.url);
 
 /** A node that runs on a thread of this program. The client libraries take it in place of a daemon: `openCpg(cluster.node)`. */
 export class EmbeddedNode implements LibraryBindings {

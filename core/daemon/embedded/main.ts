@@ -123,4 +123,6 @@ async function serve(daemon: Daemon): Promise<FromNode> {
   return { kind: 'ended' };
 }
 
-await finish(await start().then(serve, (error: unknown): FromNode => ({ kind: 'failed', ...failureOf(error) })));
+export async function main(): Promise<void> {
+  await finish(await start().then(serve, (error: unknown): FromNode => ({ kind: 'failed', ...failureOf(error) })));
+}

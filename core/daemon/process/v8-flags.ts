@@ -20,12 +20,14 @@ const BUILT_IN = [
   'zlib',
 ];
 
-/* Imported first, while the heap is small. Node.js 20 to 26 honor these flags at run time. */
-for (const name of BUILT_IN) process.getBuiltinModule(name);
-growNewSpace();
-// V8 discards a class's optimized code two collections after its last instance, so the connection code would be recompiled for each
-// client that connects alone.
-setFlagsFromString('--retain-maps-for-n-gc=1000000');
+/** Call this early, while the heap is small. Node.js 20 to 26 honor these flags at run time. */
+export function setV8Flags(): void {
+  for (const name of BUILT_IN) process.getBuiltinModule(name);
+  growNewSpace();
+  // V8 discards a class's optimized code two collections after its last instance, so the connection code would be recompiled for each
+  // client that connects alone.
+  setFlagsFromString('--retain-maps-for-n-gc=1000000');
+}
 
 /**
  * V8 grows the new space to 48 MiB while many objects survive, as during startup. Later almost none survive and the space only holds

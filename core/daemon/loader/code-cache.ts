@@ -1,0 +1,44 @@
+/** Compiles a script from V8's code cache, which is kept in a file beside it. */
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { setFlagsFromString } from 'node:v8';
+import { Script } from 'node:vm';
+import { crc32 } from 'node:zlib';
+
+const CHECKSUM_BYTES = 4;
+
+const cacheFileOf = (file: string): string => `${file}.cache`;
+
+/** V8 checks its version and flags, but only the length of the source, and would run a damaged cache. */
+const checksumOf = (source: Buffer, cache: Buffer): number => crc32(cache, crc32(source));
+
+/** Compiles from the source if the cache is missing, damaged, or from another source or V8. */
+export function compileScript(file: string): Script {
+  const source = readFileSync(file);
+  const cachedData = readCache(cacheFileOf(file), source);
+  return new Script(source.toString(), { filename: file, ...(cachedData !== undefined && { cachedData }) });
+}
+
+function readCache(file: string, source: Buffer): Buffer | undefined {
+  try {
+    const bytes = readFileSync(file);
+    const cache = bytes.subarray(CHECKSUM_BYTES);
+    return bytes.readUInt32LE(0) === checksumOf(source, cache) ? cache : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Caches all functions of the script, for the running version of Node.js. */
+export function writeCodeCache(file: string): void {
+  const source = readFileSync(file);
+  setFlagsFromString('--no-lazy');
+  const script = new Script(source.toString(), { filename: file });
+  // The cache records the flags, which must be those of its readers.
+  setFlagsFromString('--lazy');
+  const cache = script.createCachedData();
+  const checksum = Buffer.alloc(CHECKSUM_BYTES);
+  checksum.writeUInt32LE(checksumOf(source, cache));
+  const temporary = `${cacheFileOf(file)}.${process.pid}`;
+  writeFileSync(temporary, Buffer.concat([checksum, cache]));
+  renameSync(temporary, cacheFileOf(file));
+}
