@@ -31,6 +31,7 @@
           'src/ipc/ipc_poller.cc',
           'src/ipc/ipc_socket.cc',
           'src/ipc/ipc_waiter.cc',
+          'src/crypto/aes_cbc.cc',
           'src/crypto/knet_cipher.cc',
           'src/udp/lease_socket.cc',
           'src/udp/tcp_socket.cc',

@@ -1,7 +1,10 @@
+import { createCipheriv, createDecipheriv, createHmac } from 'node:crypto';
+import { createSocket } from 'node:dgram';
+import { on, once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { loadNative } from '../../core/platform/native.js';
+import { TRANSMIT_FIELDS, loadNative } from '../../core/platform/native.js';
 import type { NativeCryptor } from '../../core/platform/native.js';
 import { CAPTURES, readCapture } from '../support/pcap.js';
 import { openedCapture } from './opened.js';
@@ -59,6 +62,61 @@ describe('knet: encryption in the addon', () => {
       });
     }
   }
+
+  for (const bits of [128, 192, 256]) {
+    it(`aes${bits}: node:crypto decrypts each packet of a batch, and no IV is used twice`, async () => {
+      const key = Uint8Array.from({ length: 128 }, (_, i) => i);
+      const { Arena, UdpEndpoints } = loadNative();
+      const arena = new Arena(2048, 8, 1);
+      const plaintext = Buffer.from(arena.arena, 0, 2048);
+      plaintext.forEach((_, i) => (plaintext[i] = i % 251));
+      const receiver = createSocket('udp4').bind(0, '127.0.0.1');
+      await once(receiver, 'listening');
+      const packets = on(receiver, 'message') as AsyncIterator<[Buffer], never>;
+      const endpoints = new UdpEndpoints(arena, () => {});
+      const ivs = new Set<string>();
+      // One long packet among short ones is encrypted on its own, and packets of similar lengths are interleaved.
+      const batches = [[1], [16], [1400, 15, 32], new Array<number>(50).fill(1400)];
+      batches.push(...fc.sample(fc.array(fc.integer({ min: 1, max: 1400 }), { maxLength: 60, size: 'max' }), { numRuns: 20, seed: 41 }));
+      try {
+        endpoints.bind({ address: '127.0.0.1', port: 0, role: 'send' });
+        endpoints.setDestinations([{ address: '127.0.0.1', port: receiver.address().port, inAll: true }]);
+        endpoints.setCryptor(cryptorOf(`aes${bits}`, 'sha256', key));
+        for (const lengths of batches) {
+          lengths.forEach((length, i) => endpoints.transmit.set([0, length, 0, 0, i, 0], i * TRANSMIT_FIELDS));
+          endpoints.flush(lengths.length);
+          for (const [i, length] of lengths.entries()) {
+            const [packet] = (await packets.next()).value;
+            const [iv, ciphertext, mac] = [packet.subarray(0, 16), packet.subarray(16, -32), packet.subarray(-32)];
+            expect(mac).to.deep.equal(createHmac('sha256', key).update(iv).update(ciphertext).digest());
+            const decipher = createDecipheriv(`aes-${bits}-cbc`, key.subarray(0, bits / 8), iv);
+            const decrypted = Buffer.concat([decipher.update(ciphertext), decipher.final()]);
+            expect(decrypted.equals(plaintext.subarray(i, i + length)), `packet ${i} of ${lengths.join()}`).to.equal(true);
+            ivs.add(iv.toString('hex'));
+          }
+        }
+      } finally {
+        endpoints.close();
+        receiver.close();
+      }
+      expect(ivs.size).to.equal(batches.flat().length);
+    });
+  }
+
+  it('refuses wrong padding behind a right HMAC, and decrypts the next packet', () => {
+    const key = new Uint8Array(128).fill(7);
+    const cryptor = cryptorOf('aes256', 'sha256', key);
+    const withLastBytes = (...last: number[]): Buffer => {
+      const iv = Buffer.alloc(16, 1);
+      const cipher = createCipheriv('aes-256-cbc', key.subarray(0, 32), iv).setAutoPadding(false);
+      const body = Buffer.concat([iv, cipher.update(Buffer.concat([Buffer.alloc(32 - last.length, 17), Buffer.from(last)]))]);
+      return Buffer.concat([body, createHmac('sha256', key).update(body).digest()]);
+    };
+    for (const last of [[0], [17], [255], [1, 2]]) {
+      expect(cryptor.decrypt(withLastBytes(...last)), last.join()).to.equal(null);
+      expect(cryptor.decrypt(withLastBytes(2, 2))).to.deep.equal(Buffer.alloc(30, 17));
+    }
+  });
 
   it('refuses a key that is too short, and names that are none', () => {
     const cryptor = new (loadNative().Cryptor)();

@@ -39,9 +39,14 @@ std::unique_ptr<PacketCipher> MakeCipher(Napi::Object options, Napi::Value secre
 
 }  // namespace
 
-size_t Keys::Encrypt(const iovec* parts, size_t count, uint8_t* out, bool legacy) {
+size_t Keys::Encrypt(const iovec* parts, size_t count, uint8_t* out) {
   RenewAfterGap();
-  return (legacy ? sending_->legacy : sending_->standard)->Encrypt(parts, count, out);
+  return sending_->standard->Encrypt(parts, count, out);
+}
+
+void Keys::EncryptBatch(Packet* packets, size_t count, bool legacy) {
+  RenewAfterGap();
+  (legacy ? sending_->legacy : sending_->standard)->EncryptBatch(packets, count);
 }
 
 int Keys::Slot::Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, KeyForm* form) {

@@ -22,8 +22,9 @@ class Keys {
   bool none() const { return loaded_ == 0; }
   size_t Overhead() const { return sending_ == nullptr ? 0 : sending_->standard->Overhead(); }
   bool HasLegacyForm() const { return sending_ != nullptr && sending_->legacy != nullptr; }
+  size_t Encrypt(const iovec* parts, size_t count, uint8_t* out);
   /** `legacy` requires HasLegacyForm(). */
-  size_t Encrypt(const iovec* parts, size_t count, uint8_t* out, bool legacy = false);
+  void EncryptBatch(Packet* packets, size_t count, bool legacy);
   /** Returns the plaintext length, or a DecryptResult. */
   int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, KeyForm* form = nullptr);
 

@@ -1,6 +1,7 @@
 #include <algorithm>
-#include <array>
+#include <optional>
 
+#include "aes_cbc.h"
 #include "openssl.h"
 #include "packet_cipher.h"
 
@@ -8,22 +9,13 @@ namespace chorale {
 
 namespace {
 
-constexpr size_t kBlock = 16;
 constexpr size_t kMaxDigest = 64;
-/** IVs are generated in batches: one at a time they cost nearly as much as the encryption. */
-constexpr size_t kIvBatch = 64;
 
 struct Cipher {
   const char* name;
-  const char* fetched;
   size_t keyBytes;
 };
-constexpr Cipher kCiphers[] = {
-    {"none", nullptr, 0},
-    {"aes128", "AES-128-CBC", 16},
-    {"aes192", "AES-192-CBC", 24},
-    {"aes256", "AES-256-CBC", 32},
-};
+constexpr Cipher kCiphers[] = {{"none", 0}, {"aes128", 16}, {"aes192", 24}, {"aes256", 32}};
 
 struct Hash {
   const char* name;
@@ -41,25 +33,11 @@ const Entry* FindByName(const Entry (&entries)[count], const std::string& name) 
   return found == entries + count ? nullptr : found;
 }
 
-bool SameBytes(const uint8_t* a, const uint8_t* b, size_t bytes) {
-  // Constant-time comparison.
-  volatile uint8_t difference = 0;
-  for (size_t i = 0; i < bytes; i++) difference = difference | (a[i] ^ b[i]);
-  return difference == 0;
-}
-
 class KnetCipher : public PacketCipher {
  public:
   KnetCipher(const OpenSsl& ssl, const Cipher& cipher, const Hash& hash, const CipherOptions& options)
-      : ssl_(ssl), encrypts_(cipher.fetched != nullptr), digest_(hash.bytes) {
-    if (encrypts_) {
-      void* fetched = ssl.EVP_CIPHER_fetch(nullptr, cipher.fetched, nullptr);
-      encryption_ = ssl.EVP_CIPHER_CTX_new();
-      decryption_ = ssl.EVP_CIPHER_CTX_new();
-      usable_ = fetched != nullptr && ssl.EVP_EncryptInit_ex(encryption_, fetched, nullptr, options.key, nullptr) == 1 &&
-                ssl.EVP_DecryptInit_ex(decryption_, fetched, nullptr, options.key, nullptr) == 1;
-      ssl.EVP_CIPHER_free(fetched);
-    }
+      : ssl_(ssl), digest_(hash.bytes) {
+    if (cipher.keyBytes > 0) usable_ = cbc_.emplace(ssl, options.key, cipher.keyBytes).usable();
     if (digest_ > 0) {
       void* fetched = ssl.EVP_MAC_fetch(nullptr, "HMAC", nullptr);
       if (fetched != nullptr) authentication_ = ssl.EVP_MAC_CTX_new(fetched);
@@ -71,71 +49,39 @@ class KnetCipher : public PacketCipher {
     }
   }
 
-  ~KnetCipher() override {
-    // These calls wipe the keys.
-    ssl_.EVP_CIPHER_CTX_free(encryption_);
-    ssl_.EVP_CIPHER_CTX_free(decryption_);
-    ssl_.EVP_MAC_CTX_free(authentication_);
-  }
+  // This wipes the key.
+  ~KnetCipher() override { ssl_.EVP_MAC_CTX_free(authentication_); }
 
   bool usable() const { return usable_; }
 
-  size_t Overhead() const override { return (encrypts_ ? 2 * kBlock : 0) + digest_; }
+  size_t Overhead() const override { return (cbc_ ? 2 * AesCbc::kBlock : 0) + digest_; }
 
   size_t Encrypt(const iovec* parts, size_t count, uint8_t* out) override {
-    const size_t bytes = encrypts_ ? EncryptCbc(parts, count, out) : Copy(parts, count, out);
-    if (bytes == 0 || digest_ == 0) return bytes;
-    return Authenticate(out, bytes, out + bytes) ? bytes + digest_ : 0;
+    Packet packet = {parts, count, out, 0};
+    EncryptBatch(&packet, 1);
+    return packet.bytes;
+  }
+
+  void EncryptBatch(Packet* packets, size_t count) override {
+    const bool isEncrypted = !cbc_ || cbc_->Encrypt(packets, count);
+    for (Packet* one = packets; one < packets + count; one++) {
+      if (!cbc_) one->bytes = one->CopyTo(one->out);
+      const bool isDone = isEncrypted && (digest_ == 0 || Authenticate(one->out, one->bytes, one->out + one->bytes));
+      one->bytes = isDone ? one->bytes + digest_ : 0;
+    }
   }
 
   int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply*) override {
     if (bytes <= digest_) return kForeign;
     bytes -= digest_;
     uint8_t digest[kMaxDigest];
-    if (digest_ > 0 && (!Authenticate(in, bytes, digest) || !SameBytes(digest, in + bytes, digest_))) return kForeign;
-    if (!encrypts_) {
-      std::copy_n(in, bytes, out);
-      return static_cast<int>(bytes);
-    }
-    if (bytes < 2 * kBlock || bytes % kBlock != 0) return kForeign;
-    int decrypted = 0;
-    int rest = 0;
-    const bool isWhole = ssl_.EVP_DecryptInit_ex(decryption_, nullptr, nullptr, nullptr, in) == 1 &&
-                         ssl_.EVP_DecryptUpdate(decryption_, out, &decrypted, in + kBlock, static_cast<int>(bytes - kBlock)) == 1 &&
-                         ssl_.EVP_DecryptFinal_ex(decryption_, out + decrypted, &rest) == 1;
-    return isWhole ? decrypted + rest : kForeign;
+    if (digest_ > 0 && (!Authenticate(in, bytes, digest) || ssl_.CRYPTO_memcmp(digest, in + bytes, digest_) != 0)) return kForeign;
+    if (cbc_) return cbc_->Decrypt(in, bytes, out);
+    std::copy_n(in, bytes, out);
+    return static_cast<int>(bytes);
   }
 
  private:
-  static size_t Copy(const iovec* parts, size_t count, uint8_t* out) {
-    uint8_t* end = out;
-    for (size_t i = 0; i < count; i++) end = std::copy_n(static_cast<const uint8_t*>(parts[i].iov_base), parts[i].iov_len, end);
-    return static_cast<size_t>(end - out);
-  }
-
-  size_t EncryptCbc(const iovec* parts, size_t count, uint8_t* out) {
-    if (!NextIv(out)) return 0;
-    size_t at = kBlock;
-    if (ssl_.EVP_EncryptInit_ex(encryption_, nullptr, nullptr, nullptr, out) != 1) return 0;
-    int written = 0;
-    for (size_t i = 0; i < count; i++) {
-      const auto* part = static_cast<const uint8_t*>(parts[i].iov_base);
-      if (ssl_.EVP_EncryptUpdate(encryption_, out + at, &written, part, static_cast<int>(parts[i].iov_len)) != 1) return 0;
-      at += static_cast<size_t>(written);
-    }
-    if (ssl_.EVP_EncryptFinal_ex(encryption_, out + at, &written) != 1) return 0;
-    return at + static_cast<size_t>(written);
-  }
-
-  bool NextIv(uint8_t* out) {
-    if (nextIv_ == kIvBatch) {
-      if (ssl_.RAND_bytes(ivs_.data(), ivs_.size()) != 1) return false;
-      nextIv_ = 0;
-    }
-    std::copy_n(ivs_.data() + kBlock * nextIv_++, kBlock, out);
-    return true;
-  }
-
   bool Authenticate(const uint8_t* data, size_t bytes, uint8_t* out) {
     size_t written = 0;
     // A null key restarts the MAC with the previous key.
@@ -145,14 +91,10 @@ class KnetCipher : public PacketCipher {
   }
 
   const OpenSsl& ssl_;
-  const bool encrypts_;
   const size_t digest_;
   bool usable_ = true;
-  void* encryption_ = nullptr;
-  void* decryption_ = nullptr;
+  std::optional<AesCbc> cbc_;
   void* authentication_ = nullptr;
-  std::array<uint8_t, kBlock * kIvBatch> ivs_;
-  size_t nextIv_ = kIvBatch;
 };
 
 }  // namespace

@@ -20,6 +20,7 @@ bool Load(void* library, OpenSsl* out) {
   FIND(EVP_CIPHER_CTX_new);
   FIND(EVP_CIPHER_CTX_free);
   FIND(EVP_CIPHER_CTX_ctrl);
+  FIND(EVP_CIPHER_CTX_set_padding);
   FIND(EVP_EncryptInit_ex);
   FIND(EVP_EncryptUpdate);
   FIND(EVP_EncryptFinal_ex);
@@ -33,6 +34,7 @@ bool Load(void* library, OpenSsl* out) {
   FIND(EVP_MAC_init);
   FIND(EVP_MAC_update);
   FIND(EVP_MAC_final);
+  FIND(CRYPTO_memcmp);
   FIND(RAND_bytes);
 #undef FIND
   return complete;

@@ -2,6 +2,7 @@
 
 #include <sys/uio.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -32,6 +33,23 @@ enum class KeyForm { kSingle, kStandard, kLegacy };
 constexpr char kNoOpenSsl[] =
     "Encryption needs OpenSSL 3: use the Node.js build from nodejs.org, or install libcrypto.so.3.";
 
+/** One packet of a batch to encrypt. */
+struct Packet {
+  const iovec* parts;
+  size_t count;
+  /** Has room for the parts and the cipher's overhead. */
+  uint8_t* out;
+  /** Set to the encrypted length, or to 0 on failure. */
+  size_t bytes;
+
+  /** Returns the length of the parts. */
+  size_t CopyTo(uint8_t* to) const {
+    uint8_t* end = to;
+    for (size_t i = 0; i < count; i++) end = std::copy_n(static_cast<const uint8_t*>(parts[i].iov_base), parts[i].iov_len, end);
+    return static_cast<size_t>(end - to);
+  }
+};
+
 /** Encrypts and decrypts packets with one key. */
 class PacketCipher {
  public:
@@ -40,6 +58,9 @@ class PacketCipher {
   virtual size_t Overhead() const = 0;
   /** Encrypts the parts as one packet. Returns its length, or 0 on failure. */
   virtual size_t Encrypt(const iovec* parts, size_t count, uint8_t* out) = 0;
+  virtual void EncryptBatch(Packet* packets, size_t count) {
+    for (Packet* one = packets; one < packets + count; one++) one->bytes = Encrypt(one->parts, one->count, one->out);
+  }
   /** Decrypts a packet; `out` has room for `bytes`. Returns the plaintext length, or a DecryptResult. */
   virtual int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) = 0;
   /** Starts a new session, if the format has sessions: the counter of the current one may have been rolled back. */

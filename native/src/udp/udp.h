@@ -101,7 +101,7 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   void SendPass(uint32_t count);
   uint32_t Prepare(uint32_t from, uint32_t count);
   bool PointAt(uint32_t entry);
-  void EncryptEntry(uint32_t entry);
+  void EncryptEntries(uint32_t from, uint32_t to, size_t packets);
   void SendRange(uint32_t from, uint32_t to);
   uint32_t ServeNext(uint32_t from, uint32_t to, Destination** next);
   bool Reaches(uint32_t entry, const Destination& destination) const;

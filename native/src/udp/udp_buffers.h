@@ -35,7 +35,7 @@ struct UdpEndpoints::Sending {
   size_t bytes[kMaxTransmit];
   /** Holds encrypted packets until they are sent; null without keys. */
   std::shared_ptr<Mapping> ciphertext;
-  size_t ciphertextBytes = 0;
+  Packet packets[kMaxTransmit];
   UdpSocket* socket = nullptr;
   int count = 0;
 };

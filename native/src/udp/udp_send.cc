@@ -54,15 +54,23 @@ uint32_t UdpEndpoints::Prepare(uint32_t from, uint32_t count) {
   const bool encrypts = keys_ && keys_->Overhead() > 0;
   if (encrypts && !sending.ciphertext) sending.ciphertext = Mapping::Create(kMaxEncryptedBytes);
   sending.first[from] = 0;
-  sending.ciphertextBytes = 0;
-  for (uint32_t i = from; i < count; i++) {
-    sending.first[i + 1] = sending.first[i];
-    sending.bytes[i] = 0;
-    if (encrypts && kMaxEncryptedBytes - sending.ciphertextBytes < kLargeFrameBytes + kMaxHead + keys_->Overhead()) return i;
-    if (!PointAt(i)) Count(kSendInvalid);
-    else if (encrypts) EncryptEntry(i);
+  size_t used = 0;
+  size_t packets = 0;
+  uint32_t to = from;
+  for (; to < count; to++) {
+    sending.first[to + 1] = sending.first[to];
+    sending.bytes[to] = 0;
+    if (encrypts && kMaxEncryptedBytes - used < kLargeFrameBytes + kMaxHead + keys_->Overhead()) break;
+    if (!PointAt(to)) {
+      Count(kSendInvalid);
+    } else if (encrypts) {
+      const uint32_t first = sending.first[to];
+      sending.packets[packets++] = {sending.parts + first, sending.first[to + 1] - first, sending.ciphertext->data() + used, 0};
+      used += sending.bytes[to] + keys_->Overhead();
+    }
   }
-  return count;
+  if (packets > 0) EncryptEntries(from, to, packets);
+  return to;
 }
 
 /** Nothing JavaScript wrote is trusted: frame, length, destination and socket must exist. */
@@ -87,16 +95,18 @@ bool UdpEndpoints::PointAt(uint32_t index) {
   return true;
 }
 
-/** Replaces an entry's parts with the encrypted packet. */
-void UdpEndpoints::EncryptEntry(uint32_t index) {
+/** Replaces the parts of the valid entries with their encrypted packets. */
+void UdpEndpoints::EncryptEntries(uint32_t from, uint32_t to, size_t packets) {
   Sending& sending = *sending_;
-  iovec* parts = sending.parts + sending.first[index];
-  uint8_t* ciphertext = sending.ciphertext->data() + sending.ciphertextBytes;
-  sending.bytes[index] = keys_->Encrypt(parts, sending.first[index + 1] - sending.first[index], ciphertext, pass_ == KeyForm::kLegacy);
-  sending.ciphertextBytes += sending.bytes[index];
-  *parts = {ciphertext, sending.bytes[index]};
-  sending.first[index + 1] = sending.first[index] + 1;
-  if (sending.bytes[index] == 0) Count(kSendErrors);
+  keys_->EncryptBatch(sending.packets, packets, pass_ == KeyForm::kLegacy);
+  const Packet* packet = sending.packets;
+  for (uint32_t i = from; i < to; i++) {
+    sending.first[i + 1] = sending.first[i];
+    if (sending.bytes[i] == 0) continue;
+    sending.parts[sending.first[i + 1]++] = {packet->out, packet->bytes};
+    sending.bytes[i] = packet++->bytes;
+    if (sending.bytes[i] == 0) Count(kSendErrors);
+  }
 }
 
 void UdpEndpoints::SendRange(uint32_t from, uint32_t to) {
