@@ -24,7 +24,7 @@ export interface Carrier {
   done(): void;
   /** `next` may return a request. */
   readonly more: boolean;
-  /** The number of unread requests, if known. */
+  /** The number of unread requests, if known; Infinity if they are enough for a token visit. */
   readonly unread?: number;
   /** The requests that the poller reported are not read now, and it will not report them again. */
   postpone(): void;

@@ -236,7 +236,7 @@ export class Connection implements ClientChannel {
       this.host.drop(this, carrier.fault);
       return true;
     }
-    this.throttle.flushed(this.queuedBytes, this.queuedBytes < before, performance.now());
+    this.throttle.flushed(this.queuedBytes, before - this.queuedBytes, performance.now());
     this.applyThrottle();
     return this.queuedBytes === 0;
   }

@@ -1,11 +1,15 @@
 import type { Cpus } from '../platform/cpus.js';
 
-/** libqb's client spins once 278 of its requests are unread, which takes slightly longer than this. */
+/** A flooding client of libqb sends up to about 80 requests in this time. */
 export const PAUSE_MS = 0.2;
-/** Requests during one pause that mark a client as flooding. One that waits for its replies sends at most one. */
+/** Requests per pause that mark a client as flooding. One that waits for its replies sends at most one. */
 const FLOOD_REQUESTS = 2;
-/** A client with this many unread requests floods, and no pause is needed yet. */
-const ENOUGH_REQUESTS = 48;
+/** A client with this many unread requests floods. */
+const FLOOD_BACKLOG = 48;
+/** With this many, no further pause is needed. libqb's client spins once it has 278. */
+const ENOUGH_REQUESTS = 200;
+/** Pauses in a row while a client floods, which bounds the delay of a token. */
+const MAX_PAUSES = 7;
 /** Consecutive pauses in which a client may make no progress, since it does not get a CPU in each. */
 export const MAX_UNPRODUCTIVE_PAUSES = 16;
 /** Wake-ups between trial pauses: few enough to leave the 99th percentile of latency alone. */
@@ -28,18 +32,18 @@ export class FloodPauses {
   /** Call before reading requests. */
   pauseIfWorthIt(): void {
     const before = this.waiting();
-    if (before >= ENOUGH_REQUESTS) {
-      this.pausesLeft = MAX_UNPRODUCTIVE_PAUSES;
-      return;
-    }
+    if (before >= FLOOD_BACKLOG) this.pausesLeft = MAX_UNPRODUCTIVE_PAUSES;
+    if (before >= ENOUGH_REQUESTS) return;
     if (this.pausesLeft === 0 && this.toSkip-- > 0) return;
-    const isFlood = this.cpus.areAllBusy() && this.pauseAndCount(before) >= FLOOD_REQUESTS;
-    this.pausesLeft = isFlood ? MAX_UNPRODUCTIVE_PAUSES : Math.max(0, this.pausesLeft - 1);
+    const maxPauses = this.cpus.areAllBusy() ? Math.min(MAX_PAUSES, this.pausesLeft || 1) : 0;
+    let pauses = 0;
+    let unread = before;
+    for (; pauses < maxPauses && unread < ENOUGH_REQUESTS; pauses++) {
+      this.cpus.yieldFor(PAUSE_MS);
+      unread = this.waiting();
+    }
+    const isFlood = pauses > 0 && unread - before >= FLOOD_REQUESTS * pauses;
+    this.pausesLeft = isFlood ? MAX_UNPRODUCTIVE_PAUSES : Math.max(0, this.pausesLeft - (pauses || 1));
     this.toSkip = TRIAL_INTERVAL;
-  }
-
-  private pauseAndCount(before: number): number {
-    this.cpus.yieldFor(PAUSE_MS);
-    return this.waiting() - before;
   }
 }

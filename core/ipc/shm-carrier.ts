@@ -13,6 +13,9 @@ import { RingFiles } from '../protocol/libqb/ring-files.js';
 /** Maximum size of an event into which consecutive events are merged. */
 const JOINED_BYTES = 16 * 1024;
 
+/** Unread requests of this size fill a token visit, however few they are. */
+const FULL_BATCH_BYTES = 200 * 1024;
+
 /** The server's side of a connection over three ring buffers in shared memory. */
 export class ShmCarrier implements Carrier {
   readonly offer: ConnectionResponse;
@@ -106,7 +109,8 @@ export class ShmCarrier implements Carrier {
   }
 
   get unread(): number {
-    return this.reader.waiting;
+    const { waiting } = this.reader;
+    return waiting > 1 && this.reader.waitingBytes >= FULL_BATCH_BYTES ? Infinity : waiting;
   }
 
   postpone(): void {

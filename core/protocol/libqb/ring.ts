@@ -213,6 +213,11 @@ export class RingReader extends Ring {
     return this.taken + Math.max(0, Atomics.load(this.header, HeaderWord.SEMAPHORE));
   }
 
+  /** Their size, according to the peer. */
+  get waitingBytes(): number {
+    return 4 * ((Atomics.load(this.header, HeaderWord.WRITE) - this.at + this.size) % this.size);
+  }
+
   /** Whether a peer that has stopped writing has left a message, regardless of the semaphore. */
   get hasUnread(): boolean {
     const { header, words, at } = this;
