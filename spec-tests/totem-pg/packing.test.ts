@@ -201,6 +201,19 @@ describe('packing: sender and receiver', () => {
     expect(bytes / nodes[0]!.port.order!.frames.length).to.be.greaterThan(1390);
   });
 
+  it('makes the frames of long messages equally long, so that they leave in one GSO burst', () => {
+    // Each of these ends shortly before the end of a frame.
+    for (const size of [1350, 2750, 8350]) {
+      const { rings, nodes } = testRings(1);
+      rings.form([1]);
+      nodes[0]!.packing.synchronized();
+      for (let i = 0; i < 20; i++) nodes[0]!.send(body(1, i, size));
+      rings.settle();
+      const lengths = nodes[0]!.port.order!.frames.map(({ payload }) => payload.length);
+      expect([...new Set(lengths.slice(0, -1))], `${size} bytes`).to.deep.equal([1410]);
+    }
+  });
+
   it('waits with a partly filled frame for the token, and asks for it once', () => {
     const { rings, nodes } = testRings(1);
     rings.form([1]);

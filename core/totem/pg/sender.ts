@@ -14,6 +14,8 @@ import { LAST_FRAGMENT, fragmentBefore, maxMessageBytes, nextFragment } from './
  * copy, so small messages are not fragmented.
  */
 const MIN_FRAGMENT_BYTES = 128;
+/** A message of this length fills any room. Only frames of equal length leave in one GSO burst, which saves more than the copy costs. */
+const LONG_MESSAGE_BYTES = 512;
 /** Parts up to this length are copied byte by byte: that is cheaper than a call of TypedArray.set. */
 const SHORT_PART_BYTES = 24;
 
@@ -283,7 +285,7 @@ export class Sender {
   /** Whether there are queue slots and memory for a message that does not fit the frame being filled. */
   private isRoomFor(length: number): boolean {
     const { frame, room, maxChunkBytes } = this.filling;
-    const cut = room >= MIN_FRAGMENT_BYTES ? room : 0;
+    const cut = room >= minFragmentBytes(length) ? room : 0;
     const fresh = Math.ceil((length - cut) / maxChunkBytes);
     if (fresh + (frame < 0 ? 0 : 1) > this.freeSlots) return false;
     const minReserve = this.reserveFrames >> 2;
@@ -305,7 +307,7 @@ export class Sender {
   /** Copies a message that does not fit the frame being filled. The caller has checked `isRoomFor`. */
   private cut(length: number, guarantee: Guarantee): void {
     const { filling } = this;
-    if (filling.frame >= 0 && filling.room < MIN_FRAGMENT_BYTES) this.close(0);
+    if (filling.frame >= 0 && filling.room < minFragmentBytes(length)) this.close(0);
     const cut = filling.frame >= 0;
     const fresh = Math.ceil((length - (cut ? filling.room : 0)) / filling.maxChunkBytes);
     this.resendFrames[this.queue] = Math.max(this.resendFrames[this.queue]!, framesToResend(fresh, cut));
@@ -358,6 +360,10 @@ export class Sender {
       }
     }
   }
+}
+
+function minFragmentBytes(messageBytes: number): number {
+  return messageBytes < LONG_MESSAGE_BYTES ? MIN_FRAGMENT_BYTES : 1;
 }
 
 /** Whether `count` large frames are free. There are few, so they are counted by allocating them. */
