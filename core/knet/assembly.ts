@@ -11,7 +11,7 @@ interface PartialMessage {
   readonly seq: number;
   readonly fragments: number;
   /** One flag per fragment, indexed from 1. */
-  readonly has: Uint8Array;
+  readonly has: boolean[];
   readonly frame: number;
   missing: number;
   /** The size of every fragment but the last. 0 if only the last has arrived, which then waits at the end of the frame. */
@@ -39,7 +39,7 @@ export class Assembly {
     this.dropStale();
     const isLast = fragment === fragments;
     const partial =
-      this.partials.find((one) => one.seq === seq) ??
+      this.find(seq) ??
       this.begin(seq, fragments, isLast ? LARGE_FRAME_BYTES : Math.min(fragments * length, LARGE_FRAME_BYTES));
     if (partial === undefined || !this.fits(partial, fragments, fragment, length)) return -1;
     const { bytes } = this.frames;
@@ -56,11 +56,17 @@ export class Assembly {
     const place =
       isLast && partial.fragmentBytes === 0 ? LARGE_FRAME_BYTES - length : (fragment - 1) * partial.fragmentBytes;
     bytes.copyWithin(at + place, offset, offset + length);
-    partial.has[fragment] = 1;
+    partial.has[fragment] = true;
     if (--partial.missing > 0) return -1;
     this.partials.splice(this.partials.indexOf(partial), 1);
     this.bytes = (fragments - 1) * partial.fragmentBytes + partial.lastBytes;
     return this.inSmallest(partial.frame, at);
+  }
+
+  /** Newest first, because fragments usually arrive in order. Contains no closure, which would be allocated for each of them. */
+  private find(seq: number): PartialMessage | undefined {
+    for (let i = this.partials.length - 1; i >= 0; i--) if (this.partials[i]!.seq === seq) return this.partials[i];
+    return undefined;
   }
 
   /** Moves a message to a small frame if it fits, because large frames are scarce and the ring keeps a message for a while. */
@@ -84,7 +90,7 @@ export class Assembly {
     if (this.partials.length === MAX_PARTIALS) this.frames.release(this.partials.shift()!.frame);
     const frame = this.frames.allocate(room);
     if (frame < 0) return undefined;
-    const has = new Uint8Array(fragments + 1);
+    const has = new Array<boolean>(fragments + 1).fill(false);
     const partial = { seq, fragments, has, frame, missing: fragments, fragmentBytes: 0, lastBytes: 0 };
     this.partials.push(partial);
     return partial;
@@ -92,7 +98,7 @@ export class Assembly {
 
   /** All fragments but the last have the same length, and together they must fit a frame. */
   private fits(partial: PartialMessage, fragments: number, fragment: number, length: number): boolean {
-    if (fragments !== partial.fragments || partial.has[fragment] !== 0 || length === 0) return false;
+    if (fragments !== partial.fragments || partial.has[fragment] !== false || length === 0) return false;
     const isLast = fragment === fragments;
     const fragmentBytes = isLast ? partial.fragmentBytes : length;
     if (!isLast && partial.fragmentBytes !== 0 && length !== partial.fragmentBytes) return false;
