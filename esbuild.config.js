@@ -57,7 +57,14 @@ async function sharedWithPlugins() {
   const entryPoints = Object.values(exports)
     .flatMap((entry) => (entry.default === undefined ? [] : [normalize(entry.default)]))
     .filter(isShared);
-  const { metafile } = await build({ ...ownCode, packages: 'external', splitting: true, entryPoints, metafile: true, write: false });
+  const { metafile } = await build({
+    ...ownCode,
+    packages: 'external',
+    splitting: true,
+    entryPoints,
+    metafile: true,
+    write: false,
+  });
   const reached = new Set(entryPoints);
   for (const file of reached) {
     for (const { path, external } of metafile.inputs[file].imports) if (!external && isShared(path)) reached.add(path);

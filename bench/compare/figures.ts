@@ -21,6 +21,11 @@ export interface Values {
    * and clients per message.
    */
   readonly cpuMicroseconds?: number;
+  /**
+   * The rate of a group's flood, in percent of what its clients alone could reach: the machine's CPUs divided by their CPU time per
+   * message.
+   */
+  readonly percentOfBound?: number;
   /** Peak RSS of the largest daemon during the workload. */
   readonly peakMegabytes?: number;
   /** Frames retransmitted by all nodes. */
@@ -61,6 +66,7 @@ export interface Figure {
 const figure = (key: keyof Values, name: string, better: Figure['better']): Figure => ({ key, name, better });
 const MESSAGES = figure('messagesPerSecond', 'messages/s', 'more');
 const MEGABYTES = figure('megabytesPerSecond', 'MB/s', 'more');
+const OF_BOUND = figure('percentOfBound', "% of the clients' bound", 'more');
 const P50 = figure('microsecondsP50', 'p50 µs', 'less');
 const P99 = figure('microsecondsP99', 'p99 µs', 'less');
 const CPU_PERCENT = figure('cpuPercent', 'CPU %', 'less');
@@ -92,14 +98,17 @@ export const COORDINATION_GOALS: Readonly<Partial<Record<keyof Values, Readonly<
 
 /** From this size on, MB/s is more informative than messages per second. */
 const LARGE = 4096;
+/** Up to this size, libcpg's own system calls bound a group's flood. */
+const SHORT = 64;
 
 /** The main figures of a workload. */
 export function headlinesOf(work: Work): readonly Figure[] {
   switch (work.kind) {
     case 'flood':
     case 'load':
-    case 'group flood':
       return [work.size < LARGE ? MESSAGES : MEGABYTES];
+    case 'group flood':
+      return work.size <= SHORT ? [MESSAGES, OF_BOUND] : [work.size < LARGE ? MESSAGES : MEGABYTES];
     case 'mixed flood':
       return [MESSAGES, LOCAL_P50];
     case 'mixed ping':
@@ -133,7 +142,7 @@ export type Goal =
   | { readonly of: 'ratio'; readonly atLeast: number }
   /** `aim` is desirable; `atMost` is required. */
   | { readonly of: 'ratio'; readonly atMost: number; readonly aim?: number }
-  | { readonly of: 'chorale'; readonly atLeast: number }
+  | { readonly of: 'chorale'; readonly atLeast: number; readonly ratioAtLeast?: number }
   | { readonly of: 'chorale'; readonly below: number };
 
 const MAIN_FLOODS: ReadonlyMap<number, number> = new Map([
@@ -166,9 +175,10 @@ export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better
     return key === 'requests' || key === 'ringMessages' ? below(2 * MIN_COSTS[work.call][key]) : undefined;
   }
   if (work.kind === 'loaded ping' || work.kind === 'coordination') return undefined;
-  if (work.kind === 'group flood') return { of: 'ratio', atLeast: 5 };
+  if (key === 'percentOfBound') return { of: 'chorale', atLeast: 80 };
+  if (work.kind === 'group flood') return work.size <= SHORT ? undefined : { of: 'ratio', atLeast: 5 };
   if (work.kind === 'group ping') return { of: 'ratio', atMost: 0.5 };
-  if (isRing(ring, LARGE_RING)) return { of: 'chorale', atLeast: 300_000 };
+  if (isRing(ring, LARGE_RING)) return { of: 'chorale', atLeast: 300_000, ratioAtLeast: 10 };
   if (isRing(ring, ENCRYPTED_RING) && (work.kind === 'flood' || work.kind === 'ping')) {
     return better === 'less' ? { of: 'ratio', atMost: 0.5 } : { of: 'ratio', atLeast: 4 };
   }
@@ -181,8 +191,9 @@ export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better
   return least === undefined ? undefined : { of: 'ratio', atLeast: least };
 }
 
-/** The goal for `chorale/cpg` clients relative to JGroups. */
-export function isAhead(ratio: number, { better }: Figure): boolean {
+/** The goal for `chorale/cpg` clients relative to JGroups: to be ahead, and by half with large messages. */
+export function isAhead(ratio: number, { key, better }: Figure): boolean {
+  if (key === 'megabytesPerSecond') return ratio >= 1.5;
   return better === 'more' ? ratio > 1 : ratio < 1;
 }
 
@@ -192,7 +203,8 @@ export function goalText(goal: Goal | undefined): string {
   if (goal === undefined) return '';
   if ('below' in goal) return `< ${goal.below}`;
   if ('atLeast' in goal) {
-    return goal.of === 'ratio' ? `${goal.atLeast}x or more` : `${goal.atLeast.toLocaleString('en')} or more`;
+    if (goal.of === 'ratio') return `${goal.atLeast}x or more`;
+    return `${goal.atLeast.toLocaleString('en')}${goal.ratioAtLeast === undefined ? '' : ` and ${goal.ratioAtLeast}x`} or more`;
   }
   return `${goal.atMost}x or less${goal.aim === undefined ? '' : `, aim ${goal.aim}x`}`;
 }
@@ -202,5 +214,6 @@ export function isMet(goal: Goal, chorale: number | undefined, ratio: number | u
   const value = goal.of === 'ratio' ? ratio : chorale;
   if (value === undefined) return undefined;
   if ('below' in goal) return value < goal.below;
+  if ('ratioAtLeast' in goal && ratio !== undefined && ratio < goal.ratioAtLeast) return false;
   return 'atLeast' in goal ? value >= goal.atLeast : value <= goal.atMost;
 }

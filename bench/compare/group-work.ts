@@ -1,7 +1,8 @@
+import { availableParallelism } from 'node:os';
 import type { MemberGroup } from '../cpg/member-group.js';
 import type { DaemonRing } from './daemon-ring.js';
 import type { Values } from './figures.js';
-import { WARM_UP } from './plan.js';
+import { MEMBER_FLOOD_SIZES, WARM_UP } from './plan.js';
 import type { Work } from './plan.js';
 import type { Worker } from './worker.js';
 
@@ -19,9 +20,10 @@ export class GroupWorker implements Worker {
   ) {}
 
   async warmUp(): Promise<void> {
-    const half = { warmSeconds: 0, seconds: this.warmUpSeconds / 2 };
-    await this.group.flood({ size: 64, senders: 'one', ...half });
-    await this.group.flood({ size: 1000, senders: 'all', ...half });
+    const seconds = this.warmUpSeconds / MEMBER_FLOOD_SIZES.length;
+    for (const [index, size] of MEMBER_FLOOD_SIZES.entries()) {
+      await this.group.flood({ size, senders: index % 2 === 0 ? 'one' : 'all', warmSeconds: 0, seconds });
+    }
     await this.group.ping(64, 0, WARM_UP.pings);
   }
 
@@ -36,6 +38,7 @@ export class GroupWorker implements Worker {
       messagesPerSecond,
       megabytesPerSecond: (messagesPerSecond * work.size) / 1e6,
       cpuMicroseconds: (1e6 * (processors + otherProcessors)) / messagesPerSecond,
+      ...(daemons && { percentOfBound: (100 * processors) / availableParallelism() }),
     };
   }
 

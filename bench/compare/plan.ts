@@ -131,7 +131,7 @@ export const COORDINATION_RING = ring('Coordination, 3 nodes, values of 100 B', 
 const FLOOD_SIZES = [64, 1000, 8192, 65_536, 500_000];
 const PING_SIZES = [64, 1000, 8192];
 const LOAD_SIZES = [64, 1000];
-const MEMBER_FLOOD_SIZES = [64, 1000, 8192, 65_536];
+export const MEMBER_FLOOD_SIZES = [64, 1000, 8192, 65_536];
 const MEMBER_PINGS = 1000;
 const PINGS = 2000;
 const FIRST_PINGS = 3000;
@@ -271,8 +271,8 @@ export function secondsOf(step: Step): number {
 /** The warm-up on each ring's first node, which precedes all measurements but idle, and its approximate duration. */
 export const WARM_UP = { floodSeconds: 0.5, pings: 3000, seconds: 1 };
 
-/** Duration of a group's warm-up flood. Programs with a JIT compiler keep speeding up for ten seconds. */
-export const groupWarmUpSeconds = (peer: Peer): number => (peer === 'jgroups' || peer === 'chorale/cpg' ? 10 : 1);
+/** Duration of a group's warm-up flood. Programs and daemons with a JIT compiler keep speeding up for ten seconds. */
+export const groupWarmUpSeconds = (peer: Peer): number => (peer === 'corosync' ? 1 : 10);
 
 function secondsOfWork(work: Work): number {
   switch (work.kind) {

@@ -134,7 +134,7 @@ const yesOrNo = (met: boolean | undefined): string => (met === undefined ? '' : 
 function memberCells(rows: readonly Row[]): Omit<Cells, 'title'> {
   const names = MEMBER_PEERS.map((peer) => PEER_NAMES[peer]);
   return {
-    head: ['work', '', ...names.slice(0, 2), 'ratio', 'ahead', ...names.slice(2), 'ratio', 'goal', 'met'],
+    head: ['work', '', ...names.slice(0, 2), 'ratio', 'met', ...names.slice(2), 'ratio', 'goal', 'met'],
     rows: rows.map((row) => {
       const { work, figure, besideJGroups } = row;
       const medians = MEMBER_PEERS.map((peer) => medianText(row, peer));

@@ -8,7 +8,7 @@ import { Member, MemberGroup } from '../../bench/cpg/member-group.js';
 import { stackOf } from '../../bench/jgroups/stack.js';
 import { jobOf, jobsOf, measured, reportWith } from './fixture.js';
 
-const flood = jobOf('members', 'group flood', 64);
+const flood = jobOf('members', 'group flood', 1000);
 const ping = jobOf('members', 'group ping', 64);
 const rates = [
   ...measured(flood, 'chorale/cpg', 'messagesPerSecond', 220_000, 240_000),
@@ -24,6 +24,23 @@ describe('the comparison of programs that talk to each other', () => {
     const { ratio, goal, met, besideJGroups } = rowOf(...rates);
     expect([ratio!.toFixed(2), goal, met]).to.deep.equal(['4.55', '5x or more', false]);
     expect([besideJGroups!.ratio.toFixed(2), besideJGroups!.met]).to.deep.equal(['1.15', true]);
+  });
+
+  it("asks for 1.5 times JGroups' rate of large messages, and for 80 % of the clients' bound with short ones", () => {
+    const [short, large] = [jobOf('members', 'group flood', 64), jobOf('members', 'group flood', 8192)];
+    const rows = (times: number, percent: number): Row[] =>
+      rowsOf(
+        [short, large],
+        [
+          ...measured(short, 'chorale', 'percentOfBound', percent),
+          ...measured(large, 'chorale/cpg', 'megabytesPerSecond', 100 * times),
+          ...measured(large, 'jgroups', 'megabytesPerSecond', 100),
+        ],
+      );
+    const met = ([, bound, rate]: Row[]): unknown[] => [bound!.met, rate!.besideJGroups!.met];
+    expect(rows(1, 1).map(({ goal }) => goal)).to.deep.equal(['', '80 or more', '5x or more']);
+    expect(met(rows(1.4, 79))).to.deep.equal([false, false]);
+    expect(met(rows(1.5, 80))).to.deep.equal([true, true]);
   });
 
   it('asks for half of the time of Corosync for a ping, and for less than that of JGroups', () => {
@@ -54,7 +71,7 @@ describe('the comparison of programs that talk to each other', () => {
 
   it('has a line a work, a column a program, and what is asked', () => {
     expect(textOf(reportWith(['members'], rates))).to.match(
-      /flood 64 B from one │ messages\/s │ 230,000 +│ 200,000 │ 1\.15 +│ yes +│ 150,000 +│ 33,000 +│ 4\.55 +│ 5x or more │ no/,
+      /flood 1000 B from one │ messages\/s │ 230,000 +│ 200,000 │ 1\.15 +│ yes +│ 150,000 +│ 33,000 +│ 4\.55 +│ 5x or more │ no/,
     );
   });
 

@@ -57,7 +57,7 @@ describe('goals', () => {
         expect(goalText(goalOf(job, figure))).to.equal(figure.better === 'more' ? '1x or more' : '1x or less');
       }
     }
-    expect(goalOfWork('large-ring', 'load')).to.deep.equal(['300,000 or more']);
+    expect(goalOfWork('large-ring', 'load')).to.deep.equal(['300,000 and 10x or more']);
   });
 
   it('are met from their value on', () => {

@@ -6,5 +6,7 @@ if (command === 'write') {
   writeCodeCache(file);
 } else {
   const script = compileScript(file);
-  console.log(`${String(script.runInThisContext())} from the ${script.cachedDataRejected === false ? 'cache' : 'source'}`);
+  console.log(
+    `${String(script.runInThisContext())} from the ${script.cachedDataRejected === false ? 'cache' : 'source'}`,
+  );
 }

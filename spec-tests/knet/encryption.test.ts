@@ -77,7 +77,12 @@ describe('knet: encryption in the addon', () => {
       const ivs = new Set<string>();
       // One long packet among short ones is encrypted on its own, and packets of similar lengths are interleaved.
       const batches = [[1], [16], [1400, 15, 32], new Array<number>(50).fill(1400)];
-      batches.push(...fc.sample(fc.array(fc.integer({ min: 1, max: 1400 }), { maxLength: 60, size: 'max' }), { numRuns: 20, seed: 41 }));
+      batches.push(
+        ...fc.sample(fc.array(fc.integer({ min: 1, max: 1400 }), { maxLength: 60, size: 'max' }), {
+          numRuns: 20,
+          seed: 41,
+        }),
+      );
       try {
         endpoints.bind({ address: '127.0.0.1', port: 0, role: 'send' });
         endpoints.setDestinations([{ address: '127.0.0.1', port: receiver.address().port, inAll: true }]);
@@ -91,7 +96,9 @@ describe('knet: encryption in the addon', () => {
             expect(mac).to.deep.equal(createHmac('sha256', key).update(iv).update(ciphertext).digest());
             const decipher = createDecipheriv(`aes-${bits}-cbc`, key.subarray(0, bits / 8), iv);
             const decrypted = Buffer.concat([decipher.update(ciphertext), decipher.final()]);
-            expect(decrypted.equals(plaintext.subarray(i, i + length)), `packet ${i} of ${lengths.join()}`).to.equal(true);
+            expect(decrypted.equals(plaintext.subarray(i, i + length)), `packet ${i} of ${lengths.join()}`).to.equal(
+              true,
+            );
             ivs.add(iv.toString('hex'));
           }
         }
@@ -109,7 +116,10 @@ describe('knet: encryption in the addon', () => {
     const withLastBytes = (...last: number[]): Buffer => {
       const iv = Buffer.alloc(16, 1);
       const cipher = createCipheriv('aes-256-cbc', key.subarray(0, 32), iv).setAutoPadding(false);
-      const body = Buffer.concat([iv, cipher.update(Buffer.concat([Buffer.alloc(32 - last.length, 17), Buffer.from(last)]))]);
+      const body = Buffer.concat([
+        iv,
+        cipher.update(Buffer.concat([Buffer.alloc(32 - last.length, 17), Buffer.from(last)])),
+      ]);
       return Buffer.concat([body, createHmac('sha256', key).update(body).digest()]);
     };
     for (const last of [[0], [17], [255], [1, 2]]) {

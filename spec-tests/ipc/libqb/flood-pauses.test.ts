@@ -45,7 +45,11 @@ describe('pauses of a daemon with real-time priority (docs/internals/performance
   });
 
   it('go on until 200 requests have gathered, but delay a token by at most 1.4 ms', () => {
-    for (const [sends, pauses] of [[100, 2], [50, 4], [2, 7]] as const) {
+    for (const [sends, pauses] of [
+      [100, 2],
+      [50, 4],
+      [2, 7],
+    ] as const) {
       const machine = new Machine(sends);
       machine.pausesIn(1000);
       expect(machine.pausesIn(1), `${sends} requests per pause`).to.equal(pauses);
