@@ -13,10 +13,12 @@ export class Slab {
   private block = new Uint8Array(0);
   private at = 0;
 
+  /** `uninitialized` allocates the buffer of a long copy, which need not be zeroed. */
+  constructor(private readonly uninitialized = (length: number): Uint8Array => new Uint8Array(length)) {}
+
   /** `length` bytes from `offset` of `bytes`, copied. */
   copy(bytes: Uint8Array, offset: number, length: number): Uint8Array {
-    if (length > MAX_SHARED_BYTES) return ownCopy(bytes.subarray(offset, offset + length));
-    const copy = this.allocate(length);
+    const copy = length > MAX_SHARED_BYTES ? this.uninitialized(length) : this.allocate(length);
     if (length <= SHORT_BYTES) for (let i = 0; i < length; i++) copy[i] = bytes[offset + i]!;
     else copy.set(bytes.subarray(offset, offset + length));
     return copy;
@@ -34,11 +36,4 @@ export class Slab {
     this.at = (start + length + 7) & ~7;
     return this.block.subarray(start, start + length);
   }
-}
-
-/** Unlike `slice`, this does not zero the memory first. */
-function ownCopy(bytes: Uint8Array): Uint8Array {
-  const copy = new Uint8Array(Buffer.allocUnsafeSlow(bytes.length).buffer);
-  copy.set(bytes);
-  return copy;
 }

@@ -88,7 +88,7 @@ export function readEvent(bytes: Uint8Array): CpgEvent | CpgFragmentEvent | unde
 
 /** Reads messages in place and copies only their payload. */
 export class MessageReader {
-  private readonly slab = new Slab();
+  private readonly slab = new Slab((length) => new Uint8Array(Buffer.allocUnsafeSlow(length).buffer));
   private sender: CpgMember = { nodeId: 0, pid: 0 };
 
   /** Returns undefined unless `message` is a complete group message or message list. */
