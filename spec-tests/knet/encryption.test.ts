@@ -72,7 +72,7 @@ describe('knet: encryption in the addon', () => {
       plaintext.forEach((_, i) => (plaintext[i] = i % 251));
       const receiver = createSocket('udp4').bind(0, '127.0.0.1');
       await once(receiver, 'listening');
-      const packets = on(receiver, 'message') as AsyncIterator<[Buffer], never>;
+      const packets = on(receiver, 'message');
       const endpoints = new UdpEndpoints(arena, () => {});
       const ivs = new Set<string>();
       // One long packet among short ones is encrypted on its own, and packets of similar lengths are interleaved.
@@ -91,7 +91,7 @@ describe('knet: encryption in the addon', () => {
           lengths.forEach((length, i) => endpoints.transmit.set([0, length, 0, 0, i, 0], i * TRANSMIT_FIELDS));
           endpoints.flush(lengths.length);
           for (const [i, length] of lengths.entries()) {
-            const [packet] = (await packets.next()).value;
+            const [packet] = (await packets.next()).value as [Buffer];
             const [iv, ciphertext, mac] = [packet.subarray(0, 16), packet.subarray(16, -32), packet.subarray(-32)];
             expect(mac).to.deep.equal(createHmac('sha256', key).update(iv).update(ciphertext).digest());
             const decipher = createDecipheriv(`aes-${bits}-cbc`, key.subarray(0, bits / 8), iv);
