@@ -353,6 +353,8 @@ export function statisticsCalls(): Call[] {
     say(`cmap.inc 1 ${hex('stats.x')}`),
   );
   calls.push(say(`cmap.delete 1 ${hex('stats.clear.x')}`), say(`cmap.inc 1 ${hex('stats.clear.x')}`));
+  // A busy machine may have paused one of the daemons.
+  calls.push(say(`cmap.set 1 ${hex('stats.clear.schedmiss')} 2 01`));
   // Chorale has statistics of its own beside these.
   for (const [i, prefix] of ['stats.ipcs.', 'stats.pg.', 'stats.schedmiss.', 'stats.srp.'].entries()) {
     calls.push(say(`cmap.init ${4 + i} 1`), say(`cmap.iterate ${4 + i} ${hex(prefix)}`));

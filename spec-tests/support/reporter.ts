@@ -30,8 +30,9 @@ class Reporter extends Mocha.reporters.Base {
       progress(test);
       rows.add(test.file!, test.title, true);
     });
-    runner.on(EVENT_TEST_FAIL, (test) => {
-      console.log(`FAILED: ${test.titlePath().join(' › ')}`);
+    runner.on(EVENT_TEST_FAIL, (test, error: Error) => {
+      // The full report comes at the end, which an interrupted run does not reach.
+      console.log(`FAILED: ${test.titlePath().join(' › ')}: ${String(error.message).slice(0, 500)}`);
       rows.add(test.file ?? '', test.title, false);
     });
     runner.on(EVENT_RUN_END, () => {
