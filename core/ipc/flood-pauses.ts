@@ -1,12 +1,12 @@
 import type { Cpus } from '../platform/cpus.js';
 
-/** A flooding client of libqb sends up to about 80 requests in this time. */
+/** Shorter than a client of libqb needs to send the 278 requests at which it spins. */
 export const PAUSE_MS = 0.2;
 /** Requests per pause that mark a client as flooding. One that waits for its replies sends at most one. */
 const FLOOD_REQUESTS = 2;
 /** A client with this many unread requests floods. */
 const FLOOD_BACKLOG = 48;
-/** With this many, no further pause is needed. libqb's client spins once it has 278. */
+/** With this many, no further pause is needed. */
 const ENOUGH_REQUESTS = 200;
 /** Pauses in a row while a client floods, which bounds the delay of a token. */
 const MAX_PAUSES = 7;

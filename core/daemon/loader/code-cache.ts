@@ -3,6 +3,7 @@ import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
+import { attempt } from '../../base/errors.js';
 
 const CHECKSUM_BYTES = 4;
 
@@ -14,18 +15,14 @@ const checksumOf = (source: Buffer, cache: Buffer): number => crc32(cache, crc32
 /** Compiles from the source if the cache is missing, damaged, or from another source or V8. */
 export function compileScript(file: string): Script {
   const source = readFileSync(file);
-  const cachedData = readCache(cacheFileOf(file), source);
+  const cachedData = attempt(() => readCache(cacheFileOf(file), source));
   return new Script(source.toString(), { filename: file, ...(cachedData !== undefined && { cachedData }) });
 }
 
 function readCache(file: string, source: Buffer): Buffer | undefined {
-  try {
-    const bytes = readFileSync(file);
-    const cache = bytes.subarray(CHECKSUM_BYTES);
-    return bytes.readUInt32LE(0) === checksumOf(source, cache) ? cache : undefined;
-  } catch {
-    return undefined;
-  }
+  const bytes = readFileSync(file);
+  const cache = bytes.subarray(CHECKSUM_BYTES);
+  return bytes.readUInt32LE(0) === checksumOf(source, cache) ? cache : undefined;
 }
 
 /** Caches all functions of the script, for the running version of Node.js. */
