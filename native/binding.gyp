@@ -22,6 +22,7 @@
           'src/udp/busy_poll.cc',
           'src/callback.cc',
           'src/udp/compression.cc',
+          'src/ipc/chunk_lists.cc',
           'src/ipc/direct_channel.cc',
           'src/errors.cc',
           'src/disk/file_writer.cc',

@@ -4,6 +4,7 @@ import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, responseMessage } from 
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import { MessageView } from '../base/message-view.js';
 import type { Ring } from '../base/ring.js';
+import type { EventList, RequestMerging } from '../protocol/list.js';
 import { RequestPostponed } from './service-engine.js';
 import type { Client, RequestRoom } from './service-engine.js';
 
@@ -28,6 +29,8 @@ export interface ClientService {
   isBulk?(id: number): boolean;
   /** See `ServiceEngine.readOnce`. Default: false. */
   readsOnce?(id: number): boolean;
+  /** See `ServiceEngine.merging`. */
+  readonly merging?: RequestMerging | undefined;
   /** The queue that flow-controlled requests wait for. Default: this node's ring. */
   readonly requestRoom?: RequestRoom | undefined;
   /** Throws a CsError to refuse the client. */
@@ -64,6 +67,8 @@ export interface ClientChannel {
   respond(parts: readonly Uint8Array[]): void;
   /** Queues one event; the parts are copied before it returns. For `joined` see `Client.event`; a channel may ignore it. */
   event(parts: readonly Uint8Array[], joined?: boolean): void;
+  /** See `Client.eventList`. Without it, the events are queued one by one. */
+  eventList?(list: EventList): void;
   /** Missing for a channel that queues nothing itself. */
   readonly load?: ChannelLoad;
   /** A held request may proceed: the channel must submit it again, followed by the later ones. */
@@ -74,7 +79,7 @@ export interface ClientChannel {
 
 /** The host's side of one client connection, as the transport sees it. */
 export interface ClientPort {
-  readonly service: { readonly name: string };
+  readonly service: Pick<ClientService, 'name' | 'merging'>;
   readonly pid: number;
   /** See `ClientSession.request`. */
   request(bytes: Uint8Array, data: DataView, offset: number, length: number, shared?: boolean): boolean;
@@ -285,6 +290,12 @@ export class ClientSession implements Client, ClientPort {
     if (!this.open) return;
     this.events++;
     this.channel.event(toByteParts(parts, 'an event'), joined);
+  }
+
+  eventList(list: EventList): void {
+    if (!this.open) return;
+    this.events += list.count;
+    list.sendTo(this.channel);
   }
 
   /**

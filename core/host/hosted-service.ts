@@ -80,6 +80,10 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.readOnce = engine.readOnce ?? NONE;
   }
 
+  get merging(): ServiceEngine['merging'] {
+    return this.engine.merging;
+  }
+
   isKept(id: number): boolean {
     return this.isUnanswered(id) || (this.engine.patient?.has(id) ?? false);
   }

@@ -2,6 +2,7 @@ import { CsError } from '../base/errors.js';
 import type { Ballot } from '../base/leases.js';
 import type { MessageView } from '../base/message-view.js';
 import type { MessageReceiver, Configuration, Position, RingContact } from '../base/ring.js';
+import type { EventList, RequestMerging } from '../protocol/list.js';
 import type { SyncParticipant } from '../sync/participant.js';
 import type { QuorumRules } from './durability.js';
 
@@ -49,6 +50,8 @@ export interface ServiceEngine {
    * not read any byte twice, and may forward the bytes that they do not read. All other requests are copied first.
    */
   readonly readOnce?: ReadonlySet<number>;
+  /** @internal Lets the transport hand over a client's consecutive `unanswered` requests of one kind as one list request. */
+  readonly merging?: RequestMerging;
   clientConnected?(client: Client): void;
   /** Called when the connection has closed for any reason. Nothing may be sent to the client afterwards. */
   clientDisconnected?(client: Client): void;
@@ -125,6 +128,8 @@ export interface Client {
    * its start.
    */
   event(parts: readonly Uint8Array[], joined?: boolean): void;
+  /** @internal Queues the events of a list, as `event` would one by one. Call it through `EventList.sendTo`. */
+  eventList?(list: EventList): void;
   /** Closes the connection with an error. The client may reconnect. */
   end?(reason: CsError): void;
 }

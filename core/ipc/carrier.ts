@@ -1,4 +1,5 @@
 import type { ConnectionResponse } from '../protocol/libqb/handshake.js';
+import type { EventList, RequestMerging } from '../protocol/list.js';
 
 /** Returned by `Carrier.next` instead of a length. */
 export const NO_MESSAGE = -1;
@@ -9,7 +10,7 @@ export interface Carrier {
   /** The connection response for the client. */
   readonly offer: ConnectionResponse;
   /** Registers with the poller. Called once, after the offer has been sent. */
-  attach(): void;
+  attach(merging: RequestMerging | undefined): void;
   /** Advances to the next request and returns its length, NO_MESSAGE or BAD_MESSAGE. */
   next(): number;
   /** The current request: its buffer, a view of that whole buffer, and its offset there. */
@@ -18,6 +19,8 @@ export interface Carrier {
   readonly offset: number;
   /** The client can modify the current request at any time. */
   readonly shared: boolean;
+  /** The number of the client's requests that were merged into the current one; 0 or missing if it is not such a list. */
+  readonly merged?: number;
   /** Keeps the current request readable until `done`, because it has to wait. */
   keep(): void;
   /** Releases the memory of the current request. */
@@ -32,6 +35,8 @@ export interface Carrier {
   respond(parts: readonly Uint8Array[]): boolean;
   /** `joined`: see ClientChannel.event. */
   event(parts: readonly Uint8Array[], joined: boolean): boolean;
+  /** Sends those events at the start of the list that it can send in one step, which may be none. */
+  leadingEvents?(list: EventList): void;
   /** Takes a FlowControl value. */
   setFlowControl(value: number): void;
   /** Set when the connection is broken, to the reason. */

@@ -3,7 +3,9 @@ import type { ChannelLoad, ClientChannel, ClientPort, Credentials } from '../hos
 import { BacklogThrottle } from './backlog-throttle.js';
 import { BAD_MESSAGE, NO_MESSAGE } from './carrier.js';
 import type { Carrier } from './carrier.js';
+import { EventQueue, sendList } from './event-queue.js';
 import { FlowControl } from '../protocol/libqb/layout.js';
+import type { EventList } from '../protocol/list.js';
 import { MessageQueue } from './message-queue.js';
 import type { QueueBudget } from './message-queue.js';
 
@@ -58,7 +60,7 @@ export class Connection implements ClientChannel {
   private port: ClientPort | undefined;
   private carrier: Carrier | undefined;
   private readonly responses: MessageQueue;
-  private readonly events: MessageQueue;
+  private readonly events: EventQueue;
   /** Length of the request that waits for the ring, or -1, and whether it may be retried. */
   private held = -1;
   private resumed = false;
@@ -77,7 +79,7 @@ export class Connection implements ClientChannel {
     readonly procname: string,
   ) {
     this.responses = new MessageQueue(host.budget);
-    this.events = new MessageQueue(host.budget);
+    this.events = new EventQueue(host.budget);
     this.throttle = new BacklogThrottle(host.queueBytes);
     const { counts, responses, events } = this;
     this.load = {
@@ -95,7 +97,7 @@ export class Connection implements ClientChannel {
   attach(port: ClientPort, carrier: Carrier): void {
     this.port = port;
     this.carrier = carrier;
-    carrier.attach();
+    carrier.attach(port.service.merging);
     this.flush();
   }
 
@@ -171,6 +173,15 @@ export class Connection implements ClientChannel {
     this.queue(this.events, parts);
   }
 
+  eventList(list: EventList): void {
+    if (this.cut || !this.open) return;
+    this.counts.events += list.count;
+    if (list.count === 0 || (this.carrier !== undefined && this.events.length === 0 && sendList(this.carrier, list)))
+      return;
+    this.events.pushList(list);
+    this.queued();
+  }
+
   resume(): void {
     this.resumed = true;
     if (!this.open || this.cut) return;
@@ -218,20 +229,12 @@ export class Connection implements ClientChannel {
 
   /** Sends as many queued messages as fit. Returns true if none remain. */
   flush(): boolean {
-    const { carrier, counts } = this;
+    const { carrier, counts, responses } = this;
     if (!this.open || this.cut || carrier === undefined) return true;
-    const one: Uint8Array[] = [];
     const before = this.queuedBytes;
-    for (const queue of [this.responses, this.events]) {
-      while (queue.length > 0) {
-        one[0] = queue.first;
-        if (!(queue === this.responses ? carrier.respond(one) : carrier.event(one, false))) {
-          counts.sendRetries++;
-          break;
-        }
-        queue.shift();
-      }
-    }
+    while (responses.length > 0 && carrier.respond([responses.first])) responses.shift();
+    if (responses.length > 0) counts.sendRetries++;
+    if (!this.events.flush(carrier)) counts.sendRetries++;
     if (carrier.fault !== undefined) {
       this.host.drop(this, carrier.fault);
       return true;
@@ -270,7 +273,7 @@ export class Connection implements ClientChannel {
       this.host.ended(this);
       return false;
     }
-    this.counts.requests++;
+    this.counts.requests += carrier.merged || 1;
     this.throttle.requested(length);
     this.applyThrottle();
     this.offer(length);
@@ -295,9 +298,13 @@ export class Connection implements ClientChannel {
     }
   }
 
-  private queue(queue: MessageQueue, parts: readonly Uint8Array[]): void {
+  private queue(queue: MessageQueue | EventQueue, parts: readonly Uint8Array[]): void {
     if (!this.open) return;
     queue.push(parts);
+    this.queued();
+  }
+
+  private queued(): void {
     this.throttle.queued(this.queuedBytes);
     this.host.queued(this);
   }

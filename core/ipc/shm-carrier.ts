@@ -5,10 +5,12 @@ import { PeerWakeup } from '../protocol/libqb/wakeups.js';
 import type { Wakeups } from '../protocol/libqb/wakeups.js';
 import { BAD_MESSAGE, NO_MESSAGE } from './carrier.js';
 import type { Carrier, CarrierOptions } from './carrier.js';
+import { expandEvents, RequestMerger } from './chunk-lists.js';
 import { ConnectionType } from '../protocol/libqb/handshake.js';
 import type { ConnectionResponse } from '../protocol/libqb/handshake.js';
 import { BAD_CHUNK, RingReader, RingWriter } from '../protocol/libqb/ring.js';
 import { RingFiles } from '../protocol/libqb/ring-files.js';
+import type { EventList, RequestMerging } from '../protocol/list.js';
 
 /** Maximum size of an event into which consecutive events are merged. */
 const JOINED_BYTES = 16 * 1024;
@@ -19,7 +21,7 @@ const FULL_BATCH_BYTES = 200 * 1024;
 /** The server's side of a connection over three ring buffers in shared memory. */
 export class ShmCarrier implements Carrier {
   readonly offer: ConnectionResponse;
-  readonly shared = true;
+  merged = 0;
   private readonly requests: RingFiles;
   private readonly responses: RingFiles;
   private readonly events: RingFiles;
@@ -28,12 +30,13 @@ export class ShmCarrier implements Carrier {
   private readonly eventer: RingWriter;
   private readonly wakeup: PeerWakeup;
   private readonly maxMessage: number;
+  private merger: RequestMerger | undefined;
   /** The client has sent a request, so it has opened all ring buffers. */
   private opened = false;
 
   /** Throws the system's Error; the caller then removes the directory with its files. */
   constructor(
-    native: NativeAddon,
+    private readonly native: NativeAddon,
     private readonly poller: NativeIpcPoller,
     private readonly wakeups: Wakeups,
     options: CarrierOptions,
@@ -69,7 +72,8 @@ export class ShmCarrier implements Carrier {
     };
   }
 
-  attach(): void {
+  attach(merging: RequestMerging | undefined): void {
+    this.merger = merging && new RequestMerger(this.native, merging);
     this.poller.attach(this.wakeup.socket, {
       loud: this.events.semaphore,
       quiet: this.responses.semaphore,
@@ -81,27 +85,37 @@ export class ShmCarrier implements Carrier {
     const { reader } = this;
     if (!reader.tryWait()) return NO_MESSAGE;
     if (!this.opened) this.open();
-    return reader.peek(this.maxMessage) === BAD_CHUNK ? BAD_MESSAGE : reader.length;
+    if (reader.peek(this.maxMessage) === BAD_CHUNK) return BAD_MESSAGE;
+    this.merged = this.merger?.merge(reader) ?? 0;
+    return this.current.length;
+  }
+
+  private get current(): RingReader | RequestMerger {
+    return this.shared ? this.reader : this.merger!;
+  }
+
+  get shared(): boolean {
+    return this.merged === 0;
   }
 
   get bytes(): Uint8Array {
-    return this.reader.bytes;
+    return this.current.bytes;
   }
 
   get data(): DataView {
-    return this.reader.data;
+    return this.current.data;
   }
 
   get offset(): number {
-    return this.reader.offset;
+    return this.shared ? this.reader.offset : 0;
   }
 
   keep(): void {
-    // The chunk stays in the ring buffer.
+    // The request stays in the ring buffer or in the merger.
   }
 
   done(): void {
-    this.reader.reclaim();
+    if (this.shared) this.reader.reclaim();
   }
 
   get more(): boolean {
@@ -130,6 +144,11 @@ export class ShmCarrier implements Carrier {
     if (!eventer.write(parts, joined)) return false;
     this.wakeups.sendByte(this.wakeup);
     return true;
+  }
+
+  leadingEvents(list: EventList): void {
+    const count = expandEvents(this.native, list, this.eventer);
+    if (count > 0) this.wakeups.sendByte(this.wakeup, count);
   }
 
   setFlowControl(value: number): void {

@@ -113,6 +113,21 @@ export interface NativeIpcPoller {
   ring(count: number): void;
 }
 
+/** Indexes in the `fields` of `expandEvents` and `mergeRequests`. Offsets are in bytes, and the calls advance RING_AT and LIST_AT. */
+export const ChunkField = {
+  RING_AT: 0,
+  RING_END: 1,
+  LIST_AT: 2,
+  LIST_END: 3,
+  MAX_COUNT: 4,
+  /** The rest is as in EventList and RequestMerging. */
+  LENGTH_AT: 5,
+  DATA_AT: 6,
+  KEY_AT: 7,
+  REQUEST_ID: 8,
+  LIST_ID: 9,
+} as const;
+
 /** The addon's functions for IPC on one machine. */
 export interface NativeIpc {
   /** The size of a memory page. */
@@ -130,6 +145,10 @@ export interface NativeIpc {
   createMemoryFile(bytes: number): number;
   /** Whether any process has this file open or mapped for writing. True if that cannot be determined. */
   hasWriter(path: string): boolean;
+  /** Writes one chunk for each entry of `list`, until one does not fit before RING_END. Returns how many. */
+  expandEvents(fields: Uint32Array, ring: Uint8Array, list: Uint8Array, head: Uint8Array): number;
+  /** Moves chunks into one list request at the start of `list`, until one is malformed, differs or does not fit. Returns how many. */
+  mergeRequests(fields: Uint32Array, ring: Uint8Array, list: Uint8Array): number;
   readonly IpcPoller: new (onReady: (count: number) => void) => NativeIpcPoller;
   /** By `NativeSharedMemory.place`: the number of accesses past the end of a truncated file. */
   readonly sharedMemoryFaults: Int32Array;

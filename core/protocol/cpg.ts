@@ -1,5 +1,6 @@
 import { MalformedMessage } from '../base/message-view.js';
 import type { MessageView } from '../base/message-view.js';
+import { ENTRY_HEADER_BYTES } from './list.js';
 import { event, ringMessage } from './packet.js';
 
 /* Sizes, offsets and ids of CPG's messages, on the ring and to clients. Offsets include the header. */
@@ -71,8 +72,6 @@ export const ResponseId = {
  * DOWNLIST (u32 at 28). Corosync and Chorale 0.1 ignore it, and have nothing or zeros there.
  */
 export const LISTS = 1;
-/** In lists, senders and entries begin at multiples of this from the message's start. */
-const ENTRY_ALIGNMENT = 8;
 
 /** cpg_guarantee_t: the numbers of a request to multicast. Corosync treats all alike; here SAFE is safe. */
 export const CpgGuarantee = { UNORDERED: 0, FIFO: 1, AGREED: 2, SAFE: 3 } as const;
@@ -112,24 +111,8 @@ export const Size = {
   DELIVERIES: 24,
   /** The header of one process's messages in DELIVERIES: u32 node id, u32 pid, u32 bytes of its entries, 4 bytes of padding. */
   SENDER: 16,
-  /** The header of a message in a list: u32 length, 4 bytes of padding. Its data follows. */
-  ENTRY: 8,
+  ENTRY: ENTRY_HEADER_BYTES,
 } as const;
-
-/** The offset of the next sender or entry of a list, if one ends at `end`. */
-export function aligned(end: number): number {
-  return (end + ENTRY_ALIGNMENT - 1) & -ENTRY_ALIGNMENT;
-}
-
-/** The data of the list entry at `at`, for a caller that passes it on at once: see `MessageView.piece`. */
-export function entryData(list: MessageView, at: number): Uint8Array {
-  return list.piece(at + Size.ENTRY, list.u32(at));
-}
-
-/** The offset of the entry after the one at `at`, or the end of the list. */
-export function nextEntry(list: MessageView, at: number): number {
-  return aligned(at + Size.ENTRY + list.u32(at));
-}
 
 /** A process in an event. */
 export interface Address {

@@ -1,5 +1,6 @@
 import type { CsError } from '../base/errors.js';
 import type { ClientChannel, ClientGate, ClientPort, Credentials } from '../host/client-hub.js';
+import type { EventList } from '../protocol/list.js';
 import { ClientDigest } from './client-digest.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { Tag } from './format.js';
@@ -47,7 +48,7 @@ class OutsidePort implements ClientPort {
     protected readonly number: number,
   ) {}
 
-  get service(): { readonly name: string } {
+  get service(): ClientPort['service'] {
     return this.port.service;
   }
 
@@ -120,6 +121,11 @@ class RecordingChannel implements ClientChannel {
   event(parts: readonly Uint8Array[], joined?: boolean): void {
     if (this.recorder.on) this.digest?.event(this.number, parts);
     this.channel.event(parts, joined);
+  }
+
+  eventList(list: EventList): void {
+    if (this.recorder.on) list.forEach((parts) => this.digest?.event(this.number, parts));
+    list.sendTo(this.channel);
   }
 
   /** The channel retries its requests synchronously. */

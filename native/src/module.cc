@@ -3,6 +3,7 @@
 #include "process/alarm.h"
 #include "udp/arena.h"
 #include "udp/compression.h"
+#include "ipc/chunk_lists.h"
 #include "ipc/direct_channel.h"
 #include "udp/echo_socket.h"
 #include "disk/file_writer.h"
@@ -28,6 +29,7 @@ Napi::Object Init(Napi::Env env, Napi::Object exports) {
   chorale::CryptorObject::Define(env, exports);
   chorale::SharedMemory::Define(env, exports);
   chorale::IpcPoller::Define(env, exports);
+  chorale::DefineChunkLists(env, exports);
   exports.Set("interfaceOf", Napi::Function::New(env, chorale::InterfaceOf, "interfaceOf"));
   chorale::DefineProcess(env, exports);
   chorale::DefineDescriptors(env, exports);

@@ -1,7 +1,8 @@
 import { MessageView } from '../../base/message-view.js';
 import { Slab } from '../../base/slab.js';
 import type { RingId } from '../../base/ring.js';
-import { aligned, Reason, ResponseId, Size } from '../../protocol/cpg.js';
+import { Reason, ResponseId, Size } from '../../protocol/cpg.js';
+import { aligned } from '../../protocol/list.js';
 import type { Fragment } from './reassembly.js';
 
 /** A process of the cluster. */

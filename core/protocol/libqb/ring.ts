@@ -24,11 +24,13 @@ export const BAD_CHUNK = -1;
 
 /** Views of a ring's memory, and the code common to reader and writer. The peer can write any of the memory at any time. */
 abstract class Ring {
-  protected readonly ring: Uint8Array;
+  readonly ring: Uint8Array;
   protected readonly header: Int32Array;
   protected readonly words: Int32Array;
   /** Words in the ring. */
   protected readonly size: number;
+  /** The word at which this side's next chunk begins. */
+  protected at = 0;
 
   constructor(memory: RingMemory) {
     this.ring = new Uint8Array(memory.data);
@@ -40,6 +42,11 @@ abstract class Ring {
   /** Both sides are attached: the reference count is 2. */
   get attached(): boolean {
     return Atomics.load(this.header, HeaderWord.REFERENCES) === 2;
+  }
+
+  /** The byte at which this side's next chunk begins. */
+  get position(): number {
+    return 4 * this.at;
   }
 
   protected next(at: number, length: number): number {
@@ -58,7 +65,6 @@ abstract class Ring {
 export class RingWriter extends Ring {
   /** The peer has stored an invalid read pointer. */
   broken = false;
-  private at = 0;
   /** The free bytes after `at` when the peer's read pointer was last read. The peer can only increase them. */
   private known = 0;
   /** The allocated leading bytes. The peer could be killed if it touched others. */
@@ -139,6 +145,20 @@ export class RingWriter extends Ring {
     return true;
   }
 
+  /** The byte up to which a caller may write chunks itself, from `position` on. It then calls `advanceTo`. */
+  contiguousEnd(): number {
+    const gap = CHUNK_ROOM_BYTES - 4 * CHUNK_HEADER_WORDS;
+    return Math.max(0, Math.min(this.position + this.free() - gap, this.backed, this.ring.length));
+  }
+
+  advanceTo(position: number): void {
+    if (position === this.position) return;
+    this.at = (position / 4) % this.size;
+    this.known = 0;
+    this.lastHead = undefined;
+    this.header[HeaderWord.WRITE] = this.at;
+  }
+
   /** Allocates memory for a message of `length` bytes at word `at`. Returns false if none is available. */
   private hasMemory(at: number, length: number): boolean {
     const end = Math.min(4 * (at + CHUNK_HEADER_WORDS) + length, 4 * this.size);
@@ -198,7 +218,6 @@ export class RingReader extends Ring {
   offset = 0;
   length = 0;
   private readonly whole: DataView;
-  private at = 0;
   /** Semaphore units already taken for messages that have not been read yet. */
   private taken = 0;
 
@@ -224,15 +243,20 @@ export class RingReader extends Ring {
     return Atomics.load(header, HeaderWord.WRITE) !== at && Atomics.load(words, this.magicAt(at)) === Magic.COMPLETE;
   }
 
-  /** Whether a message is there. Units of the semaphore are taken all at once; its value is the low half of the C library's `sem_t`. */
+  /** Whether a message is there. */
   tryWait(): boolean {
-    while (this.taken === 0) {
-      const value = Atomics.load(this.header, HeaderWord.SEMAPHORE);
-      if (value <= 0) return false;
-      if (Atomics.compareExchange(this.header, HeaderWord.SEMAPHORE, value, 0) === value) this.taken = value;
-    }
+    if (this.taken === 0 && this.takeAll() === 0) return false;
     this.taken--;
     return true;
+  }
+
+  /** Takes all units of the semaphore, whose value is the low half of the C library's `sem_t`. Returns the number of unused units. */
+  takeAll(): number {
+    for (;;) {
+      const value = Atomics.load(this.header, HeaderWord.SEMAPHORE);
+      if (value <= 0) return this.taken;
+      if (Atomics.compareExchange(this.header, HeaderWord.SEMAPHORE, value, 0) === value) return (this.taken += value);
+    }
   }
 
   /**
@@ -257,6 +281,13 @@ export class RingReader extends Ring {
     words[at] = 0;
     words[this.magicAt(at)] = Magic.DEAD;
     this.at = this.next(at, this.length);
+    Atomics.store(this.header, HeaderWord.READ, this.at);
+  }
+
+  /** For a caller that has itself consumed `count` chunks up to `position`, beginning with the selected one. */
+  reclaimTo(position: number, count: number): void {
+    this.taken -= count - 1;
+    this.at = (position / 4) % this.size;
     Atomics.store(this.header, HeaderWord.READ, this.at);
   }
 

@@ -44,9 +44,9 @@ export class Wakeups {
     this.list(peer);
   }
 
-  /** One more message in the ring whose reader waits for a byte. */
-  sendByte(peer: PeerWakeup): void {
-    peer.socketBytes++;
+  /** More messages in the ring whose reader waits for a byte. */
+  sendByte(peer: PeerWakeup, messages = 1): void {
+    peer.socketBytes += messages;
     this.list(peer);
     if (peer.socketBytes >= this.time.maxBatch) this.flush();
   }

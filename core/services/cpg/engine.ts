@@ -9,17 +9,9 @@ import type { SyncParticipant } from '../../sync/participant.js';
 import { ringHandlers, Refusals } from '../handlers.js';
 import { Outbox } from '../../host/outbox.js';
 import { event } from '../../protocol/packet.js';
-import {
-  nextEntry,
-  entryData,
-  nameAt,
-  processBody,
-  Reason,
-  RequestId,
-  ResponseId,
-  RingFn,
-  Size,
-} from '../../protocol/cpg.js';
+import { nameAt, processBody, Reason, RequestId, ResponseId, RingFn, Size } from '../../protocol/cpg.js';
+import { entryData, EventList, nextEntry } from '../../protocol/list.js';
+import type { RequestMerging } from '../../protocol/list.js';
 import { DeliveryEntry } from './delivery-entry.js';
 import { checkList } from './lists.js';
 import type { Lists } from './lists.js';
@@ -29,11 +21,13 @@ import { NO_MARK, markOf } from './outside.js';
 import type { DeliveredMessage, OutsideNodes, ProxyAccess } from './outside.js';
 import { CpgRequests } from './requests.js';
 import type { FindProcesses } from './requests.js';
-import type { Session } from './sessions.js';
 import { CpgSynchronization } from './synchronization.js';
 import type { WideAccess, WideGroups } from './wide.js';
 import { ZeroCopyBuffers } from './zero-copy.js';
 import type { ZeroCopyMemory } from './zero-copy.js';
+
+/** The offset of the data length in a delivery event. */
+const DELIVERED_LENGTH_AT = 160;
 
 export interface CpgDependencies {
   readonly ring: ServiceRing;
@@ -67,6 +61,13 @@ export class CpgEngine implements ServiceEngine {
   readonly unanswered: ReadonlySet<number> = new Set([RequestId.MCAST, RequestId.MULTICASTS]);
   readonly bulk = this.unanswered;
   readonly readOnce: ReadonlySet<number> = new Set([RequestId.MCAST, RequestId.PARTIAL_MCAST]);
+  readonly merging: RequestMerging = {
+    requestId: RequestId.MCAST,
+    listId: RequestId.MULTICASTS,
+    keyAt: 24,
+    lengthAt: 32,
+    dataAt: Size.REQUEST_MCAST,
+  };
   readonly sync?: SyncParticipant;
   readonly requestRoom?: ServiceRing;
   protected readonly membership: Membership;
@@ -80,6 +81,7 @@ export class CpgEngine implements ServiceEngine {
   /** The header and payload of the current event, reused for each. */
   private readonly parts: [Uint8Array, Uint8Array] = [new Uint8Array(0), new Uint8Array(0)];
   private readonly entry = new DeliveryEntry();
+  private readonly events = new EventList();
   /** The proxy for nodes outside the ring, if any. */
   private outside: OutsideNodes | undefined;
   private ringMembers: ReadonlySet<number> = new Set();
@@ -284,7 +286,7 @@ export class CpgEngine implements ServiceEngine {
   private listDelivered(message: MessageView, sender: number): void {
     if (sender === this.membership.nodeId) this.lists.returned(message);
     if (!this.synchronization.allReadLists) return;
-    checkList(message, Size.MCAST);
+    const count = checkList(message, Size.MCAST);
     if (this.isForWide(message, RingFn.MULTICASTS, sender)) return;
     if (this.outside !== undefined) this.followList(message, sender);
     const group = this.receivingGroup(message, sender);
@@ -296,22 +298,17 @@ export class CpgEngine implements ServiceEngine {
       if (session.readsLists) {
         list ??= message.subarray(Size.MCAST, message.length - Size.MCAST);
         session.client.event(this.entry.ofList(sender, pid, list), true);
-      } else this.deliverEach(session, group, sender, pid, message);
-    }
-  }
-
-  private deliverEach({ client }: Session, group: Group, sender: number, pid: number, message: MessageView): void {
-    for (let at: number = Size.MCAST; at < message.length; at = nextEntry(message, at)) {
-      client.event(this.deliveryEvent(group, sender, pid, entryData(message, at)));
+      } else {
+        const head = deliveryHead(group, sender, pid);
+        this.events.set(head, DELIVERED_LENGTH_AT, message, Size.MCAST, count).sendTo(session.client);
+      }
     }
   }
 
   private deliveryEvent(group: Group, sender: number, pid: number, data: Uint8Array): readonly Uint8Array[] {
-    const head = group.deliveryHead;
+    const head = deliveryHead(group, sender, pid);
     setU32(head, 8, Size.DELIVER_EVENT + data.length);
-    setU32(head, 160, data.length);
-    setU32(head, 168, sender);
-    setU32(head, 176, pid);
+    setU32(head, DELIVERED_LENGTH_AT, data.length);
     this.parts[0] = head;
     this.parts[1] = data;
     return this.parts;
@@ -396,6 +393,14 @@ export class CpgEngine implements ServiceEngine {
     this.parts[1] = data;
     for (const session of group.sessions) if (session.receives) session.client.event(this.parts);
   }
+}
+
+/** Valid until the next call for the group. */
+function deliveryHead(group: Group, sender: number, pid: number): Uint8Array {
+  const head = group.deliveryHead;
+  setU32(head, 168, sender);
+  setU32(head, 176, pid);
+  return head;
 }
 
 function checkLength(message: MessageView, head: number, length: number): void {

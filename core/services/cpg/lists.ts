@@ -2,7 +2,8 @@ import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { Guarantee } from '../../base/ring.js';
 import type { ServiceRing } from '../../host/service-engine.js';
-import { aligned, nextEntry, entryData, RingFn, Size } from '../../protocol/cpg.js';
+import { RingFn, Size } from '../../protocol/cpg.js';
+import { aligned, entryData, nextEntry } from '../../protocol/list.js';
 import type { Outbox } from '../../host/outbox.js';
 import type { Session } from './sessions.js';
 
@@ -137,11 +138,15 @@ export class Lists {
   }
 }
 
-/** Throws MalformedMessage unless a valid list starts at `from`. */
-export function checkList(message: MessageView, from: number): void {
-  for (let at = from; at < message.length; at = nextEntry(message, at)) {
+/** Throws MalformedMessage unless a valid list starts at `from`. Returns the number of its entries. */
+export function checkList(message: MessageView, from: number): number {
+  if (!message.littleEndian) throw new MalformedMessage('a list must be little-endian');
+  let count = 0;
+  for (let at = from; at < message.length; count++) {
     const length = message.u32(at);
     const left = message.length - at - Size.ENTRY;
     if (length > left) throw new MalformedMessage(`a list has a message of ${length} bytes where ${left} are left`);
+    at = aligned(at + Size.ENTRY + length);
   }
+  return count;
 }

@@ -11,7 +11,6 @@ import { Iteration } from './iteration.js';
 import { checkList, Lists } from './lists.js';
 import {
   CpgGuarantee,
-  entryData,
   FragmentType,
   FRAGMENT_LIMIT,
   IterationType,
@@ -19,7 +18,6 @@ import {
   NAME_BYTES,
   NAME_LIMIT,
   nameAt,
-  nextEntry,
   partialHead,
   processBody,
   Reason,
@@ -29,6 +27,7 @@ import {
   RingFn,
   Size,
 } from '../../protocol/cpg.js';
+import { entryData, nextEntry } from '../../protocol/list.js';
 import type { Membership } from './membership.js';
 import type { DeliveredMessage } from './outside.js';
 import { keyOf } from './processes.js';

@@ -1,0 +1,142 @@
+#include "chunk_lists.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <cstring>
+
+namespace chorale {
+
+namespace {
+
+// The layouts are those of core/protocol/libqb/layout.ts and core/protocol/list.ts.
+constexpr size_t kChunkHeader = 8;
+constexpr uint32_t kComplete = 0xa1a1a1a1;
+constexpr uint32_t kDead = 0xd0d0d0d0;
+constexpr size_t kEntryHeader = 8;
+constexpr size_t kSizeAt = 8;
+constexpr size_t kRequestHeader = 16;
+constexpr size_t kListHeader = 24;
+
+enum Field { kRingAt, kRingEnd, kListAt, kListEnd, kMaxCount, kLengthAt, kDataAt, kKeyAt, kRequestId, kListId, kFields };
+
+struct Bytes {
+  uint8_t* data;
+  size_t size;
+};
+
+void* ArrayArgument(const Napi::CallbackInfo& info, size_t index, napi_typedarray_type wanted, size_t* length) {
+  napi_typedarray_type type;
+  void* data = nullptr;
+  if (napi_get_typedarray_info(info.Env(), info[index], &type, length, &data, nullptr, nullptr) != napi_ok || type != wanted)
+    throw Napi::TypeError::New(info.Env(), "The arguments must be a Uint32Array of fields, followed by Uint8Arrays.");
+  return data;
+}
+
+Bytes BytesArgument(const Napi::CallbackInfo& info, size_t index) {
+  size_t size = 0;
+  void* data = ArrayArgument(info, index, napi_uint8_array, &size);
+  return {static_cast<uint8_t*>(data), size};
+}
+
+/** The arguments that both functions begin with. The offsets in the fields are checked against the arrays. */
+struct Arguments {
+  explicit Arguments(const Napi::CallbackInfo& info) : ring(BytesArgument(info, 1)), list(BytesArgument(info, 2)) {
+    size_t length = 0;
+    fields = static_cast<uint32_t*>(ArrayArgument(info, 0, napi_uint32_array, &length));
+    if (length < kFields || fields[kRingAt] % 4 != 0 || reinterpret_cast<uintptr_t>(ring.data) % 4 != 0 ||
+        fields[kRingEnd] > ring.size || fields[kListEnd] > list.size)
+      throw Napi::RangeError::New(info.Env(), "The fields describe memory outside the arrays, or an unaligned chunk.");
+  }
+
+  const Bytes ring;
+  const Bytes list;
+  uint32_t* fields;
+};
+
+size_t RoundUp(size_t bytes, size_t unit) { return (bytes + unit - 1) / unit * unit; }
+
+uint32_t Load(const uint8_t* at) {
+  uint32_t value;
+  std::memcpy(&value, at, sizeof value);
+  return value;
+}
+
+/** For memory that the client can change: the value that is checked must be the value that is used. */
+uint32_t LoadOnce(const uint8_t* at) { return __atomic_load_n(reinterpret_cast<const uint32_t*>(at), __ATOMIC_RELAXED); }
+
+void Store(uint8_t* at, size_t value) {
+  const auto word = static_cast<uint32_t>(value);
+  std::memcpy(at, &word, sizeof word);
+}
+
+Napi::Value ExpandEvents(const Napi::CallbackInfo& info) {
+  const auto [ring, list, fields] = Arguments(info);
+  const Bytes head = BytesArgument(info, 3);
+  const size_t ringEnd = fields[kRingEnd], listEnd = fields[kListEnd], lengthAt = fields[kLengthAt];
+  if (std::max(lengthAt, kSizeAt) + 4 > head.size) throw Napi::RangeError::New(info.Env(), "The header is too short.");
+  size_t to = fields[kRingAt], from = fields[kListAt];
+  uint32_t count = 0;
+  for (const uint32_t maxCount = fields[kMaxCount]; count < maxCount && from + kEntryHeader <= listEnd; count++) {
+    const size_t length = Load(list.data + from);
+    const size_t size = head.size + length;
+    const size_t next = to + kChunkHeader + RoundUp(size, 4);
+    if (length > listEnd - from - kEntryHeader || next > ringEnd) break;
+    uint8_t* event = ring.data + to + kChunkHeader;
+    std::memcpy(event, head.data, head.size);
+    std::memcpy(event + head.size, list.data + from + kEntryHeader, length);
+    Store(event + kSizeAt, size);
+    Store(event + lengthAt, length);
+    Store(ring.data + to, size);
+    Store(ring.data + to + 4, kComplete);
+    to = next;
+    from += kEntryHeader + RoundUp(length, 8);
+  }
+  fields[kRingAt] = static_cast<uint32_t>(to);
+  fields[kListAt] = static_cast<uint32_t>(from);
+  return Napi::Number::New(info.Env(), count);
+}
+
+Napi::Value MergeRequests(const Napi::CallbackInfo& info) {
+  const auto [ring, list, fields] = Arguments(info);
+  const size_t ringEnd = fields[kRingEnd], listEnd = fields[kListEnd];
+  const size_t lengthAt = fields[kLengthAt], keyAt = fields[kKeyAt], dataAt = fields[kDataAt];
+  if (std::max({lengthAt, keyAt, kSizeAt}) + 4 > dataAt || (lengthAt | keyAt) % 4 != 0 || listEnd < kListHeader)
+    throw Napi::RangeError::New(info.Env(), "The length and the key must be aligned words before the data.");
+  size_t from = fields[kRingAt], end = kListHeader;
+  uint32_t count = 0, key = 0;
+  for (const uint32_t maxCount = fields[kMaxCount]; count < maxCount && from + kChunkHeader + dataAt <= ringEnd; count++) {
+    uint8_t* chunk = ring.data + from;
+    const uint8_t* request = chunk + kChunkHeader;
+    const size_t size = LoadOnce(chunk), length = LoadOnce(request + lengthAt);
+    const uint32_t ownKey = LoadOnce(request + keyAt);
+    const size_t to = RoundUp(end, 8), next = from + kChunkHeader + RoundUp(size, 4);
+    const bool isMergeable = LoadOnce(chunk + 4) == kComplete && LoadOnce(request) == fields[kRequestId] &&
+                             LoadOnce(request + kSizeAt) == size && size == dataAt + length && (count == 0 || ownKey == key);
+    if (!isMergeable || next > ringEnd || to + kEntryHeader + length > listEnd) break;
+    // The padding must not carry the data of an earlier list.
+    std::memset(list.data + end, 0, to + kEntryHeader - end);
+    Store(list.data + to, length);
+    std::memcpy(list.data + to + kEntryHeader, request + dataAt, length);
+    Store(chunk, 0);
+    Store(chunk + 4, kDead);
+    key = ownKey;
+    end = to + kEntryHeader + length;
+    from = next;
+  }
+  std::memset(list.data, 0, kListHeader);
+  Store(list.data, fields[kListId]);
+  Store(list.data + kSizeAt, end);
+  Store(list.data + kRequestHeader, key);
+  fields[kRingAt] = static_cast<uint32_t>(from);
+  fields[kListAt] = static_cast<uint32_t>(end);
+  return Napi::Number::New(info.Env(), count);
+}
+
+}  // namespace
+
+void DefineChunkLists(Napi::Env env, Napi::Object exports) {
+  exports.Set("expandEvents", Napi::Function::New(env, ExpandEvents, "expandEvents"));
+  exports.Set("mergeRequests", Napi::Function::New(env, MergeRequests, "mergeRequests"));
+}
+
+}  // namespace chorale
