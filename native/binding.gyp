@@ -39,6 +39,7 @@
           'src/udp/echo_socket.cc',
           'src/ipc/mapping.cc',
           'src/process/memory_holder.cc',
+          'src/process/cpus.cc',
           'src/process/descriptors.cc',
           'src/process/memory_lock.cc',
           'src/process/memory_release.cc',

@@ -1,5 +1,4 @@
-import { openSync, readSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
+import { loadNative } from './native.js';
 
 /** The CPUs that this thread shares with the machine's other programs. */
 export interface Cpus {
@@ -9,23 +8,7 @@ export interface Cpus {
   yieldFor(ms: number): void;
 }
 
-const neverNotified = new Int32Array(new SharedArrayBuffer(4));
-const line = Buffer.alloc(64);
-let count: number | undefined;
-let loadFile: number | undefined;
-
 export const cpus: Cpus = {
-  areAllBusy: () => runnableThreads() >= (count ??= availableParallelism()),
-  yieldFor: (ms) => void Atomics.wait(neverNotified, 0, 0, ms),
+  areAllBusy: () => loadNative().areAllCpusBusy(),
+  yieldFor: (ms) => loadNative().sleep(ms),
 };
-
-/** The 3 of "0.52 0.58 0.59 3/467 1234"; 0 if /proc/loadavg cannot be read. */
-function runnableThreads(): number {
-  try {
-    loadFile ??= openSync('/proc/loadavg', 'r');
-    const text = line.toString('latin1', 0, readSync(loadFile, line, 0, line.length, 0));
-    return Number(/(\d+)\//.exec(text)?.[1] ?? 0);
-  } catch {
-    return 0;
-  }
-}

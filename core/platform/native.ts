@@ -245,6 +245,9 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
    * in. Memory locked by `lockMemory` is not released.
    */
   releaseMemory(): void;
+  /** See `Cpus`. */
+  areAllCpusBusy(): boolean;
+  sleep(ms: number): void;
   /** Starts a child that frees this process's memory after its end, so that its sockets close at once. False if that is impossible. */
   holdMemoryAtExit(): boolean;
   /** Sends a message to a Unix datagram socket, without waiting: EAGAIN if its queue is full. */

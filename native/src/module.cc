@@ -11,6 +11,7 @@
 #include "ipc/ipc_poller.h"
 #include "udp/lease_socket.h"
 #include "udp/tcp_socket.h"
+#include "process/cpus.h"
 #include "process/descriptors.h"
 #include "process/process.h"
 #include "crypto/keys.h"
@@ -32,6 +33,7 @@ Napi::Object Init(Napi::Env env, Napi::Object exports) {
   chorale::DefineChunkLists(env, exports);
   exports.Set("interfaceOf", Napi::Function::New(env, chorale::InterfaceOf, "interfaceOf"));
   chorale::DefineProcess(env, exports);
+  chorale::DefineCpus(env, exports);
   chorale::DefineDescriptors(env, exports);
   chorale::DefineCompression(env, exports);
   exports.Set("openLeaseSocket", Napi::Function::New(env, chorale::OpenLeaseSocket, "openLeaseSocket"));

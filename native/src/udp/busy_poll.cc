@@ -1,15 +1,13 @@
 #include "busy_poll.h"
 
-#include <fcntl.h>
 #include <sched.h>
 #include <time.h>
-#include <unistd.h>
 #include <uv.h>
 
 #include <algorithm>
-#include <cstdio>
 
 #include "../counters.h"
+#include "../process/cpus.h"
 
 namespace chorale {
 
@@ -37,12 +35,7 @@ uint64_t CpuTime() {
 
 }  // namespace
 
-BusyPoll::BusyPoll(uint64_t limit, double* counters)
-    : maxPoll_(limit), counters_(counters), cpus_(uv_available_parallelism()) {}
-
-BusyPoll::~BusyPoll() {
-  if (load_ != -1) close(load_);
-}
+BusyPoll::BusyPoll(uint64_t limit, double* counters) : maxPoll_(limit), counters_(counters) {}
 
 void BusyPoll::Arrived() {
   if (maxPoll_ > 0) prompt_ = uv_hrtime() - handledAt_ <= maxPoll_;
@@ -110,14 +103,7 @@ bool BusyPoll::IsCpuContended(uint64_t now) {
 bool BusyPoll::StarvesOthers(uint64_t now) {
   const int policy = sched_getscheduler(0);
   if (policy != SCHED_RR && policy != SCHED_FIFO) return false;
-  if (now - awakeSince_ > kMaxAwake) return true;
-  if (load_ == -1) load_ = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);
-  char text[64];
-  const ssize_t length = pread(load_, text, sizeof(text) - 1, 0);
-  if (length <= 0) return true;
-  text[length] = '\0';
-  long ready = 0;
-  return std::sscanf(text, "%*s %*s %*s %ld/", &ready) != 1 || ready >= cpus_;
+  return now - awakeSince_ > kMaxAwake || AreAllCpusBusy(true);
 }
 
 }  // namespace chorale

@@ -27,7 +27,6 @@ class BusyPoll {
  public:
   /** `limit` is the polling time in nanoseconds; 0 never polls. Statistics go to `counters` (counters.h). */
   BusyPoll(uint64_t limit, double* counters);
-  ~BusyPoll();
   BusyPoll(const BusyPoll&) = delete;
   BusyPoll& operator=(const BusyPoll&) = delete;
 
@@ -48,10 +47,6 @@ class BusyPoll {
 
   const uint64_t maxPoll_;
   double* const counters_;
-  /** The CPUs that this process may run on: its clients are usually confined to the same ones. */
-  const long cpus_;
-  /** /proc/loadavg, open while this process has real-time priority. */
-  int load_ = -1;
   uint64_t handledAt_ = 0;
   bool prompt_ = false;
   bool expectsMore_ = false;
