@@ -4,8 +4,6 @@ import { MAX_UNPRODUCTIVE_PAUSES, PAUSE_MS } from './flood-pauses.js';
 /** The polling interval for a full client buffer, and its maximum for clients that do not read. */
 const RETRY_MS = 1;
 const MAX_RETRY_MS = 16;
-/** Bounds the delay of a token. */
-const MAX_PAUSES = 4;
 
 export interface Backlogged {
   readonly queuedBytes: number;
@@ -48,12 +46,11 @@ export class Backlogs<Client extends Backlogged> {
     const { cpus, clients } = this;
     if (clients.size === 0 || this.pausesLeft === 0) return;
     this.flush();
-    for (let i = 0; i < MAX_PAUSES && clients.size > 0 && this.pausesLeft > 0 && cpus?.areAllBusy() === true; i++) {
-      this.wakeClients();
-      cpus.yieldFor(PAUSE_MS);
-      this.pausesLeft--;
-      this.flush();
-    }
+    if (clients.size === 0 || cpus?.areAllBusy() !== true) return;
+    this.wakeClients();
+    cpus.yieldFor(PAUSE_MS);
+    this.pausesLeft--;
+    this.flush();
   }
 
   close(): void {

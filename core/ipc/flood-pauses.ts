@@ -1,17 +1,17 @@
 import type { Cpus } from '../platform/cpus.js';
 
 /** Shorter than a client of libqb needs to send the 278 requests at which it spins. */
-export const PAUSE_MS = 0.2;
+export const PAUSE_MS = 0.6;
+/** A pause that only tests for a flood. */
+const TRIAL_MS = 0.2;
 /** Requests per pause that mark a client as flooding. One that waits for its replies sends at most one. */
 const FLOOD_REQUESTS = 2;
 /** A client with this many unread requests floods. */
 const FLOOD_BACKLOG = 48;
-/** With this many, no further pause is needed. */
+/** With this many, no pause is needed. */
 const ENOUGH_REQUESTS = 200;
-/** Pauses in a row while a client floods, which bounds the delay of a token. */
-const MAX_PAUSES = 7;
 /** Consecutive pauses in which a client may make no progress, since it does not get a CPU in each. */
-export const MAX_UNPRODUCTIVE_PAUSES = 16;
+export const MAX_UNPRODUCTIVE_PAUSES = 8;
 /** Wake-ups between trial pauses: few enough to leave the 99th percentile of latency alone. */
 const TRIAL_INTERVAL = 256;
 
@@ -35,15 +35,10 @@ export class FloodPauses {
     if (before >= FLOOD_BACKLOG) this.pausesLeft = MAX_UNPRODUCTIVE_PAUSES;
     if (before >= ENOUGH_REQUESTS) return;
     if (this.pausesLeft === 0 && this.toSkip-- > 0) return;
-    const maxPauses = this.cpus.areAllBusy() ? Math.min(MAX_PAUSES, this.pausesLeft || 1) : 0;
-    let pauses = 0;
-    let unread = before;
-    for (; pauses < maxPauses && unread < ENOUGH_REQUESTS; pauses++) {
-      this.cpus.yieldFor(PAUSE_MS);
-      unread = this.waiting();
-    }
-    const isFlood = pauses > 0 && unread - before >= FLOOD_REQUESTS * pauses;
-    this.pausesLeft = isFlood ? MAX_UNPRODUCTIVE_PAUSES : Math.max(0, this.pausesLeft - (pauses || 1));
+    const isBusy = this.cpus.areAllBusy();
+    if (isBusy) this.cpus.yieldFor(this.pausesLeft > 0 ? PAUSE_MS : TRIAL_MS);
+    const isFlood = isBusy && this.waiting() - before >= FLOOD_REQUESTS;
+    this.pausesLeft = isFlood ? MAX_UNPRODUCTIVE_PAUSES : Math.max(0, this.pausesLeft - 1);
     this.toSkip = TRIAL_INTERVAL;
   }
 }

@@ -35,15 +35,15 @@ describe('pauses for clients with a backlog (docs/internals/performance-mechanis
 
   afterEach(() => backlogs.close());
 
-  it('let a reader catch up, delay each wake-up by a few at most, and end with the backlog', () => {
-    expect(pausesIn(1)).to.equal(4);
-    expect(pausesIn(1000)).to.equal(96);
+  it('let a reader catch up, delay each wake-up once, and end with the backlog', () => {
+    expect(pausesIn(1)).to.equal(1);
+    expect(pausesIn(1000)).to.equal(99);
     expect(client.queuedBytes).to.equal(0);
   });
 
   it('end soon if the client does not read', () => {
     readsBytes = 0;
-    expect(pausesIn(1000)).to.equal(16);
+    expect(pausesIn(1000)).to.equal(8);
   });
 
   it('are not made while a CPU is free', () => {

@@ -6,12 +6,15 @@ class Machine {
   isBusy = true;
   /** Requests that are there at each look. */
   unread = 1;
+  /** The length of the last pause. */
+  pauseMs = 0;
   private paused = 0;
   private waiting = 0;
   private readonly pauses: FloodPauses;
 
   constructor(public sends: number) {
-    const yieldFor = (): void => {
+    const yieldFor = (ms: number): void => {
+      this.pauseMs = ms;
       this.paused++;
       this.waiting += this.sends;
     };
@@ -44,16 +47,15 @@ describe('pauses of a daemon with real-time priority (docs/internals/performance
     expect(machine.pausesIn(20_000)).to.be.above(10_000);
   });
 
-  it('go on until 200 requests have gathered, but delay a token by at most 1.4 ms', () => {
-    for (const [sends, pauses] of [
-      [100, 2],
-      [50, 4],
-      [2, 7],
-    ] as const) {
+  it('delay a token once, by 0.6 ms during a flood and by 0.2 ms as a trial', () => {
+    for (const sends of [2, 50, 100]) {
       const machine = new Machine(sends);
       machine.pausesIn(1000);
-      expect(machine.pausesIn(1), `${sends} requests per pause`).to.equal(pauses);
+      expect([machine.pausesIn(1), machine.pauseMs], `${sends} requests per pause`).to.deep.equal([1, 0.6]);
     }
+    const waiting = new Machine(1);
+    waiting.pausesIn(1000);
+    expect(waiting.pauseMs).to.equal(0.2);
   });
 
   it('also serve a client that floods with a few lists of messages', () => {
@@ -65,7 +67,7 @@ describe('pauses of a daemon with real-time priority (docs/internals/performance
     machine.unread = Infinity;
     expect(machine.pausesIn(1)).to.equal(0);
     machine.unread = 0;
-    expect(machine.pausesIn(100)).to.equal(16);
+    expect(machine.pausesIn(100)).to.equal(8);
   });
 
   it('are not made while a processor is free', () => {
