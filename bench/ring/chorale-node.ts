@@ -77,16 +77,16 @@ node.onSynchronized(() => tell({ synchronized: node.members }));
 node.start();
 
 function report(): NodeReport {
-  const { ring } = node.dump() as { ring: Record<string, number> };
+  const { ring } = node.ringCounters;
   return {
     nodeId: node.nodeId,
     load: pload!.reading,
     sent: pload!.sent,
     remaining: pload!.remaining,
     at: performance.now(),
-    tokens: ring['tokensReceived']!,
-    retransmitted: ring['retransmitted']!,
-    memberships: ring['operationalEntered']!,
+    tokens: ring.tokensReceived,
+    retransmitted: ring.retransmitted,
+    memberships: ring.operationalEntered,
   };
 }
 

@@ -69,6 +69,14 @@ describe('CPG lists of messages', () => {
     expect(client.responses.map((answer) => MessageView.over(answer).u32(24))).to.deep.equal([1, 1]);
   });
 
+  it('are described to the transport as the requests lay them out', () => {
+    const { requestId, listId, keyAt, lengthAt, dataAt } = nodeOn([1]).engine.merging;
+    const single = MessageView.over(multicastRequest(new Uint8Array(11), 3));
+    const list = MessageView.over(multicastsRequest([], 3));
+    expect([single.u32(0), single.u32(keyAt), single.u32(lengthAt)]).to.deep.equal([requestId, list.u32(16), 11]);
+    expect([list.u32(0), single.length]).to.deep.equal([listId, dataAt + 11]);
+  });
+
   it('travel as one message of the ring while every member reads them', () => {
     const node = nodeOn([1]);
     const client = member(node);

@@ -3,6 +3,11 @@ import type { Logger } from '../../base/logger.js';
 import { isPowerOfTwo } from '../../base/log-limits.js';
 import type { MessageReceiver } from '../../base/ring.js';
 import type { PackingCounters } from './counters.js';
+import { LENGTH_BYTES } from './packet.js';
+
+/** The prefix for one group with a name of one letter: its first two fields read as one word, in either byte order, and its length. */
+const ONE_LETTER = 0x0001_0001;
+const SHORT_PREFIX = 5;
 
 interface JoinedGroup {
   readonly name: Uint8Array;
@@ -44,31 +49,38 @@ export class GroupTable {
     return prefix;
   }
 
-  /** Passes a complete message, which begins with its prefix, to the receiver of each joined group that the prefix names. */
-  dispatch(
+  /** Dispatches the consecutive messages at `offset`, whose lengths are the table entries from `table` up to `tableEnd`. */
+  dispatchAll(
     bytes: Uint8Array,
     data: DataView,
+    table: number,
+    tableEnd: number,
     offset: number,
-    length: number,
     sender: number,
     littleEndian: boolean,
   ): void {
-    // Nearly every message names only the first group, which is that of the services.
+    // Nearly every message names only the first group, which is that of the services, so that case is checked with two reads.
+    const { message } = this;
     const group = this.groups[0];
-    const body = 4 + (group?.name.length ?? 0);
-    if (
-      group !== undefined &&
-      body <= length &&
-      data.getUint16(offset, littleEndian) === 1 &&
-      data.getUint16(offset + 2, littleEndian) === body - 4 &&
-      sameBytes(group.name, bytes, offset + 4)
-    ) {
-      this.message.set(bytes, data, offset + body, length - body, littleEndian);
-      this.deliver(group, sender);
-    } else this.dispatchToAny(bytes, data, offset, length, sender, littleEndian);
+    const letter = group?.name.length === 1 ? group.name[0]! : -1;
+    message.set(bytes, data, 0, 0, littleEndian);
+    for (let entry = table; entry < tableEnd; entry += LENGTH_BYTES) {
+      const length = data.getUint16(entry, littleEndian);
+      if (
+        length >= SHORT_PREFIX &&
+        data.getInt32(offset, littleEndian) === ONE_LETTER &&
+        bytes[offset + 4] === letter
+      ) {
+        message.offset = offset + SHORT_PREFIX;
+        message.length = length - SHORT_PREFIX;
+        this.deliver(group!, sender);
+      } else this.dispatch(bytes, data, offset, length, sender, littleEndian);
+      offset += length;
+    }
   }
 
-  private dispatchToAny(
+  /** Passes a complete message, which begins with its prefix, to the receiver of each joined group that the prefix names. */
+  dispatch(
     bytes: Uint8Array,
     data: DataView,
     offset: number,

@@ -145,14 +145,16 @@ export class Receiver {
     littleEndian: boolean,
   ): void {
     const { bytes, view } = this.frames;
-    let entry = packet + PACKET_HEADER_BYTES;
+    const table = packet + PACKET_HEADER_BYTES;
+    let entry = table;
     let at = chunks;
-    for (let i = 0; i < whole; i++, entry += LENGTH_BYTES) {
-      const length = view.getUint16(entry, littleEndian);
-      if (i === 0 && bytes[packet + CONTINUATION_AT] !== 0) this.finish(assembly, at, length, sender, littleEndian);
-      else this.groups.dispatch(bytes, view, at, length, sender, littleEndian);
+    if (whole > 0 && bytes[packet + CONTINUATION_AT] !== 0) {
+      const length = view.getUint16(table, littleEndian);
+      this.finish(assembly, at, length, sender, littleEndian);
+      entry += LENGTH_BYTES;
       at += length;
     }
+    this.groups.dispatchAll(bytes, view, entry, table + LENGTH_BYTES * whole, at, sender, littleEndian);
   }
 
   /** Appends the last fragment of a message, and dispatches the message if it is complete. */
