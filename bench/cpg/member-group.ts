@@ -97,8 +97,11 @@ export class MemberGroup {
     const start = Date.now() / 1000 + AHEAD;
     for (const member of this.members) member.tell(`F ${size} ${SENDERS[senders]} ${start} ${warmSeconds} ${seconds}`);
     await delay(1000 * (AHEAD + warmSeconds));
-    using own = new UsageWatch(this.members.map(({ pid }) => pid));
-    using other = new UsageWatch(others);
+    using own = new UsageWatch(
+      this.members.map(({ pid }) => pid),
+      { mayExit: false },
+    );
+    using other = new UsageWatch(others, { mayExit: false });
     await delay(1000 * seconds);
     const [processors, otherProcessors] = [own.stop().processors, other.stop().processors];
     const answers = await this.answers();

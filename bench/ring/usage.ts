@@ -2,7 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { readUdpOverflows } from './proc.js';
 
-const INTERVAL_MS = 50;
+/** Reading /proc takes CPU time from the measured processes, so many of them are sampled less often. */
+const INTERVAL_MS_PER_PROCESS = 20;
 let ticksPerSecond: number | undefined;
 
 /** The resource usage of one process so far. */
@@ -31,11 +32,15 @@ export interface Usage {
 export class UsageWatch {
   private readonly first = new Map<number, Sample>();
   private readonly last = new Map<number, Sample>();
-  private readonly timer: NodeJS.Timeout;
+  private readonly timer: NodeJS.Timeout | undefined;
 
-  constructor(private readonly pids: readonly number[]) {
+  /** With `mayExit` false, the processes are sampled only at the start and the end. */
+  constructor(
+    private readonly pids: readonly number[],
+    { mayExit = true } = {},
+  ) {
     this.look();
-    this.timer = setInterval(() => this.look(), INTERVAL_MS);
+    if (mayExit) this.timer = setInterval(() => this.look(), INTERVAL_MS_PER_PROCESS * pids.length);
   }
 
   stop(): Usage {
