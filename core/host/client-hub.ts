@@ -4,6 +4,7 @@ import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, responseMessage } from 
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import { MessageView } from '../base/message-view.js';
 import type { Ring } from '../base/ring.js';
+import { MERGED_AT } from '../protocol/list.js';
 import type { EventList, RequestMerging } from '../protocol/list.js';
 import { RequestPostponed } from './service-engine.js';
 import type { Client, RequestRoom } from './service-engine.js';
@@ -324,7 +325,9 @@ export class ClientSession implements Client, ClientPort {
     }
     this.handled++;
     try {
+      const merged = id === this.service.merging?.listId && length >= MERGED_AT + 4 ? request.u32(MERGED_AT) : 0;
       this.service.request(id, this, request);
+      if (merged > 1) this.handled += merged - 1;
     } catch (error) {
       rethrowViolation(error);
       if (error instanceof RequestPostponed) return this.keep(error.room);

@@ -27,7 +27,7 @@ export function nextEntry(list: MessageView, at: number): number {
 
 /**
  * Describes a request that is equivalent to an entry of a list request, so that a transport may merge consecutive ones. Offsets count from
- * the start of the request. The list request has the usual header, the u32 key, 4 bytes of padding, and the entries.
+ * the start of the request. The list request has the usual header, the u32 key, the u32 at MERGED_AT, and the entries.
  */
 export interface RequestMerging {
   readonly requestId: number;
@@ -38,6 +38,9 @@ export interface RequestMerging {
   readonly lengthAt: number;
   readonly dataAt: number;
 }
+
+/** In a list request: the number of requests that were merged into it, or 0 if the client sent it as a list. */
+export const MERGED_AT = 20;
 
 /** Accepts events one by one, and possibly as a list. */
 export interface EventSink {

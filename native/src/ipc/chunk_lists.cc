@@ -15,6 +15,7 @@ constexpr uint32_t kDead = 0xd0d0d0d0;
 constexpr size_t kEntryHeader = 8;
 constexpr size_t kSizeAt = 8;
 constexpr size_t kRequestHeader = 16;
+constexpr size_t kMergedAt = 20;
 constexpr size_t kListHeader = 24;
 
 enum Field { kRingAt, kRingEnd, kListAt, kListEnd, kMaxCount, kLengthAt, kDataAt, kKeyAt, kRequestId, kListId, kFields };
@@ -127,6 +128,7 @@ Napi::Value MergeRequests(const Napi::CallbackInfo& info) {
   Store(list.data, fields[kListId]);
   Store(list.data + kSizeAt, end);
   Store(list.data + kRequestHeader, key);
+  Store(list.data + kMergedAt, count);
   fields[kRingAt] = static_cast<uint32_t>(from);
   fields[kListAt] = static_cast<uint32_t>(end);
   return Napi::Number::New(info.Env(), count);

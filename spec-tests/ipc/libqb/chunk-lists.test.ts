@@ -191,6 +191,7 @@ describe('lists and the chunks of a libqb ring buffer (docs/internals/performanc
     });
 
     it('holds a merged request while the ring is full, delivers it after the client has gone, and counts every request', async () => {
+      const [session] = fixture.hub.clients;
       const requests: Uint8Array[] = [];
       fixture.cpg.request = (_id, _client, request) => {
         requests.push(request.copy(0, request.length));
@@ -207,6 +208,7 @@ describe('lists and the chunks of a libqb ring buffer (docs/internals/performanc
       await client.until('the disconnect', () => fixture.cpg.disconnected === 1);
       expect(requests.flatMap(requestsIn)).to.deep.equal(sent.map(hex));
       expect(requests).to.have.length(5);
+      expect(session!.handled).to.equal(sent.length);
     });
 
     it('queues lists for a client that does not read, in one order with single events', async () => {
