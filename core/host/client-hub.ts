@@ -28,6 +28,8 @@ export interface ClientService {
   isKept(id: number): boolean;
   /** See `ServiceEngine.bulk`. Default: false. */
   isBulk?(id: number): boolean;
+  /** It has such requests. Default: false. */
+  readonly hasBulk?: boolean;
   /** See `ServiceEngine.readOnce`. Default: false. */
   readsOnce?(id: number): boolean;
   /** See `ServiceEngine.merging`. */
@@ -80,7 +82,7 @@ export interface ClientChannel {
 
 /** The host's side of one client connection, as the transport sees it. */
 export interface ClientPort {
-  readonly service: Pick<ClientService, 'name' | 'merging'>;
+  readonly service: Pick<ClientService, 'name' | 'merging' | 'hasBulk'>;
   readonly pid: number;
   /** See `ClientSession.request`. */
   request(bytes: Uint8Array, data: DataView, offset: number, length: number, shared?: boolean): boolean;

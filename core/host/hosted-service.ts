@@ -113,6 +113,10 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     return this.bulk.has(id);
   }
 
+  get hasBulk(): boolean {
+    return this.bulk.size > 0;
+  }
+
   readsOnce(id: number): boolean {
     return this.readOnce.has(id);
   }

@@ -55,6 +55,8 @@ export class Connection implements ClientChannel {
   dying = false;
   /** Rounds served since the disconnect. */
   lastRounds = 0;
+  /** Limits how long its last multicasts wait for the ring. */
+  linger: NodeJS.Timeout | undefined;
   open = true;
   readonly load: ChannelLoad;
   private port: ClientPort | undefined;
@@ -155,6 +157,11 @@ export class Connection implements ClientChannel {
     return this.held >= 0 ? Infinity : (this.carrier?.unread ?? 0);
   }
 
+  /** Requests wait for the ring, and the client library may have reported them as sent. */
+  get hasUnsentMulticasts(): boolean {
+    return !this.cut && this.port?.service.hasBulk === true && (this.held >= 0 || this.carrier?.more === true);
+  }
+
   private get blocked(): boolean {
     return this.cut || this.flowControl !== FlowControl.OPEN || (this.held >= 0 && !this.resumed);
   }
@@ -187,7 +194,7 @@ export class Connection implements ClientChannel {
     if (!this.open || this.cut) return;
     if (!this.host.handling) this.serve();
     else this.ready = true;
-    if (this.ready) this.host.due(this);
+    if (this.ready || this.dying) this.host.due(this);
   }
 
   /** Called after the service host has closed its side. */
@@ -248,6 +255,7 @@ export class Connection implements ClientChannel {
   close(): void {
     if (!this.open) return;
     this.open = false;
+    clearTimeout(this.linger);
     this.responses.clear();
     this.events.clear();
     this.held = -1;

@@ -61,6 +61,9 @@ const PATH_MODE = 0o777;
 const MAX_ACCEPTS = 16;
 /** Rounds for the remaining requests of a disconnected client: enough for a full ring buffer. */
 const MAX_LAST_ROUNDS = 2000;
+/** How long the multicasts of a disconnected client may wait for the ring, which delays the news of its exit. */
+const LINGER_MS = 2000;
+const LOST_MULTICASTS = `it has exited, and the ring did not accept its last requests within ${LINGER_MS} ms, so they are lost`;
 /** File descriptors reserved for the daemon itself. */
 const SPARE_DESCRIPTORS = 32;
 /** Clients are refused when less than this fraction of memory is free, since the OOM killer might pick the daemon. */
@@ -303,7 +306,9 @@ export class LibqbServer implements ConnectionHost {
   /** Schedules another round if requests remain. A disconnected client is removed once it has none or cannot be served. */
   private scheduleNext(connection: Connection): void {
     if (!connection.open) return;
-    if (connection.dying && (!connection.ready || ++connection.lastRounds > MAX_LAST_ROUNDS)) {
+    if (connection.dying && !connection.ready && connection.hasUnsentMulticasts) {
+      connection.linger ??= setTimeout(() => this.drop(connection, LOST_MULTICASTS), LINGER_MS);
+    } else if (connection.dying && (!connection.ready || ++connection.lastRounds > MAX_LAST_ROUNDS)) {
       this.turns.add(connection.socket, connection);
     } else if (connection.ready) {
       this.due(connection);
