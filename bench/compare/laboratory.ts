@@ -10,7 +10,7 @@ import { runChorale } from '../ring/chorale-cluster.js';
 import { runCorosync } from '../ring/corosync-cluster.js';
 import type { System } from '../ring/daemon-process.js';
 import { NetlabHosts } from '../ring/hosts.js';
-import { statusField } from '../ring/proc.js';
+import { readScheduling, schedulingText, statusField } from '../ring/proc.js';
 import type { Measured } from '../ring/result.js';
 import { ClientWorker } from './client-work.js';
 import { CoordinationWorker } from './coordination-work.js';
@@ -44,6 +44,8 @@ const FIRST_ESTIMATE = {
 const RETRY_FACTOR = 0.1;
 /** Upper bound for the memory of a node of either system. */
 const NODE_BYTES = 150e6;
+/** The SCHED_RR priority that the daemons of both systems set by default. */
+const DEFAULT_PRIORITY = 99;
 /** The member of `chorale/cpg`, of this build. */
 const MEMBER = fileURLToPath(new URL('../cpg/member.js', import.meta.url));
 
@@ -62,7 +64,7 @@ export class Laboratory {
   private readonly estimates = new Map<string, number>();
   private readonly schedulings: Record<System, Set<string>> = { chorale: new Set(), corosync: new Set() };
 
-  /** Throws if the laboratory or libcpg is missing. `realTime` leaves daemons with clients at their default priority. */
+  /** Throws if the laboratory or libcpg is missing. `realTime` leaves the daemons at their default priority. */
   constructor(private readonly realTime: boolean) {
     this.hostsOf(1);
     const compile = (program: string, source: string): void => {
@@ -147,14 +149,21 @@ export class Laboratory {
   ): Promise<Values> {
     const hosts = this.hostsOf(ring.nodes);
     const { nodes, transport } = ring;
+    // The priority is raised only after the ring has formed, because 32 real-time Corosync daemons on two CPUs form none.
+    const onFormed = (pids: readonly number[]): void => {
+      for (const pid of pids) {
+        if (this.realTime) execFileSync('chrt', ['--all-tasks', '--rr', '--pid', `${DEFAULT_PRIORITY}`, `${pid}`]);
+        this.schedulings[system === 'chorale' ? system : 'corosync'].add(schedulingText(readScheduling(pid)));
+      }
+    };
+    const options = { nodes, transport, seconds, onFormed };
     if (system === 'chorale') {
-      const options = { nodes, transport, seconds, warmUp, segmentation: true, nodeFlags: [] };
-      return valuesOf(await runChorale(hosts, options, size));
+      return valuesOf(await runChorale(hosts, { ...options, warmUp, segmentation: true, nodeFlags: [] }, size));
     }
     const kind = `${ring.name} ${size}`;
     const estimate = this.estimates.get(kind) ?? FIRST_ESTIMATE[transport] / size / nodes;
     this.estimates.set(kind, estimate * RETRY_FACTOR);
-    const measured = await runCorosync(hosts, { nodes, transport, seconds }, size, estimate);
+    const measured = await runCorosync(hosts, options, size, estimate);
     this.estimates.set(kind, measured.messagesPerSecond);
     return valuesOf(measured);
   }

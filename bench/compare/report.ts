@@ -9,7 +9,7 @@ import type { CostRow, Measurement, Row } from './results.js';
 /** The options of a comparison. */
 export type Settings = Omit<PlanOptions, 'sections'> & {
   readonly sections: readonly Section[];
-  /** Daemons with clients run at their default priority. */
+  /** The daemons run at their default priority. */
   readonly realTime?: boolean;
 };
 

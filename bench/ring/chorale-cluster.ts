@@ -28,6 +28,8 @@ export interface ChoraleOptions {
   readonly seconds: number;
   /** Seconds of load before the measurement, in which V8 compiles the nodes' code. */
   readonly warmUp?: number;
+  /** Called with the nodes' process ids once the ring has formed. */
+  readonly onFormed?: (pids: readonly number[]) => void;
   /** Node's own options for the nodes, such as --cpu-prof. */
   readonly nodeFlags: readonly string[];
   /** A compiled chorale-node.js of another build; missing: this build's. */
@@ -136,6 +138,7 @@ export async function runChorale(hosts: Hosts, options: ChoraleOptions, size: nu
       processes.push(new ChoraleProcess(hosts, host, settings, options));
     }
     for (const one of processes) await one.onRingOf(nodes);
+    options.onFormed?.(processes.map((one) => one.pid));
     return await measure(hosts, processes, options, size);
   } finally {
     await Promise.all(processes.map((one) => one.end()));

@@ -23,6 +23,8 @@ export interface CorosyncOptions {
   readonly nodes: number;
   readonly transport: Transport;
   readonly seconds: number;
+  /** Called with the daemons' process ids once the ring has formed. */
+  readonly onFormed?: (pids: readonly number[]) => void;
 }
 
 /**
@@ -54,6 +56,7 @@ export async function runCorosync(
       processes.push(new DaemonProcess(hosts, 'corosync', host, configuration, join(directory, `${host}`)));
     }
     for (const one of processes) await one.onRingOf(nodes);
+    options.onFormed?.(processes.map((one) => one.pid));
     if (size === 0) return await measureRotation(processes, options.seconds);
     return await measureLoad(processes, size, options.seconds, estimate);
   } finally {
