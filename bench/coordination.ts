@@ -15,8 +15,11 @@ const command = new Command('coordination')
   .description('Measure writes, locks and failover on three nodes, on the loopback addresses of a network namespace.')
   .addOption(new Option('--system <name>', 'what to measure').choices(Object.keys(SYSTEMS)).default('chorale'))
   .option('--seconds <s>', 'the duration of each workload', Number, 2)
+  .option('--real-time', "run Chorale's daemons at their default priority", false)
   .option('--directory <path>', 'where the nodes store their data, on a real file system', '/var/tmp');
-const options = command.parse().opts<{ system: keyof typeof SYSTEMS; seconds: number; directory: string }>();
+const options = command
+  .parse()
+  .opts<{ system: keyof typeof SYSTEMS; seconds: number; realTime: boolean; directory: string }>();
 if (!(options.seconds > 0)) command.error('error: --seconds must be a positive number');
 if (statfsSync(options.directory).type === TMPFS_MAGIC) {
   command.error(`error: ${options.directory} is in memory, where a sync costs nothing: name another --directory`);
@@ -28,7 +31,7 @@ const interrupted = new Promise<never>((_resolve, reject) => {
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => reject(new Error(`ended by ${signal}`)));
 });
 try {
-  const system = await SYSTEMS[options.system](servers, directory);
+  const system = await SYSTEMS[options.system](servers, directory, options.realTime);
   const values = await Promise.race([measure(system, servers, options.seconds), interrupted]);
   console.log(JSON.stringify(rounded({ system: options.system, ...values })));
 } catch (error) {

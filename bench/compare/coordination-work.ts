@@ -16,11 +16,13 @@ export class CoordinationWorker implements Worker {
     private readonly hosts: Hosts,
     private readonly system: Peer,
     private readonly directory: string,
+    private readonly realTime: boolean,
   ) {}
 
   async measure(work: Work): Promise<Values> {
     if (work.kind !== 'coordination') throw new Error(`a ${work.kind} is not a coordination workload`);
     const options = ['--system', this.system, '--seconds', `${work.seconds}`, '--directory', this.directory];
+    if (this.realTime) options.push('--real-time');
     const limit = ['timeout', `${Math.ceil(TIMEOUT_SECONDS + 6 * work.seconds)}`];
     const child = this.hosts.spawn(1, [...limit, process.execPath, PROGRAM, ...options], ['ignore', 'pipe', 'pipe']);
     const [printed, complaints] = await Promise.all([text(child.stdout!), text(child.stderr!)]);

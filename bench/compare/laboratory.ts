@@ -120,7 +120,8 @@ export class Laboratory {
   private async form({ ring, system: peer }: Step): Promise<Worker> {
     const hosts = this.hostsOf(ring.nodes);
     if (ring === COORDINATION_RING || peer === 'etcd' || peer === 'nats') {
-      return new CoordinationWorker(hosts, peer, (this.dataDirectory ??= mkdtempSync('/var/tmp/chorale-compare-')));
+      this.dataDirectory ??= mkdtempSync('/var/tmp/chorale-compare-');
+      return new CoordinationWorker(hosts, peer, this.dataDirectory, this.realTime);
     }
     if (ring === DIVIDED_RING || peer === 'four rings') return RingsWorker.form(hosts, ring, peer === 'four rings');
     if (isServicesRing(ring)) return new ServiceWorker(hosts, ring.transport === 'sealed knet');
@@ -203,7 +204,8 @@ function valuesOf(measured: Measured): Values {
   return {
     messagesPerSecond,
     megabytesPerSecond,
-    cpuMicroseconds: cpuMicrosecondsPerDelivery,
+    // Real-time daemons can keep this process from sampling them before they exit.
+    ...(cpuMicrosecondsPerDelivery > 0 && { cpuMicroseconds: cpuMicrosecondsPerDelivery }),
     peakMegabytes,
     ...(retransmitted === undefined ? {} : { retransmitted }),
     ...(dropped === undefined ? {} : { dropped }),

@@ -71,12 +71,13 @@ export function withTable(text: string, table: string): string {
 function preface({ machine, settings, scheduling, startedAt }: Report): string[] {
   const { processors, memoryGigabytes, linux, node } = machine;
   const { mainRuns, otherRuns, seconds, idleSeconds } = settings;
+  const priority = scheduling === '' ? '' : ` Daemons of both at ${scheduling}.`;
   return [
     `Chorale ${machine.chorale} and Corosync ${machine.corosync} (knet ${machine.knet}), ${startedAt.slice(0, 10)}; ${processors},`,
-    `${memoryGigabytes} GB, Linux ${linux}, Node ${node}. Daemons of both at ${scheduling || 'ordinary priority'}. Medians (min to max) of alternating runs:`,
+    `${memoryGigabytes} GB, Linux ${linux}, Node ${node}.${priority} Medians (min to max) of alternating runs:`,
     `floods of ${short(seconds)} s, ${counted(mainRuns)}, on three nodes and udpu, of ${short((seconds * 2) / 3)} s, ${counted(otherRuns)}, elsewhere; idle nodes for ${idleSeconds} s.`,
     ...(settings.sections.includes('members') ? [membersPreface(machine.jgroups, settings)] : []),
-    ...(settings.sections.includes('coordination') ? [coordinationPreface(machine)] : []),
+    ...(settings.sections.includes('coordination') ? [coordinationPreface(machine, settings)] : []),
   ];
 }
 
@@ -85,8 +86,12 @@ function membersPreface(jgroups: string | undefined, { otherRuns, seconds }: Rep
   return `Members: a program on each of three hosts, all in one group; floods of ${short(seconds * MEMBERS_SHORTER)} s, ${counted(otherRuns)}.${others}`;
 }
 
-function coordinationPreface({ etcd = 'not installed', nats = 'not installed' }: Report['machine']): string {
-  return `Coordination: three nodes and a Node.js client on one host and one disk. etcd ${etcd}, NATS ${nats}.`;
+function coordinationPreface(
+  { etcd = 'not installed', nats = 'not installed' }: Report['machine'],
+  { realTime }: Report['settings'],
+): string {
+  const priority = realTime === true ? 'real-time' : 'normal';
+  return `Coordination: three nodes and a Node.js client on one host and one disk, Chorale at ${priority} priority. etcd ${etcd}, NATS ${nats}.`;
 }
 
 const counted = (runs: number): string => (runs === 1 ? '1 run' : `${runs} runs`);

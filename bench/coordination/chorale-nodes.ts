@@ -1,4 +1,4 @@
-import { appendFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'chorale';
 import type { Cluster } from 'chorale';
@@ -15,10 +15,13 @@ export class ChoraleNodes implements System {
     private readonly layout: LoopbackLayout,
   ) {}
 
-  static async start(servers: Servers, directory: string): Promise<ChoraleNodes> {
+  /** With `realTime`, the daemons run at their default priority. */
+  static async start(servers: Servers, directory: string, realTime = false): Promise<ChoraleNodes> {
     const nodes = new ChoraleNodes(servers, await makeLayout(directory));
     for (const node of NODES) {
-      appendFileSync(configFile(nodes.layout, node), 'quorum {\n  provider: corosync_votequorum\n}\n');
+      const file = configFile(nodes.layout, node);
+      const text = `${readFileSync(file, 'utf8')}quorum {\n  provider: corosync_votequorum\n}\n`;
+      writeFileSync(file, realTime ? text.replace('sched_rr: no', 'sched_rr: yes') : text);
       nodes.start(node);
     }
     return nodes;
