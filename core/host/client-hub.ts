@@ -82,7 +82,11 @@ export interface ClientChannel {
 
 /** The host's side of one client connection, as the transport sees it. */
 export interface ClientPort {
-  readonly service: Pick<ClientService, 'name' | 'merging' | 'hasBulk'>;
+  readonly service: { readonly name: string };
+  /** See `ClientService.merging`. */
+  readonly merging?: RequestMerging | undefined;
+  /** See `ClientService.hasBulk`. */
+  readonly hasBulk?: boolean;
   readonly pid: number;
   /** See `ClientSession.request`. */
   request(bytes: Uint8Array, data: DataView, offset: number, length: number, shared?: boolean): boolean;
@@ -262,6 +266,14 @@ export class ClientSession implements Client, ClientPort {
     private readonly credentials: Credentials,
     private readonly channel: ClientChannel,
   ) {}
+
+  get merging(): RequestMerging | undefined {
+    return this.service.merging;
+  }
+
+  get hasBulk(): boolean {
+    return this.service.hasBulk === true;
+  }
 
   get pid(): number {
     return this.credentials.pid;

@@ -99,7 +99,7 @@ export class Connection implements ClientChannel {
   attach(port: ClientPort, carrier: Carrier): void {
     this.port = port;
     this.carrier = carrier;
-    carrier.attach(port.service.merging);
+    carrier.attach(port.merging);
     this.flush();
   }
 
@@ -159,7 +159,7 @@ export class Connection implements ClientChannel {
 
   /** Requests wait for the ring, and the client library may have reported them as sent. */
   get hasUnsentMulticasts(): boolean {
-    return !this.cut && this.port?.service.hasBulk === true && (this.held >= 0 || this.carrier?.more === true);
+    return !this.cut && this.port?.hasBulk === true && (this.held >= 0 || this.carrier?.more === true);
   }
 
   private get blocked(): boolean {

@@ -52,6 +52,14 @@ class OutsidePort implements ClientPort {
     return this.port.service;
   }
 
+  get merging(): ClientPort['merging'] {
+    return this.port.merging;
+  }
+
+  get hasBulk(): boolean {
+    return this.port.hasBulk === true;
+  }
+
   get pid(): number {
     return this.port.pid;
   }

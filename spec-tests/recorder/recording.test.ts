@@ -11,6 +11,7 @@ import { isInput, parseRecording, readRecording, RecordingError } from '../../co
 import type { Recording } from '../../core/recorder/recording.js';
 import { Replay } from '../../core/recorder/replay.js';
 import type { ReplayOutcome } from '../../core/recorder/replay.js';
+import { cpgPlugin } from '../../core/services/cpg/index.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { seededRandom } from '../support/ring-fake.js';
 import { echo } from './echo.js';
@@ -71,6 +72,23 @@ async function replayBytes(recording: Recording, traits: EchoTraits = {}): Promi
 
 /** Fills blocks. */
 const LONG = new Uint8Array(20_000);
+
+describe('a recorded node', () => {
+  it('tells a transport which requests of a service it may merge, like any other node', async () => {
+    const cluster = new RecordedCluster([1], () => [{ plugin: cpgPlugin() }]);
+    try {
+      cluster.startAll();
+      await cluster.formed(1);
+      const ignore = (): void => undefined;
+      const channel = { respond: ignore, event: ignore, resume: ignore, end: ignore };
+      const port = cluster.node(1).clients.open('cpg', { pid: 1, uid: 0, gid: 0 }, channel);
+      expect(port.merging).to.have.property('listId');
+      expect(port.hasBulk).to.equal(true);
+    } finally {
+      cluster.dispose();
+    }
+  });
+});
 
 describe('a recording', () => {
   let bytes: Buffer;
