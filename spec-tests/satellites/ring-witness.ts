@@ -91,10 +91,10 @@ export class RingWitness {
     const said = new Map<number, { readonly run: number; readonly number: number }>();
     let count = 0;
     const groups = packing['groups'];
-    const dispatch = groups.dispatch.bind(groups);
-    groups.dispatch = (...message) => {
-      if (this.isSatellite(message[4])) count++;
-      dispatch(...message);
+    const deliverToGroup = groups['deliver'].bind(groups);
+    groups['deliver'] = (group, sender) => {
+      if (this.isSatellite(sender)) count++;
+      deliverToGroup(group, sender);
     };
     const { deliver, configuration, assemblyChanging, queueChanging } = packing;
     packing.deliver = (...frame) => {
