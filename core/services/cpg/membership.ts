@@ -75,9 +75,10 @@ export class Membership {
   removeAll(processes: readonly Process[], reason: number): void {
     const groups = new Map<Group, Address[]>();
     for (const process of processes) {
-      this.table.remove(process);
       collect(groups, process.group, { nodeId: process.nodeId, pid: process.pid, reason });
     }
+    // Last first, because removing from a sorted array moves every later entry.
+    for (let i = processes.length - 1; i >= 0; i--) this.table.remove(processes[i]!);
     for (const [group, left] of inNameOrder(groups)) {
       this.announce(group, [], left);
       this.table.close(group);
