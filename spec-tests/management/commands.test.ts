@@ -223,7 +223,13 @@ describe('management: init, join, node and config push on real daemons', () => {
     expect((await closed)[0]).to.equal(1);
     await eventually('the end', () => !processesWith(fileOf(3)).includes(killed));
     expect((await run(CHORALED, ['-c', fileOf(3)], env())).code).to.equal(0);
-    await eventually('the ring', async () => (await control(3, (client) => client.status())).members.length === 3);
+    await eventually(
+      'the ring',
+      async () => (await control(3, (client) => client.status())).members.length === 3,
+    ).catch(async (error: Error) => {
+      const logs = await Promise.all([1, 2, 3].map(async (id) => `n${id}:\n${(await logOf(id)).slice(-6000)}`));
+      expect.fail([error.message, ...logs].join('\n'));
+    });
     expect(stderr).to.include('may still take effect').and.include('chorale node list');
   });
 
