@@ -32,6 +32,13 @@ describe("the code cache of the daemon's bundle", function () {
     expect(run('run', '--no-flush-bytecode')).to.equal('old from the source');
   });
 
+  it('is ignored by another version of Node.js with the same V8', () => {
+    const as = (version: string): string =>
+      `--import=data:text/javascript,Object.defineProperty(process, 'version', { value: '${version}' })`;
+    expect(run('run', as(process.version))).to.equal('old from the cache');
+    expect(run('run', as('v20.0.0'))).to.equal('old from the source');
+  });
+
   it('is ignored for another source of the same length', () => {
     writeFileSync(script, "(() => 'new')()");
     expect(run('run')).to.equal('new from the source');

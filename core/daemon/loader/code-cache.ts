@@ -1,5 +1,5 @@
 /** Compiles a script from V8's code cache, which is kept in a file beside it. */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
@@ -9,10 +9,13 @@ const CHECKSUM_BYTES = 4;
 
 const cacheFileOf = (file: string): string => `${file}.cache`;
 
-/** V8 checks its version and flags, but only the length of the source, and would run a damaged cache. */
-const checksumOf = (source: Buffer, cache: Buffer): number => crc32(cache, crc32(source));
+/** Builds of Node.js can share a V8 version, and yet crash on each other's cache. */
+const nodeBuild = (): string => `${process.version} ${process.arch} ${statSync(process.execPath).size}`;
 
-/** Compiles from the source if the cache is missing, damaged, or from another source or V8. */
+/** V8 checks its version and flags, but only the length of the source, and would run a damaged cache. */
+const checksumOf = (source: Buffer, cache: Buffer): number => crc32(cache, crc32(source, crc32(nodeBuild())));
+
+/** Compiles from the source if the cache is missing, damaged, or from another source or build of Node.js. */
 export function compileScript(file: string): Script {
   const source = readFileSync(file);
   const cachedData = attempt(() => readCache(cacheFileOf(file), source));
