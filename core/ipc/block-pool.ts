@@ -6,7 +6,7 @@ const MAX_IDLE_BYTES = 8 * 1024 * 1024;
 /** A pool of reusable memory blocks. */
 export class BlockPool {
   /** Idle blocks by the logarithm of their size. */
-  private readonly idle: Uint8Array[][] = [];
+  private readonly idle: (Uint8Array[] | undefined)[] = [];
   private idleBytes = 0;
 
   /** An uninitialized block of at least `length` bytes. */
@@ -19,9 +19,24 @@ export class BlockPool {
   }
 
   give(block: Uint8Array): void {
-    if (this.idleBytes + block.length > MAX_IDLE_BYTES) return;
+    const own = (this.idle[Math.log2(block.length)] ??= []);
+    if (!this.hasRoomFor(block)) this.dropOtherSizes(own);
+    if (!this.hasRoomFor(block)) return;
     this.idleBytes += block.length;
-    (this.idle[Math.log2(block.length)] ??= []).push(block);
+    own.push(block);
+  }
+
+  private hasRoomFor(block: Uint8Array): boolean {
+    return this.idleBytes + block.length <= MAX_IDLE_BYTES;
+  }
+
+  /** Otherwise blocks of a size that is no longer needed would fill the pool for good. */
+  private dropOtherSizes(own: readonly Uint8Array[]): void {
+    for (const blocks of this.idle) {
+      if (blocks === undefined || blocks === own) continue;
+      for (const block of blocks) this.idleBytes -= block.length;
+      blocks.length = 0;
+    }
   }
 }
 

@@ -51,6 +51,15 @@ describe('the queue of messages that a client has no room for', () => {
     expect(pool.take(1)).not.to.equal(small);
   });
 
+  it('reuses blocks after it was filled with blocks of another size', () => {
+    const pool = new BlockPool();
+    for (const block of Array.from({ length: 100 }, () => pool.take(100_000))) pool.give(block);
+    const small = Array.from({ length: 100 }, () => pool.take(8192));
+    for (const block of small) pool.give(block);
+    const again = Array.from({ length: 100 }, () => pool.take(8192));
+    expect(again.filter((block) => small.includes(block)).length).to.equal(100);
+  });
+
   it('keeps a limited amount of it', () => {
     const pool = new BlockPool();
     const blocks = Array.from({ length: 20 }, () => pool.take(1024 * 1024));
