@@ -53,6 +53,7 @@
           'src/udp/udp.cc',
           'src/udp/udp_receive.cc',
           'src/udp/udp_send.cc',
+          'src/udp/knet_fragments.cc',
           'src/udp/udp_socket.cc',
           'src/ipc/unix_address.cc',
           'src/verbs/verbs_abi.cc',

@@ -37,11 +37,44 @@ export class Assembly {
    */
   take({ seq, fragments, fragment }: KnetPacket, offset: number, length: number): number {
     this.dropStale();
+    return this.add(seq, fragments, fragment, offset, length);
+  }
+
+  /**
+   * Like `take`, for the `length` bytes of a run (see PacketBatch) whose first fragment `packet` describes. It takes over the run's
+   * frame, which becomes the message's if the run begins the message.
+   */
+  takeRun({ seq, fragments, fragment }: KnetPacket, frame: number, length: number, fragmentBytes: number): number {
+    this.dropStale();
+    const at = this.frames.offsetOf(frame);
+    const count = Math.ceil(length / fragmentBytes);
+    if (fragment === 1 && this.find(seq) === undefined) {
+      if (count === fragments) return this.complete(frame, length);
+      const partial = this.begin(seq, fragments, frame);
+      partial.has.fill(true, 1, count + 1);
+      partial.missing -= count;
+      partial.fragmentBytes = fragmentBytes;
+      return -1;
+    }
+    let whole = -1;
+    for (let i = 0; i < count && whole < 0; i++) {
+      const offset = i * fragmentBytes;
+      whole = this.add(seq, fragments, fragment + i, at + offset, Math.min(fragmentBytes, length - offset));
+    }
+    this.frames.release(frame);
+    return whole;
+  }
+
+  private add(seq: number, fragments: number, fragment: number, offset: number, length: number): number {
     const isLast = fragment === fragments;
-    const partial =
-      this.find(seq) ??
-      this.begin(seq, fragments, isLast ? LARGE_FRAME_BYTES : Math.min(fragments * length, LARGE_FRAME_BYTES));
-    if (partial === undefined || !this.fits(partial, fragments, fragment, length)) return -1;
+    let partial = this.find(seq);
+    if (partial === undefined) {
+      // The last fragment does not reveal the size of the others.
+      const frame = this.frames.allocate(isLast ? LARGE_FRAME_BYTES : Math.min(fragments * length, LARGE_FRAME_BYTES));
+      if (frame < 0) return -1;
+      partial = this.begin(seq, fragments, frame);
+    }
+    if (!this.fits(partial, fragments, fragment, length)) return -1;
     const { bytes } = this.frames;
     const at = this.frames.offsetOf(partial.frame);
     if (isLast) partial.lastBytes = length;
@@ -59,8 +92,12 @@ export class Assembly {
     partial.has[fragment] = true;
     if (--partial.missing > 0) return -1;
     this.partials.splice(this.partials.indexOf(partial), 1);
-    this.bytes = (fragments - 1) * partial.fragmentBytes + partial.lastBytes;
-    return this.inSmallest(partial.frame, at);
+    return this.complete(partial.frame, (fragments - 1) * partial.fragmentBytes + partial.lastBytes);
+  }
+
+  private complete(frame: number, bytes: number): number {
+    this.bytes = bytes;
+    return this.inSmallest(frame, this.frames.offsetOf(frame));
   }
 
   /** Newest first, because fragments usually arrive in order. Contains no closure, which would be allocated for each of them. */
@@ -85,11 +122,8 @@ export class Assembly {
     for (const { frame } of this.partials.splice(0)) this.frames.release(frame);
   }
 
-  /** `room` is the maximum message size. The last fragment does not reveal the size of the others. */
-  private begin(seq: number, fragments: number, room: number): PartialMessage | undefined {
+  private begin(seq: number, fragments: number, frame: number): PartialMessage {
     if (this.partials.length === MAX_PARTIALS) this.frames.release(this.partials.shift()!.frame);
-    const frame = this.frames.allocate(room);
-    if (frame < 0) return undefined;
     const has = new Array<boolean>(fragments + 1).fill(false);
     const partial = { seq, fragments, has, frame, missing: fragments, fragmentBytes: 0, lastBytes: 0 };
     this.partials.push(partial);

@@ -355,60 +355,68 @@ export class KnetTransport implements Transport {
       out.lengths = new Int32Array(batch.frames.length);
     }
     out.count = 0;
-    for (let i = 0; i < batch.count; i++) this.take(link, batch.frames[i]!, batch.lengths[i]!, batch.sources[i]!);
+    for (let i = 0; i < batch.count; i++) {
+      this.take(link, batch.frames[i]!, batch.lengths[i]!, batch.sources[i]!, batch.fragmentBytes?.[i] ?? 0);
+    }
     if (out.count > 0) this.receiver!.receive(out);
   }
 
-  /** Each packet's frame is either released or passed on. */
-  private take(link: Link, frame: number, length: number, source: number): void {
+  /** Each packet's frame is either released or passed on. `fragmentBytes` is 0 unless it is a run. */
+  private take(link: Link, frame: number, length: number, source: number, fragmentBytes: number): void {
     const { frames, packet, counts } = this;
-    const offset = frames.offsetOf(frame);
-    if (!packet.read(frames.view, offset, length)) counts.malformed++;
+    const headerAt = fragmentBytes === 0 ? 0 : length - DATA_HEADER_BYTES;
+    if (!packet.read(frames.view, frames.offsetOf(frame) + headerAt, length - headerAt)) counts.malformed++;
     else {
       const over = this.links.senderOf(link, packet, source);
       if (over === undefined) counts.rejected++;
       else if (packet.type !== PacketType.DATA) this.control(over, frame, length);
-      else if (this.data(over, frame, length)) return;
+      else if (this.data(over, frame, length - DATA_HEADER_BYTES, fragmentBytes)) return;
     }
     frames.release(frame);
   }
 
-  /** Returns true if the packet was a complete message, whose frame now belongs to the ring. */
-  private data(over: HostLink, frame: number, length: number): boolean {
+  /** Handles `length` bytes of payload. Returns true if their frame was passed on. */
+  private data(over: HostLink, frame: number, length: number, fragmentBytes: number): boolean {
     const { frames, packet, counts } = this;
     const { host } = over;
-    over.traffic.received.data.add(1, length);
-    this.handling.opened.packets++;
+    const packets = fragmentBytes === 0 ? 1 : Math.ceil(length / fragmentBytes);
+    over.traffic.received.data.add(packets, packets * DATA_HEADER_BYTES + length);
+    this.handling.opened.packets += packets;
     if (!host.isAccepted && !this.links.dataReceived(over)) {
-      counts.notReachable++;
+      counts.notReachable += packets;
       return false;
     }
     if (!host.window.isNew(packet.seq)) {
-      counts.copies++;
+      counts.copies += packets;
       return false;
     }
+    if (fragmentBytes > 0) {
+      this.assembled(host, host.partials.takeRun(packet, frame, length, fragmentBytes));
+      return true;
+    }
     const from = frames.offsetOf(frame) + DATA_HEADER_BYTES;
-    length -= DATA_HEADER_BYTES;
-    if (packet.fragments === 1 && packet.compression === 0) {
+    if (packet.fragments > 1) this.assembled(host, host.partials.take(packet, from, length));
+    else if (packet.compression !== 0) this.decompress(host, from, length);
+    else {
       frames.bytes.copyWithin(from - DATA_HEADER_BYTES, from, from + length);
       host.window.delivered(packet.seq);
       return this.deliver(frame, length);
     }
-    if (packet.fragments === 1) {
-      this.decompress(host, from, length);
-      return false;
-    }
-    const whole = host.partials.take(packet, from, length);
-    if (whole < 0) return false;
-    const bytes = host.partials.bytes;
+    return false;
+  }
+
+  /** Passes on the frame of a reassembled message; -1 if the message is not complete yet. */
+  private assembled(host: RemoteHost, whole: number): void {
+    if (whole < 0) return;
+    const { frames, packet } = this;
+    const { bytes } = host.partials;
     if (packet.compression !== 0) {
       this.decompress(host, frames.offsetOf(whole), bytes);
       frames.release(whole);
-      return false;
+      return;
     }
     host.window.delivered(packet.seq);
     if (!this.deliver(whole, bytes)) frames.release(whole);
-    return false;
   }
 
   private decompress(host: RemoteHost, from: number, length: number): void {

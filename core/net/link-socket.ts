@@ -4,6 +4,11 @@ import type { FrameBatch } from './transport.js';
 export interface PacketBatch extends FrameBatch {
   /** For each packet, the index in `setHosts` of its source address; -1 for an unlisted host. */
   readonly sources: Int32Array;
+  /**
+   * Not 0 for a run: a large frame with the payloads of consecutive fragments of one knet message, followed by the header of the first.
+   * Each payload has this length, except that of the message's last fragment. A socket need not form runs.
+   */
+  readonly fragmentBytes?: Int32Array;
 }
 
 /** A host's address on a link. */

@@ -22,6 +22,8 @@ export interface LinkSocketOptions extends LinkAddress {
   readonly bindAttempts?: number;
   readonly segmentation?: boolean;
   readonly busyPoll?: number;
+  /** The packets are knet's, and the receiver handles runs of fragments. */
+  readonly joinsFragments?: boolean;
   /** Missing or 0: packets are marked as low delay, as Kronosnet's are. */
   readonly dscp?: number;
 }
@@ -35,7 +37,7 @@ export class UdpLinkSocket implements LinkSocket {
   private readonly endpoints: NativeUdpEndpoints;
   private readonly transmit: Int32Array;
   private readonly maxTransmit: number;
-  private readonly batch: { count: number; frames: Int32Array; lengths: Int32Array; sources: Int32Array };
+  private readonly batch: Omit<PacketBatch, 'count'> & { count: number };
   private receive: ((batch: PacketBatch) => void) | undefined;
   private queued = 0;
   private mtu = 0;
@@ -47,8 +49,8 @@ export class UdpLinkSocket implements LinkSocket {
       this.batch.count = count;
       this.receive!(this.batch);
     });
-    const { frames, lengths, sources, transmit, heads } = this.endpoints;
-    this.batch = { count: 0, frames, lengths, sources };
+    const { frames, lengths, sources, fragmentBytes, transmit, heads } = this.endpoints;
+    this.batch = { count: 0, frames, lengths, sources, fragmentBytes };
     this.transmit = transmit;
     this.maxTransmit = transmit.length / TRANSMIT_FIELDS;
     this.heads = new DataView(heads);
@@ -57,7 +59,7 @@ export class UdpLinkSocket implements LinkSocket {
 
   /** Rejects with an Error that includes the remedy if the port is still in use after all attempts. */
   static async bind(options: LinkSocketOptions): Promise<UdpLinkSocket> {
-    const { localAddress, port, segmentation } = options;
+    const { localAddress, port, segmentation, joinsFragments = false } = options;
     const socket = new UdpLinkSocket(options);
     try {
       const bound = await bindWithRetry(
@@ -74,6 +76,7 @@ export class UdpLinkSocket implements LinkSocket {
           coalesce: segmentation !== false,
           maxSegment: segmentation === false ? 0 : MAX_SEGMENT_BYTES,
           onePort: true,
+          joinsFragments,
           freeBind: true,
           probesMtu: true,
           reportsRefusals: true,

@@ -44,6 +44,8 @@ export interface NativeSocketOptions {
   readonly coalesce?: boolean;
   /** A sender's data and tokens come from one port, so they are handled in arrival order. */
   readonly onePort?: boolean;
+  /** Consecutive fragments of a knet message are delivered as one run: see PacketBatch. */
+  readonly joinsFragments?: boolean;
   /** The address need not exist yet (IP_FREEBIND). */
   readonly freeBind?: boolean;
   /** Datagrams are never fragmented, whatever path MTU the kernel has cached, so that a lost probe reveals the real path MTU. */
@@ -92,6 +94,8 @@ export interface NativeUdpEndpoints {
   readonly lengths: Int32Array;
   readonly sources: Int32Array;
   readonly sockets: Int32Array;
+  /** See PacketBatch. */
+  readonly fragmentBytes: Int32Array;
   /** The transmit queue, with TRANSMIT_FIELDS numbers per entry. */
   readonly transmit: Int32Array;
   /** HEAD_BYTES for each entry of the transmit queue. */

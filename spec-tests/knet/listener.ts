@@ -12,8 +12,7 @@ export const HOSTS = 3;
 export const TIMING = { pingIntervalMs: 400, pingTimeoutMs: 800, pongCount: 2, precision: 2048 };
 
 /** A node with a link that gives it any packet, and the frames that came of them. */
-export function listener(timing = TIMING, mtu = 0) {
-  const frames = FrameMemory.create(2048, SLOTS, LARGE);
+export function listener(timing = TIMING, mtu = 0, frames = FrameMemory.create(2048, SLOTS, LARGE)) {
   let receive: (batch: PacketBatch) => void = () => undefined;
   const socket: LinkSocket = {
     heads: new DataView(new ArrayBuffer(32)),
@@ -54,10 +53,14 @@ export function listener(timing = TIMING, mtu = 0) {
     options,
     new Map([[0, socket]]),
   );
-  const ring = { hasBegun: false };
+  const ring: { hasBegun: boolean; onFrame?: (bytes: Uint8Array) => void } = { hasBegun: false };
   node.open({
-    receive: ({ count, frames: got }) => {
-      for (let i = 0; i < count; i++) frames.release(got[i]!);
+    receive: ({ count, frames: got, lengths }) => {
+      for (let i = 0; i < count; i++) {
+        const at = frames.offsetOf(got[i]!);
+        ring.onFrame?.(frames.bytes.slice(at, at + lengths[i]!));
+        frames.release(got[i]!);
+      }
     },
     interfaceChanged: (up) => (ring.hasBegun = up),
   });
@@ -68,7 +71,7 @@ export function listener(timing = TIMING, mtu = 0) {
     const one = { frames: Int32Array.of(frame), lengths: Int32Array.of(bytes.length), sources: Int32Array.of(source) };
     receive({ count: 1, ...one });
   };
-  return { node, frames, clock, take, ring };
+  return { node, frames, clock, take, ring, receive };
 }
 
 /** PONGs of `host`, until its link is up. */

@@ -111,7 +111,8 @@ async function openSockets(
         ...(bindAttempts !== undefined && { bindAttempts }),
         ...(segmentation === false && { segmentation }),
       };
-      sockets.set(link, await UdpLinkSocket.bind({ ...address, ...given, arena, cryptor, busyPoll: system.busyPoll }));
+      const options = { ...address, ...given, arena, cryptor, busyPoll: system.busyPoll, joinsFragments: true };
+      sockets.set(link, await UdpLinkSocket.bind(options));
     }
     return sockets;
   } catch (error) {

@@ -82,7 +82,7 @@ void UdpEndpoints::ShareMemory(Napi::Object self) {
   const size_t counterBytes = PageAligned(kCounters * sizeof(double));
   const size_t refusedBytes = PageAligned(kMaxSources * sizeof(int32_t));
   const size_t headBytes = PageAligned(kMaxTransmit * kMaxHead);
-  shared_ = Mapping::Create(4 * columnBytes + transmitBytes + kPage + refusedBytes + headBytes + counterBytes);
+  shared_ = Mapping::Create(5 * columnBytes + transmitBytes + kPage + refusedBytes + headBytes + counterBytes);
   if (!shared_) throw SystemError(env, ENOMEM, "mmap", "of the shared arrays");
   size_t offset = 0;
   const auto ints = [&](const char* name, size_t entries, size_t bytes) {
@@ -95,6 +95,7 @@ void UdpEndpoints::ShareMemory(Napi::Object self) {
   lengths_ = ints("lengths", kMaxReceive, columnBytes);
   origins_ = ints("sources", kMaxReceive, columnBytes);
   receivedOn_ = ints("sockets", kMaxReceive, columnBytes);
+  fragmentBytes_ = ints("fragmentBytes", kMaxReceive, columnBytes);
   transmit_ = ints("transmit", kMaxTransmit * kTransmitFields, transmitBytes);
   expecting_ = ints("expecting", 1, kPage);
   refused_ = ints("refused", kMaxSources, refusedBytes);

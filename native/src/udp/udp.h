@@ -12,6 +12,7 @@
 #include "../counters.h"
 #include "../crypto/legacy_hosts.h"
 #include "../crypto/keys.h"
+#include "received.h"
 #include "suspect_senders.h"
 #include "udp_socket.h"
 
@@ -39,13 +40,6 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   void CloseSockets();
 
  private:
-  /** A received datagram. */
-  struct Received {
-    int32_t frame;
-    int32_t length;
-    int32_t source;
-    int32_t socket;
-  };
   struct Destination {
     Address address;
     bool inAll;
@@ -83,7 +77,7 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   int Read(UdpSocket& socket, Received* out, int limit, bool* drained);
   int Prepare(const UdpSocket& socket, int limit);
   int Accept(int arrived, const UdpSocket& socket, Received* out);
-  int Split(int message, uint32_t segment, const Received& like, Received* out);
+  int Split(int message, uint32_t segment, const Received& like, Received* out, int taken);
   int32_t Place(int message, uint32_t offset, uint32_t length);
   int32_t Decrypt(int message, uint32_t offset, uint32_t* length, int32_t own, const Received& like);
   void MarkLegacyDestinations();
@@ -160,6 +154,7 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   int32_t* lengths_ = nullptr;
   int32_t* origins_ = nullptr;
   int32_t* receivedOn_ = nullptr;
+  int32_t* fragmentBytes_ = nullptr;
   int32_t* transmit_ = nullptr;
   int32_t* expecting_ = nullptr;
   int32_t* refused_ = nullptr;

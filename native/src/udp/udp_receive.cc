@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "../callback.h"
+#include "knet_fragments.h"
 #include "udp_buffers.h"
 
 namespace chorale {
@@ -142,6 +143,7 @@ int UdpEndpoints::Append(const Received* from, int howMany, int count) {
     lengths_[count] = from[i].length;
     origins_[count] = from[i].source;
     receivedOn_[count] = from[i].socket;
+    fragmentBytes_[count] = from[i].fragmentBytes;
   }
   return count;
 }
@@ -243,9 +245,9 @@ int UdpEndpoints::Accept(int arrived, const UdpSocket& socket, Received* out) {
       const bool unicast =
           socket.coalesces && !socket.onePort && reading.senders[i].port() == socket.local.port();
       if (unicast && datagrams == 1 && tokenCount_ < kTokenBatch) {
-        tokenCount_ += Split(i, segment, like, tokens_ + tokenCount_);
+        tokenCount_ = Split(i, segment, like, tokens_, tokenCount_);
       } else {
-        taken += Split(i, segment, like, out + taken);
+        taken = Split(i, segment, like, out, taken);
       }
       continue;
     }
@@ -254,11 +256,14 @@ int UdpEndpoints::Accept(int arrived, const UdpSocket& socket, Received* out) {
   return taken;
 }
 
-/** The datagrams of a message as frames: the first in place if it fits the slot, the others copied. Returns how many. */
-int UdpEndpoints::Split(int message, uint32_t segment, const Received& like, Received* out) {
+/**
+ * Appends the datagrams of a message to the `taken` entries of `out`: the first in place if it fits the slot, the others copied. Returns
+ * the new number of entries.
+ */
+int UdpEndpoints::Split(int message, uint32_t segment, const Received& like, Received* out, int taken) {
   const uint32_t total = reading_->messages[message].msg_len;
   const bool isEncrypted = reading_->messages[message].msg_hdr.msg_iovlen == 1;
-  int taken = 0;
+  const bool joins = sockets_[static_cast<size_t>(like.socket)]->joinsFragments;
   bool inPlace = false;
   for (uint32_t at = 0, datagrams = 0; at < total; at += segment, datagrams++) {
     uint32_t length = std::min(segment, total - at);
@@ -274,9 +279,12 @@ int UdpEndpoints::Split(int message, uint32_t segment, const Received& like, Rec
       continue;
     }
     inPlace = inPlace || first;
-    out[taken++] = {frame, static_cast<int32_t>(length), like.source, like.socket};
     Count(kReceivedDatagrams);
     Count(kReceivedBytes, length);
+    Received packet = {frame, static_cast<int32_t>(length), like.source, like.socket};
+    if (joins && taken > 0 && ExtendRun(*arena_, &out[taken - 1], packet)) continue;
+    if (joins) BeginRun(*arena_, &packet);
+    out[taken++] = packet;
   }
   if (!inPlace) arena_->small.Push(like.frame);
   return taken;

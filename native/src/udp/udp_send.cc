@@ -14,11 +14,10 @@ namespace {
 /** Fields of a transmit entry, as core/platform/native.ts writes them. */
 enum Field { kFrame, kLength, kDestination, kSocket, kOffset, kHead };
 constexpr int32_t kAllPeers = -1;
-/**
- * Room for the largest packet and one burst before it. That burst is sent before more is encrypted, so that receivers decrypt in
- * parallel.
- */
-constexpr size_t kMaxEncryptedBytes = kLargeFrameBytes + 58 * 1024;
+/** This much is sent before the next frame is encrypted, so that receivers decrypt in parallel. */
+constexpr size_t kEncryptedBurstBytes = 58 * 1024;
+/** Room for a burst, the rest of its last frame, and the largest packet. */
+constexpr size_t kMaxEncryptedBytes = kEncryptedBurstBytes + 2 * kLargeFrameBytes;
 
 bool RefusesSegmentation(int error) {
   return error == EINVAL || error == EIO || error == EMSGSIZE || error == EOPNOTSUPP || error == ENOPROTOOPT;
@@ -61,6 +60,8 @@ uint32_t UdpEndpoints::Prepare(uint32_t from, uint32_t count) {
     sending.first[to + 1] = sending.first[to];
     sending.bytes[to] = 0;
     if (encrypts && kMaxEncryptedBytes - used < kLargeFrameBytes + kMaxHead + keys_->Overhead()) break;
+    // The fragments of a frame stay together, so that receivers can join them.
+    if (used >= kEncryptedBurstBytes && transmit_[to * kTransmitFields + kOffset] == 0) break;
     if (!PointAt(to)) {
       Count(kSendInvalid);
     } else if (encrypts) {

@@ -151,6 +151,7 @@ void OpenSocket(Napi::Object options, UdpSocket* socket, bool forLeases) {
   socket->reportsRefusals = Flag(options, "reportsRefusals");
   if (socket->reportsRefusals) SetForFamily(env, fd, family, IP_RECVERR, IPV6_RECVERR, 1, "IP_RECVERR");
   socket->onePort = Flag(options, "onePort");
+  socket->joinsFragments = Flag(options, "joinsFragments");
   const int priority = IntOption(options, "priority");
   if (priority > 0) Set(env, fd, SOL_SOCKET, SO_PRIORITY, priority, "SO_PRIORITY");
   SetBuffer(env, fd, SO_RCVBUFFORCE, SO_RCVBUF, IntOption(options, "receiveBuffer"), "SO_RCVBUF");

@@ -38,6 +38,8 @@ struct UdpSocket {
   bool coalesces = false;
   /** Data and tokens of a sender come from one port, in their order. */
   bool onePort = false;
+  /** Consecutive knet fragments are delivered as one run. */
+  bool joinsFragments = false;
   /** The kernel reports ICMP errors (IP_RECVERR). */
   bool reportsRefusals = false;
   Address local;
