@@ -43,6 +43,7 @@ describe('the addon under sanitizers', () => {
       '--import=tsx',
       '--timeout=600000',
       'spec-tests/net/*.test.ts',
+      'spec-tests/knet/runs.test.ts',
       'spec-tests/ipc/libqb/*.test.ts',
     ];
     const { status, text } = run(process.execPath, ['node_modules/mocha/bin/mocha.js', ...words], env);
