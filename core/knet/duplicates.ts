@@ -12,9 +12,12 @@ export class DuplicateWindow {
   private lastTimedPing = 0;
   private lastMark = -1;
   private hasDataSincePing = false;
+  /** A bit for each link that has carried data since the last reset. */
+  private linksWithData = 0;
 
   /** Whether a message is new. It stays new for all its fragments, until `delivered` is called. */
-  isNew(seq: number): boolean {
+  isNew(seq: number, link: number): boolean {
+    this.linksWithData |= 1 << link;
     this.hasDataSincePing = true;
     const behind = distance(seq, this.newest);
     if (behind <= REMEMBERED) return this.seen[seq % REMEMBERED] === 0;
@@ -31,13 +34,20 @@ export class DuplicateWindow {
     return distance(seq, this.newest);
   }
 
-  /** Handles a PING, which carries the number of its host's last message. */
-  ping(seq: number, timed: boolean): void {
-    if (timed) {
-      if (seq === 0 && this.lastTimedPing !== 0) this.reset();
-      this.lastTimedPing = seq;
-      return;
+  /** Handles a PING, which carries the number of its host's last message. Returns true if the host has restarted. */
+  ping(seq: number, timed: boolean, link: number): boolean {
+    if (!timed) {
+      this.mark(seq);
+      return false;
     }
+    // A host may restart before any of its PINGs had another number. A link keeps the order of packets, so a 0 after data is a restart too.
+    const hasRestarted = seq === 0 && (this.lastTimedPing !== 0 || (this.linksWithData & (1 << link)) !== 0);
+    if (hasRestarted) this.reset();
+    this.lastTimedPing = seq;
+    return hasRestarted;
+  }
+
+  private mark(seq: number): void {
     // The same PING arrives over every link.
     if (seq === this.lastMark) return;
     this.lastMark = seq;
@@ -53,6 +63,7 @@ export class DuplicateWindow {
     this.seen.fill(0);
     this.newest = 0;
     this.lastMark = -1;
+    this.linksWithData = 0;
   }
 
   private advance(seq: number): void {

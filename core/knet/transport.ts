@@ -386,7 +386,7 @@ export class KnetTransport implements Transport {
       counts.notReachable += packets;
       return false;
     }
-    if (!host.window.isNew(packet.seq)) {
+    if (!host.window.isNew(packet.seq, over.link.number)) {
       counts.copies += packets;
       return false;
     }
@@ -459,7 +459,7 @@ export class KnetTransport implements Transport {
       case PacketType.PING:
       case PacketType.PMTUD: {
         if (packet.type === PacketType.PING) {
-          over.host.window.ping(packet.seq, packet.timed);
+          if (over.host.window.ping(packet.seq, packet.timed, over.link.number)) over.host.partials.reset();
           links.pinged(over, this.dependencies.clock.now());
         }
         const bytes = answerInPlace(frames.view, offset, this.options.nodeId);

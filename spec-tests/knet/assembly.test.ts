@@ -14,7 +14,7 @@ function receiver() {
   const assembly = new Assembly(frames, window);
   const place = frames.allocate(SLOT);
   const take = (seq: number, fragments: number, fragment: number, bytes: Uint8Array): Uint8Array | undefined => {
-    if (!window.isNew(seq)) return undefined;
+    if (!window.isNew(seq, 0)) return undefined;
     frames.bytes.set(bytes, frames.offsetOf(place));
     const packet = Object.assign(new KnetPacket(), { seq, fragments, fragment });
     const frame = assembly.take(packet, frames.offsetOf(place), bytes.length);
