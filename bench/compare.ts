@@ -10,7 +10,7 @@ import { missingForJGroups } from './jgroups/jgroups-group.js';
 import { Laboratory } from './compare/laboratory.js';
 import { thisMachine } from './compare/machine.js';
 import { pictureOf } from './compare/picture.js';
-import { nameOf, QUICK, SECTIONS, stepsOf, DEFAULTS } from './compare/plan.js';
+import { nameOf, QUICK, runsOf, SECTIONS, stepsOf, DEFAULTS } from './compare/plan.js';
 import type { Peer, Section, Step } from './compare/plan.js';
 import { durationText, Progress } from './compare/progress.js';
 import { jobsOf, readReport, reportOf, writeReport } from './compare/report.js';
@@ -80,11 +80,9 @@ function seconds(text: string): number {
 function settingsOf(options: Options): Settings {
   const { only, runs, otherRuns, seconds, quick } = options;
   const usual = quick ? QUICK : DEFAULTS;
-  const mainRuns = runs ?? usual.mainRuns;
   return {
     sections: only ?? SECTIONS,
-    mainRuns,
-    otherRuns: Math.min(mainRuns, otherRuns ?? usual.otherRuns),
+    ...runsOf(usual, runs, otherRuns),
     seconds: seconds ?? usual.seconds,
     idleSeconds: usual.idleSeconds,
     realTime: !options.normalPriority,

@@ -104,6 +104,13 @@ export interface PlanOptions {
 export const DEFAULTS: Omit<PlanOptions, 'sections'> = { mainRuns: 3, otherRuns: 2, seconds: 1.2, idleSeconds: 10 };
 export const QUICK: typeof DEFAULTS = { mainRuns: 1, otherRuns: 1, seconds: 0.6, idleSeconds: 3 };
 
+type Runs = Pick<PlanOptions, 'mainRuns' | 'otherRuns'>;
+
+/** Fewer main runs lower the default of the other runs, but not a number that is given. */
+export function runsOf(usual: Runs, mainRuns = usual.mainRuns, otherRuns = Math.min(mainRuns, usual.otherRuns)): Runs {
+  return { mainRuns, otherRuns };
+}
+
 const ring = (name: string, nodes: number, transport: Transport): Ring => ({ name, nodes, transport });
 
 export const MAIN_RING = ring('3 nodes, udpu', 3, 'udpu');

@@ -4,6 +4,7 @@ import {
   nameOf,
   peersOf,
   planOf,
+  runsOf,
   SECTIONS,
   secondsOf,
   sizeText,
@@ -14,6 +15,12 @@ import { durationText, Progress } from '../../bench/compare/progress.js';
 import { jobOf, jobsOf } from './fixture.js';
 
 describe('the plan of a comparison', () => {
+  it('has as many other runs as are asked for, and by default no more than main runs', () => {
+    expect(runsOf(DEFAULTS, undefined, 5)).to.deep.equal({ mainRuns: 3, otherRuns: 5 });
+    expect(runsOf(DEFAULTS, 1)).to.deep.equal({ mainRuns: 1, otherRuns: 1 });
+    expect(runsOf(DEFAULTS, 5)).to.deep.equal({ mainRuns: 5, otherRuns: 2 });
+  });
+
   it('has every work that the specification compares', () => {
     const names = jobsOf(...SECTIONS).map(({ ring, work }) => `${ring.name}: ${nameOf(work)}`);
     const floods = ['64 B', '1000 B', '8 KiB', '64 KiB', '500 KB'].map((size) => `flood ${size}`);
