@@ -183,11 +183,12 @@ describe('management: init, join, node and config push on real daemons', () => {
       /n1, n[23], n[23]: .*totem.token: "soon"/,
     );
     expect(await failureOf(push(2, edited.replace('token: 21000', `key: ${'k'.repeat(200)}`)))).to.include('keyfile');
-    // A directory in the place of the new file fails the write, also for root.
-    const obstacle = `${fileOf(3)}.${Number(/config_version: (\d+)/.exec(edited)![1]) + 1}.prepared`;
-    mkdirSync(obstacle);
+    // A directory in the place of the new file fails the write, also for root. A ring change during a proposal skips its version.
+    const version = Number(/config_version: (\d+)/.exec(edited)![1]);
+    const obstacles = [1, 2, 3].map((ahead) => `${fileOf(3)}.${version + ahead}.prepared`);
+    for (const obstacle of obstacles) mkdirSync(obstacle);
     expect(await failureOf(push(2, edited))).to.match(/no node was changed:\nn3: .* cannot be replaced/);
-    rmSync(obstacle, { recursive: true });
+    for (const obstacle of obstacles) rmSync(obstacle, { recursive: true });
     expect([1, 2, 3].map(textOf)).to.deep.equal(before);
     writeFileSync(fileOf(2), edited);
     expect(await failureOf(control(1, (client) => client.manage({ kind: 'remove', nodeId: 1 })))).to.include(
