@@ -26,7 +26,7 @@ export async function openBackboneLink(
 ): Promise<BackboneLink> {
   const link = options.links[0]!;
   const arena = new (loadNative().Arena)(slotBytesFor(options.mtu), SLOTS, LARGE_SLOTS);
-  const socket = await UdpLinkSocket.bind({ ...link, arena, cryptor, dscp, bindAttempts: 3, joinsFragments: true });
+  const socket = await UdpLinkSocket.bind({ ...link, arena, cryptor, dscp, bindAttempts: 3 });
   const frames = new FrameMemory(arena);
   const transport = new KnetTransport(
     {
