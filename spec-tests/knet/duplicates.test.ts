@@ -1,18 +1,12 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { DuplicateWindow } from '../../core/knet/duplicates.js';
-import { PING_BYTES, writeDataHeader, writePing } from '../../core/knet/packet.js';
-import { bringUp, listener } from './listener.js';
+import { PING_BYTES, writePing } from '../../core/knet/packet.js';
+import { bringUp, listener, packetOf } from './listener.js';
 
 function pingOf(seq: number): Uint8Array {
   const packet = new Uint8Array(PING_BYTES);
   writePing(new DataView(packet.buffer), 0, { host: 2, link: 0, sentAt: 0, seq, timed: true });
-  return packet;
-}
-
-function dataOf(seq: number, fragments = 1, fragment = 1): Uint8Array {
-  const packet = new Uint8Array(100);
-  writeDataHeader(new DataView(packet.buffer), 0, { host: 2, seq, compression: 0, toAll: true, fragments, fragment });
   return packet;
 }
 
@@ -65,7 +59,7 @@ describe('knet: copies of messages', () => {
   it('a host that restarts before its first PING with a number is received from 1 on', () => {
     const { node, take } = listener();
     bringUp(take, 2);
-    for (const packet of [pingOf(0), dataOf(1), pingOf(0), dataOf(1)]) take(packet, 0);
+    for (const packet of [pingOf(0), packetOf(1), pingOf(0), packetOf(1)]) take(packet, 0);
     expect(node.counters).to.include({ receivedFrames: 2, copies: 0 });
   });
 
@@ -73,12 +67,12 @@ describe('knet: copies of messages', () => {
     const { node, take } = listener();
     bringUp(take, 2);
     take(pingOf(0), 0);
-    take(dataOf(1, 2, 1), 0);
+    take(packetOf(1, 2, 1), 0);
     take(pingOf(1), 0);
     take(pingOf(0), 0);
-    take(dataOf(1, 2, 2), 0);
+    take(packetOf(1, 2, 2), 0);
     expect(node.counters.receivedFrames).to.equal(0);
-    take(dataOf(1, 2, 1), 0);
+    take(packetOf(1, 2, 1), 0);
     expect(node.counters.receivedFrames).to.equal(1);
   });
 

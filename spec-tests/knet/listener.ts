@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import type { KnetOptions } from '../../core/knet/options.js';
+import { DATA_HEADER_BYTES, writeDataHeader } from '../../core/knet/packet.js';
 import { KnetTransport } from '../../core/knet/transport.js';
 import { FrameMemory } from '../../core/net/frame-memory.js';
 import type { LinkSocket, PacketBatch } from '../../core/net/link-socket.js';
@@ -80,4 +81,17 @@ export function bringUp(take: (bytes: Uint8Array, source: number) => void, host:
   pong.set([1, 0x82, 0, host]);
   pong[25] = 1;
   for (let i = 0; i < 4; i++) take(pong, host - 2);
+}
+
+/** A DATA packet of host 2. */
+export function packetOf(
+  seq: number,
+  fragments = 1,
+  fragment = 1,
+  payload: Uint8Array = new Uint8Array(86),
+): Uint8Array {
+  const packet = new Uint8Array(DATA_HEADER_BYTES + payload.length);
+  writeDataHeader(new DataView(packet.buffer), 0, { host: 2, seq, compression: 0, toAll: true, fragments, fragment });
+  packet.set(payload, DATA_HEADER_BYTES);
+  return packet;
 }

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { DATA_HEADER_BYTES, writeDataHeader } from '../../core/knet/packet.js';
+import { DATA_HEADER_BYTES } from '../../core/knet/packet.js';
 import { FrameMemory, LARGE_FRAME_BYTES } from '../../core/net/frame-memory.js';
 import { loadNative, TRANSMIT_FIELDS } from '../../core/platform/native.js';
 import type { NativeUdpEndpoints } from '../../core/platform/native.js';
-import { bringUp, listener, TIMING } from './listener.js';
+import { bringUp, listener, packetOf, TIMING } from './listener.js';
 
 const HOST = 2;
 const SLOTS = 600;
@@ -68,20 +68,6 @@ function messageOf(seq: number, length: number): Buffer {
   const bytes = Buffer.alloc(length);
   for (let i = TOTEM_HEADER_BYTES; i < length; i++) bytes[i] = (seq + i) % 251;
   return bytes;
-}
-
-function packetOf(seq: number, fragments: number, fragment: number, payload: Uint8Array): Uint8Array {
-  const packet = new Uint8Array(DATA_HEADER_BYTES + payload.length);
-  writeDataHeader(new DataView(packet.buffer), 0, {
-    host: HOST,
-    seq,
-    compression: 0,
-    toAll: true,
-    fragments,
-    fragment,
-  });
-  packet.set(payload, DATA_HEADER_BYTES);
-  return packet;
 }
 
 function packetsOf(seq: number, message: Uint8Array, bytes = FRAGMENT_BYTES): Uint8Array[] {
