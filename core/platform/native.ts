@@ -246,7 +246,7 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   lockMemory(): void;
   /**
    * Returns free memory of the C heap and the program's file-backed pages to the system. Pages that are used again are faulted back
-   * in. Memory locked by `lockMemory` is not released.
+   * in. Memory locked by `lockMemory` is not released. From then on, the C heap returns free memory promptly.
    */
   releaseMemory(): void;
   /** See `Cpus`. */

@@ -197,6 +197,23 @@ describe('net: process helpers of the native driver', () => {
     expect(result.works).to.equal(16);
   });
 
+  it('return the memory that an ended worker thread has freed', () => {
+    const kilobytes = run(
+      `const status = () => require('node:fs').readFileSync('/proc/self/status', 'utf8');
+       const resident = () => Number(/RssAnon:\\s*(\\d+)/.exec(status())[1]);
+       const { Worker } = require('node:worker_threads');
+       const work = (code) => new Promise((resolve) => new Worker(code, { eval: true }).on('exit', resolve));
+       // Freeing a large block raises glibc's thresholds, as the daemon's code cache does.
+       work('Buffer.alloc(30e6)').then(async () => {
+         native.releaseMemory();
+         const before = resident();
+         await work('Buffer.alloc(25e6, 1)');
+         report(resident() - before);
+       });`,
+    );
+    expect(kilobytes).to.be.lessThan(10_000);
+  });
+
   it('keep code that is in no file', () => {
     expect(run(`native.releaseMemory(); report([3, 1, 2].sort());`, {}, ['--use-largepages=silent'])).to.deep.equal([
       1, 2, 3,

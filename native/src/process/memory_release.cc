@@ -19,6 +19,13 @@ namespace chorale {
 
 namespace {
 
+#ifdef __GLIBC__
+/** Above the longest message, so that a buffer for one needs no system call. */
+constexpr int kMmapThresholdBytes = 2 << 20;
+/** The free memory that each thread's arena may keep at its end. */
+constexpr int kTrimThresholdBytes = 256 << 10;
+#endif
+
 struct Range {
   uintptr_t begin;
   uintptr_t end;
@@ -67,6 +74,9 @@ void ReleaseMemory(const Napi::CallbackInfo&) {
   std::vector<Range> files = ReadOnlyFiles();
   dl_iterate_phdr(ReleaseSegments, &files);
 #ifdef __GLIBC__
+  // glibc raises both to fit the largest block freed so far. After the code cache, each thread would keep up to 10 MB.
+  mallopt(M_MMAP_THRESHOLD, kMmapThresholdBytes);
+  mallopt(M_TRIM_THRESHOLD, kTrimThresholdBytes);
   malloc_trim(0);
 #endif
 }
