@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
-import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { attempt } from '../../base/errors.js';
+import { http } from '../../platform/http.js';
 
 /** The timeout for a receiver's response. */
 const RESPONSE_TIMEOUT_MS = 10_000;
@@ -57,7 +57,7 @@ export function post(
 ): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const bytes = Buffer.from(body);
-    const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
+    const send = url.protocol === 'https:' ? httpsRequest : http.request;
     const late = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
     const request = send(url, {
       method: 'POST',

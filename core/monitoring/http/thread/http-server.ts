@@ -1,9 +1,9 @@
-import { createServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server, ServerOptions, ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { messageOf } from '../../../base/errors.js';
 import type { HttpConfig, HttpTlsConfig } from '../../../config/model.js';
+import { http } from '../../../platform/http.js';
 import type { ThreadLogLine } from '../http-service.js';
 import { readTls } from '../secrets.js';
 import { Access } from './access.js';
@@ -94,7 +94,7 @@ export class HttpServer {
     const { host, port, tls } = this.config;
     const handleRequest = (request: IncomingMessage, response: ServerResponse): void =>
       void this.handleRequest(request, response);
-    const server = tls === undefined ? createServer(LIMITS, handleRequest) : this.secureServer(tls, handleRequest);
+    const server = tls === undefined ? http.createServer(LIMITS, handleRequest) : this.secureServer(tls, handleRequest);
     this.server = server;
     server.on('connection', (socket: Socket) => this.connected(socket));
     return new Promise((resolve, reject) => {
