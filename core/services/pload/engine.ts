@@ -48,6 +48,8 @@ const NUMBERED = 0x64616f6c;
 const NUMBERED_BYTES = REQUEST_HEADER + 8;
 /** Reading the clock costs as much as a small message, so it is done only once per this many bytes. */
 const STAMP_BYTES = 16 * 1024;
+/** In a long load, the interval grows to this share of the bytes so far. */
+const STAMP_SHARE = 1 / 1000;
 const NOBODY: Numbered = { sender: 0, next: undefined, messages: 0 };
 
 /** Corosync's maximum message size. */
@@ -214,7 +216,7 @@ export class PloadEngine implements ServiceEngine {
     if (this.count === 1) this.first = this.stamp;
     this.stampedCount = this.count;
     this.stampedBytes = this.bytes;
-    this.stampAt = this.bytes + STAMP_BYTES;
+    this.stampAt = this.bytes + Math.max(STAMP_BYTES, this.bytes * STAMP_SHARE);
   }
 
   private follow(sender: number, number: number): void {
