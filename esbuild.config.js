@@ -5,11 +5,13 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, normalize, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
+import { inlineConstants } from './dist/packaging/bundle/inline-constants.js';
 
 /** Each of these wrappers is bundled with its library. */
 const LIBRARIES = ['dist/core/host/container.js', 'dist/core/log/winston.js'];
 const ENTRIES = 'dist/core/daemon/loader/entries.js';
 const BUNDLE = 'dist/core/daemon/bundle';
+const BENCHMARK = 'dist/bench/ring';
 /** These create their own nodes, which share no class or state with the daemon's. */
 const OTHER_NODES = ['dist/core/node/node.js', 'dist/core/sim/testing.js', 'dist/core/journal/index.js'];
 
@@ -25,7 +27,9 @@ const common = { bundle: true, format: 'esm', platform: 'node', logLevel: 'warni
 const ownCode = { ...common, ignoreAnnotations: true, outdir: BUNDLE };
 
 await bundleLibraries();
-await bundleDaemon(new Set(await sharedWithPlugins()));
+const shared = new Set(await sharedWithPlugins());
+await bundleDaemon(shared);
+await bundleBenchmarkNode(shared);
 await import('./dist/core/daemon/loader/write-cache.js');
 
 async function bundleLibraries() {
@@ -108,9 +112,33 @@ async function bundleDaemon(shared) {
     footer: { js: 'return entries;\n})' },
     plugins: [{ name: 'daemon', setup }],
   });
+  inlineConstantsOf(`${BUNDLE}/daemon.js`);
   // Copied into plain objects, whose properties V8 reads faster than those of a module namespace.
   const files = [...used].sort();
   const imports = files.map((file, index) => `import * as module${index} from '${file}';\n`);
   const entries = files.map((file, index) => `  '${file}': { ...module${index} },\n`);
   writeFileSync(`${BUNDLE}/shared.js`, `${imports.join('')}\nexport default {\n${entries.join('')}};\n`);
+}
+
+/** The node of the ring benchmarks is built like the daemon, so that they measure the code that users run. */
+async function bundleBenchmarkNode(shared) {
+  const setup = ({ onResolve }) =>
+    onResolve({ filter: /^\.\.?\// }, ({ path, resolveDir, kind }) => {
+      const file = relative('.', resolve(resolveDir, path));
+      const isBundled =
+        kind === 'entry-point' || !(shared.has(file) || readFileSync(file, 'utf8').includes('import.meta'));
+      return isBundled ? undefined : { path: relative(BENCHMARK, file), external: true };
+    });
+  await build({
+    ...ownCode,
+    packages: 'external',
+    entryPoints: { 'chorale-node.bundle': `${BENCHMARK}/chorale-node.js` },
+    outdir: BENCHMARK,
+    plugins: [{ name: 'benchmark', setup }],
+  });
+  inlineConstantsOf(`${BENCHMARK}/chorale-node.bundle.js`);
+}
+
+function inlineConstantsOf(file) {
+  writeFileSync(file, inlineConstants(readFileSync(file, 'utf8')));
 }

@@ -49,7 +49,7 @@ const command = new Command('ring')
   .option('--no-rotation', 'skip the runs that measure token rotation without a load')
   .option('--loopback', 'on 127.0.0.N in place of netlab hosts: needs no root; Chorale only', false)
   .option('--with-corosync', "alternate with Debian's corosync", false)
-  .option('--against <program>', "alternate with another build's dist/bench/ring/chorale-node.js")
+  .option('--against <program>', "alternate with another build's dist/bench/ring/chorale-node.bundle.js")
   .option('--node-flags <flags>', "Node's options for Chorale's nodes, such as --cpu-prof", '');
 
 /** One of the alternating systems, and its name. */

@@ -32,7 +32,7 @@ export interface ChoraleOptions {
   readonly onFormed?: (pids: readonly number[]) => void;
   /** Node's own options for the nodes, such as --cpu-prof. */
   readonly nodeFlags: readonly string[];
-  /** A compiled chorale-node.js of another build; missing: this build's. */
+  /** The chorale-node.bundle.js of another build; missing: this build's. */
   readonly program?: string | undefined;
 }
 
@@ -104,9 +104,9 @@ class ChoraleProcess {
   }
 }
 
-/** The compiled node if this is compiled, the source otherwise. */
+/** The bundled node if this is compiled, the source otherwise. */
 function nodeProgram(): string[] {
-  if (!import.meta.url.endsWith('.ts')) return [fileURLToPath(new URL('./chorale-node.js', import.meta.url))];
+  if (!import.meta.url.endsWith('.ts')) return [fileURLToPath(new URL('./chorale-node.bundle.js', import.meta.url))];
   return ['--import', 'tsx', fileURLToPath(new URL('./chorale-node.ts', import.meta.url))];
 }
 
