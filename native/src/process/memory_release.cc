@@ -20,7 +20,7 @@ namespace chorale {
 namespace {
 
 #ifdef __GLIBC__
-/** Above the longest message, so that a buffer for one needs no system call. */
+/** Above the longest message, so that a buffer for one can reuse free memory. */
 constexpr int kMmapThresholdBytes = 2 << 20;
 /** The free memory that each thread's arena may keep at its end. */
 constexpr int kTrimThresholdBytes = 256 << 10;
