@@ -23,6 +23,10 @@ function run(body: string, env: Record<string, string> = {}, flags: readonly str
   return JSON.parse(stdout);
 }
 
+/** The source of a function that returns a field of /proc/self/status, in kB. */
+const statusReader = (field: string): string =>
+  `() => Number(/${field}:\\s*(\\d+)/.exec(require('node:fs').readFileSync('/proc/self/status', 'utf8'))[1])`;
+
 describe('net: process helpers of the native driver', () => {
   let directory: string;
   beforeEach(() => {
@@ -184,8 +188,7 @@ describe('net: process helpers of the native driver', () => {
 
   it('give back what was read of the program for its start, and lose nothing of it', () => {
     const result = run(
-      `const status = () => require('node:fs').readFileSync('/proc/self/status', 'utf8');
-       const resident = () => Number(/RssFile:\\s*(\\d+)/.exec(status())[1]);
+      `const resident = ${statusReader('RssFile')};
        const before = resident();
        native.releaseMemory();
        const after = resident();
@@ -199,8 +202,7 @@ describe('net: process helpers of the native driver', () => {
 
   it('return the memory that an ended worker thread has freed', () => {
     const kilobytes = run(
-      `const status = () => require('node:fs').readFileSync('/proc/self/status', 'utf8');
-       const resident = () => Number(/RssAnon:\\s*(\\d+)/.exec(status())[1]);
+      `const resident = ${statusReader('RssAnon')};
        const { Worker } = require('node:worker_threads');
        const work = (code) => new Promise((resolve) => new Worker(code, { eval: true }).on('exit', resolve));
        // Freeing a large block raises glibc's thresholds, as the daemon's code cache does.
