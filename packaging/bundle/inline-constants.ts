@@ -1,6 +1,6 @@
 /**
  * esbuild turns the constants of all modules into variables, which V8 loads and checks at each use. It inlines only those of modules
- * without imports. This pass inlines the other numbers, which saves a tenth to a fifth of the JavaScript time per message.
+ * without imports. This pass inlines the other numbers, so that V8 can fold them (docs/internals/performance-mechanisms.md).
  */
 import ts from 'typescript';
 
