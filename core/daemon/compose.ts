@@ -3,16 +3,13 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import { messageOf } from '../base/errors.js';
 import type { ClusterConfig } from '../config/model.js';
 import { ExitCode, StartError } from '../host/errors.js';
-import { FrameMemory } from '../net/frame-memory.js';
-import { AloneTransport } from '../net/alone-transport.js';
-import { slotBytesFor } from '../net/options.js';
 import type { ChoraleNode, NodeBindings } from '../node/node.js';
 import { socketPath } from '../protocol/socket-path.js';
 import { KeyRing } from './encryption/key-ring.js';
 import { checkClientSockets } from './libqb-server.js';
 import { importServices } from './node-plugins.js';
 import type { ImportedServices } from './node-plugins.js';
-import { readKeys } from './node-transport.js';
+import { openAloneTransport, readKeys } from './node-transport.js';
 import { dependencies } from './parts/dependencies.js';
 import type { DaemonOptions } from './parts/dependencies.js';
 import { Composition } from './parts/part.js';
@@ -75,6 +72,7 @@ export async function tryDaemonNode(options: DaemonOptions, portsAreFree: boolea
     }
   };
   const { loggerOf } = options.logging;
+  const small = { slots: 64, largeSlots: 1, bindAttempts: 1 };
   // If the key cannot be read, continue without it to find the other errors.
   let keys = new KeyRing(loggerOf('KNET'));
   await attempt(async () => {
@@ -82,18 +80,13 @@ export async function tryDaemonNode(options: DaemonOptions, portsAreFree: boolea
   });
   await attempt(async () => {
     const daemon = new RunningDaemon(options, await importServices(config, config.services));
-    const transport = new AloneTransport(
-      FrameMemory.create(slotBytesFor(config.totem.netMtu), 64, 1),
-      config.localNode.nodeId,
-    );
     daemon.bind(recorderPart, NO_RECORDER);
-    await daemon.assemble(async () => ({ transport, keys }));
+    await daemon.assemble(() => openAloneTransport(config, small, loggerOf, keys));
     const services = daemon.node.hub.serviceNames;
     daemon.node.crash();
     if (portsAreFree) checkClientSockets(services, daemon.socketPath);
   });
   if (portsAreFree) {
-    const small = { slots: 64, largeSlots: 1, bindAttempts: 1 };
     await attempt(async () => (await roleOf(config).openTransport(config, small, loggerOf, keys)).transport.close());
   }
   return errors;

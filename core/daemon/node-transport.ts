@@ -5,7 +5,7 @@ import { ExitCode, StartError } from '../host/errors.js';
 import { AloneTransport } from '../net/alone-transport.js';
 import { FrameMemory } from '../net/frame-memory.js';
 import { openTransport } from '../net/open-transport.js';
-import { DEFAULT_LARGE_SLOTS, DEFAULT_SLOTS, KNET_LARGE_SLOTS, slotBytesFor } from '../net/options.js';
+import { framePoolOf } from '../net/frame-pool.js';
 import type { TransportOptions } from '../net/options.js';
 import type { Transport } from '../net/transport.js';
 import { KeyRing } from './encryption/key-ring.js';
@@ -34,21 +34,19 @@ export async function openNodeTransport(
   loggerOf: LoggerOf,
   keys = readKeys(config, loggerOf('KNET')),
 ): Promise<NodeTransport> {
-  const isKnet = config.totem.transport === 'knet';
-  const withDefaults = { slots: DEFAULT_SLOTS, largeSlots: isKnet ? KNET_LARGE_SLOTS : DEFAULT_LARGE_SLOTS, ...extras };
   try {
-    if (!isKnet) {
+    if (config.totem.transport !== 'knet') {
       const options = {
         ...transportOptionsOf(config),
         // Corosync's delay before the first frame only serves links that need time to come up.
         firstCheck: 0,
-        ...withDefaults,
+        ...extras,
         cryptor: keys.cryptor,
         log: loggerOf('TOTEM'),
       };
       return { transport: await openTransport(options), keys };
     }
-    const knet = await KnetDriver.open(config, keys, withDefaults, loggerOf('KNET'));
+    const knet = await KnetDriver.open(config, keys, extras, loggerOf('KNET'));
     return { transport: knet.transport, keys, knet };
   } catch (error) {
     throw new StartError(ExitCode.TRANSPORT, messageOf(error), { cause: error });
@@ -56,12 +54,16 @@ export async function openNodeTransport(
 }
 
 /** A transport without sockets, for a ring that never has other members. */
-export function aloneTransport(slots: number): typeof openNodeTransport {
-  return async (config, _extras, loggerOf, keys = readKeys(config, loggerOf('KNET'))) => {
-    const frames = FrameMemory.create(slotBytesFor(config.totem.netMtu), slots, 4);
-    return { transport: new AloneTransport(frames, config.localNode.nodeId), keys };
-  };
-}
+export const openAloneTransport: typeof openNodeTransport = async (
+  config,
+  extras,
+  loggerOf,
+  keys = readKeys(config, loggerOf('KNET')),
+) => {
+  const { slotBytes, slots, largeSlots } = { ...framePoolOf(config.totem), ...extras };
+  const frames = FrameMemory.create(slotBytes, slots, largeSlots);
+  return { transport: new AloneTransport(frames, config.localNode.nodeId), keys };
+};
 
 /** Loads and activates the configured keys. Throws a StartError that includes the remedy. */
 export function readKeys({ totem }: ClusterConfig, log: Logger): KeyRing {

@@ -1,6 +1,6 @@
 import type { ClusterConfig } from '../config/model.js';
 import type { TuningLimits } from '../base/ring.js';
-import { DEFAULT_SLOTS, KNET_LARGE_SLOTS, slotBytesFor } from '../net/options.js';
+import { framePoolOf } from '../net/frame-pool.js';
 import type { Transport } from '../net/transport.js';
 
 /** A larger window gains nothing on small rings; on large ones each member needs its share (docs/internals/flow-control.md). */
@@ -24,7 +24,8 @@ export function tuningLimitsOf(
   const isSet = (name: string): boolean => entries.some(({ path }) => path === `totem.${name}`);
   const { windowSize, maxMessages, netMtu } = totem;
   const buffered = Math.floor(receiveBuffer / (ROTATIONS_BUFFERED * (netMtu + FRAME_OVERHEAD)));
-  const slots = netMtu <= slotBytesFor(netMtu) ? DEFAULT_SLOTS : KNET_LARGE_SLOTS;
+  const pool = framePoolOf(totem, netMtu);
+  const slots = netMtu <= pool.slotBytes ? pool.slots : pool.largeSlots;
   const useful = Math.max(MAX_SMALL_RING_WINDOW, WINDOW_PER_PEER * (nodes.length - 1));
   const limit = Math.max(windowSize, Math.min(useful, buffered, Math.floor(slots / MEMORY_SHARE)));
   const maxWindow = isSet('window_size') ? windowSize : limit;

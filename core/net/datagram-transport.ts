@@ -4,7 +4,7 @@ import { nodeClock } from '../platform/node-clock.js';
 import { InterfaceWatch } from './interface-watch.js';
 import { loadNative, TRANSMIT_FIELDS } from '../platform/native.js';
 import type { TransportOptions } from './options.js';
-import { DEFAULT_LARGE_SLOTS, DEFAULT_SLOTS, slotBytesFor } from './options.js';
+import { datagramPool } from './frame-pool.js';
 import { SelfLoop } from './self-loop.js';
 import type { FrameBatch, FrameReceiver, Peer, Transport } from './transport.js';
 
@@ -42,11 +42,8 @@ export class DatagramTransport implements Transport {
     private readonly options: TransportOptions,
     makeCarrier: MakeCarrier,
   ) {
-    const arena = new (loadNative().Arena)(
-      slotBytesFor(options.netmtu),
-      options.slots ?? DEFAULT_SLOTS,
-      options.largeSlots ?? DEFAULT_LARGE_SLOTS,
-    );
+    const { slotBytes, slots, largeSlots } = { ...datagramPool(options.netmtu), ...options };
+    const arena = new (loadNative().Arena)(slotBytes, slots, largeSlots);
     this.frames = new FrameMemory(arena);
     this.carrier = makeCarrier(
       arena,

@@ -1,5 +1,4 @@
 import { isIPv4 } from 'node:net';
-import { LARGE_FRAME_BYTES } from './frame-memory.js';
 import type { Logger } from '../base/logger.js';
 import type { NativeCryptor, SuspectSender } from '../platform/native.js';
 import type { Peer } from './transport.js';
@@ -56,9 +55,9 @@ export interface TransportOptions {
   readonly onSuspects?: (suspects: readonly SuspectSender[]) => void;
   /** `iba` only: receives device events and reports of unreachable nodes. */
   readonly log?: Logger;
-  /** Small frames in memory; 40960 if not given. */
+  /** Small frames in memory, instead of the number in frame-pool.ts. */
   readonly slots?: number;
-  /** Frames of 64 KiB in memory; 256 if not given. */
+  /** Frames of 64 KiB in memory, likewise. */
   readonly largeSlots?: number;
 }
 
@@ -70,17 +69,4 @@ export function headerBytes(address: string): number {
   return isIPv4(address) ? 28 : 28 + IPV6_EXTRA_BYTES;
 }
 
-export const DEFAULT_SLOTS = 40960;
-export const DEFAULT_LARGE_SLOTS = 256;
-/** Large slots for a ring whose frames are all long. Only the written part of a slot uses physical memory. */
-export const KNET_LARGE_SLOTS = 2048;
 export const DEFAULT_BIND_ATTEMPTS = 10;
-
-/**
- * The size of a small slot: a frame of `netmtu` plus the encryption overhead. It stays below the size of a large slot, which then
- * takes the longest frames.
- */
-export function slotBytesFor(netmtu: number): number {
-  const wanted = Math.ceil(Math.max(2048, netmtu + 64) / 64) * 64;
-  return Math.min(wanted, LARGE_FRAME_BYTES - 64);
-}

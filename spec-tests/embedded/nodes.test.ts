@@ -95,6 +95,15 @@ describe('embedded nodes', () => {
     );
   });
 
+  for (const settings of [{}, { netmtu: 9000 }, { transport: 'udpu' }, { transport: 'udpu', netmtu: 65_500 }]) {
+    it(`take the largest values alone, with ${JSON.stringify(settings)}`, async () => {
+      const { map } = await start({ totem: settings as Record<string, string | number> });
+      const large = Buffer.alloc(1_000_000, 7);
+      await Promise.all(['a', 'b', 'c', 'd'].map((key) => map.set(key, large)));
+      expect(large.equals((await map.get('d')).value as Uint8Array)).to.equal(true);
+    });
+  }
+
   it('deliver a flood of CPG messages whole and in order', async () => {
     const cpg = await openCpg((await start({})).node);
     const events = cpg.events();

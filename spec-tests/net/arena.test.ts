@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { FrameMemory, LARGE_FRAME_BYTES } from '../../core/net/frame-memory.js';
 import { loadNative } from '../../core/platform/native.js';
-import { slotBytesFor } from '../../core/net/options.js';
+import { slotBytesFor } from '../../core/net/frame-pool.js';
 
 describe('net: frame memory of the native driver', () => {
   const { Arena, UdpEndpoints } = loadNative();

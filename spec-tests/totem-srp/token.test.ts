@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { DEFAULT_SLOTS } from '../../core/net/options.js';
+import { DEFAULT_SLOTS } from '../../core/net/frame-pool.js';
 import { queueFrames } from '../../core/totem/srp/ring-state.js';
 import { WINDOW } from '../../core/totem/srp/sort-queue.js';
 import { RingBench, type BenchOptions } from '../support/ring-bench.js';

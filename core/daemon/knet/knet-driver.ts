@@ -1,4 +1,5 @@
-import { LARGE_FRAME_BYTES, FrameMemory } from '../../net/frame-memory.js';
+import { FrameMemory } from '../../net/frame-memory.js';
+import { framePoolOf } from '../../net/frame-pool.js';
 import type { LinkSocket } from '../../net/link-socket.js';
 import { SelfLoop } from '../../net/self-loop.js';
 import { UdpLinkSocket } from '../../net/udp-link-socket.js';
@@ -11,15 +12,10 @@ import type { FrameBuffers, NativeCryptor, SuspectSender } from '../../platform/
 import type { KeyRing } from '../encryption/key-ring.js';
 import { compressionName, knetOptionsOf } from './knet-options.js';
 
-/** A slot holds a packet of a standard MTU, or a jumbo frame if the interface supports those. */
-const SLOT_BYTES = 2048;
-const JUMBO_SLOT_BYTES = 9216;
-const MAX_SLOT_MTU = 2000;
-
 /** Options that do not come from the configuration. */
 export interface KnetExtras {
-  readonly slots: number;
-  readonly largeSlots: number;
+  readonly slots?: number;
+  readonly largeSlots?: number;
   readonly firstCheck?: number;
   readonly bindAttempts?: number;
   readonly segmentation?: boolean;
@@ -76,8 +72,8 @@ export class KnetDriver {
   static async open(config: ClusterConfig, keys: KeyRing, extras: KnetExtras, log: Logger): Promise<KnetDriver> {
     const native = loadNative();
     const maxMtu = Math.max(...config.totem.links!.map(({ bindAddress }) => native.interfaceOf(bindAddress)?.mtu ?? 0));
-    const isJumbo = maxMtu > MAX_SLOT_MTU && maxMtu < LARGE_FRAME_BYTES / 2;
-    const arena = new native.Arena(isJumbo ? JUMBO_SLOT_BYTES : SLOT_BYTES, extras.slots, extras.largeSlots);
+    const { slotBytes, slots, largeSlots } = { ...framePoolOf(config.totem, maxMtu), ...extras };
+    const arena = new native.Arena(slotBytes, slots, largeSlots);
     const sockets = await openSockets(config, new Set(), arena, keys.cryptor, extras);
     return new KnetDriver(config, arena, keys, extras, log, sockets);
   }

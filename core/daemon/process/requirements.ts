@@ -6,7 +6,7 @@ import { StartError } from '../../host/errors.js';
 import { messageOf } from '../../base/errors.js';
 import { checkDirectory, socketPath } from '../../protocol/socket-path.js';
 import { LARGE_FRAME_BYTES } from '../../net/frame-memory.js';
-import { DEFAULT_LARGE_SLOTS, DEFAULT_SLOTS, slotBytesFor } from '../../net/options.js';
+import { framePoolOf } from '../../net/frame-pool.js';
 import { loadNative } from '../../platform/native.js';
 import { corosyncIsRunning, runningCorosync } from '../../platform/running-corosync.js';
 import { checkHttpFiles } from '../../monitoring/http/secrets.js';
@@ -81,7 +81,8 @@ export function hostWarnings(config: ClusterConfig, call: Call): string[] {
       'system.http: the token is sent unencrypted, so anyone on the network path can read it: set a certificate in http_cert_file and http_key_file',
     );
   }
-  const frameBytes = slotBytesFor(totem.netMtu) * DEFAULT_SLOTS + LARGE_FRAME_BYTES * DEFAULT_LARGE_SLOTS;
+  const { slotBytes, slots, largeSlots } = framePoolOf(totem);
+  const frameBytes = slotBytes * slots + LARGE_FRAME_BYTES * largeSlots;
   if (totem.transport === 'iba' && !mayLockMemory(frameBytes)) {
     warnings.push(
       `this user may not lock the ${frameBytes >> 20} MiB of memory to register with the RDMA device, without which the node does not start: run ` +

@@ -4,7 +4,7 @@ import type { KnetOptions } from '../../knet/options.js';
 import { KnetTransport } from '../../knet/transport.js';
 import { TcpFailureDetector } from '../../net/failure-detector/tcp-failure-detector.js';
 import { FrameMemory } from '../../net/frame-memory.js';
-import { slotBytesFor } from '../../net/options.js';
+import { datagramPool } from '../../net/frame-pool.js';
 import { SelfLoop } from '../../net/self-loop.js';
 import type { Peer } from '../../net/transport.js';
 import { UdpLinkSocket } from '../../net/udp-link-socket.js';
@@ -12,9 +12,6 @@ import { loadNative } from '../../platform/native.js';
 import type { NativeCryptor } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 
-/** Only the slots that are used take physical memory. */
-const SLOTS = 40_960;
-const LARGE_SLOTS = 256;
 const NO_COMPRESSION = { compress: () => -1, decompress: () => -1, advice: () => 'the backbone does not compress' };
 
 /** Opens the backbone's knet link, and its failure detector. Rejects if the port cannot be bound. */
@@ -25,7 +22,8 @@ export async function openBackboneLink(
   log: Logger,
 ): Promise<BackboneLink> {
   const link = options.links[0]!;
-  const arena = new (loadNative().Arena)(slotBytesFor(options.mtu), SLOTS, LARGE_SLOTS);
+  const { slotBytes, slots, largeSlots } = datagramPool(options.mtu);
+  const arena = new (loadNative().Arena)(slotBytes, slots, largeSlots);
   const socket = await UdpLinkSocket.bind({ ...link, arena, cryptor, dscp, bindAttempts: 3 });
   const frames = new FrameMemory(arena);
   const transport = new KnetTransport(

@@ -1,6 +1,5 @@
 import type { ClusterConfig } from '../../config/model.js';
-import { DEFAULT_SLOTS } from '../../net/options.js';
-import { aloneTransport } from '../node-transport.js';
+import { openAloneTransport } from '../node-transport.js';
 import { ipcPart } from '../parts/clients.js';
 import { failureDetectorPart } from '../parts/network.js';
 import { definePart } from '../parts/part.js';
@@ -29,7 +28,7 @@ export function embeddedNode({ nodes, system }: ClusterConfig): Role {
     parts: ringNode.parts
       .filter((part) => !omitted.includes(part))
       .map((part) => (part === ringServicesPart ? servicesPart : part)),
-    ...(isAlone && { openTransport: aloneTransport(DEFAULT_SLOTS) }),
+    ...(isAlone && { openTransport: openAloneTransport }),
     isLatencyCritical: false,
   };
 }

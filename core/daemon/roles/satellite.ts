@@ -9,7 +9,7 @@ import { quorumPlugin } from '../../services/quorum/index.js';
 import { Tunnel, satelliteCpgPlugin, satellitePlugin } from '../../services/satellites/index.js';
 import { votequorumObserverPlugin } from '../../services/votequorum/index.js';
 import { wdPlugin } from '../../services/wd/index.js';
-import { aloneTransport, requireKey } from '../node-transport.js';
+import { openAloneTransport, requireKey } from '../node-transport.js';
 import { controlPart, httpPart, ipcPart } from '../parts/clients.js';
 import { capabilitiesPart, loggingPart, machinePart, portsPart } from '../parts/machine.js';
 import { networkPart, peersPart } from '../parts/network.js';
@@ -59,7 +59,7 @@ export const satellite: Role = {
     ...[effectsPart, portsPart, servicesPart, cmapPart, capabilitiesPart],
     ...[controlPart, ipcPart, nodePart, httpPart],
   ],
-  openTransport: aloneTransport(1024),
+  openTransport: openAloneTransport,
   isLatencyCritical: false,
   isInNodelist: false,
   describe: (config) => {
