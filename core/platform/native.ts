@@ -282,6 +282,11 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   makeFifo(path: string): void;
   /** Locks a file until this descriptor is closed. False if it cannot. */
   lockFile(fd: number): boolean;
+  /**
+   * The same with flock(2), which also takes a directory or a read-only descriptor. False if another descriptor has a conflicting
+   * lock; throws if the file system has no locks.
+   */
+  flock(fd: number, isShared: boolean): boolean;
   /** Requests a timeout, and returns the one in force. A driver without the magic close stops when its process dies. */
   configureWatchdog(fd: number, seconds: number): { seconds: number; hasMagicClose: boolean };
 }

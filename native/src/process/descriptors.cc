@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <linux/watchdog.h>
+#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -58,6 +59,13 @@ Napi::Value LockFile(const Napi::CallbackInfo& info) {
   return Napi::Boolean::New(info.Env(), fcntl(IntAt(info, 0), F_OFD_SETLK, &lock) == 0);
 }
 
+Napi::Value Flock(const Napi::CallbackInfo& info) {
+  const int mode = info[1].ToBoolean() ? LOCK_SH : LOCK_EX;
+  const bool locked = flock(IntAt(info, 0), mode | LOCK_NB) == 0;
+  if (!locked && errno != EWOULDBLOCK) throw SystemError(info.Env(), errno, "flock", "a lock file");
+  return Napi::Boolean::New(info.Env(), locked);
+}
+
 Napi::Value ConfigureWatchdog(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
   const int fd = IntAt(info, 0);
@@ -79,6 +87,7 @@ void DefineDescriptors(Napi::Env env, Napi::Object exports) {
   exports.Set("bindAbstract", Napi::Function::New(env, BindAbstract, "bindAbstract"));
   exports.Set("makeFifo", Napi::Function::New(env, MakeFifo, "makeFifo"));
   exports.Set("lockFile", Napi::Function::New(env, LockFile, "lockFile"));
+  exports.Set("flock", Napi::Function::New(env, Flock, "flock"));
   exports.Set("configureWatchdog", Napi::Function::New(env, ConfigureWatchdog, "configureWatchdog"));
 }
 
