@@ -9,7 +9,7 @@ export type DiskRequest =
   | { readonly op: 'read'; readonly name: string; readonly offset: number; readonly length: number }
   /** Creates the file if `offset` is 0. The parts must not change until the request has completed. */
   | { readonly op: 'write'; readonly name: string; readonly offset: number; readonly parts: readonly Uint8Array[] }
-  /** Also makes the remaining bytes and the file's name durable, whoever wrote them. */
+  /** Also makes the remaining bytes and the file's name durable, whoever wrote them, unless their write has failed. */
   | { readonly op: 'truncate'; readonly name: string; readonly length: number }
   /** Atomic. */
   | { readonly op: 'rename'; readonly name: string; readonly to: string }
@@ -28,6 +28,8 @@ export interface DiskResult {
   readonly isMissing?: boolean;
   /** Of `list`. */
   readonly files?: readonly DiskFile[];
+  /** Of `list`: the space that is left on the file system, if that is known. */
+  readonly freeBytes?: number;
   /** Of `read`. */
   readonly bytes?: Uint8Array;
 }
@@ -35,7 +37,8 @@ export interface DiskResult {
 /**
  * A service's own directory below the state directory, for more data than a Store holds. No request blocks the event loop, and a
  * change is durable when its request has completed without an error. After an error or a crash during a write, each sector has its
- * old or its new bytes, and the old bytes past the end of a file are zeros.
+ * old or its new bytes, and the old bytes past the end of a file are zeros. The bytes of a failed write may be readable although
+ * they are not stored, and only writing them again stores them.
  */
 export interface ServiceDisk {
   /**

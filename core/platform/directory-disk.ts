@@ -1,7 +1,7 @@
 import { close, constants, fdatasync, open } from 'node:fs';
 import { mkdir, open as openHandle, readdir, rename, rm, stat } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { messageOf } from '../base/errors.js';
 import type { DiskFile, DiskRequest, DiskResult, ServiceDisk } from '../base/service-disk.js';
@@ -93,8 +93,11 @@ export class DirectoryDisk implements ServiceDisk {
   }
 
   private async list(): Promise<DiskFile[]> {
-    const names = await readdir(this.directory).catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return [];
+    const parent = dirname(this.directory);
+    await checkMounted(parent, this.device);
+    const names = await readdir(this.directory).catch(async (error: NodeJS.ErrnoException) => {
+      // A symbolic link to a file system that is not mounted gives the same error.
+      if (error.code === 'ENOENT' && !(await readdir(parent)).includes(basename(this.directory))) return [];
       throw error;
     });
     const ours = names.filter((name) => FILE_NAME.test(name)).sort();

@@ -34,6 +34,8 @@ export class SimDisk implements Disk {
   }
 
   read(key: string): Uint8Array | undefined {
+    if (this.entries.has(key) && this.volume.fails('read'))
+      throw new Error('EIO: the simulated disk has failed to read');
     return this.entries.get(key)?.slice();
   }
 
@@ -44,6 +46,8 @@ export class SimDisk implements Disk {
     };
     if (this.wrong === 'full') {
       done(new Error('the simulated disk is full'));
+    } else if (this.volume.fails('write')) {
+      done(new Error('EIO: the simulated disk has failed to write'));
     } else if (this.wrong === undefined) {
       write();
     } else {

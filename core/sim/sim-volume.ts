@@ -9,6 +9,16 @@ import type { DiskTrouble } from './sim-disk.js';
 /** The longest latency of a slow disk. */
 const SLOWEST_MS = 400;
 
+/** The errors of a disk that is otherwise healthy. */
+export interface DiskErrors {
+  /** The probability that a request fails. */
+  readonly chance: number;
+  /** Default: all kinds of request. */
+  readonly ops?: readonly DiskRequest['op'][];
+  /** `open`: the request has no effect. `sync`: a change is visible, but has not reached the disk. Default: either. */
+  readonly at?: 'open' | 'sync';
+}
+
 interface Pending {
   readonly directory: string;
   readonly request: DiskRequest;
@@ -23,6 +33,8 @@ class SimFile {
   size = 0;
   /** The stored size, and the stored sectors that differ from the page cache. */
   private stored: { readonly size: number; readonly sectors: Map<number, Uint8Array> } | undefined;
+  /** After a failed writeback Linux marks the pages clean: they stay readable, and no sync stores them until they are written again. */
+  private readonly unwritten = new Set<number>();
 
   /** Changes the page cache only. */
   write(offset: number, data: Uint8Array, willSync = false): void {
@@ -39,6 +51,7 @@ class SimFile {
         if (!sectors.has(at)) sectors.set(at, this.bytes.slice(at, at + SECTOR_BYTES));
       }
     }
+    for (const at of this.unwritten) if (at + SECTOR_BYTES > offset && at < end) this.unwritten.delete(at);
     this.bytes.set(data, offset);
     this.size = Math.max(this.size, end);
   }
@@ -47,21 +60,32 @@ class SimFile {
   sync(from = 0, to = Infinity): void {
     if (this.stored === undefined) return;
     const { sectors, size } = this.stored;
-    for (const at of sectors.keys()) if (at + SECTOR_BYTES > from && at < to) sectors.delete(at);
-    this.stored = sectors.size === 0 ? undefined : { sectors, size: Math.max(size, to) };
+    for (const at of sectors.keys()) {
+      if (at + SECTOR_BYTES > from && at < to && !this.unwritten.has(at)) sectors.delete(at);
+    }
+    this.stored = sectors.size === 0 ? undefined : { sectors, size: Math.min(Math.max(size, to), this.size) };
+  }
+
+  failSync(): void {
+    for (const at of this.stored?.sectors.keys() ?? []) this.unwritten.add(at);
   }
 
   truncate(length: number): void {
     if (length > this.size) this.write(length, new Uint8Array(0));
     this.bytes.fill(0, length);
     this.size = length;
+    if (this.stored === undefined) return;
+    for (const [at, old] of this.stored.sectors) old.fill(0, Math.max(0, length - at));
+    this.stored = { ...this.stored, size: Math.min(this.stored.size, length) };
   }
 
   /** Any subset of the unsynced sectors has reached the disk, and the size is the old one, the new one or between them. */
   losePower(random: Random): void {
     if (this.stored === undefined) return;
     const lost = random.pick([0, 0.1, 0.5, 1]);
-    for (const [at, old] of this.stored.sectors) if (random.chance(lost)) this.bytes.set(old, at);
+    for (const [at, old] of this.stored.sectors)
+      if (random.chance(lost) || this.unwritten.has(at)) this.bytes.set(old, at);
+    this.unwritten.clear();
     const { size } = this.stored;
     const between = random.between(size, this.size);
     this.truncate(random.pick([size, this.size, Math.max(size, between - (between % SECTOR_BYTES))]));
@@ -73,8 +97,15 @@ class SimFile {
 export class SimVolume {
   /** The mean latency of a request to a healthy disk. */
   latencyMs = 0.25;
+  errors: DiskErrors | undefined;
+  /** Whether a crash takes the page cache. Default: half of them do. */
+  losesPower: boolean | undefined;
+  /** The size of the file system. */
+  capacityBytes = Infinity;
   /** By directory and name. */
   private readonly files = new Map<string, SimFile>();
+  /** By path: what the disk has under a name whose change has not been synced into its directory. */
+  private readonly unsyncedNames = new Map<string, SimFile | undefined>();
   private pending: Pending[] = [];
 
   constructor(
@@ -100,6 +131,18 @@ export class SimVolume {
     return new Map([...this.files].map(([path, file]) => [path, file.bytes.subarray(0, file.size)]));
   }
 
+  get freeBytes(): number {
+    let free = this.capacityBytes;
+    for (const { size } of this.files.values()) free -= size;
+    return Math.max(0, free);
+  }
+
+  /** Draws whether a request fails because of `errors`. */
+  fails(op: DiskRequest['op']): boolean {
+    const { errors } = this;
+    return errors !== undefined && errors.ops?.includes(op) !== false && this.random.chance(errors.chance);
+  }
+
   /** Creates or replaces the file `service/name`, or removes it. */
   put(path: string, bytes: Uint8Array | undefined): void {
     if (bytes === undefined) return void this.files.delete(path);
@@ -123,13 +166,21 @@ export class SimVolume {
    * The process has ended, and requests in progress have taken effect or not. Unless the power is lost too, the next process reads
    * unsynced data, which a later power loss can still take away.
    */
-  crash(isPowerLoss = this.random.chance(0.5)): void {
+  crash(isPowerLoss = this.losesPower ?? this.random.chance(0.5)): void {
     for (const { directory, request } of this.pending.splice(0)) {
       if (this.random.chance(0.25)) continue;
       if (request.op === 'write') this.write(directory, request, false);
       else this.perform(directory, request);
     }
-    if (isPowerLoss) for (const file of this.files.values()) file.losePower(this.random);
+    if (!isPowerLoss) return;
+    if (this.unsyncedNames.size > 0 && this.random.chance(0.5)) {
+      for (const [path, file] of this.unsyncedNames) {
+        if (file === undefined) this.files.delete(path);
+        else this.files.set(path, file);
+      }
+    }
+    this.unsyncedNames.clear();
+    for (const file of this.files.values()) file.losePower(this.random);
   }
 
   /** The disk no longer hangs. */
@@ -139,6 +190,7 @@ export class SimVolume {
 
   clear(): void {
     this.files.clear();
+    this.unsyncedNames.clear();
   }
 
   private schedule(pending: Pending): void {
@@ -158,13 +210,40 @@ export class SimVolume {
       return this.schedule(pending);
     }
     this.pending.splice(place, 1);
-    pending.done(this.perform(directory, request));
+    pending.done(this.fails(request.op) ? this.fail(directory, request) : this.perform(directory, request));
+  }
+
+  private fail(directory: string, request: DiskRequest): DiskResult {
+    const at = this.errors!.at ?? this.random.pick(['open', 'sync']);
+    if (at === 'open') return { error: `EACCES: the simulated disk refuses to ${request.op}` };
+    if (request.op === 'write' || request.op === 'truncate') {
+      if (request.op === 'write') this.write(directory, request, false);
+      else this.files.get(directory + request.name)?.truncate(request.length);
+      this.files.get(directory + request.name)?.failSync();
+    } else if (request.op === 'rename' || request.op === 'remove') {
+      for (const name of request.op === 'rename' ? [request.name, request.to] : [request.name]) {
+        const path = directory + name;
+        if (!this.unsyncedNames.has(path)) this.unsyncedNames.set(path, this.files.get(path));
+      }
+      this.execute(directory, request);
+    }
+    return { error: `EIO: the simulated disk has failed to ${request.op}` };
   }
 
   private perform(directory: string, request: DiskRequest): DiskResult {
+    const result = this.execute(directory, request);
+    const syncsNames = request.op === 'write' ? request.offset === 0 : request.op !== 'list' && request.op !== 'read';
+    if (syncsNames && result.error === undefined) {
+      for (const path of this.unsyncedNames.keys()) if (path.startsWith(directory)) this.unsyncedNames.delete(path);
+    }
+    return result;
+  }
+
+  private execute(directory: string, request: DiskRequest): DiskResult {
     if (request.op === 'list') {
       const paths = [...this.files.keys()].filter((path) => path.startsWith(directory)).sort();
-      return { files: paths.map((path) => ({ name: path.slice(directory.length), size: this.files.get(path)!.size })) };
+      const files = paths.map((path) => ({ name: path.slice(directory.length), size: this.files.get(path)!.size }));
+      return this.capacityBytes === Infinity ? { files } : { files, freeBytes: this.freeBytes };
     }
     if (request.op === 'write') return this.write(directory, request, true);
     const path = directory + request.name;
@@ -193,8 +272,9 @@ export class SimVolume {
     const file = this.files.get(directory + name);
     if (file === undefined) return missing(directory + name);
     const data = concat(parts);
-    if (this.trouble() === 'full') {
-      const end = offset + this.random.below(data.length + 1);
+    const maxSize = file.size + this.freeBytes;
+    if (this.trouble() === 'full' || offset + data.length > maxSize) {
+      const end = this.trouble() === 'full' ? offset + this.random.below(data.length + 1) : maxSize;
       file.write(offset, data.subarray(0, Math.max(0, end - (end % SECTOR_BYTES) - offset)));
       return { error: 'ENOSPC: the simulated disk is full' };
     }

@@ -55,6 +55,7 @@ class Model {
       sync: 4,
       wait: 25,
       trouble: 2,
+      errors: 3,
       reset: 0.5,
       crash: 3,
     };
@@ -84,6 +85,9 @@ class Model {
       case 'trouble':
         bench.disk.trouble = bench.disk.trouble === undefined ? random.pick(DISK_TROUBLES) : undefined;
         break;
+      case 'errors':
+        bench.disk.volume.errors = random.pick([undefined, { chance: 0.1 }, { chance: 0.3 }]);
+        break;
       case 'reset':
         this.versions.push({ ...now, entries: [...now.entries.slice(0, log.committed), text(), text()] });
         log.reset({ epoch: 1, index: (this.committed = this.now.entries.length) });
@@ -110,7 +114,7 @@ class Model {
   /** With a healthy disk, everything becomes durable and no obsolete file remains. */
   finish(): void {
     const { bench } = this;
-    bench.disk.trouble = undefined;
+    bench.disk.trouble = bench.disk.volume.errors = undefined;
     for (let i = 0; i < 3; i++) {
       this.saveIfDue();
       bench.run(5000);

@@ -17,6 +17,7 @@ export class LogBench {
   loaded: string[] = [];
   writes = 0;
   onDurable = (): void => undefined;
+  rankOf = (_metadata: Uint8Array): number => 0;
   private readonly scheduler = new Scheduler();
   private clock: VirtualClock | undefined;
 
@@ -42,6 +43,7 @@ export class LogBench {
       clock,
       log: { enabled: () => true, log: (severity, text) => void this.lines.push(`${severity} ${text}`) },
       onDurable: () => this.onDurable(),
+      rankOf: this.rankOf,
       limits: this.limits,
     });
     this.loaded = [];

@@ -55,7 +55,7 @@ describe('the durable log', () => {
       1,
       2,
     ]);
-    expect(() => bench.log.truncate(0)).to.throw('it is committed up to 1');
+    expect(() => bench.log.truncate(0)).to.throw('Invariant violated: a committed entry is never truncated (0, 1)');
   });
 
   it('writes the entries of a turn at once, and those that arrive during a write with the next', () => {
@@ -163,6 +163,54 @@ describe('the durable log', () => {
     bench.disk.trouble = undefined;
     bench.run(10);
     expect([bench.log.health.state, bench.log.durableIndex]).to.deep.equal(['ok', 1]);
+  });
+
+  for (const op of ['list', 'read'] as const) {
+    it(`waits at a start while it cannot ${op} its files, and changes none of them`, () => {
+      const bench = filled();
+      const before = structuredClone(bench.files);
+      bench.disk.volume.errors = { chance: 1, ops: [op], at: 'open' };
+      expect(() => bench.open()).to.throw('the callback was not called');
+      expect([bench.log.health.state, bench.files]).to.deep.equal(['failing', before]);
+      expect(bench.lines.join()).to.include('EACCES');
+      bench.disk.volume.errors = undefined;
+      bench.run(1000);
+      expect([bench.log.health.state, bench.loaded, bench.entries]).to.deep.equal(['ok', texts(5), texts(20)]);
+    });
+  }
+
+  it('takes a sector that stays unreadable for damage', () => {
+    const bench = filled();
+    bench.disk.volume.errors = { chance: 1, ops: ['read'], at: 'sync' };
+    expect(bench.open().state).to.equal('damaged');
+  });
+
+  it('stores a block that a failed write has left only in the page cache', () => {
+    const bench = opened();
+    bench.store('a');
+    bench.disk.volume.errors = { chance: 1, at: 'sync' };
+    bench.log.append(1, bytesOf('b'.repeat(2000)));
+    bench.run(10);
+    bench.disk.volume.errors = undefined;
+    bench.open(false);
+    bench.store('c');
+    expect([bench.open(true).state, bench.entries]).to.deep.equal(['intact', ['a', 'b'.repeat(2000), 'c']]);
+  });
+
+  it('finds the latest files where an earlier release began its numbering again', () => {
+    const [old, latest] = [opened(), opened()];
+    old.log.setMetadata(Uint8Array.of(1));
+    old.store('a');
+    old.log.repair();
+    save(old, ['a']);
+    latest.log.setMetadata(Uint8Array.of(2));
+    latest.store('a', 'b');
+    const names = [...latest.files.keys()];
+    old.run(10);
+    for (const file of old.files) latest.disk.volume.put(...file);
+    latest.rankOf = (metadata) => metadata[0]!;
+    expect([latest.open().state, latest.entries]).to.deep.equal(['intact', ['a', 'b']]);
+    expect([...latest.files.keys()]).to.deep.equal(names);
   });
 
   describe('after damage', () => {

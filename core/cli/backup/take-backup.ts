@@ -6,6 +6,7 @@ import { DirectoryDisk, syncDirectory } from '../../platform/directory-disk.js';
 import { using } from '../../platform/file-disk.js';
 import { packageVersion } from '../../platform/version.js';
 import type { DurableState } from '../../protocol/control.js';
+import { promisedEpochOf } from '../../replication/durable/metadata.js';
 import { COMMIT_DELAY_MS } from '../../replication/storage/log-writer.js';
 import { Recovery } from '../../replication/storage/recovery.js';
 import { SnapshotCursor } from '../../replication/storage/snapshot-file.js';
@@ -74,7 +75,7 @@ async function copy(
   const start = writer.size;
   const deadline = performance.now() + options.timeoutMs;
   for (let attempt = 1; ; attempt++) {
-    const log = new Recovery();
+    const log = new Recovery(promisedEpochOf);
     await perform(disk, log.run());
     // The files of a running node change while they are read. That looks like damage, but what precedes it is valid.
     const index = wanted === undefined ? log.entries.lastIndex : log.committed;

@@ -4,6 +4,7 @@ import type { ServiceDisk } from '../../base/service-disk.js';
 import { DurableLog } from '../storage/durable-log.js';
 import type { LogLimits, OpenedLog } from '../storage/durable-log.js';
 import { Metadata } from './messages.proto.js';
+import { promisedEpochOf } from './metadata.js';
 import type { DurableService } from './service.js';
 import { StagedSnapshot } from './snapshots.js';
 import { StateMachine } from './state-machine.js';
@@ -44,6 +45,7 @@ export class LocalCopy<S> {
       clock,
       log: logger,
       limits,
+      rankOf: promisedEpochOf,
       onDurable: () => options.diskChanged(),
       onHealth: () => {
         if (this.phase !== 'reading') this.machine.saveIfDue();

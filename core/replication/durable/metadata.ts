@@ -4,3 +4,8 @@ import { Metadata } from './messages.proto.js';
 export function restoredMetadata(): Uint8Array {
   return Metadata.encode({ promised: 0, intact: false, restored: true, backup: 0 });
 }
+
+/** Orders two versions of one node's log. */
+export function promisedEpochOf(metadata: Uint8Array): number {
+  return Metadata.decode(metadata).promised;
+}

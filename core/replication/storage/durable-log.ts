@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.js';
+import { invariant } from '../../base/invariant.js';
 import type { Logger } from '../../base/logger.js';
 import type { ServiceDisk } from '../../base/service-disk.js';
 import { Entries } from './entries.js';
@@ -7,6 +8,8 @@ import type { Position, SnapshotFile } from './format.js';
 import { LogWriter } from './log-writer.js';
 import type { DiskHealth } from './monitored-disk.js';
 import { Recovery } from './recovery.js';
+import type { RankOf } from './recovery.js';
+import { RetryingReader } from './retrying-reader.js';
 import { writeSnapshot } from './snapshot-file.js';
 import { runSteps } from './steps.js';
 
@@ -36,6 +39,7 @@ export interface DurableLogOptions {
   readonly onDurable: () => void;
   /** `health` has changed, or `wantsSnapshot` has become true without a call to the log. */
   readonly onHealth?: () => void;
+  readonly rankOf?: RankOf;
   readonly limits?: Partial<LogLimits>;
 }
 
@@ -76,11 +80,15 @@ export class DurableLog {
 
   /**
    * Reads the files, and gives the snapshot's records to `load`, a block in each turn. If `snapshot` is at index 0 afterwards, discard
-   * what was loaded. A damaged log has what precedes the damage, and writes nothing until `reset` or `repair`.
+   * what was loaded. A damaged log has what precedes the damage, and writes nothing until `reset` or `repair`. While the files cannot be
+   * read, it waits, and `health` has the error.
    */
   open(load: (record: Uint8Array) => void, done: (opened: OpenedLog) => void): void {
-    const found = new Recovery();
-    runSteps(this.options.disk, found.run(load), () => {
+    const { disk, clock, rankOf } = this.options;
+    const found = new Recovery(rankOf);
+    const reader = new RetryingReader(disk, clock, (error) => this.writer.report(error));
+    runSteps(reader, found.run(load), () => {
+      invariant(this.files === 'closed' && this.writer.queue.sequence === 0, 'a log is read before it is changed');
       const { problem } = found;
       this.entries = found.entries;
       this.snapshotFile = found.snapshot;
@@ -124,7 +132,9 @@ export class DurableLog {
 
   /** The entries up to this index survive a power loss. */
   get durableIndex(): number {
-    return this.writer.durableIndex;
+    const { durableIndex } = this.writer;
+    invariant(durableIndex <= this.lastIndex, 'the durable index is within the log', durableIndex, this.lastIndex);
+    return durableIndex;
   }
 
   get health(): DiskHealth {
@@ -160,9 +170,7 @@ export class DurableLog {
   /** Drops the entries after `index`, which must not be committed. */
   truncate(index: number): void {
     if (index >= this.entries.lastIndex) return;
-    if (index < this.committedIndex) {
-      throw new RangeError(`the log cannot be truncated to ${index}: it is committed up to ${this.committedIndex}`);
-    }
+    invariant(index >= this.committedIndex, 'a committed entry is never truncated', index, this.committedIndex);
     this.entries.truncate(index);
     this.writer.queue.add(Kind.TRUNCATE, this.epochAt(index), index, NOTHING);
     this.writer.truncated(index);
@@ -182,7 +190,7 @@ export class DurableLog {
   commit(index: number): void {
     const before = this.committedIndex;
     if (index <= before) return;
-    if (index > this.entries.lastIndex) throw new RangeError(`the log ends at ${this.lastIndex}, before ${index}`);
+    invariant(index <= this.lastIndex, 'only entries of the log are committed', index, this.lastIndex);
     this.committedIndex = index;
     this.writer.commitChanged();
     if (this.files === 'current' && this.health.state === 'ok') return;
@@ -236,7 +244,7 @@ export class DurableLog {
    * show later changes. After an error, `wantsSnapshot` becomes true again.
    */
   saveSnapshot(index: number, records: Iterable<Uint8Array>, done?: (error?: string) => void): void {
-    if (this.files === 'closed') throw new Error('the log is not open, or is damaged: reset or repair it first');
+    invariant(this.files !== 'closed', 'unread or damaged files are replaced only after a reset or repair');
     const position = this.entries.positionAt(index);
     this.cancelSnapshot();
     if (index > this.committedIndex) this.committedIndex = index;
@@ -250,13 +258,18 @@ export class DurableLog {
         this.writer.obsolete.remove([snapshotName(file)]);
         if (!saving.isCancelled) this.snapshotRetry.start(SNAPSHOT_RETRY_MS);
       } else if ('size' in result) this.useSnapshot({ ...position, file, size: result.size });
-      if (!saving.isCancelled) this.writer.snapshotEnded(error);
+      if (!saving.isCancelled) this.writer.report(error);
       if (error !== undefined) done?.(error);
       else if (done !== undefined) this.sync(done);
     });
   }
 
   private useSnapshot(snapshot: SnapshotFile): void {
+    const { index, epoch } = snapshot;
+    invariant(index <= this.committedIndex, 'a snapshot has only committed entries', index, this.committedIndex);
+    invariant(Object.is(epoch, this.epochAt(index)), 'the log continues its snapshot', epoch, index);
+    const previous = this.files === 'stale' ? 0 : this.snapshotFile.index;
+    invariant(index >= previous, 'a snapshot never replaces a later one', index, previous);
     this.snapshotFile = snapshot;
     this.writer.snapshots.add(snapshot.file);
     if (this.files === 'stale') {

@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js';
 import { viewOf } from './blocks.js';
 import { ORIGIN, RECORD_HEADER_BYTES } from './format.js';
 import type { Position } from './format.js';
@@ -56,6 +57,8 @@ export class Entries {
   }
 
   push(slab: Slab, offset: number): void {
+    const index = slab.view.getFloat64(offset + 16, true);
+    invariant(index === this.lastIndex + 1, 'the indices of entries are consecutive', this.lastIndex, index);
     this.offsets.push(offset);
     this.bytes += this.sizeOf(this.slabs.push(slab) - 1);
   }
@@ -63,6 +66,7 @@ export class Entries {
   /** Drops the entries after `index`. */
   truncate(index: number): void {
     const count = index - this.base.index;
+    invariant(count >= 0 && index <= this.lastIndex, 'a log is truncated within its entries', index, this.base.index);
     for (let place = count; place < this.slabs.length; place++) this.bytes -= this.sizeOf(place);
     this.slabs.length = this.offsets.length = count;
   }
@@ -75,6 +79,7 @@ export class Entries {
     for (let place = 0; place < count; place++) this.bytes -= this.sizeOf(place);
     this.slabs = this.slabs.slice(count);
     this.offsets = this.offsets.slice(count);
+    invariant(this.bytes >= RECORD_HEADER_BYTES * this.slabs.length, 'the size covers all entries', this.bytes);
   }
 
   reset({ epoch, index }: Position): void {

@@ -1,4 +1,5 @@
 import type { Timer } from '../../base/clock.js';
+import { invariant } from '../../base/invariant.js';
 import type { DurableLogOptions } from './durable-log.js';
 import { NO_SNAPSHOT, ORIGIN, TEMPORARY, segmentName, snapshotName } from './format.js';
 import type { Checkpoint } from './format.js';
@@ -58,7 +59,7 @@ export class LogWriter {
     private readonly state: LogState,
   ) {
     const { disk, clock, log } = options;
-    this.obsolete = new ObsoleteFiles(disk);
+    this.obsolete = new ObsoleteFiles(disk, clock);
     this.disk = new MonitoredDisk(
       disk,
       clock,
@@ -101,6 +102,7 @@ export class LogWriter {
     }
     if (found.snapshot.file > 0) this.snapshots.add(found.snapshot.file);
     this.opened = done;
+    this.replaced = found.obsolete;
     this.preparation = this.resume(generation, found);
     this.queue.closeBatch(this.state.checkpoint(), (this.storedCommit = found.committed));
     this.flush();
@@ -123,8 +125,8 @@ export class LogWriter {
     if (!this.commitDelay.running) this.commitDelay.start(COMMIT_DELAY_MS);
   }
 
-  snapshotEnded(error: string | undefined): void {
-    this.disk.snapshotEnded(error);
+  report(error: string | undefined): void {
+    this.disk.report(error);
   }
 
   sync(done: () => void): void {
@@ -152,6 +154,7 @@ export class LogWriter {
 
   /** Replaces the files by a new generation: the present snapshot and metadata, and these records of the later entries. */
   rewrite(records: Iterable<Uint8Array>): void {
+    invariant(this.generation === undefined, 'only files that were given up are replaced');
     const checkpoint = this.state.checkpoint();
     const committed = this.state.committed();
     this.generation = new SegmentWriter();
@@ -194,21 +197,30 @@ export class LogWriter {
     const continues = (succeeded: boolean): boolean => succeeded && generation === this.generation;
     if (preparation !== undefined && !continues(yield* preparation)) return;
     if (batch.length === 0 && batch.committed <= this.storedCommit) return;
+    invariant(batch.committed <= batch.checkpoint.last.index, 'a stored commit is within the log', batch.committed);
+    invariant(
+      batch.committed >= this.storedCommit,
+      'the stored commit never falls',
+      batch.committed,
+      this.storedCommit,
+    );
     if (!continues(yield* generation.append(batch, batch.committed))) return;
     this.storedCommit = batch.committed;
     if (generation.end >= this.segmentBytes) yield* generation.roll(batch.checkpoint, batch.committed);
   }
 
-  private *resume(generation: SegmentWriter, { previousEnd, obsolete }: Recovery): Steps<boolean> {
-    if (!(yield* generation.resume(previousEnd))) return false;
+  private *resume(generation: SegmentWriter, { tails, obsolete }: Recovery): Steps<boolean> {
+    if (!(yield* generation.resume(tails))) return false;
     // The next segment may get the name of one of these, so they go first.
     for (const name of obsolete) if ((yield { op: 'remove', name }).error !== undefined) return false;
+    if (generation === this.generation) this.replaced = [];
     return true;
   }
 
   private *begin(generation: SegmentWriter, checkpoint: Checkpoint, bodies: Body[], committed: number): Steps<boolean> {
     const file = ++this.lastFile;
     const name = segmentName({ generation: file, file });
+    invariant(!this.replaced.includes(name), 'a new generation overwrites no segment', file);
     const count = this.replaced.length;
     this.replaced.push(name, name + TEMPORARY);
     if (!(yield* generation.begin({ generation: file, file }, checkpoint, bodies, committed))) return false;
@@ -218,6 +230,8 @@ export class LogWriter {
 
   private written(generation: SegmentWriter): void {
     const { checkpoint, sequence, lastIndex } = this.queue.batches[0]!;
+    invariant(sequence >= this.durableSequence, 'writes complete in order', sequence, this.durableSequence);
+    invariant(lastIndex <= checkpoint.last.index, 'only written entries are durable', lastIndex, checkpoint.last.index);
     this.queue.shift();
     const { snapshot } = checkpoint;
     if (snapshot.file !== this.storedSnapshot) {

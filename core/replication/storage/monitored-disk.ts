@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.js';
+import { invariant } from '../../base/invariant.js';
 import type { Logger } from '../../base/logger.js';
 import type { DiskRequest, DiskResult, ServiceDisk } from '../../base/service-disk.js';
 
@@ -24,7 +25,7 @@ export class MonitoredDisk implements ServiceDisk {
   private startedAt = 0;
   private isSlow = false;
   private writeError: string | undefined;
-  private snapshotError: string | undefined;
+  private reportedError: string | undefined;
   private isAbandoned = false;
 
   constructor(
@@ -40,6 +41,7 @@ export class MonitoredDisk implements ServiceDisk {
 
   /** `done` gets an error only after `abandon`. */
   submit(request: DiskRequest, done: (result: DiskResult) => void): void {
+    invariant(this.request === undefined, 'a log has one write in progress at a time');
     this.request = request;
     this.done = done;
     this.isAbandoned = false;
@@ -51,9 +53,9 @@ export class MonitoredDisk implements ServiceDisk {
     this.isAbandoned = true;
   }
 
-  /** Reports the outcome of a snapshot, which is written beside these requests. */
-  snapshotEnded(error: string | undefined): void {
-    this.snapshotError = error;
+  /** Reports the outcome of a recovery or a snapshot, whose requests do not pass through here. */
+  report(error: string | undefined): void {
+    this.reportedError = error;
     this.update();
   }
 
@@ -89,14 +91,17 @@ export class MonitoredDisk implements ServiceDisk {
   }
 
   private update(): void {
-    const problem = this.writeError ?? this.snapshotError;
+    const problem = this.writeError ?? this.reportedError;
     const state = problem !== undefined ? 'failing' : this.isSlow ? 'slow' : 'ok';
     if (state === this.health.state) return;
     this.health = problem !== undefined ? { state, problem } : this.isSlow ? SLOW : HEALTHY;
     if (state === 'ok') this.log.log('notice', 'the disk of the state directory works again');
     else {
       const text = `the disk of the state directory is ${state}: ${this.health.problem}. The node keeps running`;
-      this.log.log('warning', `${text}, and stores changes when the disk works again; check its space and its device`);
+      this.log.log(
+        'warning',
+        `${text}, and stores changes when the disk works again; check its space, permissions and device`,
+      );
     }
     this.changed();
   }

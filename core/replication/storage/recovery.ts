@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js';
 import type { DiskFile } from '../../base/service-disk.js';
 import { BLOCK_HEADER_BYTES, checkedBody, decodeHeader, isTornTail } from './blocks.js';
 import { Entries, slabOf } from './entries.js';
@@ -15,21 +16,35 @@ export interface Segment extends SegmentId {
   readonly after: number;
 }
 
+/** The last valid block of a segment. */
+export interface Tail {
+  readonly name: string;
+  readonly offset: number;
+  readonly block: Uint8Array;
+}
+
+/** A number in the owner's metadata that never falls. */
+export type RankOf = (metadata: Uint8Array) => number;
+
+type SegmentFile = SegmentId & DiskFile;
+
 /** Reads a log's files without changing them. After damage, it has what precedes the damage. */
 export class Recovery {
   readonly entries = new Entries();
   snapshot: SnapshotFile = NO_SNAPSHOT;
   metadata: Uint8Array = new Uint8Array(0);
   committed = 0;
-  /** The valid segments, and the size of the valid part of the last two. */
+  /** The valid segments, the size of the valid part of the last one, and their last blocks. */
   readonly segments: Segment[] = [];
   end = 0;
-  previousEnd = 0;
+  readonly tails: Tail[] = [];
   /** All files of the log, and the largest number in their names. */
   names: string[] = [];
   lastFile = 0;
   problem: string | undefined;
   private isSealed = false;
+
+  constructor(private readonly rankOf?: RankOf) {}
 
   /** Without `load`, the snapshot is not read. */
   *run(load?: (record: Uint8Array) => void): Steps {
@@ -45,6 +60,7 @@ export class Recovery {
       this.entries.reset(ORIGIN);
     }
     this.committed = Math.min(Math.max(this.committed, this.snapshot.index), this.entries.lastIndex);
+    invariant(this.gap() === undefined, 'the recovered entries continue the snapshot', this.snapshot.index);
   }
 
   /** The files that the log no longer needs. */
@@ -62,7 +78,30 @@ export class Recovery {
       const snapshot = this.names.find((name) => parseSnapshotName(name) !== undefined);
       return snapshot && `the log that belongs to ${snapshot} is missing`;
     }
-    const generation = all.reduce((latest, segment) => Math.max(latest, segment.generation), 0);
+    return yield* this.readGeneration(all, yield* this.latestGeneration(all));
+  }
+
+  /**
+   * That is the one with the highest number, unless an earlier release failed to list the directory: it then began its numbers again,
+   * and left the old files in place.
+   */
+  private *latestGeneration(all: readonly SegmentFile[]): Steps<number> {
+    const generations = [...new Set(all.map(({ generation }) => generation))].sort((a, b) => b - a);
+    let latest = generations[0]!;
+    if (generations.length === 1 || this.rankOf === undefined) return latest;
+    let highestRank = -Infinity;
+    for (const generation of generations) {
+      const found = new Recovery();
+      const problem = yield* found.readGeneration(all, generation);
+      // Damage may hide a higher rank, and must not bring back the files that were being replaced.
+      if (problem !== undefined && generation === latest) break;
+      const rank = this.rankOf(found.metadata);
+      if (rank > highestRank) [latest, highestRank] = [generation, rank];
+    }
+    return latest;
+  }
+
+  private *readGeneration(all: readonly SegmentFile[], generation: number): Steps<string | undefined> {
     const chain = all.filter((segment) => segment.generation === generation).sort((a, b) => a.file - b.file);
     for (const [place, { name, size, file }] of chain.entries()) {
       const previous = this.segments.at(-1);
@@ -83,8 +122,8 @@ export class Recovery {
 
   private readSegment(id: SegmentId, contents: Uint8Array): boolean {
     const slab = slabOf(contents);
+    const name = segmentName(id);
     this.isSealed = false;
-    this.previousEnd = this.end;
     for (this.end = 0; !this.isSealed;) {
       const start = this.end + BLOCK_HEADER_BYTES;
       const header = decodeHeader(contents.subarray(this.end), id.file, this.end);
@@ -94,6 +133,8 @@ export class Recovery {
       if (!this.readRecords(id, slab, start, start + header.length) || this.segments.at(-1)?.file !== id.file)
         return false;
       this.committed = Math.max(this.committed, header.committed);
+      const block = contents.subarray(this.end, this.end + header.size);
+      this.tails[this.segments.length - 1] = { name, offset: this.end, block };
       this.end += header.size;
     }
     return true;
@@ -109,7 +150,7 @@ export class Recovery {
       const kind = view.getUint32(at, true);
       const epoch = view.getFloat64(at + 8, true);
       const index = view.getFloat64(at + 16, true);
-      if (payload + length > to || !Number.isSafeInteger(index)) return false;
+      if (payload + length > to || !Number.isSafeInteger(index) || index < 0) return false;
       if (kind === Kind.ENTRY && index === entries.lastIndex + 1) entries.push(slab, at);
       else if (kind === Kind.METADATA) this.metadata = slab.bytes.slice(payload, payload + length);
       else if (kind === Kind.END) this.isSealed = true;

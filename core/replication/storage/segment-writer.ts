@@ -1,7 +1,8 @@
-import { BLOCK_BYTES, blockSize, encodeBlock } from './blocks.js';
+import { invariant } from '../../base/invariant.js';
+import { BLOCK_BYTES, BLOCK_HEADER_BYTES, blockSize, encodeBlock } from './blocks.js';
 import { Kind, ORIGIN, TEMPORARY, encodeCheckpoint, encodeRecord, segmentName } from './format.js';
 import type { Checkpoint, SegmentId } from './format.js';
-import type { Segment } from './recovery.js';
+import type { Segment, Tail } from './recovery.js';
 import type { Steps } from './steps.js';
 
 /** A segment is extended by as many zeros as it has bytes, within these limits. */
@@ -48,13 +49,15 @@ export class SegmentWriter {
     this.allocated = end;
   }
 
-  /** Drops a torn tail. It also syncs what a killed process has left in the page cache, which may be the previous segment's end. */
-  *resume(previousEnd: number): Steps<boolean> {
-    for (const [segment, length] of [
-      [this.segments.at(-2), previousEnd],
-      [this.segments.at(-1), this.end],
-    ] as const) {
-      if (segment && (yield { op: 'truncate', name: segmentName(segment), length }).error !== undefined) return false;
+  /**
+   * Drops a torn tail, and writes the previous process's last block again, which may be the end of the previous segment. If its write
+   * failed, the block is only in the page cache, where it is marked clean: a sync would not store it.
+   */
+  *resume(tails: readonly Tail[]): Steps<boolean> {
+    for (const { name, offset, block } of tails.slice(-2)) {
+      if ((yield { op: 'truncate', name, length: offset + block.length }).error !== undefined) return false;
+      // The first block was durable before the segment got its name.
+      if (offset > 0 && (yield { op: 'write', name, offset, parts: [block] }).error !== undefined) return false;
     }
     return true;
   }
@@ -62,6 +65,11 @@ export class SegmentWriter {
   *append({ parts: body, length }: Body, committed: number): Steps<boolean> {
     const segment = this.segments.at(-1)!;
     const offset = this.end;
+    invariant(
+      offset > 0 && offset % BLOCK_HEADER_BYTES === 0,
+      'a block is aligned, and follows the checkpoint',
+      offset,
+    );
     const parts = encodeBlock(segment.file, offset, body, committed);
     this.end += blockSize(length);
     if (this.end > this.allocated) {
@@ -102,6 +110,8 @@ export class SegmentWriter {
   }
 
   private use(segment: Segment, size: number): void {
+    const previous = this.segments.at(-1)?.file ?? segment.generation - 1;
+    invariant(segment.file === previous + 1, 'the segments of a generation are consecutive', previous, segment.file);
     this.segments.push(segment);
     this.end = this.allocated = size;
   }

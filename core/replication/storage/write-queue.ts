@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js';
 import { BLOCK_BYTES } from './blocks.js';
 import { slabOf } from './entries.js';
 import type { Slab } from './entries.js';
@@ -75,6 +76,7 @@ export class WriteQueue {
   /** The first batch is durable. */
   shift(): void {
     this.bytes -= this.batches.shift()!.length;
+    invariant(this.bytes >= this.open.length, 'each batch is written once', this.bytes, this.open.length);
   }
 
   clear(): void {

@@ -6,6 +6,7 @@ import type { JournalClient } from '../../durable/journal-cluster.js';
 import { DurableProperty, JournalHistory } from '../../durable/journal-history.js';
 import { ClusterRun } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
+import { DISK_EPISODES } from './disk-episodes.js';
 import { SETTLES_MS, episodesOf, transferIsInterrupted } from './durable-episodes.js';
 
 const EPISODES = 3;
@@ -120,6 +121,10 @@ export class DurableRun extends ClusterRun {
     }
     for (const node of nodeIds) this.crash(node);
     await this.recover('after a power loss');
+    const diskEpisode = random.pick(DISK_EPISODES);
+    this.isCalm = true;
+    await diskEpisode(this, random.shuffled(nodeIds));
+    await this.recover(`after the episode ${diskEpisode.name}`);
   }
 
   /** Every running node gets a burst of calls, when the faults so far have had their effect. */
