@@ -19,6 +19,8 @@ export interface DaemonComposition {
   readonly config: ClusterConfig;
   /** The key that the node started with. Missing in old recordings. */
   readonly key?: KeyId;
+  /** The node has the capability `peerStates`. Missing in old recordings. */
+  readonly asksPeers?: true;
 }
 
 /** The daemon's recorded commands to its node, by name, with the data of each. */
@@ -93,7 +95,7 @@ export function openFlightRecorder(
   const { flightRecorder } = config.system;
   if (flightRecorder === undefined) return undefined;
   const { file, limitBytes } = flightRecorder;
-  const composition: DaemonComposition = { kind: 'choraled', config: withoutKey(config), key };
+  const composition: DaemonComposition = { kind: 'choraled', config: withoutKey(config), key, asksPeers: true };
   try {
     const recorder = new FlightRecorder({
       file,

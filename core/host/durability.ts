@@ -1,3 +1,4 @@
+import type { PeerStates } from '../base/peer-states.js';
 import type { Configuration } from '../base/ring.js';
 
 /** The votes that the configuration gives to the nodes, which decide when a durable change is committed. */
@@ -17,6 +18,8 @@ export interface ClusterView {
   rules(): QuorumRules;
   /** Calls `listener` at each report of the quorum provider, until the engine stops. */
   followQuorum(listener: () => void): void;
+  /** Missing on a node without a network. */
+  readonly peerStates?: PeerStates | undefined;
 }
 
 export interface DurabilityStatus {

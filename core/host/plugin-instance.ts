@@ -193,6 +193,7 @@ function clusterOf(node: Container, user: CapabilityUser): ClusterView {
   const service = capability<{ onReport?(listener: () => void): void }>('quorum');
   return {
     rules: () => node.get(quorumRules)(),
+    peerStates: node.get(hostDependencies).capabilities?.['peerStates']?.(user) as ClusterView['peerStates'],
     followQuorum: (listener) => {
       let current: (() => void) | undefined = listener;
       user.onEnd(() => (current = undefined));

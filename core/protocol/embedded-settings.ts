@@ -12,6 +12,8 @@ export interface EmbeddedPeer {
 export interface EmbeddedSettings {
   readonly self: EmbeddedPeer;
   readonly nodes: readonly EmbeddedPeer[];
+  /** The option `nodes` was given. */
+  readonly hasAddress: boolean;
   readonly port: number;
   /** Missing: packets are not encrypted. */
   readonly key?: Uint8Array;

@@ -23,12 +23,9 @@ describe('chorale doctor', () => {
   it('gets reports without displacing the liveness connection from its host', async () => {
     const port = freshPort();
     const open = (localAddress: string, peer: string): LivenessConnections => {
-      const connections = new LivenessConnections(
-        { localAddress, port },
-        () => expect.fail('an exit'),
-        expect.fail,
-        async () => localAddress,
-      );
+      const connections = new LivenessConnections({ localAddress, port }, () => expect.fail('an exit'), expect.fail, {
+        report: async () => localAddress,
+      });
       connections.setPeers(new Map([[2, peer]]));
       return connections;
     };
@@ -54,6 +51,7 @@ describe('chorale doctor', () => {
         self,
         nodes: [self],
         port: 5405,
+        hasAddress: true,
         stateDir: '/',
         totem: {},
         services: [],

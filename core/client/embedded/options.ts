@@ -67,7 +67,7 @@ export function settingsOf(options: StartNodeOptions): Omit<EmbeddedSettings, 's
   const totem = totemOf(options.totem ?? {});
   checkEncryption(totem, key !== undefined);
   return {
-    ...{ self, nodes, port, services, logLevel, totem },
+    ...{ self, nodes, port, services, logLevel, totem, hasAddress: options.nodes !== undefined },
     ...(key !== undefined && { key }),
     ...(stateDir !== undefined && { stateDir: resolve(stateDir) }),
     ...(instance !== undefined && { instance }),

@@ -59,7 +59,7 @@ async function start(): Promise<Daemon> {
   if (config.nodes.length > 1) requireOwnAddress(config.localNode.address);
   for (const warning of warnings) logging.loggerOf('MAIN').log('warning', warning);
   await lockStateDirectory(settings.stateDir);
-  const role = embeddedNode(config);
+  const role = embeddedNode(config, settings.hasAddress);
   const reads = { readConfig: async () => config, readEncryption: async () => config.totem };
   return createDaemonNode({ config, logging, recent, role, ...reads, transport: { bindAttempts: 3 } });
 }

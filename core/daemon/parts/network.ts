@@ -1,4 +1,5 @@
 import { loadEncryption } from '../../config/load.js';
+import type { Answers } from '../../net/failure-detector/liveness-connections.js';
 import { TcpFailureDetector } from '../../net/failure-detector/tcp-failure-detector.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import type { CfgEngine, KeyId } from '../../services/cfg/index.js';
@@ -110,8 +111,9 @@ function reporter(daemon: Composition): () => Promise<string> {
 /** Detects the exit of another daemon before the token timeout. */
 export const failureDetectorPart = definePart('failure detector', (daemon) => {
   const { unlisted, onUnlisted } = daemon.get(peersPart);
-  const witness = new TcpFailureDetector(failureDetectorOptionsOf(daemon.config), daemon.log, reporter(daemon));
+  const answers: Answers = { report: reporter(daemon) };
+  const witness = new TcpFailureDetector(failureDetectorOptionsOf(daemon.config), daemon.log, answers);
   const configure = (config = daemon.config): void => witness.configure(failureDetectorOptionsOf(config, unlisted));
   onUnlisted(configure);
-  return { bindings: { witness }, status: { failureDetector: witness }, commitReload: configure };
+  return { answers, bindings: { witness }, status: { failureDetector: witness }, commitReload: configure };
 });

@@ -18,6 +18,7 @@ import type { ImportedServices } from '../node-plugins.js';
 import { portsPart } from '../parts/machine.js';
 import { cfgOf } from '../parts/network.js';
 import { Composition } from '../parts/part.js';
+import { peerStatesPart } from '../parts/peer-states.js';
 import { NO_RECORDER, recorderPart } from '../parts/recorder.js';
 import { effectsPart } from '../parts/services.js';
 import { roleOf } from '../roles/index.js';
@@ -47,7 +48,7 @@ export class ReplayedDaemon {
   private readonly readers: Parameters<NonNullable<CfgEffects['readNext']>>[0][] = [];
 
   private constructor(
-    recording: Recording,
+    private readonly recording: Recording,
     private readonly options: ReplayedDaemonOptions,
   ) {
     this.initial = configOf(recording);
@@ -71,6 +72,7 @@ export class ReplayedDaemon {
     this.configured = await this.importServices(config.services);
     const daemon = (this.daemon = new Composition(config, options.loggerOf(this), this.configured));
     daemon.bind(recorderPart, { ...NO_RECORDER, isRecording: true, clock: replay.clock });
+    if (!(this.recording.header.composition as DaemonComposition).asksPeers) daemon.bind(peerStatesPart, {});
     daemon.bind(effectsPart, {
       effects: {
         shutdown: () => replay.out(),

@@ -1,9 +1,11 @@
 import type { ClusterConfig } from '../../config/model.js';
+import { expectedVotesPart } from '../embedded/expected-votes.js';
 import { openAloneTransport } from '../node-transport.js';
 import { ipcPart } from '../parts/clients.js';
 import { failureDetectorPart } from '../parts/network.js';
 import { definePart } from '../parts/part.js';
 import type { PartDefinition } from '../parts/part.js';
+import { peerStatesPart } from '../parts/peer-states.js';
 import { encryptionNoticePart, ringNode, ringServices, ringServicesPart } from './ring-node.js';
 import type { Role } from './role.js';
 
@@ -14,18 +16,19 @@ const servicesPart: PartDefinition = {
 };
 
 /**
- * A ring node on a thread of a program. It has sockets for other programs only under an instance name, and no network at all if it is
- * the only node.
+ * A ring node on a thread of a program. It has sockets for other programs only under an instance name. The only node needs no
+ * transport, but if it has an address it listens there, so that nodes that are added find it.
  */
-export function embeddedNode({ nodes, system }: ClusterConfig): Role {
+export function embeddedNode({ nodes, system }: ClusterConfig, hasAddress: boolean): Role {
   const isAlone = nodes.length === 1;
   const omitted: PartDefinition[] = [
     ...(system.instance === undefined ? [ipcPart] : []),
-    ...(isAlone ? [failureDetectorPart, encryptionNoticePart] : []),
+    ...(isAlone ? [encryptionNoticePart] : []),
+    ...(hasAddress ? [] : [failureDetectorPart, peerStatesPart]),
   ];
   return {
     ...ringNode,
-    parts: ringNode.parts
+    parts: [...ringNode.parts, expectedVotesPart]
       .filter((part) => !omitted.includes(part))
       .map((part) => (part === ringServicesPart ? servicesPart : part)),
     ...(isAlone && { openTransport: openAloneTransport }),

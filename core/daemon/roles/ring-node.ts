@@ -22,6 +22,7 @@ import { managementPart } from '../parts/management.js';
 import { failureDetectorPart, networkPart, peersPart } from '../parts/network.js';
 import { definePart } from '../parts/part.js';
 import type { Composition, Part } from '../parts/part.js';
+import { peerStatesPart } from '../parts/peer-states.js';
 import { recorderPart } from '../parts/recorder.js';
 import { pluginsPart, reloadPart } from '../parts/reload.js';
 import { ringsPart } from '../parts/rings.js';
@@ -65,6 +66,7 @@ export const ringNode: Role = {
       ringsPart,
       managementPart,
       capabilitiesPart,
+      peerStatesPart,
     ],
     ...[controlPart, ipcPart, nodePart, encryptionNoticePart, httpPart],
   ],

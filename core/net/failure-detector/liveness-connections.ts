@@ -7,8 +7,11 @@ import type { FailureDetectorLink } from './options.js';
 /** The banner that a daemon sends on an accepted connection. 4eb924b sends the old one, and never a goodbye. */
 export const OLD_BANNER = 'chorale\n';
 export const BANNER = 'chorale 2\n';
-/** Sent by `chorale doctor`; daemons send nothing. The answer is one line, and ends the connection. */
+/** Sent by `chorale doctor`. The answer is one line, and ends the connection. */
 export const REPORT_REQUEST = 'report\n';
+/** Sent by an empty node, with the name of a durable service and a newline. Releases up to 9951e65b do not answer. */
+export const STATE_REQUEST = 'state ';
+const MAX_REQUEST = 512;
 /** Sent before a running daemon closes a connection, so that its peer does not mistake the close for a process exit. */
 const GOODBYE = 'bye\n';
 const MAX_RECEIVED = BANNER.length + GOODBYE.length;
@@ -20,6 +23,12 @@ const KEEP_ALIVE_MS = 60_000;
 
 /** Connections accepted from one address: its daemon's, which must stay, and room for `chorale doctor`. */
 const MAX_ACCEPTED = 8;
+
+/** The sources of the answers to requests. Without one, a request stays unanswered. */
+export interface Answers {
+  report?: () => Promise<string>;
+  state?: (service: string) => Promise<'state' | 'empty'>;
+}
 
 /** This node's connection to another one. */
 interface Connection {
@@ -51,7 +60,7 @@ export class LivenessConnections {
     private readonly ended: (nodeId: number, saysGoodbye: boolean) => void,
     /** Called once if the port cannot be opened, which means that other nodes cannot detect this process's exit. */
     private readonly cannotListen: (why: string) => void,
-    private readonly report?: () => Promise<string>,
+    private readonly answers: Answers = {},
   ) {
     this.server = createServer((socket) => this.accept(socket));
     this.server.unref();
@@ -124,8 +133,7 @@ export class LivenessConnections {
     socket.setKeepAlive(true, KEEP_ALIVE_MS);
     socket.on('close', () => sockets.delete(socket));
     socket.once('data', (bytes: Buffer) => {
-      if (bytes.toString('latin1', 0, REPORT_REQUEST.length) !== REPORT_REQUEST) return;
-      this.report?.().then(
+      this.answer(bytes.toString('utf8', 0, MAX_REQUEST))?.then(
         (line) => socket.end(`${line}\n`),
         () => socket.destroy(),
       );
@@ -140,6 +148,12 @@ export class LivenessConnections {
     clearTimeout(connection.retry);
     connection.retryMs = RETRY_MS;
     this.connect(nodeId, connection);
+  }
+
+  private answer(request: string): Promise<string> | undefined {
+    if (request.startsWith(REPORT_REQUEST)) return this.answers.report?.();
+    if (!request.startsWith(STATE_REQUEST) || !request.endsWith('\n')) return undefined;
+    return this.answers.state?.(request.slice(STATE_REQUEST.length, -1));
   }
 
   /** `onRefusal` is called if this connection is refused or reset before the peer's banner. */

@@ -1,6 +1,7 @@
 import type { Logger } from '../../base/logger.js';
 import type { Witness } from '../../base/witness.js';
 import { LivenessConnections } from './liveness-connections.js';
+import type { Answers } from './liveness-connections.js';
 import type { FailureDetectorLink, FailureDetectorOptions } from './options.js';
 
 /** Detects that other daemons have exited, through TCP connections to them on all links. */
@@ -11,8 +12,7 @@ export class TcpFailureDetector implements Witness {
   constructor(
     private options: FailureDetectorOptions,
     private readonly log: Logger,
-    /** The answer to `chorale doctor`. */
-    private readonly report?: () => Promise<string>,
+    private readonly sources?: Answers,
   ) {}
 
   open(ended: (nodeId: number) => void): void {
@@ -60,6 +60,6 @@ export class TcpFailureDetector implements Witness {
     const ended = (nodeId: number, saysGoodbye: boolean): void => {
       if (saysGoodbye || !this.hasLivenessConnection(nodeId)) this.ended?.(nodeId);
     };
-    return new LivenessConnections(link, ended, cannotListen, this.report);
+    return new LivenessConnections(link, ended, cannotListen, this.sources);
   }
 }

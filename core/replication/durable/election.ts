@@ -1,5 +1,6 @@
 import { NO_QUORUM, nodeList, recovering, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
+import { foundingDelay, isDamaged } from './founding.js';
 import type { History, LogPosition, Voters } from './messages.proto.js';
 import { equalVoters, isQuorum, meetsEveryMajority, sameVoters, votersOf } from './voters.js';
 import type { Nodes } from './voters.js';
@@ -64,8 +65,10 @@ export function elect(service: string, ringMembers: readonly number[], all: read
   const needed = isNew ? reports.map((report) => configuredVoters(report, reports, undefined)) : holder.voters;
   const present = among(reports);
   const isLost = isNew && holder.history === undefined && reports.some(({ damaged }) => damaged);
-  if (isNew && !isLost && needed.every((voters) => isQuorum(voters, present)))
-    return planOf(holder, reports, reports, 'new');
+  if (isNew && needed.every((voters) => isQuorum(voters, present))) {
+    const outcome = isLost ? foundingDelay(service, reports) : planOf(holder, reports, reports, 'new');
+    if (outcome !== undefined) return outcome;
+  }
 
   const without = ringMembers.filter((node) => !present(node));
   const absent = [...new Set(needed.flatMap(({ nodes }) => nodes))].filter((node) => !present(node));
@@ -74,7 +77,7 @@ export function elect(service: string, ringMembers: readonly number[], all: read
     const down = absent.filter((node) => !without.includes(node));
     return unavailable('too-few-members', down.length > 0 ? `${text}, or start ${nodeList(down)}` : text);
   }
-  const lost = reports.filter(({ damaged, metadata }) => (isNew ? damaged : !metadata.intact)).map(nodeOf);
+  const lost = reports.filter((report) => (isNew ? isDamaged(report) : !report.metadata.intact)).map(nodeOf);
   const causes = [
     ...(absent.length > 0 ? [`waiting for ${nodeList(absent)}, where the latest changes may be`] : []),
     ...(lost.length > 0 ? [`the stored state is missing or damaged on ${nodeList(lost)}`] : []),

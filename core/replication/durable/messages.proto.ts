@@ -465,6 +465,10 @@ export interface Report {
   nonce: number;
   /** Its wall clock in microseconds since 1970. */
   now: number;
+  /** The member is empty, and these listed nodes outside the ring may have a state. It sets `damaged` too, for release 9951e65b. */
+  awaited: number[];
+  /** Likewise, if it has not found out about some listed node yet. */
+  asking: boolean;
 }
 
 export const Report = codec('Report', writeReport, readReport, true);
@@ -491,6 +495,12 @@ function writeReport(writer: protobuf.Writer, message: Report): void {
   if (message.loggedGeneration !== 0) writer.uint32(152).uint32(message.loggedGeneration);
   if (message.nonce !== 0) writer.uint32(160).uint64(whole(message.nonce));
   if (message.now !== 0) writer.uint32(168).uint64(whole(message.now));
+  if (message.awaited.length > 0) {
+    writer.uint32(242).fork();
+    for (const one of message.awaited) writer.uint32(one);
+    writer.ldelim();
+  }
+  if (message.asking !== false) writer.uint32(248).bool(message.asking);
 }
 
 function readReport(reader: protobuf.Reader, length: number): Report {
@@ -511,6 +521,8 @@ function readReport(reader: protobuf.Reader, length: number): Report {
     loggedGeneration: 0,
     nonce: 0,
     now: 0,
+    awaited: [],
+    asking: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -577,6 +589,15 @@ function readReport(reader: protobuf.Reader, length: number): Report {
         break;
       case 168:
         message.now = whole(reader.uint64());
+        break;
+      case 240:
+        message.awaited.push(reader.uint32());
+        break;
+      case 242:
+        for (const last = packedEnd(reader); reader.pos < last;) message.awaited.push(reader.uint32());
+        break;
+      case 248:
+        message.asking = reader.bool();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

@@ -12,6 +12,7 @@ import { Continuity } from './continuity.js';
 import { elect } from './election.js';
 import type { Plan } from './election.js';
 import { Epoch } from './epoch.js';
+import { Founding, isDamaged } from './founding.js';
 import { LocalCopy } from './local-copy.js';
 import { Promised, Report, Round } from './messages.proto.js';
 import { DISKS_FAIL, Requests } from './requests.js';
@@ -39,6 +40,7 @@ export class Replica<S> implements Durability {
   private readonly rounds = new Rounds();
   private readonly continuity: Continuity;
   private readonly transfers: Transfers<S>;
+  private readonly founding: Founding;
   private readonly timer: Timer;
   private epoch: Epoch<S> | undefined;
   private isServing = false;
@@ -69,6 +71,14 @@ export class Replica<S> implements Durability {
       ownEntry: (number) => this.requests.proposals.applied(number),
       progressed: () => this.progressed(),
       diskChanged: () => this.epoch?.acknowledge(),
+    });
+    this.founding = new Founding({
+      nodeId,
+      peers: cluster.peerStates,
+      listed: () => cluster.rules().votes.keys(),
+      ringMembers: () => this.rounds.ringMembers,
+      stored: () => ({ ...this.copy.report(), loading: this.copy.isLoading }),
+      outdated: () => this.reported && this.requestRound(),
     });
     const inEpoch =
       (handle: (epoch: Epoch<S>, body: Uint8Array, sender: number) => void): MessageReceiver =>
@@ -156,6 +166,7 @@ export class Replica<S> implements Durability {
     this.cluster.followQuorum(() => this.quorumChanged());
     this.tick();
     this.copy.open();
+    this.founding.start();
   }
 
   /** In a transitional configuration the sides of a partition may deliver different messages, so the epoch ends before it. */
@@ -196,6 +207,7 @@ export class Replica<S> implements Durability {
     return Report.encode({
       ...standing,
       ...this.copy.report(),
+      ...this.founding.report(),
       round: this.rounds.current!,
       member: { node: context.nodeId, run: service.run, announcement: service.announcement() },
       unbroken: this.continuity.report(standing.diskFails),
@@ -210,6 +222,7 @@ export class Replica<S> implements Durability {
     this.timer.start(checkMs, checkMs / 2);
     this.continuity.tick(checkMs);
     this.transfers.forgetUnused();
+    this.founding.poll();
     this.checkStanding();
   }
 
@@ -257,7 +270,7 @@ export class Replica<S> implements Durability {
     const outcome = elect(service.name, this.rounds.ringMembers, reports);
     const plan = 'epoch' in outcome ? outcome : undefined;
     const before = this.verdict;
-    this.isUsed = reports.some(({ used, damaged }) => used || damaged);
+    this.isUsed = reports.some((one) => one.used || isDamaged(one) || (plan === undefined && one.awaited.length > 0));
     this.continuity.decided(plan?.start.voters);
     if (plan === undefined) this.verdict = outcome as Availability;
     else if (plan.start.members.some(({ node }) => node === context.nodeId)) this.begin(plan);
@@ -268,6 +281,7 @@ export class Replica<S> implements Durability {
     if (verdict !== undefined && verdict.text !== before?.text && needsOperator(verdict, this.isUsed))
       context.log.log('warning', `Service ${service.name} is unavailable on node ${context.nodeId}: ${verdict.text}`);
     if (verdict !== undefined && this.reported!.acceptsLoss) this.endAcceptance(verdict.text);
+    this.founding.decided(reports, plan !== undefined);
     this.update();
   }
 

@@ -36,6 +36,7 @@ export interface Mutation {
     | 'rgmanager'
     | 'watchdog'
     | 'trees'
+    | 'resize'
     | 'clustermap'
     | 'durablemap'
     | 'upgrade'

@@ -14,6 +14,7 @@ import { membershipMutations } from './catalog/membership.js';
 import { orderingMutations } from './catalog/ordering.js';
 import { packingMutations } from './catalog/packing.js';
 import { recoveryMutations } from './catalog/recovery.js';
+import { resizeMutations } from './catalog/resize.js';
 import { resourceTreeMutations } from './catalog/resource-trees.js';
 import { satelliteGroupMutations } from './catalog/satellite-groups.js';
 import { satelliteMutations } from './catalog/satellites.js';
@@ -38,6 +39,7 @@ export const mutations: readonly Mutation[] = [
   ...fenceMutations,
   ...managerMutations,
   ...resourceTreeMutations,
+  ...resizeMutations,
   ...sessionMutations,
   ...clusterMapMutations,
   ...mapMutations,

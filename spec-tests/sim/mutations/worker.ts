@@ -36,6 +36,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   fence: async (seed) => (await import('./fence-run.js')).runFence(seed),
   watchdog: async (seed) => (await import('./watchdog-run.js')).runWatchdog(seed),
   trees: async () => (await import('./tree-run.js')).runTreeRules(),
+  resize: async (seed) => (await import('./resize-run.js')).runResize(seed),
   votes: async (seed) => (await import('./cman-votes-run.js')).runVotes(seed),
   management: async (seed) => (await import('./management-run.js')).runManagement(seed),
   clustermap: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed),

@@ -1,0 +1,124 @@
+import type { PeerState, PeerStates } from '../../base/peer-states.js';
+import { nodeList, recovering, unavailable } from './availability.js';
+import type { Availability } from './availability.js';
+import type { Report } from './messages.proto.js';
+
+type Objection = Pick<Report, 'awaited' | 'asking'>;
+type Stored = Pick<Report, 'loading' | 'damaged' | 'history'>;
+
+export interface FoundingOptions {
+  readonly nodeId: number;
+  /** Undefined: this node cannot ask, and takes absent nodes to be down. */
+  readonly peers: PeerStates | undefined;
+  listed(): Iterable<number>;
+  ringMembers(): readonly number[];
+  stored(): Stored;
+  /** This node's report no longer holds. */
+  outdated(): void;
+}
+
+/** Keeps an empty node from founding a cluster while a listed node outside its ring may have a state. */
+export class Founding {
+  private readonly known = new Map<number, PeerState>();
+  private readonly asked = new Set<number>();
+  /** This node has a state, so it never founds a cluster again. */
+  private isOver = false;
+  private reported = '';
+  /** The last round ended without an epoch, and no other has begun. */
+  private isWaiting = false;
+
+  constructor(private readonly options: FoundingOptions) {}
+
+  start(): void {
+    this.options.peers?.answerWith(() => hasState(this.options.stored()));
+  }
+
+  /** Asks the absent nodes. Call it periodically. */
+  poll(): void {
+    for (const node of this.absent()) {
+      if (this.asked.has(node)) continue;
+      this.asked.add(node);
+      this.options.peers!.ask(node, (state) => this.onAnswer(node, state));
+    }
+  }
+
+  /**
+   * The fields for this node's report. Release 9951e65b knows only `damaged`, whose one effect on an election is that empty members
+   * found no cluster.
+   */
+  report(): Objection & { damaged?: true } {
+    const objection = this.objection();
+    this.reported = JSON.stringify(objection);
+    this.isWaiting = false;
+    if (objection.asking) this.poll();
+    return { ...objection, ...(objects(objection) && { damaged: true }) };
+  }
+
+  decided(reports: readonly Report[], hasEpoch: boolean): void {
+    for (const node of this.options.ringMembers()) {
+      const report = reports.find(({ member }) => member?.node === node);
+      if (report?.history !== undefined) this.known.set(node, 'state');
+      else if (report?.loading !== true) this.known.delete(node);
+    }
+    this.isWaiting = !hasEpoch;
+    this.review();
+  }
+
+  private onAnswer(node: number, state: PeerState | 'failed'): void {
+    this.asked.delete(node);
+    if (state === 'failed' || this.options.ringMembers().includes(node)) return;
+    // A node keeps its state while it restarts with the new nodelist.
+    if (state !== 'down' || !this.mayHaveState(node)) this.known.set(node, state);
+    this.review();
+  }
+
+  private review(): void {
+    if (this.isWaiting && this.reported !== JSON.stringify(this.objection())) this.options.outdated();
+  }
+
+  private objection(): Objection {
+    const absent = this.absent();
+    const awaited = absent.filter((node) => this.mayHaveState(node));
+    return { awaited, asking: absent.some((node) => !this.known.has(node)) };
+  }
+
+  private mayHaveState(node: number): boolean {
+    const state = this.known.get(node);
+    return state === 'state' || state === 'unknown';
+  }
+
+  /** The listed nodes outside the ring, if this node is empty. */
+  private absent(): number[] {
+    const { options } = this;
+    if (this.isOver || options.peers === undefined) return [];
+    const stored = options.stored();
+    this.isOver = stored.history !== undefined;
+    if (hasState(stored) !== false) return [];
+    return [...options.listed()].filter((node) => node !== options.nodeId && !options.ringMembers().includes(node));
+  }
+}
+
+function hasState({ loading, damaged, history }: Stored): boolean | undefined {
+  return loading ? undefined : damaged || history !== undefined;
+}
+
+function objects({ awaited, asking }: Objection): boolean {
+  return asking || awaited.length > 0;
+}
+
+/** Whether the member's files are damaged: see `Founding.report` for the other use of that field. */
+export function isDamaged(report: Report): boolean {
+  return report.damaged && !objects(report);
+}
+
+/** Why these empty members, which are a majority, found no cluster yet. */
+export function foundingDelay(service: string, reports: readonly Report[]): Availability | undefined {
+  if (reports.some(isDamaged) || !reports.some(objects)) return undefined;
+  const awaited = [...new Set(reports.flatMap((report) => report.awaited))].sort((a, b) => a - b);
+  if (awaited.length === 0) return recovering('the members are empty, and ask the absent nodes for a state');
+  return unavailable(
+    'waiting',
+    `the members are empty, and are waiting for ${nodeList(awaited)}, which ran outside this ring and may have the cluster's state; ` +
+      `restart or reload Chorale there with the same nodes and key as here, or, to begin with an empty state, run on any member: chorale accept-loss ${service}`,
+  );
+}
