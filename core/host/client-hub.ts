@@ -112,6 +112,26 @@ export interface ClientFollower {
   disconnected(session: ClientSession): void;
 }
 
+type QueueOfRing = Pick<Ring, 'hasEnoughQueued' | 'extensions'>;
+
+/** The hub's view of the ring's send queue. */
+export class SendQueue {
+  constructor(private readonly ring: QueueOfRing) {}
+
+  get hasEnoughQueued(): boolean {
+    return this.ring.hasEnoughQueued;
+  }
+
+  /** @deprecated Use `hasEnoughQueued`. */
+  get isSated(): boolean {
+    return this.ring.hasEnoughQueued;
+  }
+
+  get extensions(): Ring['extensions'] {
+    return this.ring.extensions;
+  }
+}
+
 /**
  * All client connections of a node, on any transport: admission, flow control and error responses. The checks run in the order of
  * Corosync's IPC layer.
@@ -119,6 +139,7 @@ export interface ClientFollower {
 export class ClientHub implements ClientGate {
   /** The first synchronization is complete, so clients are accepted. */
   ready = false;
+  readonly queue: SendQueue;
   private readonly services = new Map<string, ClientService>();
   /** By name of a failed service: the error that its clients get. */
   private readonly failed = new Map<string, CsError>();
@@ -131,11 +152,13 @@ export class ClientHub implements ClientGate {
   private lastId = 0;
   private follower: ClientFollower | undefined;
 
-  /** `queue` reports when more bulk messages would only add latency. By default it never does. */
+  /** `ring` reports when more bulk messages would only add latency. By default it never does. */
   constructor(
     readonly room: RequestRoom,
-    readonly queue: Pick<Ring, 'hasEnoughQueued' | 'extensions'> = { hasEnoughQueued: false, extensions: {} },
-  ) {}
+    ring: QueueOfRing = { hasEnoughQueued: false, extensions: {} },
+  ) {
+    this.queue = new SendQueue(ring);
+  }
 
   register(service: ClientService): void {
     this.failed.delete(service.name);

@@ -255,12 +255,17 @@ export class ChoraleNode {
   }
 
   /** The current limits: frame memory that the node's queues occupy is not available for receiving. */
-  get tuningLimits(): TuningLimits | undefined {
+  get tuningLimits(): Required<TuningLimits> | undefined {
     const { options, transport } = this.bindings;
     if (options.tuning === undefined) return undefined;
     const { windowLeast, windowMost, maxMessagesMost } = options.tuning;
     const maxWindow = Math.max(windowLeast, Math.min(windowMost, Math.floor(transport.frames.free / ROTATIONS_KEPT)));
-    return { ...options.tuning, windowMost: maxWindow, maxMessagesMost: Math.min(maxMessagesMost, maxWindow) };
+    return {
+      accelerated: 0,
+      ...options.tuning,
+      windowMost: maxWindow,
+      maxMessagesMost: Math.min(maxMessagesMost, maxWindow),
+    };
   }
 
   get littleEndian(): boolean {
@@ -304,9 +309,9 @@ export class ChoraleNode {
   }
 
   /** The windows in use, agreed or configured. */
-  get window(): RingTuning {
-    const { windowSize, maxMessages } = this.ring.parameters;
-    return this.tuning ?? { windowSize, maxMessages };
+  get window(): Required<RingTuning> {
+    const { windowSize, maxMessages } = this.tuning ?? this.ring.parameters;
+    return { windowSize, maxMessages, accelerated: 0 };
   }
 
   get status(): NodeStatus {
@@ -317,7 +322,7 @@ export class ChoraleNode {
       members: this.members,
       rotationMs: this.ring.statistics.rotationMs,
       ...(this.ring.trouble === undefined ? {} : { trouble: this.ring.trouble }),
-      tuning: { agreed: this.tuning !== undefined, ...this.window, accelerated: 0 },
+      tuning: { agreed: this.tuning !== undefined, ...this.window },
       rates: this.rates.rates as unknown as NodeRates,
       services: this.host.status,
     };

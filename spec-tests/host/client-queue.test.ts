@@ -21,11 +21,15 @@ describe('a program that sends as fast as it may', () => {
     const messages = 3000;
     for (let i = 0; i < messages; i++) void client.multicast(new Uint8Array(1400));
     let longest = 0;
+    const sated = new Set<boolean>();
     // In small steps, as the client goes on sending between them.
     while (delivered < messages) {
       await cluster.clock.advance(0.1);
       longest = Math.max(longest, node.ringCounters.waiting);
+      expect(node.hub.queue.isSated).to.equal(node.hub.queue.hasEnoughQueued);
+      sated.add(node.hub.queue.isSated);
     }
+    expect([...sated]).to.have.members([true, false]);
     // Two visits of the token take them; the last frame was begun below the limit.
     expect(longest).to.be.within(node.window.maxMessages, 2 * node.window.maxMessages + 2);
   });

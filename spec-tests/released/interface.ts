@@ -21,24 +21,26 @@ interface Declared {
  * Names of parameters, comments and private members are no part of it.
  */
 export function readInterface(root: string): Interface {
+  const sources = new Sources();
+  return Object.fromEntries(entryPoints(root).map(([path, main]) => [path, shapes(sources, sources.exported(main))]));
+}
+
+/** Each exported module of the package, with its source file. */
+export function entryPoints(root: string): [string, string][] {
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
     exports: Record<string, string | { types: string }>;
   };
-  const sources = new Sources();
-  const paths = Object.entries(exports).map(([path, target]) => {
-    if (typeof target === 'string') return [path, {}];
-    const main = join(root, target.types.replace('./dist/', '').replace('.d.ts', '.ts'));
-    return [path, shapes(sources, sources.exported(main))];
-  });
-  return Object.fromEntries(paths) as Interface;
+  return Object.entries(exports).flatMap(([path, target]): [string, string][] =>
+    typeof target === 'string' ? [] : [[path, join(root, target.types.replace('./dist/', '').replace('.d.ts', '.ts'))]],
+  );
 }
 
 /** The shapes of the exported names, and of each type that these mention. */
 function shapes(sources: Sources, exported: ReadonlyMap<string, Declared | undefined>): Record<string, Shape> {
   const found: Record<string, Shape> = {};
   const open = [...exported];
-  for (let next = open.pop(); next !== undefined; next = open.pop()) {
-    const [name, declared] = next;
+  // The exported names come first, so that a mentioned type of the same name hides none.
+  for (const [name, declared] of open) {
     if (name in found) continue;
     found[name] = declared === undefined ? {} : new ShapeReader(sources, open, exported.has(name)).read(declared);
   }
@@ -50,6 +52,8 @@ class ShapeReader {
   readonly #sources: Sources;
   readonly #isMade: boolean;
   readonly #mentioned: [string, Declared | undefined][];
+  /** An exported abstract class, whose protected members are for programs. */
+  #isExtended: boolean | undefined;
 
   /** @param isMade false: a program gets one, and never makes it itself */
   constructor(sources: Sources, mentioned: [string, Declared | undefined][], isMade: boolean) {
@@ -59,21 +63,25 @@ class ShapeReader {
   }
 
   read({ file, node }: Declared): Shape {
-    if (ts.isFunctionDeclaration(node)) this.#call('', file, node);
-    else if (ts.isVariableDeclaration(node)) this.#constant(file, node);
-    else if (ts.isEnumDeclaration(node))
-      node.members.forEach((member) => (this.#shape[text(member.name)] = literal(member)));
-    else if (ts.isTypeAliasDeclaration(node)) this.#type(file, node.type);
-    else if (ts.isClassDeclaration(node) || ts.isInterfaceDeclaration(node)) this.#members(file, node);
+    for (const declaration of declarationsOfName(node)) this.#declaration(file, declaration);
     return this.#shape;
   }
 
+  #declaration(file: string, node: ts.Node): void {
+    if (ts.isFunctionDeclaration(node)) this.#call('', file, node);
+    else if (ts.isVariableDeclaration(node)) this.#constant(file, node);
+    else if (ts.isEnumDeclaration(node)) node.members.forEach((member) => (this.#shape[text(member.name)] = ''));
+    else if (ts.isTypeAliasDeclaration(node)) this.#type(file, node.type);
+    else if (ts.isClassDeclaration(node) || ts.isInterfaceDeclaration(node)) this.#members(file, node);
+  }
+
   #constant(file: string, { type, initializer }: ts.VariableDeclaration): void {
-    const value = initializer && ts.isAsExpression(initializer) ? initializer.expression : initializer;
+    let value = initializer;
+    while (value && (ts.isAsExpression(value) || ts.isSatisfiesExpression(value))) value = value.expression;
     if (value && ts.isArrowFunction(value)) this.#call('', file, value);
     else if (value && ts.isObjectLiteralExpression(value)) {
       for (const property of value.properties) {
-        if (property.name) this.#shape[text(property.name)] = literal(property);
+        if (property.name) this.#shape[text(property.name)] ??= '';
         else if (ts.isSpreadAssignment(property)) this.#made(file, property.expression);
       }
     } else if (type) this.#type(file, type);
@@ -96,6 +104,7 @@ class ShapeReader {
   }
 
   #members(file: string, node: ts.ClassDeclaration | ts.InterfaceDeclaration): void {
+    this.#isExtended ??= this.#isMade && (ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Abstract) !== 0;
     for (const base of node.heritageClauses?.flatMap((clause) => clause.types) ?? []) {
       const declared = this.#sources.find(file, text(base.expression));
       if (declared) this.read(declared);
@@ -104,13 +113,23 @@ class ShapeReader {
     node.members.forEach((member) => this.#member(file, member));
   }
 
-  #member(file: string, member: ts.ClassElement | ts.TypeElement): void {
-    const hidden = ts.ModifierFlags.Private | ts.ModifierFlags.Protected;
+  #member(file: string, member: ts.ClassElement | ts.TypeElement | ts.ParameterDeclaration): void {
+    if (ts.isConstructorDeclaration(member)) {
+      for (const parameter of member.parameters) {
+        if (ts.isParameterPropertyDeclaration(parameter, member)) this.#member(file, parameter);
+      }
+    }
+    const hidden = ts.ModifierFlags.Private | (this.#isExtended ? 0 : ts.ModifierFlags.Protected);
     if (ts.getCombinedModifierFlags(member) & hidden || (member.name && ts.isPrivateIdentifier(member.name))) return;
     if (ts.isConstructorDeclaration(member) && !this.#isMade) return;
     const name = member.name ? text(member.name) : ts.isConstructorDeclaration(member) ? 'new' : '';
     const optional = 'questionToken' in member && member.questionToken !== undefined ? '?' : '';
-    if (ts.isPropertyDeclaration(member) || ts.isPropertySignature(member) || ts.isGetAccessor(member)) {
+    if (
+      ts.isParameter(member) ||
+      ts.isPropertyDeclaration(member) ||
+      ts.isPropertySignature(member) ||
+      ts.isGetAccessor(member)
+    ) {
       this.#shape[name] = `${optional}${member.type ? this.#text(file, member.type) : ''}`;
     } else if (ts.isFunctionLike(member) && !ts.isSetAccessor(member)) {
       this.#call(`${name}${optional}`, file, member);
@@ -206,10 +225,11 @@ function declarations(statement: ts.Statement): [string, ts.Node][] {
   return named && statement.name ? [[statement.name.text, statement]] : [];
 }
 
-/** A code's value, which is on the wire or in programs' memory. */
-function literal(node: ts.ObjectLiteralElementLike | ts.EnumMember): string {
-  const value = 'initializer' in node ? node.initializer : undefined;
-  return value && (ts.isLiteralExpression(value) || ts.isPrefixUnaryExpression(value)) ? text(value) : '';
+/** The declarations that share this one's name, such as a constant and the type of its values. */
+function declarationsOfName(node: ts.Node): ts.Node[] {
+  const all = node.getSourceFile().statements.flatMap(declarations);
+  const [name] = all.find(([, other]) => other === node)!;
+  return all.flatMap(([otherName, other]) => (otherName === name ? [other] : []));
 }
 
 /** The source file that an import names; undefined for another package. */

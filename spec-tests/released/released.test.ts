@@ -4,7 +4,8 @@ import { expect } from 'chai';
 import type { WriteVectorElement, WriteVectorInput } from 'chorale/ckpt';
 import type { MsgMessage, MsgMessageInput } from 'chorale/msg';
 import type { Bytes, LibraryOptions } from 'chorale/sdk/library';
-import type { LibraryBindings } from 'chorale/sdk';
+import type { ChoraleNode, LibraryBindings } from 'chorale/sdk';
+import type { Ring } from '../../core/base/ring.js';
 import type { CmapInput, CmapTypes } from '../../core/client/cmap/values.js';
 import type { ConnectOptions } from '../../core/client/connect.js';
 import type { SignalName } from '../../core/client/sam/channel.js';
@@ -26,7 +27,12 @@ export type Proofs =
   | Assignable<CmapInput, CmapTypes>
   | Assignable<MsgMessageInput, MsgMessage>
   | Assignable<WriteVectorInput, WriteVectorElement>
-  | Assignable<number, NonNullable<NodeStatus['tuning']>['accelerated']>;
+  | Assignable<number, NonNullable<NodeStatus['tuning']>['accelerated']>
+  | Assignable<number, NonNullable<ChoraleNode['tuningLimits']>['accelerated'] | ChoraleNode['window']['accelerated']>
+  | Assignable<
+      { readonly isSated: boolean } & Pick<Ring, 'hasEnoughQueued' | 'extensions'>,
+      ChoraleNode['hub']['queue']
+    >;
 
 /** Types of arguments that were replaced by one that accepts more. */
 const WIDER: Readonly<Record<string, string>> = {
@@ -43,7 +49,23 @@ const WIDER: Readonly<Record<string, string>> = {
 const NARROWER: Readonly<Record<string, string>> = {
   '?RingTuning & { readonly agreed: boolean; }':
     '?RingTuning & { readonly agreed: boolean; readonly accelerated: number; }',
+  RingTuning: 'Required<RingTuning>',
+  'TuningLimits | undefined': 'Required<TuningLimits> | undefined',
+  '{ readonly isSated: boolean; }': 'SendQueue',
+  "Pick<Ring, 'hasEnoughQueued' | 'extensions'>": 'SendQueue',
 };
+
+/** Types that no path exports, so that programs cannot have named them. Their parts are compared under the new name. */
+const RENAMED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  '0.1.0.json': { RingRoom: 'RequestRoom' },
+  '4eb924b.json': { Happening: 'ScheduledEvent' },
+};
+
+/** Changes of abstract methods that old implementations fit: a further argument, and a wider result. */
+const STILL_IMPLEMENTED = [
+  'ReplicatedEngine ownersGone(1): boolean has to be given now',
+  'ReplicatedEngine snapshot(): Iterable<Uint8Array>, now Iterable<SnapshotRecord<S>>',
+];
 
 /** Base types of arguments that leave out more, which the derived type declares again, wider. */
 const REDECLARED: Readonly<Record<string, string>> = {
@@ -51,13 +73,16 @@ const REDECLARED: Readonly<Record<string, string>> = {
 };
 
 /**
- * Properties that were released both as required and as optional. Programs pass these types in, so they stay optional. No other
- * property may become optional: that breaks the programs that read it.
+ * Properties that were released both as required and as optional. Programs pass these types in, so they stay optional, and
+ * Chorale returns them as `Required`. No other property may become optional: that breaks the programs that read it.
  */
 const NOW_OPTIONAL = ['RingTuning accelerated', 'TuningLimits accelerated'];
 
 /** Methods of interfaces that programs implement and Chorale no longer calls. They are optional now, so old implementations still fit. */
 const NO_LONGER_CALLED = /^Witness (ask|answers|watch)\(/;
+
+/** Constants that were released with two values. The later one stays. */
+const REPLACED_VALUES = ['4eb924b.json Damage.TORN'];
 
 const isArgument = (part: string): boolean => /\(\d+\)$/.test(part);
 const mayBeMissing = (type: string): boolean => type.startsWith('?');
@@ -88,12 +113,13 @@ function missing(name: string, released: Shape, today: Shape): string[] {
 
 describe('what was released', () => {
   let today: Report;
-  before(() => {
-    today = readReport();
+  before(async () => {
+    today = await readReport();
   });
 
   for (const file of VERSIONS) {
-    const released = JSON.parse(readFileSync(join(FOLDER, file), 'utf8')) as Report;
+    const text = readFileSync(join(FOLDER, file), 'utf8');
+    const released = JSON.parse(text.replace(/\b[A-Z]\w+/g, (word) => RENAMED[file]?.[word] ?? word)) as Report;
 
     for (const [path, names] of Object.entries(released.interface)) {
       it(`${file}: programs that import ${path.replace('.', 'chorale')} find what they use`, () => {
@@ -101,9 +127,20 @@ describe('what was released', () => {
         const lost = Object.entries(names).flatMap(([name, shape]) =>
           name in now ? missing(name, shape, now[name]!).map((part) => `${name} ${part}`) : [`${name} is gone`],
         );
-        expect(lost).to.deep.equal([]);
+        expect(lost.filter((change) => !STILL_IMPLEMENTED.includes(change))).to.deep.equal([]);
       });
     }
+
+    it(`${file}: constants have their values, and what existed at run time still does`, () => {
+      const changed = Object.entries(released.values).flatMap(([path, values]) =>
+        Object.entries(values)
+          .filter(
+            ([name, value]) => today.values[path]?.[name] !== value && !REPLACED_VALUES.includes(`${file} ${name}`),
+          )
+          .map(([name, value]) => `${path} ${name}: ${value}, now ${today.values[path]?.[name] ?? 'gone'}`),
+      );
+      expect(changed).to.deep.equal([]);
+    });
 
     it(`${file}: scripts find their commands and options, and need give no more`, () => {
       const kind = (word: string): string => word.replace(/<.*>|\[.*\]/, '<>');
@@ -123,6 +160,6 @@ describe('what was released', () => {
   });
 
   it('there is a report of each release to compare with', () => {
-    expect(VERSIONS).to.include.members(['0.1.0.json', '4eb924b.json']);
+    expect(VERSIONS).to.include.members(['0.1.0.json', '4eb924b.json', '9951e65b.json']);
   });
 });

@@ -6,20 +6,24 @@ import { readCommandLines } from './command-lines.js';
 import type { CommandLines } from './command-lines.js';
 import { readInterface } from './interface.js';
 import type { Interface } from './interface.js';
+import { readValues } from './values.js';
+import type { Values } from './values.js';
 
+const ROOT = resolve(import.meta.dirname, '../..');
 const families = await loadFamilies();
 
 /** What programs and scripts rely on. */
 export interface Report {
   readonly interface: Interface;
+  readonly values: Values;
   readonly commandLines: CommandLines;
 }
 
-export function readReport(): Report {
+export async function readReport(): Promise<Report> {
   const none = { out: () => undefined, err: () => undefined } as never;
   const commandLines = {
     ...readCommandLines(daemonProgram()),
     ...readCommandLines(choraleProgram(none, () => undefined, families)),
   };
-  return { interface: readInterface(resolve(import.meta.dirname, '../..')), commandLines };
+  return { interface: readInterface(ROOT), values: await readValues(ROOT), commandLines };
 }
