@@ -132,6 +132,51 @@ const noPluginNames = {
   }),
 };
 
+/** The files that may call `process.exit` or wait for a child's `exit`, by reason. */
+const mayExitAtOnce = [
+  'core/platform/process-end.ts',
+  // They have flushed their output, with a time limit.
+  'core/cli/choraled.ts',
+  // The pipe is closed, the user insists, or the parser of the command line must not return.
+  'core/{cli/chorale,sim/command/main}.ts',
+  // Threads, whose messages arrive anyway.
+  'core/daemon/{embedded,leases}/main.ts',
+  // A restart must not wait for descendants that keep a descriptor open. Every message that counts is acknowledged.
+  'core/client/sam/supervisor.ts',
+  // It prints nothing.
+  'spec-tests/ipc/libqb/raise-sigbus.ts',
+];
+
+/** Output can be lost at both ends of a pipe: `process.exit` drops what is queued, and `exit` can come before the last data. */
+const noLostOutput = {
+  create: (context) => ({
+    'CallExpression[callee.object.name="process"][callee.property.name="exit"]'(node) {
+      const { sourceCode } = context;
+      const reference = sourceCode
+        .getScope(node)
+        .references.find(({ identifier }) => identifier === node.callee.object);
+      const isSimulated = reference?.resolved?.defs.length > 0;
+      const isSafe = (call) => call.callee?.property?.name === 'write' || call.arguments?.[0]?.value === 'disconnect';
+      if (isSimulated || sourceCode.getAncestors(node).some(isSafe)) return;
+      context.report({
+        node,
+        message: 'This drops queued output: use flushAndExit, or exit in the callback of write.',
+      });
+    },
+    'CallExpression > Literal[value="exit"]'({ parent: node }) {
+      const { callee } = node;
+      if (!['on', 'once'].includes((callee.property ?? callee).name)) return;
+      if (/^process\b|thread|worker/i.test(context.sourceCode.getText(callee.object ?? node.arguments[0]))) return;
+      context.report({
+        node,
+        message: 'A child\'s last output can come after "exit": wait for "close", or use endOf.',
+      });
+    },
+  }),
+};
+
+const chorale = { rules: { 'no-plugin-names': noPluginNames, 'no-lost-output': noLostOutput } };
+
 /** The rules of one layer. */
 function layer(name) {
   const isPure = pureLayers.includes(name);
@@ -174,9 +219,10 @@ export default tseslint.config(
   {
     files: ['core/**/*.{ts,js}'],
     ignores: mayNamePlugins,
-    plugins: { chorale: { rules: { 'no-plugin-names': noPluginNames } } },
+    plugins: { chorale },
     rules: { 'chorale/no-plugin-names': 'error' },
   },
+  { ignores: mayExitAtOnce, plugins: { chorale }, rules: { 'chorale/no-lost-output': 'error' } },
   {
     files: ['spec-tests/**'],
     ignores: ['spec-tests/long/**', 'spec-tests/support/commands.ts'],

@@ -9,6 +9,7 @@ import { ChannelOpenFlags, EvtLibrary } from 'chorale/evt';
 import { LckLibrary, LockMode, LockStatus, ResourceOpenFlags } from 'chorale/lck';
 import { MsgLibrary, OpenFlags } from 'chorale/msg';
 import { Option } from 'commander';
+import { flushAndExit } from '../core/platform/process-end.js';
 import { benchCommand, numbers, ratio } from './ais/command.js';
 import { CALLS } from './ais/least-costs.js';
 import type { Call } from './ais/least-costs.js';
@@ -147,7 +148,7 @@ const command = benchCommand('ais-costs', 'Measure the cost of calls to the SA F
         }
       }
     }
-    process.exit();
+    await flushAndExit();
   });
 command.parseAsync().catch((error: Error) => {
   console.error(error.message);

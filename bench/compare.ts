@@ -6,6 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { flushAndExit } from '../core/platform/process-end.js';
 import { missingForJGroups } from './jgroups/jgroups-group.js';
 import { Laboratory } from './compare/laboratory.js';
 import { thisMachine } from './compare/machine.js';
@@ -203,4 +204,4 @@ main(command.parse().opts<Options>())
     process.exitCode = 1;
   })
   // A step that was interrupted may still wait for something.
-  .finally(() => process.exit());
+  .finally(() => flushAndExit());

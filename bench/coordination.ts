@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command, Option } from 'commander';
+import { flushAndExit } from '../core/platform/process-end.js';
 import { ChoraleNodes } from './coordination/chorale-nodes.js';
 import { measure } from './coordination/measure.js';
 import { startEtcd, startNats } from './coordination/peers.js';
@@ -42,4 +43,4 @@ try {
   rmSync(directory, { recursive: true, force: true });
 }
 // The clients would reconnect for ever.
-process.exit();
+await flushAndExit();

@@ -5,6 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { Command } from 'commander';
+import { flushAndExit } from '../core/platform/process-end.js';
 import { afterDeath, DEATHS } from '../spec-tests/interop/deaths.js';
 import type { Death } from '../spec-tests/interop/deaths.js';
 import { Lab } from '../spec-tests/interop/lab.js';
@@ -137,10 +138,10 @@ new Command('failover')
       for (const program of programs) program.kill('SIGKILL');
     }
     console.log(`\n${table(results, nodes)}`);
-    process.exit(0);
+    return flushAndExit(0);
   })
   .parseAsync()
   .catch((error: Error) => {
     console.error(error.message);
-    process.exit(1);
+    return flushAndExit(1);
   });

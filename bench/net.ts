@@ -8,6 +8,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { openTransport } from '../core/net/open-transport.js';
 import type { FrameBatch, Transport } from '../core/net/transport.js';
+import { endOf } from '../core/platform/process-end.js';
 
 const FRAME_BYTES = 1400;
 /** Frames sent and not acknowledged; small enough for the receive buffer of an unprivileged process. */
@@ -146,7 +147,7 @@ async function sender(seconds: number, settings: Settings): Promise<void> {
   );
   transport.close();
   child.disconnect();
-  await once(child, 'exit');
+  await endOf(child);
 }
 
 async function main(

@@ -13,6 +13,7 @@ import { nodeClock } from '../core/platform/node-clock.js';
 import { NodeEntropy } from '../core/platform/node-entropy.js';
 import { ChoraleNode } from '../core/node/node.js';
 import type { NodeBindings } from '../core/node/node.js';
+import { flushAndExit } from '../core/platform/process-end.js';
 import { FlightRecorder } from '../core/recorder/flight-recorder.js';
 import { RecordedNode } from '../core/recorder/recorded-node.js';
 import { openTransport } from '../core/net/open-transport.js';
@@ -166,4 +167,4 @@ for (const size of SIZES) {
     );
   }
 }
-process.exit(0);
+await flushAndExit(0);

@@ -3,6 +3,7 @@
  * Corosync's pload. Prints one JSON line per run and a last one with medians and ratios. See README.md.
  */
 import { Command, Option } from 'commander';
+import { flushAndExit } from '../core/platform/process-end.js';
 import { runChorale } from './ring/chorale-cluster.js';
 import type { Transport } from './ring/cluster-config.js';
 import { runCorosync } from './ring/corosync-cluster.js';
@@ -86,7 +87,7 @@ async function main(options: Options): Promise<void> {
   const hosts = options.loopback ? new LoopbackHosts() : new NetlabHosts(options.nodes);
   const stop = (): void => {
     hosts.close();
-    process.exit(1);
+    void flushAndExit(1);
   };
   process.once('SIGINT', stop).once('SIGTERM', stop);
   try {

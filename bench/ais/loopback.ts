@@ -77,7 +77,7 @@ export class LoopbackRing {
   async close(): Promise<void> {
     for (const daemon of this.daemons) {
       if (daemon.exitCode !== null || daemon.signalCode !== null) continue;
-      const ended = once(daemon, 'exit');
+      const ended = once(daemon, 'close');
       daemon.kill('SIGKILL');
       await ended;
     }
@@ -102,7 +102,7 @@ function formed(daemon: ChildProcess): Promise<void> {
     let log = '';
     const fail = (): void => reject(new Error(`a daemon formed no ring:\n${log.slice(-2000)}`));
     const timer = setTimeout(fail, FORMING_MS);
-    daemon.on('exit', fail);
+    daemon.on('close', fail);
     daemon.stderr!.on('data', (chunk: Buffer) => {
       if (log.length < 1e6) log += chunk.toString();
       if (!/Sync members\[3\][^]*Completed service synchronization/.test(log)) return;

@@ -41,7 +41,7 @@ export class Servers {
 
   async kill(node: number): Promise<void> {
     const child = this.children.get(node)!;
-    if (child.kill('SIGKILL')) await once(child, 'exit');
+    if (child.kill('SIGKILL')) await once(child, 'close');
   }
 
   async close(): Promise<void> {

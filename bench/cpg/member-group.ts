@@ -1,6 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
+import { endOf } from '../../core/platform/process-end.js';
 import type { DaemonProcess } from '../ring/daemon-process.js';
 import { UsageWatch } from '../ring/usage.js';
 
@@ -40,8 +41,11 @@ export class Member {
 
   /** Rejects if the process exits or the timeout expires. */
   async answer(timeoutMs = TIMEOUT_MS): Promise<Answer> {
-    const line = await Promise.race([this.lines.next(), delay(timeoutMs, undefined, { ref: false })]);
+    const late = delay(timeoutMs, undefined, { ref: false });
+    const line = await Promise.race([this.lines.next(), late]);
     if (line !== undefined && line.done !== true) return JSON.parse(line.value) as Answer;
+    // Standard error is another pipe, which can end later.
+    await Promise.race([endOf(this.child), late]);
     const what = line === undefined ? 'says nothing' : 'has ended';
     throw new Error(`a member ${what}: ${this.complaints.trim().split('\n').pop()}`);
   }

@@ -1,10 +1,10 @@
 import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { endOf, hasEnded } from '../../core/platform/process-end.js';
 import type { NodeCommand, NodeMessage, NodeReport, NodeSettings } from './chorale-node.js';
 import { configurationOf } from './cluster-config.js';
 import type { Transport } from './cluster-config.js';
@@ -57,7 +57,7 @@ class ChoraleProcess {
       else this.reported?.(message.report);
       this.changed();
     });
-    this.child.on('exit', () => this.changed());
+    void endOf(this.child).then(() => this.changed());
   }
 
   get pid(): number {
@@ -92,15 +92,14 @@ class ChoraleProcess {
   }
 
   private get ended(): boolean {
-    return this.child.exitCode !== null || this.child.signalCode !== null;
+    return hasEnded(this.child);
   }
 
   async end(): Promise<void> {
     if (this.ended) return;
-    const exit = once(this.child, 'exit');
     if (this.child.connected) this.child.disconnect();
     else this.child.kill('SIGKILL');
-    await exit;
+    await endOf(this.child);
   }
 }
 

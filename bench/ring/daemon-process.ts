@@ -1,11 +1,11 @@
 import { execFile, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { endOf, hasEnded } from '../../core/platform/process-end.js';
 import type { Hosts } from './hosts.js';
 
 const FORMING_MS = 20_000;
@@ -73,7 +73,7 @@ export class DaemonProcess {
   }
 
   get ended(): boolean {
-    return this.child.exitCode !== null || this.child.signalCode !== null;
+    return hasEnded(this.child);
   }
 
   /** Waits for a match in the log from offset `from`. Returns the match and the offset after it. */
@@ -144,7 +144,7 @@ export class DaemonProcess {
   }
 
   async exitCode(): Promise<number | null> {
-    if (!this.ended) await once(this.child, 'exit');
+    await endOf(this.child);
     return this.child.exitCode;
   }
 

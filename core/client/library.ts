@@ -44,6 +44,9 @@ export type { Bytes } from '../base/bytes.js';
 // Names and text from programs, for dumps and logs
 export { printable, printableName } from '../base/printable.js';
 
+// Programs
+export { flushAndExit } from '../platform/process-end.js';
+
 // Connections and errors
 export { CsError, CsErrorCode, attempt, messageOf } from '../base/errors.js';
 export type { ServiceConnection } from '../protocol/service-connection.js';

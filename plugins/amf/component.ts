@@ -1,7 +1,10 @@
-import { B_01_01 } from 'chorale/sdk/library';
+import { B_01_01, flushAndExit } from 'chorale/sdk/library';
 import type { LibraryOptions } from 'chorale/sdk/library';
 import { AmfLibrary, CsiFlags, HaState } from './client.js';
 import type { Amf, CsiDescriptor, Result } from './client.js';
+
+/** A reader that is stuck must not keep a terminated component alive. */
+const FLUSH_MS = 500;
 
 /** A component service instance (CSI) assigned to a component. */
 export interface Work {
@@ -58,7 +61,7 @@ class Component {
     componentTerminate: (invocation: bigint): void => {
       void this.answer(invocation, [], () => undefined).then(async () => {
         await this.does.stop?.();
-        process.exit();
+        await flushAndExit(undefined, FLUSH_MS);
       });
     },
   };

@@ -123,6 +123,12 @@ describe('a group of programs', () => {
     expect(await group.ping(64, 1, 1)).to.deep.equal({ microsecondsP50: 60, microsecondsP99: 95 });
     expect(await refusal(group.ping(64, 1, 1))).to.equal('a member has ended: no more');
   });
+
+  it('waits for an error message that comes after the end of the answers', async () => {
+    const child = spawn('bash', ['-c', 'exec >&-; read -r; echo late >&2'], { stdio: 'pipe' });
+    child.stdout.on('close', () => child.stdin.end());
+    expect(await refusal(new Member(child).answer())).to.equal('a member has ended: late');
+  });
 });
 
 describe('a stack of JGroups', () => {

@@ -12,6 +12,7 @@ import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
 import { LocalSockets } from '../../core/daemon/capabilities/local-sockets.js';
+import { endOf } from '../../core/platform/process-end.js';
 import { CcsServer } from '../../plugins/cman/ccs/server.js';
 import type { ClusterElement } from '../../core/base/cluster-document.js';
 import { EngineUser } from '../daemon/engine-user.js';
@@ -43,7 +44,7 @@ class CcsProgram {
   /** Its exit code. */
   async end(): Promise<number | null> {
     this.child.stdin!.end();
-    if (this.child.exitCode === null && this.child.signalCode === null) await once(this.child, 'exit');
+    await endOf(this.child);
     return this.child.exitCode;
   }
 }

@@ -31,7 +31,7 @@ describe('cli: choraled started by cman_tool join', () => {
       env,
       stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
     });
-    const ended = once(child, 'exit');
+    const ended = once(child, 'close');
     try {
       await once(child.stdio[3]!, 'data');
       expect(readlinkSync(`/proc/${child.pid}/fd/2`)).to.equal('/dev/null');

@@ -86,7 +86,7 @@ export class TestDirectory {
     const server = spawn(PROGRAM!, args, { stdio: ['ignore', 'ignore', 'pipe'] });
     const lines: string[] = [];
     await new Promise<void>((resolve, reject) => {
-      server.on('exit', () => reject(new Error(`slapd ended:\n${lines.join('\n')}`)));
+      server.on('close', () => reject(new Error(`slapd ended:\n${lines.join('\n')}`)));
       createInterface(server.stderr).on('line', (line) => {
         lines.push(line);
         if (line.includes('slapd starting')) resolve();

@@ -67,7 +67,7 @@ describe('tracking of programs that engines start', () => {
     const [program, ...words] = [...prefix, process.execPath, '--import', SOURCES, OWNER];
     const child = spawn(program, [...words, socket, JSON.stringify(command)], { stdio: [0, 1, 2, 'ipc'] });
     owners.push(child);
-    const messages = on(child, 'message', { close: ['exit'] });
+    const messages = on(child, 'message', { close: ['close'] });
     return { child, next: async () => ((await messages.next()).value as [string])[0] };
   }
 
@@ -228,7 +228,7 @@ describe('tracking of programs that engines start', () => {
         const first = owner(SERVER, ...inCgroup);
         const [daemon, main] = pidsIn(await first.next());
         const all = [first.child.pid!, parentOf(parentOf(main)), parentOf(main)];
-        const exited = once(first.child, 'exit');
+        const exited = once(first.child, 'close');
         for (const signal of ['SIGSTOP', 'SIGKILL']) for (const pid of all) process.kill(pid, signal);
         await exited;
         expect(isAlive(daemon)).to.equal(true);

@@ -154,7 +154,7 @@ describe('processes of service engines', () => {
     daemon.send(Array.from({ length: 30 }, () => ({ program: 'touch', arguments: [file] })));
     await once(daemon, 'message');
     daemon.kill('SIGKILL');
-    await once(daemon, 'exit');
+    await once(daemon, 'close');
     process.kill(helper, 'SIGCONT');
     await user.until(() => (!isAlive(helper) && !isAlive(pid)) || undefined);
     const wasStarted = existsSync(file);

@@ -2,6 +2,7 @@
 import { createInterface } from 'node:readline';
 import { openDirect } from '../../core/client/direct/index.js';
 import type { CsError } from '../../core/client/direct/index.js';
+import { flushAndExit } from '../../core/platform/process-end.js';
 
 const REFUSALS = new Map([
   ['CS_ERR_TOO_BIG', 'too long'],
@@ -10,7 +11,7 @@ const REFUSALS = new Map([
 
 const direct = await openDirect(process.argv[2]!).catch((error: Error) => {
   console.log(`error ${error.message}`);
-  process.exit(1);
+  return flushAndExit(1);
 });
 console.log(`open ${direct.nodeId}`);
 direct.listen((event) => {

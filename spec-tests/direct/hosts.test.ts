@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { endOf } from '../../core/platform/process-end.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import type { Daemon } from '../interop/lab.js';
 import { canBuildCard, Card } from '../lab/verbs/card.js';
@@ -60,9 +61,8 @@ class Program {
   }
 
   async end(): Promise<void> {
-    if (this.child.exitCode !== null || this.child.signalCode !== null) return;
     this.child.kill('SIGKILL');
-    await new Promise((resolve) => this.child.once('exit', resolve));
+    await endOf(this.child);
   }
 }
 

@@ -4,6 +4,7 @@
  */
 import { setTimeout } from 'node:timers/promises';
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
+import { flushAndExit } from '../../core/platform/process-end.js';
 import { CkptLibrary, CreationFlags, OpenFlags } from '../../plugins/ckpt/index.js';
 
 const PAUSE_MS = 5;
@@ -33,5 +34,5 @@ try {
   }
 } catch {
   // The service is gone with its daemon: the test knows.
-  process.exit(1);
+  await flushAndExit(1);
 }

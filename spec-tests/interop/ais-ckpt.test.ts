@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
+import { endOf } from '../../core/platform/process-end.js';
 import { CkptLibrary, CreationFlags, OpenFlags } from '../../plugins/ckpt/index.js';
 import type { Ckpt } from '../../plugins/ckpt/index.js';
 import { daemonRow } from '../ais/rows.js';
@@ -59,10 +59,8 @@ describe('CKPT on three hosts', function () {
     await eventually('more writes', () => answered() > before + 50);
   };
   const killed = async ({ program }: Writer): Promise<void> => {
-    if (program.exitCode !== null || program.signalCode !== null) return;
-    const ended = once(program, 'close');
     program.kill('SIGKILL');
-    await ended;
+    await endOf(program);
   };
   const withCkpt = async <T>(host: number, work: (ckpt: Ckpt) => Promise<T>): Promise<T> => {
     const bindings = daemonBindings({ path: daemons[host - 1]!.socket });

@@ -6,6 +6,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
 import type { SaError } from 'chorale/sdk';
+import { flushAndExit } from '../../core/platform/process-end.js';
 import { ChannelOpenFlags, EvtLibrary, SA_EVT_EVENTID_LOST } from '../../plugins/evt/index.js';
 
 /** A load of some hundred events a second: a channel retains only so many. */
@@ -40,10 +41,10 @@ if (what === 'subscribe') {
       await setTimeout(PAUSE_MS);
     }
   };
-  const failed = (error: SaError): never => {
+  const failed = (error: SaError): Promise<never> => {
     // With its daemon the service is gone: the test knows.
     if (error.spec !== 'SA_AIS_ERR_LIBRARY') console.error(error.message);
-    process.exit(1);
+    return flushAndExit(1);
   };
   for (let i = 0; i < AHEAD; i++) publish().catch(failed);
 }

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { daemonBindings } from 'chorale/sdk';
 import type { LibraryBindings } from 'chorale/sdk';
+import { endOf, hasEnded } from '../../core/platform/process-end.js';
 import { eventually } from '../support/wait.js';
 import { Lab, needsLab } from './lab.js';
 import type { Daemon, Kind } from './lab.js';
@@ -123,7 +123,7 @@ export class LabProgram {
   async more(word: string, count: number): Promise<void> {
     const wanted = this.said(word).length + count;
     await eventually(`${count} more lines "${word}" of the program on host ${this.host}`, () => {
-      if (this.child.exitCode !== null) throw new Error(`the program on host ${this.host} has ended`);
+      if (hasEnded(this.child)) throw new Error(`the program on host ${this.host} has ended`);
       return this.said(word).length >= wanted;
     });
   }
@@ -133,9 +133,7 @@ export class LabProgram {
   }
 
   async kill(): Promise<void> {
-    if (this.child.exitCode !== null || this.child.signalCode !== null) return;
-    const ended = once(this.child, 'close');
     this.child.kill('SIGKILL');
-    await ended;
+    await endOf(this.child);
   }
 }

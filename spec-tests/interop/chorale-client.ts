@@ -9,6 +9,7 @@ import { NodeClock } from '../../core/platform/node-clock.js';
 import { connect } from '../../core/client/connect.js';
 import { CpgClient } from '../../core/client/cpg/client.js';
 import type { CpgEvent, CpgMemberChange } from '../../core/client/cpg/client.js';
+import { flushAndExit } from '../../core/platform/process-end.js';
 
 const HEAD_BYTES = 12;
 const MARK = 0xffffffff;
@@ -119,7 +120,7 @@ async function command(line: string): Promise<void> {
   } else if (word === 'quit') {
     await client.leave();
     client.close();
-    process.exit(0);
+    await flushAndExit(0);
   }
 }
 
@@ -127,4 +128,4 @@ client.listen(received);
 await client.join(group);
 print({ joined: { node: self, pid: process.pid } });
 for await (const line of createInterface({ input: process.stdin })) await command(line);
-process.exit(0);
+await flushAndExit(0);

@@ -17,6 +17,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { ControlClient } from '../../core/client/control-client.js';
+import { hasEnded } from '../../core/platform/process-end.js';
 import { programFile } from '../support/program-file.js';
 import { eventually } from '../support/wait.js';
 import { configurationText } from './lab-configuration.js';
@@ -189,7 +190,8 @@ export class Daemon {
 
   /** Waits for the process to exit. Returns its exit code, or null after a signal. */
   async ended(): Promise<number | null> {
-    await eventually(`the end of ${this.name}`, () => !this.running);
+    // A killed daemon's process helper keeps the pipe open, and a test may have stopped it.
+    await eventually(`the end of ${this.name}`, () => this.child!.signalCode === 'SIGKILL' || hasEnded(this.child!));
     return this.child!.exitCode;
   }
 

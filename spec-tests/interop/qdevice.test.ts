@@ -93,7 +93,7 @@ describe('interop: corosync-qdevice', function () {
       await pair.lab.oneRing();
       pair.startArbiter();
       pair.startDevice(one);
-      const deviceEnded = once(pair.startDevice(two), 'exit');
+      const deviceEnded = once(pair.startDevice(two), 'close');
       for (const daemon of [one, two]) await voting(daemon, 3, true);
       expect(one.exec('corosync-quorumtool', '-s')).to.match(
         /^\s*1\s+1\s+A,V,NMW\s+10\.77\.0\.1|^\s*1\s+1\s+A,V,NMW\s+n1/m,

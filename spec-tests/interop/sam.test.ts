@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { hasEnded } from '../../core/platform/process-end.js';
 import { eventually } from '../support/wait.js';
 import { Lab, needsLab } from './lab.js';
 import type { Daemon } from './lab.js';
@@ -62,7 +63,7 @@ class SamProgram {
   }
 
   async ended(): Promise<void> {
-    await eventually('the end of a program under libsam', () => this.child.exitCode !== null || this.child.signalCode);
+    await eventually('the end of a program under libsam', () => hasEnded(this.child));
   }
 
   async stop(): Promise<void> {

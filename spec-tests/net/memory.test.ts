@@ -143,7 +143,7 @@ describe('net: memory', () => {
       const child = spawn(process.execPath, ['-e', main], { stdio: ['ignore', 'pipe', 'inherit'] });
       let said = '';
       child.stdout.on('data', (bytes: Buffer) => (said += bytes.toString()));
-      const [code, signal] = (await once(child, 'exit')) as [number | null, string | null];
+      const [code, signal] = (await once(child, 'close')) as [number | null, string | null];
       expect([code, signal, said]).to.deep.equal([0, null, 'ended\n']);
     });
   }

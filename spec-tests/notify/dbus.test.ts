@@ -62,7 +62,7 @@ describe('D-Bus signals', function () {
       await signals.find(/uint32 3/);
       const bus = programs.at(-2)!;
       bus.kill('SIGKILL');
-      await new Promise((resolve) => bus.once('exit', resolve));
+      await new Promise((resolve) => bus.once('close', resolve));
       rmSync(join(directory, 'bus'), { force: true });
     }
     await target.close();

@@ -3,6 +3,7 @@
  */
 import { register } from '../../core/client/sam/index.js';
 import type { SamOptions } from '../../core/client/sam/index.js';
+import { flushAndExit } from '../../core/platform/process-end.js';
 
 const [mode, options] = process.argv.slice(2) as [string, string];
 const sam = await register(JSON.parse(options) as SamOptions);
@@ -17,13 +18,13 @@ if (mode === 'data') {
   if (sam.instance === 3) {
     await sam.storeData(undefined);
     say(`forgot ${sam.restoreData() === undefined}`);
-    process.exit(7);
+    await flushAndExit(7);
   }
   await sam.storeData(Buffer.from(`data of ${sam.instance}`));
   await sam.start();
-  process.exit(3);
+  await flushAndExit(3);
 } else if (mode === 'silent') {
-  if (sam.instance === 2) process.exit(0);
+  if (sam.instance === 2) await flushAndExit(0);
   process.on('SIGUSR2', () => say('warned'));
   await sam.setWarnSignal('SIGUSR2');
   await sam.start();
@@ -34,12 +35,12 @@ if (mode === 'data') {
     if (++checks === 3) say('checked');
     return checks < 5;
   });
-  process.on('SIGTERM', () => process.exit(sam.instance === 2 ? 5 : 4));
+  process.on('SIGTERM', () => flushAndExit(sam.instance === 2 ? 5 : 4));
   await sam.start();
   say('started');
   if (sam.instance === 2) {
     await sam.stop();
-    process.exit(5);
+    await flushAndExit(5);
   }
 } else if (mode === 'refused') {
   for (const act of [() => sam.heartbeat(), () => sam.onHealthCheck(() => true)]) {

@@ -80,7 +80,7 @@ describe('sim: npm run sim', function () {
     const hunt = spawn(process.execPath, [...programFile(MAIN), '--seeds', '100000', '--jobs', '1']);
     await once(hunt.stderr, 'data');
     hunt.kill('SIGINT');
-    const [code] = (await once(hunt, 'exit')) as [number];
+    const [code] = (await once(hunt, 'close')) as [number];
     expect(code).to.equal(130);
   });
 

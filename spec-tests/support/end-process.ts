@@ -1,13 +1,9 @@
 import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+import { endOf } from '../../core/platform/process-end.js';
 
-/** Waits until the process has exited, even if it already has. */
-export async function endOf(child: ChildProcess): Promise<void> {
-  if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
-}
+export { endOf };
 
 export async function endProcess(child: ChildProcess, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
-  const ended = endOf(child);
   child.kill(signal);
-  await ended;
+  await endOf(child);
 }

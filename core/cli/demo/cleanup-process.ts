@@ -26,7 +26,7 @@ export class CleanupProcess {
     this.shell.stdin.on('error', () => undefined);
     this.ended = new Promise((resolve) => {
       this.shell.on('error', () => resolve());
-      this.shell.on('exit', () => resolve());
+      this.shell.on('close', () => resolve());
     });
   }
 

@@ -16,6 +16,7 @@
  * @packageDocumentation
  */
 import { CsError } from '../../base/errors.js';
+import { flushAndExit } from '../../platform/process-end.js';
 import { openCmap } from '../cmap/index.js';
 import type { ConnectOptions } from '../connect.js';
 import { openQuorum } from '../quorum/index.js';
@@ -71,7 +72,7 @@ export async function register(options: SamOptions = {}): Promise<SamProcess> {
     quorum: options.quorum ? await watchQuorum(options.daemon) : undefined,
     keys: options.cmap ? await openKeys(options.daemon) : undefined,
   });
-  process.exit(await supervisor.run());
+  return flushAndExit(await supervisor.run());
 }
 
 /** Losing the daemon counts as losing quorum. */

@@ -77,7 +77,7 @@ export class ProcessHelper {
         detached: true,
       });
       child.on('message', ({ id, event }: HelperAnswer) => this.listeners.get(id)?.(event));
-      child.once('exit', () => this.died(child));
+      child.once('close', () => this.died(child));
       child.once('error', () => this.died(child));
       child.unref();
       child.channel?.unref();

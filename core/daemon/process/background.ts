@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 import { messageOf } from '../../base/errors.js';
+import { endOf } from '../../platform/process-end.js';
 import { DaemonExit } from './exit-codes.js';
 import { BACKGROUND_FLAG } from './options.js';
 import { reportToStderr } from './start-report.js';
@@ -35,7 +35,7 @@ export async function startInBackground(args: readonly string[]): Promise<number
     return DaemonExit.OK;
   }
   // Wait for the exit, so that an immediate retry does not collide with this daemon.
-  if (child.exitCode === null && child.signalCode === null && child.pid !== undefined) await once(child, 'exit');
+  if (child.pid !== undefined) await endOf(child);
   await reportToStderr.failed(message.exitCode, message.text);
   return message.exitCode;
 }
@@ -53,12 +53,9 @@ function reportOf(child: ChildProcess): Promise<StartMessage> {
     child.on('error', (error) => {
       settle({ kind: 'failed', exitCode: DaemonExit.FORK, text: `the daemon cannot be started: ${error.message}` });
     });
-    child.on('exit', (code, signal) => {
+    child.on('close', (code, signal) => {
       const text = `the daemon ended before it had started (${signal ?? `exit code ${code}`}); see its log`;
-      const silent: StartMessage = { kind: 'failed', exitCode: code || DaemonExit.FORK, text };
-      // The child's last message may still be in the channel.
-      if (child.connected) child.once('disconnect', () => settle(silent));
-      else settle(silent);
+      settle({ kind: 'failed', exitCode: code || DaemonExit.FORK, text });
     });
   });
 }

@@ -57,7 +57,7 @@ class Lane {
       };
       const endWatch = limitCpu(child.pid!, HANGS_SECONDS, broken);
       child.once('message', (report) => finish(report as SeedReport));
-      child.once('exit', (code, signal) => broken(`the process that ran it ended with ${signal ?? code}`));
+      child.once('close', (code, signal) => broken(`the process that ran it ended with ${signal ?? code}`));
       child.once('error', (error) => broken(`the process that ran it failed: ${error.message}`));
       child.send(order);
     });

@@ -287,7 +287,7 @@ describe("libqb's client", () => {
     });
     expect(String((await once(child.stdout, 'data'))[0])).to.equal('connected');
     child.stdin.write('x');
-    const [code] = (await once(child, 'exit')) as [number];
+    const [code] = (await once(child, 'close')) as [number];
     expect(code).to.equal(0);
     fixture.server.close();
   });

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
+import { flushAndExit } from '../../../core/platform/process-end.js';
 import { requestMessage } from '../../../core/protocol/client-message.js';
 import { createDaemonNode } from '../../../core/daemon/compose.js';
 import { thisHost } from '../../../core/config/host.js';
@@ -76,4 +77,4 @@ console.log(JSON.stringify({ size, count, garbage: garbage / count, microseconds
 client.close();
 await daemon.leave();
 rmSync(directory, { recursive: true });
-process.exit();
+await flushAndExit();

@@ -1,3 +1,4 @@
+import { flushAndExit } from '../../../core/platform/process-end.js';
 import { Fixture, Request, u32s } from './fixture.js';
 import { RawClient } from './raw-client.js';
 
@@ -17,4 +18,4 @@ for (;;) {
   }
   clients.push(client);
 }
-process.exit(0);
+await flushAndExit(0);

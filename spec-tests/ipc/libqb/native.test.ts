@@ -195,7 +195,7 @@ describe('native primitives for clients on this machine', () => {
     it(`leave a SIGBUS from elsewhere what it is (loaded by: ${loader})`, async () => {
       const program = new URL('./raise-sigbus.ts', import.meta.url);
       const child = fork(program, [loader], { execArgv: ['--import=tsx'], stdio: 'ignore' });
-      const signal = await new Promise((resolve) => child.once('exit', (_, name_) => resolve(name_)));
+      const signal = await new Promise((resolve) => child.once('close', (_, name_) => resolve(name_)));
       expect(signal).to.equal('SIGBUS');
     });
   }

@@ -1,6 +1,7 @@
 import { closeSync, openSync } from 'node:fs';
 import { loadNative } from '../../../core/platform/native.js';
 import { ACCEPT_NONE } from '../../../core/platform/native-ipc.js';
+import { flushAndExit } from '../../../core/platform/process-end.js';
 
 // Listens at the name it is given without a descriptor for a client, nor one to spare. Prints how often one that waits wakes it
 // meanwhile; then, when there are some again and another client comes, how many it has let in.
@@ -22,7 +23,7 @@ const poller = new native.IpcPoller(() => {
   while (poller.accept(listening) > ACCEPT_NONE) clients++;
   if (clients === 2) {
     console.log('clients');
-    process.exit(0);
+    void flushAndExit(0);
   }
   if (wakes === 1) setTimeout(report, 200);
 });

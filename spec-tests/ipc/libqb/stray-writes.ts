@@ -3,6 +3,7 @@
  * on: `stray-writes.ts client|daemon SEED [EVERY]`. Every word of the rings gets a value, and the few that mean something all
  * the likely ones; with EVERY above 1, each of those few gets one, and one in EVERY of the others. Prints a line of JSON; the process that ends before that was ended by a write.
  */
+import { flushAndExit } from '../../../core/platform/process-end.js';
 import { requestMessage } from '../../../core/protocol/client-message.js';
 import type { ServiceConnection } from '../../../core/protocol/service-connection.js';
 import { connectLibqb } from '../../../core/client/libqb/connect.js';
@@ -132,4 +133,4 @@ function ringsOf(connection: object): Record<Target['ring'], RingFiles> {
 const result = writer === 'client' ? await clientWrites() : await daemonWrites();
 console.log(JSON.stringify(result));
 fixture.server.close();
-process.exit(0);
+await flushAndExit(0);

@@ -29,13 +29,13 @@ describe('lab: the stand-in for libibverbs runs the real library’s own program
     const all = ['-g', '0', '-p', String(await freePort()), '-e', ...words];
     const env = { ...process.env, ...card.environment };
     const server = spawn(program, all, { env, stdio: ['ignore', 'ignore', 'inherit'] });
-    const ended = once(server, 'exit');
+    const ended = once(server, 'close');
     try {
       // The server prints nothing when it starts listening, so the client retries.
       for (;;) {
         const client = spawn(program, [...all, '127.0.0.1'], { env });
         const said = Promise.all([text(client.stdout), text(client.stderr)]);
-        const [[code], texts] = await Promise.all([once(client, 'exit'), said]);
+        const [[code], texts] = await Promise.all([once(client, 'close'), said]);
         const output = texts.join('');
         if (code === 0 || !output.includes("Couldn't connect")) return output;
         if (server.exitCode !== null) throw new Error(`${program} ended with ${server.exitCode}`);

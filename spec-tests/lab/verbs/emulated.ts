@@ -5,6 +5,7 @@
  *   emulated [SUITE...]   ring, transport; missing: all
  */
 import Mocha from 'mocha';
+import { flushAndExit } from '../../../core/platform/process-end.js';
 
 const SUITES: Readonly<Record<string, () => Promise<unknown>>> = {
   ring: () => import('../../net/verbs-ring.test.js'),
@@ -19,4 +20,4 @@ for (const name of names) {
   if (load === undefined) throw new Error(`there is no suite "${name}": there are ${Object.keys(SUITES).join(', ')}`);
   await load();
 }
-mocha.run((failures) => process.exit(failures === 0 ? 0 : 1));
+mocha.run((failures) => flushAndExit(failures === 0 ? 0 : 1));

@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'chorale';
 import type { Cluster } from 'chorale';
+import { flushAndExit } from '../../../core/platform/process-end.js';
 import { Random } from '../../../core/sim/random.js';
 import type { MapWrite, Observed } from '../../coordination/map-history.js';
 import { now } from '../faults/writing.js';
@@ -123,4 +124,4 @@ void repeat(addJob, 100);
 void repeat(addBallast, 300);
 
 for await (const line of createInterface({ input: process.stdin })) isQuiet ||= line === 'quiet';
-process.exit(0);
+await flushAndExit(0);

@@ -6,6 +6,7 @@
 import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
 import { daemonBindings } from 'chorale/sdk';
+import { flushAndExit } from '../../../core/platform/process-end.js';
 import { Random } from '../../../core/sim/random.js';
 import { isOnSatellite } from './history.js';
 import { useGroup } from './use-group.js';
@@ -55,4 +56,4 @@ for await (const line of createInterface({ input: process.stdin })) {
   if (line === 'quiet') user.quiet = true;
   else user.keysLeft = Number(line);
 }
-process.exit(0);
+await flushAndExit(0);

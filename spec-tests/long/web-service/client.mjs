@@ -12,4 +12,4 @@ setInterval(() => {
   socket.on('timeout', () => socket.destroy());
   socket.on('error', () => undefined);
 }, 10);
-process.stdin.resume().on('end', () => process.exit());
+process.stdin.resume().on('end', () => process.stdout.write('', () => process.exit()));

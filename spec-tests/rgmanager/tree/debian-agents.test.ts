@@ -40,7 +40,7 @@ describe("rgmanager's types on Debian's resource-agents, in network and mount na
     if (holder === undefined) return;
     if (device !== undefined) inside(`losetup --detach ${device}`);
     holder.stdin!.end();
-    await once(holder, 'exit');
+    await once(holder, 'close');
     rmSync(directory, { recursive: true });
   });
 

@@ -85,7 +85,7 @@ class Worker {
         done();
         resolve(result as WorkerResult);
       });
-      child.once('exit', (code, signal) => {
+      child.once('close', (code, signal) => {
         // An endless loop that takes memory ends with the engine's abort.
         if (signal !== null) return hangs(`the process that ran it ended with ${signal}`);
         done();

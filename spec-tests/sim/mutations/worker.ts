@@ -66,8 +66,9 @@ process.once('message', ({ patched }: WorkerStart) => {
   if (patched !== undefined) register(hook, { data: patched });
   process.on('message', (task: WorkerTask) => {
     void run(task).catch((error: unknown) => {
-      process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`);
-      process.exit(1);
+      process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`, () =>
+        process.exit(1),
+      );
     });
   });
 

@@ -17,7 +17,7 @@ export class HeuristicPrograms {
     const ended = (isGood: boolean): void => {
       if (this.running.delete(child)) done(isGood);
     };
-    child.once('exit', (code) => ended(code === 0));
+    child.once('close', (code) => ended(code === 0));
     child.once('error', () => ended(false));
   };
 
