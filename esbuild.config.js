@@ -8,7 +8,11 @@ import { build } from 'esbuild';
 import { inlineConstants } from './dist/packaging/bundle/inline-constants.js';
 
 /** Each of these wrappers is bundled with its library. */
-const LIBRARIES = ['dist/core/host/container.js', 'dist/core/log/winston.js'];
+const LIBRARIES = [
+  'dist/core/host/container.js',
+  'dist/core/log/winston.js',
+  'dist/plugins/amf/configuration/jsonc.js',
+];
 const ENTRIES = 'dist/core/daemon/loader/entries.js';
 const BUNDLE = 'dist/core/daemon/bundle';
 const BENCHMARK = 'dist/bench/ring';
@@ -46,8 +50,9 @@ async function bundleLibraries() {
     // tsc writes only what has changed.
     entryPoints: LIBRARIES.filter((file) => !readFileSync(file, 'utf8').startsWith(REQUIRE)),
     define: { 'process.env.NODE_ENV': '"production"' },
-    outdir: 'dist/core',
-    outbase: 'dist/core',
+    alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },
+    outdir: 'dist',
+    outbase: 'dist',
     allowOverwrite: true,
     banner: { js: REQUIRE },
     plugins: [{ name: 'winston', setup }],

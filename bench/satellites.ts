@@ -16,7 +16,7 @@ import { freePort } from '../core/platform/loopback-layout.js';
 import { NodeEntropy } from '../core/platform/node-entropy.js';
 import { nodeClock } from '../core/platform/node-clock.js';
 import { NodeStreams } from '../core/platform/node-streams.js';
-import { sodiumCipher } from '../core/platform/sodium-cipher.js';
+import { systemCipher } from '../core/platform/system-cipher.js';
 import { Reason, RingFn, processBody } from '../core/protocol/cpg.js';
 import { masterKey, satelliteKey } from '../core/satellites/link/keys.js';
 import { Satellite } from '../core/satellites/satellite/satellite.js';
@@ -205,14 +205,14 @@ function begin(nodeId: number): Receiver {
   receiver.satellite = new Satellite({
     outgoing,
     clock: nodeClock,
-    cipher: sodiumCipher,
+    cipher: systemCipher(),
     // A parent accepts ten handshakes per second from one address.
     streams: new NodeStreams(`127.1.${place >> 8}.${place & 255}`),
     entropy: new NodeEntropy(),
     log: silentLogger,
     nodeId,
     name: `satellite-${nodeId}`,
-    key: satelliteKey(sodiumCipher, masterKey(sodiumCipher, secret), nodeId),
+    key: satelliteKey(systemCipher(), masterKey(systemCipher(), secret), nodeId),
     run: () => Math.floor(Date.now() / 1000),
     parents: () => hosts.map((host) => ({ host, port })),
     listener: {

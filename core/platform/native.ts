@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { fileURLToPath } from 'node:url';
 import type { NativeDirect } from './native-direct.js';
 import type { NativeIpc } from './native-ipc.js';
 import type { NativeVerbs } from './native-verbs.js';
+import { packageFolder, requireInPackage } from './package-folder.js';
 
 /** The buffers a driver lends to `FrameMemory`. */
 export interface FrameBuffers {
@@ -306,29 +305,31 @@ function load(): NativeAddon {
         'run it on one of those (a container or a virtual machine will do).',
     );
   }
-  // This file is core/platform/native.ts in the sources and dist/core/platform/native.js in a build. A locally built addon takes
-  // precedence over the prebuilt one.
-  const paths = ['../../native/', '../../../native/']
-    .flatMap((folder) => [`${folder}build/Release/chorale.node`, `${folder}prebuilt/linux-${process.arch}.node`])
-    .map((relative) => fileURLToPath(new URL(relative, import.meta.url)))
-    .filter((path) => existsSync(path));
+  const folder = packageFolder();
+  // A locally built addon takes precedence over the prebuilt one.
+  const paths = [
+    `${folder}native/build/Release/chorale.node`,
+    `${folder}native/prebuilt/linux-${process.arch}.node`,
+  ].filter((path) => existsSync(path));
+  const buildCommand =
+    `\`npm run build:native\` in ${folder}, which needs a C++ compiler, make and Python 3 ` +
+    '(Alpine: apk add g++ make python3 linux-headers)';
   if (paths.length === 0) {
     throw new Error(
-      'The native addon (native/build/Release/chorale.node) has not been built; ' +
-        'run `npm run build:native` in the package (it needs a C++ compiler, make and Python 3).',
+      'The native addon (native/build/Release/chorale.node) has not been built; ' + `run ${buildCommand}.`,
     );
   }
   const failures: unknown[] = [];
   for (const path of paths) {
     try {
-      return createRequire(import.meta.url)(path) as NativeAddon;
+      return requireInPackage(path) as NativeAddon;
     } catch (error) {
       failures.push(error);
     }
   }
   throw new Error(
     `The native addon ${paths[0]} does not load on this ${process.arch} machine with Node ${process.versions.node} ` +
-      `(${(failures[0] as Error).message}); build it here with \`npm run build:native\`.`,
+      `(${(failures[0] as Error).message}); build it here with ${buildCommand}.`,
     { cause: failures[0] },
   );
 }

@@ -1,10 +1,14 @@
-import { createRequire } from 'node:module';
 import type Sodium from 'sodium-native';
+import { requireInPackage } from './package-folder.js';
 
-let loaded: typeof Sodium | undefined;
+let loaded: { readonly library?: typeof Sodium } | undefined;
 
-/** libsodium, which most nodes never need: it is loaded with the first key. */
-export function sodium(): typeof Sodium {
-  loaded ??= createRequire(import.meta.url)('sodium-native') as typeof Sodium;
-  return loaded;
+/** libsodium, which is loaded with the first key. Undefined where sodium-native has no addon that loads, as with musl. */
+export function sodium(): typeof Sodium | undefined {
+  try {
+    loaded ??= { library: requireInPackage('sodium-native') as typeof Sodium };
+  } catch {
+    loaded = {};
+  }
+  return loaded.library;
 }

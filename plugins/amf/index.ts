@@ -1,4 +1,4 @@
-import { definePlugin } from 'chorale/sdk/engine';
+import { definePlugin, moduleFile } from 'chorale/sdk/engine';
 import { problemsOfInitial } from './configuration/initial.js';
 import { AmfEngine } from './engine.js';
 import { monitoring } from './monitoring.js';
@@ -21,6 +21,6 @@ export default definePlugin({
   check: ({ files, settings }) => problemsOfInitial(files, settings),
   ringExtensions: ['membershipHints'],
   create: (context) => new AmfEngine(context),
-  commands: { amf: new URL('./cli/index.js', import.meta.url) },
+  commands: { amf: moduleFile('./cli/index.js', import.meta.url) },
   monitoring,
 });

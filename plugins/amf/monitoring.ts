@@ -1,3 +1,4 @@
+import { moduleFile } from 'chorale/sdk/engine';
 import type { HttpOperation, PluginMetric, PluginMonitoring } from 'chorale/sdk/engine';
 import { B_01_01 } from 'chorale/sdk/library';
 import { AmfLibrary } from './client.js';
@@ -26,7 +27,7 @@ export const monitoring: PluginMonitoring<AmfEngine> = {
     metric('gauge', 'components_failed', 'Components that could not be started or stopped', (it) => it.failed.length),
   ],
   operations: Object.fromEntries(Object.entries(AdminOperation).map(([name, code]) => [name, administer(code)])),
-  page: new URL('./page.js', import.meta.url),
+  page: moduleFile('./page.js', import.meta.url),
 };
 
 /** A metric with one series for each application. */

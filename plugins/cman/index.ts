@@ -1,4 +1,4 @@
-import { definePlugin } from 'chorale/sdk/engine';
+import { definePlugin, moduleFile } from 'chorale/sdk/engine';
 import { CmanClient } from './client.js';
 import { SERVICE } from './engine.js';
 import { cmanModule } from './module.js';
@@ -17,7 +17,7 @@ export default definePlugin({
   module: cmanModule,
   client: (connection) => new CmanClient(connection),
   commands: {
-    cman: new URL('./cli/index.js', import.meta.url),
-    qdisk: new URL('./qdisk/cli/index.js', import.meta.url),
+    cman: moduleFile('./cli/index.js', import.meta.url),
+    qdisk: moduleFile('./qdisk/cli/index.js', import.meta.url),
   },
 });

@@ -1,4 +1,4 @@
-import { definePlugin } from 'chorale/sdk/engine';
+import { definePlugin, moduleFile } from 'chorale/sdk/engine';
 import { sourceOf } from './configuration/source.js';
 import { FenceEngine } from './engine.js';
 import { monitoring } from './monitoring.js';
@@ -24,7 +24,7 @@ export default definePlugin({
     refuseBesideFenced(context);
     return new FenceEngine(context, sourceOf(context.capability('configuration')));
   },
-  hostCheck: new URL('./cli/host-check.js', import.meta.url),
-  commands: { fence: new URL('./cli/index.js', import.meta.url) },
+  hostCheck: moduleFile('./cli/host-check.js', import.meta.url),
+  commands: { fence: moduleFile('./cli/index.js', import.meta.url) },
   monitoring,
 });

@@ -1,3 +1,4 @@
+import { moduleFile } from 'chorale/sdk/engine';
 import type { PluginMonitoring } from 'chorale/sdk/engine';
 import type { FenceEngine } from './engine.js';
 import { notificationsOf } from './notifications.js';
@@ -39,5 +40,5 @@ export const monitoring: PluginMonitoring<FenceEngine> = {
       samples: ({ status }) => status.devices.map(({ name, error }) => [{ device: name }, error === '' ? 1 : 0]),
     },
   ],
-  page: new URL('./page.js', import.meta.url),
+  page: moduleFile('./page.js', import.meta.url),
 };

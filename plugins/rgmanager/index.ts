@@ -1,4 +1,4 @@
-import { definePlugin } from 'chorale/sdk/engine';
+import { definePlugin, moduleFile } from 'chorale/sdk/engine';
 import type { Files, PluginContext, Processes } from 'chorale/sdk/engine';
 import { InstalledAgents } from './agents/installed.js';
 import { loadConfiguration } from './configuration/load.js';
@@ -37,7 +37,7 @@ export default definePlugin({
     refuseBesideOriginal(context);
     return new ManagerEngine(context, environmentOf(context));
   },
-  hostCheck: new URL('./cli/host-check.js', import.meta.url),
-  commands: { rgmanager: new URL('./cli/index.js', import.meta.url) },
+  hostCheck: moduleFile('./cli/host-check.js', import.meta.url),
+  commands: { rgmanager: moduleFile('./cli/index.js', import.meta.url) },
   monitoring,
 });

@@ -1,3 +1,4 @@
+import { moduleFile } from 'chorale/sdk/engine';
 import type { PluginEvent, PluginMonitoring, ServiceEngine } from 'chorale/sdk/engine';
 import { nodeNameOf, placeText } from './service-text.js';
 import { STATE_NUMBERS } from './types.js';
@@ -62,7 +63,7 @@ export const monitoring: PluginMonitoring<Manager & ServiceEngine> = {
       samples: ({ status }) => [Number(status.locked)],
     },
   ],
-  page: new URL('./page.js', import.meta.url),
+  page: moduleFile('./page.js', import.meta.url),
 };
 
 function countOf({ services }: ManagerStatus, state: ServiceState): number {

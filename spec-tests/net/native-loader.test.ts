@@ -17,11 +17,12 @@ describe('net: finding the native addon', () => {
   });
   afterEach(() => rmSync(directory, { recursive: true }));
 
-  /** Loads the addon from a copy of native.ts at `place` of an otherwise empty package; what it printed or threw. */
+  /** Loads the addon from a copy of its loader at `place` of an otherwise empty package; what it printed or threw. */
   function load(place: string, before = ''): string {
     const module = join(directory, place);
     mkdirSync(dirname(module), { recursive: true });
-    copyFileSync(join(ROOT, 'core/platform/native.ts'), module);
+    for (const file of [place, place.replace('native', 'package-folder')])
+      copyFileSync(join(ROOT, file), join(directory, file));
     const script = join(directory, 'script.mts');
     writeFileSync(
       script,
@@ -48,16 +49,16 @@ describe('net: finding the native addon', () => {
   it('works from the sources and from the build, once', () => {
     placeAddon();
     expect(load('core/platform/native.ts')).to.equal('function true');
-    expect(load('dist/core/platform/native.ts')).to.equal('function true');
+    expect(load('dist/core/platform/native.js')).to.equal('function true');
   });
 
   it('takes the one that came with the package where none was built, or where that does not load', () => {
     const prebuilt = join(directory, 'native/prebuilt');
     mkdirSync(prebuilt, { recursive: true });
     copyFileSync(join(ROOT, 'native/build/Release/chorale.node'), join(prebuilt, `linux-${process.arch}.node`));
-    expect(load('dist/core/platform/native.ts')).to.equal('function true');
+    expect(load('dist/core/platform/native.js')).to.equal('function true');
     placeAddon('not a library');
-    expect(load('dist/core/platform/native.ts')).to.equal('function true');
+    expect(load('dist/core/platform/native.js')).to.equal('function true');
   });
 
   it('says how to build it where it is missing', () => {

@@ -101,6 +101,15 @@ class ShapeReader {
     if (ts.isTypeLiteralNode(type)) type.members.forEach((member) => this.#member(file, member));
     else if (ts.isUnionTypeNode(type)) type.types.forEach((one) => (this.#shape[`| ${this.#text(file, one)}`] = ''));
     else this.#shape['='] = this.#text(file, type);
+    if (ts.isTypeReferenceNode(type) && text(type.typeName) === 'Pick') this.#picked(file, type.typeArguments!);
+  }
+
+  #picked(file: string, [whole, keys]: readonly ts.TypeNode[]): void {
+    const declared = this.#sources.find(file, text(whole));
+    if (declared === undefined) return;
+    for (const [part, type] of Object.entries(new ShapeReader(this.#sources, [], false).read(declared))) {
+      if (text(keys).includes(`'${part.split(/\W/)[0]}'`)) this.#shape[part] = type;
+    }
   }
 
   #members(file: string, node: ts.ClassDeclaration | ts.InterfaceDeclaration): void {

@@ -1,10 +1,9 @@
 import { closeSync, existsSync, fchmodSync, mkdirSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { InvalidArgumentError, Option } from 'commander';
-import sodium from 'sodium-native';
 import { messageOf } from '../../base/errors.js';
 import { MASTER_FILE, readMaster } from '../../config/satellite-keys.js';
-import { sodiumCipher } from '../../platform/sodium-cipher.js';
+import { systemCipher } from '../../platform/system-cipher.js';
 import { satelliteKey } from '../../satellites/link/keys.js';
 import { parseNodeIds } from '../../satellites/server/messages.js';
 import type { NodeIds } from '../../satellites/server/messages.js';
@@ -82,17 +81,16 @@ export const keygenFamily: CommandFamily = (program, { io }) => {
 
 /** Writes a new key with mode 0400. Throws a CommandError. */
 export function writeKey(file: string, size: number, force: boolean): void {
-  const key = Buffer.alloc(size);
+  const key = systemCipher().random(size);
   // With `force`, a rename replaces the old key atomically.
   const place = force ? `${file}.${process.pid}` : file;
   try {
     writable(() => mkdirSync(dirname(file), { recursive: true }));
-    sodium.randombytes_buf(key);
     if (existsSync(place)) throw existing(place);
     writable(() => writeNew(place, key));
     if (force) writable(() => renameSync(place, file));
   } finally {
-    sodium.sodium_memzero(key);
+    key.fill(0);
   }
 }
 
@@ -105,7 +103,7 @@ function writeSatelliteKeys(
 ): string[] {
   let master: Uint8Array;
   try {
-    master = readMaster(sodiumCipher, masterFile, 'the key of the ring nodes');
+    master = readMaster(systemCipher(), masterFile, 'the key of the ring nodes');
   } catch (error) {
     throw new CommandError(CommandExit.FAILED, messageOf(error));
   }
@@ -116,7 +114,7 @@ function writeSatelliteKeys(
   writable(() => mkdirSync(directory, { recursive: true }), '--out');
   for (const [i, file] of files.entries()) {
     const place = `${file}.${process.pid}`;
-    writable(() => writeNew(place, satelliteKey(sodiumCipher, master, ids[i]!), SATELLITE_KEY_MODE), '--out');
+    writable(() => writeNew(place, satelliteKey(systemCipher(), master, ids[i]!), SATELLITE_KEY_MODE), '--out');
     writable(() => renameSync(place, file), '--out');
   }
   return files;

@@ -5,6 +5,7 @@ import { Worker } from 'node:worker_threads';
 import { messageOf } from '../../base/errors.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
+import { packageFolder } from '../../platform/package-folder.js';
 import type { EmbeddedSettings, FromNode, ToNode } from '../../protocol/embedded.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
@@ -13,8 +14,17 @@ import { settingsOf } from './options.js';
 import type { StartNodeOptions } from './options.js';
 import { connectToThread, nodeHasStopped } from './port-wire.js';
 
-const isSource = import.meta.url.endsWith('.ts');
-const MAIN = new URL(`../../daemon/embedded/thread.${isSource ? 'ts' : 'js'}`, import.meta.url);
+/** A CommonJS bundle has no URL. */
+const isSource = import.meta.url?.endsWith('/embedded-node.ts');
+
+/** The thread runs the installed package, also if this file is part of a program's bundle. */
+function threadFile(): string {
+  try {
+    return join(packageFolder(), isSource ? 'core/daemon/embedded/thread.ts' : 'dist/core/daemon/embedded/thread.js');
+  } catch (error) {
+    throw new ClusterError('START_FAILED', messageOf(error), { cause: error });
+  }
+}
 
 /** A node that runs on a thread of this program. The client libraries take it in place of a daemon: `openCpg(cluster.node)`. */
 export class EmbeddedNode implements LibraryBindings {
@@ -28,9 +38,14 @@ export class EmbeddedNode implements LibraryBindings {
   readonly #started: Promise<unknown>;
   #isRunning = true;
 
-  private constructor(settings: EmbeddedSettings, log: (line: string) => void, cleanUp: () => Promise<void>) {
+  private constructor(
+    file: string,
+    settings: EmbeddedSettings,
+    log: (line: string) => void,
+    cleanUp: () => Promise<void>,
+  ) {
     ({ id: this.id, name: this.name } = settings.self);
-    const thread = new Worker(MAIN, {
+    const thread = new Worker(file, {
       workerData: settings,
       name: 'chorale',
       // The node closes descriptors that the addon has opened, of which Node.js would warn.
@@ -66,12 +81,13 @@ export class EmbeddedNode implements LibraryBindings {
   /** @internal Resolves when the node runs, before it has formed a ring. */
   static async start(options: StartNodeOptions): Promise<EmbeddedNode> {
     const settings = settingsOf(options);
+    const file = threadFile();
     const { log = (line: string) => void process.stderr.write(`chorale ${settings.self.name}: ${line}\n`) } = options;
     const stateDir = await createStateDirectory(settings.stateDir);
     const cleanUp = async (): Promise<void> => {
       if (settings.stateDir === undefined) await rm(stateDir, { recursive: true, force: true }).catch(() => undefined);
     };
-    const node = new EmbeddedNode({ ...settings, stateDir }, log, cleanUp);
+    const node = new EmbeddedNode(file, { ...settings, stateDir }, log, cleanUp);
     await node.#started;
     return node;
   }

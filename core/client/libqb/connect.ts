@@ -19,7 +19,7 @@ import type { ConnectionResponse } from '../../protocol/libqb/handshake.js';
 export interface LibqbConnectOptions {
   /** The service's socket name, from `socketName`. */
   readonly name: string;
-  /** The daemon's own socket. If it accepts connections and the service's does not, the daemon missingService the service. */
+  /** The daemon's own socket. If it accepts connections and the service's does not, the daemon lacks the service. */
   readonly daemon?: string;
   readonly timeoutMs: number;
   /** The connection does not keep the process alive. */

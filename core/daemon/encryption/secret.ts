@@ -3,6 +3,7 @@ import { messageOf } from '../../base/errors.js';
 import { isOwnCipher } from '../../config/encryption.js';
 import type { KeySource } from '../../config/model.js';
 import { sodium } from '../../platform/sodium.js';
+import { systemCipher } from '../../platform/system-cipher.js';
 import type { KeyId } from '../../services/cfg/key-store.js';
 
 const MIN_BYTES = 128;
@@ -18,11 +19,11 @@ export interface Secret {
 }
 
 /**
- * Reads the shared key into locked memory, which is wiped after `use`. Throws an Error with the remedy if the key is unusable. Only
- * the first 4096 bytes of a file count.
+ * Reads the shared key into memory that is wiped after `use`, and locked if libsodium is available. Throws an Error with the remedy if
+ * the key is unusable. Only the first 4096 bytes of a file count.
  */
 export function withSecret<Result>(source: KeySource, cipher: string, use: (secret: Secret) => Result): Result {
-  const memory = sodium().sodium_malloc(2 * MAX_BYTES);
+  const memory = sodium()?.sodium_malloc(2 * MAX_BYTES) ?? Buffer.alloc(2 * MAX_BYTES);
   try {
     memory.fill(0);
     const key = readSecret(source, memory.subarray(0, MAX_BYTES));
@@ -33,7 +34,7 @@ export function withSecret<Result>(source: KeySource, cipher: string, use: (secr
     // Corosync does not have Chorale's own ciphers, so there is one form of their key, and it stays.
     return use(isOwnCipher(cipher) ? { key: legacyKey } : { key, legacyKey });
   } finally {
-    sodium().sodium_memzero(memory);
+    memory.fill(0);
   }
 }
 
@@ -51,16 +52,13 @@ function readSecret(source: KeySource, key: Buffer): Buffer {
 }
 
 export function keyIdOf(cipher: string, hash: string, key: Buffer): KeyId {
-  const digest = Buffer.alloc(sodium().crypto_generichash_BYTES);
-  sodium().crypto_generichash(digest, key, Buffer.from(`chorale key id ${cipher}/${hash}`));
-  return digest.toString('hex', 0, KEY_ID_BYTES);
+  const digest = systemCipher().hash(Buffer.from(`chorale key id ${cipher}/${hash}`), key);
+  return Buffer.from(digest).toString('hex', 0, KEY_ID_BYTES);
 }
 
 /** The key of lease packets. It is derived, so that the lease thread never holds the ring's key. */
 export function leaseKeyOf(key: Buffer): Uint8Array {
-  const derived = Buffer.alloc(sodium().crypto_generichash_BYTES);
-  sodium().crypto_generichash(derived, key, Buffer.from('chorale lease key, version 1'));
-  return derived;
+  return systemCipher().hash(Buffer.from('chorale lease key, version 1'), key);
 }
 
 function readFile(file: string, into: Buffer): number {

@@ -1,7 +1,7 @@
 import type { ClusterConfig } from '../../config/model.js';
 import { rulesOf } from '../../config/satellite-keys.js';
 import { loadNative } from '../../platform/native.js';
-import { sodiumCipher } from '../../platform/sodium-cipher.js';
+import { systemCipher } from '../../platform/system-cipher.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { LinkTimes, SatelliteLinks, ServerRules } from '../../satellites/server/messages.js';
 import { SATELLITE_LINKS, satellitesPlugin } from '../../services/satellites/index.js';
@@ -23,7 +23,7 @@ export const satelliteServerPart = definePart(
     return {
       services: servicesOf(daemon),
       capabilities: { [SATELLITE_LINKS]: (user) => server.linksOf(user) },
-      prepareReload: (next) => next.satellites && rulesOf(sodiumCipher, next.satellites),
+      prepareReload: (next) => next.satellites && rulesOf(systemCipher(), next.satellites),
       commitReload: (_next, rules) => rules && server.setRules(rules),
     };
   },

@@ -11,7 +11,7 @@ import type { ClientService } from '../../host/client-hub.js';
 import { LocalService } from '../../host/local-service.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
-import { sodiumCipher } from '../../platform/sodium-cipher.js';
+import { systemCipher } from '../../platform/system-cipher.js';
 import { responseMessage } from '../../protocol/client-message.js';
 import { RingsView } from '../../protocol/control.proto.js';
 import { RINGS_SERVICE, RingsRequest } from '../../protocol/rings.js';
@@ -114,7 +114,7 @@ class Rings {
     const keys = (this.backboneKeys = new BackboneKeys(this.keys, log));
     await socket.open((bytes, from) => this.connector?.discovery.receive(bytes, from));
     this.connector = new Connector({ nodeId: node.nodeId, address, port: port + 1, mtu }, this.settingsOf(config), {
-      ...{ clock: nodeClock, entropy: new NodeEntropy(), cipher: sodiumCipher, log },
+      ...{ clock: nodeClock, entropy: new NodeEntropy(), cipher: systemCipher(), log },
       store: this.daemon.get(machinePart).bindings!.store!,
       multicast: (bytes) => socket.multicast(bytes),
       unicast: (bytes, to) => socket.unicast(bytes, to),
@@ -150,7 +150,7 @@ class Rings {
       address === localNode.address || (isWildcard(address!) && isIPv4(address!) === isIPv4(localNode.address));
     return {
       nodeId: localNode.nodeId,
-      ring: identityOf(sodiumCipher, {
+      ring: identityOf(systemCipher(), {
         ...rings!,
         clusterName: totem.clusterName,
         nodes,

@@ -1,7 +1,7 @@
 import type { ClusterConfig } from '../../config/model.js';
 import { readOwnKey } from '../../config/satellite-keys.js';
 import { NodeStreams } from '../../platform/node-streams.js';
-import { sodiumCipher } from '../../platform/sodium-cipher.js';
+import { systemCipher } from '../../platform/system-cipher.js';
 import { cfgPlugin } from '../../services/cfg/index.js';
 import { SATELLITE_PREFIXES, replaceEntries } from '../../services/cmap/index.js';
 import { monPlugin } from '../../services/mon/index.js';
@@ -30,7 +30,7 @@ const servicesPart = definePurePart('satellite services', (daemon): Part => {
   const tunnel = new Tunnel();
   const link = {
     streams: new NodeStreams(),
-    cipher: sodiumCipher,
+    cipher: systemCipher(),
     key: requireKey(() => readOwnKey(sectionOf(daemon.config))),
     name: sectionOf(daemon.config).name,
     parents: () => sectionOf(daemon.config).parents,

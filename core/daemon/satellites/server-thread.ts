@@ -6,7 +6,7 @@ import type { SatellitesConfig } from '../../config/model.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
 import type { NativeAddon } from '../../platform/native.js';
 import { atOrdinaryPriority } from '../../platform/ordinary-priority.js';
-import { sodiumCipher } from '../../platform/sodium-cipher.js';
+import { systemCipher } from '../../platform/system-cipher.js';
 import type {
   SatelliteLinks,
   SatelliteLinksPort,
@@ -36,7 +36,7 @@ export class ServerThread {
     private readonly native: Pick<NativeAddon, 'setChildrenOrdinary'>,
     private readonly log: Logger,
   ) {
-    this.rules = rulesOf(sodiumCipher, config);
+    this.rules = rulesOf(systemCipher(), config);
   }
 
   /** The capability that an engine gets. */

@@ -7,6 +7,7 @@
 
 // Plugins
 export { SDK_VERSION, defineModule, definePlugin } from '../../host/plugin.js';
+export { moduleFile } from '../../base/module-file.js';
 export type {
   CheckedPlugin,
   Plugin,

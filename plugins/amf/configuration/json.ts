@@ -1,5 +1,5 @@
-import { parseTree, printParseErrorCode } from 'jsonc-parser';
 import type { Node, ParseError } from 'jsonc-parser';
+import { parseTree, printParseErrorCode } from './jsonc.js';
 import { AmfConfigurationError } from './tree.js';
 import type { Entry, Value } from './tree.js';
 

@@ -1,7 +1,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { NodeStreams } from '../../../platform/node-streams.js';
 import { nodeClock } from '../../../platform/node-clock.js';
-import { sodiumCipher } from '../../../platform/sodium-cipher.js';
+import { systemCipher } from '../../../platform/system-cipher.js';
 import { SatelliteServer } from '../../../satellites/server/server.js';
 import type { ServerOptions } from '../../../satellites/server/server.js';
 import type { ThreadOrder } from '../server-thread.js';
@@ -10,7 +10,7 @@ const port = parentPort!;
 const server = new SatelliteServer({
   ...(workerData as Pick<ServerOptions, 'nodeId' | 'listen' | 'rules'>),
   clock: nodeClock,
-  cipher: sodiumCipher,
+  cipher: systemCipher(),
   streams: new NodeStreams(),
   report: (report) => port.postMessage(report),
   closed: () => port.close(),
