@@ -14,7 +14,7 @@ const SLOW = [
   'spec-tests/backbone/{daemons,wan}.test.ts',
   'spec-tests/cli/backup.test.ts',
   'spec-tests/cli/lock-queue.test.ts',
-  'spec-tests/coordination/daemons.test.ts',
+  'spec-tests/coordination/{daemons,node-kinds}.test.ts',
   'spec-tests/cli/map.test.ts',
   'spec-tests/coordination/map-heavy.test.ts',
   'spec-tests/durable/seeds.test.ts',

@@ -1,20 +1,19 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { connect } from 'chorale';
 import type { Cluster, ConnectOptions } from 'chorale';
 import { expect } from 'chai';
-import { freePort } from '../../core/platform/loopback-layout.js';
 import { Lines } from '../cli/lines.js';
-import { CHORALE, CHORALED, TestCluster, TestDaemon, start } from '../cli/processes.js';
-import { testProgram } from '../cli/program.js';
+import { CHORALE, TestCluster } from '../cli/processes.js';
+import type { TestDaemon } from '../cli/processes.js';
 import { execFileSync } from '../support/commands.js';
 import { programFile } from '../support/program-file.js';
+import { SATELLITE, configureSatellite, socketIn, startSatellite } from './satellite-daemon.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const SATELLITE = 1001;
 const PATIENT = { timeoutMs: 120_000, sessionTimeoutMs: 120_000 };
 
 function programsOf(page: string): string[] {
@@ -28,9 +27,7 @@ describe('connect() on real daemons', () => {
   let cluster: TestCluster;
   const daemons = new Map<number, TestDaemon>();
   const cleanUps: (() => unknown)[] = [];
-  const file = (name: string): string => join(cluster.directory, name);
-  const socketOf = (node: number): string =>
-    node === SATELLITE ? file('satellite/choraled.sock') : join(cluster.runDirectory, `choraled-n${node}.sock`);
+  const socketOf = (node: number): string => socketIn(cluster, node);
 
   async function client(node: number, options: ConnectOptions = {}): Promise<Cluster> {
     const opened = await connect({ path: socketOf(node), ...PATIENT, ...options });
@@ -63,27 +60,9 @@ describe('connect() on real daemons', () => {
 
   before(async () => {
     cluster = await TestCluster.make({ nodes: 3, quorum: ['provider: corosync_votequorum'] });
-    const port = await freePort(['127.0.0.1', '127.0.0.2', '127.0.0.3']);
-    const { run: chorale } = testProgram();
-    await chorale('keygen', '-k', file('ring.key'));
-    await chorale('keygen', '-k', file('ring.key'), '--satellites', `${SATELLITE}`, '--out', file('keys'));
-    for (const node of [1, 2, 3]) {
-      appendFileSync(
-        cluster.configFile(node),
-        `satellites {\nkeyfile: ${file('ring.key')}\nnodeids: 1000-1999\nport: ${port}\n}\n`,
-      );
-    }
-    mkdirSync(file('satellite-state'));
-    const sections = [
-      'totem {\nversion: 2\ncluster_name: test\n}',
-      `satellite {\nnodeid: ${SATELLITE}\nname: web\nkeyfile: ${file(`keys/satellite-${SATELLITE}.key`)}\nparents: 127.0.0.1:${port}\n}`,
-      `system {\nstate_dir: ${file('satellite-state')}\n}\nlogging {\nto_stderr: yes\nto_syslog: no\n}\n`,
-    ];
-    writeFileSync(file('satellite.conf'), sections.join('\n'));
+    await configureSatellite(cluster, [1, 2, 3]);
     for (const daemon of await cluster.formed()) daemons.set(daemon.id, daemon);
-    const child = start(CHORALED, ['-f', '-c', file('satellite.conf')], { CHORALE_RUN_DIR: file('satellite') });
-    cluster.daemons.push(new TestDaemon(SATELLITE, child));
-    await cluster.daemons.at(-1)!.log.find(/This node is within the primary component/);
+    await startSatellite(cluster);
   });
   afterEach(() => Promise.all(cleanUps.splice(0).map((cleanUp) => cleanUp())));
   after(() => cluster.close());
@@ -141,18 +120,6 @@ describe('connect() on real daemons', () => {
     await new Promise(setImmediate);
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1500);
     expect((await read).value).to.equal(1);
-  });
-
-  it('carries many values of 1 MiB to and from a satellite', async () => {
-    const [near, far] = [await client(2), await client(SATELLITE)];
-    const large = Buffer.alloc(1 << 20, 'chorale');
-    const subscription = near.topic<Uint8Array>('large').subscribe();
-    await subscription.ready;
-    await Promise.all([far.map.set('large', large), far.topic('large').publish(large)]);
-    expect(large.equals((await subscription.next()).value.data)).to.equal(true);
-    for (const { value } of await Promise.all(Array.from({ length: 20 }, () => far.map.get('large')))) {
-      expect(large.equals(value as Uint8Array)).to.equal(true);
-    }
   });
 
   it("keeps the README's application running while each daemon is restarted or killed", async () => {

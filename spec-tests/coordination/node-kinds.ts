@@ -1,0 +1,84 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type * as Chorale from 'chorale';
+import type { Cluster, EmbeddedCluster, StartNodeOptions } from 'chorale';
+import { TestCluster } from '../cli/processes.js';
+import { freshPort } from '../net/probe.js';
+import { SATELLITE, configureSatellite, socketIn, startSatellite } from './satellite-daemon.js';
+
+// From the build, whose threads load the bundle.
+const BUILT = new URL('../../dist/core/client/cluster/index.js', import.meta.url);
+const { connect, startNode } = (await import(BUILT.href)) as typeof Chorale;
+
+/** These hold on a busy machine. */
+const PATIENT = { timeoutMs: 120_000, sessionTimeoutMs: 120_000 };
+const TOKEN_MS = 10_000;
+
+/** Real nodes on this host. */
+export interface Deployment {
+  /** Starts all nodes, with what they have stored. */
+  start(): Promise<void>;
+  /** A client of the node under test, or of another node if there is one. */
+  connect(where: 'here' | 'elsewhere'): Promise<Cluster>;
+  /** Stops all nodes. Daemons are killed. */
+  stop(): Promise<unknown>;
+  log(): string[];
+  remove(): Promise<void>;
+}
+
+async function daemons(ring: readonly number[], here: number): Promise<Deployment> {
+  const cluster = await TestCluster.make({ nodes: ring.length, quorum: ['provider: corosync_votequorum'] });
+  for (const node of ring) cluster.configure(node, [`token: ${TOKEN_MS}`]);
+  if (here === SATELLITE) await configureSatellite(cluster, ring);
+  return {
+    async start() {
+      await cluster.formed();
+      if (here === SATELLITE) await startSatellite(cluster);
+    },
+    connect: (where) => connect({ path: socketIn(cluster, where === 'here' ? here : ring.at(-1)!), ...PATIENT }),
+    stop: () => Promise.all(cluster.daemons.map((daemon) => daemon.kill())),
+    log: () => cluster.daemons.flatMap(({ log }) => log.all),
+    remove: () => cluster.close(),
+  };
+}
+
+function embedded(members: readonly StartNodeOptions[]): Deployment {
+  const directory = mkdtempSync(join(tmpdir(), 'chorale-node-kinds-'));
+  const lines: string[] = [];
+  const running: EmbeddedCluster[] = [];
+  const stop = (): Promise<unknown> => Promise.all(running.splice(0).map((cluster) => cluster.close()));
+  return {
+    async start() {
+      for (const [i, options] of members.entries()) {
+        running.push(
+          await startNode({ ...options, stateDir: join(directory, `${i}`), log: (line) => lines.push(line) }),
+        );
+      }
+      for await (const { length } of running[0]!.members.watch()) if (length === members.length) break;
+    },
+    connect: (where) => connect(running.at(where === 'here' ? 0 : -1)!.node, PATIENT),
+    stop,
+    log: () => lines,
+    remove: () => stop().then(() => rmSync(directory, { recursive: true })),
+  };
+}
+
+function embeddedCluster(): Deployment {
+  const nodes = { a: '127.0.0.1', b: '127.0.0.2', c: '127.0.0.3' };
+  const shared = {
+    nodes,
+    port: freshPort(),
+    key: 'sixteen or more characters',
+    totem: { host_timeout: 5000, token: TOKEN_MS },
+  };
+  return embedded(Object.keys(nodes).map((name) => ({ name, ...shared })));
+}
+
+/** Every kind of node that a program can use. */
+export const NODE_KINDS: Readonly<Record<string, () => Deployment | Promise<Deployment>>> = {
+  'a daemon': () => daemons([1, 2, 3], 1),
+  'a lone embedded node': () => embedded([{}]),
+  'an embedded cluster': embeddedCluster,
+  'a satellite': () => daemons([1, 2], SATELLITE),
+};
