@@ -11,7 +11,7 @@ import { KEY_BYTES, TAG_BYTES } from '../base/cipher.js';
 import type { Cipher } from '../base/cipher.js';
 import { blake2b } from './blake2b.js';
 
-/** What precedes a raw X25519 key in DER (RFC 8410). */
+/** The DER prefixes of raw X25519 keys (RFC 8410). */
 const PRIVATE_PREFIX = Buffer.from('302e020100300506032b656e04220420', 'hex');
 const PUBLIC_PREFIX = Buffer.from('302a300506032b656e032100', 'hex');
 
