@@ -17,6 +17,7 @@ const layers = {
   recorder: ['base', 'net', 'totem', 'host', 'node', 'protocol'],
   ipc: ['base', 'platform', 'protocol', 'host'],
   replication: ['base', 'sync', 'host', 'protocol'],
+  state: ['base', 'platform', 'replication'],
   supervision: ['base'],
   relay: ['base'],
   satellites: ['base', 'relay'],
@@ -32,14 +33,14 @@ const layers = {
   monitoring: ['base', 'platform', 'protocol', 'net', 'knet', 'host', 'node', 'services', 'config', 'log'],
   daemon: [
     ...['base', 'platform', 'protocol', 'client', 'net', 'knet', 'totem', 'sync', 'host', 'node', 'recorder', 'ipc'],
-    ...['services', 'satellites', 'backbone', 'config', 'log', 'monitoring'],
+    ...['services', 'satellites', 'backbone', 'config', 'log', 'monitoring', 'state'],
   ],
   journal: ['base', 'platform', 'protocol', 'client', 'recorder', 'log', 'daemon'],
   doctor: ['base', 'platform', 'protocol', 'client', 'net', 'knet', 'config', 'daemon'],
   notify: ['base', 'platform', 'protocol', 'client', 'log'],
   cli: [
     ...['base', 'platform', 'protocol', 'client', 'host', 'recorder', 'satellites', 'config', 'log'],
-    ...['journal', 'doctor', 'notify', 'replication'],
+    ...['journal', 'doctor', 'notify', 'replication', 'state'],
   ],
   sim: [
     ...['base', 'platform', 'protocol', 'client', 'net', 'knet', 'totem', 'sync', 'host', 'node', 'replication'],

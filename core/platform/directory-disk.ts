@@ -39,7 +39,11 @@ export class DirectoryDisk implements ServiceDisk {
   private running = 0;
   private readonly whenIdle: (() => void)[] = [];
 
-  constructor(directory: string) {
+  /** @param holdLock rejects unless this process has the lock of the state directory */
+  constructor(
+    directory: string,
+    private readonly holdLock?: () => Promise<void>,
+  ) {
     this.directory = resolve(directory);
     this.device = deviceOf(dirname(this.directory));
   }
@@ -73,6 +77,7 @@ export class DirectoryDisk implements ServiceDisk {
       return { bytes: await using(await openHandle(path, O_RDONLY | REGULAR), (file) => read(file, request)) };
     }
     await checkMounted(dirname(this.directory), this.device);
+    await this.holdLock?.();
     if (request.op === 'write') {
       await this.open(request.name, request.offset === 0);
       return new Promise((resolve) => this.write(request, resolve));

@@ -1,8 +1,9 @@
-import { constants, closeSync, fstatSync, openSync, readFileSync, statSync } from 'node:fs';
+import { constants, closeSync, fstatSync, lstatSync, openSync, readFileSync, statSync } from 'node:fs';
 import { open, rename, rm, stat } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import type { Disk } from '../base/disk.js';
+import { messageOf } from '../base/errors.js';
 import { SECTOR_BYTES } from '../base/service-disk.js';
 
 const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
@@ -21,25 +22,30 @@ export class FileDisk implements Disk {
   /** The device of the directory's file system at start. */
   private readonly device: number | undefined;
 
-  constructor(directory: string) {
+  /** @param holdLock rejects unless this process has the lock of the state directory */
+  constructor(
+    directory: string,
+    private readonly holdLock?: () => Promise<void>,
+  ) {
     this.directory = resolve(directory);
     this.device = deviceOf(this.directory);
   }
 
   read(key: string): Uint8Array | undefined {
-    let file: number;
+    const path = this.path(key);
+    let file: number | undefined;
     try {
       // A pipe must not block the start.
-      file = openSync(this.path(key), O_RDONLY | O_NONBLOCK);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-      throw error;
-    }
-    try {
-      if (!fstatSync(file).isFile()) throw new Error(`${this.path(key)} is not a regular file`);
+      file = openSync(path, O_RDONLY | O_NONBLOCK);
+      if (!fstatSync(file).isFile()) throw new Error('it is not a regular file');
       return readFileSync(file);
+    } catch (error) {
+      // The same error comes from a symbolic link to a file system that is not mounted.
+      const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
+      if (isMissing && lstatSync(path, { throwIfNoEntry: false }) === undefined) return undefined;
+      throw new Error(`${path} cannot be read (${messageOf(error)}); check its owner and its disk`, { cause: error });
     } finally {
-      closeSync(file);
+      if (file !== undefined) closeSync(file);
     }
   }
 
@@ -53,6 +59,7 @@ export class FileDisk implements Disk {
 
   private async replace(path: string, bytes: Uint8Array): Promise<void> {
     await checkMounted(this.directory, this.device);
+    await this.holdLock?.();
     if (await overwrite(path, bytes)) return;
     await writeAndRename(path, bytes);
     await using(await open(this.directory, O_RDONLY), (directory) => directory.sync());

@@ -1,17 +1,7 @@
 import { readdir } from 'node:fs/promises';
-import type { ServiceDisk } from '../../base/service-disk.js';
-import type { Steps } from '../../replication/storage/steps.js';
+import { nodeIdOf } from '../../state/owner.js';
 import { CommandError } from '../commands/context.js';
 import { CommandExit } from '../commands/exit-codes.js';
-
-export async function perform<T>(disk: ServiceDisk, steps: Steps<T>): Promise<T> {
-  let step = steps.next({});
-  while (step.done !== true) {
-    const request = step.value;
-    step = steps.next(await new Promise((resolve) => disk.submit(request, resolve)));
-  }
-  return step.value;
-}
 
 export function failed(text: string): CommandError {
   return new CommandError(CommandExit.FAILED, text);
@@ -45,10 +35,8 @@ export function namesIn(stateDir: string): Promise<string[]> {
 /** The id of the one node that has used the state directory. */
 export async function onlyNodeOf(stateDir: string): Promise<number> {
   const names = await namesIn(stateDir);
-  const ids = [
-    ...new Set(names.flatMap((name) => /(?<=^ringid_)\d+$|(?<=\.node)\d+(?=\.durable$)/.exec(name)?.[0] ?? [])),
-  ];
-  if (ids.length === 1) return Number(ids[0]);
+  const ids = [...new Set(names.flatMap((name) => nodeIdOf(name) ?? []))];
+  if (ids.length === 1) return ids[0]!;
   const found = ids.length === 0 ? 'no node' : `the nodes ${ids.sort().join(', ')}`;
   throw failed(`${stateDir} has files of ${found}: give the node's id with --node`);
 }

@@ -1,6 +1,5 @@
-import { existsSync } from 'node:fs';
 import { chown, readdir, rename, rm, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { diskDirectoryOf } from '../../base/service-disk.js';
 import type { ServiceDisk } from '../../base/service-disk.js';
 import { DirectoryDisk, syncDirectory } from '../../platform/directory-disk.js';
@@ -10,13 +9,14 @@ import { NO_SNAPSHOT } from '../../replication/storage/format.js';
 import { Recovery } from '../../replication/storage/recovery.js';
 import { SegmentWriter, bodiesOfEntries } from '../../replication/storage/segment-writer.js';
 import { writeSnapshot } from '../../replication/storage/snapshot-file.js';
+import { REPLACED, replacedSuffix } from '../../state/owner.js';
+import { perform } from '../../state/stored-log.js';
 import { BackupReader, Section } from './backup-file.js';
 import type { BackupTrailer, ServiceHeader } from './backup-file.js';
-import { explainedAs, failed, namesIn, perform } from './files.js';
+import { explainedAs, failed, namesIn } from './files.js';
 
 const SERVICE_NAME = /^[a-z][a-z0-9_-]{0,31}$/;
 const STAGED = '.restoring';
-const REPLACED = '.replaced-';
 
 export interface BackupContents extends BackupTrailer {
   readonly services: DurableState['services'];
@@ -41,7 +41,7 @@ export function checkBackup(file: string): Promise<BackupContents> {
   });
 }
 
-/** Writes the services' directories beside their places, and renames them once the whole backup has been read. */
+/** Writes the services' directories beside their places, and renames them once the whole backup has been read. The caller holds the lock. */
 export async function restoreBackup(options: RestoreOptions): Promise<BackupContents & { readonly kept: string[] }> {
   const { file, stateDir, nodeId, replace } = options;
   const directoryOf = (service: string): string => join(stateDir, diskDirectoryOf(service, nodeId));
@@ -50,21 +50,21 @@ export async function restoreBackup(options: RestoreOptions): Promise<BackupCont
   try {
     const contents = await readBackup(file, async (reader, header) => {
       const directory = directoryOf(header.service);
-      if (!replace && existsSync(directory)) {
+      if (!replace && names.includes(basename(directory))) {
         throw failed(`${directory} exists already: with --replace, it is renamed and the backup takes its place`);
       }
       staged.push(directory + STAGED);
       await stage(reader, header, directory + STAGED, options);
     });
     const kept: string[] = [];
-    const suffix = `${REPLACED}${new Date().toISOString().replace(/[-:.]/g, '')}`;
+    const suffix = replacedSuffix();
     const moveAside = async (path: string): Promise<void> => {
       await rename(path, path + suffix);
       kept.push(path + suffix);
     };
     for (const { service } of contents.services) {
       const directory = directoryOf(service);
-      if (existsSync(directory)) await moveAside(directory);
+      if (names.includes(basename(directory))) await moveAside(directory);
       await rename(directory + STAGED, directory);
     }
     // The copy of the `cluster.` keys that is shared with earlier releases would be merged into the restored map.

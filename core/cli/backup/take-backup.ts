@@ -10,8 +10,9 @@ import { promisedEpochOf } from '../../replication/durable/metadata.js';
 import { COMMIT_DELAY_MS } from '../../replication/storage/log-writer.js';
 import { Recovery } from '../../replication/storage/recovery.js';
 import { SnapshotCursor } from '../../replication/storage/snapshot-file.js';
+import { perform } from '../../state/stored-log.js';
 import { BackupWriter, Section } from './backup-file.js';
-import { explainedAs, failed, namesIn, perform } from './files.js';
+import { explainedAs, failed, namesIn } from './files.js';
 
 /** A running node may compact its log during each attempt, however long the attempt takes. */
 const MIN_ATTEMPTS = 3;
@@ -82,7 +83,9 @@ async function copy(
     let { problem } = log;
     if (wanted !== undefined) {
       problem =
-        index >= wanted ? undefined : (problem ?? `the disk has change ${index}, and the cluster has ${wanted}`);
+        index >= wanted && log.segments.length > 0
+          ? undefined
+          : (problem ?? `the disk has change ${index}, and the cluster has ${wanted}`);
     }
     writer.size = start;
     problem ??= await write(service, log, index, disk, writer, options);

@@ -4,7 +4,8 @@ import { ControlClient } from '../../client/control-client.js';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import { identityOf } from '../../platform/directory-disk.js';
 import type { DurableState } from '../../protocol/control.js';
-import { failed, onlyNodeOf, progressOf } from '../backup/files.js';
+import { StateDirectoryInUse, StateLock } from '../../state/lock.js';
+import { explainedAs, failed, namesIn, onlyNodeOf, progressOf } from '../backup/files.js';
 import type { CommandFamily } from './command-io.js';
 import { CommandError, explained, socketOf, timeoutOf, withControl } from './context.js';
 import type { DaemonChoice } from './context.js';
@@ -83,7 +84,9 @@ export const backupFamily: CommandFamily = (program, { io, daemon }) => {
     const { stateDir, nodeId, instance }: Target =
       (await namedDirectory(options)) ?? (await configured(options.config, daemon()));
     await refuseRunningNode(stateDir, { ...daemon(), ...(instance !== undefined && { instance }) });
-    const restored = await restoreBackup({ file, stateDir, nodeId, replace: options.replace === true, progress });
+    const restored = await whileLocked(stateDir, nodeId, () =>
+      restoreBackup({ file, stateDir, nodeId, replace: options.replace === true, progress }),
+    );
     const lines = [
       `restored the backup of ${printable(restored.takenAt)} to ${stateDir}: ${servicesText(restored.services)}`,
       ...restored.kept.map((directory) => `the previous state is in ${directory}`),
@@ -128,6 +131,16 @@ async function configured(file: string, { instance }: DaemonChoice): Promise<Tar
   return { ...config.system, nodeId: config.localNode.nodeId };
 }
 
+async function whileLocked<T>(stateDir: string, nodeId: number, work: () => Promise<T>): Promise<T> {
+  // It explains a directory that is missing.
+  await namesIn(stateDir);
+  return new StateLock(stateDir, nodeId).during(work).catch((error: unknown) => {
+    if (error instanceof StateDirectoryInUse) throw failed(`${error.message}: stop every node first`);
+    throw explainedAs(`the backup cannot be restored to ${stateDir}`, error);
+  });
+}
+
+/** The daemon of an earlier release takes no lock. */
 async function refuseRunningNode(stateDir: string, choice: DaemonChoice): Promise<void> {
   let control: ControlClient;
   try {

@@ -1,8 +1,9 @@
-import { access, constants, mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { access, constants, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { messageOf } from '../../base/errors.js';
+import { createDirectory } from '../../platform/create-directory.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
 import { packageFolder } from '../../platform/package-folder.js';
@@ -107,7 +108,7 @@ export class EmbeddedNode implements LibraryBindings {
 async function createStateDirectory(path: string | undefined): Promise<string> {
   try {
     if (path === undefined) return await mkdtemp(join(tmpdir(), 'chorale-node-'));
-    await mkdir(path, { recursive: true, mode: 0o700 });
+    createDirectory(path, 0o700);
     await access(path, constants.W_OK | constants.X_OK);
     return path;
   } catch (error) {

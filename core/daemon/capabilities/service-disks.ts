@@ -6,7 +6,12 @@ import { DirectoryDisk } from '../../platform/directory-disk.js';
 import type { EventPorts } from './event-ports.js';
 
 /** The capability `disk`. A service's directory outlives its engine, so that the next engine can wait for pending writes. */
-export function localDisks(stateDir: string, nodeId: number, ports: EventPorts): (user: CapabilityUser) => ServiceDisk {
+export function localDisks(
+  stateDir: string,
+  nodeId: number,
+  ports: EventPorts,
+  holdLock?: () => Promise<void>,
+): (user: CapabilityUser) => ServiceDisk {
   const disks = new Map<string, DirectoryDisk>();
   return (user) => {
     let disk: DirectoryDisk | undefined;
@@ -19,7 +24,9 @@ export function localDisks(stateDir: string, nodeId: number, ports: EventPorts):
       submit: (request, done) => {
         if (hasEnded) return;
         if (disk === undefined) {
-          disk = disks.get(user.service) ?? new DirectoryDisk(join(stateDir, diskDirectoryOf(user.service, nodeId)));
+          disk =
+            disks.get(user.service) ??
+            new DirectoryDisk(join(stateDir, diskDirectoryOf(user.service, nodeId)), holdLock);
           disks.set(user.service, disk);
         }
         const port = ports.open(user, 'a disk request', done);

@@ -15,6 +15,9 @@ import type { Logging } from '../../log/logging.js';
 import { RecentLines } from '../../log/recent-lines.js';
 import type { Sink } from '../../log/sink.js';
 import type { EmbeddedSettings, FromNode, StartFailure, ToNode } from '../../protocol/embedded.js';
+import { claimStateDirectory } from '../../state/claim.js';
+import { StateDirectoryInUse } from '../../state/lock.js';
+import { claimantOf } from '../claimant.js';
 import { createDaemonNode } from '../compose.js';
 import type { Daemon } from '../compose.js';
 import { embeddedNode } from '../roles/embedded.js';
@@ -60,8 +63,9 @@ async function start(): Promise<Daemon> {
   for (const warning of warnings) logging.loggerOf('MAIN').log('warning', warning);
   await lockStateDirectory(settings.stateDir);
   const role = embeddedNode(config, settings.hasAddress);
+  const stateLock = await claimStateDirectory({ ...claimantOf(config), kind: 'embedded' }, logging.loggerOf('MAIN'));
   const reads = { readConfig: async () => config, readEncryption: async () => config.totem };
-  return createDaemonNode({ config, logging, recent, role, ...reads, transport: { bindAttempts: 3 } });
+  return createDaemonNode({ config, logging, recent, role, stateLock, ...reads, transport: { bindAttempts: 3 } });
 }
 
 /** A daemon waits for its address, but a program that names another node's has made a mistake. */
@@ -71,7 +75,7 @@ function requireOwnAddress(address: string): void {
   throw new StartRefused('INVALID_ARGUMENT', `${text}: correct "name" or "nodes"`);
 }
 
-/** The lock is an abstract socket, because the kernel releases that with the thread, and file locks belong to the whole process. */
+/** An earlier release takes no file lock, but only this abstract socket, which holds within a network namespace. */
 async function lockStateDirectory(path: string): Promise<void> {
   const { dev, ino } = statSync(path, { bigint: true });
   const lock = createServer((socket) => socket.destroy())
@@ -85,6 +89,8 @@ async function lockStateDirectory(path: string): Promise<void> {
 
 function failureOf(error: unknown): { code: StartFailure; text: string } {
   if (error instanceof StartRefused) return { code: error.code, text: error.message };
+  if (error instanceof StateDirectoryInUse)
+    return { code: 'STATE_DIR_IN_USE', text: `${error.message}: stop it, or give each node its own "stateDir"` };
   if (error instanceof ConfigError) return { code: 'INVALID_ARGUMENT', text: error.message };
   for (let cause = error; cause instanceof Error; cause = cause.cause) {
     const { code, syscall } = cause as NodeJS.ErrnoException;

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { attempt, messageOf } from '../../base/errors.js';
 import type { Files } from '../../base/files.js';
@@ -79,9 +79,10 @@ export class MachineStore implements Store {
   private file(name: string): FileReading {
     const path = resolve(dirname(this.configuration), name);
     try {
-      return existsSync(path) ? { text: readFileSync(path, 'utf8') } : {};
+      return { text: readFileSync(path, 'utf8') };
     } catch (error) {
-      return { problem: messageOf(error) };
+      const { code } = error as NodeJS.ErrnoException;
+      return code === 'ENOENT' || code === 'ENOTDIR' ? {} : { problem: messageOf(error) };
     }
   }
 }

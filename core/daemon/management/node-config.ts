@@ -24,6 +24,8 @@ const SETTLE_MS = 5000;
 const POLL_MS = 50;
 /** Lets the answer to "chorale node remove" out before the sockets close. */
 const RETIRE_DELAY_MS = 100;
+/** The configuration is no file, or its directory is closed to the daemon, which then refuses every change. */
+const CANNOT_PREPARE: ReadonlySet<string | undefined> = new Set(['ENOENT', 'ENAMETOOLONG', 'EACCES']);
 
 export interface NodeConfigDependencies {
   running(): ClusterConfig;
@@ -75,7 +77,7 @@ export class NodeConfig implements ConfigWork {
 
   follow(events: EventPort<ConfigEvent>): void {
     this.events = events;
-    void this.inTurn(async () => this.announce(await this.file.promised().catch(() => 0)));
+    void this.inTurn(async () => this.announce(await this.promised()));
   }
 
   answer(id: number, outcome: Outcome): void {
@@ -173,6 +175,20 @@ export class NodeConfig implements ConfigWork {
   }
 
   /** Durable services take over one nodelist at a time, and need a leaving node for that. */
+  /** The node takes part in no change before it knows which versions it has prepared. */
+  private async promised(): Promise<number> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.file.promised();
+      } catch (error) {
+        if (CANNOT_PREPARE.has((error as NodeJS.ErrnoException).code)) return 0;
+        const text = `Changes of the configuration wait until its directory can be read: ${messageOf(error)}`;
+        if (attempt === 1) this.dependencies.log.log('warning', text);
+        await delay(POLL_MS, undefined, { ref: false });
+      }
+    }
+  }
+
   private async settled(): Promise<void> {
     for (let waited = 0; waited < SETTLE_MS && !this.dependencies.isSettled(); waited += POLL_MS) await delay(POLL_MS);
   }

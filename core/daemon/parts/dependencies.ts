@@ -4,6 +4,7 @@ import type { ClusterConfig } from '../../config/model.js';
 import type { Logging } from '../../log/logging.js';
 import type { RecentLines } from '../../log/recent-lines.js';
 import type { CfgEffects } from '../../services/cfg/index.js';
+import type { StateLock } from '../../state/lock.js';
 import type { Triggers } from '../cmap/trigger-keys.js';
 import type { TransportExtras, openNodeTransport } from '../node-transport.js';
 import type { Role } from '../roles/role.js';
@@ -25,6 +26,8 @@ export interface DaemonOptions {
   readonly transport?: TransportExtras;
   /** Missing: the state directory. */
   readonly disk?: Disk;
+  /** The lock on the state directory. It belongs to the process or thread, because writes may outlast the node. */
+  readonly stateLock?: StateLock;
 }
 
 /** Daemon actions that services can trigger. */

@@ -40,7 +40,7 @@ export const loggingPart = definePart('logging', (daemon): Part => {
 /** The state directory, and the machine's clock and entropy. */
 export const machinePart = definePart('machine', (daemon): Part => {
   const { system, file } = daemon.config;
-  const disk = daemon.get(dependencies.options).disk ?? new FileDisk(system.stateDir);
+  const { stateLock, disk = new FileDisk(system.stateDir, stateLock?.hold) } = daemon.get(dependencies.options);
   const written = new WriteBehindStore(disk, nodeClock, daemon.log);
   const store = new MachineStore(written, new LocalMachine(), daemon.get(networkPart).links, file);
   return {
@@ -59,13 +59,13 @@ export const portsPart = definePurePart('ports', (daemon): Part & { readonly por
 export const capabilitiesPart = definePart(
   'capabilities',
   async (daemon): Promise<Part> => {
-    const { socketPath } = daemon.get(dependencies.options);
+    const { socketPath, stateLock } = daemon.get(dependencies.options);
     const helper = new ProcessHelper(socketPath, loadNative(), daemon.get(peersPart).bindings.leases);
     const { ports } = daemon.get(portsPart);
     // A node that is given a disk, as for a check of the configuration, must leave the state directory alone.
     const usesStateDir = daemon.get(dependencies.options).disk === undefined;
     const disk = usesStateDir
-      ? localDisks(daemon.config.system.stateDir, daemon.config.localNode.nodeId, ports)
+      ? localDisks(daemon.config.system.stateDir, daemon.config.localNode.nodeId, ports, stateLock?.hold)
       : () => IDLE_DISK;
     if (usesStateDir && daemon.configured.some(({ request }) => request.plugin.urgentProcesses))
       await helper.start(HELPER_START_MS);

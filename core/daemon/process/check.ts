@@ -13,13 +13,15 @@ import { corosyncIsRunning, runningCorosync } from '../../platform/running-coros
 import { StartError } from '../../host/errors.js';
 import type { HostCheck } from '../../host/plugin.js';
 import type { Logging } from '../../log/logging.js';
+import { ForeignState, ownershipOf } from '../../state/ownership.js';
+import { claimantOf } from '../claimant.js';
 import { tryDaemonNode } from '../compose.js';
 import { LocalMachine } from '../machine/local-machine.js';
 import { MachineStore, StoredFiles } from '../machine/machine-store.js';
 import { importServices } from '../node-plugins.js';
 import { roleOf } from '../roles/index.js';
 import { DaemonExit } from './exit-codes.js';
-import { hostWarnings, missingOnHost, pidFilePath } from './requirements.js';
+import { hostWarnings, missingOnHost, pidFilePath, stateDirectoryError } from './requirements.js';
 
 /** The output and exit code of `choraled -t`. */
 export interface CheckResult {
@@ -51,6 +53,7 @@ async function checkNode(file: string, instance: string | undefined): Promise<Ch
     }
     const running = pidOfRunning(config);
     if (hasAddon) missing.push(...(await tryNode(config, running === undefined && hasAddress)));
+    if (hasAddon) missing.push(...(await checkOwnership(config)));
     const onHost = hasAddon && hasAddress ? hostWarnings(config, { instance }) : [];
     const plugins = await checkPlugins(config);
     missing.push(...plugins.errors.map((text) => new StartError(DaemonExit.CONFIGURATION, text)));
@@ -87,6 +90,14 @@ async function checkPlugins(config: ClusterConfig): Promise<{ errors: string[]; 
     result.warnings.push(...warnings.map(named));
   }
   return result;
+}
+
+/** `missingOnHost` reports a directory that is missing or inaccessible. */
+function checkOwnership(config: ClusterConfig): Promise<StartError[]> {
+  return ownershipOf(claimantOf(config)).then(
+    () => [],
+    (error: unknown) => (error instanceof ForeignState ? [stateDirectoryError(config.system.stateDir, error)] : []),
+  );
 }
 
 function passwordWarnings({ file, entries }: ClusterConfig): string[] {

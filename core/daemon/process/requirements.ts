@@ -10,6 +10,8 @@ import { framePoolOf } from '../../net/frame-pool.js';
 import { loadNative } from '../../platform/native.js';
 import { corosyncIsRunning, runningCorosync } from '../../platform/running-corosync.js';
 import { checkHttpFiles } from '../../monitoring/http/secrets.js';
+import { StateDirectoryInUse } from '../../state/lock.js';
+import { ForeignState } from '../../state/ownership.js';
 import { roleOf } from '../roles/index.js';
 import { DaemonExit } from './exit-codes.js';
 import { partitionWarning } from './infiniband-partition.js';
@@ -152,6 +154,12 @@ export function namesStateDirectory({ entries }: ClusterConfig): boolean {
 }
 
 export function stateDirectoryError(stateDir: string, cause: unknown): StartError {
+  if (cause instanceof ForeignState) return new StartError(DaemonExit.STATE_DIRECTORY, cause.message);
+  if (cause instanceof StateDirectoryInUse)
+    return new StartError(
+      DaemonExit.STATE_DIRECTORY,
+      `${cause.message}: stop it, or give this node its own system.state_dir.`,
+    );
   return new StartError(
     DaemonExit.STATE_DIRECTORY,
     `the state directory ${stateDir} cannot be used: ${messageOf(cause)}. ` +

@@ -1,4 +1,3 @@
-import { mkdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { Logger } from '../../base/logger.js';
@@ -16,6 +15,10 @@ import type { Logging } from '../../log/logging.js';
 import { RecentLines } from '../../log/recent-lines.js';
 import { loadNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
+import { createDirectory } from '../../platform/create-directory.js';
+import { claimStateDirectory } from '../../state/claim.js';
+import type { StateLock } from '../../state/lock.js';
+import { claimantOf } from '../claimant.js';
 import { createDaemonNode } from '../compose.js';
 import { roleOf } from '../roles/index.js';
 import { builtInFeatures, packageVersion } from '../../platform/version.js';
@@ -67,6 +70,7 @@ class DaemonProcess {
   private config: ClusterConfig | undefined;
   private pidFile: PidFile | undefined;
   private namedPidFile: PidFile | undefined;
+  private stateLock: StateLock | undefined;
   private endMemoryWatch: (() => void) | undefined;
   private readonly recent = new RecentLines();
 
@@ -95,7 +99,7 @@ class DaemonProcess {
     // The default pid file is locked too: it guards the client sockets beside it.
     if (this.options.pidFile !== undefined)
       this.namedPidFile = PidFile.lock(resolve(this.options.pidFile), native, true);
-    enterStateDirectory(config);
+    this.stateLock = await enterStateDirectory(config, log);
     // Half of the pages touched during startup are never needed again.
     native.releaseMemory();
     const { isLatencyCritical } = roleOf(config);
@@ -106,6 +110,7 @@ class DaemonProcess {
       logging,
       recent: this.recent,
       socketPath: socket,
+      stateLock: this.stateLock,
       readConfig: async (file) => {
         const next = await loadConfig(file ?? this.options.config, runningHost(environment, daemon.config));
         if (file === undefined) for (const warning of next.warnings) log.log('warning', warning);
@@ -143,7 +148,7 @@ class DaemonProcess {
 
   /** Saves the recent log records of a failed daemon for `chorale blackbox --file`. */
   private keepBlackbox(): void {
-    if (this.config?.logging.blackbox !== true || this.pidFile === undefined) return;
+    if (this.config?.logging.blackbox !== true || this.stateLock === undefined) return;
     try {
       writeRecords(join(this.config.system.stateDir, BLACKBOX_FILE), this.recent.after(0));
     } catch (error) {
@@ -153,14 +158,15 @@ class DaemonProcess {
 }
 
 /**
- * Changes to the state directory. The default one is created if missing, but a configured one must exist: an unmounted file system
+ * Changes to the state directory, and claims it. The default one is created if missing, but a configured one must exist: an unmounted file system
  * must not be mistaken for an empty directory.
  */
-function enterStateDirectory(config: ClusterConfig): void {
+async function enterStateDirectory(config: ClusterConfig, log: Logger): Promise<StateLock> {
   const { stateDir } = config.system;
   try {
-    if (!namesStateDirectory(config)) mkdirSync(stateDir, { recursive: true, mode: 0o755 });
+    if (!namesStateDirectory(config)) createDirectory(stateDir, 0o755);
     process.chdir(stateDir);
+    return await claimStateDirectory(claimantOf(config), log);
   } catch (error) {
     throw stateDirectoryError(stateDir, error);
   }

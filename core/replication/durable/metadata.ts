@@ -1,8 +1,8 @@
 import { Metadata } from './messages.proto.js';
 
 /** The metadata of a log whose snapshot comes from a backup. A cluster without a state of its own adopts such a log. */
-export function restoredMetadata(): Uint8Array {
-  return Metadata.encode({ promised: 0, intact: false, restored: true, backup: 0 });
+export function restoredMetadata(promised = 0): Uint8Array {
+  return Metadata.encode({ promised, intact: false, restored: true, backup: 0 });
 }
 
 /** Orders two versions of one node's log. */

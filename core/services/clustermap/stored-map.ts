@@ -40,11 +40,11 @@ export class StoredMap {
       : own;
   }
 
-  /** Returns an empty map if the file is unreadable, because the other nodes have the map too. */
+  /** Returns an empty map if the file is damaged, because the other nodes have the map too. An I/O error fails the start. */
   private read(key: string): SharedMap | undefined {
+    const bytes = this.store.load(key);
+    if (bytes === undefined) return undefined;
     try {
-      const bytes = this.store.load(key);
-      if (bytes === undefined) return undefined;
       const { version, entries, whole } = Stored.decode(bytes);
       if (version === undefined || !whole) throw new Error('the file is truncated');
       return new SharedMap(version, new Map(entries.map((record) => SharedMap.read(record))));

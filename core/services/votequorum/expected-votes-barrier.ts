@@ -21,6 +21,11 @@ export class ExpectedVotesBarrier {
     if (!tracking) return;
     const bytes = store.load(FILE);
     if (bytes?.length === 4) this.value = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0, true);
+    else if (bytes !== undefined)
+      logger.log(
+        'warning',
+        `${FILE} in the state directory is damaged, so the configured expected votes apply: check them`,
+      );
     this.keep();
   }
 

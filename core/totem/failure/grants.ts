@@ -84,14 +84,10 @@ export class Grants {
     return Math.max(0, ...nodes.map((node) => this.expiryOf(node)));
   }
 
-  /** An unreadable entry counts as missing: the node's own timeout still applies, and RingSequences logs disk errors. */
+  /** An I/O error fails the start, because the previous process may have granted longer leases than this one offers. */
   private load(): number {
-    try {
-      const text = String.fromCharCode(...(this.ring.store.load(leaseKey(this.ring.nodeId))?.subarray(0, 12) ?? []));
-      return /^\d{1,10}\n$/.test(text) ? Number(text) : 0;
-    } catch {
-      return 0;
-    }
+    const text = String.fromCharCode(...(this.ring.store.load(leaseKey(this.ring.nodeId))?.subarray(0, 12) ?? []));
+    return /^\d{1,10}\n$/.test(text) ? Number(text) : 0;
   }
 
   private save(leaseMs: number): void {
@@ -101,7 +97,7 @@ export class Grants {
     try {
       this.ring.store.save(leaseKey(this.ring.nodeId), bytes);
     } catch {
-      // See load.
+      // RingSequences logs disk errors.
     }
   }
 }

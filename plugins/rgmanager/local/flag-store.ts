@@ -23,9 +23,10 @@ export class FlagStore {
   }
 
   load(log: Logger): void {
+    // An I/O error fails the start: this may be the only node that knows that a service must not run.
+    const bytes = this.store.load(KEY);
+    if (bytes === undefined) return;
     try {
-      const bytes = this.store.load(KEY);
-      if (bytes === undefined) return;
       const text = new TextDecoder().decode(bytes);
       const flags = JSON.parse(text) as Flags;
       const isValid = (entry: unknown): boolean => Array.isArray(entry) && [0, 1].every((at) => entry[at] >= 0);

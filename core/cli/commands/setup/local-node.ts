@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { accessSync, constants, chmodSync, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -14,6 +15,8 @@ import type { ClusterConfig } from '../../../config/model.js';
 import { packageFolder } from '../../../platform/package-folder.js';
 import { runningCorosync } from '../../../platform/running-corosync.js';
 import { socketPath } from '../../../protocol/socket-path.js';
+import { StateDirectoryInUse, StateLock, isLocked, unlessMissing } from '../../../state/lock.js';
+import { nodeIdOf } from '../../../state/owner.js';
 import { disableAndStopNode, enableAndStartNode } from '../../systemd/node-unit.js';
 import type { CommandContext } from '../command-io.js';
 import { CommandError } from '../context.js';
@@ -24,7 +27,7 @@ import { askDaemon, isRunning, isUnitOf, untilStopped } from './local-daemon.js'
 import { NewFiles } from './new-files.js';
 
 /** The entries of the state directory that belong to an earlier cluster, and must not be merged into the state of this one. */
-const CLUSTER_STATE = /^(?!.*\.bak$)(.*\.durable|ev_tracking|clustermap\..*)$/;
+const CLUSTER_STATE = /^(?!.*\.bak$)(.*\.durable|owner_\d+|ev_tracking|clustermap\..*)$/;
 
 export interface HostOptions extends JsonOption {
   readonly name?: string;
@@ -54,6 +57,8 @@ export class LocalNode {
   private readonly stateDir: string | undefined;
   private readonly isUnit: boolean;
   private readonly files: NewFiles;
+  private readonly oldState: NewFiles;
+  private stateLock: StateLock | undefined;
   private wasStarted = false;
 
   constructor(
@@ -77,6 +82,7 @@ export class LocalNode {
     this.isUnit = isDefault && isUnitOf(daemon());
     this.say = (line) => (options.json ? io.err(line) : io.out(line));
     this.files = new NewFiles(this.say);
+    this.oldState = new NewFiles(this.say);
   }
 
   /** Rejects unless the host is free for a new node. It changes nothing, but stops the daemon of an interrupted join. */
@@ -126,9 +132,7 @@ export class LocalNode {
       );
     }
     for (const warning of warnings) this.say(`Warning: ${warning}`);
-    const state = config.system.stateDir;
-    for (const name of existsSync(state) ? readdirSync(state) : [])
-      if (CLUSTER_STATE.test(name)) files.setAside(join(state, name));
+    await this.setStateAside(config.system.stateDir, nodeId);
     this.say(`Wrote ${file}${key === undefined ? '' : ` and ${keyFile}`}.`);
     return config;
   }
@@ -153,7 +157,28 @@ export class LocalNode {
       await this.stop().catch((error: unknown) => this.say(`Cannot stop the daemon: ${messageOf(error)}`));
     // A daemon that had got on the ring has renamed its file on removal.
     if (this.wasStarted && !existsSync(this.file)) rmSync(`${this.file}.removed`, { force: true });
+    await this.stateLock
+      ?.during(() => this.oldState.undo())
+      .catch((error: unknown) => this.say(`Cannot put the previous state back: ${messageOf(error)}`));
     this.files.undo();
+  }
+
+  /** It leaves the files of the running daemons that share the directory. */
+  private async setStateAside(directory: string, nodeId: number): Promise<void> {
+    if (((await readdir(directory).catch(unlessMissing)) ?? []).length === 0) return;
+    const lock = new StateLock(directory, nodeId);
+    const setAside = async (): Promise<void> => {
+      this.stateLock = lock;
+      for (const name of readdirSync(directory).filter((one) => CLUSTER_STATE.test(one))) {
+        const owner = nodeIdOf(name) ?? nodeId;
+        if (owner === nodeId || !(await isLocked(directory, owner))) this.oldState.setAside(join(directory, name));
+      }
+    };
+    await lock.during(setAside).catch((error: unknown) => {
+      throw error instanceof StateDirectoryInUse
+        ? failed(`${error.message}: stop it, or give another --state-dir`)
+        : error;
+    });
   }
 
   private async stop(): Promise<void> {

@@ -1,6 +1,7 @@
 import { closeSync, existsSync, fchmodSync, fsyncSync, lstatSync, mkdirSync, openSync } from 'node:fs';
 import { renameSync, rmSync, rmdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { syncParentOf } from '../../../platform/create-directory.js';
 
 /** The files that a command writes and replaces, so that a failure can restore what was there. */
 export class NewFiles {
@@ -14,6 +15,7 @@ export class NewFiles {
     this.directory(dirname(path));
     mkdirSync(path, { mode: 0o755 });
     this.undoSteps.push(() => rmdirSync(path));
+    syncParentOf(path);
   }
 
   /** Renames a file or directory, if it exists. */
@@ -26,6 +28,7 @@ export class NewFiles {
       rmSync(path, { recursive: true, force: true });
       renameSync(backup, path);
     });
+    syncParentOf(path);
   }
 
   /** Writes durably: the other nodes are about to count on this one. */
@@ -40,12 +43,7 @@ export class NewFiles {
     } finally {
       closeSync(file);
     }
-    const directory = openSync(dirname(path), 'r');
-    try {
-      fsyncSync(directory);
-    } finally {
-      closeSync(directory);
-    }
+    syncParentOf(path);
   }
 
   undo(): void {
