@@ -1,0 +1,27 @@
+import { expect } from 'chai';
+import { SimulatedCluster } from '../../core/sim/cluster.js';
+import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
+
+describe('a ring with leases that a restarted node has just joined', () => {
+  for (const way of ['leave', 'crash'] as const) {
+    it(`waits for no lease after another node's ${way}`, async () => {
+      const parameters = { ...DEFAULT_RING_PARAMETERS, hostTimeoutMs: 2000 };
+      const cluster = new SimulatedCluster({ nodes: [1, 2, 3], parameters });
+      try {
+        cluster.start();
+        await cluster.formed(1, 2, 3);
+        await cluster.run(5000);
+        await cluster.leave(1);
+        await cluster.formed(2, 3);
+        cluster.start(1);
+        await cluster.formed(1, 2, 3);
+        const from = cluster.now;
+        await cluster[way](2);
+        await cluster.formed(1, 3);
+        expect(cluster.now - from).to.be.below(500);
+      } finally {
+        cluster.close();
+      }
+    });
+  }
+});
