@@ -3,8 +3,14 @@ import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 
 describe('a ring with leases that a restarted node has just joined', () => {
-  for (const way of ['leave', 'crash'] as const) {
-    it(`waits for no lease after another node's ${way}`, async () => {
+  for (const [way, state] of [
+    ['leave', 'operational'],
+    ['crash', 'operational'],
+    ['leave', 'synchronizing'],
+    ['leave', 'gather'],
+    ['crash', 'gather'],
+  ] as const) {
+    it(`waits for no timeout after another node's ${way} in the state ${state}`, async () => {
       const parameters = { ...DEFAULT_RING_PARAMETERS, hostTimeoutMs: 2000 };
       const cluster = new SimulatedCluster({ nodes: [1, 2, 3], parameters });
       try {
@@ -14,7 +20,8 @@ describe('a ring with leases that a restarted node has just joined', () => {
         await cluster.leave(1);
         await cluster.formed(2, 3);
         cluster.start(1);
-        await cluster.formed(1, 2, 3);
+        while (cluster.node(2).state !== 'gather') await cluster.run(0.1);
+        while (cluster.node(2).state !== state) await cluster.run(0.1);
         const from = cluster.now;
         await cluster[way](2);
         await cluster.formed(1, 3);

@@ -71,9 +71,8 @@ export class Grants {
 
   /** The earliest time at which a ring of these members violates no grant. All other nodes must have been refused. */
   freeAt(members: readonly number[]): number {
-    // A grant of this node's previous process does not outlive its holder, which this process has seen on a ring and then exit.
-    const hasExited = (node: number): boolean => this.released.has(node) && this.table.rowOf(node) !== undefined;
-    const isComplete = [...this.ring.nodes].every((node) => members.includes(node) || hasExited(node));
+    // A node that has exited since this process started holds no grant of the previous one.
+    const isComplete = [...this.ring.nodes].every((node) => members.includes(node) || this.released.has(node));
     const absent = this.nodes.filter((node) => !members.includes(node) && !this.released.has(node));
     return Math.max(isComplete ? 0 : this.forgottenUntil, this.latestOf(absent));
   }

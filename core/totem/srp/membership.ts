@@ -333,6 +333,12 @@ export class Membership {
       if (!this.isFromBeforeRing(join)) ring.failedList.add(join.from);
     } else if (ring.members.includes(join.from)) {
       for (const node of join.failedList) this.adoptFailure(join, node);
+    } else if (ring.hasFastFailover) {
+      // Another ring's failures are not adopted. But without those of exited nodes, a merge would wait for the consensus timeout.
+      const hasExited = (node: number): boolean =>
+        (this.ended.nodes.includes(node) && !ring.members.includes(node)) ||
+        (join.sender === 0 && node === join.from && ring.procList.has(node));
+      for (const node of join.failedList.filter(hasExited)) this.adoptFailure(join, node);
     }
     // If a JOIN without news were answered at once, two nodes would answer each other forever. The timer repeats ours anyway.
     if (ring.phase === 'gather' && ring.procList.size + ring.failedList.size === known) return;
