@@ -28,6 +28,8 @@ export interface Environment {
   readonly stateHome?: string;
   /** The process's environment variables. */
   readonly variables?: Readonly<Record<string, string | undefined>>;
+  /** Whether another node with a `nodeid` counts as down while this name of it does not resolve. Otherwise that is an error. */
+  mayBeUnresolved?(name: string): boolean;
   hasDirectory(path: string): boolean;
   localAddresses(): readonly LocalAddress[];
   /** Addresses of a name, in the resolver's order of preference; empty if it has none. */

@@ -42,7 +42,16 @@ function localAddresses(): readonly LocalAddress[] {
   );
 }
 
-async function resolveName(name: string): Promise<readonly NumericAddress[]> {
+/** A lookup cannot be cancelled, and occupies a thread until it ends. Callers that have given up on one must not pile up more. */
+const lookups = new Map<string, Promise<readonly NumericAddress[]>>();
+
+function resolveName(name: string): Promise<readonly NumericAddress[]> {
+  const lookup = lookups.get(name) ?? addressesOf(name).finally(() => lookups.delete(name));
+  lookups.set(name, lookup);
+  return lookup;
+}
+
+async function addressesOf(name: string): Promise<readonly NumericAddress[]> {
   try {
     const addresses = await dns.lookup(name, { all: true, verbatim: true });
     return addresses.map(({ address, family }) => ({ address, family: family === 6 ? 6 : 4 }));

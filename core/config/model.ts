@@ -96,7 +96,7 @@ export interface NodeConfig {
   readonly nodeId: number;
   /** As written for the first link: a name or an address. */
   readonly ring0Address: string;
-  /** Numeric IPv4 or IPv6 address on the first link. */
+  /** Numeric IPv4 or IPv6 address on the first link. Empty while the host name of another node does not resolve. */
   readonly address: string;
   /** Numeric addresses by link number; knet only. */
   readonly addresses?: readonly (string | undefined)[];

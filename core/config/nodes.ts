@@ -1,4 +1,5 @@
 import { familyOf, withoutZone } from './addresses.js';
+import { addressOn } from './host-names.js';
 import { checkAddresses, checkOwnLinks } from './node-addresses.js';
 import { deriveNodeId, findLocalNode } from './resolve.js';
 import type { Collected } from './collect.js';
@@ -52,7 +53,18 @@ export async function nodeListOf(
   const links = position === undefined ? [0] : LINKS.filter((link) => named[position]!.written[link] !== undefined);
   const nodes: NodeConfig[] = [];
   for (const node of named) {
-    const resolved = await resolveNode(node, links, transport, ipVersion, clearHighBit, store, resolver, report);
+    const isPeer = position !== undefined && node.position !== position;
+    const resolved = await resolveNode(
+      node,
+      isPeer,
+      links,
+      transport,
+      ipVersion,
+      clearHighBit,
+      store,
+      resolver,
+      report,
+    );
     if (resolved !== undefined) nodes.push(resolved);
   }
   // A node whose address cannot be read may be this one.
@@ -65,9 +77,10 @@ export async function nodeListOf(
   const before = report.problems.length;
   checkIdentities(nodes, collected.nodes, report);
   for (const link of links) {
-    const placed = nodes.map((node) => ({
+    const resolved = nodes.filter((node) => addressOn(node, link) !== undefined);
+    const placed = resolved.map((node) => ({
       nodeId: node.nodeId,
-      address: node.addresses?.[link] ?? node.address,
+      address: addressOn(node, link)!,
       written: named[node.position]!.written[link]!,
       key: `nodelist.node.ring${link}_addr`,
       origin: store.find(`nodelist.node.${node.position}.ring${link}_addr`)!.origin,
@@ -150,6 +163,7 @@ function refuseFurtherLinks(
 
 async function resolveNode(
   node: NamedNode,
+  isPeer: boolean,
   links: readonly number[],
   transport: TransportName,
   ipVersion: IpVersion,
@@ -160,6 +174,7 @@ async function resolveNode(
 ): Promise<NodeConfig | undefined> {
   const { position, ring0Address, written, name } = node;
   const path = `nodelist.node.${position}`;
+  const given = store.number(`${path}.nodeid`);
   const addresses: (string | undefined)[] = [];
   for (const link of links) {
     const key = `nodelist.node.ring${link}_addr`;
@@ -174,6 +189,7 @@ async function resolveNode(
       addresses[link] = value;
       continue;
     }
+    if (isPeer && given && (await resolver.isPending({ origin, key, value }, report))) continue;
     const address = await resolver.one(value, ipVersion);
     if (address === undefined) {
       const text = `has no address that totem.ip_version (${ipVersion}) allows; check the name in DNS or /etc/hosts, or write an address`;
@@ -187,7 +203,6 @@ async function resolveNode(
     }
     addresses[link] = address.address;
   }
-  const given = store.number(`${path}.nodeid`);
   if (given === 0) {
     const at = { origin: store.find(`${path}.nodeid`)!.origin, key: 'nodelist.node.nodeid', value: '0' };
     report.warn(at, 'is not a valid node id; the one derived from the address is used');
@@ -210,7 +225,7 @@ async function resolveNode(
     position,
     nodeId,
     ring0Address,
-    address: addresses[links[0]!]!,
+    address: addresses[links[0]!] ?? '',
     ...(transport === 'knet' && { addresses }),
     votes,
     ...(name === undefined ? {} : { name }),

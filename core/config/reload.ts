@@ -4,6 +4,7 @@ import { findDirective } from './directives/index.js';
 import { TOTEM_DIRECTIVES } from './directives/totem.js';
 import { ConfigError, formatProblem } from './errors.js';
 import type { ConfigProblem } from './errors.js';
+import { withAddressesInUse } from './host-names.js';
 import type { ClusterConfig, CmapEntry, LinkConfig, NodeConfig, RingsConfig } from './model.js';
 
 /** One cmap key that a reload changes. `entry` is the new value, and is missing for a removed key. */
@@ -47,7 +48,8 @@ function fixedKeysOf({ totem }: ClusterConfig): IsFixed {
  * @throws ConfigError if a running ring cannot apply it: a node's address or this node's id would change, or it is a cluster.conf
  * without a higher version
  */
-export function reloadConfig(current: ClusterConfig, next: ClusterConfig): ReloadResult {
+export function reloadConfig(current: ClusterConfig, loaded: ClusterConfig): ReloadResult {
+  const next = withAddressesInUse(loaded, current);
   refuseOldVersion(current, next);
   refuseMovedNodes(current, next);
   const before = new Map(current.entries.map((entry) => [entry.path, entry]));
@@ -153,7 +155,7 @@ function refuseMovedNodes(current: ClusterConfig, next: ClusterConfig): void {
     const addresses = addressesOf(node);
     for (const [link, before] of addressesOf(known).entries()) {
       const after = addresses[link];
-      if (before === undefined || after === undefined || before === after) continue;
+      if (!before || !after || before === after) continue;
       const what = link === 0 ? 'the node' : `ring${link}_addr of all nodes`;
       fail(
         `the address of node id ${node.nodeId} may not change from ${before} to ${after}; remove ${what}, reload, add it again, reload`,

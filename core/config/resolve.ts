@@ -48,6 +48,16 @@ export class NameResolver {
     return true;
   }
 
+  /** Warns and returns true if the name of another node does not resolve, and that node may count as down. */
+  async isPending(at: Place & { readonly value: string }, report: Report): Promise<boolean> {
+    if (this.environment.mayBeUnresolved?.(at.value) !== true || (await this.all(at.value)).length > 0) return false;
+    report.warn(
+      at,
+      'does not resolve, so that node counts as down until it does; if it runs, check the name in DNS or /etc/hosts',
+    );
+    return true;
+  }
+
   /** Resolves all names in parallel, so that an unresponsive DNS server costs one timeout instead of one for each node. */
   async prepare(names: readonly string[]): Promise<void> {
     const found = await Promise.all(names.map((name) => this.all(name)));

@@ -1,6 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { familyOf, withoutZone } from './addresses.js';
 import type { Environment, NumericAddress } from './environment.js';
+import { namedAddresses } from './host-names.js';
 import type { ClusterConfig } from './model.js';
 
 /** Bounds the delay that an unresponsive DNS server adds to a reload. */
@@ -12,13 +13,16 @@ const RESOLVE_TIMEOUT_MS = 1000;
  */
 export function runningHost(host: Environment, current: ClusterConfig): Environment {
   const numeric = (address: string): NumericAddress => ({ address, family: familyOf(withoutZone(address))! });
+  const named = namedAddresses(current);
   return {
     ...host,
     localAddresses: () => [...host.localAddresses(), numeric(current.localNode.address)],
+    // A new name that does not resolve is more likely a mistake, and the reload can be repeated.
+    mayBeUnresolved: (name) => named.some((one) => one.name === name),
     resolve: async (name) => {
-      const node = current.nodes.find(({ ring0Address }) => ring0Address === name);
+      const node = named.find((one) => one.name === name);
       if (node === undefined) return host.resolve(name);
-      const inUse = [numeric(node.address)];
+      const inUse = node.address === undefined ? [] : [numeric(node.address)];
       const found = await Promise.race([host.resolve(name), setTimeout(RESOLVE_TIMEOUT_MS, inUse, { ref: false })]);
       return found.length > 0 ? found : inUse;
     },

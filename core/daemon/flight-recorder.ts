@@ -1,6 +1,7 @@
 import type { Logger } from '../base/logger.js';
 import { CLUSTER_DOCUMENT_KEY } from '../base/cluster-document.js';
 import { isDocumentKey, withoutPasswords } from '../base/passwords.js';
+import type { LinkAddress } from '../config/host-names.js';
 import type { ClusterConfig, ServiceConfig } from '../config/model.js';
 import { nodeClock } from '../platform/node-clock.js';
 import { messageOf } from '../base/errors.js';
@@ -50,6 +51,8 @@ export interface DaemonCommands {
   };
   reloadConfig: { readonly config: ClusterConfig };
   reloadFinished: { readonly error: number; readonly problem?: string };
+  /** Host names have resolved to other addresses. */
+  addresses: readonly LinkAddress[];
   /** Packets have arrived with keys that this node does not send with. */
   keysSeen: { readonly wanted: KeyId; readonly seen: readonly KeyId[] };
   /** The operator lets a durable service go on. */

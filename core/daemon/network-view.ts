@@ -79,6 +79,6 @@ export class NetworkView implements CfgNetwork {
     const node = this.daemon.config.nodes.find((one) => one.nodeId === nodeId);
     if (node === undefined) return undefined;
     const { address, addresses = [address] } = node;
-    return addresses.flatMap((one, link): [number, string][] => (one === undefined ? [] : [[link, one]]));
+    return addresses.flatMap((one, link): [number, string][] => (one ? [[link, one]] : []));
   }
 }

@@ -75,7 +75,7 @@ export function failureDetectorOptionsOf(
       .filter(({ nodeId }) => nodeId !== localNode.nodeId)
       .map(({ nodeId, address, addresses = [address] }: Peer & Pick<NodeConfig, 'addresses'>) => ({
         nodeId,
-        addresses: links.map(({ link }) => addresses[link]),
+        addresses: links.map(({ link }) => addresses[link] || undefined),
       })),
   };
 }

@@ -87,7 +87,9 @@ export class DatagramTransport implements Transport {
 
   setPeers(peers: readonly Peer[]): void {
     this.sendQueued();
-    this.destinationOf = this.carrier.setPeers(peers.filter((peer) => peer.nodeId !== this.options.nodeId));
+    this.destinationOf = this.carrier.setPeers(
+      peers.filter((peer) => peer.nodeId !== this.options.nodeId && peer.address !== ''),
+    );
   }
 
   multicast(frame: number, length: number, toSelf: boolean): void {

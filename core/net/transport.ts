@@ -23,7 +23,7 @@ export interface FrameReceiver {
 /** A node and its address. */
 export interface Peer {
   readonly nodeId: number;
-  /** Numeric IPv4 or IPv6 address. */
+  /** Numeric IPv4 or IPv6 address. Empty if it is not known yet: nothing is sent to that node. */
   readonly address: string;
 }
 

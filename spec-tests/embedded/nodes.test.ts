@@ -104,6 +104,25 @@ describe('embedded nodes', () => {
     });
   }
 
+  it('found no second cluster beside a lone node that does not list them yet', async () => {
+    const options = { port: freshPort(), totem: { host_timeout: 0 } };
+    const member = (name: string, list: Record<string, string> = nodes) =>
+      start({ ...options, name, nodes: list, stateDir: join(directory, name) });
+    const alone = await member('a', { a: nodes.a });
+    await alone.map.set('color', 'red');
+    const [b] = await Promise.all([member('b'), member('c')]);
+    const cause = `waiting for node ${alone.node.id}, which ran outside this ring`;
+    await eventually('the cause in the error', () =>
+      b.map.get('color', { timeoutMs: 200 }).then(
+        () => false,
+        ({ message }: Error) => message.includes(cause),
+      ),
+    );
+    await alone.close();
+    await member('a');
+    expect((await b.map.get('color')).value).to.equal('red');
+  });
+
   it('deliver a flood of CPG messages whole and in order', async () => {
     const cpg = await openCpg((await start({})).node);
     const events = cpg.events();

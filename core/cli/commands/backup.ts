@@ -127,7 +127,7 @@ async function configured(file: string, { instance }: DaemonChoice): Promise<Tar
     import('../../config/host.js'),
     import('./config/usable.js'),
   ]);
-  const { config } = await usable(loadConfig(file, thisHost(instance)));
+  const { config } = await usable(loadConfig(file, { ...thisHost(instance), mayBeUnresolved: () => true }));
   return { ...config.system, nodeId: config.localNode.nodeId };
 }
 

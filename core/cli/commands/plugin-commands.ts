@@ -57,7 +57,7 @@ async function fromConfiguration(name: string, file: string, instance?: string):
   const { loadConfig } = await import('../../config/load.js');
   const { thisHost } = await import('../../config/host.js');
   const { importPlugin } = await import('../../host/import-plugin.js');
-  const { config } = await loadConfig(file, thisHost(instance));
+  const { config } = await loadConfig(file, { ...thisHost(instance), mayBeUnresolved: () => true });
   for (const { specifier } of config.services) {
     const plugin = await importPlugin(specifier, { directory: dirname(file) }).catch(() => undefined);
     if (Object.hasOwn(plugin?.commands ?? {}, name)) return plugin!.commands![name]!.href;

@@ -1,9 +1,9 @@
 import { assignment, section } from '../../config/directive-tree.js';
 import type { Section } from '../../config/directive-tree.js';
-import { thisHost } from '../../config/host.js';
 import { loadConfig } from '../../config/load.js';
 import type { LoadedConfig } from '../../config/load.js';
 import type { EmbeddedSettings } from '../../protocol/embedded.js';
+import { embeddedHost } from './host.js';
 
 /** Stands for the file in messages. Its directory is the working directory, where plugins are looked up. */
 export const SOURCE_NAME = 'startNode()';
@@ -11,9 +11,9 @@ const ORIGIN = { file: SOURCE_NAME, line: 0 };
 
 /** The configuration of an embedded node, checked like a corosync.conf. Throws a ConfigError. */
 export async function embeddedConfig(settings: EmbeddedSettings): Promise<LoadedConfig> {
-  const { key, self } = settings;
+  const { key } = settings;
   const source = { name: SOURCE_NAME, read: async () => ({ root: sectionsOf(settings) }) };
-  const { config, warnings } = await loadConfig(source, { ...thisHost(), nodeName: self.name, variables: {} });
+  const { config, warnings } = await loadConfig(source, await embeddedHost(settings));
   const isEncrypted = key !== undefined && config.totem.keySource !== undefined;
   return {
     config: isEncrypted ? { ...config, totem: { ...config.totem, keySource: { bytes: key } } } : config,

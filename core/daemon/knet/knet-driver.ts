@@ -78,9 +78,12 @@ export class KnetDriver {
     return new KnetDriver(config, arena, keys, extras, log, sockets);
   }
 
-  /** Opens sockets for the links that `next` adds. Rejects like `open`, with nothing changed. */
+  /** Opens sockets for the links that `next` adds or gives another address. Rejects like `open`, with nothing changed. */
   prepare(next: ClusterConfig): Promise<NewSockets> {
-    const known = new Set(this.config.totem.links!.map(({ link }) => link));
+    const kept = this.config.totem.links!.filter(({ link, bindAddress }) =>
+      next.totem.links!.some((one) => one.link === link && one.bindAddress === bindAddress),
+    );
+    const known = new Set(kept.map(({ link }) => link));
     return openSockets(next, known, this.arena, this.keys.cryptor, this.extras);
   }
 

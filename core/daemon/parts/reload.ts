@@ -32,6 +32,8 @@ export const reloadPart = definePart('reload', (daemon) => new Reloader(daemon, 
 class Reloader implements Part {
   /** The result of the last reload, for the operator. */
   private outcome = '';
+  /** A reload has begun, and may still replace the configuration. */
+  isRunning = false;
   private reading: Promise<void> = Promise.resolve();
 
   constructor(
@@ -66,10 +68,13 @@ class Reloader implements Part {
   /** @param read the result of `readNext`; if missing, the configuration is read now */
   async run(progress: ReloadProgress, read?: ClusterConfig): Promise<void> {
     const { daemon, access } = this;
-    const finish = (error: number, problem?: string): void =>
+    const finish = (error: number, problem?: string): void => {
+      this.isRunning = false;
       access.command('reloadFinished', { error, ...(problem !== undefined && { problem }) }, () =>
         progress.finished(error, problem),
       );
+    };
+    this.isRunning = true;
     try {
       // Before anything slow: the other nodes change their keys now.
       const { keys, readEncryption } = daemon.get(networkPart);

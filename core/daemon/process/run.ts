@@ -79,7 +79,7 @@ class DaemonProcess {
   /** Rejects with a StartError or a ConfigError. */
   async start(): Promise<DaemonLifecycle> {
     // Captured now, so that a reload resolves relative paths the same way after the daemon has changed to its state directory.
-    const environment = thisHost(this.options.instance);
+    const environment = { ...thisHost(this.options.instance), mayBeUnresolved: () => true };
     const { config, warnings } = await loadConfig(this.options.config, environment);
     const identity = { program: 'choraled', hostname: hostname(), pid: process.pid };
     const logging = createLogging(config.logging, identity, undefined, this.recent);

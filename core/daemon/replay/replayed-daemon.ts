@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import { CsErrorCode, messageOf } from '../../base/errors.js';
 import type { LoggerOf } from '../../base/logger.js';
+import { withAddress } from '../../config/host-names.js';
 import type { ClusterConfig, ServiceConfig } from '../../config/model.js';
 import { importPlugin } from '../../host/import-plugin.js';
 import type { Plugin } from '../../host/plugin.js';
@@ -128,6 +129,7 @@ export class ReplayedDaemon {
     },
     reloadConfig: ({ config }) => this.daemon.useConfig(config),
     reloadFinished: ({ error, problem }) => this.progress?.finished(error, problem),
+    addresses: (changes) => void (this.daemon.config = changes.reduce(withAddress, this.daemon.config)),
     acceptLoss: ({ service, keep }) => void acceptLoss(this.replay.node.host, service, keep).catch(() => undefined),
     prepareStop: () => void this.replay.node.host.prepareStop(),
     backup: () => void currentIndices(this.replay.node.host).catch(() => undefined),

@@ -159,7 +159,7 @@ class Rings {
       keys: this.keys.map(({ announcements }) => announcements),
       seeds: this.seeds?.addresses ?? [],
       members: reachesMembers
-        ? nodes.filter((node) => node.nodeId !== localNode.nodeId).map((node) => node.address)
+        ? nodes.filter((node) => node.nodeId !== localNode.nodeId).flatMap((node) => node.address || [])
         : [],
       minTokenMs: tokenMs,
     };

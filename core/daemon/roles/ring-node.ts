@@ -17,6 +17,7 @@ import { wdPlugin } from '../../services/wd/index.js';
 import { ZeroCopyFiles } from '../machine/zero-copy-files.js';
 import { openNodeTransport } from '../node-transport.js';
 import { controlPart, httpPart, ipcPart } from '../parts/clients.js';
+import { hostNamesPart } from '../parts/host-names.js';
 import { capabilitiesPart, loggingPart, machinePart, portsPart } from '../parts/machine.js';
 import { managementPart } from '../parts/management.js';
 import { failureDetectorPart, networkPart, peersPart } from '../parts/network.js';
@@ -68,7 +69,7 @@ export const ringNode: Role = {
       capabilitiesPart,
       peerStatesPart,
     ],
-    ...[controlPart, ipcPart, nodePart, encryptionNoticePart, httpPart],
+    ...[controlPart, ipcPart, nodePart, hostNamesPart, encryptionNoticePart, httpPart],
   ],
   openTransport: openNodeTransport,
   isLatencyCritical: true,

@@ -148,7 +148,7 @@ export class NodeOverview {
     const known = config.nodes.map(({ nodeId, name, address, addresses = [address] }) => ({
       nodeId,
       ...(name === undefined ? {} : { name }),
-      addresses: addresses.filter((one) => one !== undefined),
+      addresses: addresses.flatMap((one) => one || []),
     }));
     const others = node.members.filter((nodeId) => !known.some((one) => one.nodeId === nodeId));
     const addressesOf = (nodeId: number): string[] =>

@@ -111,7 +111,8 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
     for (const nodeId of joined) {
       const key = `runtime.members.${nodeId}`;
       const count = this.map.u32(`${key}.join_count`) ?? 0;
-      if (count === 0) this.map.setString(`${key}.ip`, this.dependencies.addressOf(nodeId));
+      const address = this.dependencies.addressOf(nodeId);
+      if (address !== this.map.string(`${key}.ip`)) this.map.setString(`${key}.ip`, address);
       this.map.setNumber(`${key}.join_count`, ValueType.U32, count + 1);
       this.map.setString(`${key}.status`, 'joined');
     }

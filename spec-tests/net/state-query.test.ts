@@ -1,0 +1,47 @@
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { expect } from 'chai';
+import { BANNER, LivenessConnections, OLD_BANNER } from '../../core/net/failure-detector/liveness-connections.js';
+import { queryState } from '../../core/net/failure-detector/state-query.js';
+import { eventually } from '../support/wait.js';
+import { freshPort } from './probe.js';
+
+const [OWN, OTHER] = ['127.0.0.1', '127.0.0.2'];
+
+const ask = (port: number, service = 'used') =>
+  queryState({ links: [{ localAddress: OWN, port }], peers: [{ nodeId: 2, addresses: [OTHER] }] }, 2, service);
+
+describe("net: the query for another node's state", () => {
+  it('is answered only by a running node that lists the sender', async () => {
+    const port = freshPort();
+    expect(await ask(port)).to.equal('down');
+    const other = new LivenessConnections({ localAddress: OTHER, port }, () => undefined, expect.fail, {
+      state: async (service) => (service === 'used' ? 'state' : 'empty'),
+    });
+    try {
+      await eventually('the listener', async () => (await ask(port)) === 'unknown');
+      other.setPeers(new Map([[1, OWN]]));
+      expect([await ask(port), await ask(port, 'new')]).to.deep.equal(['state', 'empty']);
+    } finally {
+      other.close();
+    }
+  });
+
+  for (const [banner, expected] of [
+    [OLD_BANNER, 'empty'],
+    [BANNER, 'unknown'],
+    ['x'.repeat(1000), 'unknown'],
+  ] as const) {
+    it(`takes ${JSON.stringify(banner.slice(0, 10))} without an answer as ${expected}`, async () => {
+      const port = freshPort();
+      const server = createServer((socket) =>
+        socket
+          .on('error', () => undefined)
+          .resume()
+          .end(banner),
+      );
+      await once(server.listen(port, OTHER), 'listening');
+      expect(await ask(port).finally(() => server.close())).to.equal(expected);
+    });
+  }
+});
