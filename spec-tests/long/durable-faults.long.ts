@@ -7,7 +7,8 @@ import { needsLab } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
 import { PROPERTIES, missingJobs } from './durable/checks.js';
 import type { DurableHistory } from './durable/checks.js';
-import type { Event, EventLog } from './durable/events.js';
+import { logsOf } from './durable/events.js';
+import type { Event } from './durable/events.js';
 import { FaultyCluster } from './faults/cluster.js';
 import { modesFor } from './faults/modes.js';
 import type { Mode } from './faults/modes.js';
@@ -22,15 +23,6 @@ const NODES = Number(process.env['FAULTS_NODES'] ?? 3);
 const MODES = (process.env['FAULTS_MODES'] ?? 'timeouts,leases').split(',');
 const COMMAND = `FAULTS_SEED=${SEED} FAULTS_ROUNDS=${ROUNDS} FAULTS_NODES=${NODES} FAULTS_MODES=${MODES.join()} npx mocha spec-tests/long/durable-faults.long.ts`;
 const RECOVERY_MS = 180_000;
-
-function logsOf({ clients }: FaultyCluster): EventLog[] {
-  return clients.map(({ log: { node, program, entries, killed } }) => ({
-    node,
-    program,
-    killed,
-    events: entries as unknown as Event[],
-  }));
-}
 
 /** The rounds take turns: any faults; all nodes killed at once; a lost state directory; a kill on the majority's side of a partition. */
 function episodesOf(round: number, random: Random, { hosts }: FaultyCluster, { roundMs, bounds }: Mode): Episode[] {
@@ -62,7 +54,7 @@ function episodesOf(round: number, random: Random, { hosts }: FaultyCluster, { r
 async function play(cluster: FaultyCluster, run: Run, random: Random, mode: Mode): Promise<DurableHistory> {
   const failures: string[] = [];
   const history = (): DurableHistory => ({
-    logs: logsOf(cluster),
+    logs: logsOf(cluster.clients),
     failures,
     pauses: cluster.pauses,
     waits: cluster.cpu.waits,
@@ -70,7 +62,9 @@ async function play(cluster: FaultyCluster, run: Run, random: Random, mode: Mode
   const reached = (what: string, holds: () => boolean): Promise<unknown> =>
     eventually(what, holds, RECOVERY_MS).catch(() => failures.push(`not within ${RECOVERY_MS} ms: ${what}`));
   const eachClient = (what: string, shows: (event: Event) => boolean): Promise<unknown> =>
-    reached(what, () => logsOf(cluster).every(({ events, killed }) => killed !== undefined || events.findLast(shows)));
+    reached(what, () =>
+      logsOf(cluster.clients).every(({ events, killed }) => killed !== undefined || events.findLast(shows)),
+    );
 
   for (let round = 1; failures.length === 0; round++) {
     const from = now();
@@ -79,7 +73,7 @@ async function play(cluster: FaultyCluster, run: Run, random: Random, mode: Mode
       (event) => event.is === 'added' && event.at > from,
     );
     await reached(`the lock before round ${round}`, () =>
-      logsOf(cluster).some(({ events }) => events.findLast((event) => event.is === 'held' && event.at > from)),
+      logsOf(cluster.clients).some(({ events }) => events.findLast((event) => event.is === 'held' && event.at > from)),
     );
     for (const daemon of cluster.daemons) {
       if (!daemon.running) failures.push(`node ${daemon.host} has ended:\n${daemon.output.text.slice(-1000)}`);

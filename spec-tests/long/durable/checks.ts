@@ -56,7 +56,7 @@ export function missingJobs(history: DurableHistory): string[] {
 }
 
 /** Each check returns one line for each violation. */
-export const PROPERTIES: Record<string, (history: DurableHistory) => readonly string[]> = {
+export const GUARANTEES: Record<string, (history: DurableHistory) => readonly string[]> = {
   'the cluster serves every client again after each round, and no daemon ends by itself': ({ failures }) => failures,
   'calls fail only with the errors of an outage': (history) => all(history, 'odd').map(({ what }) => what),
   'the history of the map is linearizable, and no acknowledged write is lost': (history) => {
@@ -107,6 +107,11 @@ export const PROPERTIES: Record<string, (history: DurableHistory) => readonly st
     });
   },
   'every job is done at least once': missingJobs,
+};
+
+/** For runs with random faults. */
+export const PROPERTIES: typeof GUARANTEES = {
+  ...GUARANTEES,
   'the clients have done enough for these checks to mean something': (history) =>
     (['written', 'watched', 'held', 'added'] as const).flatMap((is) =>
       all(history, is).length < 10 ? [`too few events "${is}"`] : [],

@@ -1,7 +1,15 @@
 import type { MapRead, MapWrite } from '../../coordination/map-history.js';
+import type { ClientProcess } from '../faults/client-process.js';
 
 export const KEYS = ['a', 'b', 'c', 'd'].map((name) => `register/${name}`);
 export const QUEUE = 'jobs';
+
+export interface WorkloadOptions {
+  /** The file of another release's client library. */
+  readonly library?: string;
+  /** The program holds the lock until it loses it. */
+  readonly keepsLock?: boolean;
+}
 
 /** A line of a program's output. `at` is the machine's monotonic clock. */
 export type Event = { readonly at: number } & (
@@ -23,4 +31,13 @@ export interface EventLog {
   readonly program: string;
   readonly events: readonly Event[];
   readonly killed: number | undefined;
+}
+
+export function logsOf(clients: readonly ClientProcess[]): EventLog[] {
+  return clients.map(({ log: { node, program, entries, killed } }) => ({
+    node,
+    program,
+    killed,
+    events: entries as unknown as Event[],
+  }));
 }

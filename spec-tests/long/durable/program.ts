@@ -2,9 +2,10 @@
  * A client program of the durable fault runs: `program ARGUMENTS` (JSON) uses the map, a lock and a queue through one connection, and
  * prints what it did and saw (events.ts). After `quiet` on its standard input it only reads and works off jobs.
  */
+import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect } from 'chorale';
+import type * as Chorale from 'chorale';
 import type { Cluster } from 'chorale';
 import { flushAndExit } from '../../../core/platform/process-end.js';
 import { Random } from '../../../core/sim/random.js';
@@ -12,7 +13,7 @@ import type { MapWrite, Observed } from '../../coordination/map-history.js';
 import { now } from '../faults/writing.js';
 import type { ProgramArguments } from '../faults/writing.js';
 import { KEYS, QUEUE } from './events.js';
-import type { Event } from './events.js';
+import type { Event, WorkloadOptions } from './events.js';
 
 const OUTAGE = ['UNAVAILABLE', 'OUTCOME_UNKNOWN', 'TIMEOUT', 'DETACHED', 'LOCK_LOST', 'JOB_LOST', 'COMPACTED'];
 /** Shorter than many faults, so that outcomes remain unknown. */
@@ -20,7 +21,13 @@ const WAIT = { timeoutMs: 3000 };
 /** With it the logs are compacted during a run, and nodes that lose their disks need snapshots. */
 const BALLAST = new Uint8Array(50_000).fill(1);
 
-const { path, number } = JSON.parse(process.argv[2]!) as ProgramArguments;
+const {
+  path,
+  number,
+  library = 'chorale',
+  keepsLock,
+} = JSON.parse(process.argv[2]!) as ProgramArguments & WorkloadOptions;
+const { connect } = (await import(library)) as typeof Chorale;
 const random = new Random(number);
 let isQuiet = false;
 let count = 0;
@@ -77,7 +84,8 @@ async function useLock(cluster: Cluster): Promise<void> {
     print({ is: 'held', at: now(), token, asked });
     signal.addEventListener('abort', free);
     // A holder often keeps the lock through the detection of a fault.
-    await sleep(random.logUniform(5, 4000), undefined, { signal }).catch(() => undefined);
+    if (keepsLock) await once(signal, 'abort');
+    else await sleep(random.logUniform(5, 4000), undefined, { signal }).catch(() => undefined);
     signal.removeEventListener('abort', free);
     if (!signal.aborted) free();
   });

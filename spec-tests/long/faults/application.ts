@@ -12,12 +12,15 @@ export class Application {
   /** Of the file, whole lines only. */
   private bytesRead = 0;
 
-  constructor(lab: Lab) {
+  constructor(lab: Lab, settings: { takeoverDelay?: number } = {}) {
     this.file = lab.file('heartbeats');
     writeFileSync(this.file, '');
     const nodes = Array.from({ length: lab.settings.nodes }, (_, i) => `n${i + 1}`);
     const components = { worker: { command: [process.execPath, COMPONENT, this.file] } };
-    writeFileSync(lab.file('amf.json'), JSON.stringify({ applications: { single: { nodes, components } } }));
+    writeFileSync(
+      lab.file('amf.json'),
+      JSON.stringify({ ...settings, applications: { single: { nodes, components } } }),
+    );
   }
 
   /** Every process that has run, in the order of their last heartbeats. */

@@ -16,11 +16,11 @@ export class ClientProcess {
   private readonly child: ChildProcess;
   private rest = '';
 
-  constructor(options: ProgramArguments, program = 'faults/program.js') {
+  /** @param prefix a command that executes the program, such as one that enters a host */
+  constructor(options: ProgramArguments, program = 'faults/program.js', prefix: readonly string[] = []) {
     this.log = { node: options.node, program: `client ${options.number}`, entries: [] };
-    this.child = spawn(process.execPath, [PROGRAMS + program, JSON.stringify(options)], {
-      stdio: ['pipe', 'pipe', 'inherit'],
-    });
+    const [command, ...words] = [...prefix, process.execPath, PROGRAMS + program, JSON.stringify(options)];
+    this.child = spawn(command!, words, { stdio: ['pipe', 'pipe', 'inherit'] });
     this.child.stdout!.on('data', (chunk: Buffer) => {
       const lines = (this.rest + chunk.toString()).split('\n');
       this.rest = lines.pop()!;
