@@ -68,6 +68,7 @@ export class Router {
   servicesOf: NonNullable<ServiceRing['servicesOf']> = () => undefined;
   private readonly limit = new RateLimit(1);
   private readonly group: RingGroup;
+  private keepsListening = false;
   private waiting: (() => void)[] = [];
 
   constructor(
@@ -100,12 +101,15 @@ export class Router {
 
   /** Calls `listener` once, after the next token has passed. */
   whenRoom(listener: () => void): void {
-    if (this.waiting.push(listener) > 1) return;
+    if (this.waiting.push(listener) > 1 || this.keepsListening) return;
     this.ring.afterToken(() => {
       const waiting = this.waiting;
       this.waiting = [];
+      // Registering again would call the token, which would then spin for as long as synchronization waits for a quorum device.
+      const keeps = (this.keepsListening = this.synchronizing);
       for (const waiter of waiting) waiter();
-      return false;
+      this.keepsListening = false;
+      return keeps && this.waiting.length > 0;
     });
   }
 
