@@ -67,6 +67,7 @@ export class SimNode {
   node: ChoraleNode | undefined;
   life: ProcessInfo | undefined;
   private clock: VirtualClock | undefined;
+  private pauses = 0;
   private threadClock: VirtualClock | undefined;
   private transport: SimTransport | undefined;
   private frames: SimFrameMemory | undefined;
@@ -185,6 +186,7 @@ export class SimNode {
   pause(host = false): void {
     if (this.node === undefined) return;
     if (host) this.threadClock!.pause();
+    this.pauses++;
     this.clock!.pause();
     this.transport!.pause();
   }
@@ -195,9 +197,9 @@ export class SimNode {
     this.threadClock!.resume();
     if (framesFirst) {
       this.transport!.resume();
-      const { clock } = this;
+      const { clock, pauses } = this;
       const { scheduler } = this.dependencies.network;
-      scheduler.call(scheduler.now, () => clock!.resume());
+      scheduler.call(scheduler.now, () => pauses === this.pauses && clock!.resume());
     } else {
       this.clock!.resume();
       this.transport?.resume();
