@@ -17,7 +17,7 @@ const SLOW = [
   'spec-tests/coordination/{daemons,node-kinds}.test.ts',
   'spec-tests/cli/map.test.ts',
   'spec-tests/coordination/map-heavy.test.ts',
-  'spec-tests/durable/seeds.test.ts',
+  'spec-tests/{authority,durable}/seeds.test.ts',
   'spec-tests/wide/faults.test.ts',
   'spec-tests/fence/daemons.test.ts',
   'spec-tests/rgmanager/tree/debian-agents.test.ts',

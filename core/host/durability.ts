@@ -10,6 +10,38 @@ export interface QuorumRules {
   readonly expectedVotes: number;
   /** Two quorate rings need not share a node, as with `two_node`, a quorum device or a tie breaker. */
   readonly disjoint: boolean;
+  /** With `disjoint`: what decides between two halves of the voters. Default: the node with the lowest id. */
+  readonly tieBreaker?: TieBreaker;
+}
+
+export interface TieBreaker {
+  /** With `fencing` both halves go on, as with `two_node`. */
+  readonly by: 'node' | 'device' | 'fencing';
+  /** The voter with the lowest rank, a u32, breaks ties; among equal ranks, the one with the lowest id. */
+  readonly rankOf?: (nodeId: number) => number;
+  readonly device?: DeviceVote;
+}
+
+/** The vote of a quorum device that withdraws it from one side before the other side can use it. */
+export interface DeviceVote {
+  /** The time since which the device has voted for this node without a break; Infinity if it does not. */
+  readonly votesSince: number;
+  /** The vote was given for the current ring, and is not left over from an earlier one. */
+  readonly isForThisRing: boolean;
+  /** The longest time from a node's failure to that vote, if the new ring takes `ringMs` to form. */
+  maxDelayMs(ringMs: number): number;
+}
+
+/** The time for which no other ring takes over this node's work. All times are on this node's clock. */
+export interface AuthorityLease {
+  /** The latest time at which no ring without this node had committed an epoch; -Infinity before this node's first one. */
+  readonly confirmedAt: number;
+  readonly lengthMs: number;
+  readonly isHeld: boolean;
+  /** The time at which the leases of all absent nodes have ended; Infinity until this ring has committed their absence. */
+  readonly exclusiveAt: number;
+  /** False if the cluster has never had an epoch, because too few of its nodes run the service. */
+  readonly isSupported: boolean;
 }
 
 /** The cluster as a durable engine sees it. */
@@ -60,6 +92,9 @@ export interface Durability {
    * @param keep among states of different clusters, none of which can serve, chooses that of this node
    */
   acceptLoss(done: (error?: string) => void, keep?: boolean): void;
+  /** These two are missing in a plugin that brings the SDK of release 9951e65b. */
+  readonly lease?: AuthorityLease;
+  prepareStop?(done: () => void): void;
   start(): void;
   configurationChanged(configuration: Configuration): void;
   ringLeft(survivors: readonly number[]): void;

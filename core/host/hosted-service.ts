@@ -141,9 +141,11 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   prepareStop(done: () => void): void {
-    const { engine } = this;
-    if (engine.prepareStop) this.guarded('prepareStop', () => engine.prepareStop?.(done));
-    if (!engine.prepareStop || this.state !== 'running') done();
+    const prepare = (part: Pick<ServiceEngine, 'prepareStop'> | undefined, next: () => void): void => {
+      if (part?.prepareStop) this.guarded('prepareStop', () => part.prepareStop?.(next));
+      if (!part?.prepareStop || this.state !== 'running') next();
+    };
+    prepare(this.engine, () => prepare(this.durability, done));
   }
 
   /** Releases the engine's resources without calling the engine. */

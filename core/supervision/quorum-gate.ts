@@ -11,6 +11,8 @@ export interface QuorumGateOptions {
   followQuorum?(listener: () => void): void;
   /** The fence service, if it is loaded. The gate opens only when that allows work, and closes when this node is fenced. */
   fencing?(): Fencing | undefined;
+  /** Whether no absent node can still run programs, as `LeasedQuorum.isExclusive` tells. The gate opens only then. */
+  isExclusive?(): boolean;
   /** Whether the other nodes wait before they take over from a node that has left without an announcement. */
   delaysTakeover?(): boolean;
   /** Whether the replicated state lists this node as one that may run programs. */
@@ -100,7 +102,8 @@ export class QuorumGate {
 
   private announce(): void {
     const { options } = this;
-    const serving = options.quorum.quorate && !this.isRetired && options.fencing?.()?.mayStartWork !== false;
+    const mayStart = options.fencing?.()?.mayStartWork !== false && options.isExclusive?.() !== false;
+    const serving = options.quorum.quorate && !this.isRetired && mayStart;
     if (this.isAnnouncing || !options.isMember() || (!serving && !options.isServing())) return;
     this.isAnnouncing = true;
     options.announce(serving, this.generation);

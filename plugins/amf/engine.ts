@@ -1,5 +1,6 @@
 import {
   LATER,
+  LeasedQuorum,
   ReplicatedEngine,
   formatRingId,
   nodeOfOwner,
@@ -74,9 +75,12 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private hasRead = false;
   /** This node's own configuration, once it is known to be valid, until the cluster has one. */
   private initial: ConfigurationText | undefined;
+  readonly quorum: LeasedQuorum;
 
   constructor(private readonly context: PluginContext) {
-    super(context, { ...SERVICE, priority: 10, generation: GENERATION }, new AmfState());
+    const quorum = new LeasedQuorum(context, () => context.service?.('fence') !== undefined);
+    super(quorum.inContext(), { ...SERVICE, priority: 10, generation: GENERATION }, new AmfState());
+    this.quorum = quorum;
     this.files = context.capability<Files>('files');
     this.machineView = context.capability<Machine>('machine');
     this.groups = new ProtectionGroups((owner, group) => this.notify(owner, protectionGroup, group));
@@ -508,7 +512,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       nodeId,
       clock,
       log,
-      quorum: context.quorum,
+      quorum: this.quorum,
       followQuorum: (listener) => context.cluster?.followQuorum(listener),
       fencing: () => this.fencing,
       crashLoops: this.crashLoops,

@@ -1,5 +1,6 @@
 import {
   LATER,
+  LeasedQuorum,
   ReplicatedEngine,
   assertFromNode,
   assertPrivileged,
@@ -76,12 +77,15 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   /** Reports wait here while earlier ones are on their way, so that a burst takes few messages. */
   private readonly reports: Report[] = [];
   private isReporting = false;
+  readonly quorum: LeasedQuorum;
 
   constructor(
     private readonly context: PluginContext,
     environment: Environment,
   ) {
-    super(context, { ...SERVICE, catchUp: false }, new ManagerState());
+    const quorum = new LeasedQuorum(context, () => context.service?.('fence') !== undefined);
+    super(quorum.inContext(), { ...SERVICE, catchUp: false }, new ManagerState());
+    this.quorum = quorum;
     const { configurations, nodeId } = this;
     this.flags = new FlagStore(context.store, this.clock, (version, hasFailed) =>
       this.command(NodeOperations.saved, { version, hasFailed }),
@@ -95,7 +99,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     });
     this.tools = new OriginalTools(context, this, () => this.executor.services.length > 0);
     this.member = new Member({
-      ...{ context, configurations, executor: this.executor, flags: this.flags },
+      ...{ context, quorum, configurations, executor: this.executor, flags: this.flags },
       cluster: () => this.cluster,
       originalNodes: () => this.tools.originalNodes((other) => this.ring.servicesOf?.(other)?.has(this.id) ?? true),
       introduce: (one) => this.command(NodeOperations.introduce, { ring: this.ringId, json: JSON.stringify(one) }),
@@ -125,7 +129,8 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   request(request: ManagerRequest, done: (result: RequestResult) => void): void {
     const { action, service = '', nodeId, by = 'a program' } = request;
     if (!ACTIONS.includes(action)) return done({ code: 'invalid', text: `give one of ${ACTIONS.join(', ')}` });
-    if (!this.context.quorum.quorate) return done({ code: 'noQuorum', text: 'this node is not quorate' });
+    if (!this.quorum.quorate)
+      return done({ code: 'noQuorum', text: this.quorum.obstacle ?? 'this node is not quorate' });
     if (this.state.policyKey === '' || this.state.nodes[this.nodeId]?.presence === undefined)
       return done({ code: 'tryAgain', text: 'the resource manager is starting: try again' });
     const id = ++this.lastCall;
@@ -353,7 +358,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   private get view(): LocalView {
     const { nodeId, members } = this;
     const { obstacle, doesWithoutFencing, fencing } = this.member;
-    const { quorate } = this.context.quorum;
-    return { nodeId, members, quorate, obstacle, doesWithoutFencing, hasFencing: fencing !== undefined };
+    const { quorate, warning: quorumWarning } = this.quorum;
+    return { nodeId, members, quorate, quorumWarning, obstacle, doesWithoutFencing, hasFencing: fencing !== undefined };
   }
 }

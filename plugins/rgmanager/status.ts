@@ -21,6 +21,7 @@ import { warningsOf } from './warnings.js';
 export interface LocalView {
   readonly nodeId: number;
   readonly quorate: boolean;
+  readonly quorumWarning?: string | undefined;
   readonly members: readonly number[];
   readonly hasFencing: boolean;
   readonly doesWithoutFencing: boolean;

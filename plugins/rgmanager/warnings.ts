@@ -6,6 +6,7 @@ export function warningsOf(cluster: Cluster, view: LocalView): string[] {
   const { state, records } = cluster;
   const warnings: string[] = [];
   if (view.obstacle !== undefined) warnings.push(`this node starts no service, because ${view.obstacle}`);
+  if (view.quorumWarning !== undefined) warnings.push(view.quorumWarning);
   if (!view.hasFencing && !view.doesWithoutFencing)
     warnings.push('the services of a failed node will not move: load chorale/fence, or set <rm fencing="no">');
   for (const [nodeId, { isNeeded }] of lostNodes(cluster)) {

@@ -16,11 +16,13 @@ import type { JournalEngine, JournalOptions, Line, Tip } from './journal.js';
 /** Compacts after a few lines, so that short runs have snapshots. */
 export const TINY_LOG = { segmentBytes: 2048, snapshotAfterBytes: 3000, retainedBytes: 1000, backlogBytes: 20_000 };
 
+export type QuorumKeys = Readonly<Record<string, number | string>>;
+
 export interface JournalClusterOptions {
   readonly nodes: readonly number[];
   readonly seed?: number;
   /** The keys of the `quorum` section. Without them there is no provider, and every partition is quorate. */
-  readonly quorum?: Readonly<Record<string, number | string>>;
+  readonly quorum?: QuorumKeys;
   /** The nodelist's votes as a node sees them, or an empty map for no nodelist. Without a provider they may change at any time. */
   readonly votes?: (node: number) => ReadonlyMap<number, number>;
   /** Undefined: the node does not run the service. */
@@ -120,13 +122,17 @@ function pluginsOf(node: number, options: JournalClusterOptions): Plugin[] {
   const own = journal(node);
   const plugins = own === undefined ? [] : [journalPlugin(own)];
   if (quorum === undefined) return votes === undefined ? plugins : [rulesPlugin(() => votes(node)), ...plugins];
-  const listed = [...(votes?.(node) ?? nodes.map((id) => [id, 1] as const))];
+  return [...votequorumPlugins(node, quorum, votes?.(node) ?? new Map(nodes.map((id) => [id, 1]))), ...plugins];
+}
+
+/** The services that give a node quorum, by the keys of its `quorum` section and the votes of its nodelist. */
+export function votequorumPlugins(node: number, quorum: QuorumKeys, votes: ReadonlyMap<number, number>): Plugin[] {
   const entries: ConfigurationEntry[] = [
     ...Object.entries(quorum).map(([key, value]): ConfigurationEntry => {
       if (typeof value === 'string') return { path: `quorum.${key}`, type: 'str', value };
       return { path: `quorum.${key}`, type: /votes|window|timeout/.test(key) ? 'u32' : 'u8', value };
     }),
-    ...listed.flatMap(([id, value], at): ConfigurationEntry[] => [
+    ...[...votes].flatMap(([id, value], at): ConfigurationEntry[] => [
       { path: `nodelist.node.${at}.nodeid`, type: 'u32', value: id },
       { path: `nodelist.node.${at}.name`, type: 'str', value: `n${id}` },
       { path: `nodelist.node.${at}.ring0_addr`, type: 'str', value: simulatedAddress(id) },
@@ -136,7 +142,7 @@ function pluginsOf(node: number, options: JournalClusterOptions): Plugin[] {
   ];
   const statistics = new StatisticsMap(stoppedClock, () => undefined);
   const cmap = cmapPlugin({ map: new Icmap(), statistics, entries, addressOf: simulatedAddress, shutdown: () => 0 });
-  return [cmap, quorumPlugin(true), votequorumPlugin(), ...plugins];
+  return [cmap, quorumPlugin(true), votequorumPlugin()];
 }
 
 /** Has votes but no quorum, so that only the protocol's own majorities keep a partition safe. */

@@ -40,7 +40,7 @@ describe('a durable service with a quorum device', () => {
     const quorum = { 'device.model': 'net', 'device.votes': votes, 'device.timeout': 3_600_000 };
     cluster = new JournalCluster({ nodes, quorum });
     await start(...(favoured = nodes));
-    await cluster.append(1, 'first');
+    await cluster.append(2, 'first');
   }
 
   it('commits only when every member has the change', async () => {
@@ -54,20 +54,35 @@ describe('a durable service with a quorum device', () => {
     expect(statusOf(1).voters).to.deep.equal([1, 2]);
   });
 
-  it('serves on the side that has its vote, even below a majority of the nodes', async () => {
-    await begin([1, 2, 3], 2);
-    favoured = [3];
-    cluster.partition([1, 2], [3]);
-    await cluster.append(3, 'a');
-    await cluster.run(3000);
-    expect(await refusal(1)).to.match(/quor/);
-    favoured = [1, 2, 3];
-    cluster.partition();
-    await cluster.together(1, 2, 3);
-    await cluster.run(300);
-    await cluster.append(1, 'b');
-    expect(cluster.engine(1).texts).to.deep.equal(['first', 'a', 'b']);
-  });
+  for (const nodes of [
+    [1, 2, 3, 4],
+    [2, 3, 4, 5, 6],
+  ]) {
+    const isTie = nodes.length === 4;
+    it(
+      isTie
+        ? 'serves on the half that has its vote'
+        : 'waits on less than half of the voters, although they have its vote',
+      async () => {
+        await begin(nodes, nodes.length - 1);
+        favoured = [3, 4];
+        cluster.partition(
+          favoured,
+          nodes.filter((node) => !favoured.includes(node)),
+        );
+        await cluster.run(4000);
+        if (isTie) await cluster.append(3, 'a');
+        else expect(await refusal(3)).to.match(/waiting for nodes 2, 5, 6,/);
+        expect(await refusal(2)).to.match(/quor/);
+        favoured = nodes;
+        cluster.partition();
+        await cluster.together(...nodes);
+        await cluster.run(300);
+        await cluster.append(2, 'b');
+        expect(cluster.engine(2).texts).to.deep.equal(['first', ...(isTie ? ['a'] : []), 'b']);
+      },
+    );
+  }
 
   it('makes a stale node wait although the device votes for it, until the other returns or the loss is accepted', async () => {
     await begin([1, 2], 1);
@@ -130,12 +145,17 @@ describe("the map under cman's quorum", () => {
     it(`goes on with one of two nodes, and makes a stale node wait: ${kind}`, async () => {
       const hasDisk = kind !== 'two_node';
       const keys = { 'quorum.two_node': Number(!hasDisk), 'quorum.expected_votes': hasDisk ? 3 : 1 };
-      await begin([1, 2], { ...keys, 'runtime.config.totem.token': 600_000 });
+      await begin([1, 2], keys);
       const vote = async (node: number): Promise<void> => {
         if (!hasDisk) return;
         const client = cman.client(node);
         await cman.settled(client.registerQuorumDevice('/dev/qd', 1));
+        const daemon = cman.simulated.node(node);
+        const cycle = cman.simulated.program(node).clock.timer(() => {
+          if (daemon.state !== 'crashed') void client.pollQuorumDevice(true).then(() => cycle.start(1000));
+        });
         await cman.settled(client.pollQuorumDevice(true));
+        cycle.start(1000);
       };
       for (const node of [1, 2]) await vote(node);
       await cman.simulated.until(() => statusOf(1).unanimous, 'unanimous voters');

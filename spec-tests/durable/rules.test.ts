@@ -476,6 +476,34 @@ describe('a durable service', () => {
     expect(cluster.engine(4).texts).to.deep.equal(['a']);
   });
 
+  it('keeps its files and stops serving if the others have gone on from an old copy of a disk', async () => {
+    await begin();
+    await cluster.append(1, 'a');
+    await cluster.run(200);
+    crash(3);
+    const { volume } = cluster.disk(2);
+    const copy = [...volume.contents()].map(([path, bytes]) => [path, bytes.slice()] as const);
+    await cluster.append(1, 'only on node 1');
+    await cluster.run(200);
+    crash(1, 2);
+    volume.clear();
+    for (const [path, bytes] of copy) volume.put(path, bytes);
+    for (const line of ['b', 'c']) {
+      crash(3);
+      await cluster.together(2, 3);
+      await cluster.append(2, line);
+    }
+    for (const line of ['d', 'e']) {
+      crash(1);
+      await cluster.together(1, 2, 3);
+      expect(await refusal(1)).to.match(/node 1 has the state of another cluster or of a backup/);
+      expect(cluster.engine(1).texts).to.deep.equal(['a', 'only on node 1']);
+      await cluster.append(2, line);
+    }
+    expect(await cluster.acceptLoss(1)).to.equal(undefined);
+    expect(cluster.engine(1).texts).to.deep.equal(['a', 'b', 'c', 'd', 'e']);
+  });
+
   describe('with two_node', () => {
     const options = { nodes: [1, 2], quorum: { two_node: 1, wait_for_all: 0 } };
 

@@ -11,7 +11,7 @@ module.exports = {
   jobs: availableParallelism(),
   ignore: ['spec-tests/ais/{native,c-*}/**'],
   spec: [
-    'spec-tests/{sim,ais,satellites,services,sync,totem-pg,totem-srp}/**/*.test.ts',
+    'spec-tests/{sim,ais,authority,durable,satellites,services,sync,totem-pg,totem-srp}/**/*.test.ts',
     'spec-tests/direct/peers.test.ts',
   ],
   timeout: 1_800_000,

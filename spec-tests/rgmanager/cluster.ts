@@ -11,6 +11,8 @@ import { LocalRunner } from '../../plugins/rgmanager/node/runner.js';
 import type { AgentCall, AgentResult } from '../../plugins/rgmanager/node/types.js';
 import { fullNameOf } from '../../plugins/rgmanager/types.js';
 import type { ManagerRequest, RequestResult, ServiceState, ServiceStatus } from '../../plugins/rgmanager/types.js';
+import { votequorumPlugins } from '../durable/journal-cluster.js';
+import type { QuorumKeys } from '../durable/journal-cluster.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
 
 type Attributes = Readonly<Record<string, string>>;
@@ -60,6 +62,8 @@ export interface ManagerClusterOptions {
   readonly hasFence?: boolean;
   /** False: every partition is quorate, as with `two_node`. */
   readonly hasQuorum?: boolean;
+  /** The keys of the `quorum` section. Default: a plain majority. */
+  readonly quorum?: QuorumKeys;
   /** Of the service `chorale/rgmanager`. */
   readonly settings?: Attributes;
 }
@@ -96,7 +100,11 @@ export class ManagerCluster {
       seed: options.seed ?? 1,
       coreServices: options.hasQuorum ?? true,
       parameters: QUICK_RING,
-      plugins: (nodeId) => [...(options.hasFence === false ? [] : [fencePlugin]), this.plugin(nodeId)],
+      plugins: (nodeId) => [
+        ...(options.quorum ? votequorumPlugins(nodeId, options.quorum, new Map(this.ids.map((id) => [id, 1]))) : []),
+        ...(options.hasFence === false ? [] : [fencePlugin]),
+        this.plugin(nodeId),
+      ],
       capabilities: (nodeId) => this.capabilities(nodeId),
     });
   }

@@ -38,6 +38,7 @@ export const NO_QUORUM = unavailable('no-quorum', 'this node has no quorum; star
 
 export const LOADING = recovering('this node is reading its state from disk');
 export const ELECTING = recovering('the members are agreeing on the latest state');
+export const AWAITING_DEVICE = recovering('waiting for the quorum device to confirm its vote for this ring');
 export const CATCHING_UP = recovering('this node is catching up with the others');
 
 export function foreignState(service: string, node: number): Availability {

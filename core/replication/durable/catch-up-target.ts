@@ -65,12 +65,13 @@ export class CatchUpTarget<S> {
     // An answer without a snapshot may be the refusal to resume one.
     const isRefused = incoming === undefined && this.context.transfers.incoming !== undefined;
     this.context.transfers.incoming = undefined;
-    if (incoming !== undefined) this.install(incoming);
+    if (incoming !== undefined && !this.install(incoming)) return false;
     if (isRefused || this.matched < this.heldFrom - 1) {
       this.fetch();
       return false;
     }
     const { log } = this.context;
+    invariant(this.matched >= this.context.machine.committed, 'a catch-up keeps the committed entries', this.matched);
     log.truncate(this.matched);
     for (const entry of this.held.slice(this.matched + 1 - this.heldFrom)) log.append(this.plan.epoch, entry);
     return this.report(true);
@@ -111,14 +112,20 @@ export class CatchUpTarget<S> {
     this.matched = index;
     if (index <= log.base.index || logHas(log, position)) return;
     invariant(index > this.context.machine.committed, 'a committed entry is never replaced', index);
+    invariant(index <= log.lastIndex + 1, 'fetched entries are consecutive', index, log.lastIndex);
     log.truncate(index - 1);
     log.append(epoch, record, PAIR_BYTES);
   }
 
-  private install({ position, staged }: IncomingSnapshot<S>): void {
+  /** Returns false if the node keeps its own state. */
+  private install({ position, staged }: IncomingSnapshot<S>): boolean {
     const { log, machine, logger, service } = this.context;
     this.hadSnapshot = true;
     if (machine.divergesFrom(staged, position)) {
+      if (!this.context.mayDiscard) {
+        this.context.diverged();
+        return false;
+      }
       logger.log(
         'error',
         `Service ${service.name} discards the last changes that node ${this.context.nodeId} had committed: node ${this.plan.source} ` +
@@ -130,6 +137,7 @@ export class CatchUpTarget<S> {
     this.matched = position.index;
     this.context.replacing();
     machine.install(staged, position.index);
+    return true;
   }
 
   private report(isDone: boolean): boolean {

@@ -2,12 +2,12 @@ import type { Clock } from '../../base/clock.js';
 import type { Voters } from './messages.proto.js';
 
 /**
- * Tracks whether this node has been quorate without a break since it became one of the unanimous voters. No other ring can have
- * committed anything since then, so its log is complete.
+ * Tracks whether this node has been quorate without a break since it became one of the unanimous voters. That proves no authority.
+ * It stands in for a proof with `two_node`, which relies on fencing, and beside nodes of release 9951e65b, which know no other rule.
  */
 export class Continuity {
   private unbroken = false;
-  /** The node has reported a failing disk, so the others may go on without it even if it does not see the round's end. */
+  /** The node has resigned, so the others may go on without it even if it does not see the round's end. */
   private mayBeDropped = false;
   /** When the next tick is due. */
   private dueAt = Infinity;
@@ -30,10 +30,10 @@ export class Continuity {
   }
 
   /** The value for this node's report. */
-  report(diskFails: boolean): boolean {
+  report(resigns: boolean): boolean {
     this.checkPause();
     if (this.mayBeDropped) this.unbroken = false;
-    this.mayBeDropped = diskFails;
+    this.mayBeDropped = resigns;
     return this.unbroken;
   }
 

@@ -1,10 +1,10 @@
-import { NO_QUORUM, nodeList, recovering, unavailable } from './availability.js';
+import { TieRule, TieVote, knowRule, requiredVoters, unanimousVoters } from './authority.js';
+import { AWAITING_DEVICE, NO_QUORUM, nodeList, recovering, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
 import { foundingDelay, isDamaged } from './founding.js';
 import type { History, LogPosition, Voters } from './messages.proto.js';
-import { equalVoters, isQuorum, meetsEveryMajority, sameVoters, votersOf } from './voters.js';
-import type { Nodes } from './voters.js';
-import { EPOCH_STEP, comparePositions } from './wire.js';
+import { allOf, among, equalVoters, isQuorum, meetsEveryMajority, nodeOf, sameVoters, votersOf } from './voters.js';
+import { EPOCH_STEP, comparePositions, includes } from './wire.js';
 import type { EpochStart, Report } from './wire.js';
 
 /** A history remembers this many of those that it replaces. */
@@ -35,8 +35,16 @@ export interface Plan {
  * @param ringMembers includes the members that do not run the service
  */
 export function elect(service: string, ringMembers: readonly number[], all: readonly Report[]): Plan | Availability {
-  const reports = all.filter(({ loading }) => !loading);
-  if (reports.some(({ quorate }) => !quorate)) return NO_QUORUM;
+  const loaded = all.filter(({ loading }) => !loading);
+  const reports = knowRule(loaded) ? loaded : loaded.map(withoutTieRule);
+  // The members can disagree, because each has its own tie breaker and its own vote of the quorum device.
+  const inquorate = reports.filter(({ quorate }) => !quorate).map(nodeOf);
+  if (inquorate.length === reports.length && reports.length > 0) return NO_QUORUM;
+  if (inquorate.length > 0)
+    return unavailable(
+      'no-quorum',
+      `waiting for quorum on ${nodeList(inquorate)}; start or reconnect the missing nodes`,
+    );
   const loading = all.filter((report) => report.loading).map(nodeOf);
   const histories = rivalHistories(reports);
   const electable = histories.filter((group) => isElectable(holderOf(group), followersOf(group, histories, reports)));
@@ -60,6 +68,7 @@ export function elect(service: string, ringMembers: readonly number[], all: read
   }
   const holder = holderOf(histories[0] ?? reports);
   if (accepting !== undefined) return planOf(holder, reports, reports, 'accept loss');
+  if (isElectable(holder, reports.map(withDeviceVote))) return AWAITING_DEVICE;
   const remedy = `to go on with the latest state on this ring and lose any later changes, run on any member: chorale accept-loss ${service}`;
   const isNew = holder.voters.length === 0;
   const needed = isNew ? reports.map((report) => configuredVoters(report, reports, undefined)) : holder.voters;
@@ -85,13 +94,14 @@ export function elect(service: string, ringMembers: readonly number[], all: read
   return unavailable('waiting', `${causes.join('; ') || 'waiting for a majority of the expected nodes'}; ${remedy}`);
 }
 
-function nodeOf({ member }: Report): number {
-  return member.node;
+function withoutTieRule(report: Report): Report {
+  const copy = { ...report };
+  delete copy.tieRule;
+  return copy;
 }
 
-function among(reports: readonly Report[]): Nodes {
-  const nodes = new Set(reports.map(nodeOf));
-  return (node) => nodes.has(node);
+function withDeviceVote(report: Report): Report {
+  return report.tieVote === TieVote.DEVICE_PENDING ? { ...report, tieVote: TieVote.DEVICE } : report;
 }
 
 function latestOf(reports: readonly Report[]): Report {
@@ -124,7 +134,11 @@ function followersOf(group: Report[], histories: readonly Report[][], reports: r
 function holderOf(group: readonly Report[]): Report {
   const latest = latestOf(group);
   // Both sides of a two_node cluster go on until one is fenced. The survivor's log wins then, and without fencing the longer one.
-  const apart = group.filter(({ unbroken, voters }) => unbroken && !voters.at(-1)?.nodes.includes(nodeOf(latest)));
+  const hasSplit = ({ tieRule, last }: Report): boolean =>
+    tieRule === undefined || (tieRule === TieRule.fencing && includes(latest.epochs, latest.last.index, last) !== true);
+  const apart = group
+    .filter(({ unbroken, voters }) => unbroken && !voters.at(-1)?.nodes.includes(nodeOf(latest)))
+    .filter(hasSplit);
   if (apart.length === 0) return latest;
   const rival = latestOf(apart);
   return !latest.unbroken || rival.last.index > latest.last.index ? rival : latest;
@@ -132,13 +146,8 @@ function holderOf(group: readonly Report[]): Report {
 
 /** Whether the holder's log is certain to have every committed change. */
 function isElectable(holder: Report, members: readonly Report[]): boolean {
-  const intact = among(members.filter(({ metadata }) => metadata.intact));
-  const unbroken = among(members.filter((report) => report.unbroken));
-  const allows = (voters: Voters): boolean =>
-    voters.unanimous
-      ? voters.nodes.some(unbroken) || voters.nodes.every(intact)
-      : isQuorum(voters, among(members)) && meetsEveryMajority(voters, intact);
-  return holder.voters.length > 0 && holder.voters.every((voters) => allows(withoutRemoved(voters, members)));
+  const allows = (voters: Voters): boolean => requiredVoters(withoutRemoved(voters, members), members) !== undefined;
+  return holder.voters.length > 0 && holder.voters.every(allows);
 }
 
 /**
@@ -152,11 +161,7 @@ function withoutRemoved(voters: Voters, members: readonly Report[]): Voters {
   if (voters.unanimous || isQuorum(voters, present)) return voters;
   if (voters.nodes.some((node) => !present(node) && isListed(node))) return voters;
   if (!meetsEveryMajority(voters, among(members.filter(({ metadata }) => metadata.intact)))) return voters;
-  const half = equalVoters(
-    voters.nodes.filter((node, at) => present(node) && voters.votes[at]! > 0),
-    false,
-  );
-  return { ...half, total: 2 * half.total - 1 };
+  return allOf(voters.nodes.filter((node, at) => present(node) && voters.votes[at]! > 0));
 }
 
 /** The majority that a member's configuration asks for. Without a nodelist the voters are the nodes that have been seen. */
@@ -183,9 +188,9 @@ function nextVoters(holder: Report, members: readonly Report[], occasion: Occasi
       sameVoters(configured, holder.configured) && disjointQuorums === holder.disjointQuorums,
   );
   const near = members.filter((report) => isNear(report, holder));
-  const ready = near.filter(({ diskFails }) => !diskFails);
+  const ready = near.filter(({ resigns }) => !resigns);
   if (agree || before === undefined ? holder.disjointQuorums : before.unanimous)
-    return [equalVoters((ready.length > 0 ? ready : near).map(nodeOf), true), true];
+    return [unanimousVoters(ready.length > 0 ? ready : near, members), true];
   const wanted = configuredVoters(holder, members, before);
   if (before === undefined)
     return [isQuorum(wanted, among(members)) ? wanted : equalVoters(members.map(nodeOf), false), false];
@@ -198,6 +203,7 @@ function planOf(holder: Report, members: readonly Report[], all: readonly Report
   const promised = Math.max(...all.flatMap(({ metadata, last }) => [metadata.promised, last.epoch]));
   const [voters, isDeferred] = nextVoters(holder, members, occasion);
   const first = occasion !== 'continue';
+  const earlier = first ? [] : holder.voters.map((voters) => withoutRemoved(voters, members));
   return {
     epoch: (Math.floor(promised / EPOCH_STEP) + 1) * EPOCH_STEP + (nonce % EPOCH_STEP),
     source: nodeOf(holder),
@@ -214,7 +220,7 @@ function planOf(holder: Report, members: readonly Report[], all: readonly Report
       first,
       minRevision: occasion === 'accept loss' || (first && holder.metadata.restored) ? holder.now : 0,
     },
-    earlierVoters: first ? [] : holder.voters.map((voters) => withoutRemoved(voters, members)),
+    earlierVoters: earlier.map((voters) => requiredVoters(voters, members) ?? voters),
     isNewCluster: occasion === 'new',
     latecomers: isDeferred ? members.filter((report) => !isNear(report, holder)).map(nodeOf) : [],
   };

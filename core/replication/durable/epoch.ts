@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.js';
+import { invariant } from '../../base/invariant.js';
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { Outbox } from '../../host/outbox.js';
@@ -38,6 +39,10 @@ export interface EpochContext<S> {
   readonly transfers: Transfers<S>;
   /** Changes the metadata, after all earlier writes to the log. */
   store(change: Partial<Metadata>): void;
+  /** The epoch's log may replace committed entries: after an accepted loss, a restore or a `two_node` split. */
+  readonly mayDiscard: boolean;
+  /** The epoch's log lacks entries that this node has committed, and may not replace them. */
+  diverged(): void;
   /** A snapshot is about to replace the state. */
   replacing(): void;
   /** The log has the epoch's first entry and all later ones. */
@@ -78,6 +83,8 @@ export class Epoch<S> {
     readonly plan: Plan,
   ) {
     const { epoch, last, committed, isNewCluster } = plan;
+    invariant(epoch > last.epoch, 'an epoch is above those of the adopted log', epoch, last.epoch);
+    invariant(epoch > context.log.last.epoch, "an epoch is above those of this node's log", epoch);
     this.first = last.index + 1;
     this.committed = committed;
     this.source = new CatchUpSource(context, plan);
@@ -153,6 +160,8 @@ export class Epoch<S> {
     const index = this.mayAcknowledge ? log.durableIndex : 0;
     const failing = log.health.state === 'failing';
     if (index <= this.announcedIndex && failing === this.announcedFailing) return;
+    invariant(index <= log.lastIndex, 'a node acknowledges only entries of its log', index, log.lastIndex);
+    invariant(index === 0 || this.target === undefined, 'a node acknowledges nothing while it catches up');
     this.announcedIndex = Math.max(index, this.announcedIndex);
     this.announcedFailing = failing;
     outbox.send(Fn.ACK, pair(this.plan.epoch, this.announcedIndex, [Number(failing)]));
@@ -172,6 +181,13 @@ export class Epoch<S> {
   }
 
   private join(): void {
+    const { last } = this.context.log;
+    invariant(this.isElected, 'a node joins an epoch only after the promises');
+    invariant(
+      last.epoch === this.plan.epoch && last.index >= this.first,
+      "a member's log ends in its epoch",
+      last.index,
+    );
     this.context.transfers.incoming = undefined;
     this.context.store({ intact: true, restored: false });
     this.whenSynced(() => {

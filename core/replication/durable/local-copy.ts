@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.js';
+import { invariant } from '../../base/invariant.js';
 import type { Logger } from '../../base/logger.js';
 import type { ServiceDisk } from '../../base/service-disk.js';
 import { DurableLog } from '../storage/durable-log.js';
@@ -23,7 +24,7 @@ export interface LocalCopyOptions extends StateMachineListener {
 
 type LogReport = Pick<
   Report,
-  'metadata' | 'damaged' | 'last' | 'committed' | 'history' | 'used' | 'voters' | 'loggedGeneration'
+  'metadata' | 'damaged' | 'last' | 'committed' | 'history' | 'used' | 'voters' | 'loggedGeneration' | 'epochs'
 >;
 
 /** This node's copy of a durable state: the log, the state that results from it, and what the node has promised. */
@@ -33,6 +34,8 @@ export class LocalCopy<S> {
   metadata: Metadata = Metadata.decode(new Uint8Array(0));
   /** The problem with the files, until they are replaced. */
   damage: string | undefined;
+  /** The log has committed entries that the other members lack. It then counts as a history of its own. */
+  hasDiverged = false;
   private phase: 'reading' | 'replaying' | 'loaded' = 'reading';
 
   constructor(
@@ -72,6 +75,7 @@ export class LocalCopy<S> {
 
   /** Changes the metadata, after all earlier writes to the log. */
   store(change: Partial<Metadata>): void {
+    invariant((change.promised ?? Infinity) > this.metadata.promised, 'promises rise', change.promised);
     this.metadata = { ...this.metadata, ...change };
     this.log.setMetadata(Metadata.encode(this.metadata));
     if (this.damage === undefined) return;
@@ -83,13 +87,20 @@ export class LocalCopy<S> {
 
   report(): LogReport {
     const { metadata, machine } = this;
-    const common = { metadata, damaged: this.damage !== undefined, last: this.log.last, committed: machine.committed };
+    const common = {
+      metadata,
+      damaged: this.damage !== undefined,
+      last: this.log.last,
+      committed: machine.committed,
+      epochs: [],
+    };
     if (this.isLoading) return { ...common, used: false, voters: [], loggedGeneration: 0 };
-    const { history, used, voters, generation: loggedGeneration } = machine.summary();
+    const { history, used, voters, epochs, generation: loggedGeneration } = machine.summary();
     // A backup is a history of its own, which has no voters yet.
     if (metadata.restored)
       return { ...common, history: { id: metadata.backup, replaces: [] }, used: true, voters: [], loggedGeneration };
-    return { ...common, ...(history && { history }), used, voters, loggedGeneration };
+    const own = history && this.hasDiverged ? { ...history, id: history.id + 1 } : history;
+    return { ...common, ...(own && { history: own }), used, voters, epochs, loggedGeneration };
   }
 
   private opened({ state, problem }: OpenedLog, staged: StagedSnapshot<S>): void {

@@ -46,6 +46,9 @@ export interface Voters {
   total: number;
   /** A commit needs all of the nodes, not a majority. */
   unanimous: boolean;
+  /** For unanimous voters: a TieRule of authority.ts, and the node that it names. Missing in epochs with a node of release 9951e65b. */
+  tieRule?: number;
+  tieBreaker?: number;
 }
 
 export const Voters = codec('Voters', writeVoters, readVoters, false);
@@ -63,6 +66,8 @@ function writeVoters(writer: protobuf.Writer, message: Voters): void {
   }
   if (message.total !== 0) writer.uint32(24).uint32(message.total);
   if (message.unanimous !== false) writer.uint32(32).bool(message.unanimous);
+  if (message.tieRule !== undefined) writer.uint32(40).uint32(message.tieRule);
+  if (message.tieBreaker !== undefined) writer.uint32(48).uint32(message.tieBreaker);
 }
 
 function readVoters(reader: protobuf.Reader, length: number): Voters {
@@ -93,6 +98,12 @@ function readVoters(reader: protobuf.Reader, length: number): Voters {
         break;
       case 32:
         message.unanimous = reader.bool();
+        break;
+      case 40:
+        message.tieRule = reader.uint32();
+        break;
+      case 48:
+        message.tieBreaker = reader.uint32();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -445,8 +456,8 @@ export interface Report {
   disjointQuorums: boolean;
   metadata?: Metadata;
   damaged: boolean;
-  /** Its disk is full, failing or slow. */
-  diskFails: boolean;
+  /** It asks not to be a unanimous voter: its disk is full, failing or slow, or it is shutting down. */
+  resigns: boolean;
   last?: LogPosition;
   committed: number;
   /** Missing if the log is empty. */
@@ -465,6 +476,13 @@ export interface Report {
   nonce: number;
   /** Its wall clock in microseconds since 1970. */
   now: number;
+  /** The TieRule of its configuration, and its rank as a tie breaker. Release 9951e65b sends nothing from here on. */
+  tieRule?: number;
+  tieRank: number;
+  /** A TieVote. */
+  tieVote: number;
+  /** The first entries of the latest epochs in its log. */
+  epochs: LogPosition[];
   /** The member is empty, and these listed nodes outside the ring may have a state. It sets `damaged` too, for release 9951e65b. */
   awaited: number[];
   /** Likewise, if it has not found out about some listed node yet. */
@@ -483,7 +501,7 @@ function writeReport(writer: protobuf.Writer, message: Report): void {
   if (message.disjointQuorums !== false) writer.uint32(56).bool(message.disjointQuorums);
   if (message.metadata !== undefined) nested(writer.uint32(66), message.metadata, writeMetadata);
   if (message.damaged !== false) writer.uint32(72).bool(message.damaged);
-  if (message.diskFails !== false) writer.uint32(80).bool(message.diskFails);
+  if (message.resigns !== false) writer.uint32(80).bool(message.resigns);
   if (message.last !== undefined) nested(writer.uint32(90), message.last, writeLogPosition);
   if (message.committed !== 0) writer.uint32(96).uint64(whole(message.committed));
   if (message.history !== undefined) nested(writer.uint32(106), message.history, writeHistory);
@@ -495,6 +513,10 @@ function writeReport(writer: protobuf.Writer, message: Report): void {
   if (message.loggedGeneration !== 0) writer.uint32(152).uint32(message.loggedGeneration);
   if (message.nonce !== 0) writer.uint32(160).uint64(whole(message.nonce));
   if (message.now !== 0) writer.uint32(168).uint64(whole(message.now));
+  if (message.tieRule !== undefined) writer.uint32(176).uint32(message.tieRule);
+  if (message.tieRank !== 0) writer.uint32(184).uint32(message.tieRank);
+  if (message.tieVote !== 0) writer.uint32(192).uint32(message.tieVote);
+  for (const one of message.epochs) nested(writer.uint32(202), one, writeLogPosition);
   if (message.awaited.length > 0) {
     writer.uint32(242).fork();
     for (const one of message.awaited) writer.uint32(one);
@@ -511,7 +533,7 @@ function readReport(reader: protobuf.Reader, length: number): Report {
     ownVotes: 0,
     disjointQuorums: false,
     damaged: false,
-    diskFails: false,
+    resigns: false,
     committed: 0,
     used: false,
     voters: [],
@@ -521,6 +543,9 @@ function readReport(reader: protobuf.Reader, length: number): Report {
     loggedGeneration: 0,
     nonce: 0,
     now: 0,
+    tieRank: 0,
+    tieVote: 0,
+    epochs: [],
     awaited: [],
     asking: false,
   };
@@ -555,7 +580,7 @@ function readReport(reader: protobuf.Reader, length: number): Report {
         message.damaged = reader.bool();
         break;
       case 80:
-        message.diskFails = reader.bool();
+        message.resigns = reader.bool();
         break;
       case 90:
         message.last = readLogPosition(reader, reader.uint32());
@@ -589,6 +614,18 @@ function readReport(reader: protobuf.Reader, length: number): Report {
         break;
       case 168:
         message.now = whole(reader.uint64());
+        break;
+      case 176:
+        message.tieRule = reader.uint32();
+        break;
+      case 184:
+        message.tieRank = reader.uint32();
+        break;
+      case 192:
+        message.tieVote = reader.uint32();
+        break;
+      case 202:
+        message.epochs.push(readLogPosition(reader, reader.uint32()));
         break;
       case 240:
         message.awaited.push(reader.uint32());

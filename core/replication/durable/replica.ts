@@ -1,11 +1,12 @@
-import type { Timer } from '../../base/clock.js';
+import type { Clock, Timer } from '../../base/clock.js';
 import { Guarantee } from '../../base/ring.js';
-import type { Configuration, MessageReceiver, RingId } from '../../base/ring.js';
+import type { Configuration, MessageReceiver, RingContact, RingId } from '../../base/ring.js';
 import type { ClusterView, Durability, DurabilityStatus } from '../../host/durability.js';
 import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { bodyOf } from '../../protocol/packet.js';
 import type { LogLimits } from '../storage/durable-log.js';
+import { TieRule, blocksOthers, needsDevice, trustsQuorum } from './authority.js';
 import { CATCHING_UP, ELECTING, LOADING, NO_QUORUM, SERVING, foreignState, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
 import { Continuity } from './continuity.js';
@@ -13,6 +14,7 @@ import { elect } from './election.js';
 import type { Plan } from './election.js';
 import { Epoch } from './epoch.js';
 import { Founding, isDamaged } from './founding.js';
+import { EpochLease } from './epoch-lease.js';
 import { LocalCopy } from './local-copy.js';
 import { Promised, Report, Round } from './messages.proto.js';
 import { DISKS_FAIL, Requests } from './requests.js';
@@ -22,18 +24,25 @@ import { areConfigured, standingOf } from './standing.js';
 import type { Standing } from './standing.js';
 import { needsOperator, statusOf } from './status.js';
 import { Transfers } from './transfers.js';
-import { meetsEveryMajority } from './voters.js';
 import { EPOCH_BYTES, Fn, decodeFetch, decodeReport, doubleAt, pair } from './wire.js';
 
 /** The interval at which the configuration is compared with the last report. Unanimous voters also watch for their own pauses. */
 const CHECK_MS = 1000;
 const UNANIMOUS_CHECK_MS = 250;
 
+/** For a ring without the extension, whose membership changes are all that is known. */
+function assumedContact(clock: Clock): RingContact {
+  const unknown = { lastConfirmedBy: () => Infinity, hasEnded: () => false };
+  return { ...unknown, leaseMs: 0, timeoutMs: CHECK_MS, confirmedAt: () => clock.now() };
+}
+
 /** One node's part in durable replication. docs/internals/durable-replication.md describes the protocol. */
 export class Replica<S> implements Durability {
   /** The handlers of the ring functions, from `Fn.REPORT` on. */
   readonly messages: readonly MessageReceiver[];
   readonly requests: Requests;
+  readonly lease: EpochLease;
+  private readonly contact: RingContact;
   private readonly copy: LocalCopy<S>;
   private readonly cluster: ClusterView;
   private readonly outbox: Outbox;
@@ -48,6 +57,9 @@ export class Replica<S> implements Durability {
   private verdict: Availability | undefined;
   /** This node's report in the current round. */
   private reported: Standing | undefined;
+  private reportedVote = 0;
+  private isStopping = false;
+  private resigned: (() => void) | undefined;
   private wantsRound = false;
   private isUsed = false;
   private accepted: ((error?: string) => void) | undefined;
@@ -65,7 +77,9 @@ export class Replica<S> implements Durability {
     this.requests = new Requests(ring, service);
     this.transfers = new Transfers(clock);
     this.timer = clock.timer(() => this.tick());
-    this.continuity = new Continuity(nodeId, clock, () => ring.extensions?.contact?.timeoutMs ?? CHECK_MS);
+    this.contact = ring.extensions?.contact ?? assumedContact(clock);
+    this.lease = new EpochLease(clock, this.contact, cluster, () => this.requests.mayServe);
+    this.continuity = new Continuity(nodeId, clock, () => this.contact.timeoutMs);
     this.copy = new LocalCopy(service, {
       ...{ nodeId, clock, logger, disk, limits },
       ownEntry: (number) => this.requests.proposals.applied(number),
@@ -138,6 +152,7 @@ export class Replica<S> implements Durability {
       copy,
       epoch,
       isUsed,
+      isTwoNode: this.isTwoNode,
       availability: requests.availability,
     });
   }
@@ -169,6 +184,18 @@ export class Replica<S> implements Durability {
     this.founding.start();
   }
 
+  /** A unanimous voter resigns if the others could not be sure of going on without it. */
+  prepareStop(done: () => void): void {
+    const voters = this.copy.machine.start?.voters;
+    const others = voters?.nodes.filter((node) => node !== this.context.nodeId) ?? [];
+    const isNeeded = voters?.unanimous && others.length > 0 && !blocksOthers(voters, (node) => others.includes(node));
+    if (!isNeeded || this.isTwoNode || !this.requests.mayServe) return done();
+    this.isStopping = true;
+    this.resigned = done;
+    this.checkStanding();
+    this.update();
+  }
+
   /** In a transitional configuration the sides of a partition may deliver different messages, so the epoch ends before it. */
   configurationChanged({ members }: Configuration): void {
     this.rounds.endRing();
@@ -177,10 +204,12 @@ export class Replica<S> implements Durability {
     this.ringLeft(members);
   }
 
-  /** The others may soon serve without this node if they have a majority. Unanimous voters leave that to the quorum provider. */
+  /** Reports the loss at once if the survivors cannot go on, because the others may soon do so. */
   ringLeft(survivors: readonly number[]): void {
     const voters = this.copy.machine.start?.voters;
-    const isCutOff = voters?.unanimous === false && !meetsEveryMajority(voters, (node) => survivors.includes(node));
+    const has = (node: number): boolean => survivors.includes(node);
+    const isCutOff = voters && !trustsQuorum(voters) && !blocksOthers(voters, has) && !needsDevice(voters, has);
+    this.lease.keepOnly(survivors);
     if (isCutOff && this.requests.mayServe) this.verdict = NO_QUORUM;
     this.update();
   }
@@ -197,20 +226,36 @@ export class Replica<S> implements Durability {
     this.decide();
   }
 
+  private get isTwoNode(): boolean {
+    return this.cluster.rules().tieBreaker?.by === 'fencing';
+  }
+
   private standing(): Standing {
-    return standingOf(this.cluster.rules(), this.context.quorum.quorate, this.copy, this.accepted !== undefined);
+    const { nodeId, quorum } = this.context;
+    const own = { nodeId, acceptsLoss: this.accepted !== undefined, isStopping: this.isStopping };
+    return standingOf(this.cluster.rules(), quorum.quorate, this.copy, own);
+  }
+
+  /** A node of release 9951e65b does not resign before it stops, so its exit has to do. */
+  private get hasOnlyLostEndedVoters(): boolean {
+    const voters = this.copy.machine.start?.voters;
+    const absent = voters?.nodes.filter((node) => !this.rounds.ringMembers.includes(node)) ?? [];
+    return absent.length > 0 && trustsQuorum(voters!) && absent.every((node) => this.contact.hasEnded(node));
   }
 
   private report(): Uint8Array {
     const { context, service } = this;
     const standing = (this.reported = this.standing());
+    this.lease.reporting(standing.resigns);
+    this.reportedVote = this.lease.vote;
     return Report.encode({
       ...standing,
       ...this.copy.report(),
       ...this.founding.report(),
       round: this.rounds.current!,
       member: { node: context.nodeId, run: service.run, announcement: service.announcement() },
-      unbroken: this.continuity.report(standing.diskFails),
+      unbroken: this.continuity.report(standing.resigns) && (this.lease.isUncontested || this.hasOnlyLostEndedVoters),
+      tieVote: this.reportedVote,
       generation: service.generation,
       nonce: 1 + context.entropy.below(2 ** 24) * 2 ** 24 + context.entropy.below(2 ** 24),
       now: Number(context.machine.epochNs() / 1000n),
@@ -228,7 +273,8 @@ export class Replica<S> implements Durability {
 
   private checkStanding(): void {
     if (this.reported === undefined) return;
-    if (JSON.stringify(this.reported) !== JSON.stringify(this.standing())) this.requestRound();
+    const hasNewVote = this.epoch === undefined && this.reportedVote !== this.lease.vote;
+    if (hasNewVote || JSON.stringify(this.reported) !== JSON.stringify(this.standing())) this.requestRound();
   }
 
   private quorumChanged(): void {
@@ -272,12 +318,15 @@ export class Replica<S> implements Durability {
     const before = this.verdict;
     this.isUsed = reports.some((one) => one.used || isDamaged(one) || (plan === undefined && one.awaited.length > 0));
     this.continuity.decided(plan?.start.voters);
+    this.lease.decided(plan, this.copy.log.last.epoch);
     if (plan === undefined) this.verdict = outcome as Availability;
     else if (plan.start.members.some(({ node }) => node === context.nodeId)) this.begin(plan);
     else if (this.reported!.loading) this.verdict = LOADING;
     else this.verdict = foreignState(service.name, context.nodeId);
     if (!context.quorum.quorate) this.verdict = NO_QUORUM;
     const { verdict } = this;
+    if (verdict?.reason === 'too-few-members' && reports.every(({ voters }) => voters.length === 0))
+      this.lease.isSupported = false;
     if (verdict !== undefined && verdict.text !== before?.text && needsOperator(verdict, this.isUsed))
       context.log.log('warning', `Service ${service.name} is unavailable on node ${context.nodeId}: ${verdict.text}`);
     if (verdict !== undefined && this.reported!.acceptsLoss) this.endAcceptance(verdict.text);
@@ -293,12 +342,16 @@ export class Replica<S> implements Durability {
       const origin = plan.isNewCluster ? 'a backup' : 'an accepted loss';
       logger.log('warning', `Service ${service.name} goes on with the state of node ${plan.source}, after ${origin}`);
     }
+    const wasTwoNode = copy.machine.start?.voters.tieRule === TieRule.fencing;
     this.epoch = new Epoch(
       {
         ...{ nodeId, clock, logger, outbox, service, transfers, log: copy.log, machine: copy.machine },
         store: (change) => copy.store(change),
+        mayDiscard: wasTwoNode || this.isTwoNode || copy.report().history?.id !== plan.start.history.id,
+        diverged: () => this.diverged(plan),
         replacing: () => this.requests.proposals.forgetSent(),
         joined: () => {
+          copy.hasDiverged = false;
           if (!this.wantsRound) this.continuity.joined(plan.start.voters);
           // A snapshot may have left no entry to apply.
           this.progressed();
@@ -306,6 +359,17 @@ export class Replica<S> implements Durability {
       },
       plan,
     );
+  }
+
+  private diverged({ source }: Plan): void {
+    const { nodeId, log } = this.context;
+    log.log(
+      'crit',
+      `Service ${this.service.name} stops on node ${nodeId} and keeps its files: it has committed changes that node ${source} lacks. ` +
+        'Check whether a node was started with an old copy of its state directory, and see chorale status',
+    );
+    this.copy.hasDiverged = true;
+    this.requestRound();
   }
 
   private acknowledgementCame(epoch: Epoch<S>, message: Uint8Array, sender: number): void {
@@ -317,7 +381,7 @@ export class Replica<S> implements Durability {
     this.transfers.forget(sender);
     if (sender !== this.context.nodeId) return;
     // This node has caught up, and can now become a voter.
-    if (epoch.plan.latecomers.includes(sender) && !this.reported!.diskFails) this.requestRound();
+    if (epoch.plan.latecomers.includes(sender) && !this.reported!.resigns) this.requestRound();
   }
 
   private progressed(): void {
@@ -338,6 +402,7 @@ export class Replica<S> implements Durability {
       proposals.close();
       return reads.close();
     }
+    this.lease.committed(epoch.plan, this.rounds.ringMembers);
     proposals.open(epoch.plan.epoch);
     reads.open((barrier) => this.outbox.send(Fn.BARRIER, pair(epoch.plan.epoch, barrier), Guarantee.SAFE));
     this.endAcceptance(undefined);
@@ -360,5 +425,8 @@ export class Replica<S> implements Durability {
     else if (epoch?.isCatchingUp === true) availability = CATCHING_UP;
     requests.update(availability, canCommit);
     requests.reads.proceed(this.applied);
+    if (availability.state !== 'unavailable' && !(this.isServing && this.reported!.resigns)) return;
+    this.resigned?.();
+    this.resigned = undefined;
   }
 }

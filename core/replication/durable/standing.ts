@@ -1,4 +1,5 @@
 import type { QuorumRules } from '../../host/durability.js';
+import { LOWEST_NODE, TieRule } from './authority.js';
 import type { LocalCopy } from './local-copy.js';
 import type { Report, Voters } from './messages.proto.js';
 import { sameVoters, votersOf } from './voters.js';
@@ -6,7 +7,7 @@ import { sameVoters, votersOf } from './voters.js';
 /** The parts of a report whose change calls for a new round. */
 export type Standing = Pick<
   Report,
-  'loading' | 'quorate' | 'ownVotes' | 'disjointQuorums' | 'diskFails' | 'acceptsLoss'
+  'loading' | 'quorate' | 'ownVotes' | 'disjointQuorums' | 'tieRule' | 'tieRank' | 'resigns' | 'acceptsLoss'
 > &
   Required<Pick<Report, 'configured'>>;
 
@@ -14,17 +15,19 @@ export function standingOf<S>(
   rules: QuorumRules,
   quorate: boolean,
   copy: LocalCopy<S>,
-  acceptsLoss: boolean,
+  { nodeId, acceptsLoss, isStopping }: { nodeId: number; acceptsLoss: boolean; isStopping: boolean },
 ): Standing {
-  const { votes, ownVotes, expectedVotes, disjoint } = rules;
+  const { votes, ownVotes, expectedVotes, disjoint, tieBreaker = LOWEST_NODE } = rules;
   return {
     loading: copy.isLoading,
     quorate,
     configured: votersOf(votes, votes.size === 0 ? expectedVotes : 0),
     ownVotes,
     disjointQuorums: disjoint,
+    tieRule: TieRule[tieBreaker.by],
+    tieRank: tieBreaker.rankOf?.(nodeId) ?? 0,
     // A majority goes on without a disk. Only unanimous voters have to be replaced.
-    diskFails: disjoint && copy.log.health.state !== 'ok',
+    resigns: isStopping || (disjoint && copy.log.health.state !== 'ok'),
     acceptsLoss,
   };
 }

@@ -1,5 +1,6 @@
 import { u32At } from '../../base/bytes.js';
 import type { Clock, Timer } from '../../base/clock.js';
+import { invariant } from '../../base/invariant.js';
 import { encoded } from '../snapshot-blocks.js';
 import type { DurableLog, Position } from '../storage/durable-log.js';
 import { SnapshotHeader } from './messages.proto.js';
@@ -8,7 +9,7 @@ import type { DurableService } from './service.js';
 import { concatenated } from './snapshots.js';
 import type { StagedSnapshot } from './snapshots.js';
 import { sameVoters } from './voters.js';
-import { ENTRY_HEADER_BYTES, EntryField, EntryKind, checkedStart, startOf } from './wire.js';
+import { ENTRY_HEADER_BYTES, EntryField, EntryKind, checkedStart, includes, startOf } from './wire.js';
 import type { EpochStart } from './wire.js';
 
 /** The work of one turn of the event loop, in bytes of entries or records, each of which also has a fixed cost. */
@@ -30,6 +31,8 @@ export interface LogSummary {
   /** The last voters that are known to be committed, and all later ones. */
   readonly voters: Voters[];
   readonly generation: number;
+  /** The first entries of the latest epochs. */
+  readonly epochs: Position[];
 }
 
 export interface StateMachineListener {
@@ -82,12 +85,14 @@ export class StateMachine<S> {
 
   commit(index: number): void {
     if (index <= this.committed) return;
+    invariant(index <= this.log.lastIndex, 'the log has every committed entry', index, this.log.lastIndex);
     this.committed = index;
     if (!this.timer.running) this.step();
   }
 
   summary(): LogSummary {
     let { used, generation } = this.header;
+    const epochs = [...this.header.epochs];
     let history = this.start?.history;
     let voters = this.start === undefined ? [] : [this.start.voters];
     for (let index = this.applied + 1; index <= this.log.lastIndex; index++) {
@@ -98,19 +103,18 @@ export class StateMachine<S> {
       }
       const start = startOf(entry);
       history = start.history;
+      epochs.push({ epoch: this.log.epochAt(index), index });
       generation = Math.max(generation, start.generation);
       const earlier = start.first || index <= this.committed ? [] : voters;
       voters = [...earlier.filter((other) => !sameVoters(other, start.voters)), start.voters];
     }
-    return { history, used, voters, generation };
+    return { history, used, voters, generation, epochs };
   }
 
-  /** Whether a snapshot is known to lack the last entry that was applied here. */
+  /** Whether a snapshot is known to lack the last entry that was committed here. */
   divergesFrom({ header }: StagedSnapshot<S>, position: Position): boolean {
-    const epochs = header?.epochs ?? [];
-    if (!this.header.used || this.applied < (epochs[0]?.index ?? Infinity)) return false;
-    const at = epochs.findIndex(({ epoch }) => epoch === this.log.epochAt(this.applied));
-    return at < 0 || this.applied >= (epochs[at + 1]?.index ?? position.index + 1);
+    const last = { epoch: this.log.epochAt(this.committed), index: this.committed };
+    return this.header.used && includes(header?.epochs ?? [], position.index, last) === false;
   }
 
   /** Replaces the state with a snapshot at `index`. Those who wait for a snapshot get one of the new state. */
@@ -159,6 +163,8 @@ export class StateMachine<S> {
 
   private step(): void {
     if (this.copying !== undefined && !this.copy(this.copying)) return this.timer.start(0);
+    invariant(this.applied <= this.committed, 'only committed entries are applied', this.applied, this.committed);
+    invariant(this.committed <= this.log.lastIndex, 'no committed entry leaves the log', this.committed);
     this.isApplying = true;
     for (let cost = 0; this.applied < this.committed && cost < TURN_COST;) {
       const entry = this.log.entry(++this.applied);

@@ -13,6 +13,7 @@ export interface StatusSources<S> {
   readonly availability: Availability;
   /** Some member's state has had a change. */
   readonly isUsed: boolean;
+  readonly isTwoNode: boolean;
 }
 
 /** Whether the operator has to act. The loss of quorum has its own warning, and a service that nobody has used is not missed. */
@@ -20,13 +21,23 @@ export function needsOperator({ state, reason }: Availability, isUsed: boolean):
   return state === 'unavailable' && reason !== 'no-quorum' && isUsed;
 }
 
-export function statusOf<S>({ name, nodeId, copy, epoch, availability, isUsed }: StatusSources<S>): DurabilityStatus {
+export function statusOf<S>({
+  name,
+  nodeId,
+  copy,
+  epoch,
+  availability,
+  isUsed,
+  isTwoNode,
+}: StatusSources<S>): DurabilityStatus {
   const { log, machine, damage } = copy;
   const { health, sizes } = log;
   const voters = machine.start?.voters;
   const warnings = [];
   if (needsOperator(availability, isUsed)) warnings.push(`service ${name} is unavailable: ${availability.text}`);
   else if (epoch?.canCommit === false && isUsed) warnings.push(`service ${name} refuses changes: ${DISKS_FAIL}`);
+  if (isUsed && !isTwoNode && availability.state === 'serving' && voters?.unanimous && voters.tieRule === undefined)
+    warnings.push(`service ${name} can lose changes in a partition under this quorum rule: finish the rolling upgrade`);
   if (damage !== undefined)
     warnings.push(`the stored state of service ${name} on node ${nodeId} is damaged: ${damage}; check the disk`);
   if (health.state !== 'ok') {

@@ -1,7 +1,17 @@
 import type { Voters } from './messages.proto.js';
+import type { Report } from './wire.js';
 
 /** A set of nodes. */
 export type Nodes = (node: number) => boolean;
+
+export function nodeOf({ member }: Report): number {
+  return member.node;
+}
+
+export function among(reports: readonly Report[]): Nodes {
+  const nodes = new Set(reports.map(nodeOf));
+  return (node) => nodes.has(node);
+}
 
 export function votersOf(votes: ReadonlyMap<number, number>, expectedVotes = 0): Voters {
   const nodes = [...votes.keys()].sort((a, b) => a - b);
@@ -14,8 +24,14 @@ export function equalVoters(nodes: readonly number[], unanimous: boolean): Voter
   return { ...votersOf(new Map(nodes.map((node) => [node, 1]))), unanimous };
 }
 
+/** Voters whose only majority is all of these nodes. */
+export function allOf(nodes: readonly number[]): Voters {
+  return { ...equalVoters(nodes, false), total: 2 * nodes.length - 1 };
+}
+
 export function sameVoters(a: Voters, b: Voters): boolean {
-  const key = ({ nodes, votes, total, unanimous }: Voters): string => [nodes, votes, total, unanimous].join('/');
+  const key = ({ nodes, votes, total, unanimous, tieRule, tieBreaker }: Voters): string =>
+    [nodes, votes, total, unanimous, tieRule, tieBreaker].join('/');
   return key(a) === key(b);
 }
 
@@ -23,9 +39,13 @@ function votesAmong({ nodes, votes }: Voters, has: Nodes): number {
   return nodes.reduce((sum, node, at) => (has(node) ? sum + votes[at]! : sum), 0);
 }
 
+export function isMajority(voters: Voters, has: Nodes): boolean {
+  return 2 * votesAmong(voters, has) > voters.total;
+}
+
 /** Whether a change is committed when these nodes have it. */
 export function isQuorum(voters: Voters, has: Nodes): boolean {
-  return voters.unanimous ? voters.nodes.every(has) : 2 * votesAmong(voters, has) > voters.total;
+  return voters.unanimous ? voters.nodes.every(has) : isMajority(voters, has);
 }
 
 /** Whether every majority includes one of these nodes, so that they have all committed changes between them. */

@@ -113,6 +113,20 @@ export function pair(first: number, second: number, rest: ArrayLike<number> = []
   return bytes;
 }
 
+/**
+ * Whether a log has this position, given the first entries of its latest epochs and its last index. Undefined if the position is older
+ * than those epochs.
+ */
+export function includes(
+  epochs: readonly LogPosition[],
+  lastIndex: number,
+  { epoch, index }: LogPosition,
+): boolean | undefined {
+  const [oldest] = epochs;
+  if (oldest === undefined || (epoch < oldest.epoch && index < oldest.index)) return undefined;
+  return index <= lastIndex && epochs.findLast((first) => first.index <= index)?.epoch === epoch;
+}
+
 /** Positive if `a` is later. */
 export function comparePositions(a: LogPosition, b: LogPosition): number {
   return a.epoch - b.epoch || a.index - b.index;

@@ -1,6 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { Configuration } from '../../base/ring.js';
+import type { AuthorityLease } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Nothing } from '../../protocol/operations.js';
 import type { ClusterError, Notice, SessionOperation } from '../../protocol/sessions.js';
@@ -85,6 +86,8 @@ export interface PartHost<S> {
   /** False from the moment that this node cannot serve, until it has caught up. It stays true through a ring change that keeps quorum. */
   readonly available: boolean;
   readonly status: Availability;
+  /** Leases for clients run from its `confirmedAt`. */
+  readonly lease?: AuthorityLease;
   nextRevision(): number;
   /** The reply is kept in the replicated state until the client has it, so it should be small. */
   serveChange<Q, R>(operation: SessionOperation<Q, R, 'change'>, handle: ChangeHandler<Q, R>): void;

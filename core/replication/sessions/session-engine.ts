@@ -1,4 +1,5 @@
 import type { Configuration } from '../../base/ring.js';
+import { durabilityOf } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Client } from '../../host/service-engine.js';
 import { SaError } from '../../protocol/ais/error.js';
@@ -305,6 +306,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
       nodeId: this.nodeId,
       clock: this.clock,
       log: this.log,
+      lease: durabilityOf(this)!.lease!,
       get state() {
         return engine.state.parts[at];
       },

@@ -48,7 +48,8 @@ export { LATER, ReplicatedEngine, mayLive, speaksFor } from '../../replication/r
 export type { Activation, EngineIdentity, OrderedContext, ReplyTo } from '../../replication/replicated-engine.js';
 export { DurableEngine } from '../../replication/durable/durable-engine.js';
 export type { Availability, UnavailableReason } from '../../replication/durable/availability.js';
-export type { ClusterView, QuorumRules } from '../../host/durability.js';
+export { LeasedQuorum } from '../../replication/durable/leased-quorum.js';
+export type { ClusterView, DeviceVote, QuorumRules } from '../../host/durability.js';
 export type { Branch, Participant } from '../../replication/state-transfer.js';
 export type { LazyRecord, SnapshotRecord } from '../../replication/snapshot-blocks.js';
 export { nodeOfOwner, openKey, runOfOwner } from '../../replication/owner.js';

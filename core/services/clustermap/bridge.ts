@@ -169,15 +169,16 @@ export class Bridge implements DurableListener {
 
   /**
    * Whether clients may change the copy while the durable map is unavailable. They may on the rings where earlier releases accepted
-   * writes and the durable map cannot, but not on a majority that only lacks working disks with the last changes.
+   * writes and the durable map cannot, but not on a majority that only lacks working disks with the last changes, nor where another
+   * partition may be serving.
    */
   private get mayFallBack(): boolean {
     const { isUpgraded, offers } = this.copy.agreement()!;
-    const { keys, availability, configuredNodes } = this.durable;
+    const { keys, availability, configuredNodes, hasDisjointQuorums } = this.durable;
     // Keys that were never durable go on working where the state directories cannot be written at all.
     const isUnused = keys.count === 0 && this.copy.map().marker === 0;
     const lacksDisks = availability.reason === 'waiting' || (availability.reason === 'disks' && !isUnused);
-    return !isUpgraded || !lacksDisks || 2 * offers.length <= configuredNodes;
+    return !isUpgraded || !lacksDisks || (2 * offers.length <= configuredNodes && !hasDisjointQuorums);
   }
 
   private schedule(): void {

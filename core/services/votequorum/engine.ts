@@ -32,7 +32,7 @@ import {
   RingFn,
   Size,
 } from '../../protocol/votequorum.js';
-import { READ_ONLY_KEYS, readOptions, formatProblem } from './options.js';
+import { READ_ONLY_KEYS, readOptions, formatProblem, tieRank } from './options.js';
 import type { FixedOptions, VotequorumOptions } from './options.js';
 import { Qdevice } from './qdevice.js';
 import { ResponseId, VotequorumRequests } from './requests.js';
@@ -193,6 +193,11 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
       ownVotes: votes,
       expectedVotes,
       disjoint: twoNode || hasDevice || tieBreaker.kind !== 'none' || this.lastManStanding || allowDownscale,
+      tieBreaker: {
+        by: twoNode && (votesById.size || expectedVotes) <= 2 ? 'fencing' : device.isExclusive ? 'device' : 'node',
+        rankOf: (nodeId) => tieRank(hasDevice ? device.tieBreaker : tieBreaker, nodeId),
+        ...(device.isExclusive && { device: this.qdevice }),
+      },
     };
   }
 

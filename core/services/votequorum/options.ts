@@ -17,6 +17,9 @@ export interface VotequorumOptions extends FixedOptions {
     readonly syncTimeoutMs: number;
     /** Whether the configuration allows the device. Undefined if none is configured: a registered device may then continue. */
     readonly canOperate: boolean | undefined;
+    /** Only corosync-qdevice's `ffsplit` withdraws its vote before another partition gets it. */
+    readonly isExclusive: boolean;
+    readonly tieBreaker: TieBreaker;
   };
 }
 
@@ -165,6 +168,10 @@ export function readOptions(map: QuorumKeys, running?: Running): Reading | undef
       timeoutMs: map.u32('quorum.device.timeout') ?? 10000,
       syncTimeoutMs: map.u32('quorum.device.sync_timeout') ?? 30000,
       canOperate,
+      isExclusive:
+        map.string('quorum.device.model') === 'net' &&
+        (map.string('quorum.device.net.algorithm') ?? 'ffsplit') === 'ffsplit',
+      tieBreaker: parseTieBreaker(map.string('quorum.device.net.tie_breaker') ?? 'lowest'),
     },
   };
   return { options, fixed, problems };
@@ -211,6 +218,12 @@ function parseTieBreaker(text: string): TieBreaker {
     nodeIds.push(nodeId);
   }
   return nodeIds.length > 0 ? { kind: 'list', nodeIds } : { kind: 'none' };
+}
+
+/** The node with the lowest rank wins a tie; among equal ranks, the one with the lowest id. */
+export function tieRank(tieBreaker: TieBreaker, nodeId: number): number {
+  if (tieBreaker.kind !== 'list') return tieBreaker.kind === 'highest' ? 0xffffffff - nodeId : 0;
+  return tieBreaker.nodeIds.includes(nodeId) ? tieBreaker.nodeIds.indexOf(nodeId) : tieBreaker.nodeIds.length;
 }
 
 /** With an odd number of votes, a tie breaker is safe only with wait_for_all. */

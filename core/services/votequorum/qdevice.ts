@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
+import type { DeviceVote } from '../../host/durability.js';
 import type { Client } from '../../host/service-engine.js';
 import type { NodeRecord } from './electorate.js';
 import { NodeFlag } from '../../protocol/votequorum.js';
@@ -12,8 +13,11 @@ export interface QdeviceEffects {
 const ALL_FLAGS =
   NodeFlag.QDEVICE_REGISTERED | NodeFlag.QDEVICE_ALIVE | NodeFlag.QDEVICE_CAST_VOTE | NodeFlag.QDEVICE_MASTER_WINS;
 
+/** corosync-qnetd drops a silent client after 1.5 heartbeat intervals, each 0.8 of the device's timeout. */
+const SERVER_TIMEOUT_FACTOR = 1.2;
+
 /** This node's quorum device: a local program that registers, polls periodically with its vote, and may disappear. */
-export class Qdevice {
+export class Qdevice implements DeviceVote {
   /** The cluster-wide name; empty if no node has a device. */
   name = '';
   /** The configuration allows a device. Without a device section any program may register one. */
@@ -24,11 +28,12 @@ export class Qdevice {
   registering: Client | undefined;
   /** Synchronization waits for the device to poll on the new ring. */
   awaited = false;
+  votesSince = Infinity;
   private readonly timer: Timer;
 
   constructor(
     private readonly us: NodeRecord,
-    clock: Clock,
+    private readonly clock: Clock,
     private readonly logger: Logger,
     private readonly effects: QdeviceEffects,
   ) {
@@ -41,6 +46,19 @@ export class Qdevice {
 
   get alive(): boolean {
     return (this.us.flags & NodeFlag.QDEVICE_ALIVE) !== 0;
+  }
+
+  get isForThisRing(): boolean {
+    return !this.awaited;
+  }
+
+  maxDelayMs(ringMs: number): number {
+    return Math.max(ringMs, SERVER_TIMEOUT_FACTOR * this.timeoutMs);
+  }
+
+  /** The device's server may have voted for another partition, whatever the flags say. */
+  interruptVote(): void {
+    this.votesSince = Infinity;
   }
 
   /**
@@ -60,6 +78,7 @@ export class Qdevice {
     const flags = castsVote
       ? this.us.flags | NodeFlag.QDEVICE_ALIVE | NodeFlag.QDEVICE_CAST_VOTE
       : (this.us.flags | NodeFlag.QDEVICE_ALIVE) & ~NodeFlag.QDEVICE_CAST_VOTE;
+    if (castsVote) this.votesSince = Math.min(this.votesSince, this.clock.now());
     this.setFlags(flags);
     this.timer.start(this.timeoutMs);
     this.awaited = false;
@@ -72,6 +91,7 @@ export class Qdevice {
 
   /** The flags are announced even if they have not changed. */
   unregister(): void {
+    this.interruptVote();
     this.timer.stop();
     this.awaited = false;
     this.us.flags &= ~ALL_FLAGS;
@@ -83,6 +103,7 @@ export class Qdevice {
   }
 
   private lost(): void {
+    this.interruptVote();
     this.awaited = false;
     if (!this.alive) return;
     this.logger.log('info', `lost contact with quorum device ${this.name}`);

@@ -175,6 +175,8 @@ export class VotequorumRequests {
   private register(client: Client, name: string): number | undefined {
     const { qdevice } = this.engine;
     if (!qdevice.canOperate) return ERR_ACCESS;
+    // A restarted device has a new connection to its server.
+    if (qdevice.name === name) qdevice.interruptVote();
     if (qdevice.registered) return qdevice.name === name ? OK : ERR_EXIST;
     if (qdevice.registering) return ERR_TRY_AGAIN;
     qdevice.registering = client;
@@ -203,10 +205,12 @@ export class VotequorumRequests {
     const { qdevice, ringId } = this.engine;
     if (!qdevice.canOperate) return ERR_ACCESS;
     if (!qdevice.registered) return ERR_NOT_EXIST;
+    const castsVote = request.u32(272) !== 0;
+    if (!castsVote) qdevice.interruptVote();
     const sameRing = request.u32(280) === ringId.representative && request.u64(288) === BigInt(ringId.seq);
     if (!sameRing) return CsErrorCode.ERR_MESSAGE_ERROR;
     if (qdevice.name !== name) return ERR_INVALID_PARAM;
-    qdevice.polled(request.u32(272) !== 0);
+    qdevice.polled(castsVote);
     return OK;
   }
 

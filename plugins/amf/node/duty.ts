@@ -1,5 +1,5 @@
 import { QuorumGate } from 'chorale/sdk/engine';
-import type { Clock, Fencing, Logger, OwnerId, Power, Processes, QuorumView, Timer } from 'chorale/sdk/engine';
+import type { Clock, Fencing, LeasedQuorum, Logger, OwnerId, Power, Processes, Timer } from 'chorale/sdk/engine';
 import type { Callback, ErrorReport, Report } from '../messages.proto.js';
 import type { Application, Cluster, Component } from '../model/entities.js';
 import { RecommendedRecovery } from '../states.js';
@@ -13,6 +13,7 @@ import { Supervisor } from './supervisor.js';
 
 /** Components with an order or a call that are handled in one turn of the event loop. */
 const MAX_BUSY_PER_TURN = 100;
+const EXCLUSIVE_POLL_MS = 10;
 
 export interface DutyDependencies {
   readonly nodeId: number;
@@ -20,7 +21,7 @@ export interface DutyDependencies {
   readonly hostName: string;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly quorum: QuorumView;
+  readonly quorum: LeasedQuorum;
   followQuorum(listener: () => void): void;
   fencing(): Fencing | undefined;
   readonly processes: Processes;
@@ -98,6 +99,7 @@ export class NodeDuty {
     );
     this.gate = new QuorumGate({
       ...dependencies,
+      isExclusive: () => this.isExclusive,
       delaysTakeover: () => (this.cluster?.configuration.takeoverDelay ?? 0) > 0,
       announce: (on, life) => {
         this.hasAnnounced = true;
@@ -145,6 +147,11 @@ export class NodeDuty {
     this.supervisor.stop(() => undefined, false);
   }
 
+  /** An absent node stops its components when its lease ends, so the time for that counts from there. */
+  private get isExclusive(): boolean {
+    return this.dependencies.quorum.isExclusive(this.cluster?.configuration.takeoverDelay);
+  }
+
   private ownComponents({ nodes }: Cluster): Component[] {
     const { hostName, nodeId } = this.dependencies;
     const own = nodes.filter(({ configuration }) => [hostName, `${nodeId}`].includes(configuration.host));
@@ -153,6 +160,7 @@ export class NodeDuty {
 
   private handlePending(): void {
     if (!this.gate.isOpen) return;
+    if (!this.isExclusive) return this.nextTurn.start(EXCLUSIVE_POLL_MS);
     let busy = 0;
     for (const component of this.pending) {
       const { order, calls } = component.state;

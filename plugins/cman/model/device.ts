@@ -1,20 +1,33 @@
-import type { Clock, Timer } from 'chorale/sdk/engine';
+import type { Clock, DeviceVote, Timer } from 'chorale/sdk/engine';
 import { NodeState } from '../libcman/protocol.js';
 
+/**
+ * A poll names no ring, and the losing side of a partition keeps the votes for up to four cycles, or until its last poll expires. A
+ * quorum disk needs a token timeout of at least this length, and of more than four cycles.
+ */
+const MIN_STALE_MS = 10_000;
+/** The longest cycle, as a share of that time. */
+const CYCLE_SHARE = 0.25;
+
 /** The quorum device: a client on this node that periodically reports whether its votes count. */
-export class QuorumDevice {
+export class QuorumDevice implements DeviceVote {
   state: typeof NodeState.MEMBER | typeof NodeState.DEAD = NodeState.DEAD;
   /** The program that has registered it. */
   keeper: object | undefined;
+  votesSince = Infinity;
+  private polledAt = -Infinity;
+  private ringAt: number;
+  private staleMs = MIN_STALE_MS;
   private readonly silence: Timer;
 
   constructor(
     public name: string,
     public votes: number,
     readonly registeredUs: bigint,
-    clock: Clock,
+    private readonly clock: Clock,
     private readonly changed: (cause: string) => void,
   ) {
+    this.ringAt = clock.now();
     this.silence = clock.timer(() =>
       this.become(NodeState.DEAD, `the quorum device ${name} was not polled in time and is lost`),
     );
@@ -24,8 +37,25 @@ export class QuorumDevice {
     return this.state === NodeState.MEMBER;
   }
 
+  get isForThisRing(): boolean {
+    return this.votes > 0 && this.polledAt >= this.ringAt + this.staleMs;
+  }
+
+  maxDelayMs(ringMs: number): number {
+    return ringMs + (1 + CYCLE_SHARE) * this.staleMs;
+  }
+
+  ringChanged(): void {
+    this.ringAt = this.clock.now();
+  }
+
   /** A poll by the client, valid for `holdsMs`. */
   polled(isAvailable: boolean, holdsMs: number): void {
+    const now = this.clock.now();
+    // After a pause of the daemon, the poll may be read before the timer has expired.
+    if (isAvailable && (!this.isUp || now > this.polledAt + holdsMs)) this.votesSince = now;
+    this.polledAt = now;
+    this.staleMs = Math.max(MIN_STALE_MS, holdsMs);
     if (isAvailable) this.silence.start(holdsMs);
     else this.silence.stop();
     this.become(
@@ -48,6 +78,7 @@ export class QuorumDevice {
   private become(state: typeof this.state, cause: string): void {
     if (state === this.state) return;
     this.state = state;
+    if (!this.isUp) this.votesSince = Infinity;
     this.changed(cause);
   }
 }

@@ -94,6 +94,7 @@ export class Membership {
   ringChanged({ kind, left, members, ringId }: Configuration): void {
     this.synchronizing = true;
     this.ringId = ringId;
+    this.device?.ringChanged();
     if (kind === 'regular') {
       this.messageRing = ringId.seq;
       for (const id of members) this.nodes.seen(id);
@@ -217,7 +218,10 @@ export class Membership {
   get quorumRules(): QuorumRules {
     const { nodes, expectedVotes, twoNode } = this.configuration;
     const votes = new Map(nodes.map(({ id, votes }) => [id, votes]));
-    return { votes, ownVotes: this.own.votes, expectedVotes, disjoint: twoNode || this.device !== undefined };
+    const { device } = this;
+    const rules = { votes, ownVotes: this.own.votes, expectedVotes, disjoint: twoNode || device !== undefined };
+    if (twoNode) return { ...rules, tieBreaker: { by: 'fencing' } };
+    return { ...rules, ...(device && { tieBreaker: { by: 'device', device } }) };
   }
 
   /** All nodes of the ring have introduced themselves. */

@@ -1,4 +1,4 @@
-import type { Fencing, PluginContext, Timer } from 'chorale/sdk/engine';
+import type { Fencing, LeasedQuorum, PluginContext, Timer } from 'chorale/sdk/engine';
 import type { Cluster } from '../model/cluster.js';
 import { lostNodes } from '../model/membership.js';
 import type { Introduction } from '../model/membership.js';
@@ -19,6 +19,7 @@ const QUORUM_GRACE_MS = 10_000;
 
 export interface MemberDependencies {
   readonly context: PluginContext;
+  readonly quorum: LeasedQuorum;
   readonly configurations: Configurations;
   readonly executor: Executor;
   readonly flags: FlagStore;
@@ -49,6 +50,8 @@ export class Member {
   private watched: Fencing | undefined;
   private originals: readonly number[] | undefined;
   private wasQuorate = false;
+  /** Since it gained quorum. A later wait for a lease delays this node's starts, but does not change the placement. */
+  private wasExclusive = false;
   private isLeaving = false;
   private whenLeft: (() => void) | undefined;
 
@@ -75,13 +78,15 @@ export class Member {
 
   /** The reason why this node may start no service. */
   get obstacle(): string | undefined {
-    const { context, configurations, cluster } = this.dependencies;
+    const { quorum, configurations, cluster } = this.dependencies;
     const { fencing, originals } = this;
     const { latest, inEffect = latest } = configurations;
     const names = (nodeIds: readonly number[]): string => nodeIds.map((id) => cluster().nameOf(id)).join(', ');
     if (latest === undefined) return 'it is reading its configuration';
     if (inEffect!.configuration.isDisabled) return 'the configuration has <rm disabled="1">';
-    if (!context.quorum.quorate) return 'it is not quorate';
+    if (quorum.obstacle !== undefined) return quorum.obstacle;
+    if (!quorum.quorate) return 'it is not quorate';
+    if (!this.wasExclusive) return 'the lease of an absent node has not ended yet';
     if (originals === undefined) return 'it is asking the other nodes whether they run the original rgmanager';
     if (originals.length > 0) return `the original rgmanager runs on ${names(originals)}: stop it`;
     if (fencing?.isExcluded === true) return 'it has been fenced: restart it';
@@ -132,7 +137,7 @@ export class Member {
   }
 
   update(): void {
-    const { context, executor, flags, configurations } = this.dependencies;
+    const { context, quorum, executor, flags, configurations } = this.dependencies;
     const cluster = this.dependencies.cluster();
     const { state } = cluster;
     this.poll.start(POLL_MS, POLL_MS / 4);
@@ -142,14 +147,14 @@ export class Member {
     if (!this.isOnRing || context.ring.synchronizing || configurations.latest === undefined) return this.checkLeft();
     const mayStart = this.obstacle === undefined;
     this.introduce(cluster, mayStart);
-    if (context.quorum.quorate) this.releaseLost(cluster);
+    if (quorum.quorate && quorum.isExclusive()) this.releaseLost(cluster);
     if (!state.isSettling) this.settle.stop();
     else if (!this.settle.running) this.settle.start(SETTLE_MS);
     if (this.isIntroduced) flags.save(state.flags, state.flagsVersion);
     const isCurrent = this.isIntroduced && state.nodes[context.nodeId]?.presence?.generation === executor.generation;
     if (isCurrent && this.originals?.includes(context.nodeId) !== true) {
       executor.runner.configure((configurations.inEffect ?? configurations.latest).configuration);
-      executor.update(cluster, mayStart && !this.isLeaving);
+      executor.update(cluster, mayStart && quorum.isExclusive() && !this.isLeaving);
     }
     this.checkLeft();
   }
@@ -161,12 +166,13 @@ export class Member {
   }
 
   private checkQuorum(cluster: Cluster): void {
-    const { context, executor } = this.dependencies;
-    const { quorate } = context.quorum;
+    const { context, quorum, executor } = this.dependencies;
+    const { quorate } = quorum;
     const isLost = this.wasQuorate && !quorate;
     const isExcluded = this.fencing?.isExcluded === true;
     const isLate = !quorate && (this.isLeaving || context.clock.now() - this.startedAt >= QUORUM_GRACE_MS);
     this.wasQuorate = quorate;
+    this.wasExclusive = quorate && (this.wasExclusive || quorum.isExclusive());
     if (isLost) this.dependencies.quorumLost();
     if (!isLost && !isExcluded && !isLate) return;
     const { services } = cluster.state;

@@ -19,13 +19,7 @@ export interface Mutation {
   readonly properties: readonly string[];
   /** The conditions that the bug needs to take effect; by default those of any simulator run. */
   readonly options?: PlanOptions;
-  /**
-   * Selects a scenario instead of the simulator's own runs: `services` (service-run.ts), `restarts` (restart-run.ts), `applications`
-   * (application-run.ts), `cman` (cman-run.ts), `votes` (cman-votes-run.ts), `clustermap`, `durablemap` and `upgrade`
-   * (cluster-map-run.ts), `map` (map-run.ts), `durable` (durable-run.ts), `locks` (lock-run.ts), `satellites`
-   * (cluster-map-run.ts), `map` (map-run.ts), `management` (management-run.ts), `durable` (durable-run.ts), `satellites`
-   * (satellite-run.ts), `groups` (group-run.ts), `slow` (slow-satellite-run.ts), `rings` (rings-run.ts) or `events` (event-run.ts).
-   */
+  /** Selects a scenario of worker.ts instead of the simulator's own runs. */
   readonly runs?:
     | 'services'
     | 'restarts'
@@ -42,6 +36,7 @@ export interface Mutation {
     | 'upgrade'
     | 'map'
     | 'durable'
+    | 'authority'
     | 'sessions'
     | 'locks'
     | 'management'

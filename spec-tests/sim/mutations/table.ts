@@ -1,4 +1,5 @@
 import { applicationMutations } from './catalog/applications.js';
+import { authorityMutations } from './catalog/authority.js';
 import { clusterMapMutations } from './catalog/cluster-map.js';
 import { lockMutations } from './catalog/locks.js';
 import { mapMutations } from './catalog/map.js';
@@ -44,6 +45,7 @@ export const mutations: readonly Mutation[] = [
   ...clusterMapMutations,
   ...mapMutations,
   ...durableMutations,
+  ...authorityMutations,
   ...storageMutations,
   ...lockMutations,
   ...managementMutations,

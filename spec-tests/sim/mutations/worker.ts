@@ -44,6 +44,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   upgrade: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed, 'upgraded'),
   map: async (seed) => (await import('./map-run.js')).runMap(seed),
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),
+  authority: async (seed) => (await import('./authority-run.js')).runAuthority(seed),
   sessions: async (seed) => (await import('./session-run.js')).runSessions(seed),
   locks: async (seed) => (await import('./lock-run.js')).runLocks(seed),
   satellites: async (seed) => (await import('./satellite-run.js')).runSatellites(seed),

@@ -1,4 +1,5 @@
 import type { RingContact } from '../../../base/ring.js';
+import { MARGIN, NOTICE_MS } from '../../../replication/durable/epoch-lease.js';
 import { Loss } from './lock-table.js';
 import type { Claim } from './lock-table.js';
 
@@ -7,20 +8,6 @@ import type { Claim } from './lock-table.js';
  * serves. The lease runs from the time that the node confirms, so it also ends if the daemon is stopped or out of reach. The other nodes
  * wait for that end before they pass the lock on.
  */
-
-/** A shorter lease would end at an ordinary pause of the daemon. */
-const MIN_LEASE_MS = 800;
-/** The time for a new ring to form and for its token to circulate, beyond the timeouts. */
-const REFORM_MS = 500;
-/** Covers clocks that run at different rates, and timers that fire late. */
-const MARGIN = 1.1;
-/** The time for a program that runs to read a notice of its own daemon, or to see the connection close. */
-const NOTICE_MS = 250;
-
-/** Long enough for a holder on a healthy node to keep its lock while another node is replaced. */
-export function leaseMsFor({ leaseMs, timeoutMs }: RingContact): number {
-  return Math.ceil(leaseMs > 0 ? Math.max(MIN_LEASE_MS, 2 * leaseMs) : 1.25 * timeoutMs + REFORM_MS);
-}
 
 /** The time on this node's clock at which a lost holder must have stopped. `lostAt` is when this node applied the loss, or later. */
 export function stoppedAt(claim: Claim, lostAt: number, nodeId: number, contact: RingContact): number {

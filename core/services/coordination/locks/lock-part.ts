@@ -22,7 +22,7 @@ import { LATER } from '../../../replication/replicated-engine.js';
 import type { DetachCause, OpenCall, Part, PartHost, Session } from '../../../replication/sessions/part.js';
 import { DueTimers } from '../due-timers.js';
 import { checkName } from '../names.js';
-import { leaseMsFor, stoppedAt } from './lease-times.js';
+import { stoppedAt } from './lease-times.js';
 import { LockTable, Loss } from './lock-table.js';
 import type { Claim } from './lock-table.js';
 
@@ -176,9 +176,8 @@ export class LockPart implements Part<LockTable> {
   }
 
   private renew(): Renewal {
-    const { host, contact } = this;
-    const leaseMs = leaseMsFor(contact);
-    const confirmedAt = contact.confirmedAt();
+    const { host } = this;
+    const { confirmedAt, lengthMs: leaseMs } = host.lease!;
     if (!host.available || confirmedAt === -Infinity) return { leaseMs };
     return { leaseMs, ageMs: Math.ceil(host.clock.now() - confirmedAt) };
   }

@@ -21,6 +21,8 @@ export interface DurableKeys {
   readonly availability: Availability;
   /** The number of nodes that the cluster should have. */
   readonly configuredNodes: number;
+  /** Another partition may be quorate too, and nothing is meant to fence it. */
+  readonly hasDisjointQuorums: boolean;
   listener: DurableListener | undefined;
   /** A membership change may drop the following two, but does not reorder them. */
   change(change: CmapChange): void;

@@ -54,6 +54,11 @@ export class CmapWrites implements DurableKeys {
     return rules === undefined ? 0 : rules.votes.size || rules.expectedVotes;
   }
 
+  get hasDisjointQuorums(): boolean {
+    const rules = this.host.context.cluster?.rules();
+    return rules?.disjoint === true && rules.tieBreaker?.by !== 'fencing';
+  }
+
   change(change: CmapChange): void {
     this.host.command(MapOperations.cmapChange, change);
   }

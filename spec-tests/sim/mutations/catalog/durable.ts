@@ -73,9 +73,9 @@ export const durableMutations: readonly Mutation[] = [
   mutation(
     'counts-a-lost-disk',
     'a node with an empty or damaged disk does not count until it has caught up',
-    'election.ts',
-    'isQuorum(voters, among(members)) && meetsEveryMajority(voters, intact)',
-    'isQuorum(voters, among(members))',
+    'authority.ts',
+    ' && meetsEveryMajority(voters, intact)',
+    '',
   ),
   mutation(
     'never-counts-a-rebuilt-disk',
@@ -87,9 +87,9 @@ export const durableMutations: readonly Mutation[] = [
   ),
   mutation(
     'trusts-any-quorate-ring',
-    'where two quorate rings need not share a node, a ring needs an unbroken voter or all voters',
-    'election.ts',
-    'voters.nodes.some(unbroken) || voters.nodes.every(intact)',
+    'with two_node, a ring needs a voter that has stayed quorate, or all voters',
+    'authority.ts',
+    'voters.nodes.some(having(({ unbroken }) => unbroken)) || voters.nodes.every(intact)',
     'voters.nodes.some(intact)',
   ),
   mutation(
@@ -100,18 +100,11 @@ export const durableMutations: readonly Mutation[] = [
     'unanimous ? sum > 0 : 2 * sum > total',
   ),
   mutation(
-    'serves-without-quorum',
-    'only a quorate side changes the state',
-    'replica.ts',
-    'start(): void {',
-    'start(): void {\n    Object.assign(this, { context: { ...this.context, quorum: { quorate: true } } });',
-  ),
-  mutation(
     'takes-voters-from-the-nodelist',
     'the voters change only by a committed entry',
     'state-machine.ts',
-    'return { history, used, voters, generation };',
-    'return { history, used, voters: voters.slice(-1), generation };',
+    'return { history, used, voters, generation, epochs };',
+    'return { history, used, voters: voters.slice(-1), generation, epochs };',
   ),
   mutation(
     'commits-new-voters-alone',

@@ -1,0 +1,97 @@
+import type { TieBreaker } from '../../host/durability.js';
+import type { Voters } from './messages.proto.js';
+import { allOf, among, equalVoters, isMajority, meetsEveryMajority, nodeOf, votersOf } from './voters.js';
+import type { Nodes } from './voters.js';
+import type { Report } from './wire.js';
+
+/*
+ * The rule by which a ring gets authority: it commits its epoch with a majority of the last committed voters, or with half of them and
+ * a tie-breaking vote that the other half cannot have. The quorum flag proves nothing here. docs/internals/authority.md shows why this
+ * is safe under each quorum rule.
+ */
+
+/** The rule that decides between two halves of unanimous voters. The values are stored in the log. */
+export const TieRule = { node: 0, device: 1, fencing: 2 } as const;
+
+/** The vote that a member has in a tie. */
+export const TieVote = {
+  /** It has restarted or resigned since its last epoch, so the other half may have gone on with its consent. */
+  NONE: 0,
+  /** Its own vote, which counts if it is the tie breaker. */
+  OWN: 1,
+  /** Besides, the quorum device has voted for it without a break, but not yet for this ring. */
+  DEVICE_PENDING: 2,
+  /** And now for this ring too. */
+  DEVICE: 3,
+} as const;
+
+export const LOWEST_NODE: TieBreaker = { by: 'node' };
+
+/** The voters that must store the next epoch on behalf of `voters`. Undefined if these members cannot succeed them. */
+export function requiredVoters(voters: Voters, members: readonly Report[]): Voters | undefined {
+  const having = (test: (report: Report) => boolean): Nodes => among(members.filter(test));
+  const intact = having(({ metadata }) => metadata.intact);
+  if (!voters.unanimous)
+    return isMajority(voters, among(members)) && meetsEveryMajority(voters, intact) ? voters : undefined;
+  if (trustsQuorum(voters) || !knowRule(members))
+    return voters.nodes.some(having(({ unbroken }) => unbroken)) || voters.nodes.every(intact) ? voters : undefined;
+
+  const works = having(({ metadata, resigns }) => metadata.intact && !resigns);
+  const breaksTie = having(({ member, tieVote }) =>
+    voters.tieRule === TieRule.device
+      ? tieVote === TieVote.DEVICE
+      : tieVote !== TieVote.NONE && member.node === voters.tieBreaker,
+  );
+  const half = voters.nodes.filter(works);
+  // If all are present, the other half has resigned, and has given up its tie-breaking vote with that.
+  if (isHalf(voters, works) && (half.some(breaksTie) || voters.nodes.every(intact))) return allOf(half);
+  return isMajority(voters, intact) ? { ...voters, unanimous: false } : undefined;
+}
+
+/** Whether no ring can succeed these voters without one of these nodes. `two_node` leaves that to fencing. */
+export function blocksOthers(voters: Voters, has: Nodes): boolean {
+  if (voters.tieRule === TieRule.fencing || isMajority(voters, has)) return true;
+  return isHalf(voters, has) && (!voters.unanimous || (voters.tieRule === TieRule.node && has(voters.tieBreaker!)));
+}
+
+/** Whether the quorum device decides between these nodes and the other voters. */
+export function needsDevice(voters: Voters, has: Nodes): boolean {
+  return voters.tieRule === TieRule.device && isHalf(voters, has);
+}
+
+/** Whether any voter that stays quorate may go on alone: with `two_node`, or in an epoch with a node of release 9951e65b. */
+export function trustsQuorum({ unanimous, tieRule = TieRule.fencing }: Voters): boolean {
+  return unanimous && tieRule === TieRule.fencing;
+}
+
+/** All members must compute the same election, so a ring with a node of release 9951e65b elects as that release does. */
+export function knowRule(members: readonly Report[]): boolean {
+  return members.every(({ tieRule }) => tieRule !== undefined);
+}
+
+/** The unanimous voters that consist of `chosen`. They record their tie rule, so that a reload cannot give each half another one. */
+export function unanimousVoters(chosen: readonly Report[], members: readonly Report[]): Voters {
+  if (!knowRule(members)) return equalVoters(chosen.map(nodeOf), true);
+  const voting = chosen.filter(({ ownVotes }) => ownVotes > 0);
+  const votes = new Map((voting.length > 0 ? voting : chosen).map((one) => [nodeOf(one), one.ownVotes || 1]));
+  const rules = members.map(({ tieRule }) => tieRule);
+  const isFenced = rules.every((rule) => rule === TieRule.fencing);
+  return withTieRule(
+    { ...votersOf(votes), unanimous: true },
+    {
+      by: isFenced ? 'fencing' : rules.includes(TieRule.device) ? 'device' : 'node',
+      rankOf: (node) => chosen.find((one) => nodeOf(one) === node)!.tieRank,
+    },
+  );
+}
+
+/** Gives unanimous voters a tie rule, unless they have one. */
+export function withTieRule(voters: Voters, { by, rankOf = () => 0 }: TieBreaker): Voters {
+  if (!voters.unanimous || voters.tieRule !== undefined) return voters;
+  const tieBreaker = voters.nodes.reduce((best, node) => (rankOf(node) < rankOf(best) ? node : best));
+  return { ...voters, tieRule: TieRule[by], ...(by === 'node' && { tieBreaker }) };
+}
+
+function isHalf(voters: Voters, has: Nodes): boolean {
+  return meetsEveryMajority(voters, has) && !isMajority(voters, has);
+}

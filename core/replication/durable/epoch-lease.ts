@@ -1,0 +1,155 @@
+import type { Clock } from '../../base/clock.js';
+import type { RingContact } from '../../base/ring.js';
+import type { AuthorityLease, ClusterView, TieBreaker } from '../../host/durability.js';
+import { LOWEST_NODE, TieRule, TieVote, blocksOthers, needsDevice, withTieRule } from './authority.js';
+import type { Plan } from './election.js';
+import type { Voters } from './messages.proto.js';
+import { sameVoters } from './voters.js';
+
+/** A shorter lease would end at an ordinary pause of the daemon. */
+const MIN_LEASE_MS = 800;
+/** The time for a new ring to form and for its token to circulate, beyond the timeouts. */
+const REFORM_MS = 500;
+/** The time from a quorum device's vote to the commit of the epoch. */
+const ELECTION_MS = 1500;
+/** Covers clocks that run at different rates, and timers that fire late. */
+export const MARGIN = 1.1;
+/** The time for a program that runs to read a notice of its own daemon, or to see the connection close. */
+export const NOTICE_MS = 250;
+/** Stands for the nodes of a cluster without a nodelist. */
+const UNLISTED = 0;
+
+/** An epoch's voters, and those of its members that have been on every ring of this node since. */
+interface Backing {
+  readonly voters: Voters;
+  readonly survivors: Set<number>;
+}
+
+/**
+ * Applies the rule of authority.ts to time. The lease begins when an epoch is committed. The ring renews it for as long as the epoch's
+ * surviving members block any other successor; from then on, only the next commit does.
+ */
+export class EpochLease implements AuthorityLease {
+  isSupported = true;
+  /** Of the last committed epoch, and of later ones that others may know to be committed. */
+  private backings: Backing[] = [];
+  /** The lease as it was when its renewal ended. */
+  private last: { readonly confirmedAt: number; readonly lengthMs: number } | undefined = {
+    confirmedAt: -Infinity,
+    lengthMs: 0,
+  };
+  private tieVote: 'held' | 'offered' | 'given up' = 'given up';
+  /** The nodes that may have a lease, with its length. */
+  private readonly holders = new Map<number, number>();
+  private hasLostHolder = false;
+  private othersEndAt = -Infinity;
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly contact: RingContact,
+    private readonly cluster: ClusterView,
+    private readonly mayServe: () => boolean,
+  ) {}
+
+  get confirmedAt(): number {
+    return this.last?.confirmedAt ?? this.contact.confirmedAt();
+  }
+
+  get lengthMs(): number {
+    return this.last?.lengthMs || this.lengthFor(this.backings[0]?.voters);
+  }
+
+  get isHeld(): boolean {
+    return (this.last === undefined || this.mayServe()) && this.clock.now() < this.confirmedAt + this.lengthMs;
+  }
+
+  get exclusiveAt(): number {
+    return this.last !== undefined || this.hasLostHolder ? Infinity : this.othersEndAt;
+  }
+
+  /** This node's `TieVote`. */
+  get vote(): number {
+    if (this.tieVote === 'given up') return TieVote.NONE;
+    const { device } = this.tieBreaker;
+    // A device forgets whom it has voted for. Only a vote that dates from before the partition cannot have been the other side's.
+    if (device === undefined || device.votesSince > this.confirmedAt) return TieVote.OWN;
+    return device.isForThisRing ? TieVote.DEVICE : TieVote.DEVICE_PENDING;
+  }
+
+  /** Whether this node can tell by itself that no other ring has succeeded its last epoch. */
+  get isUncontested(): boolean {
+    const hasDevice = this.vote === TieVote.DEVICE;
+    return this.backings.every(({ voters, survivors }) => {
+      const has = (node: number): boolean => survivors.has(node);
+      return blocksOthers(voters, has) || (hasDevice && needsDevice(voters, has));
+    });
+  }
+
+  /** Call it before each report. After a resignation the others may go on, even if this node does not see the round's end. */
+  reporting(resigns: boolean): void {
+    if (this.tieVote === 'offered') this.tieVote = 'given up';
+    if (resigns && this.tieVote === 'held') this.tieVote = 'offered';
+  }
+
+  /** A round has ended. `lastEpoch`: of this node's log. */
+  decided(plan: Plan | undefined, lastEpoch: number): void {
+    if (this.tieVote === 'offered') this.tieVote = plan === undefined ? 'held' : 'given up';
+    if (plan === undefined) return;
+    const backing = this.backingOf(plan);
+    const { votes } = this.cluster.rules();
+    const hasMissedEpochs = !plan.isNewCluster && (this.holders.size === 0 || plan.last.epoch !== lastEpoch);
+    if (hasMissedEpochs) this.addHolders(votes.size > 0 ? votes.keys() : [UNLISTED], this.lengthFor(undefined));
+    this.addHolders(backing.survivors, this.lengthFor(backing.voters));
+    if (!this.backings.some(({ voters }) => sameVoters(voters, backing.voters))) this.backings.push(backing);
+  }
+
+  /** The epoch's first entry is committed, and the ring has not changed since. */
+  committed(plan: Plan, ringMembers: readonly number[]): void {
+    const { contact, holders } = this;
+    for (const [node, lengthMs] of holders) {
+      if (ringMembers.includes(node) || contact.hasEnded(node)) continue;
+      const confirmedAt = Math.min(this.clock.now(), contact.lastConfirmedBy(node));
+      const endsAt = confirmedAt + MARGIN * Math.max(lengthMs, this.lengthMs) + NOTICE_MS;
+      this.othersEndAt = Math.max(this.othersEndAt, endsAt);
+    }
+    this.backings = [this.backingOf(plan)];
+    this.last = undefined;
+    this.tieVote = 'held';
+    this.hasLostHolder = false;
+    this.isSupported = true;
+    holders.clear();
+    this.addHolders(ringMembers, this.lengthMs);
+  }
+
+  /** All other nodes may be on another ring. */
+  keepOnly(nodes: readonly number[]): void {
+    this.hasLostHolder ||= [...this.holders.keys()].some((node) => !nodes.includes(node));
+    for (const { voters, survivors } of this.backings) {
+      for (const node of survivors) if (!nodes.includes(node)) survivors.delete(node);
+      if (!blocksOthers(voters, (node) => survivors.has(node)))
+        this.last ??= { confirmedAt: this.confirmedAt, lengthMs: this.lengthMs };
+    }
+  }
+
+  private get tieBreaker(): TieBreaker {
+    return this.cluster.rules().tieBreaker ?? LOWEST_NODE;
+  }
+
+  private backingOf({ start }: Plan): Backing {
+    const survivors = new Set(start.members.map(({ node }) => node));
+    return { voters: withTieRule(start.voters, this.tieBreaker), survivors };
+  }
+
+  private addHolders(nodes: Iterable<number>, lengthMs: number): void {
+    for (const node of nodes) this.holders.set(node, Math.max(lengthMs, this.holders.get(node) ?? 0));
+  }
+
+  /** Long enough for a healthy node to keep its lease while another node is replaced. Undefined voters: the longest for any. */
+  private lengthFor(voters: Voters | undefined): number {
+    const { leaseMs, timeoutMs } = this.contact;
+    const ringMs = leaseMs > 0 ? Math.max(MIN_LEASE_MS, 2 * leaseMs) : 1.25 * timeoutMs + REFORM_MS;
+    const canTie = voters === undefined || (voters.tieRule === TieRule.device && voters.total % 2 === 0);
+    const device = canTie ? this.tieBreaker.device : undefined;
+    return Math.ceil(device === undefined ? ringMs : Math.max(ringMs, device.maxDelayMs(timeoutMs) + ELECTION_MS));
+  }
+}

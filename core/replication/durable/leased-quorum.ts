@@ -1,0 +1,64 @@
+import { durabilityOf } from '../../host/durability.js';
+import type { AuthorityLease, Durability } from '../../host/durability.js';
+import type { PluginContext, QuorumView } from '../../host/plugin.js';
+import { COORDINATION_SERVICE } from '../../protocol/coordination/service.js';
+
+const UNPROTECTED =
+  'two partitions can be active at once under this quorum rule: run service coordination on all nodes, or configure fencing';
+
+/**
+ * Quorum for work that must not run twice. Where two quorate rings need not share a node and nothing fences, a node also needs the lease
+ * of the coordination service, as the holder of a lock does. Its expiry has no event, so poll at least every 100 ms, as `QuorumGate` does.
+ */
+export class LeasedQuorum implements QuorumView {
+  constructor(
+    private readonly context: PluginContext,
+    private readonly hasFencing: () => boolean,
+  ) {}
+
+  get quorate(): boolean {
+    return this.context.quorum.quorate && this.lease?.isHeld !== false;
+  }
+
+  get wasQuorate(): boolean {
+    const { quorum } = this.context;
+    return (quorum.wasQuorate ?? quorum.quorate) && this.lease?.isHeld !== false;
+  }
+
+  /** Why a node that the provider calls quorate has no authority. */
+  get obstacle(): string | undefined {
+    if (!this.context.quorum.quorate || this.lease?.exclusiveAt !== Infinity) return undefined;
+    const { state, text } = this.durability!.status;
+    return state === 'unavailable' ? `another partition may be active: ${text}` : undefined;
+  }
+
+  /** Set if the lease is needed and cannot be had, so that only the provider decides. */
+  get warning(): string | undefined {
+    return this.isNeeded && this.lease === undefined ? UNPROTECTED : undefined;
+  }
+
+  /** Whether work may start: the leases of all absent nodes have ended, at least `delayMs` ago. */
+  isExclusive(delayMs = 0): boolean {
+    const { lease } = this;
+    return lease === undefined || this.context.clock.now() >= lease.exclusiveAt + delayMs;
+  }
+
+  /** The context for a `ReplicatedEngine`, so that the state of the side with the lease wins a merge. */
+  inContext(): PluginContext {
+    return Object.create(this.context, { quorum: { value: this } }) as PluginContext;
+  }
+
+  private get isNeeded(): boolean {
+    const rules = this.context.cluster?.rules();
+    return rules?.disjoint === true && rules.tieBreaker?.by !== 'fencing' && !this.hasFencing();
+  }
+
+  private get durability(): Durability | undefined {
+    return durabilityOf(this.context.service?.<object>(COORDINATION_SERVICE.name) ?? {});
+  }
+
+  private get lease(): AuthorityLease | undefined {
+    const lease = this.isNeeded ? this.durability?.lease : undefined;
+    return lease?.isSupported === true ? lease : undefined;
+  }
+}

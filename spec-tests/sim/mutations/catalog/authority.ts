@@ -1,0 +1,82 @@
+import { mutationsOf } from '../mutation.js';
+import type { Mutation } from '../mutation.js';
+
+const SAFETY = ['authority: no acknowledged', 'authority: a lock', 'authority: tokens', 'authority: AMF'];
+
+const durable = mutationsOf('authority', 'core/replication/durable', 'authority', SAFETY);
+const votequorum = mutationsOf('authority', 'core/services/votequorum', 'authority', SAFETY);
+const cman = mutationsOf('authority', 'plugins/cman/model', 'authority', SAFETY);
+
+/** Bugs in the rule by which a ring gets authority (docs/internals/authority.md). */
+export const authorityMutations: readonly Mutation[] = [
+  durable(
+    'trusts-the-quorum-flag',
+    'staying quorate proves no authority',
+    'authority.ts',
+    'return isMajority(voters, intact) ? { ...voters, unanimous: false } : undefined;',
+    'return voters.nodes.some(intact) ? voters : undefined;',
+  ),
+  durable(
+    'lets-any-half-go-on',
+    'half of the voters need a tie-breaking vote',
+    'authority.ts',
+    'half.some(breaksTie) || ',
+    'true || ',
+  ),
+  durable(
+    'lets-any-voter-break-ties',
+    'only the node that the epoch names breaks ties',
+    'authority.ts',
+    ' && member.node === voters.tieBreaker',
+    '',
+  ),
+  durable(
+    'keeps-the-tie-vote-after-a-restart',
+    'a restarted node may have resigned',
+    'authority.ts',
+    'tieVote !== TieVote.NONE && ',
+    '',
+  ),
+  durable(
+    'takes-a-returned-device-vote',
+    'a vote that was interrupted may have gone to the other side',
+    'epoch-lease.ts',
+    ' || device.votesSince > this.confirmedAt',
+    '',
+  ),
+  cman(
+    'takes-a-stale-disk-vote',
+    'the losing side counts a quorum disk for some more cycles',
+    'device.ts',
+    'this.ringAt + this.staleMs',
+    'this.ringAt',
+  ),
+  votequorum(
+    'trusts-lms',
+    'only ffsplit withdraws its vote before the other side gets it',
+    'options.ts',
+    "=== 'ffsplit'",
+    "!== ''",
+  ),
+  durable(
+    'renews-before-the-commit',
+    'a ring that does not block the others renews no lease',
+    'epoch-lease.ts',
+    'this.last?.confirmedAt ?? this.contact.confirmedAt()',
+    'this.contact.confirmedAt()',
+  ),
+  durable(
+    'amf-outlasts-the-lease',
+    'components end with the lease',
+    'leased-quorum.ts',
+    'this.context.quorum.quorate && this.lease?.isHeld !== false',
+    'this.context.quorum.quorate',
+  ),
+  durable(
+    'amf-takes-over-early',
+    'a takeover waits for the leases of the absent nodes',
+    'epoch-lease.ts',
+    'this.othersEndAt = Math.max(this.othersEndAt, endsAt);',
+    '',
+  ),
+];
