@@ -24,6 +24,8 @@ export interface Wire {
   /** Holds events back in the wire. A wire that cannot do that omits this method. */
   pauseEvents?(): void;
   resumeEvents?(): void;
+  /** See `ServiceConnection.pollEvents`. */
+  pollEvents?(): void;
 }
 
 const ignore = (): void => undefined;
@@ -138,6 +140,10 @@ export class ClientConnection implements ServiceConnection {
     this.paused = false;
     this.giveEarlyEvents();
     if (!this.isPaused) this.wire?.resumeEvents?.();
+  }
+
+  pollEvents(): void {
+    if (this.end === undefined) this.wire?.pollEvents?.();
   }
 
   onClose(listener: (reason?: Error) => void): void {

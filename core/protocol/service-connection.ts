@@ -52,6 +52,8 @@ export interface ServiceConnection {
    */
   pauseEvents(): void;
   resumeEvents(): void;
+  /** Delivers events that have arrived, without waiting for the event loop. Missing if the connection cannot. */
+  pollEvents?(): void;
   /** Called once when the connection has ended; `reason` is missing if `close` of this side ended it. */
   onClose(listener: (reason?: Error) => void): void;
   /** Ends the connection; waiting requests are rejected. Closing twice is harmless. */

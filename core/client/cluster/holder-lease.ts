@@ -27,9 +27,15 @@ export class HolderLease {
   private lengthMs = 0;
   private confirmedAt = -Infinity;
   private graceUntil = -Infinity;
+  /** The grace after a further block. It ends early if the node does not confirm the lease. */
+  private extendedUntil = -Infinity;
   /** When the timer should expire. */
   private plannedAt = 0;
   private isAsking = false;
+  /** When the unanswered renewal had certainly left this process. */
+  private askedAt = Infinity;
+  /** By the last answer, the lease was running when the client asked. */
+  private wasConfirmed = false;
   private changes = 0;
   private readonly timer: Timer;
 
@@ -58,6 +64,7 @@ export class HolderLease {
   renew(): void {
     if (this.isAsking) return;
     this.isAsking = true;
+    this.askedAt = Infinity;
     const sentAt = this.link.clock.now();
     const arrived = (renewal: Renewal): void => this.answered(renewal, sentAt);
     this.link.call(LockOperations.renew, {}, { timeoutMs: Infinity, background: true, arrived }).catch((error) => {
@@ -71,13 +78,15 @@ export class HolderLease {
   }
 
   private get remainingMs(): number {
-    return Math.max(this.confirmedAt + this.lengthMs, this.graceUntil) - this.link.clock.now();
+    return Math.max(this.confirmedAt + this.lengthMs, this.graceUntil, this.extendedUntil) - this.link.clock.now();
   }
 
   private answered({ leaseMs, ageMs }: Renewal, sentAt: number): void {
     this.isAsking = false;
     if (ageMs !== undefined) this.confirmedAt = Math.max(this.confirmedAt, sentAt - ageMs);
     if (leaseMs !== this.requestedMs) this.change(leaseMs);
+    this.wasConfirmed = sentAt < this.confirmedAt + this.lengthMs;
+    if (!this.wasConfirmed) this.extendedUntil = -Infinity;
     this.listener.renewed();
   }
 
@@ -97,13 +106,31 @@ export class HolderLease {
   }
 
   private tick(): void {
-    // A process that was blocked has had no chance to renew. It may ask once before it gives up locks that it probably still has.
-    if (this.wasFreshAt(this.plannedAt) && !this.isFresh) {
-      this.graceUntil = this.link.clock.now() + Math.min(MAX_GRACE_MS, this.lengthMs / 4);
-    }
+    const { link, plannedAt } = this;
+    const wasFresh = this.wasFreshAt(plannedAt);
+    this.plan();
+    // Timers run before input is read. An answer that has waited for this process must not count as the node's silence.
+    link.exchange();
+    if (!this.timer.running) return;
+    if (!this.isFresh) this.allowForBlocking(wasFresh, link.clock.now() - plannedAt);
     this.plan();
     this.renew();
+    link.exchange();
+    this.askedAt = Math.min(this.askedAt, link.clock.now());
     if (this.remainingMs <= 0) this.listener.expired();
+  }
+
+  /**
+   * A process that was blocked has had no chance to renew. It may ask once before it gives up locks that it probably still has, and
+   * after each further block if the node has confirmed the last renewal.
+   */
+  private allowForBlocking(wasFresh: boolean, lateMs: number): void {
+    const now = this.link.clock.now();
+    const graceMs = Math.min(MAX_GRACE_MS, this.lengthMs / 4);
+    const isSilent = this.isAsking && now - this.askedAt >= graceMs;
+    const wasBlocked = lateMs >= this.lengthMs / 4;
+    if (wasFresh) this.graceUntil = now + graceMs;
+    else if (wasBlocked && this.wasConfirmed && !isSilent) this.extendedUntil = now + graceMs;
   }
 
   private plan(): void {

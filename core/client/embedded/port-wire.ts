@@ -1,4 +1,4 @@
-import { MessageChannel } from 'node:worker_threads';
+import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import type { MessagePort, Worker } from 'node:worker_threads';
 import { CsError } from '../../base/errors.js';
 import { ClientConnection } from '../../protocol/client-connection.js';
@@ -9,6 +9,8 @@ import type { ServiceConnection } from '../../protocol/service-connection.js';
 
 /** After this many bytes the program waits until the node has handled them. */
 const WINDOW_BYTES = 256 * 1024;
+/** The most messages that one poll reads, so that a busy node cannot hold the program in it. */
+const POLL_MESSAGES = 1000;
 
 export const nodeHasStopped = (): CsError => new CsError('ERR_LIBRARY', 'the embedded node has stopped');
 
@@ -57,6 +59,14 @@ class PortWire implements Wire {
   resumeEvents(): void {
     Atomics.sub(this.unread, 0, this.pausedBytes ?? 0);
     this.pausedBytes = undefined;
+  }
+
+  pollEvents(): void {
+    for (let read = 0; read < POLL_MESSAGES; read++) {
+      const answers = receiveMessageOnPort(this.port)?.message as readonly PortAnswer[] | undefined;
+      if (answers === undefined) return;
+      for (const answer of answers) this.receive(answer);
+    }
   }
 
   close(): void {

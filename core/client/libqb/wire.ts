@@ -52,6 +52,10 @@ export abstract class LibqbWire implements Wire {
     this.takeEventsSoon();
   }
 
+  pollEvents(): void {
+    this.takeEvents();
+  }
+
   close(): void {
     if (this.closed) return;
     this.closed = true;

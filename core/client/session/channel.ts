@@ -59,6 +59,10 @@ export class Channel {
     this.send(operation, at === 0 ? bytes : bytes.subarray(at));
   }
 
+  poll(): void {
+    this.connection.pollEvents?.();
+  }
+
   close(): void {
     this.isClosed = true;
     this.connection.close();

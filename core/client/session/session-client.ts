@@ -136,6 +136,12 @@ export class SessionClient {
     });
   }
 
+  /** @internal Handles the node's output and sends the waiting calls now, before other code of the program can block the event loop. */
+  exchange(): void {
+    this.connector.channel?.poll();
+    this.flush();
+  }
+
   /** Sets the handler of a notice. Its byte fields may be kept. */
   onNotice<B>(what: Notice<B>, take: (body: B) => void): void {
     this.notices.set(what.id, (body) => take(viewed(what.body, body)));
