@@ -26,6 +26,8 @@ const RANK_DELAY_MS = 2000;
 const SAME_MS = 1000;
 /** Maximum timer delay. Later deadlines are checked again after it. */
 const MAX_WAIT_MS = 2 ** 30;
+/** The heap is rebuilt when its obsolete entries outnumber the current ones by this much. */
+const HEAP_SLACK = 64;
 
 /**
  * Deadlines in the replicated state, such as expirations and retention times. Every node tracks the same deadlines on its own clock.
@@ -37,11 +39,16 @@ const MAX_WAIT_MS = 2 ** 30;
 export class Expiries {
   private readonly deadlines = new Map<string, Deadline>();
   /** Min-heap by `at`. Entries that are no longer in `deadlines` are skipped. */
-  private readonly heap: Deadline[] = [];
+  private heap: Deadline[] = [];
   private readonly timer: Timer;
 
   constructor(private readonly options: ExpiriesOptions) {
     this.timer = options.clock.timer(() => this.check());
+  }
+
+  /** @internal */
+  get clock(): Clock {
+    return this.options.clock;
   }
 
   get size(): number {
@@ -53,15 +60,17 @@ export class Expiries {
    * key.
    */
   start(key: string, delayMs: number, stamp: number): void {
+    if (delayMs === Infinity) return this.stop(key);
     this.deadlines.delete(key);
-    if (delayMs === Infinity) return;
     const due = this.options.clock.now() + Math.max(0, delayMs);
     this.add({ key, stamp, due, at: due });
     this.arm();
   }
 
   stop(key: string): void {
-    this.deadlines.delete(key);
+    if (!this.deadlines.delete(key)) return;
+    if (this.deadlines.size === 0) this.clear();
+    else this.compact();
   }
 
   /** Milliseconds until the deadline of `key`: 0 if it has passed, undefined if there is none. */
@@ -79,7 +88,8 @@ export class Expiries {
   /** Handles an announcement. If it matches the current deadline of `key`, removes that deadline and returns true. */
   take(key: string, stamp: number): boolean {
     if (this.deadlines.get(key)?.stamp !== stamp) return false;
-    return this.deadlines.delete(key);
+    this.stop(key);
+    return true;
   }
 
   /** @internal The deadlines as records for state transfer. */
@@ -149,7 +159,15 @@ export class Expiries {
     this.arm();
   }
 
+  /** Obsolete entries leave the heap only at its top, so they would pile up behind an earlier deadline. */
+  private compact(): void {
+    if (this.heap.length <= 2 * this.deadlines.size + HEAP_SLACK) return;
+    this.heap = [];
+    for (const deadline of this.deadlines.values()) this.push(deadline);
+  }
+
   private arm(): void {
+    this.compact();
     const first = this.first();
     invariant(this.heap.length >= this.deadlines.size, 'every deadline is in the heap', this.heap.length, this.size);
     if (first === undefined) this.timer.stop();

@@ -31,6 +31,7 @@ import type { MemoryPort } from './memory-mode.js';
 import { Expired, Gone } from './messages.proto.js';
 import { OwnerNames, nodeOfOwner, ownerId, runOfOwner } from './owner.js';
 import type { OwnerId } from './owner.js';
+import { ServiceClock } from './service-clock.js';
 import type { SnapshotRecord } from './snapshot-blocks.js';
 import type { Branch, Participant } from './state-transfer.js';
 
@@ -113,7 +114,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.#clients = new LocalClients(this.nodeId, this.run);
     this.outbox = new Outbox(this.ring, true);
     this.expiries = new Expiries({
-      clock: this.clock,
+      clock: identity.durable === true ? new ServiceClock(this.clock, () => this[DURABLE]!.replica) : this.clock,
       rank: () => [...this.participants.keys()].indexOf(this.nodeId),
       announce: (key, stamp) => this.#originate('EXPIRED', Expired.encode({ key, stamp })),
     });

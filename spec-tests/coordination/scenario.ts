@@ -21,25 +21,30 @@ export function scenario(
   body: (run: Scenario) => Promise<void>,
   parameters = DEFAULT_RING_PARAMETERS,
 ): void {
-  it(title, async () => {
-    const cluster = new SimulatedCluster({ nodes: [1, 2, 3], parameters });
-    const run = async (): Promise<void> => {
-      const client: Scenario['client'] = (node, options) => connect(cluster.program(node), options);
-      const [one, two] = [await client(1), await client(2)];
-      const { clock } = cluster.program(3);
-      const sleep = (ms: number): Promise<void> => new Promise((resolve) => clock.timer(resolve).start(ms));
-      const part: Scenario['part'] = (type) =>
-        (cluster.node(3).host.service('coordination')!.engine as SessionEngine).part(type);
-      await body({ cluster, one, two, client, sleep, part });
-    };
-    try {
-      cluster.start();
-      await cluster.formed(1, 2, 3);
-      await cluster.settled(run());
-    } finally {
-      cluster.close();
-    }
-  });
+  it(title, () => runScenario(body, parameters));
+}
+
+export async function runScenario(
+  body: (run: Scenario) => Promise<void>,
+  parameters = DEFAULT_RING_PARAMETERS,
+): Promise<void> {
+  const cluster = new SimulatedCluster({ nodes: [1, 2, 3], parameters });
+  const run = async (): Promise<void> => {
+    const client: Scenario['client'] = (node, options) => connect(cluster.program(node), options);
+    const [one, two] = [await client(1), await client(2)];
+    const { clock } = cluster.program(3);
+    const sleep = (ms: number): Promise<void> => new Promise((resolve) => clock.timer(resolve).start(ms));
+    const part: Scenario['part'] = (type) =>
+      (cluster.node(3).host.service('coordination')!.engine as SessionEngine).part(type);
+    await body({ cluster, one, two, client, sleep, part });
+  };
+  try {
+    cluster.start();
+    await cluster.formed(1, 2, 3);
+    await cluster.settled(run());
+  } finally {
+    cluster.close();
+  }
 }
 
 /** The code and the message with which a call rejects. */

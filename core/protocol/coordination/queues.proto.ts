@@ -147,29 +147,19 @@ export interface Delivery {
   ackTimeoutMs: number;
   /** Empty for a large job: the client asks for its JobData. */
   data: Uint8Array;
+  /** The job may have killed its last worker: the client should have no other while it runs. */
+  alone: boolean;
 }
 
-export const Delivery = {
-  ...codec('Delivery', writeDelivery, readDelivery, true),
-  parts(message: Delivery): Uint8Array[] {
-    const writer = protobuf.Writer.create();
-    writeDeliveryHead(writer, message);
-    const tail = toBytes(message.data, 'Delivery.data');
-    if (tail.length > 0) writer.uint32(42).uint32(tail.length);
-    return [writer.finish(), tail];
-  },
-};
+export const Delivery = codec('Delivery', writeDelivery, readDelivery, true);
 
 function writeDelivery(writer: protobuf.Writer, message: Delivery): void {
-  writeDeliveryHead(writer, message);
-  unlessEmpty(writer, 42, toBytes(message.data, 'Delivery.data'));
-}
-
-function writeDeliveryHead(writer: protobuf.Writer, message: Delivery): void {
   if (message.take !== 0) writer.uint32(8).uint64(whole(message.take));
   if (message.id !== 0) writer.uint32(16).uint64(whole(message.id));
   if (message.attempt !== 0) writer.uint32(24).uint32(message.attempt);
   if (message.ackTimeoutMs !== 0) writer.uint32(32).uint32(message.ackTimeoutMs);
+  unlessEmpty(writer, 42, toBytes(message.data, 'Delivery.data'));
+  if (message.alone !== false) writer.uint32(48).bool(message.alone);
 }
 
 function readDelivery(reader: protobuf.Reader, length: number): Delivery {
@@ -180,6 +170,7 @@ function readDelivery(reader: protobuf.Reader, length: number): Delivery {
     attempt: 0,
     ackTimeoutMs: 0,
     data: noBytes,
+    alone: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -198,6 +189,9 @@ function readDelivery(reader: protobuf.Reader, length: number): Delivery {
         break;
       case 42:
         message.data = bytesOf(reader);
+        break;
+      case 48:
+        message.alone = reader.bool();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

@@ -123,6 +123,10 @@ export class Replica<S> implements Durability {
     ];
   }
 
+  get logged(): number {
+    return this.copy.log.lastIndex;
+  }
+
   get applied(): number {
     return this.copy.machine.applied;
   }

@@ -78,6 +78,8 @@ export interface PartHost<S> {
   readonly context: PluginContext;
   readonly nodeId: number;
   readonly clock: Clock;
+  /** The clock of `startTimer`, which pauses while the service commits nothing. */
+  readonly serviceClock: Clock;
   readonly log: Logger;
   /** The part's replicated state. It is not available in the part's constructor, and a snapshot replaces the object. */
   readonly state: S;
@@ -108,7 +110,7 @@ export interface PartHost<S> {
   notify<B>(to: Session | Connection, what: Notice<B>, body: B): void;
   /** Undefined once the session has ended. */
   session(id: string): Session | undefined;
-  /** Sets or moves a replicated timer. All nodes call `expired` at the same revision, no sooner than after `delayMs`. */
+  /** Sets or moves a replicated timer. All nodes call `expired` at the same revision, no sooner than after `delayMs` of service. */
   startTimer(key: string, delayMs: number): void;
   stopTimer(key: string): void;
   /** This node's estimate of the time until the timer expires; undefined if there is none. */

@@ -305,6 +305,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
       context,
       nodeId: this.nodeId,
       clock: this.clock,
+      serviceClock: this.expiries.clock,
       log: this.log,
       lease: durabilityOf(this)!.lease!,
       get state() {

@@ -1,4 +1,5 @@
 import { concat } from '../../base/bytes.js';
+import { invariant } from '../../base/invariant.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { Notice } from '../../protocol/operations.js';
 import { ClusterError, MAX_CHANGE_BYTES, Notices, SessionChange, WINDOW_CALLS } from '../../protocol/sessions.js';
@@ -103,6 +104,7 @@ export class SessionTable {
       results: session?.results ?? [],
       fragments: session?.fragments ?? [],
     };
+    invariant(!byOwner.has(owner), 'a connection has one session');
     byId.set(next.id, next);
     byOwner.set(owner, next);
     effects.stopTimer(next.id);
@@ -117,6 +119,7 @@ export class SessionTable {
       effects.notify(owner, Notices.detached, { attachment: batch.attachment });
       return;
     }
+    invariant(session.isAttached && !session.ended, 'only an attached session makes changes');
     // A membership change has dropped an earlier batch.
     if (batch.first > lastNumber(session) + 1) return effects.resend(owner);
     this.forget(session, batch.acknowledged);
@@ -196,7 +199,9 @@ export class SessionTable {
 
   private detach(session: SessionEntry, cause: DetachCause): void {
     if (session.owner === undefined) return;
-    this.effects.sessions().byOwner.delete(session.owner);
+    const { byOwner } = this.effects.sessions();
+    invariant(byOwner.get(session.owner) === session, 'an attached session belongs to its connection');
+    byOwner.delete(session.owner);
     delete session.owner;
     session.isAttached = false;
     this.effects.startTimer(session.id, session.timeoutMs);
@@ -205,6 +210,7 @@ export class SessionTable {
 
   private end(session: SessionEntry): void {
     if (session.ended) return;
+    invariant(!session.isAttached, 'a session is detached before it ends');
     session.ended = true;
     this.effects.ended(session);
   }

@@ -17,9 +17,9 @@ export class DueTimers {
   constructor(
     private readonly host: Pick<PartHost<unknown>, 'clock' | 'available'>,
     private readonly announce: (due: readonly [key: string, stamp: number][]) => void,
+    clock = host.clock,
   ) {
-    const { clock } = host;
-    this.flushTimer = clock.timer(() => this.flush());
+    this.flushTimer = host.clock.timer(() => this.flush());
     this.expiries = new Expiries({
       clock,
       rank: () => 0,

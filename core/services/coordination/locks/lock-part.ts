@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.js';
 import type { RingContact } from '../../../base/ring.js';
 import { ringExtension } from '../../../host/service-engine.js';
 import {
@@ -170,6 +171,8 @@ export class LockPart implements Part<LockTable> {
     const next = host.state.remove(claim);
     if (next !== undefined) {
       next.token = host.nextRevision();
+      invariant(next.token > claim.token, 'fencing tokens rise', next.token, claim.token);
+      invariant(host.session(next.session)?.isAttached === true, 'a lock goes to an attached session', next.token);
       host.notify(host.session(next.session)!, LockNotices.granted, { id: next.id, token: next.token });
     }
     if (claim.token !== 0) this.answerWatchers(claim.name);

@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.js';
 import type { ClaimRecord } from '../../../protocol/coordination/locks.proto.js';
 
 /** The evidence that a lost holder has stopped. The weaker it is, the longer the next holder waits. */
@@ -50,17 +51,21 @@ export class LockTable {
 
   /** Returns the waiter that has become the holder, if there is one. */
   remove(claim: Claim): Claim | undefined {
-    const claims = this.sessions.get(claim.session)!;
+    const claims = this.sessions.get(claim.session);
+    invariant(claims?.get(claim.id) === claim, 'a claim is removed once', claim.id);
     claims.delete(claim.id);
     if (claims.size === 0) this.sessions.delete(claim.session);
     this.size--;
     const lock = this.locks.get(claim.name)!;
     if (lock.waiters.delete(claim)) return undefined;
+    invariant(lock.holder === claim, 'only its holder passes a lock on', claim.token, lock.holder.token);
+    invariant(claim.token > 0, 'a holder has a fencing token');
     const [next] = lock.waiters;
     if (next === undefined) {
       this.locks.delete(claim.name);
       return undefined;
     }
+    invariant(next.token === 0, 'a lock has one holder', claim.token, next.token);
     lock.waiters.delete(next);
     return (lock.holder = next);
   }

@@ -16,6 +16,11 @@ export class History {
   private first = 0;
   private bytes = 0;
 
+  /** The revision of the last change. */
+  get latest(): number {
+    return this.changes.at(-1)?.revision ?? this.compacted;
+  }
+
   add(change: Entry): void {
     this.changes.push(change);
     this.bytes += sizeOf(change);

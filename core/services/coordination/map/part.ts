@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.js';
 import type { CmapValue } from '../../../protocol/cmap.js';
 import { MapOperations } from '../../../protocol/coordination/map.js';
 import { Action } from '../../../protocol/coordination/map.proto.js';
@@ -42,6 +43,7 @@ export class MapPart implements Part<MapState> {
     const keys = this.host.state.sessionKeys.get(id);
     // Sorted, because the order of the set depends on whether a snapshot has built it.
     for (const key of [...(keys ?? [])].sort()) this.remove(key);
+    invariant(!this.host.state.sessionKeys.has(id), 'no key outlives its session');
   }
 
   expired(key: string): void {
@@ -103,9 +105,18 @@ export class MapPart implements Part<MapState> {
 
   private write(entry: Entry, cmap: CmapValue | undefined, imported: boolean): void {
     const { state } = this.host;
-    const { key } = entry;
+    const { key, revision } = entry;
+    const last = state.entries.get(key)?.revision ?? 0;
+    invariant(revision > last, "a key's revisions rise", revision, last);
+    invariant(
+      revision >= state.history.latest,
+      'the history is in the order of revisions',
+      revision,
+      state.history.latest,
+    );
     this.host.stopTimer(key);
     state.put(entry);
+    invariant(state.entries.size > 0 || state.bytes === 0, 'only keys count towards the size of the map', state.bytes);
     state.history.add(entry);
     this.reads.changed(entry);
     if (!isClusterKey(key)) return;

@@ -2,6 +2,15 @@
 export class IdHeap {
   private readonly ids: number[] = [];
 
+  get size(): number {
+    return this.ids.length;
+  }
+
+  replace(ids: Iterable<number>): void {
+    this.ids.length = 0;
+    for (const id of ids) this.push(id);
+  }
+
   push(id: number): void {
     const { ids } = this;
     let at = ids.push(id) - 1;

@@ -1,7 +1,11 @@
+import { invariant } from '../../../base/invariant.js';
 import type { JobRecord } from '../../../protocol/coordination/queues.proto.js';
 import { IdHeap } from './id-heap.js';
 
 export const JobState = { READY: 0, DELAYED: 1, ACTIVE: 2, FAILED: 3 } as const;
+
+/** A queue's heap is rebuilt when its obsolete ids outnumber the ready jobs by this much. */
+const HEAP_SLACK = 64;
 
 /** A job is replaced and never modified, so that a snapshot need not copy it. */
 export type Job = Readonly<JobRecord>;
@@ -67,6 +71,7 @@ export class JobTable {
   delete(job: Job): void {
     this.unlink(job);
     this.jobs.delete(job.id);
+    invariant(this.jobs.size > 0 || this.bytes === 0, 'only jobs count towards the size of the queues', this.bytes);
     this.prune(job.queue);
   }
 
@@ -78,7 +83,8 @@ export class JobTable {
   }
 
   removeIdle(worker: Worker): void {
-    this.queues.get(worker.queue)!.idle.delete(worker);
+    const wasIdle = this.queues.get(worker.queue)?.idle.delete(worker);
+    invariant(wasIdle === true, 'a worker without a job waits in its queue', worker.take);
     this.idleWorkers--;
     this.unindex(worker);
     this.prune(worker.queue);
@@ -95,6 +101,7 @@ export class JobTable {
       this.removeIdle(worker!);
       return [this.jobs.get(id)!, worker!];
     }
+    invariant(ready.size === 0, 'every ready job is in the heap', ready.size);
     return undefined;
   }
 
@@ -109,7 +116,12 @@ export class JobTable {
   }
 
   private unlink(job: Job): void {
-    this.queues.get(job.queue)!.in(job.state).delete(job.id);
+    const queue = this.queues.get(job.queue)!;
+    let states = 0;
+    for (const ids of queue.jobs) if (ids.delete(job.id)) states++;
+    invariant(states === 1, 'a job has one state', job.id, states);
+    const ready = queue.in(JobState.READY);
+    if (queue.order.size > 2 * ready.size + HEAP_SLACK) queue.order.replace(ready);
     this.bytes -= job.data.length;
     if (job.state === JobState.ACTIVE) this.unindex(job);
   }

@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.js';
 import {
   MAX_BACKOFF_MS,
   MAX_ERROR_LENGTH,
@@ -35,17 +36,22 @@ const PAGE_BYTES = MIB;
 const MAX_INLINE_BYTES = 4096;
 const BLANK = JobRecord.decode(new Uint8Array(0));
 const REMEDY = 'add workers, or remove jobs with "chorale queue drop" or "chorale queue clear"';
+/** The errors of attempts that ended without a word from the worker. The text is the only record of that which all releases keep. */
+const WORKER_FAILED = /^the worker (\(|did not finish)/;
 
 /** Work queues. A job that a worker has taken belongs to one attachment of its session, and stays in the state until it is done. */
 export class QueuePart implements Part<JobTable> {
   readonly id = 3;
   readonly name = 'queues';
-  private readonly timers: DueTimers;
+  private readonly delays: DueTimers;
+  /** A worker cannot acknowledge during an outage, so these do not run then. */
+  private readonly ackTimeouts: DueTimers;
 
   constructor(readonly host: PartHost<JobTable>) {
-    this.timers = new DueTimers(host, (due) =>
-      host.command(QueueOperations.due, { jobs: due.map(([id, version]) => ({ id: Number(id), version })) }),
-    );
+    const announce = (due: readonly [id: string, version: number][]): void =>
+      host.command(QueueOperations.due, { jobs: due.map(([id, version]) => ({ id: Number(id), version })) });
+    this.delays = new DueTimers(host, announce);
+    this.ackTimeouts = new DueTimers(host, announce, host.serviceClock);
     host.serveChange(QueueOperations.add, (request, context) => this.add(request, context));
     host.serveChange(QueueOperations.take, (request, { session }) => this.take(request, session));
     // The work has been done, even if the job has meanwhile gone to another worker or has been set aside.
@@ -106,7 +112,8 @@ export class QueuePart implements Part<JobTable> {
   }
 
   replaced(): void {
-    this.timers.clear();
+    this.delays.clear();
+    this.ackTimeouts.clear();
     for (const job of this.host.state.jobs.values()) this.schedule(job, false);
   }
 
@@ -125,6 +132,7 @@ export class QueuePart implements Part<JobTable> {
       throw limit(`all queues together have reached the limit of ${MAX_QUEUED_BYTES / MIB} MiB: ${REMEDY}`);
     }
     const job = { ...BLANK, ...request, id: this.host.nextRevision(), data: request.data.slice() };
+    invariant(!jobs.has(job.id), 'the id of a job is new', job.id);
     this.move(job, after(request.delayMs, time));
     return { id: job.id };
   }
@@ -163,7 +171,7 @@ export class QueuePart implements Part<JobTable> {
   private move(old: Job, change: Partial<Job>): void {
     const job = { ...old, session: '', take: 0, ...change, version: old.version + 1 };
     this.host.state.put(job);
-    if (waits(old)) this.timers.stop(`${job.id}`);
+    if (waits(old)) this.timersOf(old).stop(`${job.id}`);
     this.schedule(job, this.host.status.state === 'serving');
     if (job.state === JobState.READY) this.deliver(job.queue);
   }
@@ -177,13 +185,16 @@ export class QueuePart implements Part<JobTable> {
     const { id, ackTimeoutMs } = job;
     const { data } = job.data.length > MAX_INLINE_BYTES ? BLANK : job;
     const attempt = job.attempts + 1;
+    invariant(job.state === JobState.READY, 'only a ready job is delivered', id, job.state);
     this.move(job, { state: JobState.ACTIVE, attempts: attempt, session, take });
-    host.notify(host.session(session)!, QueueNotices.delivery, { take, id, attempt, ackTimeoutMs, data });
+    const owner = host.session(session);
+    invariant(owner?.isAttached === true, 'a job goes to an attached session', id);
+    host.notify(owner, QueueNotices.delivery, { take, id, attempt, ackTimeoutMs, data, alone: isSuspect(job) });
   }
 
   private delete(job: Job): void {
     this.host.state.delete(job);
-    if (waits(job)) this.timers.stop(`${job.id}`);
+    if (waits(job)) this.timersOf(job).stop(`${job.id}`);
   }
 
   /** A change that has just been made is timed on the monotonic clock. For one from the past only the wall clock can tell what is left. */
@@ -193,7 +204,11 @@ export class QueuePart implements Part<JobTable> {
     if (job.state === JobState.DELAYED && !isRecent && job.dueAt > 0) {
       delayMs = Math.min(delayMs, job.dueAt - milliseconds(this.host.context.machine.epochNs()));
     }
-    this.timers.start(`${job.id}`, delayMs, job.version);
+    this.timersOf(job).start(`${job.id}`, delayMs, job.version);
+  }
+
+  private timersOf({ state }: Job): DueTimers {
+    return state === JobState.ACTIVE ? this.ackTimeouts : this.delays;
   }
 
   /** In the order of their ids. */
@@ -222,6 +237,11 @@ export class QueuePart implements Part<JobTable> {
     const jobs = { ready: count(READY), delayed: count(DELAYED), active: count(ACTIVE), failed: count(FAILED) };
     return { name, ...jobs, idleWorkers: queue?.idle.size ?? 0 };
   }
+}
+
+/** Whether the job may be what kills or hangs its workers. One ordinary crash must not serialize all jobs, unless few attempts are left. */
+function isSuspect({ attempts, maxAttempts, error }: Job): boolean {
+  return attempts >= Math.min(2, maxAttempts - 2) && WORKER_FAILED.test(error);
 }
 
 /** Whether the job has a deadline. */
