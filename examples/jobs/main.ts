@@ -33,6 +33,8 @@ program
   .description('do jobs until Ctrl-C')
   .action(async () => {
     const cluster = await connect(program.opts());
+    // The job in progress is finished first.
+    for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => void cluster.close());
     for await (const job of cluster.queue<string>('jobs').take()) {
       console.log(`doing: ${job.data} (attempt ${job.attempt})`);
       await sleep(JOB_MS);

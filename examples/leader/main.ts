@@ -11,6 +11,8 @@ program
   .description('lead whenever nobody else does, until Ctrl-C')
   .action(async (name: string) => {
     const cluster = await connect(program.opts());
+    // The next leader starts when this one's function has returned.
+    for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => void cluster.close());
     console.log(`${name} stands`);
     await cluster.lead('leader', { value: name }, async ({ signal }) => {
       console.log(`${name} leads`);

@@ -82,6 +82,27 @@ describe('connect() on real daemons', () => {
     expect(logEntries() - before).to.be.below(50);
   });
 
+  it('finishes a job and resigns at SIGTERM, and closes from within a loop', async () => {
+    const queue = (await client(2)).queue('closing', { maxAttempts: 1 });
+    for (const data of [1, 2]) await queue.add(data);
+    const start = `import { once } from 'node:events'; import { connect } from 'chorale';
+      const cluster = await connect(${JSON.stringify(PATIENT)}), close = () => cluster.close({ graceMs: Infinity });`;
+    const first = program(
+      SATELLITE,
+      `${start}
+      process.once('SIGTERM', close);
+      for await (const job of cluster.queue('closing').take()) {
+        await cluster.lead('closing', ({ signal }) => (process.kill(process.pid), once(signal, 'abort')));
+        await job.done();
+      }`,
+    );
+    expect(await first.closed).to.equal(0);
+    expect(await queue.stats()).to.include({ ready: 1, active: 0, failed: 0 });
+    const second = program(1, `${start} for await (const job of cluster.queue('closing').take()) await close();`);
+    expect(await second.closed).to.equal(0);
+    await queue.clear();
+  });
+
   it("runs the guide's tour as written", async () => {
     const given = `
       const signal = AbortSignal.timeout(120_000), say = (...words) => console.log(JSON.stringify(words));

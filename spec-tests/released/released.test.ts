@@ -1,6 +1,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import type { TakeOptions, WaitOptions } from 'chorale';
 import type { WriteVectorElement, WriteVectorInput } from 'chorale/ckpt';
 import type { MsgMessage, MsgMessageInput } from 'chorale/msg';
 import type { Bytes, LibraryOptions } from 'chorale/sdk/library';
@@ -23,6 +24,7 @@ export type Proofs =
   | Assignable<LibraryOptions, LibraryBindings | ConnectOptions>
   | Assignable<SignalName, NodeJS.Signals>
   | Assignable<Readonly<Record<string, string | undefined>>, NodeJS.ProcessEnv>
+  | Assignable<TakeOptions, Pick<WaitOptions, 'signal'>>
   | Assignable<Bytes, Uint8Array>
   | Assignable<CmapInput, CmapTypes>
   | Assignable<MsgMessageInput, MsgMessage>
@@ -41,6 +43,7 @@ const WIDER: Readonly<Record<string, string>> = {
   'NodeJS.Signals': 'SignalName',
   'NodeJS.ProcessEnv': 'Environment',
   Uint8Array: 'Bytes',
+  "?Pick<WaitOptions, 'signal'>": '?TakeOptions',
   MsgMessage: 'MsgMessageInput',
   WriteVectorElement: 'WriteVectorInput',
 };
@@ -81,6 +84,9 @@ const NOW_OPTIONAL = ['RingTuning accelerated', 'TuningLimits accelerated'];
 /** Methods of interfaces that programs implement and Chorale no longer calls. They are optional now, so old implementations still fit. */
 const NO_LONGER_CALLED = /^Witness (ask|answers|watch)\(/;
 
+/** Only an internal constructor names this class, and no program can get hold of an instance. */
+const UNREACHABLE = /^Workers jobs\(/;
+
 /** Constants that were released with two values. The later one stays. */
 const REPLACED_VALUES = ['4eb924b.json Damage.TORN'];
 
@@ -91,6 +97,7 @@ const mayBeMissing = (type: string): boolean => type.startsWith('?');
 function missing(name: string, released: Shape, today: Shape): string[] {
   const lost = Object.entries(released).filter(([part, type]) => {
     const now = today[part];
+    if (UNREACHABLE.test(`${name} ${part}`)) return false;
     if (NO_LONGER_CALLED.test(`${name} ${part}`)) return today[part.replace('(', '?(')] !== type;
     if (now === undefined) return !((REDECLARED[part] ?? '') in today);
     if (now === type) return false;
@@ -98,7 +105,7 @@ function missing(name: string, released: Shape, today: Shape): string[] {
       return now !== NARROWER[type] && !(now === `?${type}` && NOW_OPTIONAL.includes(`${name} ${part}`));
     }
     if (type === '?') return !mayBeMissing(now); // Its type was inferred from its default.
-    const wider = type.replace(/[\w.]+/g, (word) => WIDER[word] ?? word);
+    const wider = WIDER[type] ?? type.replace(/[\w.]+/g, (word) => WIDER[word] ?? word);
     return ![`?${type}`, wider, `?${wider}`].includes(now);
   });
   const wanted = Object.entries(today).filter(

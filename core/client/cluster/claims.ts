@@ -7,6 +7,7 @@ import type { SessionClient } from '../session/session-client.js';
 import { HolderLease } from './holder-lease.js';
 
 export interface ClaimRequest {
+  readonly call: 'lead' | 'withLock' | 'lock';
   readonly name: string;
   readonly timeoutMs: number;
   readonly lockDelayMs: number;
@@ -97,7 +98,7 @@ export class Claims {
   /** Resolves when the cluster has released the lock, or cannot be reached. The release is then still sent, or the lock is lost. */
   async release(claim: Claim): Promise<void> {
     if (!this.all.has(claim)) return;
-    const released = this.end(claim, false);
+    const released = this.end(claim, claim.loss !== undefined);
     claim.controller.abort(RELEASED);
     const cleanups: (() => void)[] = [];
     await new Promise<void>((resolve) => {
@@ -105,6 +106,15 @@ export class Claims {
       this.after(this.lease.requestedMs, cleanups, resolve);
     });
     for (const cleanup of cleanups) cleanup();
+  }
+
+  /** The client is closing: withdraws the requests of this call, and tells its holders to stop. They keep their locks until they have. */
+  interrupt(call: ClaimRequest['call']): void {
+    for (const claim of [...this.all]) {
+      if (claim.request.call !== call) continue;
+      if (!claim.isHeld) this.fail(claim, closedError());
+      else if (call !== 'lock') claim.controller.abort((claim.loss = lossOf(claim, 'the client was closed')));
+    }
   }
 
   private after(delayMs: number, cleanups: (() => void)[], expired: () => void): void {
@@ -189,7 +199,7 @@ export class Claims {
 
   private lose(claim: Claim, reason: string): void {
     if (!this.all.has(claim)) return;
-    claim.loss = new ClusterError('LOCK_LOST', `the lock ${JSON.stringify(claim.request.name)} is lost: ${reason}`);
+    claim.loss ??= lossOf(claim, reason);
     void this.end(claim, true);
     claim.controller.abort(claim.loss);
   }
@@ -203,6 +213,10 @@ export class Claims {
     if (!this.sent.delete(claim.id) || !this.link.isAttached) return;
     await this.link.call(LockOperations.release, { id: claim.id, lost }, UNTIL_DETACHED).catch(() => undefined);
   }
+}
+
+function lossOf({ request }: Claim, reason: string): ClusterError {
+  return new ClusterError('LOCK_LOST', `the lock ${JSON.stringify(request.name)} is lost: ${reason}`);
 }
 
 /** Shared, because an error's stack trace would cost as much as the rest of a release. */

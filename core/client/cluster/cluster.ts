@@ -7,11 +7,12 @@ import { Locks } from './locks.js';
 import type { Election, Lock, LockOptions, LockStatus, Work, WorkArguments } from './locks.js';
 import { DurableMap } from './map.js';
 import { Members } from './members.js';
-import { checkName } from './options.js';
+import { checkName, checkOptions } from './options.js';
 import { Subscriptions, Topic } from './topics.js';
 import type { WaitOptions } from './options.js';
 import { Queue, listQueues } from './queue.js';
 import type { QueueStats, RetryOptions } from './queue.js';
+import { Shutdown } from './shutdown.js';
 import { Workers } from './workers.js';
 
 export interface ClusterEvents {
@@ -35,6 +36,14 @@ export interface ClusterEmitter {
   emit<E extends keyof ClusterEvents>(event: E, ...values: ClusterEvents[E]): boolean;
 }
 
+export interface CloseOptions {
+  /** The longest wait for jobs, leaders and the work of `withLock`; may be 0 or Infinity. Default: 5000. */
+  readonly graceMs?: number | undefined;
+}
+
+/** With the end of the session, this fits into the 10 s after which container runtimes kill a program. */
+const DEFAULT_GRACE_MS = 5000;
+
 const Emitter: new () => ClusterEmitter = EventEmitter;
 
 /** A program's client of the cluster; see `connect`. */
@@ -46,6 +55,7 @@ export class Cluster extends Emitter implements AsyncDisposable {
   readonly #subscriptions: Subscriptions;
   readonly #locks: Locks;
   readonly #workers: Workers;
+  readonly #shutdown: Shutdown;
 
   /** @internal */
   constructor(link: SessionClient) {
@@ -54,8 +64,9 @@ export class Cluster extends Emitter implements AsyncDisposable {
     this.map = new DurableMap(link);
     this.members = new Members(link);
     this.#subscriptions = new Subscriptions(link);
-    this.#locks = new Locks(link);
-    this.#workers = new Workers(link);
+    this.#shutdown = new Shutdown(link);
+    this.#locks = new Locks(link, this.#shutdown);
+    this.#workers = new Workers(link, this.#shutdown);
     // Deferred, so that a listener that throws cannot interrupt the client.
     for (const event of ['connected', 'available', 'expired'] as const) {
       link.on(event, () => queueMicrotask(() => this.emit(event)));
@@ -123,9 +134,16 @@ export class Cluster extends Emitter implements AsyncDisposable {
     return listQueues(this.#link, options);
   }
 
-  /** Releases everything that the client holds, ends its watches, and disconnects. Closing twice is harmless. */
-  close(): Promise<void> {
-    return this.#link.close();
+  /**
+   * Stops taking jobs, aborts the signals of leaders, and waits for the work in progress. Then it releases everything that the client
+   * holds, ends its watches, and disconnects. It does not wait for work that awaits this call. Closing twice is harmless.
+   */
+  close(options: CloseOptions | undefined): Promise<void>;
+  close(): Promise<void>;
+  async close(options?: CloseOptions): Promise<void> {
+    // As a listener, this method gets the name of a signal, an event or an error.
+    if (options?.constructor === Object) checkOptions('close', options, { graceMs: 'milliseconds' });
+    await this.#shutdown.close(options?.graceMs ?? DEFAULT_GRACE_MS);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

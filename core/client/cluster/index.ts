@@ -10,7 +10,7 @@ export type { NodeAddress, StartNodeOptions } from '../embedded/options.js';
 export { startNode } from '../embedded/start-node.js';
 export type { EmbeddedCluster } from '../embedded/start-node.js';
 export type { SessionBindings, SessionOptions } from '../session/session-client.js';
-export type { Cluster, ClusterEvents } from './cluster.js';
+export type { CloseOptions, Cluster, ClusterEvents } from './cluster.js';
 export { connect } from './connect.js';
 export type { ConnectOptions } from './connect.js';
 export type {
@@ -26,6 +26,6 @@ export type { Member, Members } from './members.js';
 export type { Message, Subscription, Topic } from './topics.js';
 export type { Candidate, Election, Hold, Leader, Lock, LockOptions, LockStatus, Work } from './locks.js';
 export type { WaitOptions } from './options.js';
-export type { AddOptions, FailedJob, Queue, QueueStats, RetryOptions } from './queue.js';
+export type { AddOptions, FailedJob, Queue, QueueStats, RetryOptions, TakeOptions } from './queue.js';
 export type { Job } from './workers.js';
 export type { JsonValue, Value } from '../../protocol/coordination/values.js';

@@ -5,10 +5,12 @@ import { decodeValue, encodeValue } from '../../protocol/coordination/values.js'
 import type { Value } from '../../protocol/coordination/values.js';
 import { closedError } from '../session/errors.js';
 import type { SessionClient } from '../session/session-client.js';
+import { currentFunction } from './callers.js';
 import { Claims } from './claims.js';
 import type { Claim, ClaimRequest } from './claims.js';
 import { WAIT_OPTIONS, checkName, checkOptions, invalid } from './options.js';
 import type { WaitOptions } from './options.js';
+import type { Shutdown } from './shutdown.js';
 import { untilStopped } from './until-stopped.js';
 
 export interface LockOptions {
@@ -73,20 +75,30 @@ const NO_VALUE = new Uint8Array(0);
 /** @internal The calls of `Cluster` for locks and elections. */
 export class Locks {
   private readonly claims: Claims;
+  /** Identifies `run` among the functions that await `close`. */
+  private runner: string | undefined;
 
-  constructor(private readonly link: SessionClient) {
+  constructor(
+    private readonly link: SessionClient,
+    private readonly shutdown: Shutdown,
+  ) {
     this.claims = new Claims(link);
+    shutdown.onPhase(() => {
+      if (shutdown.phase === 'jobs') return this.claims.interrupt('lead');
+      this.claims.interrupt('withLock');
+      this.claims.interrupt('lock');
+    });
   }
 
   async lock(name: string, options: LockOptions | undefined): Promise<Lock> {
-    const claim = await this.claims.acquire(requestOf('lock', name, options));
+    const claim = await this.acquire(requestOf('lock', name, options));
     const release = (): Promise<void> => this.claims.release(claim);
     return { ...holdOf(claim), release, [Symbol.asyncDispose]: release };
   }
 
   async withLock<T>(name: string, args: WorkArguments<T>): Promise<T> {
     const [request, work] = parse('withLock', name, args);
-    const claim = await this.claims.acquire(request);
+    const claim = await this.acquire(request);
     const result = await this.run(claim, work);
     if (claim.loss !== undefined) throw claim.loss;
     return result as T;
@@ -94,18 +106,19 @@ export class Locks {
 
   async lead<T>(name: string, args: WorkArguments<T>): Promise<T | undefined> {
     const [request, work] = parse('lead', name, args);
-    if (this.link.isClosed) throw closedError();
-    for (;;) {
+    if (this.shutdown.hasBegun) throw closedError();
+    do {
       let claim: Claim;
       try {
         claim = await this.claims.acquire(request);
       } catch (thrown) {
-        if (this.link.isClosed) return undefined;
+        if (this.shutdown.hasBegun) return undefined;
         throw thrown;
       }
       const result = await this.run(claim, work);
       if (claim.loss === undefined) return result;
-    }
+    } while (!this.shutdown.hasBegun);
+    return undefined;
   }
 
   election(name: string): Election {
@@ -149,8 +162,14 @@ export class Locks {
       .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
+  private acquire(request: ClaimRequest): Promise<Claim> {
+    if (this.shutdown.phase === 'holders') throw closedError();
+    return this.claims.acquire(request);
+  }
+
   /** Runs the work and releases the lock. After a loss, the work's AbortError is the expected way to stop. */
   private async run<T>(claim: Claim, work: Work<T>): Promise<T | undefined> {
+    const end = this.shutdown.begin('holder', (this.runner ??= currentFunction()));
     try {
       // The lock can be lost in the same batch of events that granted it.
       return claim.loss === undefined ? await work(holdOf(claim)) : undefined;
@@ -160,11 +179,12 @@ export class Locks {
       return undefined;
     } finally {
       await this.claims.release(claim);
+      end();
     }
   }
 }
 
-function parse<T>(call: string, name: string, args: WorkArguments<T>): [ClaimRequest, Work<T>] {
+function parse<T>(call: ClaimRequest['call'], name: string, args: WorkArguments<T>): [ClaimRequest, Work<T>] {
   const [options, work] = args.length < 2 ? [undefined, args[0]] : args;
   if (typeof work !== 'function') {
     throw invalid(`the last argument of ${call} must be the function to run, not ${typeName(work)}`);
@@ -172,14 +192,14 @@ function parse<T>(call: string, name: string, args: WorkArguments<T>): [ClaimReq
   return [requestOf(call, name, options as LockOptions | undefined), work];
 }
 
-function requestOf(call: string, name: string, options: LockOptions | undefined): ClaimRequest {
+function requestOf(call: ClaimRequest['call'], name: string, options: LockOptions | undefined): ClaimRequest {
   checkName(call === 'lead' ? 'the name of an election' : 'the name of a lock', name);
   checkOptions(call, options, LOCK_OPTIONS);
   const { signal, timeoutMs = Infinity, lockDelayMs = 0, value } = options ?? {};
   if (lockDelayMs > MAX_LOCK_DELAY_MS) {
     throw invalid(`the option lockDelayMs of ${call} may be ${MAX_LOCK_DELAY_MS} (an hour) at most`);
   }
-  return { name, signal, timeoutMs, lockDelayMs, value: value === undefined ? NO_VALUE : encodeValue(value) };
+  return { call, name, signal, timeoutMs, lockDelayMs, value: value === undefined ? NO_VALUE : encodeValue(value) };
 }
 
 function holdOf({ token, controller }: Claim): Hold {

@@ -80,7 +80,7 @@ export class DurableMap {
     return (await readRange(this.#link, { key: prefix, prefix: true }, options)).items.map(entryOf<T>);
   }
 
-  /** Resolves when a majority of the nodes has the value on disk. */
+  /** Resolves when the value is committed to disk. */
   async set(
     key: string,
     value: unknown,

@@ -1,11 +1,9 @@
 import { MAX_JOBS_PER_CHANGE, QueueOperations } from '../../protocol/coordination/queues.js';
 import { decodeValue, encodeValue } from '../../protocol/coordination/values.js';
 import type { Value } from '../../protocol/coordination/values.js';
-import { closedError } from '../session/errors.js';
 import type { SessionClient } from '../session/session-client.js';
 import { WAIT_OPTIONS, checkName, checkOptions, invalid } from './options.js';
 import type { OptionKinds, WaitOptions } from './options.js';
-import { untilStopped } from './until-stopped.js';
 import type { Job, Workers } from './workers.js';
 
 /** The rules for retrying a job, which the program that adds it chooses. */
@@ -21,6 +19,14 @@ export interface RetryOptions {
 export interface AddOptions extends RetryOptions, WaitOptions {
   /** The job is not delivered sooner. Default: 0. */
   readonly delayMs?: number | undefined;
+}
+
+export interface TakeOptions extends Pick<WaitOptions, 'signal'> {
+  /**
+   * A job that may have killed its last worker runs while the client has no other. For this purpose a job of this loop counts only for
+   * so long, because it may be waiting for another. May be 0 or Infinity. Default: 60000.
+   */
+  readonly isolationMs?: number | undefined;
 }
 
 /** The numbers of a queue's jobs by state. */
@@ -50,6 +56,7 @@ export interface FailedJob<T = Value> {
 const RETRY_OPTIONS = { maxAttempts: 'any', backoffMs: 'milliseconds', ackTimeoutMs: 'milliseconds' } as const;
 const DEFAULT_MAX_ATTEMPTS = 5;
 const DEFAULT_BACKOFF_MS = 1000;
+const DEFAULT_ISOLATION_MS = 60_000;
 const MAX_U32 = 2 ** 32 - 1;
 const MAX_DELAY_MS = 10 * 366 * 86_400_000;
 
@@ -73,7 +80,7 @@ export class Queue<T = Value> {
     this.#defaults = { ...defaults };
   }
 
-  /** Resolves when the job is on the disks of a majority. */
+  /** Resolves when the job is committed to disk. */
   async add(data: T, options?: AddOptions): Promise<{ id: number }> {
     checkRetry('add', options, { ...RETRY_OPTIONS, ...WAIT_OPTIONS, delayMs: 'milliseconds' });
     const { delayMs = 0, signal, timeoutMs } = options ?? {};
@@ -96,14 +103,9 @@ export class Queue<T = Value> {
    * Yields jobs, oldest first, and takes the next one only when the loop asks for it. It goes on after a reconnect, and ends when the
    * signal aborts or the client is closed. Leaving the loop fails the last job, unless it is done.
    */
-  take(options?: Pick<WaitOptions, 'signal'>): AsyncIterableIterator<Job<T>> & AsyncDisposable {
-    checkOptions('take', options, { signal: 'signal' });
-    if (this.#link.isClosed) throw closedError();
-    return untilStopped(
-      this.#link,
-      options?.signal,
-      (stop) => this.#workers.jobs(this.name, stop) as AsyncIterable<Job<T>>,
-    );
+  take(options?: TakeOptions): AsyncIterableIterator<Job<T>> & AsyncDisposable {
+    checkOptions('take', options, { signal: 'signal', isolationMs: 'milliseconds' });
+    return this.#workers.take(this.name, options?.isolationMs ?? DEFAULT_ISOLATION_MS, options?.signal);
   }
 
   async stats(options?: WaitOptions): Promise<QueueStats> {

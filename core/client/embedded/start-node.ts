@@ -23,6 +23,6 @@ export async function startNode(options: StartNodeOptions = {}): Promise<Embedde
     afterMicrotasks: process.nextTick,
     closed: () => node.stop(),
   });
-  void node.ended.then(() => cluster.close());
+  void node.ended.then(() => cluster.close({ graceMs: 0 }));
   return Object.assign(cluster, { node });
 }

@@ -39,6 +39,7 @@ export interface Mutation {
     | 'authority'
     | 'sessions'
     | 'locks'
+    | 'programs'
     | 'management'
     | 'satellites'
     | 'groups'

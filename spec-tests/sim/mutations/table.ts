@@ -1,6 +1,7 @@
 import { applicationMutations } from './catalog/applications.js';
 import { authorityMutations } from './catalog/authority.js';
 import { clusterMapMutations } from './catalog/cluster-map.js';
+import { programMutations } from './catalog/programs.js';
 import { lockMutations } from './catalog/locks.js';
 import { mapMutations } from './catalog/map.js';
 import { cmanMutations } from './catalog/cman.js';
@@ -48,6 +49,7 @@ export const mutations: readonly Mutation[] = [
   ...authorityMutations,
   ...storageMutations,
   ...lockMutations,
+  ...programMutations,
   ...managementMutations,
   ...satelliteMutations,
   ...satelliteGroupMutations,

@@ -46,6 +46,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),
   authority: async (seed) => (await import('./authority-run.js')).runAuthority(seed),
   sessions: async (seed) => (await import('./session-run.js')).runSessions(seed),
+  programs: async (seed) => (await import('./program-run.js')).runPrograms(seed),
   locks: async (seed) => (await import('./lock-run.js')).runLocks(seed),
   satellites: async (seed) => (await import('./satellite-run.js')).runSatellites(seed),
   events: async (seed) => (await import('./event-run.js')).runEvents(seed),

@@ -1,0 +1,146 @@
+import { expect } from 'chai';
+import { connect } from '../../core/client/cluster/index.js';
+import type { Cluster, Job } from '../../core/client/cluster/index.js';
+import { JobRecord } from '../../core/protocol/coordination/queues.proto.js';
+import { Expiries } from '../../core/replication/expiries.js';
+import { JobTable } from '../../core/services/coordination/queues/job-table.js';
+import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
+import { OUTAGES, SUBJECTS, runPrograms } from '../sim/mutations/program-run.js';
+import { times } from '../support/effort.js';
+import { ManualClock } from '../sync/nodes.js';
+import { aborted, failure, scenario } from './scenario.js';
+
+describe('programs', () => {
+  for (let seed = 1; seed <= times(16 * SUBJECTS.length * OUTAGES); seed++) {
+    it(`get what is promised for ${SUBJECTS[seed % SUBJECTS.length]}, with seed ${seed}`, async () => {
+      expect((await runPrograms(seed)).violations).to.deep.equal([]);
+    });
+  }
+});
+
+describe('close()', () => {
+  const loop = async (client: Cluster, body: (job: Job) => Promise<unknown>): Promise<void> => {
+    for await (const job of client.queue('q').take()) await body(job);
+  };
+  const INSIDE: Record<string, (client: Cluster) => Promise<unknown>> = {
+    'a leader': (client) => client.lead('a', async () => void (await client.close())),
+    'a leader that returns it': (client) => client.lead('a', async () => client.close()),
+    'nested holders': (client) => failure(client.withLock('a', () => client.withLock('b', () => client.close()))),
+    'an open job': (client) => loop(client, () => client.close()),
+    'a job that is done': (client) => loop(client, (job) => job.done().then(() => client.close())),
+    "a leader's job": (client) => client.lead('a', () => loop(client, () => client.close())),
+  };
+  for (const [what, run] of Object.entries(INSIDE)) {
+    scenario(`does not wait for its caller: ${what}`, async ({ one, cluster }) => {
+      await one.queue('q').add(1);
+      const began = cluster.now;
+      await run(one);
+      expect([one.available, cluster.now - began < 1000]).to.deep.equal([false, true]);
+    });
+  }
+
+  scenario('waits for the other loops of the function that calls it', async ({ one, two, sleep }) => {
+    for (const ms of [100, 2000]) await one.queue('q').add(ms);
+    const body = async (job: Job): Promise<void> => {
+      await sleep(job.data as number);
+      await job.done();
+      if (job.data === 100) await one.close();
+    };
+    await Promise.all([loop(one, body), loop(one, body), loop(one, body)]);
+    expect(await two.queues()).to.deep.equal([]);
+  });
+
+  scenario('waits for a job that a loop has left running in the background', async ({ one, two, sleep }) => {
+    await one.queue('q').add(1);
+    const stop = new AbortController();
+    for await (const job of one.queue('q').take({ signal: stop.signal })) {
+      void sleep(2000).then(() => job.done());
+      stop.abort();
+    }
+    await one.close();
+    expect(await two.queues()).to.deep.equal([]);
+  });
+
+  scenario('gives up after the shortest graceMs', async ({ one, two, cluster, sleep }) => {
+    for (const client of [one, two]) void client.lead(`${client.nodeId}`, () => new Promise(() => undefined));
+    await sleep(500);
+    expect(await failure(one.close({ graceMs: -1 }))).to.match(/^INVALID_ARGUMENT/);
+    const began = cluster.now;
+    await Promise.all([one.close({ graceMs: Infinity }), one.close({ graceMs: 1000 })]);
+    expect(cluster.now - began).to.be.within(1000, 1300);
+    await two.close('SIGTERM' as never);
+    expect(cluster.now - began).to.be.within(6000, 6600);
+  });
+
+  scenario('aborts the work of withLock, and holds the lock until it ends', async ({ one, two, sleep }) => {
+    let holder: unknown;
+    const result = one.withLock('a', async ({ signal }) => {
+      void one.close();
+      await aborted(signal);
+      await sleep(1000);
+      holder = await two.leader('a');
+    });
+    expect(await failure(result)).to.match(/^LOCK_LOST: .*closed/);
+    expect(holder).to.include({ nodeId: 1 });
+  });
+});
+
+describe('a job that runs alone', () => {
+  scenario('holds the others back for isolationMs at most', async ({ one, cluster }) => {
+    const queue = one.queue('q', { maxAttempts: 2, backoffMs: 0 });
+    await queue.add(1);
+    const program = cluster.program(3);
+    await (await connect(program)).queue('q').take().next();
+    program.kill();
+    const jobs = queue.take({ isolationMs: 3000 });
+    await jobs.next();
+    const began = cluster.now;
+    await queue.add(2);
+    expect((await jobs.next()).value).to.include({ data: 2, attempt: 1 });
+    expect(cluster.now - began).to.be.within(3000, 3300);
+  });
+});
+
+describe('deadlines', () => {
+  scenario(
+    'expire while the ring keeps changing',
+    async ({ one, cluster, sleep }) => {
+      await one.map.set('a', 1, { ttlMs: 3000 });
+      // Each ring serves for a tenth of the key's time.
+      for (let ring = 0; ring < 11; ring++) {
+        if (ring % 2 === 0) cluster.crash(3);
+        else cluster.start(3);
+        while ((await one.members.get()).length !== 2 + (ring % 2)) await sleep(10);
+        await one.map.set('ring', ring);
+        await sleep(300);
+      }
+      expect((await one.map.get('a')).value).to.equal(undefined);
+    },
+    { ...DEFAULT_RING_PARAMETERS, detectsExits: true },
+  );
+});
+
+describe('obsolete entries do not pile up', () => {
+  it('behind an earlier deadline', () => {
+    const clock = new ManualClock();
+    const announced: number[] = [];
+    const expiries = new Expiries({ clock, rank: () => 0, announce: (_key, stamp) => announced.push(stamp) });
+    expiries.start('early', 10, 0);
+    for (let stamp = 1; stamp <= 1000; stamp++) expiries.start('refreshed', 20, stamp);
+    expect(expiries['heap'].length).to.be.below(100);
+    clock.advance(20);
+    expect(announced).to.deep.equal([0, 1000]);
+  });
+
+  it('in a queue without workers', () => {
+    const table = new JobTable();
+    for (let id = 1; id <= 1000; id++) {
+      const job = { ...JobRecord.decode(new Uint8Array(0)), queue: 'q', id };
+      table.put(job);
+      if (id !== 1) table.delete(job);
+    }
+    expect(table.queues.get('q')!.order.size).to.be.below(100);
+    table.addIdle('q', 'session', 1);
+    expect(table.match('q')![0].id).to.equal(1);
+  });
+});

@@ -1,0 +1,50 @@
+import { mutationsOf } from '../mutation.js';
+import type { Mutation } from '../mutation.js';
+
+const busy = mutationsOf('busy-holder', 'core/client/cluster', 'programs', ['busy holder: ']);
+const close = mutationsOf('close', 'core/client/cluster', 'programs', ['close: ']);
+const poison = mutationsOf('poison-job', 'core/client/cluster', 'programs', ['poison job: ']);
+const deadline = mutationsOf('deadline', 'core', 'programs', ['deadlines: ']);
+
+/** Bugs that show when programs compute, close or crash, and when deadlines meet an outage. */
+export const programMutations: readonly Mutation[] = [
+  busy(
+    'may-block-only-once',
+    'a late reading of a renewal is no loss',
+    'holder-lease.ts',
+    'wasBlocked && ',
+    'false && ',
+  ),
+  busy('ignores-a-silent-node', 'only a node that answers extends the grace', 'holder-lease.ts', ' && !isSilent', ''),
+  close('abandons-jobs', 'jobs in progress are finished', 'shutdown.ts', "if (this.waitsFor('job')) return;", ''),
+  close(
+    'abandons-leaders',
+    'a leader keeps its lock until it has stopped',
+    'shutdown.ts',
+    "if (!this.waitsFor('holder')) ",
+    '',
+  ),
+  poison('runs-with-others', 'a suspect runs alone', 'workers.ts', '!delivery.alone ||', 'true ||'),
+  poison('is-joined-by-others', 'no job starts beside a suspect', 'isolation.ts', 'if (isAlone) this.alone = job;', ''),
+  deadline(
+    'runs-in-an-outage',
+    'time without service does not count',
+    'replication/replicated-engine.ts',
+    'identity.durable === true ?',
+    'false ?',
+  ),
+  deadline(
+    'runs-while-disks-hang',
+    'a ring that commits nothing does not serve',
+    'replication/service-clock.ts',
+    'applied >= Math.min(index, logged)',
+    'true',
+  ),
+  deadline(
+    'of-a-job-runs-in-an-outage',
+    'a worker cannot acknowledge in an outage',
+    'services/coordination/queues/queue-part.ts',
+    ', host.serviceClock',
+    '',
+  ),
+];
