@@ -2,8 +2,11 @@ import { expect } from 'chai';
 import { configurationOf, runAuthority } from '../sim/mutations/authority-run.js';
 import { times } from '../support/effort.js';
 
+/** A stale log meets a later one, which few seeds bring about. */
+const FIXED_SEEDS = [500];
+
 describe('writes, a lock and AMF under every quorum rule', () => {
-  for (let seed = 1; seed <= times(256); seed++) {
+  for (const seed of [...Array.from({ length: times(256) }, (_, at) => at + 1), ...FIXED_SEEDS]) {
     it(`hold their properties with ${JSON.stringify(configurationOf(seed))}`, async () => {
       expect((await runAuthority(seed)).violations).to.deep.equal([]);
     });

@@ -16,6 +16,7 @@ const SOURCES = [
   'plugins/fence/warnings.ts',
   'plugins/rgmanager/warnings.ts',
   'core/replication/durable/status.ts',
+  'core/replication/durable/leased-quorum.ts',
   'core/monitoring/overview/plugin-views.ts',
   'core/totem/srp/receive-stall.ts',
 ];

@@ -169,6 +169,7 @@ class Faults {
         () => cluster.shutDown(node),
         () => cluster.start(...nodeIds),
         () => (simulated.disk(node).trouble = random.pick(['full', 'slow', 'hangs'] as const)),
+        () => (simulated.disk(node).volume.errors = { chance: random.logUniform(0.02, 0.5) }),
       ];
       const ofNetwork = [
         () => cluster.split(some(), some()),
@@ -182,7 +183,7 @@ class Faults {
       await this.wait(random.chance(0.5) ? random.logUniform(5, 3000) : random.uniform(2000, this.takeoverMs));
       if (random.chance(0.5)) cluster.resume();
     }
-    for (const node of nodeIds) simulated.disk(node).trouble = undefined;
+    for (const disk of nodeIds.map((node) => simulated.disk(node))) disk.trouble = disk.volume.errors = undefined;
   }
 
   /** Usually half of the nodes, among them this one. */
