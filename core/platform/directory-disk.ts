@@ -1,5 +1,5 @@
 import { close, constants, fdatasync, open } from 'node:fs';
-import { mkdir, open as openHandle, readdir, rename, rm, stat } from 'node:fs/promises';
+import { mkdir, open as openHandle, readdir, rename, rm, stat, statfs } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -71,7 +71,7 @@ export class DirectoryDisk implements ServiceDisk {
   }
 
   private async perform(request: DiskRequest): Promise<DiskResult> {
-    if (request.op === 'list') return { files: await this.list() };
+    if (request.op === 'list') return { files: await this.list(), ...(await spaceOf(this.directory)) };
     const path = this.path(request.name);
     if (request.op === 'read') {
       return { bytes: await using(await openHandle(path, O_RDONLY | REGULAR), (file) => read(file, request)) };
@@ -192,6 +192,14 @@ async function read(file: FileHandle, { offset, length }: { offset: number; leng
     filled += bytesRead;
   }
   return bytes;
+}
+
+/** The directory may not exist yet, and some file systems report no size. */
+async function spaceOf(directory: string): Promise<{ freeBytes?: number }> {
+  const found = await statfs(directory)
+    .catch(() => statfs(dirname(directory)))
+    .catch(() => undefined);
+  return found === undefined || found.blocks === 0 ? {} : { freeBytes: found.bavail * found.bsize };
 }
 
 export async function syncDirectory(directory: string): Promise<void> {

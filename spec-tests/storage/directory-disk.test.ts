@@ -41,10 +41,10 @@ describe("a service's disk", () => {
       const disk = kind === 'real' ? real : simulated();
       const read = async (name: string, offset = 0): Promise<string> =>
         textOf((await submit(disk, { op: 'read', name, offset, length: 100 })).bytes!);
-      expect(await submit(disk, { op: 'list' })).to.deep.equal({ files: [] });
+      expect(await submit(disk, { op: 'list' })).to.deep.include({ files: [] });
       expect((await submit(disk, write('a', 3, 'late'))).error).to.include('ENOENT');
       disk.submit(write('a', 0, 'one', '', 'two'), () => undefined);
-      expect(await submit(disk, { op: 'list' })).to.deep.equal({ files: [{ name: 'a', size: 6 }] });
+      expect(await submit(disk, { op: 'list' })).to.deep.include({ files: [{ name: 'a', size: 6 }] });
       await submit(disk, write('a', 5, 'ice'));
       expect([await read('a', 3), await read('a', 50)]).to.deep.equal(['twice', '']);
       await submit(disk, write('b', 0, 'replaced'));
@@ -58,7 +58,7 @@ describe("a service's disk", () => {
   }
 
   it('creates its directory with the first file, both for their owner alone', async () => {
-    await submit(real, { op: 'list' });
+    expect((await submit(real, { op: 'list' })).freeBytes).to.be.above(0);
     expect(existsSync(directory)).to.equal(false);
     await submit(real, write('a', 0, 'x'));
     expect([directory, join(directory, 'a')].map((path) => statSync(path).mode & 0o777)).to.deep.equal([0o700, 0o600]);

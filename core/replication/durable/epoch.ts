@@ -9,6 +9,7 @@ import { CatchUpTarget } from './catch-up-target.js';
 import type { Plan } from './election.js';
 import { EpochStart, Part, Promised } from './messages.proto.js';
 import type { Metadata } from './messages.proto.js';
+import { Quotas, unitsOf } from './quotas.js';
 import type { DurableService } from './service.js';
 import type { StateMachine } from './state-machine.js';
 import type { Transfers } from './transfers.js';
@@ -68,6 +69,7 @@ export class Epoch<S> {
   readonly durable = new Map<number, number>();
   /** Members whose disks are full or failing. */
   readonly failing = new Set<number>();
+  readonly quotas: Quotas;
   private readonly promised = new Set<number>();
   private isElected = false;
   private isClosed = false;
@@ -77,6 +79,7 @@ export class Epoch<S> {
   private mayAcknowledge = false;
   private announcedIndex = 0;
   private announcedFailing = false;
+  private announcedQuota = 0;
 
   constructor(
     private readonly context: EpochContext<S>,
@@ -87,6 +90,7 @@ export class Epoch<S> {
     invariant(epoch > context.log.last.epoch, "an epoch is above those of this node's log", epoch);
     this.first = last.index + 1;
     this.committed = committed;
+    this.quotas = new Quotas(plan.start);
     this.source = new CatchUpSource(context, plan);
     // Otherwise a crash during the first epoch would leave nodes that seem to have lost their disks.
     context.store({ promised: epoch, ...(isNewCluster && { intact: true }) });
@@ -131,6 +135,7 @@ export class Epoch<S> {
     const index = doubleAt(message, EPOCH_BYTES);
     if (message[PAIR_BYTES] === 1) this.failing.add(sender);
     else this.failing.delete(sender);
+    this.quotas.onAcknowledgement(message, sender, this.failing.has(sender));
     if (index < this.first) return;
     this.durable.set(sender, index);
     if (index <= this.committed) return;
@@ -159,12 +164,14 @@ export class Epoch<S> {
     const { log, outbox } = this.context;
     const index = this.mayAcknowledge ? log.durableIndex : 0;
     const failing = log.health.state === 'failing';
-    if (index <= this.announcedIndex && failing === this.announcedFailing) return;
+    const quota = unitsOf(log.space.quota);
+    if (index <= this.announcedIndex && failing === this.announcedFailing && quota === this.announcedQuota) return;
     invariant(index <= log.lastIndex, 'a node acknowledges only entries of its log', index, log.lastIndex);
     invariant(index === 0 || this.target === undefined, 'a node acknowledges nothing while it catches up');
     this.announcedIndex = Math.max(index, this.announcedIndex);
     this.announcedFailing = failing;
-    outbox.send(Fn.ACK, pair(this.plan.epoch, this.announcedIndex, [Number(failing)]));
+    this.announcedQuota = quota;
+    outbox.send(Fn.ACK, pair(this.plan.epoch, this.announcedIndex, [Number(failing), quota & 0xff, quota >> 8]));
   }
 
   /** Joint consensus: the voters of the adopted log and those of this epoch may differ, and both must agree to the epoch. */

@@ -25,7 +25,8 @@ export class Proposals {
   requested = 0;
   answered = 0;
   private queue: Proposal[] = [];
-  private bytes = 0;
+  /** The size of the changes in the queue. */
+  bytes = 0;
   private lastNumber = 0;
   /** This many at the front of the queue may be in the log. */
   private sent = 0;

@@ -5,7 +5,7 @@ import type { ClusterView, Durability, DurabilityStatus } from '../../host/durab
 import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { bodyOf } from '../../protocol/packet.js';
-import type { LogLimits } from '../storage/durable-log.js';
+import type { DurableLog, LogLimits } from '../storage/durable-log.js';
 import { TieRule, blocksOthers, needsDevice, trustsQuorum } from './authority.js';
 import { CATCHING_UP, ELECTING, LOADING, NO_QUORUM, SERVING, foreignState, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
@@ -125,6 +125,15 @@ export class Replica<S> implements Durability {
 
   get logged(): number {
     return this.copy.log.lastIndex;
+  }
+
+  get storage(): Pick<DurableLog, 'space' | 'spareBytes'> {
+    return this.copy.log;
+  }
+
+  /** The size up to which the members' disks let the state grow. Undefined while they have not all said so. */
+  get quota(): number | undefined {
+    return this.isServing ? this.epoch?.quotas.bytes : undefined;
   }
 
   get applied(): number {
@@ -343,7 +352,7 @@ export class Replica<S> implements Durability {
     const { nodeId, clock, log: logger } = context;
     this.verdict = undefined;
     if (plan.start.minRevision > 0) {
-      const origin = plan.isNewCluster ? 'a backup' : 'an accepted loss';
+      const origin = plan.isNewCluster ? 'a backup or a change of its id' : 'an accepted loss';
       logger.log('warning', `Service ${service.name} goes on with the state of node ${plan.source}, after ${origin}`);
     }
     const wasTwoNode = copy.machine.start?.voters.tieRule === TieRule.fencing;

@@ -46,6 +46,8 @@ export function statusOf<S>({
       `the disk of service ${name} on node ${nodeId} is ${health.state}${problem}, so the node does not count towards commits; free space or check the disk`,
     );
   }
+  if (log.space.isLow)
+    warnings.push(`the state of service ${name} nearly fills the disk of node ${nodeId}; delete data or add space`);
   return {
     state: availability.state,
     text: availability.text,

@@ -7,6 +7,7 @@ import type { Nothing } from '../../protocol/operations.js';
 import type { ClusterError, Notice, SessionOperation } from '../../protocol/sessions.js';
 import type { Availability } from '../durable/availability.js';
 import type { LATER } from '../replicated-engine.js';
+import type { FOOTPRINT, Footprint } from './footprint.js';
 
 export type { Availability };
 
@@ -139,9 +140,15 @@ export interface Part<S> extends LocalPart {
   readonly id: number;
   /** See `ReplicatedEngine`. */
   stage(): S;
-  /** The records are read while later changes are applied: copy the references before returning, not in a generator. */
-  snapshot(state: S): Iterable<Uint8Array>;
+  /**
+   * The records are read while later changes are applied: copy the references before returning, not in a generator.
+   *
+   * @param spareBytes the room on the disk for records that no change depends on
+   */
+  snapshot(state: S, spareBytes?: number): Iterable<Uint8Array>;
   load(stage: S, record: Uint8Array): void;
+  /** @internal */
+  readonly [FOOTPRINT]?: Footprint;
 
   // Replicated hooks: every node calls them at the same revision.
 

@@ -7,6 +7,7 @@ import type { Call } from '../../protocol/sessions.proto.js';
 import { LATER } from '../replicated-engine.js';
 import { DONE, failureOf, unknownOperation } from './client-end.js';
 import type { ClientEnd } from './client-end.js';
+import { FOOTPRINT } from './footprint.js';
 import { Counters } from './messages.proto.js';
 import type { CallHandler, ChangeContext, ChangeHandler, CommandContext, Diversion, LocalPart, Part } from './part.js';
 import { Sessions } from './table.js';
@@ -112,16 +113,33 @@ export class Parts {
     }
   }
 
+  size(): number {
+    let bytes = 0;
+    for (const part of this.all) bytes += part[FOOTPRINT]?.size() ?? 0;
+    return bytes;
+  }
+
+  growth(operation: number, request: Uint8Array): number {
+    try {
+      return this.all.reduce((sum, part) => sum + (part[FOOTPRINT]?.growth(operation, request) ?? 0), 0);
+    } catch (thrown) {
+      // The client may have sent the beginning of the request to another node.
+      failureOf(thrown);
+      return request.length;
+    }
+  }
+
   stage(): SessionState {
     return emptyState(this.all.map((part) => part.stage?.()));
   }
 
   /** Every part is asked at once, so that all records show the same revision. */
-  snapshot({ counters, sessions, parts }: SessionState): Iterable<Uint8Array> {
+  snapshot({ counters, sessions, parts }: SessionState, spareBytes = Infinity): Iterable<Uint8Array> {
+    spareBytes -= sessions.fragmentBytes;
     return tagged([
       [Tag.COUNTERS, [Counters.encode(counters)]],
       [Tag.SESSION, sessions.snapshot()],
-      ...this.all.map((part, at) => [part.id!, part.snapshot?.(parts[at]) ?? []] as const),
+      ...this.all.map((part, at) => [part.id!, part.snapshot?.(parts[at], spareBytes) ?? []] as const),
     ]);
   }
 

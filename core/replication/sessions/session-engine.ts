@@ -8,10 +8,12 @@ import type { Operation } from '../../protocol/operations.js';
 import { Notices, Raw, Requests } from '../../protocol/sessions.js';
 import { AttachRequest, CallBatch, ChangeBatch } from '../../protocol/sessions.proto.js';
 import { DurableEngine } from '../durable/durable-engine.js';
+import { DURABLE } from '../durable/mode.js';
 import { DISKS_FAIL } from '../durable/requests.js';
 import type { OwnerId } from '../owner.js';
 import { LATER } from '../replicated-engine.js';
 import type { Activation, EngineIdentity, OrderedContext } from '../replicated-engine.js';
+import { Admission, explained } from './admission.js';
 import { BroadcastPieces } from './broadcasts.js';
 import type { ClientEnd } from './client-end.js';
 import { ClientEnds } from './client-ends.js';
@@ -44,6 +46,8 @@ interface Forwarded {
   readonly operation: Operation<unknown, unknown>;
   readonly request: unknown;
   readonly bytes: number;
+  /** The decoded request, if it has changes. */
+  readonly batch: ChangeBatch | undefined;
 }
 
 /**
@@ -58,11 +62,13 @@ export class SessionEngine extends DurableEngine<SessionState> {
   /** Changes wait here for the log and not in the client's connection, where they would delay its queries. */
   private forwarded: Forwarded[] = [];
   private isWaitingForRoom = false;
+  readonly #admission: Admission<SessionState>;
 
   constructor(context: PluginContext, identity: Omit<EngineIdentity, 'durable'>, factories: readonly PartFactory[]) {
     super(context, identity, emptyState([]));
     factories.forEach((create, at) => this.parts.add(create(this.hostOf(context, at) as PartHost<never>)));
     this.state = this.stage();
+    this.#admission = new Admission(this[DURABLE]!.replica, this.parts, () => this.state.sessions);
     this.serveClients();
     this.serveRing();
   }
@@ -118,7 +124,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
   }
 
   protected override stableSnapshot(state: SessionState): Iterable<Uint8Array> {
-    return this.parts.snapshot(state);
+    return this.parts.snapshot(state, this[DURABLE]!.replica.storage.spareBytes);
   }
 
   /** One entry of the log holds many changes, so the revision has to follow a jump of the index by itself. */
@@ -182,12 +188,12 @@ export class SessionEngine extends DurableEngine<SessionState> {
     serve(Requests.attach, (request, end) => {
       checkAttach(request);
       end.hasAttached = true;
+      this.#admission.onAttach(end, request.sent);
       this.forward(end, Ordered.attach, { ...request, pid: end.pid, satellite: end.satellite }, 0);
     });
     // A malformed batch is refused here, so that it never reaches the ring.
     serve(Requests.changes, (batch, end) => {
-      ChangeBatch.view(batch);
-      this.forward(end, Ordered.changes, batch, batch.length);
+      this.forward(end, Ordered.changes, batch, batch.length, ChangeBatch.view(batch));
     });
     serve(Requests.fragment, (bytes, end) => end.addFragment(bytes));
     serve(Requests.broadcast, (last, end) => {
@@ -232,9 +238,15 @@ export class SessionEngine extends DurableEngine<SessionState> {
     });
   }
 
-  private forward<Q>(end: ClientEnd, operation: Operation<Q, unknown>, request: Q, length: number): void {
+  private forward<Q>(
+    end: ClientEnd,
+    operation: Operation<Q, unknown>,
+    request: Q,
+    length: number,
+    batch?: ChangeBatch,
+  ): void {
     const bytes = REQUEST_BYTES + length;
-    this.forwarded.push({ end, operation, request, bytes });
+    this.forwarded.push({ end, operation, request, bytes, batch });
     this.ends.charge(end, bytes);
     this.sendForwarded();
   }
@@ -251,11 +263,15 @@ export class SessionEngine extends DurableEngine<SessionState> {
   }
 
   /** Returns false if the request has to wait. A client whose node is unavailable knows that, and sends it again later. */
-  private submit({ end, operation, request, bytes }: Forwarded): boolean {
+  private submit({ end, operation, request, bytes, batch }: Forwarded): boolean {
     const { owner } = end;
     if (end.isOpen && this.mayServe) {
       if (!this.canCommit) this.refuse({ owner, call: FORWARDED }, 'ERR_NO_SPACE', DISKS_FAIL);
-      else if (!this.askFor(operation, request, owner, FORWARDED)) return false;
+      else {
+        if (this.ring.synchronizing || this.#admission.mustWait) return false;
+        const admitted = batch === undefined ? request : this.#admission.admit(request as Uint8Array, batch, end);
+        if (!this.askFor(operation, admitted, owner, FORWARDED)) return false;
+      }
     }
     this.ends.charge(end, -bytes);
     return true;
@@ -287,7 +303,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
       ended: (session) => this.each((part) => part.sessionEnded?.(session)),
       startTimer: (session, delayMs) => this.startTimer(SESSION_TIMER + session, delayMs),
       stopTimer: (session) => this.expiries.stop(SESSION_TIMER + session),
-      result: (owner, number, result) => this.ends.byOwner.get(owner)?.changeResult(number, result),
+      result: (owner, number, result) => this.ends.byOwner.get(owner)?.changeResult(number, explained(result)),
       notify: (owner, what, body) => this.ends.byOwner.get(owner)?.notify(what, body),
       resend: (owner) => {
         const end = this.ends.byOwner.get(owner);

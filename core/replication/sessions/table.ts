@@ -35,6 +35,13 @@ export class Sessions {
   readonly byId = new Map<string, SessionEntry>();
   readonly byOwner = new Map<OwnerId, SessionEntry>();
 
+  /** The size of the changes that are not complete yet. */
+  get fragmentBytes(): number {
+    let bytes = 0;
+    for (const { fragments } of this.byId.values()) for (const { length } of fragments) bytes += length;
+    return bytes;
+  }
+
   /** The sessions as they are now, whenever the records are read. */
   snapshot(): Iterable<Uint8Array> {
     const copies = [...this.byId.values()].map((one) => ({

@@ -2,6 +2,7 @@ import type { Clock, Timer } from '../../base/clock.js';
 import { invariant } from '../../base/invariant.js';
 import type { Logger } from '../../base/logger.js';
 import type { ServiceDisk } from '../../base/service-disk.js';
+import { DiskSpace, isLackOfSpace } from './disk-space.js';
 import { Entries } from './entries.js';
 import { Kind, NO_SNAPSHOT, RECORD_HEADER_BYTES, encodeSnapshotRecord, snapshotName } from './format.js';
 import type { Position, SnapshotFile } from './format.js';
@@ -37,7 +38,7 @@ export interface DurableLogOptions {
   readonly log: Logger;
   /** `durableIndex` has grown. */
   readonly onDurable: () => void;
-  /** `health` has changed, or `wantsSnapshot` has become true without a call to the log. */
+  /** `health` or `space` has changed, or `wantsSnapshot` has become true without a call to the log. */
   readonly onHealth?: () => void;
   readonly rankOf?: RankOf;
   readonly limits?: Partial<LogLimits>;
@@ -54,6 +55,7 @@ export interface OpenedLog {
  * commit and in the order of the calls, so a crash leaves the result of a prefix of them.
  */
 export class DurableLog {
+  readonly space: DiskSpace;
   private entries = new Entries();
   private snapshotFile = NO_SNAPSHOT;
   private ownerMetadata: Uint8Array = NOTHING;
@@ -67,11 +69,20 @@ export class DurableLog {
   private lastSnapshotFile = 0;
   /** The size of the entries up to the snapshot. */
   private retainedBytes = 0;
+  /** The size of the state in the snapshot. */
+  private savedStateBytes = 0;
+  /** The size of the files when they became stale. */
+  private staleBytes = 0;
 
   constructor(private readonly options: DurableLogOptions) {
     this.limits = { ...DEFAULT_LOG_LIMITS, ...options.limits };
     this.snapshotRetry = options.clock.timer(() => options.onHealth?.());
-    this.writer = new LogWriter(options, this.limits.segmentBytes, {
+    this.space = new DiskSpace(options.disk, options.clock, () => options.onHealth?.());
+    this.writer = new LogWriter(options, {
+      segmentBytes: () => Math.min(this.limits.segmentBytes, this.space.segmentBytes),
+      mustWait: () =>
+        (this.saving || this.writer.obsolete.isRemoving) &&
+        this.logBytes - this.writer.queue.bytes > 1.5 * this.space.compactionBytes,
       checkpoint: () => ({ last: this.last, snapshot: this.snapshotFile, metadata: this.ownerMetadata }),
       committed: () => this.committedIndex,
       detach: () => this.detach(),
@@ -95,6 +106,8 @@ export class DurableLog {
       this.ownerMetadata = found.metadata;
       this.committedIndex = found.committed;
       this.lastSnapshotFile = found.lastFile;
+      this.savedStateBytes = found.snapshot.size;
+      this.space.listed(found.listing);
       this.compact();
       const isEmpty = this.lastIndex === 0 && found.metadata.length === 0;
       if (problem === undefined) this.files = 'current';
@@ -163,6 +176,7 @@ export class DurableLog {
     const at = queue.add(Kind.ENTRY, epoch, index, bytes, offset, length);
     this.entries.push(queue.slab, at);
     this.writer.added();
+    this.space.written();
     if (queue.bytes > this.limits.backlogBytes) this.detach();
     return index;
   }
@@ -215,13 +229,14 @@ export class DurableLog {
    */
   reset(position: Position): void {
     this.cancelSnapshot();
+    this.repair();
     this.entries.reset(position);
     this.committedIndex = position.index;
-    this.repair();
   }
 
   /** Accepts the readable part of a damaged log. As after `reset`, a snapshot then replaces the files. */
   repair(): void {
+    this.staleBytes = this.storedBytes;
     this.files = 'stale';
     this.writer.detach();
     this.writer.truncated(0);
@@ -236,7 +251,33 @@ export class DurableLog {
     if (this.files === 'closed' || this.save !== undefined || this.snapshotRetry.running) return false;
     if (this.files === 'stale') return true;
     const dueBytes = Math.max(this.limits.snapshotAfterBytes, this.snapshotFile.size / 2);
-    return this.entries.bytes - this.retainedBytes >= dueBytes && this.committedIndex > this.snapshotFile.index;
+    if (this.committedIndex <= this.snapshotFile.index) return false;
+    const { logBytes, space } = this;
+    const stateBytes = space.stateBytes?.() ?? 0;
+    // A snapshot that does not fit would fill the disk. It is tried in the end, because the sizes are estimates.
+    if (stateBytes > this.freeBytes && this.health.state === 'ok') return logBytes >= 4 * dueBytes;
+    const isDue =
+      logBytes >= dueBytes || logBytes + Math.max(0, this.savedStateBytes - stateBytes) >= space.compactionBytes;
+    // A third snapshot may not fit.
+    return isDue && !(space.quota < Infinity && this.writer.isCompacting);
+  }
+
+  /** The room in the next snapshot for records that the state can do without. */
+  get spareBytes(): number {
+    return Math.max(0, Math.min(this.space.quota, 0.8 * this.freeBytes) - (this.space.stateBytes?.() ?? 0));
+  }
+
+  /** The size of the entries after the snapshot. */
+  private get logBytes(): number {
+    return this.entries.bytes - this.retainedBytes;
+  }
+
+  private get freeBytes(): number {
+    return this.space.capacity - this.storedBytes;
+  }
+
+  private get storedBytes(): number {
+    return this.files === 'stale' ? this.staleBytes : this.snapshotFile.size + this.logBytes - this.writer.queue.bytes;
   }
 
   /**
@@ -250,18 +291,41 @@ export class DurableLog {
     if (index > this.committedIndex) this.committedIndex = index;
     const saving = (this.save = { isCancelled: false });
     const file = ++this.lastSnapshotFile;
+    const stateBytes = this.space.stateBytes?.() ?? 0;
     const steps = writeSnapshot(file, records, () => saving.isCancelled);
     runSteps(this.options.disk, steps, (result) => {
       if (!saving.isCancelled) this.save = undefined;
-      const error = 'error' in result ? result.error : index < this.base.index ? 'the disk is too slow' : undefined;
+      const error =
+        'error' in result ? result.error : this.catchesUp(index, result.size) ? undefined : 'the disk is too slow';
       if (error !== undefined) {
         this.writer.obsolete.remove([snapshotName(file)]);
         if (!saving.isCancelled) this.snapshotRetry.start(SNAPSHOT_RETRY_MS);
-      } else if ('size' in result) this.useSnapshot({ ...position, file, size: result.size });
-      if (!saving.isCancelled) this.writer.report(error);
+      } else if ('size' in result) {
+        this.savedStateBytes = stateBytes;
+        this.useSnapshot({ ...position, file, size: result.size });
+      }
+      // The log must go on taking the deletions that make the next snapshot fit.
+      const canWait =
+        error !== undefined && isLackOfSpace(error) && this.files === 'current' && this.space.quota < Infinity;
+      if (!saving.isCancelled) this.writer.report(canWait ? undefined : error);
+      this.writer.flush();
       if (error !== undefined) done?.(error);
       else if (done !== undefined) this.sync(done);
     });
+  }
+
+  /**
+   * Whether the files can continue from a new snapshot. The old ones go only after the backlog is written, so a backlog that does not
+   * fit is given up. If the entries after the snapshot do not fit either, a later snapshot has to include them.
+   */
+  private catchesUp(index: number, snapshotBytes: number): boolean {
+    if (index < this.base.index) return false;
+    if (this.space.quota === Infinity) return true;
+    const room = this.freeBytes - snapshotBytes - 2 * this.space.segmentBytes;
+    const isBehind = this.committedIndex > this.durableIndex;
+    if (this.files === 'current' && (!isBehind || this.writer.queue.bytes <= room)) return true;
+    this.detach();
+    return index === this.committedIndex || this.indexBefore(this.lastIndex, room) <= index;
   }
 
   private useSnapshot(snapshot: SnapshotFile): void {
@@ -298,6 +362,7 @@ export class DurableLog {
   }
 
   private detach(): void {
+    this.staleBytes = this.storedBytes;
     if (this.files === 'current') this.files = 'stale';
     this.writer.detach();
   }

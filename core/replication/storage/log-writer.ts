@@ -22,6 +22,9 @@ const EMPTY: Checkpoint = { last: ORIGIN, snapshot: NO_SNAPSHOT, metadata: new U
 interface LogState {
   checkpoint(): Checkpoint;
   committed(): number;
+  segmentBytes(): number;
+  /** Further writes would take the space that a compaction needs. */
+  mustWait(): boolean;
   /** Somebody has deleted the files. */
   detach(): void;
 }
@@ -55,11 +58,13 @@ export class LogWriter {
 
   constructor(
     private readonly options: DurableLogOptions,
-    private readonly segmentBytes: number,
     private readonly state: LogState,
   ) {
     const { disk, clock, log } = options;
-    this.obsolete = new ObsoleteFiles(disk, clock);
+    this.obsolete = new ObsoleteFiles(disk, clock, () => {
+      options.onHealth?.();
+      this.flush();
+    });
     this.disk = new MonitoredDisk(
       disk,
       clock,
@@ -85,6 +90,11 @@ export class LogWriter {
 
   get health(): DiskHealth {
     return this.disk.health;
+  }
+
+  /** The files that the latest snapshot replaces still take their space. */
+  get isCompacting(): boolean {
+    return this.obsolete.isRemoving || this.state.checkpoint().snapshot.file !== this.storedSnapshot;
   }
 
   /** `done` is called when what was found is durable, or the disk has turned out to be unhealthy. */
@@ -170,7 +180,7 @@ export class LogWriter {
 
   flush(): void {
     const { generation, queue } = this;
-    if (this.isWriting || generation === undefined) return;
+    if (this.isWriting || generation === undefined || this.state.mustWait()) return;
     if (queue.batches.length === 0) {
       const storesCommit = this.isCommitDue && this.state.committed() > this.storedCommit;
       this.isCommitDue = false;
@@ -206,7 +216,7 @@ export class LogWriter {
     );
     if (!continues(yield* generation.append(batch, batch.committed))) return;
     this.storedCommit = batch.committed;
-    if (generation.end >= this.segmentBytes) yield* generation.roll(batch.checkpoint, batch.committed);
+    if (generation.end >= this.state.segmentBytes()) yield* generation.roll(batch.checkpoint, batch.committed);
   }
 
   private *resume(generation: SegmentWriter, { tails, obsolete }: Recovery): Steps<boolean> {

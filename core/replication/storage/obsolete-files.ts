@@ -5,12 +5,14 @@ import { RETRY_MS } from './monitored-disk.js';
 /** Removes files in order and one at a time, so that a crash leaves no gap between segments. */
 export class ObsoleteFiles {
   private readonly names: string[] = [];
-  private isRemoving = false;
+  isRemoving = false;
   private readonly retry: Timer;
 
+  /** @param idle is called when all files are removed, or a removal has failed */
   constructor(
     private readonly disk: ServiceDisk,
     clock: Clock,
+    private readonly idle: () => void,
   ) {
     this.retry = clock.timer(() => this.remove([]));
   }
@@ -21,9 +23,12 @@ export class ObsoleteFiles {
     this.isRemoving = true;
     this.disk.submit({ op: 'remove', name: this.names[0]! }, ({ error }) => {
       this.isRemoving = false;
-      if (error !== undefined) return this.retry.start(RETRY_MS);
-      this.names.shift();
-      this.remove([]);
+      if (error !== undefined) this.retry.start(RETRY_MS);
+      else {
+        this.names.shift();
+        this.remove([]);
+      }
+      if (!this.isRemoving) this.idle();
     });
   }
 }

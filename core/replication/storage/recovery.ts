@@ -1,5 +1,5 @@
 import { invariant } from '../../base/invariant.js';
-import type { DiskFile } from '../../base/service-disk.js';
+import type { DiskFile, DiskResult } from '../../base/service-disk.js';
 import { BLOCK_HEADER_BYTES, checkedBody, decodeHeader, isTornTail } from './blocks.js';
 import { Entries, slabOf } from './entries.js';
 import type { Slab } from './entries.js';
@@ -41,6 +41,7 @@ export class Recovery {
   /** All files of the log, and the largest number in their names. */
   names: string[] = [];
   lastFile = 0;
+  listing: DiskResult = {};
   problem: string | undefined;
   private isSealed = false;
 
@@ -48,7 +49,7 @@ export class Recovery {
 
   /** Without `load`, the snapshot is not read. */
   *run(load?: (record: Uint8Array) => void): Steps {
-    const { files = [], error } = yield { op: 'list' };
+    const { files = [], error } = (this.listing = yield { op: 'list' });
     this.names = files.map(({ name }) => name).filter(isLogFile);
     for (const name of this.names) this.lastFile = Math.max(this.lastFile, Number(/(\d+)\D*$/.exec(name)![1]));
     this.problem = error ?? (yield* this.readSegments(files));

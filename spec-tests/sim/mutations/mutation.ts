@@ -30,6 +30,7 @@ export interface Mutation {
     | 'rgmanager'
     | 'watchdog'
     | 'trees'
+    | 'fulldisk'
     | 'resize'
     | 'clustermap'
     | 'durablemap'

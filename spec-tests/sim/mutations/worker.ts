@@ -35,6 +35,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   rgmanager: async (seed) => (await import('./rgmanager-run.js')).runManager(seed),
   fence: async (seed) => (await import('./fence-run.js')).runFence(seed),
   watchdog: async (seed) => (await import('./watchdog-run.js')).runWatchdog(seed),
+  fulldisk: async (seed) => (await import('./full-disk-run.js')).runFullDisk(seed),
   trees: async () => (await import('./tree-run.js')).runTreeRules(),
   resize: async (seed) => (await import('./resize-run.js')).runResize(seed),
   votes: async (seed) => (await import('./cman-votes-run.js')).runVotes(seed),

@@ -4,6 +4,14 @@ import type { Item } from '../../../protocol/coordination/map.proto.js';
 /** A value up to this size is kept as a string. An array of its own would take 400 bytes more, and slow down the garbage collector. */
 const SHORT_BYTES = 256;
 
+/** The rest of an entry's records in a snapshot. */
+export const RECORD_BYTES = 64;
+
+/** The size in a snapshot, which has the key a second time if it expires. It is rounded, so that a counter can gain a digit on a full disk. */
+export function storedSize(key: string, valueBytes: number): number {
+  return valueBytes === 0 ? 0 : RECORD_BYTES + 2 * Buffer.byteLength(key) + 32 * Math.ceil(valueBytes / 32);
+}
+
 /** A key's value, or its deletion if that is empty. It is never modified, so the history and a snapshot in progress can share it. */
 export class Entry implements Item {
   private readonly stored: string | Uint8Array;

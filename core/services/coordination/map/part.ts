@@ -3,10 +3,13 @@ import type { CmapValue } from '../../../protocol/cmap.js';
 import { MapOperations } from '../../../protocol/coordination/map.js';
 import { Action } from '../../../protocol/coordination/map.proto.js';
 import type { Outcome, Step } from '../../../protocol/coordination/map.proto.js';
+import { FOOTPRINT } from '../../../replication/sessions/footprint.js';
+import type { Footprint } from '../../../replication/sessions/footprint.js';
 import type { Part, PartHost, Session } from '../../../replication/sessions/part.js';
 import { isClusterKey } from './cmap-values.js';
 import { CmapWrites } from './cmap-writes.js';
 import { Entry } from './entry.js';
+import { mapFootprint } from './footprint.js';
 import { MapReads } from './reads.js';
 import { MapState } from './state.js';
 import { checkTransaction } from './transaction.js';
@@ -19,10 +22,12 @@ export class MapPart implements Part<MapState> {
   readonly name = 'map';
   /** For the cluster map's engine. */
   readonly clusterKeys: CmapWrites;
+  readonly [FOOTPRINT]: Footprint;
   private readonly reads: MapReads;
 
   constructor(readonly host: PartHost<MapState>) {
     this.clusterKeys = new CmapWrites(host, (entry, cmap, imported) => this.write(entry, cmap, imported));
+    this[FOOTPRINT] = mapFootprint(host);
     this.reads = new MapReads(host, this.clusterKeys);
     host.serveChange(MapOperations.transact, ({ steps }, { session }) => this.transact(steps, session));
   }
@@ -31,8 +36,8 @@ export class MapPart implements Part<MapState> {
     return new MapState();
   }
 
-  snapshot(state: MapState): Iterable<Uint8Array> {
-    return state.snapshot();
+  snapshot(state: MapState, spareBytes?: number): Iterable<Uint8Array> {
+    return state.snapshot(spareBytes);
   }
 
   load(stage: MapState, record: Uint8Array): void {

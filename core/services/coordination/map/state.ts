@@ -2,8 +2,8 @@ import { valueSize } from '../../../protocol/coordination/map.js';
 import { MapRecord } from '../../../protocol/coordination/map.proto.js';
 import type { CmapKey, Item } from '../../../protocol/coordination/map.proto.js';
 import { ClusterKeys } from './cluster-keys.js';
-import { Entry } from './entry.js';
-import { History } from './history.js';
+import { Entry, RECORD_BYTES, storedSize } from './entry.js';
+import { History, sizeOf } from './history.js';
 import { SortedKeys } from './sorted-keys.js';
 
 /** The replicated state of the map. */
@@ -16,12 +16,15 @@ export class MapState {
   readonly sessionKeys = new Map<string, Set<string>>();
   /** The size of all values. */
   bytes = 0;
+  /** The size of all entries in a snapshot. */
+  storedBytes = 0;
 
   /** Sets the key, or deletes it if the value is empty. */
   put(entry: Entry): void {
     const { key, session } = entry;
     const old = this.entries.get(key);
     this.bytes += valueSize(entry) - valueSize(old);
+    this.storedBytes += storedSize(key, entry.length) - storedSize(key, old?.length ?? 0);
     if (old !== undefined && old.session !== '') {
       const keys = this.sessionKeys.get(old.session)!;
       keys.delete(key);
@@ -36,14 +39,17 @@ export class MapState {
     if (session !== '') this.sessionKeys.set(session, (this.sessionKeys.get(session) ?? new Set<string>()).add(key));
   }
 
-  /** The state as it is now. It may change while the result is read. */
-  snapshot(): Iterable<Uint8Array> {
+  /** The state as it is now, with at most `historyBytes` of the latest changes. It may change while the result is read. */
+  snapshot(historyBytes = Infinity): Iterable<Uint8Array> {
+    const changes = this.history.all();
+    const lastOmitted = changes.findLastIndex((change) => (historyBytes -= RECORD_BYTES + sizeOf(change)) < 0);
+    const compacted = changes[lastOmitted]?.revision ?? this.history.compacted;
     const { count, confirmed, forgotten, lastImport, shared } = this.cluster;
-    const head = { compacted: this.history.compacted, counters: { count, confirmed, forgotten, lastImport, shared } };
+    const head = { compacted, counters: { count, confirmed, forgotten, lastImport, shared } };
     return records(
       { ...head, session: '', gaps: [...this.history.gaps] },
       [...this.entries.values()],
-      this.history.all(),
+      changes.slice(lastOmitted + 1),
       this.cluster.records(),
     );
   }

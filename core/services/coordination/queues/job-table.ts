@@ -36,6 +36,13 @@ export class Queue {
   }
 }
 
+/** The rest of a job's record in a snapshot. */
+export const RECORD_BYTES = 64;
+
+function storedSize({ queue, data, error }: Job): number {
+  return RECORD_BYTES + queue.length + data.length + error.length;
+}
+
 /** The replicated state of all queues. A queue exists only while it has jobs or workers. */
 export class JobTable {
   readonly jobs = new Map<number, Job>();
@@ -44,6 +51,8 @@ export class JobTable {
   private readonly sessions = new Map<string, Map<number, Worker>>();
   /** The size of all jobs' data. */
   bytes = 0;
+  /** The size of all jobs in a snapshot. */
+  storedBytes = 0;
   idleWorkers = 0;
 
   worker(session: string, take: number): Worker | undefined {
@@ -62,6 +71,7 @@ export class JobTable {
     const queue = this.queue(job.queue);
     this.jobs.set(job.id, job);
     this.bytes += job.data.length;
+    this.storedBytes += storedSize(job);
     queue.in(job.state).add(job.id);
     if (job.state === JobState.READY) queue.order.push(job.id);
     if (job.state === JobState.ACTIVE)
@@ -123,6 +133,7 @@ export class JobTable {
     const ready = queue.in(JobState.READY);
     if (queue.order.size > 2 * ready.size + HEAP_SLACK) queue.order.replace(ready);
     this.bytes -= job.data.length;
+    this.storedBytes -= storedSize(job);
     if (job.state === JobState.ACTIVE) this.unindex(job);
   }
 

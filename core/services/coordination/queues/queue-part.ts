@@ -22,10 +22,12 @@ import type {
 } from '../../../protocol/coordination/queues.proto.js';
 import { MAX_VALUE_BYTES } from '../../../protocol/coordination/values.js';
 import { ClusterError } from '../../../protocol/sessions.js';
+import { FOOTPRINT } from '../../../replication/sessions/footprint.js';
+import type { Footprint } from '../../../replication/sessions/footprint.js';
 import type { ChangeContext, DetachCause, Part, PartHost, Session } from '../../../replication/sessions/part.js';
 import { DueTimers } from '../due-timers.js';
 import { checkName } from '../names.js';
-import { JobState, JobTable } from './job-table.js';
+import { JobState, JobTable, RECORD_BYTES } from './job-table.js';
 import type { Job, Worker } from './job-table.js';
 
 const MIB = 1024 * 1024;
@@ -43,6 +45,10 @@ const WORKER_FAILED = /^the worker (\(|did not finish)/;
 export class QueuePart implements Part<JobTable> {
   readonly id = 3;
   readonly name = 'queues';
+  readonly [FOOTPRINT]: Footprint = {
+    size: () => this.host.state.storedBytes,
+    growth: (operation, request) => (operation === QueueOperations.add.id ? RECORD_BYTES + request.length : 0),
+  };
   private readonly delays: DueTimers;
   /** A worker cannot acknowledge during an outage, so these do not run then. */
   private readonly ackTimeouts: DueTimers;
