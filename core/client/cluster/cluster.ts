@@ -139,6 +139,7 @@ export class Cluster extends Emitter implements AsyncDisposable {
    * holds, ends its watches, and disconnects. It does not wait for work that awaits this call. Closing twice is harmless.
    */
   close(options: CloseOptions | undefined): Promise<void>;
+  // eslint-disable-next-line @typescript-eslint/unified-signatures -- this signature fits a listener of any event
   close(): Promise<void>;
   async close(options?: CloseOptions): Promise<void> {
     // As a listener, this method gets the name of a signal, an event or an error.
