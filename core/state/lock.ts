@@ -4,6 +4,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../base/errors.js';
+import { checkMounted } from '../platform/file-disk.js';
 import { loadNative } from '../platform/native.js';
 
 const { O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_RDWR } = constants;
@@ -25,6 +26,7 @@ export class StateDirectoryInUse extends Error {
 class LockFile {
   /** The reason why the file system cannot lock. */
   unsupported: string | undefined;
+  private device: number | undefined;
   private held: { readonly handle: FileHandle; readonly dev: number; readonly ino: number } | undefined;
 
   constructor(
@@ -43,7 +45,10 @@ class LockFile {
   /** Resolves to false if somebody else has the lock. A descriptor for writing would prevent a read-only remount. */
   async take(flags = O_RDONLY | O_CREAT): Promise<boolean> {
     const native = loadNative();
-    const { uid, gid } = await stat(dirname(this.path));
+    // The file may be missing because its file system was unmounted since the writer looked.
+    await checkMounted(dirname(this.path), this.device);
+    const { uid, gid, dev } = await stat(dirname(this.path));
+    this.device ??= dev;
     await this.release();
     const handle = await open(this.path, flags | O_NOFOLLOW | O_NONBLOCK, 0o600);
     const file = await handle.stat();

@@ -18,7 +18,7 @@ export interface Claimant {
   readonly listed: readonly number[];
 }
 
-/** What a node has to do before it uses its directory. */
+/** The steps that a node takes before it uses its directory. */
 export interface Ownership {
   /** The id whose files it takes over, and the logs of that id that have been used. */
   readonly adopts?: { readonly nodeId: number; readonly logs: readonly StoredLog[] };

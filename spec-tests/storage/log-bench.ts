@@ -17,7 +17,7 @@ export class LogBench {
   loaded: string[] = [];
   writes = 0;
   onDurable = (): void => undefined;
-  rankOf = (_metadata: Uint8Array): number => 0;
+  rankOf: (metadata: Uint8Array) => number = () => 0;
   private readonly scheduler = new Scheduler();
   private clock: VirtualClock | undefined;
 

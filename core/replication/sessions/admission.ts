@@ -45,7 +45,7 @@ interface Stream {
 /** Refuses the changes of this node's clients that would make the state too large for the disks, while all others still fit. */
 export class Admission<S> {
   private lastQuota = Infinity;
-  /** What is left of the quota during `admit`. */
+  /** The rest of the quota during `admit`. */
   private room = Infinity;
   private readonly streams = new WeakMap<ClientEnd, Stream>();
 
