@@ -239,7 +239,8 @@ for (const [kind, deploy] of Object.entries(NODE_KINDS)) {
         ['5000 keys of cmap', 5000, 5000, (i) => here.map.set(`cluster.${i}`, 1)],
         ['256 MiB of values', 256, 32, (i) => here.map.set(`${i}`, value)],
         ['250,000 jobs', 250_000, 5000, (i) => here.queue('full').add(i)],
-        ['256 MiB of jobs', 256, 32, () => here.queue('full').add(value)],
+        // A job takes one more byte for its type.
+        ['256 MiB of jobs', 256, 32, () => here.queue('full').add(value.subarray(1))],
         ['10,000 subscriptions', 10_000, 10_000, (i) => here.topic(`${i}`).subscribe().ready],
         ['100,000 locks', 100_000, 5000, (i) => here.lock(`${i}`)],
       ];
