@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'chorale';
+import { flushAndExit } from 'chorale/sdk/library';
 import { Command } from 'commander';
 
 const JOB_MS = 3000;
@@ -45,5 +46,5 @@ program
 
 program.parseAsync().catch((error: Error) => {
   console.error(error.message);
-  process.exit(1);
+  void flushAndExit(1);
 });

@@ -1,6 +1,7 @@
 import { B_01_01, DispatchFlags, SA_TIME_END, SA_TIME_ONE_SECOND, SaError } from 'chorale/sdk';
 import { LckLibrary, LockFlags, LockMode, LockStatus, ResourceOpenFlags } from 'chorale/lck';
 import type { LckCallbacks, LckResource } from 'chorale/lck';
+import { flushAndExit } from 'chorale/sdk/library';
 import { Command } from 'commander';
 
 const program = new Command('leader')
@@ -55,7 +56,7 @@ program
 
 function failed(thrown: unknown): void {
   console.error(thrown instanceof SaError ? thrown.message : thrown);
-  process.exit(1);
+  void flushAndExit(1);
 }
 
 program.parseAsync().catch(failed);

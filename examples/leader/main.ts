@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect } from 'chorale';
+import { flushAndExit } from 'chorale/sdk/library';
 import { Command } from 'commander';
 
 const program = new Command('leader')
@@ -33,5 +34,5 @@ program
 
 program.parseAsync().catch((error: Error) => {
   console.error(error.message);
-  process.exit(1);
+  void flushAndExit(1);
 });

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'chorale';
+import { flushAndExit } from 'chorale/sdk/library';
 import { Command } from 'commander';
 
 const TICKETS_PER_SECOND = 10;
@@ -19,5 +20,5 @@ new Command('tickets')
   .parseAsync()
   .catch((error: Error) => {
     console.error(error.message);
-    process.exit(1);
+    void flushAndExit(1);
   });
