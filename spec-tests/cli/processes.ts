@@ -8,6 +8,7 @@ import type { Readable, Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { freePort } from '../../core/platform/loopback-layout.js';
+import { eventually } from '../support/wait.js';
 import { Lines } from './lines.js';
 import { programFile } from '../support/program-file.js';
 
@@ -172,6 +173,10 @@ export class TestCluster {
   /** Ends what runs and removes the files; fails if a process is left. */
   async close(): Promise<void> {
     await Promise.all(this.daemons.map((daemon) => daemon.kill()));
+    // The process that frees a daemon's memory outlives it for a moment.
+    await eventually('the last process', () => processesWith(this.directory).length === 0, 10_000).catch(
+      () => undefined,
+    );
     const left = processesWith(this.directory);
     for (const pid of left) process.kill(pid, 'SIGKILL');
     rmSync(this.directory, { recursive: true, force: true });
