@@ -12,10 +12,13 @@ export class Application {
   /** Of the file, whole lines only. */
   private bytesRead = 0;
 
-  constructor(lab: Lab, settings: { takeoverDelay?: number } = {}) {
+  constructor(lab: Lab, { preferred = 1, ...settings }: { preferred?: number; takeoverDelay?: number } = {}) {
     this.file = lab.file('heartbeats');
     writeFileSync(this.file, '');
-    const nodes = Array.from({ length: lab.settings.nodes }, (_, i) => `n${i + 1}`);
+    const nodes = Array.from(
+      { length: lab.settings.nodes },
+      (_, i) => `n${((i + preferred - 1) % lab.settings.nodes) + 1}`,
+    );
     const components = { worker: { command: [process.execPath, COMPONENT, this.file] } };
     writeFileSync(
       lab.file('amf.json'),
