@@ -138,8 +138,8 @@ export class Cluster extends Emitter implements AsyncDisposable {
    * Stops taking jobs, aborts the signals of leaders, and waits for the work in progress. Then it releases everything that the client
    * holds, ends its watches, and disconnects. It does not wait for work that awaits this call. Closing twice is harmless.
    */
+  // eslint-disable-next-line @typescript-eslint/unified-signatures -- the second signature fits a listener of any event
   close(options: CloseOptions | undefined): Promise<void>;
-  // eslint-disable-next-line @typescript-eslint/unified-signatures -- this signature fits a listener of any event
   close(): Promise<void>;
   async close(options?: CloseOptions): Promise<void> {
     // As a listener, this method gets the name of a signal, an event or an error.
