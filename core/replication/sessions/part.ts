@@ -80,7 +80,7 @@ export interface PartHost<S> {
   readonly nodeId: number;
   readonly clock: Clock;
   /** The clock of `startTimer`, which pauses while the service commits nothing. */
-  readonly serviceClock: Clock;
+  readonly serviceClock?: Clock;
   readonly log: Logger;
   /** The part's replicated state. It is not available in the part's constructor, and a snapshot replaces the object. */
   readonly state: S;
