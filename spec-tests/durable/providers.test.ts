@@ -3,6 +3,7 @@ import type { Cluster } from 'chorale';
 import { expect } from 'chai';
 import { VotequorumClient } from '../../core/client/votequorum/client.js';
 import { coordinationPlugin } from '../../core/services/coordination/index.js';
+import type { VotequorumEngine } from '../../core/services/votequorum/engine.js';
 import { CmanCluster } from '../cman/cluster.js';
 import { failure } from '../coordination/scenario.js';
 import { JournalCluster } from './journal-cluster.js';
@@ -83,6 +84,21 @@ describe('a durable service with a quorum device', () => {
       },
     );
   }
+
+  it('keeps a device registered whose request has waited for a new ring', async () => {
+    cluster = new JournalCluster({ nodes: [1, 2], quorum: { 'device.model': 'net', 'device.votes': 1 } });
+    cluster.start(1);
+    await start(...(favoured = [2]));
+    cluster.partition([1], [2]);
+    await cluster.run(1500);
+    const engine = cluster.node(1).host.service('votequorum')!.engine as VotequorumEngine;
+    const client = new VotequorumClient(cluster.node(1).connect('votequorum'), { clock: cluster.program(1).clock });
+    // corosync-qdevice causes this announcement by writing a key of the quorum section.
+    engine.sendNodeInfo(engine.us);
+    await cluster.settled(client.registerQdevice('Qdevice'));
+    await cluster.run(1000);
+    expect(engine.qdevice.registered).to.equal(true);
+  });
 
   it('makes a stale node wait although the device votes for it, until the other returns or the loss is accepted', async () => {
     await begin([1, 2], 1);

@@ -34,7 +34,7 @@ import {
 } from '../../protocol/votequorum.js';
 import { READ_ONLY_KEYS, readOptions, formatProblem, tieRank } from './options.js';
 import type { FixedOptions, VotequorumOptions } from './options.js';
-import { Qdevice } from './qdevice.js';
+import { DEVICE_FLAGS, Qdevice } from './qdevice.js';
 import { ResponseId, VotequorumRequests } from './requests.js';
 import { Trackers } from './trackers.js';
 
@@ -350,7 +350,8 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     const before = { ...node };
     const leaving = (flags & NodeFlag.LEAVING) !== 0;
     const theyAreQuorate = (flags & NodeFlag.QUORATE) !== 0;
-    node.flags = flags;
+    // This node's own message may be older than its device's last request.
+    node.flags = node === us ? (flags & ~DEVICE_FLAGS) | (us.flags & DEVICE_FLAGS) : flags;
     node.votes = votes;
     node.state = leaving ? NodeState.LEAVING : NodeState.MEMBER;
     // An inquorate node adopts the expected votes of a quorate one.

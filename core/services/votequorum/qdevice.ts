@@ -10,7 +10,7 @@ export interface QdeviceEffects {
   flagsChanged(): void;
 }
 
-const ALL_FLAGS =
+export const DEVICE_FLAGS =
   NodeFlag.QDEVICE_REGISTERED | NodeFlag.QDEVICE_ALIVE | NodeFlag.QDEVICE_CAST_VOTE | NodeFlag.QDEVICE_MASTER_WINS;
 
 /** corosync-qnetd drops a silent client after 1.5 heartbeat intervals, each 0.8 of the device's timeout. */
@@ -94,7 +94,7 @@ export class Qdevice implements DeviceVote {
     this.interruptVote();
     this.timer.stop();
     this.awaited = false;
-    this.us.flags &= ~ALL_FLAGS;
+    this.us.flags &= ~DEVICE_FLAGS;
     this.effects.flagsChanged();
   }
 
