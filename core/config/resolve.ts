@@ -53,7 +53,7 @@ export class NameResolver {
     if (this.environment.mayBeUnresolved?.(at.value) !== true || (await this.all(at.value)).length > 0) return false;
     report.warn(
       at,
-      'does not resolve, so that node counts as down until it does; if it runs, check the name in DNS or /etc/hosts',
+      'does not resolve to an address of its own, so that node counts as down until it does; if it runs, check the name in DNS or /etc/hosts',
     );
     return true;
   }

@@ -10,6 +10,8 @@ import type { ClusterConfig } from '../config/model.js';
 import { isLocalAddress } from '../config/node-addresses.js';
 
 const CHECK_MS = 1000;
+/** Two names with one address get it in turns, each long enough for a link to come up. */
+const TURN_MS = 5000;
 
 export interface NameWatchOptions {
   readonly clock: Clock;
@@ -27,6 +29,8 @@ export class NameWatch {
   private named: readonly NamedAddress[] = [];
   /** By name: the time before which it is not looked up again. */
   private readonly notBefore = new Map<string, number>();
+  /** By node: the time until which it keeps an address that it has taken from another. */
+  private readonly keepsUntil = new Map<number, number>();
   private readonly problems = new Map<string, string>();
 
   constructor(private readonly options: NameWatchOptions) {
@@ -94,10 +98,12 @@ export class NameWatch {
     const givesUp = (holder: number | undefined): boolean =>
       holder === undefined ||
       (holder !== localNode.nodeId &&
+        options.clock.now() >= (this.keepsUntil.get(holder) ?? 0) &&
         this.named.some((other) => other.nodeId === holder && other.link === link && this.isInDoubt(other)));
     const address = usable.find((one) => givesUp(holderOf(one)));
     if (address === undefined) return;
     const holder = holderOf(address);
+    if (holder !== undefined) this.keepsUntil.set(nodeId, options.clock.now() + TURN_MS);
     const changes = [...(holder === undefined ? [] : [{ nodeId: holder, link }]), { nodeId, link, address }];
     if (await options.change(changes))
       options.log.log('notice', `Node ${nodeId} ("${name}") has the address ${address} now`);

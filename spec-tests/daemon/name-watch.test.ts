@@ -57,6 +57,10 @@ describe('the host names of a running node', () => {
     expect((await watched([2, 3], { b: NAMES.c, c: NAMES.b })).addresses).to.deep.equal(['10.0.0.3', '10.0.0.2']);
   });
 
+  it('do not lose an address at once to the outdated name of its last node', async () => {
+    expect((await watched([2, 3], { b: NAMES.c, c: NAMES.c })).addresses[0]).to.equal('10.0.0.3');
+  });
+
   it('fail no reload by having another address', async () => {
     const current = await loadWith(NAMES);
     const { config } = reloadConfig(current, await loadWith({ ...NAMES, b: ['10.0.0.9'] }));

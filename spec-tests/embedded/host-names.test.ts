@@ -49,6 +49,10 @@ describe('embedded nodes that are given by host name', function () {
     expect(await run({}, `publish({ a: 11, b: 12 }); const last = await start('b');`)).to.equal('red\n');
   });
 
+  it('use an address that the name of a stopped node still has', async () => {
+    expect(await run({}, `publish({ a: 1, b: 3, c: 3 }); const last = await start('b');`)).to.equal('red\n');
+  });
+
   it('find a peer again over udpu', async () => {
     expect(await run({ transport: 'udpu' }, `publish({ a: 1, b: 12 }); const last = await start('b');`)).to.equal(
       'red\n',

@@ -23,12 +23,22 @@ export async function embeddedHost({ self, nodes }: EmbeddedSettings): Promise<E
       found = await sleep(RETRY_MS).then(() => host.resolve(name));
     own.set(name, found.some(isUsable) ? found.filter(isUsable) : found);
   }
+  const taken = new Set([
+    ...nodes.flatMap(({ addresses }) => addresses),
+    ...[...own.values()].flat().map(({ address }) => address),
+  ]);
+  const resolvePeer = async (name: string): Promise<readonly NumericAddress[]> => {
+    const found = await Promise.race([host.resolve(name), sleep(PEER_NAME_MS, [], { ref: false })]);
+    // The name of a stopped container can still have the address that another one has got since.
+    if (found.every(({ address }) => taken.has(address))) return [];
+    for (const { address } of found) taken.add(address);
+    return found;
+  };
   return {
     ...host,
     nodeName: self.name,
     variables: {},
     mayBeUnresolved: () => true,
-    resolve: async (name) =>
-      own.get(name) ?? Promise.race([host.resolve(name), sleep(PEER_NAME_MS, [], { ref: false })]),
+    resolve: async (name) => own.get(name) ?? resolvePeer(name),
   };
 }
