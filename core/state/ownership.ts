@@ -99,10 +99,8 @@ class Inspection {
       }
       return undefined;
     }
-    const obstacle =
-      found.length > 1
-        ? `the directory has states of the nodes ${found.map(({ nodeId }) => nodeId).join(', ')}`
-        : await this.obstacle(former.nodeId, former.logs);
+    if (found.length > 1) throw this.ambiguity(found.map(({ nodeId }) => nodeId));
+    const obstacle = await this.obstacle(former.nodeId, former.logs);
     if (obstacle !== undefined) throw this.refusal(former.nodeId, obstacle);
     this.noteAdoption(former.nodeId);
     return former;
@@ -126,7 +124,7 @@ class Inspection {
     if (recorded !== undefined && recorded.cluster !== owner.cluster) return 'it belongs to another cluster';
     if (recorded === undefined && kind === 'instance') return 'it may belong to another instance on this host';
     for (const { problem, isRestored, voters } of logs) {
-      if (problem !== undefined) return `it cannot be read (${problem})`;
+      if (problem !== undefined) return `it cannot be read (${problem}): check its permissions and its disk first`;
       const wasAlone = voters.every(
         ({ nodes, votes, total, unanimous }) =>
           !unanimous && nodes.length === 1 && nodes[0] === nodeId && votes[0] === total,
@@ -144,6 +142,16 @@ class Inspection {
         `all nodes: ${oldId}. If it is another one, give it a state directory of its own, or move ${this.pattern(nodeId)} elsewhere. ` +
         `To carry the state into a new cluster, run "chorale backup --state-dir ${directory} --node ${nodeId} FILE" once, and ` +
         `restore that file on every node, here with "chorale restore --replace --state-dir ${directory} --node ${owner.nodeId} FILE"`,
+    );
+  }
+
+  /** A restore under a new id leaves the old state in place, and the remedies for that one would lose all later changes. */
+  private ambiguity(nodeIds: readonly number[]): ForeignState {
+    const { directory, owner } = this.claimant;
+    const states = nodeIds.map((nodeId) => `${this.describe(nodeId)} in ${this.pattern(nodeId)}`);
+    return new ForeignState(
+      `the state directory ${directory} has the states of ${states.join(' and ')}, but this is ${describe(owner)}. If it is none of ` +
+        'them, give it a state directory of its own. Otherwise keep the state that it used last, move the others elsewhere, and start it again',
     );
   }
 

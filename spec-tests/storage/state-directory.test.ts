@@ -129,7 +129,17 @@ describe('a state directory', () => {
 
   it('is not taken for empty if a log cannot be listed', async () => {
     symlinkSync('unmounted/log', join(directory, 'journal.node1.durable'));
-    expect(await refusal(claim(2))).to.include('it cannot be read (ENOENT');
+    expect(await refusal(claim(2))).to.match(/it cannot be read \(ENOENT.*check its permissions/);
+  });
+
+  it('recommends neither of two states, because one may be out of date', async () => {
+    await storeLog([1]);
+    cpSync(join(directory, 'journal.node1.durable'), join(directory, 'journal.node2.durable'), { recursive: true });
+    expect(await refusal(claim(3)))
+      .to.match(/node1\.durable.*node2\.durable.*used last/)
+      .and.not.to.include('--node 1');
+    rmSync(join(directory, 'journal.node2.durable'), { recursive: true });
+    await claim(3);
   });
 
   it('is adopted whole after a crash between two services', async () => {
