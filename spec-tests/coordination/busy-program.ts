@@ -25,6 +25,8 @@ export class BusyProgram implements SessionBindings {
     return connection;
   };
 
+  readonly block = (ms: number): void => this.clock.scheduler.runUntil(this.clock.scheduler.now + ms);
+
   /** Blocks until `ended` resolves, and then runs one turn of the event loop. */
   async compute(ended: Promise<void>): Promise<void> {
     this.isBlocked = true;

@@ -8,6 +8,7 @@ import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { OUTAGES, SUBJECTS, runPrograms } from '../sim/mutations/program-run.js';
 import { times } from '../support/effort.js';
 import { ManualClock } from '../sync/nodes.js';
+import { BusyProgram } from './busy-program.js';
 import { aborted, failure, scenario } from './scenario.js';
 
 describe('programs', () => {
@@ -16,6 +17,17 @@ describe('programs', () => {
       expect((await runPrograms(seed)).violations).to.deep.equal([]);
     });
   }
+});
+
+describe('a program that computes from before it asks for a lock', () => {
+  scenario('gets the lock', async ({ cluster, sleep }) => {
+    const program = new BusyProgram(cluster.program(1));
+    const client = await connect(program);
+    let signal: AbortSignal | undefined;
+    void client.lock('a').then((lock) => (signal = lock.signal));
+    for (let turn = 0; turn < 8; turn++) await program.compute(sleep(6000));
+    expect(signal?.aborted).to.equal(false);
+  });
 });
 
 describe('close()', () => {
@@ -70,6 +82,19 @@ describe('close()', () => {
     expect(cluster.now - began).to.be.within(1000, 1300);
     await two.close('SIGTERM' as never);
     expect(cluster.now - began).to.be.within(6000, 6600);
+  });
+
+  scenario('ends lead without an error if it interrupts a lock of the leader', async ({ one, two, sleep }) => {
+    await two.lock('taken');
+    const leaders = [
+      one.lead('waits', () => one.lock('taken')),
+      one.lead('holds', () => one.withLock('a', ({ signal }) => aborted(signal))),
+      one.lead('asks later', () => sleep(1000).then(() => one.lock('b'))),
+      one.lead('fails', () => sleep(1000).then(() => one.map.set('k', NaN))),
+    ].map(failure);
+    await sleep(500);
+    await one.close();
+    expect((await Promise.all(leaders)).join()).to.match(/^none,none,none,INVALID_ARGUMENT/);
   });
 
   scenario('aborts the work of withLock, and holds the lock until it ends', async ({ one, two, sleep }) => {

@@ -54,6 +54,7 @@ export class Claims {
   constructor(private readonly link: SessionClient) {
     this.lease = new HolderLease(link, {
       renewed: () => this.advance(),
+      isWaiting: () => this.granted.size > 0,
       expired: () => {
         for (const claim of [...this.held]) this.lose(claim, 'the node has not confirmed in time that it is quorate');
       },

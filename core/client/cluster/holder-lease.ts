@@ -9,12 +9,15 @@ export interface LeaseListener {
   /** The lease has ended: no lock may be used any longer. */
   expired(): void;
   failed(error: unknown): void;
+  /** Whether a lock is granted, and its holder waits for `isFresh`. */
+  isWaiting(): boolean;
 }
 
 const RENEWALS_PER_LEASE = 8;
 const MIN_INTERVAL_MS = 10;
 const MAX_RETRY_MS = 100;
 const MAX_GRACE_MS = 500;
+const MAX_BLOCK_MS = 20;
 
 /**
  * The time for which this client may use its locks. A daemon that is stopped or out of reach reports no loss, so the client asks its node
@@ -112,12 +115,19 @@ export class HolderLease {
     // Timers run before input is read. An answer that has waited for this process must not count as the node's silence.
     link.exchange();
     if (!this.timer.running) return;
-    if (!this.isFresh) this.allowForBlocking(wasFresh, link.clock.now() - plannedAt);
+    const lateMs = link.clock.now() - plannedAt;
+    if (!this.isFresh) this.allowForBlocking(wasFresh, lateMs);
     this.plan();
     this.renew();
     link.exchange();
     this.askedAt = Math.min(this.askedAt, link.clock.now());
     if (this.remainingMs <= 0) this.listener.expired();
+    // At a busy program's next turn the answer would be too old again, and the lock would stay granted but unused.
+    if (lateMs >= this.lengthMs / RENEWALS_PER_LEASE)
+      link.exchangeWhile(
+        () => this.isAsking && this.listener.isWaiting(),
+        Math.min(MAX_BLOCK_MS, this.remainingMs > 0 ? this.remainingMs : Infinity),
+      );
   }
 
   /**

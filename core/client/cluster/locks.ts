@@ -1,4 +1,5 @@
 import { typeName } from '../../base/bytes.js';
+import { ClusterError } from '../../protocol/cluster-error.js';
 import { LockOperations, MAX_LOCK_DELAY_MS } from '../../protocol/coordination/locks.js';
 import type { Party } from '../../protocol/coordination/locks.proto.js';
 import { decodeValue, encodeValue } from '../../protocol/coordination/values.js';
@@ -115,7 +116,14 @@ export class Locks {
         if (this.shutdown.hasBegun) return undefined;
         throw thrown;
       }
-      const result = await this.run(claim, work);
+      let result: T | undefined;
+      try {
+        result = await this.run(claim, work);
+      } catch (thrown) {
+        // `close` ends the leader's own calls and locks with these errors.
+        const isClosing = thrown instanceof ClusterError && (thrown.code === 'CLOSED' || thrown.code === 'LOCK_LOST');
+        if (!isClosing || !this.shutdown.hasBegun) throw thrown;
+      }
       if (claim.loss === undefined) return result;
     } while (!this.shutdown.hasBegun);
     return undefined;

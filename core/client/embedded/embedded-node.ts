@@ -11,6 +11,7 @@ import type { EmbeddedSettings, FromNode, ToNode } from '../../protocol/embedded
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
 import type { LibraryBindings } from '../ais/library.js';
+import { blockThread } from '../session/daemon-bindings.js';
 import { settingsOf } from './options.js';
 import type { StartNodeOptions } from './options.js';
 import { connectToThread, nodeHasStopped } from './port-wire.js';
@@ -32,6 +33,7 @@ export class EmbeddedNode implements LibraryBindings {
   readonly id: number;
   readonly name: string;
   readonly clock = nodeClock;
+  readonly block = blockThread;
   readonly entropy = new NodeEntropy();
   /** Resolves when the node has stopped and released its ports and directory: to the cause, unless this program stopped it. */
   readonly ended: Promise<Error | undefined>;

@@ -20,6 +20,7 @@ export async function startNode(options: StartNodeOptions = {}): Promise<Embedde
     entropy: node.entropy,
     // The node's thread keeps the process alive.
     keepAlive: () => undefined,
+    block: node.block,
     afterMicrotasks: process.nextTick,
     closed: () => node.stop(),
   });

@@ -5,6 +5,8 @@ export interface SessionBindings extends LibraryBindings {
   readonly keepAlive?: (wanted: boolean) => void;
   /** Runs the task when no promise callback is left. Without it, calls that are separated by an `await` are sent one by one. */
   readonly afterMicrotasks?: (task: () => void) => void;
+  /** Blocks the thread, while the node goes on. */
+  readonly block?: (ms: number) => void;
   /** For simulations: the listener is called when the program counts as killed. The client then closes without a word to the node. */
   readonly onKill?: (listener: () => void) => void;
   /** Called when the client has been closed; `close` waits for it. */

@@ -16,6 +16,10 @@ export const backgroundClock: Clock = {
   timer: (onExpiry) => new BackgroundTimer(onExpiry),
 };
 
+export function blockThread(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+}
+
 class BackgroundTimer implements Timer {
   private timeout: NodeJS.Timeout | undefined;
 
@@ -60,6 +64,7 @@ export function sessionBindings(
     clock: backgroundClock,
     entropy: new NodeEntropy(),
     keepAlive: (wanted) => void (wanted ? anchor.ref() : anchor.unref()),
+    block: blockThread,
     afterMicrotasks: process.nextTick,
     closed: () => clearInterval(anchor),
   };

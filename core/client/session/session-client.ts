@@ -142,6 +142,13 @@ export class SessionClient {
     this.flush();
   }
 
+  /** Repeats `exchange` without yielding to the event loop, for `limitMs` at most. */
+  exchangeWhile(condition: () => boolean, limitMs: number): void {
+    const { block } = this.bindings;
+    if (block === undefined) return;
+    for (const end = this.clock.now() + limitMs; condition() && this.clock.now() < end; this.exchange()) block(1);
+  }
+
   /** Sets the handler of a notice. Its byte fields may be kept. */
   onNotice<B>(what: Notice<B>, take: (body: B) => void): void {
     this.notices.set(what.id, (body) => take(viewed(what.body, body)));
