@@ -79,6 +79,9 @@ describe('the guarantees of each quorum rule', () => {
       cluster.crash(1);
       cluster.split([]);
       await waits(2, 'node 1');
+      const cause =
+        options === LMS ? 'the tie breaker, node 1, is absent' : "not had the quorum device's vote throughout";
+      expect(cluster.durability(2).status.text).to.include(cause);
     });
 
     scenario(`${options.device}: either of two nodes can be shut down, or have a full disk`, options, async () => {

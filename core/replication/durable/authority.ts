@@ -59,6 +59,15 @@ export function needsDevice(voters: Voters, has: Nodes): boolean {
   return voters.tieRule === TieRule.device && isHalf(voters, has);
 }
 
+/** For the operator: why these nodes cannot go on, if they are half of the voters. */
+export function missingTieVote(voters: Voters, has: Nodes): string | undefined {
+  if (!voters.unanimous || trustsQuorum(voters) || !isHalf(voters, has)) return undefined;
+  if (voters.tieRule === TieRule.device)
+    return "this half of the voters has not had the quorum device's vote throughout";
+  const { tieBreaker } = voters;
+  return `the tie breaker, node ${tieBreaker}, ${has(tieBreaker!) ? 'has restarted or had a failing disk' : 'is absent'}`;
+}
+
 /** Whether any voter that stays quorate may go on alone: with `two_node`, or in an epoch with a node of release 9951e65b. */
 export function trustsQuorum({ unanimous, tieRule = TieRule.fencing }: Voters): boolean {
   return unanimous && tieRule === TieRule.fencing;

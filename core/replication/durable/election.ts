@@ -1,4 +1,4 @@
-import { TieRule, TieVote, knowRule, requiredVoters, unanimousVoters } from './authority.js';
+import { TieRule, TieVote, knowRule, missingTieVote, requiredVoters, unanimousVoters } from './authority.js';
 import { AWAITING_DEVICE, NO_QUORUM, nodeList, recovering, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
 import { foundingDelay, isDamaged } from './founding.js';
@@ -89,6 +89,7 @@ export function elect(service: string, ringMembers: readonly number[], all: read
   const lost = reports.filter((report) => (isNew ? isDamaged(report) : !report.metadata.intact)).map(nodeOf);
   const causes = [
     ...(absent.length > 0 ? [`waiting for ${nodeList(absent)}, where the latest changes may be`] : []),
+    ...needed.flatMap((voters) => missingTieVote(voters, present) ?? []).slice(0, 1),
     ...(lost.length > 0 ? [`the stored state is missing or damaged on ${nodeList(lost)}`] : []),
   ];
   return unavailable('waiting', `${causes.join('; ') || 'waiting for a majority of the expected nodes'}; ${remedy}`);
