@@ -6,6 +6,9 @@ import { Readable } from 'node:stream';
 import { connect } from 'chorale';
 import type { Cluster, ConnectOptions } from 'chorale';
 import { expect } from 'chai';
+import { sessionBindings } from '../../core/client/session/daemon-bindings.js';
+import { SessionClient } from '../../core/client/session/session-client.js';
+import { LockOperations } from '../../core/protocol/coordination/locks.js';
 import { Lines } from '../cli/lines.js';
 import { CHORALE, TestCluster } from '../cli/processes.js';
 import type { TestDaemon } from '../cli/processes.js';
@@ -80,6 +83,19 @@ describe('connect() on real daemons', () => {
     await Promise.all(writes);
     await map.delete('batched');
     expect(logEntries() - before).to.be.below(50);
+  });
+
+  it('renews a lease without a turn of the event loop', async () => {
+    const link = new SessionClient('coordination', sessionBindings({ path: socketOf(1) }), PATIENT);
+    await link.open();
+    try {
+      let isAnswered = false;
+      void link.call(LockOperations.renew, {}, { arrived: () => void (isAnswered = true) }).catch(() => undefined);
+      link.exchangeWhile(() => !isAnswered, 10_000);
+      expect(isAnswered).to.equal(true);
+    } finally {
+      await link.close();
+    }
   });
 
   it('finishes a job and resigns at SIGTERM, and closes from within a loop', async () => {

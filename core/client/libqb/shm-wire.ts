@@ -101,6 +101,12 @@ export class ShmWire extends LibqbWire {
     return true;
   }
 
+  override pollEvents(): void {
+    // The caller may be waiting for the answer to a request that the daemon has not been woken for.
+    if (this.wakeup.listed) this.poller.wakeups.flush();
+    super.pollEvents();
+  }
+
   /** Checks for the response on the next turn; if it is not there, a native thread waits for it. */
   protected awaitResponse(): void {
     this.responseCheck = setImmediate(() => {
