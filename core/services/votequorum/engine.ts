@@ -32,7 +32,7 @@ import {
   RingFn,
   Size,
 } from '../../protocol/votequorum.js';
-import { READ_ONLY_KEYS, readOptions, formatProblem, tieRank } from './options.js';
+import { READ_ONLY_KEYS, readDeviceRule, readOptions, formatProblem, tieRank } from './options.js';
 import type { FixedOptions, VotequorumOptions } from './options.js';
 import { DEVICE_FLAGS, Qdevice } from './qdevice.js';
 import { ResponseId, VotequorumRequests } from './requests.js';
@@ -188,15 +188,16 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   quorumRules(): QuorumRules {
     const { votesById, votes, expectedVotes, twoNode, tieBreaker, allowDownscale, device } = this.options;
     const hasDevice = device.canOperate !== undefined || this.qdevice.registered;
+    const rule = readDeviceRule(this.dependencies.map);
     return {
       votes: votesById.has(this.us.nodeId) ? votesById : new Map(),
       ownVotes: votes,
       expectedVotes,
       disjoint: twoNode || hasDevice || tieBreaker.kind !== 'none' || this.lastManStanding || allowDownscale,
       tieBreaker: {
-        by: twoNode && (votesById.size || expectedVotes) <= 2 ? 'fencing' : device.isExclusive ? 'device' : 'node',
-        rankOf: (nodeId) => tieRank(hasDevice ? device.tieBreaker : tieBreaker, nodeId),
-        ...(device.isExclusive && { device: this.qdevice }),
+        by: twoNode && (votesById.size || expectedVotes) <= 2 ? 'fencing' : rule.isExclusive ? 'device' : 'node',
+        rankOf: (nodeId) => tieRank(hasDevice ? rule.tieBreaker : tieBreaker, nodeId),
+        ...(rule.isExclusive && { device: this.qdevice }),
       },
     };
   }

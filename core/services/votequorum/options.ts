@@ -17,9 +17,6 @@ export interface VotequorumOptions extends FixedOptions {
     readonly syncTimeoutMs: number;
     /** Whether the configuration allows the device. Undefined if none is configured: a registered device may then continue. */
     readonly canOperate: boolean | undefined;
-    /** Only corosync-qdevice's `ffsplit` withdraws its vote before another partition gets it. */
-    readonly isExclusive: boolean;
-    readonly tieBreaker: TieBreaker;
   };
 }
 
@@ -168,10 +165,6 @@ export function readOptions(map: QuorumKeys, running?: Running): Reading | undef
       timeoutMs: map.u32('quorum.device.timeout') ?? 10000,
       syncTimeoutMs: map.u32('quorum.device.sync_timeout') ?? 30000,
       canOperate,
-      isExclusive:
-        map.string('quorum.device.model') === 'net' &&
-        (map.string('quorum.device.net.algorithm') ?? 'ffsplit') === 'ffsplit',
-      tieBreaker: parseTieBreaker(map.string('quorum.device.net.tie_breaker') ?? 'lowest'),
     },
   };
   return { options, fixed, problems };
@@ -218,6 +211,15 @@ function parseTieBreaker(text: string): TieBreaker {
     nodeIds.push(nodeId);
   }
   return nodeIds.length > 0 ? { kind: 'list', nodeIds } : { kind: 'none' };
+}
+
+/** How the quorum device breaks ties. Only corosync-qdevice's `ffsplit` withdraws its vote before another partition gets it. */
+export function readDeviceRule(map: QuorumKeys): { readonly isExclusive: boolean; readonly tieBreaker: TieBreaker } {
+  const algorithm = map.string('quorum.device.net.algorithm') ?? 'ffsplit';
+  return {
+    isExclusive: map.string('quorum.device.model') === 'net' && algorithm === 'ffsplit',
+    tieBreaker: parseTieBreaker(map.string('quorum.device.net.tie_breaker') ?? 'lowest'),
+  };
 }
 
 /** The node with the lowest rank wins a tie; among equal ranks, the one with the lowest id. */
