@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { openTransport } from '../core/net/open-transport.js';
 import type { FrameBatch, Transport } from '../core/net/transport.js';
-import { endOf } from '../core/platform/process-end.js';
+import { endOf } from '../core/platform/child-end.js';
 
 const FRAME_BYTES = 1400;
 /** Frames sent and not acknowledged; small enough for the receive buffer of an unprivileged process. */

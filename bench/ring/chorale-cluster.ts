@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { endOf, hasEnded } from '../../core/platform/process-end.js';
+import { endOf, hasEnded } from '../../core/platform/child-end.js';
 import type { NodeCommand, NodeMessage, NodeReport, NodeSettings } from './chorale-node.js';
 import { configurationOf } from './cluster-config.js';
 import type { Transport } from './cluster-config.js';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { endOf, hasEnded } from '../../core/platform/process-end.js';
+import { endOf, hasEnded } from '../../core/platform/child-end.js';
 import type { Hosts } from './hosts.js';
 
 const FORMING_MS = 20_000;

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { expect } from 'chai';
-import { endOf } from '../../core/platform/process-end.js';
+import { endOf } from '../../core/platform/child-end.js';
 import { eventually } from '../support/wait.js';
 
 const MODULE = new URL('../../dist/core/platform/process-end.js', import.meta.url).href;

@@ -12,7 +12,7 @@ import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
 import { LocalSockets } from '../../core/daemon/capabilities/local-sockets.js';
-import { endOf } from '../../core/platform/process-end.js';
+import { endOf } from '../../core/platform/child-end.js';
 import { CcsServer } from '../../plugins/cman/ccs/server.js';
 import type { ClusterElement } from '../../core/base/cluster-document.js';
 import { EngineUser } from '../daemon/engine-user.js';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { endOf } from '../../core/platform/process-end.js';
+import { endOf } from '../../core/platform/child-end.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import type { Daemon } from '../interop/lab.js';
 import { canBuildCard, Card } from '../lab/verbs/card.js';

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
-import { endOf } from '../../core/platform/process-end.js';
+import { endOf } from '../../core/platform/child-end.js';
 import { CkptLibrary, CreationFlags, OpenFlags } from '../../plugins/ckpt/index.js';
 import type { Ckpt } from '../../plugins/ckpt/index.js';
 import { daemonRow } from '../ais/rows.js';

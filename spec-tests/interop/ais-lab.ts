@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { daemonBindings } from 'chorale/sdk';
 import type { LibraryBindings } from 'chorale/sdk';
-import { endOf, hasEnded } from '../../core/platform/process-end.js';
+import { endOf, hasEnded } from '../../core/platform/child-end.js';
 import { eventually } from '../support/wait.js';
 import { Lab, needsLab } from './lab.js';
 import type { Daemon, Kind } from './lab.js';

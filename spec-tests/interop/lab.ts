@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { ControlClient } from '../../core/client/control-client.js';
-import { hasEnded } from '../../core/platform/process-end.js';
+import { hasEnded } from '../../core/platform/child-end.js';
 import { programFile } from '../support/program-file.js';
 import { eventually } from '../support/wait.js';
 import { configurationText } from './lab-configuration.js';

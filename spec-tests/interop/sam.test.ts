@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { hasEnded } from '../../core/platform/process-end.js';
+import { hasEnded } from '../../core/platform/child-end.js';
 import { eventually } from '../support/wait.js';
 import { Lab, needsLab } from './lab.js';
 import type { Daemon } from './lab.js';

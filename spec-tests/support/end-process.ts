@@ -1,5 +1,5 @@
 import type { ChildProcess } from 'node:child_process';
-import { endOf } from '../../core/platform/process-end.js';
+import { endOf } from '../../core/platform/child-end.js';
 
 export { endOf };
 
