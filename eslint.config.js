@@ -135,7 +135,7 @@ const noPluginNames = {
 
 /** The files that may call `process.exit` or wait for a child's `exit`, by reason. */
 const mayExitAtOnce = [
-  'core/platform/process-end.ts',
+  'core/platform/{child,process}-end.ts',
   // They have flushed their output, with a time limit.
   'core/cli/choraled.ts',
   // The pipe is closed, the user insists, or the parser of the command line must not return.
