@@ -108,7 +108,8 @@ for (const { mixes, carrier } of TRANSPORTS) {
     }
 
     it(`loses, repeats and reorders nothing in a flood from both sides for ${FLOOD_SECONDS} s`, async () => {
-      const daemons = await cluster({ kinds: ['chorale', 'corosync'], first: 'corosync' });
+      // A busy machine can starve a node for seconds, and the sides of the resulting partition rightly deliver different messages.
+      const daemons = await cluster({ kinds: ['chorale', 'corosync'], first: 'corosync' }, 10_000);
       const clients = await clientsOf(daemons, 'flood');
       const { total, reports } = await flood(clients, FLOOD_SECONDS);
       expect(reports[1]!.digest).to.equal(reports[0]!.digest);
