@@ -29,7 +29,8 @@ function build(commit: string, cache: string): void {
     execFileSync(program, words, { cwd: directory, env: { ...headers, ...process.env }, timeout: BUILD_TIMEOUT_MS });
   try {
     run('git', '-C', CHECKOUT, 'archive', '--output', join(directory, 'sources.tar'), commit);
-    run('tar', '-xf', 'sources.tar', '--exclude=spec-tests', '--exclude=examples', '--exclude=bench');
+    // The build bundles a benchmark, and the benchmarks import from the tests.
+    run('tar', '-xf', 'sources.tar');
     symlinkSync(join(CHECKOUT, 'node_modules'), join(directory, 'node_modules'));
     run('npm', 'run', 'build');
     renameSync(directory, cache);
