@@ -57,6 +57,8 @@ export const authorityMutations: readonly Mutation[] = [
     'options.ts',
     "=== 'ffsplit'",
     "!== ''",
+    // The node with the other side's changes stops serving, and does not discard them.
+    [...SAFETY, 'authority: the services recover'],
   ),
   durable(
     'renews-before-the-commit',

@@ -9,6 +9,8 @@ const SAFETY = [
   'durable: reads',
 ];
 const LIVENESS = ['durable: the service recovers'];
+/** A node stops serving before it would discard a committed entry. */
+const DIVERGENCE = [...SAFETY, ...LIVENESS];
 
 const mutation = mutationsOf('durable', 'core/replication/durable', 'durable', SAFETY);
 
@@ -41,6 +43,7 @@ export const durableMutations: readonly Mutation[] = [
     'wire.ts',
     'a.epoch - b.epoch || a.index - b.index',
     'a.index - b.index || a.epoch - b.epoch',
+    DIVERGENCE,
   ),
   mutation(
     'ignores-promises',
@@ -55,6 +58,7 @@ export const durableMutations: readonly Mutation[] = [
     'epoch.ts',
     'this.isElected || !this.agree((node) => this.promised.has(node))',
     'this.isElected',
+    DIVERGENCE,
   ),
   mutation(
     'keeps-conflicting-entries',
