@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'chai';
 import { programFile } from '../support/program-file.js';
 import { eventually } from '../support/wait.js';
@@ -116,20 +117,26 @@ describe('chorale notify and corosync-notifyd', function () {
             .replace(/4304[0-9a-f]{8}/, ''),
         )
         .sort();
-    await eventually('all traps', () => trapsAt(162).length === trapsAt(1162).length);
+    // The manager and the monitor print later than the programs that notify them.
+    const count = events(ours).length;
+    await eventually('all traps', () => trapsAt(162).length >= count && trapsAt(162).length === trapsAt(1162).length);
     expect(trapsAt(1162)).to.deep.equal(trapsAt(162));
     expect(trapsAt(162)).to.have.length.above(7);
 
     /** By sender: what each has said, without connections, of which each knows others. */
-    const said = new Map<string, string[]>();
-    for (const text of signals.join('\n').split(/^(?=signal )/m)) {
-      const [, sender, rest] = /sender=(:\S+) .*?(path=\/org\/corosync[^]*)/.exec(text) ?? [];
-      if (sender && !rest!.includes('ConnectionStateChange'))
-        said.set(sender, [...(said.get(sender) ?? []), rest!.trim()]);
-    }
-    const [one, another] = [...said.values()].map((all) => all.sort());
-    expect(said.size).to.equal(2);
-    expect(one).to.deep.equal(another);
-    expect(one).to.have.length.above(7);
+    const signalsBySender = (): string[][] => {
+      const said = new Map<string, string[]>();
+      for (const text of signals.join('\n').split(/^(?=signal )/m)) {
+        const [, sender, rest] = /sender=(:\S+) .*?(path=\/org\/corosync[^]*)/.exec(text) ?? [];
+        if (sender && !rest!.includes('ConnectionStateChange'))
+          said.set(sender, [...(said.get(sender) ?? []), rest!.trim()]);
+      }
+      return [...said.values()].map((all) => all.sort());
+    };
+    await eventually('the same signals of both', () => {
+      const [one = [], another] = signalsBySender();
+      return one.length >= count && isDeepStrictEqual(one, another);
+    });
+    expect(signalsBySender()).to.have.length(2);
   });
 });
