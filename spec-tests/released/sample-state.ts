@@ -9,7 +9,7 @@ export const SHORT_MS = 4000;
 
 const VALUES = { bytes: Uint8Array.of(0, 255, 10), json: { list: [1.5, null, true] }, text: 'grün' };
 
-/** What the release answered while it stored one sample. All names in a sample begin with `name`. */
+/** The release's answers while it stored one sample. All names in a sample begin with `name`. */
 export interface Sample {
   readonly name: string;
   readonly revision: number;

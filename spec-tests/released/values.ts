@@ -2,7 +2,7 @@ import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import { entryPoints } from './interface.js';
 
-/** What each exported path of the package has at run time: a constant's value, or else its kind. A member is `NAME.MEMBER`. */
+/** The run-time exports of each path of the package: a constant's value, or else its kind. A member is `NAME.MEMBER`. */
 export type Values = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 /** Loads the modules, so a value counts however it is computed. */

@@ -213,7 +213,7 @@ function parseTieBreaker(text: string): TieBreaker {
   return nodeIds.length > 0 ? { kind: 'list', nodeIds } : { kind: 'none' };
 }
 
-/** How the quorum device breaks ties. Only corosync-qdevice's `ffsplit` withdraws its vote before another partition gets it. */
+/** The tie rule of the quorum device. Only corosync-qdevice's `ffsplit` withdraws its vote before another partition gets it. */
 export function readDeviceRule(map: QuorumKeys): { readonly isExclusive: boolean; readonly tieBreaker: TieBreaker } {
   const algorithm = map.string('quorum.device.net.algorithm') ?? 'ffsplit';
   return {
