@@ -14,6 +14,11 @@ export interface QuorumRules {
   readonly tieBreaker?: TieBreaker;
 }
 
+/** Whether two sides can be quorate at once under rules that do not rely on fencing to end one of them. */
+export function hasDisjointQuorums(rules: QuorumRules | undefined): boolean {
+  return rules?.disjoint === true && rules.tieBreaker?.by !== 'fencing';
+}
+
 export interface TieBreaker {
   /** With `fencing` both halves go on, as with `two_node`. */
   readonly by: 'node' | 'device' | 'fencing';

@@ -1,4 +1,4 @@
-import { durabilityOf } from '../../host/durability.js';
+import { durabilityOf, hasDisjointQuorums } from '../../host/durability.js';
 import type { AuthorityLease, Durability } from '../../host/durability.js';
 import type { PluginContext, QuorumView } from '../../host/plugin.js';
 import { COORDINATION_SERVICE } from '../../protocol/coordination/service.js';
@@ -49,8 +49,7 @@ export class LeasedQuorum implements QuorumView {
   }
 
   private get isNeeded(): boolean {
-    const rules = this.context.cluster?.rules();
-    return rules?.disjoint === true && rules.tieBreaker?.by !== 'fencing' && !this.hasFencing();
+    return hasDisjointQuorums(this.context.cluster?.rules()) && !this.hasFencing();
   }
 
   private get durability(): Durability | undefined {

@@ -1,5 +1,6 @@
 import { CsErrorCode } from '../../../base/errors.js';
 import type { CsErrorNumber } from '../../../base/errors.js';
+import { hasDisjointQuorums } from '../../../host/durability.js';
 import { adjustedValue, checkValue, sameValue, VALUE_LIMIT } from '../../../protocol/cmap.js';
 import type { CmapValue, ValueType } from '../../../protocol/cmap.js';
 import { MapOperations, MAX_KEYS, MAX_TOTAL_BYTES, valueSize } from '../../../protocol/coordination/map.js';
@@ -55,8 +56,7 @@ export class CmapWrites implements DurableKeys {
   }
 
   get hasDisjointQuorums(): boolean {
-    const rules = this.host.context.cluster?.rules();
-    return rules?.disjoint === true && rules.tieBreaker?.by !== 'fencing';
+    return hasDisjointQuorums(this.host.context.cluster?.rules());
   }
 
   change(change: CmapChange): void {
