@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger } from '../core/base/logger.js';
 import type { Store } from '../core/base/store.js';
-import { freePort } from '../core/platform/loopback-layout.js';
+import { freePort } from '../core/platform/free-port.js';
 import { nodeClock } from '../core/platform/node-clock.js';
 import { NodeEntropy } from '../core/platform/node-entropy.js';
 import { ChoraleNode } from '../core/node/node.js';

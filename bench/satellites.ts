@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { silentLogger } from '../core/base/logger.js';
 import { openCpg } from '../core/client/cpg/index.js';
 import type { CpgClient } from '../core/client/cpg/index.js';
-import { freePort } from '../core/platform/loopback-layout.js';
+import { freePort } from '../core/platform/free-port.js';
 import { NodeEntropy } from '../core/platform/node-entropy.js';
 import { nodeClock } from '../core/platform/node-clock.js';
 import { NodeStreams } from '../core/platform/node-streams.js';

@@ -1,15 +1,14 @@
 import { randomBytes } from 'node:crypto';
-import { createSocket } from 'node:dgram';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePort } from './free-port.js';
 
 /** Node i (1, 2, 3) of a cluster on this machine is at 127.0.0.i: on Linux all of 127/8 is local. */
 export const NODE_IDS: readonly number[] = [1, 2, 3];
 
 /** The longest temporary directory that leaves room in a socket path for the rest. */
 const MAX_BASE_LENGTH = 50;
-const PORT_TRIES = 20;
 const KEY_BYTES = 256;
 const RING_NAMES = ['red', 'green', 'blue', 'yellow', 'purple', 'orange'];
 export const MAX_LOOPBACK_RINGS = RING_NAMES.length;
@@ -151,37 +150,4 @@ function ringsSections(layout: LoopbackLayout, node: number): string[] {
     ...firstNodes.flatMap((id) => ['  ring {', `    name: ${ringNameOf(id)}`, '  }']),
     '}',
   ];
-}
-
-/** A UDP port that is free at all these addresses of this machine; the first of `count` in a row. */
-export async function freePort(addresses: readonly string[], count = 1): Promise<number> {
-  for (let i = 0; i < PORT_TRIES; i++) {
-    const port = await freeAt(addresses[0]!, 0);
-    const ports = Array.from({ length: count }, (_, offset) => port! + offset);
-    if (ports.at(-1)! > 65_535) continue;
-    const others = await Promise.all(addresses.flatMap((address) => ports.map((one) => freeAt(address, one))));
-    if (others.every((free) => free !== undefined)) return port!;
-  }
-  throw new Error(`no UDP port is free at ${addresses.join(', ')}: try again when fewer programs use UDP ports.`);
-}
-
-/** The port if it is free; any free one for 0. Rejects if the address is not this machine's. */
-function freeAt(address: string, port: number): Promise<number | undefined> {
-  return new Promise((resolve, reject) => {
-    const socket = createSocket('udp4');
-    socket.on('error', (error: NodeJS.ErrnoException) => {
-      socket.close();
-      if (error.code === 'EADDRINUSE') resolve(undefined);
-      else
-        reject(
-          new Error(
-            `the loopback address ${address} cannot be used: ${error.message}. 127.0.0.1 to 127.0.0.3 are needed.`,
-          ),
-        );
-    });
-    socket.bind(port, address, () => {
-      const bound = socket.address().port;
-      socket.close(() => resolve(bound));
-    });
-  });
 }

@@ -13,7 +13,7 @@ describe('the README of the web service', () => {
   it('does what it says', async () => {
     const [a, b, c, status, page] = run.commands;
     const nodes = [a!, b!, c!].map(({ command }) => run.start(command));
-    const port = /\d+$/.exec(run.port('8080'))![0];
+    const port = run.port('8080');
     const served = async (): Promise<string | undefined> => {
       try {
         const response = await fetch(`http://localhost:${port}`);

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { freePort } from '../../core/platform/loopback-layout.js';
+import { freePort } from '../../core/platform/free-port.js';
 import type { ClusterSnapshot } from '../../core/monitoring/http/queries.js';
 import { CHORALED, TestCluster, run } from './processes.js';
 

@@ -6,7 +6,7 @@ import { LckLibrary, LockMode } from 'chorale/lck';
 import { MsgLibrary } from 'chorale/msg';
 import { B_01_01 } from 'chorale/sdk/library';
 import { LocalMachine } from '../../core/daemon/machine/local-machine.js';
-import { freePort } from '../../core/platform/loopback-layout.js';
+import { freePort } from '../../core/platform/free-port.js';
 import type { ListView } from '../../core/protocol/lists.js';
 import { eventually } from '../support/wait.js';
 import { TestCluster } from './processes.js';

@@ -2,7 +2,7 @@ import { chmodSync, existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { findPluginCommand } from '../../core/cli/commands/plugin-commands.js';
-import { freePort } from '../../core/platform/loopback-layout.js';
+import { freePort } from '../../core/platform/free-port.js';
 import { programFile } from '../support/program-file.js';
 import { eventually } from '../support/wait.js';
 import { TestCluster } from './processes.js';

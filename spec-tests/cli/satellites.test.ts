@@ -7,7 +7,7 @@ import { openQuorum } from '../../core/client/quorum/index.js';
 import { openSatellites } from '../../core/client/satellites/index.js';
 import type { SatelliteInfo } from '../../core/client/satellites/index.js';
 import { checkConfiguration } from '../../core/daemon/process/check.js';
-import { freePort } from '../../core/platform/loopback-layout.js';
+import { freePort } from '../../core/platform/free-port.js';
 import { CHORALE, CHORALED, TestCluster, TestDaemon, run, start } from './processes.js';
 import type { Finished } from './processes.js';
 import { testProgram } from './program.js';

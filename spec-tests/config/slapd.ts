@@ -1,14 +1,12 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Attribute, Change, Client } from 'ldapts';
+import { freePort } from '../../core/platform/free-port.js';
 import { execFileSync } from '../support/commands.js';
 import { endProcess } from '../support/end-process.js';
 
@@ -79,8 +77,8 @@ export class TestDirectory {
     const output = '-addext subjectAltName=IP:127.0.0.1 -keyout server.key -out ca/server.pem';
     execFileSync('openssl', `${request} ${output}`.split(' '), { cwd: directory, stdio: 'ignore' });
     await writeFile(join(directory, 'slapd.conf'), configuration(directory));
-    const url = `ldap://127.0.0.1:${await freePort()}`;
-    const tlsUrl = `ldaps://127.0.0.1:${await freePort()}`;
+    const url = `ldap://127.0.0.1:${await freePort(['127.0.0.1'])}`;
+    const tlsUrl = `ldaps://127.0.0.1:${await freePort(['127.0.0.1'])}`;
     // With 256 it stays in the foreground, and says when it listens.
     const args = ['-f', join(directory, 'slapd.conf'), '-h', `${url} ${tlsUrl} ${socketUrlOf(directory)}`, '-d', '256'];
     const server = spawn(PROGRAM!, args, { stdio: ['ignore', 'ignore', 'pipe'] });
@@ -136,12 +134,4 @@ async function bind(client: Client, isRunning: () => boolean): Promise<void> {
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
   }
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await new Promise((closed) => server.close(closed));
-  return port;
 }

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type * as Chorale from 'chorale';
 import type { Cluster, EmbeddedCluster, StartNodeOptions } from 'chorale';
+import { reservePort } from '../../core/platform/free-port.js';
 import { TestCluster } from '../cli/processes.js';
-import { freshPort } from '../net/probe.js';
 import { SATELLITE, configureSatellite, socketIn, startSatellite } from './satellite-daemon.js';
 
 // From the build, whose threads load the bundle.
@@ -68,7 +68,7 @@ function embeddedCluster(): Deployment {
   const nodes = { a: '127.0.0.1', b: '127.0.0.2', c: '127.0.0.3' };
   const shared = {
     nodes,
-    port: freshPort(),
+    port: reservePort(),
     key: 'sixteen or more characters',
     totem: { host_timeout: 5000, token: TOKEN_MS },
   };

@@ -1,7 +1,7 @@
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { freePort } from '../../core/platform/loopback-layout.js';
+import { freePort } from '../../core/platform/free-port.js';
 import { CHORALE, CHORALED, TestDaemon, run, start } from '../cli/processes.js';
 import type { TestCluster } from '../cli/processes.js';
 

@@ -8,11 +8,12 @@ import { LeaseSockets } from '../../core/daemon/leases/lease-sockets.js';
 import { failureDetectorOptionsOf } from '../../core/daemon/node-options.js';
 import { openNodeTransport } from '../../core/daemon/node-transport.js';
 import { TcpFailureDetector } from '../../core/net/failure-detector/tcp-failure-detector.js';
+import { reservePort } from '../../core/platform/free-port.js';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
 
 describe('the type of service of the ring’s sockets', () => {
-  const port = 22_000 + (process.pid % 10_000);
+  const port = reservePort();
   let directory: string;
   before(() => (directory = mkdtempSync(join(tmpdir(), 'chorale-dscp-'))));
   after(() => rmSync(directory, { recursive: true }));

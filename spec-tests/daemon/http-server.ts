@@ -5,7 +5,7 @@ import { HttpServer } from '../../core/monitoring/http/thread/http-server.js';
 import type { HttpTimes } from '../../core/monitoring/http/thread/http-server.js';
 import type { ThreadLogLine } from '../../core/monitoring/http/http-service.js';
 import type { ClusterSnapshot, PluginRoutes, QueryName } from '../../core/monitoring/http/queries.js';
-import { freePort } from '../../core/platform/loopback-layout.js';
+import { freePort } from '../../core/platform/free-port.js';
 import { monitoring } from '../../plugins/amf/monitoring.js';
 import { Lines } from '../cli/lines.js';
 import { overview } from '../cli/overviews.js';

@@ -4,7 +4,7 @@ import { silentLogger } from '../../core/base/logger.js';
 import type { Logger } from '../../core/base/logger.js';
 import { HttpService } from '../../core/monitoring/http/http-service.js';
 import type { HttpAnswers } from '../../core/monitoring/http/http-service.js';
-import { freePort } from '../../core/platform/loopback-layout.js';
+import { freePort } from '../../core/platform/free-port.js';
 import { Lines } from '../cli/lines.js';
 
 describe('daemon: the thread that serves HTTP', () => {

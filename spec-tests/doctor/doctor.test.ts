@@ -7,7 +7,7 @@ import { examine } from '../../core/doctor/index.js';
 import { measurePath } from '../../core/doctor/path.js';
 import { askDaemon } from '../../core/doctor/ports.js';
 import { LivenessConnections } from '../../core/net/failure-detector/liveness-connections.js';
-import { freshPort } from '../net/probe.js';
+import { reservePort } from '../../core/platform/free-port.js';
 import { eventually } from '../support/wait.js';
 
 /** spec-tests/long/doctor.long.ts produces each finding on real hosts. */
@@ -21,7 +21,7 @@ describe('chorale doctor', () => {
   });
 
   it('gets reports without displacing the liveness connection from its host', async () => {
-    const port = freshPort();
+    const port = reservePort();
     const open = (localAddress: string, peer: string): LivenessConnections => {
       const connections = new LivenessConnections({ localAddress, port }, () => expect.fail('an exit'), expect.fail, {
         report: async () => localAddress,

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { freshPort } from '../net/probe.js';
+import { reservePort } from '../../core/platform/free-port.js';
 
 const MOUNT = 'mount --bind "$0/hosts" /etc/hosts && mount --bind "$0/nsswitch.conf" /etc/nsswitch.conf && exec "$@"';
 
@@ -24,7 +24,7 @@ describe('embedded nodes that are given by host name', function () {
       import { startNode } from 'chorale';
       const publish = (hosts) => writeFileSync('${directory}/hosts', Object.entries(hosts).map(([name, n]) => '127.0.0.' + n + ' ' + name + '\\n').join(''));
       const totem = ${JSON.stringify({ host_timeout: 0, ...totem })};
-      const start = (name) => startNode({ name, nodes: ['a', 'b', 'c'], key: 'k'.repeat(32), port: ${freshPort()}, totem, stateDir: '${directory}/' + name });
+      const start = (name) => startNode({ name, nodes: ['a', 'b', 'c'], key: 'k'.repeat(32), port: ${reservePort()}, totem, stateDir: '${directory}/' + name });
       const patient = { timeoutMs: 60000 };
       publish({ a: 1 });
       const a = await start('a');

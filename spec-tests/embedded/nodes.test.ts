@@ -8,7 +8,7 @@ import type * as Chorale from 'chorale';
 import type { EmbeddedCluster, StartNodeOptions } from 'chorale';
 import { openCfg } from 'chorale/cfg';
 import { openCpg } from 'chorale/cpg';
-import { freshPort } from '../net/probe.js';
+import { reservePort } from '../../core/platform/free-port.js';
 import { eventually } from '../support/wait.js';
 
 const CHECKOUT = new URL('../../', import.meta.url);
@@ -63,7 +63,7 @@ describe('embedded nodes', () => {
   });
 
   it('form an encrypted cluster that survives the loss of a node and a restart of all', async () => {
-    const port = freshPort();
+    const port = reservePort();
     const key = 'sixteen or more characters';
     const member = (name: string) => start({ name, nodes, port, key, totem, stateDir: join(directory, name) });
     const a = await member('a');
@@ -105,7 +105,7 @@ describe('embedded nodes', () => {
   }
 
   it('found no second cluster beside a lone node that does not list them yet', async () => {
-    const options = { port: freshPort(), totem: { host_timeout: 0 } };
+    const options = { port: reservePort(), totem: { host_timeout: 0 } };
     const member = (name: string, list: Record<string, string> = nodes) =>
       start({ ...options, name, nodes: list, stateDir: join(directory, name) });
     const alone = await member('a', { a: nodes.a });

@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { reservePort } from '../../core/platform/free-port.js';
 import { requestMessage } from '../../core/protocol/client-message.js';
 import type { CsError } from '../../core/base/errors.js';
 import { createDaemonNode } from '../../core/daemon/compose.js';
@@ -104,7 +105,7 @@ describe('daemon', () => {
 
   before(() => {
     directory = mkdtempSync(join(tmpdir(), 'chorale-daemon-'));
-    port = 20_000 + (process.pid % 20_000);
+    port = reservePort();
   });
   after(() => rmSync(directory, { recursive: true }));
   afterEach(async () => {

@@ -8,6 +8,7 @@ import { openCmap } from '../../core/client/cmap/index.js';
 import { thisHost } from '../../core/config/host.js';
 import { loadConfig } from '../../core/config/load.js';
 import { openCpg } from '../../core/client/cpg/index.js';
+import { reservePort } from '../../core/platform/free-port.js';
 import { socketName } from '../../core/protocol/libqb/names.js';
 import { createLogging } from '../../core/log/logging.js';
 import { Random } from '../../core/sim/random.js';
@@ -35,7 +36,7 @@ describe('requests of any content to every service', () => {
     path = join(directory, 'choraled.sock');
     const file = join(directory, 'node.conf');
     const lines = [
-      `totem {\n version: 2\n transport: udpu\n interface {\n  mcastport: ${22_000 + (process.pid % 20_000)}\n }\n}`,
+      `totem {\n version: 2\n transport: udpu\n interface {\n  mcastport: ${reservePort()}\n }\n}`,
       'nodelist {\n node {\n  nodeid: 1\n  name: n1\n  ring0_addr: 127.0.0.1\n }\n}',
       'quorum {\n provider: corosync_votequorum\n}',
       `system {\n state_dir: ${join(directory, 'state')}\n}`,

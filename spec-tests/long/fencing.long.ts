@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { freePort } from '../../core/platform/loopback-layout.js';
+import { freePort } from '../../core/platform/free-port.js';
 import { Lines } from '../cli/lines.js';
 import { CHORALED, TestCluster, run } from '../cli/processes.js';
 import { writeClusterConf } from '../fence/daemons.js';

@@ -4,9 +4,9 @@ import type { Socket } from 'node:net';
 import { spawn } from 'node:child_process';
 import { expect } from 'chai';
 import { LivenessConnections } from '../../core/net/failure-detector/liveness-connections.js';
+import { reservePort } from '../../core/platform/free-port.js';
 import { programFile } from '../support/program-file.js';
 import { eventually } from '../support/wait.js';
-import { freshPort } from './probe.js';
 
 const OWN = '127.0.0.1';
 const OTHER = '127.0.0.2';
@@ -32,7 +32,7 @@ describe('net: liveness connections to other daemons', () => {
   };
 
   it('tell at once that the other process has been killed', async () => {
-    const port = freshPort();
+    const port = reservePort();
     const told: number[] = [];
     const lines = connectionsOf(OWN, port, OTHER, told);
     const [program, ...args] = [process.execPath, ...programFile('spec-tests/net/liveness-peer.ts')];
@@ -49,7 +49,7 @@ describe('net: liveness connections to other daemons', () => {
   });
 
   it('tell nothing of a port where nobody says that it is a daemon, nor of a connection that breaks', async () => {
-    const port = freshPort();
+    const port = reservePort();
     const told: number[] = [];
     const sockets: Socket[] = [];
     const server = createServer((socket) => sockets.push(socket.resume().on('error', () => undefined)));
@@ -86,7 +86,7 @@ describe('net: liveness connections to other daemons', () => {
   ];
   for (const [what, listens, close] of closings) {
     it(`report nothing after ${what}`, async () => {
-      const port = freshPort();
+      const port = reservePort();
       const told: number[] = [];
       const [second, third] = [await daemon(OTHER, port), await daemon(THIRD, port)];
       const lines = connectionsOf(OWN, port, OTHER, told);
@@ -111,7 +111,7 @@ describe('net: liveness connections to other daemons', () => {
   }
 
   it('say goodbye when their link is removed, so that the peer reports nothing', async () => {
-    const port = freshPort();
+    const port = reservePort();
     const told: number[] = [];
     const [second, third] = [connectionsOf(OTHER, port, OWN, []), connectionsOf(THIRD, port, OWN, [])];
     const lines = connectionsOf(OWN, port, OTHER, told);
@@ -130,7 +130,7 @@ describe('net: liveness connections to other daemons', () => {
   });
 
   it('report the end of a 4eb924b daemon too', async () => {
-    const port = freshPort();
+    const port = reservePort();
     const told: number[] = [];
     const { server, sockets } = await daemon(OTHER, port, 'chorale\n');
     const lines = connectionsOf(OWN, port, OTHER, told);
@@ -142,7 +142,7 @@ describe('net: liveness connections to other daemons', () => {
   });
 
   it('are for the other nodes alone: whoever else connects is sent away, and what is written is not kept', async () => {
-    const port = freshPort();
+    const port = reservePort();
     connectionsOf(OWN, port, OTHER, []);
     const foreign = connect({ host: OWN, port, localAddress: THIRD }).on('error', () => undefined);
     foreign.resume();

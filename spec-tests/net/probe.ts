@@ -1,13 +1,7 @@
 import { openTransport } from '../../core/net/open-transport.js';
 import type { TransportOptions } from '../../core/net/options.js';
 import type { FrameBatch, FrameReceiver, Transport } from '../../core/net/transport.js';
-
-/** Ports of the tests, out of the range of those that the system gives away. */
-let nextPort = 20000 + (process.pid % 100) * 100;
-export function freshPort(): number {
-  nextPort += 2;
-  return nextPort;
-}
+import { reservePort } from '../../core/platform/free-port.js';
 
 /** Takes what a transport hands over: copies the frames, gives them back, and lets a test await events. */
 export class Probe implements FrameReceiver {
@@ -123,7 +117,7 @@ export async function startNodes(
   options: Partial<TransportOptions> = {},
 ): Promise<Node[]> {
   const peers = addresses.map((address, place) => ({ nodeId: place + 1, address }));
-  const port = freshPort();
+  const port = reservePort();
   const nodes = await Promise.all(
     peers.map(({ nodeId, address }) => startNode({ ...plain(port), nodeId, localAddress: address, peers, ...options })),
   );

@@ -3,8 +3,8 @@ import { createServer } from 'node:net';
 import { expect } from 'chai';
 import { BANNER, LivenessConnections, OLD_BANNER } from '../../core/net/failure-detector/liveness-connections.js';
 import { queryState } from '../../core/net/failure-detector/state-query.js';
+import { reservePort } from '../../core/platform/free-port.js';
 import { eventually } from '../support/wait.js';
-import { freshPort } from './probe.js';
 
 const [OWN, OTHER] = ['127.0.0.1', '127.0.0.2'];
 
@@ -13,7 +13,7 @@ const ask = (port: number, service = 'used') =>
 
 describe("net: the query for another node's state", () => {
   it('is answered only by a running node that lists the sender', async () => {
-    const port = freshPort();
+    const port = reservePort();
     expect(await ask(port)).to.equal('down');
     const other = new LivenessConnections({ localAddress: OTHER, port }, () => undefined, expect.fail, {
       state: async (service) => (service === 'used' ? 'state' : 'empty'),
@@ -33,7 +33,7 @@ describe("net: the query for another node's state", () => {
     ['x'.repeat(1000), 'unknown'],
   ] as const) {
     it(`takes ${JSON.stringify(banner.slice(0, 10))} without an answer as ${expected}`, async () => {
-      const port = freshPort();
+      const port = reservePort();
       const server = createServer((socket) =>
         socket
           .on('error', () => undefined)

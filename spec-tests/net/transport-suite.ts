@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 import { openTransport } from '../../core/net/open-transport.js';
 import type { TransportOptions } from '../../core/net/options.js';
-import { frameOf, freshPort, multicastTexts, plain, startNodes, unicastText, untilFree } from './probe.js';
+import { reservePort } from '../../core/platform/free-port.js';
+import { frameOf, multicastTexts, plain, startNodes, unicastText, untilFree } from './probe.js';
 import type { Node } from './probe.js';
 
 const numbered = (count: number): string[] => Array.from({ length: count }, (_, i) => `frame ${i}`);
@@ -184,7 +185,7 @@ export function itIsATransport(transport: TransportOptions['transport'], address
   });
 
   it('gives the port up at close', async () => {
-    const port = freshPort();
+    const port = reservePort();
     for (let i = 0; i < 3; i++) {
       const transport = await openTransport(plain(port));
       transport.close();

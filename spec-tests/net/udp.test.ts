@@ -2,7 +2,8 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect } from 'chai';
 import { openTransport } from '../../core/net/open-transport.js';
-import { closeNodes, frameOf, freshPort, multicastTexts, plain, startNodes, unicastText } from './probe.js';
+import { reservePort } from '../../core/platform/free-port.js';
+import { closeNodes, frameOf, multicastTexts, plain, startNodes, unicastText } from './probe.js';
 
 // On the loopback interface every socket of the group hears a multicast, IP_MULTICAST_LOOP or not, so that two addresses
 // make two nodes. It has no IPv6 multicast route: spec-tests/interop has IPv6, on interfaces of its own.
@@ -57,7 +58,7 @@ for (const [kind, options] of [
     });
 
     it('sends tokens and multicasts from the port below', async () => {
-      const port = freshPort();
+      const port = reservePort();
       const [a] = await startNodes(['127.0.0.1'], {
         ...options,
         port,
@@ -95,13 +96,15 @@ for (const [kind, options] of [
 describe('net: transport udp, set-up', () => {
   it('needs a group or broadcast', async () => {
     let message = '';
-    await openTransport({ ...plain(freshPort()), transport: 'udp' }).catch((error: Error) => (message = error.message));
+    await openTransport({ ...plain(reservePort()), transport: 'udp' }).catch(
+      (error: Error) => (message = error.message),
+    );
     expect(message).to.match(/mcastaddr/);
   });
 
   it('gives the system error of a group that is none', async () => {
     let code: unknown;
-    await openTransport({ ...plain(freshPort()), transport: 'udp', mcastAddress: '10.1.2.3' }).catch(
+    await openTransport({ ...plain(reservePort()), transport: 'udp', mcastAddress: '10.1.2.3' }).catch(
       (error: Error) => (code = (error.cause as NodeJS.ErrnoException).code),
     );
     expect(code).to.equal('EADDRNOTAVAIL');

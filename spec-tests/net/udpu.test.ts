@@ -2,7 +2,8 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect } from 'chai';
 import { openTransport } from '../../core/net/open-transport.js';
-import { closeNodes, frameOf, freshPort, multicastTexts, plain, startNode, startNodes, unicastText } from './probe.js';
+import { reservePort } from '../../core/platform/free-port.js';
+import { closeNodes, frameOf, multicastTexts, plain, startNode, startNodes, unicastText } from './probe.js';
 import { itIsATransport, patterned } from './transport-suite.js';
 
 const numbered = (count: number): string[] => Array.from({ length: count }, (_, i) => `frame ${i}`);
@@ -35,7 +36,7 @@ describe('net: transport udpu', () => {
 
   it('IPv6: nodes of one machine with one address talk by their ports', async () => {
     // Only ::1 is on every machine; the other node listens at another port and is reached as this test's own socket.
-    const port = freshPort();
+    const port = reservePort();
     const { transport, probe } = await startNode({
       ...plain(port),
       localAddress: '::1',
@@ -98,7 +99,7 @@ describe('net: transport udpu', () => {
     it(`block_unlisted_ips ${block ? 'yes' : 'no'}: an unknown sender is ${block ? 'dropped and counted' : 'heard'}`, async () => {
       const [a] = await startNodes(['127.0.0.1', '127.0.0.2'], {
         blockUnlistedIps: block,
-        port: (targetPort = freshPort()),
+        port: (targetPort = reservePort()),
       });
       await sendFrom('127.0.0.9', 0, '127.0.0.1', [Buffer.from('foreign')]);
       // The port is not compared.
@@ -111,7 +112,7 @@ describe('net: transport udpu', () => {
   }
 
   it('drops and counts empty datagrams, and long ones when there is no large frame', async () => {
-    const [a] = await startNodes(['127.0.0.1', '127.0.0.2'], { largeSlots: 1, port: (targetPort = freshPort()) });
+    const [a] = await startNodes(['127.0.0.1', '127.0.0.2'], { largeSlots: 1, port: (targetPort = reservePort()) });
     const held = a!.transport.frames.allocate(40000);
     await sendFrom('127.0.0.2', 0, '127.0.0.1', [new Uint8Array(0), patterned(40000), Buffer.from('end')]);
     await a!.probe.untilFrames(1);
@@ -166,7 +167,7 @@ describe('net: transport udpu', () => {
   });
 
   it('tries again while its port is taken', async () => {
-    const port = freshPort();
+    const port = reservePort();
     const blocker = createSocket('udp4');
     blocker.bind(port, '127.0.0.1');
     await once(blocker, 'listening');
@@ -176,7 +177,7 @@ describe('net: transport udpu', () => {
   });
 
   it('says what to do when its port stays taken or its address is not there', async () => {
-    const port = freshPort();
+    const port = reservePort();
     const blocker = createSocket('udp4');
     blocker.bind(port, '127.0.0.1');
     await once(blocker, 'listening');

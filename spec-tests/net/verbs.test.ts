@@ -3,21 +3,12 @@ import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect } from 'chai';
 import type { TransportOptions } from '../../core/net/options.js';
+import { reservePort } from '../../core/platform/free-port.js';
 import { loadNative } from '../../core/platform/native.js';
 import type { NativeCryptor } from '../../core/platform/native.js';
 import { ADDRESSES, fabric, missing } from '../lab/verbs/fabric.js';
 import type { Card } from '../lab/verbs/card.js';
-import {
-  closeNodes,
-  frameOf,
-  freshPort,
-  multicastTexts,
-  plain,
-  startNode,
-  startNodes,
-  unicastText,
-  untilFree,
-} from './probe.js';
+import { closeNodes, frameOf, multicastTexts, plain, startNode, startNodes, unicastText, untilFree } from './probe.js';
 import type { Node } from './probe.js';
 import { itIsATransport, letArrive, patterned } from './transport-suite.js';
 
@@ -98,7 +89,7 @@ describe('net: transport iba', () => {
   });
 
   it('reaches a node that died and started again', async () => {
-    const port = freshPort();
+    const port = reservePort();
     const [a, b] = await start(2, { port });
     b!.transport.close();
     multicastTexts(a!.transport, numbered(20));
@@ -130,7 +121,7 @@ describe('net: transport iba', () => {
       cryptor.acceptClear(false);
       return cryptor;
     };
-    const port = freshPort();
+    const port = reservePort();
     const nodes = await start(2, { port, cryptor: cryptorOf(1) });
     const sizes = [1, 900, 1024, 1500, 2048, 65000 - 200];
     multicastTexts(nodes[0]!.transport, sizes.map(patterned));
@@ -152,7 +143,7 @@ describe('net: transport iba', () => {
   });
 
   it('is not harmed by datagrams that are none of its own', async () => {
-    const port = freshPort();
+    const port = reservePort();
     const nodes = await start(2, { port });
     const socket = createSocket('udp4');
     socket.bind(0, ADDRESSES[1]);
@@ -266,7 +257,7 @@ describe('net: transport iba', () => {
     });
 
     it('reaches a node at once that returns with another MAC address', async () => {
-      const port = freshPort();
+      const port = reservePort();
       const [a, b] = await start(2, { port });
       await untilAllHear([a!, b!]);
       b!.transport.close();

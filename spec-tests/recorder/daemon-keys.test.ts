@@ -8,6 +8,7 @@ import type { Daemon } from '../../core/daemon/compose.js';
 import { ReplayedDaemon } from '../../core/daemon/replay/replayed-daemon.js';
 import { thisHost } from '../../core/config/host.js';
 import { loadConfig } from '../../core/config/load.js';
+import { reservePort } from '../../core/platform/free-port.js';
 import { readRecording } from '../../core/recorder/recording.js';
 import { NodeClock } from '../../core/platform/node-clock.js';
 import { createLogging } from '../../core/log/logging.js';
@@ -31,7 +32,7 @@ describe('the keys of a recorded daemon', () => {
     writeFileSync(
       file,
       [
-        `totem {\n version: 2\n transport: udpu\n token: 1000\n interface {\n  mcastport: ${20_000 + (process.pid % 20_000)}\n }\n}`,
+        `totem {\n version: 2\n transport: udpu\n token: 1000\n interface {\n  mcastport: ${reservePort()}\n }\n}`,
         'nodelist {\n node {\n  nodeid: 1\n  name: n1\n  ring0_addr: 127.0.0.1\n }\n}',
         'quorum {\n provider: corosync_votequorum\n}',
         `system {\n state_dir: ${state}\n flight_recorder: yes\n}`,

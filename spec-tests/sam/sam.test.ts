@@ -13,6 +13,7 @@ import { thisHost } from '../../core/config/host.js';
 import { loadConfig } from '../../core/config/load.js';
 import { createLogging } from '../../core/log/logging.js';
 import type { SamOptions } from '../../core/client/sam/index.js';
+import { reservePort } from '../../core/platform/free-port.js';
 import { programFile } from '../support/program-file.js';
 
 const PROGRAM = join(import.meta.dirname, 'program.ts');
@@ -120,7 +121,7 @@ async function node(directory: string, path: string): Promise<Daemon> {
   mkdirSync(join(directory, 'state'));
   const file = join(directory, 'node.conf');
   const lines = [
-    `totem {\n version: 2\n transport: udpu\n interface {\n  mcastport: ${20_000 + (process.pid % 20_000)}\n }\n}`,
+    `totem {\n version: 2\n transport: udpu\n interface {\n  mcastport: ${reservePort()}\n }\n}`,
     'nodelist {\n node {\n  nodeid: 1\n  name: n1\n  ring0_addr: 127.0.0.1\n }\n}',
     `system {\n state_dir: ${join(directory, 'state')}\n}`,
     'logging {\n to_stderr: no\n to_syslog: no\n}',

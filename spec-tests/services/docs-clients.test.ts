@@ -9,6 +9,7 @@ import type { Daemon } from '../../core/daemon/compose.js';
 import { thisHost } from '../../core/config/host.js';
 import { loadConfig } from '../../core/config/load.js';
 import { createLogging } from '../../core/log/logging.js';
+import { reservePort } from '../../core/platform/free-port.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const DOCS = readFileSync(join(ROOT, 'docs/programming/clients.md'), 'utf8');
@@ -31,7 +32,7 @@ describe('docs/programming/clients.md', () => {
     mkdirSync(join(directory, 'state'));
     const file = join(directory, 'node.conf');
     const lines = [
-      `totem {\n version: 2\n transport: udpu\n interface {\n  mcastport: ${21_000 + (process.pid % 20_000)}\n }\n}`,
+      `totem {\n version: 2\n transport: udpu\n interface {\n  mcastport: ${reservePort()}\n }\n}`,
       'nodelist {\n node {\n  nodeid: 1\n  name: n1\n  ring0_addr: 127.0.0.1\n }\n}',
       'quorum {\n provider: corosync_votequorum\n}',
       `system {\n state_dir: ${join(directory, 'state')}\n}`,

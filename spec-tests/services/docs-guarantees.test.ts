@@ -9,13 +9,14 @@ import type { Daemon } from '../../core/daemon/compose.js';
 import { thisHost } from '../../core/config/host.js';
 import { loadConfig } from '../../core/config/load.js';
 import { createLogging } from '../../core/log/logging.js';
+import { reservePort } from '../../core/platform/free-port.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const DOCS = readFileSync(join(ROOT, 'docs/concepts/guarantees.md'), 'utf8');
 
 /** Two nodes of which each needs the other, and the program of docs/concepts/guarantees.md on the first. */
 describe('the leader of docs/concepts/guarantees.md', () => {
-  const port = 21_000 + (process.pid % 20_000);
+  const port = reservePort();
   const source = join(ROOT, `.docs-${process.pid}-leader.mts`);
   const nodes: Daemon[] = [];
   let directory: string;

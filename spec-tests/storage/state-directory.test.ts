@@ -5,6 +5,7 @@ import { expect } from 'chai';
 import type * as Chorale from 'chorale';
 import type { EmbeddedCluster, StartNodeOptions } from 'chorale';
 import { DirectoryDisk } from '../../core/platform/directory-disk.js';
+import { reservePort } from '../../core/platform/free-port.js';
 import { loadNative } from '../../core/platform/native.js';
 import { claimStateDirectory } from '../../core/state/claim.js';
 import type { StateLock } from '../../core/state/lock.js';
@@ -12,7 +13,6 @@ import type { Claimant } from '../../core/state/ownership.js';
 import { CHORALE, CHORALED, TestCluster, run } from '../cli/processes.js';
 import { JournalCluster } from '../durable/journal-cluster.js';
 import { JournalHistory } from '../durable/journal-history.js';
-import { freshPort } from '../net/probe.js';
 
 const refusal = (work: Promise<unknown>): Promise<string> => work.then(() => 'no error', String);
 
@@ -202,7 +202,7 @@ describe('a state directory', () => {
     });
 
     it('is refused to a renamed member, with remedies that work', async () => {
-      const port = freshPort();
+      const port = reservePort();
       // Leases would expire on a busy machine.
       const totem = { host_timeout: 2000 };
       const both = (nodes: NonNullable<StartNodeOptions['nodes']>) =>

@@ -4,6 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { reservePort } from '../../core/platform/free-port.js';
 import { endProcess } from './end-process.js';
 import { programFile, readmeCommand } from './program-file.js';
 
@@ -52,6 +53,7 @@ export class ExampleRun {
   /** The commands of the shell blocks in order, each with the output that its comment predicts. */
   readonly commands: readonly { readonly command: string; readonly output: string | undefined }[];
   private readonly directory: string;
+  private readonly ports = new Map<string, number>();
   private readonly processes: ExampleProcess[] = [];
 
   constructor(private readonly name: string) {
@@ -69,7 +71,7 @@ export class ExampleRun {
     const own = config
       .replace(`/tmp/${name}-example`, join(this.directory, 'state'))
       .replace(`../../dist/examples/${name}/index.js`, programFile(join(example, 'index.ts')).at(-1)!)
-      .replace(/mcastport: \d+/, `mcastport: ${20_000 + (process.pid % 20_000)}`);
+      .replace(/mcastport: \d+/, `mcastport: ${reservePort()}`);
     this.copyApplications(example);
     // These nodes restart often, so they skip the waits and work that only pay off for a long-running node.
     const quick = 'totem {\ntoken: 1000\ntoken_coefficient: 0\n}\n';
@@ -78,7 +80,8 @@ export class ExampleRun {
 
   /** Maps an example's port to one that does not collide with parallel tests. */
   port(usual: string): string {
-    return `${Number(usual) + 12_000 + (process.pid % 20_000)}`;
+    if (!this.ports.has(usual)) this.ports.set(usual, reservePort());
+    return `${this.ports.get(usual)}`;
   }
 
   /** Copies the AMF application files, replacing each built program by its source. */

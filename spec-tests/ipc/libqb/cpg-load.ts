@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
+import { reservePort } from '../../../core/platform/free-port.js';
 import { flushAndExit } from '../../../core/platform/process-end.js';
 import { requestMessage } from '../../../core/protocol/client-message.js';
 import { createDaemonNode } from '../../../core/daemon/compose.js';
@@ -28,7 +29,7 @@ mkdirSync(join(directory, 'state'));
 const path = join(directory, 'choraled.sock');
 const file = join(directory, 'node.conf');
 const lines = [
-  `totem {\n version: 2\n transport: udpu\n interface {\n  mcastport: ${22_000 + (process.pid % 20_000)}\n }\n}`,
+  `totem {\n version: 2\n transport: udpu\n interface {\n  mcastport: ${reservePort()}\n }\n}`,
   'nodelist {\n node {\n  nodeid: 1\n  name: n1\n  ring0_addr: 127.0.0.1\n }\n}',
   'quorum {\n provider: corosync_votequorum\n}',
   `system {\n state_dir: ${join(directory, 'state')}\n}`,

@@ -1,19 +1,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect } from 'chai';
+import { freePort } from '../../../core/platform/free-port.js';
 import { spawnSync } from '../../support/commands.js';
 import { Card, canBuildCard } from './card.js';
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0);
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
 
 describe('lab: the stand-in for libibverbs runs the real library’s own programs', () => {
   let card: Card;
@@ -26,7 +17,7 @@ describe('lab: the stand-in for libibverbs runs the real library’s own program
 
   /** Runs a libibverbs example as server and client, and returns the client's output. */
   async function pingPong(program: string, words: readonly string[]): Promise<string> {
-    const all = ['-g', '0', '-p', String(await freePort()), '-e', ...words];
+    const all = ['-g', '0', '-p', String(await freePort(['127.0.0.1'])), '-e', ...words];
     const env = { ...process.env, ...card.environment };
     const server = spawn(program, all, { env, stdio: ['ignore', 'ignore', 'inherit'] });
     const ended = once(server, 'close');
