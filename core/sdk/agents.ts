@@ -9,5 +9,7 @@ export type { ActionResult, ResourceAction, ResourceAgent } from '../supervision
 export type { GuardEvents, StopGuard } from '../supervision/agents/guard.js';
 export { parseAgentMetadata } from '../supervision/agents/metadata.js';
 export type { AdvisedAction, AgentMetadata, AgentParameter } from '../supervision/agents/metadata.js';
+export { hasSucceeded, resourceStateOf } from '../supervision/agents/results.js';
+export type { ResourceState, ResultCode } from '../supervision/agents/results.js';
 export { AgentRunner } from '../supervision/agents/runner.js';
 export type { RunningAction } from '../supervision/agents/runner.js';

@@ -19,18 +19,26 @@ export const OcfCode = {
   NotInstalled: 5,
   NotConfigured: 6,
   NotRunning: 7,
+  Promoted: 8,
+  FailedPromoted: 9,
+  Degraded: 190,
+  DegradedPromoted: 191,
 } as const;
 
-const CODE_NAMES = [
-  'success',
-  'error',
-  'invalid argument',
-  'not implemented',
-  'insufficient privileges',
-  'not installed',
-  'not configured',
-  'not running',
-];
+const CODE_NAMES: Readonly<Record<number, string>> = {
+  0: 'success',
+  1: 'error',
+  2: 'invalid argument',
+  3: 'not implemented',
+  4: 'insufficient privileges',
+  5: 'not installed',
+  6: 'not configured',
+  7: 'not running',
+  8: 'promoted',
+  9: 'failed while promoted',
+  190: 'degraded',
+  191: 'degraded while promoted',
+};
 
 /** An exit code with its meaning: `7 (not running)`. */
 export function ocfCodeText(code: number): string {
@@ -66,6 +74,8 @@ export interface ResourceAction {
 export interface ActionResult {
   /** An `OcfCode`, or another exit code of the agent. A missing agent gives `NotInstalled`, a timeout or a signal `Error`. */
   readonly code: number;
+  /** Of a resource that does not work: a part of it was `found` on this node, or is `possible`. `resourceStateOf` reads it. */
+  readonly remains?: 'found' | 'possible';
   readonly hasTimedOut: boolean;
   /** Standard output and error, without credentials; at most 256 KiB. */
   readonly output: string;

@@ -1,11 +1,9 @@
-import { OcfCode, agentName, ocfCodeText } from './agent.js';
+import { agentName, ocfCodeText } from './agent.js';
 import type { ResourceAction, ResourceAgent } from './agent.js';
+import { fromLsbStatus } from './results.js';
 import { EXIT_REASON_PREFIX, reasonIn } from './steps.js';
 import type { Steps } from './steps.js';
 import { systemdSteps } from './systemd.js';
-
-/** The exit codes of an init script's `status`: running, dead with a pid file, dead with a lock file, stopped. */
-const LSB_STATUS = [OcfCode.Success, OcfCode.NotRunning, OcfCode.NotRunning, OcfCode.NotRunning];
 
 export function stepsOf(call: ResourceAction): Steps {
   const { agent } = call;
@@ -42,8 +40,8 @@ function* lsbSteps(path: string, call: ResourceAction): Steps {
   const action = call.action === 'monitor' ? 'status' : call.action;
   const environment = call.environment ?? {};
   const { exitCode, output } = yield { program: path, arguments: [action, ...(call.arguments ?? [])], environment };
-  const code = action === 'status' ? (LSB_STATUS[exitCode] ?? OcfCode.Error) : exitCode;
-  return { code, outcome: outcomeOf(exitCode, `${exitCode}`, output) };
+  const result = action === 'status' ? fromLsbStatus(exitCode) : { code: exitCode };
+  return { ...result, outcome: outcomeOf(exitCode, `${exitCode}`, output) };
 }
 
 function outcomeOf(exitCode: number, codeText: string, output: string): string {

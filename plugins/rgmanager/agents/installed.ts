@@ -55,8 +55,9 @@ export class InstalledAgents implements ResourceAgents {
       ...(action === 'status' && isProbe !== true && { intervalMs: ADVISED_INTERVAL_MS }),
       onLine: (line: string) => this.host.log.log(severity, `[${resource.id}] ${withoutColors(line)}`),
     };
-    let running = this.runner.run({ ...command, ...options }, ({ code, text }) => {
-      if (code !== OcfCode.Success) return done({ code: isKilled ? undefined : code, text: withoutColors(text) });
+    let running = this.runner.run({ ...command, ...options }, ({ code, remains, text }) => {
+      if (code !== OcfCode.Success)
+        return done({ code: isKilled ? undefined : code, ...(remains && { remains }), text: withoutColors(text) });
       if (isKilled || !watchesLink(call)) return done({ code, text });
       running = checkLink(this.host.processes, resource.parameters['address']!, (problem) =>
         done(problem === undefined ? { code, text } : { code: OcfCode.Error, text: problem }),
