@@ -120,7 +120,7 @@ export function dryRunContainer(node: Container): Container {
   const real = node.get(hostDependencies);
   const idle: Timer = { running: false, start: () => undefined, stop: () => undefined };
   const clock = { now: () => real.clock.now(), timer: () => idle };
-  const capabilities = { ...real.capabilities, disk: () => IDLE_DISK };
+  const capabilities = { ...real.capabilities, disk: () => IDLE_DISK, recordDisk: () => IDLE_DISK };
   container.bind(hostDependencies).toConstantValue({ ...real, clock, capabilities, entropy: { below: () => 0 } });
   return container;
 }

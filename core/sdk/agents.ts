@@ -4,6 +4,10 @@
  * @packageDocumentation
  */
 
+export type { RecordDisk, RecordRequest, RecordResult, StoredRecord } from '../base/record-disk.js';
+export { StartRecords } from '../supervision/start-records.js';
+export type { StartRecordsOptions } from '../supervision/start-records.js';
+
 export { OCF_ROOT, OcfCode, agentName, ocfCodeText, parseResourceAgent } from '../supervision/agents/agent.js';
 export type { ActionResult, ResourceAction, ResourceAgent } from '../supervision/agents/agent.js';
 export type { GuardEvents, StopGuard } from '../supervision/agents/guard.js';

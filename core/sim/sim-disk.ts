@@ -1,5 +1,6 @@
 import type { Disk } from '../base/disk.js';
 import { Random } from './random.js';
+import { SimRecords } from './sim-records.js';
 import { SimVolume } from './sim-volume.js';
 
 /** The faults of a disk: writes fail, never complete, or complete late. */
@@ -10,6 +11,7 @@ export type DiskTrouble = (typeof DISK_TROUBLES)[number];
 export class SimDisk implements Disk {
   /** The services' own directories. */
   readonly volume: SimVolume;
+  readonly records = new SimRecords();
   private readonly entries = new Map<string, Uint8Array>();
   private held: (() => void)[] = [];
   private wrong: DiskTrouble | undefined;

@@ -158,6 +158,7 @@ export class SimNode {
         capabilities: {
           workers: (user) => simulatedWorkers(clock, user),
           disk: (user) => this.disk.volume.diskOf(user, clock),
+          recordDisk: (user) => this.disk.records.diskOf(user, clock),
           ...capabilities?.(),
         },
         ...host,

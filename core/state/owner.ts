@@ -46,4 +46,5 @@ export function withNodeId(name: string, nodeId: number): string {
   return name.replace(NODE_ID, String(nodeId));
 }
 
-const NODE_ID = /(?<=^(?:ringid|lease|owner)_)\d+$|(?<=\.node)\d+(?=\.durable$)|(?<=^clustermap\.node)\d+(?=\.keys-)/;
+const NODE_ID =
+  /(?<=^(?:ringid|lease|owner)_)\d+$|(?<=\.node)\d+(?=\.(?:durable|started)$)|(?<=^clustermap\.node)\d+(?=\.keys-)/;

@@ -7,7 +7,8 @@ export interface OutsideEvent {
 }
 
 export interface EventPort<Event> {
-  emit(event: Event): void;
+  /** A recording gets `recorded` instead of an event that has secrets. */
+  emit(event: Event, recorded?: Event): void;
   /** Later events are dropped. */
   close(): void;
 }
@@ -27,8 +28,8 @@ export class EventPorts {
     const port = ++this.opened;
     this.listeners.set(port, (event) => user.run(what, () => listener(event as Event)));
     return {
-      emit: (event) => {
-        if (this.listeners.has(port)) this.enter({ port, event }, () => this.dispatch({ port, event }));
+      emit: (event, recorded = event) => {
+        if (this.listeners.has(port)) this.enter({ port, event: recorded }, () => this.dispatch({ port, event }));
       },
       close: () => this.listeners.delete(port),
     };

@@ -15,6 +15,7 @@ import { LocalSockets } from './local-sockets.js';
 import { LocalWorkers } from './local-workers.js';
 import type { TaskEnd } from './local-workers.js';
 import { MapConfiguration } from './map-configuration.js';
+import { recordDiskOf } from './record-disks.js';
 import { replayedDisk } from './service-disks.js';
 
 export function daemonCapabilities(
@@ -45,6 +46,7 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
   return {
     ...internalCapabilities(map),
     disk: (user) => replayedDisk(user, ports),
+    recordDisk: (user) => recordDiskOf(user, ports),
     power: (user): Power => ({
       ...power,
       arm: (device, _seconds, listener) => {

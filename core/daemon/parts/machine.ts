@@ -8,6 +8,7 @@ import { NodeEntropy } from '../../platform/node-entropy.js';
 import { processStopwatch } from '../../platform/stopwatch.js';
 import { EventPorts } from '../capabilities/event-ports.js';
 import { daemonCapabilities, replayedCapabilities } from '../capabilities/index.js';
+import { localRecordDisks } from '../capabilities/record-disks.js';
 import { localDisks } from '../capabilities/service-disks.js';
 import { LocalMachine } from '../machine/local-machine.js';
 import { LocalPower } from '../machine/local-power.js';
@@ -67,9 +68,14 @@ export const capabilitiesPart = definePart(
     const disk = usesStateDir
       ? localDisks(daemon.config.system.stateDir, daemon.config.localNode.nodeId, ports, stateLock?.hold)
       : () => IDLE_DISK;
+    const recordDisk = usesStateDir
+      ? localRecordDisks(daemon.config.system.stateDir, daemon.config.localNode.nodeId, ports)
+      : () => IDLE_DISK;
     if (usesStateDir && daemon.configured.some(({ request }) => request.plugin.urgentProcesses))
       await helper.start(HELPER_START_MS);
-    return { capabilities: { ...daemonCapabilities(daemon.map, new LocalPower(daemon.log), ports, helper), disk } };
+    return {
+      capabilities: { ...daemonCapabilities(daemon.map, new LocalPower(daemon.log), ports, helper), disk, recordDisk },
+    };
   },
   (daemon) => ({ capabilities: replayedCapabilities(daemon.map, daemon.get(portsPart).ports) }),
 );
