@@ -20,6 +20,11 @@ export interface Fencing {
    * ring or already fenced. Repeat the call until the state is `fenced`.
    */
   demand(nodeId: number): void;
+  /**
+   * The node is `fenced` only because startup fencing has waited for a watchdog that no member saw armed. If its daemon stopped
+   * gracefully, the node was not reset, and what it left running still runs. An agent or an operator's acknowledgement ends that.
+   */
+  isPresumed?(nodeId: number): boolean;
   /** Calls `listener` whenever one of these answers may have changed. It runs inside the fence service, so it should only start a timer. */
   watch?(listener: () => void): void;
 }

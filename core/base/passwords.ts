@@ -13,6 +13,36 @@ export function isSecretParameter(name: string): boolean {
   return PASSWORD.test(name) || AGENT_SECRET.test(name);
 }
 
+const QUOTED = String.raw`"[^"]+"|'[^']+'`;
+const OPTION = String.raw`[\w.-]{0,64}(?:pass(?:wd|word|phrase)?\d?|pwd|community|secret(?:[_-]?key)?|token|api[_-]?key)`;
+/** Each has two groups: the text before a password, and the password. The separator before an option also ends its value. */
+const EMBEDDED = [
+  // In mount options, two commas are a comma of the password.
+  String.raw`(,${OPTION}=)(${QUOTED}|(?:,,|[^,])+)`,
+  String.raw`(;${OPTION}=)(${QUOTED}|[^;]+)`,
+  String.raw`([?&]${OPTION}=)([^&\s]+)`,
+  String.raw`(\s${OPTION} ?= ?|(?:^|\s)--${OPTION} +(?!-))(${QUOTED}|\S+)`,
+  String.raw`((?:^|["'=:])${OPTION}=)(${QUOTED}|(?!,[^,]).+?(?=(?<!,)[,;&\s][\w-]+=|$))`,
+  // CIFS and Samba accept USER%PASSWORD.
+  String.raw`(\buser(?:name)?=[^,%\s&]{1,256}%)((?:,,|[^,])+)`,
+  String.raw`(:\/\/[^\s:/]{0,256}:)(?!\d+[/,])(\S{1,1024})(?=@)`,
+].map((source) => new RegExp(source, 'gi'));
+
+/** The credentials in a parameter: its whole value, or those inside mount options, a command line or a URL. */
+export function secretsIn(name: string, value: string): string[] {
+  if (isSecretParameter(name)) return value === '' ? [] : [value];
+  const found = EMBEDDED.flatMap((pattern) => [...value.matchAll(pattern)].map((match) => match[2]!));
+  // A program may print the password without its quotes, or without the flags that follow it.
+  const bare = found.map((secret) => /^["'](.+)["']$/.exec(secret)?.[1] ?? /^[^,\s]{4,}/.exec(secret)?.[0] ?? secret);
+  return [...new Set([...found, ...bare])];
+}
+
+/** A parameter's value with those credentials masked. */
+export function maskedValue(name: string, value: string): string {
+  if (isSecretParameter(name)) return value && MASK;
+  return EMBEDDED.reduce((text, pattern) => text.replace(pattern, `$1${MASK}`), value);
+}
+
 /** Whether a cmap key holds a document that can have passwords. */
 export function isDocumentKey(key: string): boolean {
   return key === CLUSTER_DOCUMENT_KEY || key === FENCING_DOCUMENT_KEY;
@@ -32,9 +62,12 @@ export function hasPasswords(entries: readonly { readonly path: string; readonly
 }
 
 function masked([name, attributes, children]: ClusterElement, isResource = false): ClusterElement {
-  const isSecret = (key: string): boolean =>
-    isResource || name === 'fencedevice' || name === 'device' ? isSecretParameter(key) : PASSWORD.test(key);
-  const shown = Object.entries(attributes).map(([key, value]) => [key, isSecret(key) && value !== '' ? MASK : value]);
+  const isOfAgent = isResource || ['fencedevice', 'device', 'service'].includes(name);
+  // Elsewhere, `token` is a timeout.
+  const shown = Object.entries(attributes).map(([key, value]) => [
+    key,
+    maskedValue(isOfAgent || PASSWORD.test(key) ? key : '', value),
+  ]);
   return [
     name,
     Object.fromEntries(shown) as ClusterElement[1],

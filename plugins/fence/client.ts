@@ -65,7 +65,10 @@ export class FenceClient extends AisHandle<object> {
 
   /** Declares that a victim is off. If that is not true, two nodes will run its work. */
   async acknowledge(node: NodeName, { by = 'a program' }: RequestOptions = {}): Promise<void> {
-    await this.call(Operations.acknowledge, { node: (await this.find(node)).nodeId, by });
+    const { nodeId, isPresumed } = await this.find(node);
+    // Only a victim can be acknowledged, so a request makes the node one again. The acknowledgement has the outcome.
+    if (isPresumed) this.call(Operations.fence, { node: nodeId, by }).catch(() => undefined);
+    await this.call(Operations.acknowledge, { node: nodeId, by });
   }
 
   /** Runs a node's unfence devices. Without a name it is this node, which then takes work again if it was fenced. */

@@ -88,6 +88,10 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     this.command(NodeOperations.demand, { ring: domain.ring, node: nodeId });
   }
 
+  isPresumed(nodeId: number): boolean {
+    return this.state.isPresumed(nodeId);
+  }
+
   watch(listener: () => void): void {
     this.watchers.add(listener);
   }

@@ -1,7 +1,9 @@
 import type { FenceNodeStatus, FenceStatus } from './status.js';
 
 /** A node's state in a few words. */
-export function stateText({ state, victim, isOnRing, hasService }: FenceNodeStatus, { nodes }: FenceStatus): string {
+export function stateText(node: FenceNodeStatus, { nodes }: FenceStatus): string {
+  const { state, victim, isOnRing, hasService, isPresumed } = node;
+  if (isPresumed) return 'fenced, unless it stopped gracefully';
   if (state === 'outside') return isOnRing ? (hasService ? 'has left the domain' : 'has no fence service') : 'down';
   if (victim === undefined) return state;
   const { stage, waitMs, executor, watchdogLeftMs } = victim;

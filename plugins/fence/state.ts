@@ -101,6 +101,12 @@ export class DomainState {
     return this.records.get(nodeId)?.state ?? 'outside';
   }
 
+  /** See `Fencing.isPresumed`. */
+  isPresumed(nodeId: number): boolean {
+    const record = this.records.get(nodeId);
+    return record?.state === 'fenced' && record.run === 0 && record.lastFence?.how === 'watchdog';
+  }
+
   get cases(): [nodeId: number, Case][] {
     return [...this.records].flatMap(([nodeId, record]) => (record.case ? [[nodeId, record.case]] : []));
   }

@@ -22,6 +22,8 @@ export interface FenceNodeStatus {
   readonly nodeId: number;
   readonly name: string;
   readonly state: FenceState;
+  /** It is `fenced` only by startup fencing's wait for its watchdog, which a graceful stop would have disarmed. */
+  readonly isPresumed?: true;
   readonly isOnRing: boolean;
   /** It is on the ring and runs the fence service. */
   readonly hasService: boolean;
@@ -98,6 +100,7 @@ export function statusOf({
       nodeId,
       name,
       state: state.stateOf(nodeId),
+      ...(state.isPresumed(nodeId) && { isPresumed: true as const }),
       isOnRing: domain?.members.includes(nodeId) === true,
       hasService: domain?.nodes.has(nodeId) === true,
       methods: methods.map((method) => ({ name: method.name, devices: method.uses.map(({ device }) => device.name) })),

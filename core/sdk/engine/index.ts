@@ -80,7 +80,7 @@ export { QuorumGate } from '../../supervision/quorum-gate.js';
 export type { QuorumGateOptions } from '../../supervision/quorum-gate.js';
 
 // cluster.conf
-export { isSecretParameter, withoutSecrets } from '../../base/passwords.js';
+export { isSecretParameter, maskedValue, secretsIn, withoutSecrets } from '../../base/passwords.js';
 export {
   CLUSTER_DOCUMENT_KEY,
   CLUSTER_LINES_KEY,
