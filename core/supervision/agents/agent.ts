@@ -67,6 +67,8 @@ export interface ResourceAction {
   readonly depth?: number;
   /** Processes that the agent leaves behind survive the daemon; an unfinished action does not. Missing: they are killed when it ends or its lease expires. */
   readonly outlives?: boolean;
+  /** False: `monitor` is not asked to confirm this `stop`, which may leave the resource running on purpose. */
+  readonly confirmStop?: boolean;
   /** Gets each line of the output, for a log. */
   readonly onLine?: (line: string) => void;
 }

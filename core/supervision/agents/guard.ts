@@ -1,10 +1,14 @@
 import type { Processes } from '../../base/processes.js';
 import type { ResourceAction } from './agent.js';
+import { inspectionOf } from './inspections.js';
+import type { Inspection } from './inspections.js';
 import { stepsOf } from './scripts.js';
 import type { Step } from './steps.js';
+import { unitInspection } from './systemd.js';
 
 /** The shell reads this from its input, and then waits for more. The trap runs when the input ends. */
-const SCRIPT = `trap 'timeout -s KILL "$@" </dev/null >/dev/null 2>&1 || logger -p daemon.crit -t choraled "failed: $*"' EXIT
+const SCRIPT = `inspect() { [ -z "$CHORALE_INSPECTION" ] || timeout -s KILL "$1" sh -c "$CHORALE_INSPECTION" inspection stopped; }
+trap '{ timeout -s KILL "$@" && inspect "$1"; } </dev/null >/dev/null 2>&1 || logger -p daemon.crit -t choraled "failed: $*"' EXIT
 echo ready; exec >/dev/null 2>&1
 `;
 
@@ -21,10 +25,11 @@ export interface StopGuard {
 
 export function startGuard(processes: Processes, stop: ResourceAction, events: GuardEvents): StopGuard {
   const { program, arguments: words = [], environment = {} } = stepsOf(stop).next().value as Step;
+  const inspection = stop.agent.kind === 'systemd' ? unitInspection(stop.agent.unit) : inspectionOf(stop);
   const command = {
     program: '/bin/sh',
     arguments: ['-s', '--', `${stop.timeoutMs / 1000}`, program, ...words],
-    environment,
+    environment: { ...environment, ...(inspection && { CHORALE_INSPECTION: scriptOf(inspection) }) },
     cleanEnvironment: true,
     directory: '/',
     name: `guard of ${stop.instance}`,
@@ -49,4 +54,10 @@ export function startGuard(processes: Processes, stop: ResourceAction, events: G
       running.signal('SIGKILL');
     },
   };
+}
+
+/** The inspection's variables go into its text, because the agent shares the guard's environment. */
+function scriptOf({ script, variables }: Inspection): string {
+  const assignments = Object.entries(variables).map(([name, value]) => `${name}='${value.replaceAll("'", "'\\''")}'`);
+  return [...assignments, script].join('\n');
 }

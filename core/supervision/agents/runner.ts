@@ -1,20 +1,23 @@
 import type { Clock } from '../../base/clock.js';
-import { isSecretParameter, withoutSecrets } from '../../base/passwords.js';
+import { secretsIn, withoutSecrets } from '../../base/passwords.js';
 import type { ProcessEnd, Processes, RunningProcess } from '../../base/processes.js';
+import type { Store } from '../../base/store.js';
 import { OutputLines } from '../output-lines.js';
 import { OcfCode, agentName } from './agent.js';
 import type { ActionResult, ResourceAction } from './agent.js';
+import { CheckHistory } from './check-history.js';
 import { startGuard } from './guard.js';
 import type { GuardEvents, StopGuard } from './guard.js';
-import { stepsOf } from './scripts.js';
 import { reasonIn } from './steps.js';
-import type { Outcome, Step, Steps } from './steps.js';
+import type { Outcome, Step, StepResult, Steps, Wait } from './steps.js';
+import { verifiedStepsOf } from './verification.js';
 
 const MAX_OUTPUT_LENGTH = 256 * 1024;
 /** An agent that waits for a dead disk does not exit when it is killed. Its timeout is reported this much later. */
 const KILL_WAIT_MS = 2000;
+const CHECKS = ['monitor', 'status'];
 /** The actions that start no daemon. */
-const LEAVE_NOTHING = ['monitor', 'status', 'stop', 'meta-data', 'validate-all'];
+const LEAVE_NOTHING = [...CHECKS, 'stop', 'meta-data', 'validate-all'];
 
 export interface RunningAction {
   /** Kills the agent. Its result is still reported, when it has exited. */
@@ -23,14 +26,27 @@ export interface RunningAction {
 
 /** Runs the actions of OCF agents, init scripts and systemd units. The caller runs one action of a resource at a time. */
 export class AgentRunner {
+  private readonly history: CheckHistory;
+
+  /** With a `store`, `monitor` also confirms the stop of a resource that an earlier daemon has started. */
   constructor(
     private readonly processes: Processes,
     private readonly clock: Clock,
-  ) {}
+    store?: Store,
+  ) {
+    this.history = new CheckHistory(store);
+  }
 
-  /** Calls `done` exactly once, and never before it returns. A daemon that the agent starts keeps running after the action. */
+  /**
+   * Calls `done` exactly once, and never before it returns. A daemon that the agent starts keeps running after the action. A `stop`
+   * fails if the kernel, systemd or the agent's `monitor` still finds the resource.
+   */
   run(action: ResourceAction, done: (result: ActionResult) => void): RunningAction {
-    return new Run(this.processes, this.clock, action, done);
+    const steps = verifiedStepsOf(action, action.confirmStop !== false && this.history.canConfirm(action));
+    return new Run(this.processes, this.clock, action, steps, (result) => {
+      this.history.note(action, result);
+      done(result);
+    });
   }
 
   /**
@@ -43,9 +59,9 @@ export class AgentRunner {
 }
 
 class Run implements RunningAction {
-  private readonly steps: Steps;
   private readonly secrets: string[];
   private readonly timer;
+  private readonly pause;
   private process: RunningProcess | undefined;
   private output = '';
   private hasTimedOut = false;
@@ -56,23 +72,22 @@ class Run implements RunningAction {
     private readonly processes: Processes,
     clock: Clock,
     private readonly call: ResourceAction,
+    private readonly steps: Steps,
     private readonly done: (result: ActionResult) => void,
   ) {
-    this.steps = stepsOf(call);
-    this.secrets = Object.entries(call.parameters ?? {}).flatMap(([name, value]) =>
-      isSecretParameter(name) && value !== '' ? [value] : [],
-    );
+    this.secrets = Object.entries(call.parameters ?? {}).flatMap(([name, value]) => secretsIn(name, value));
     this.timer = clock.timer(() => this.expired());
+    this.pause = clock.timer(() => this.advance());
     if (call.enforceTimeout !== false) this.timer.start(call.timeoutMs);
     const first = this.steps.next();
     if (first.done === true) clock.timer(() => this.finish(first.value)).start(0);
-    else this.start(first.value);
+    else this.take(first.value);
   }
 
   kill(): void {
     if (this.isOver || this.isKilled) return;
     this.isKilled = true;
-    this.timer.start(KILL_WAIT_MS);
+    this.timer.start(this.process === undefined ? 0 : KILL_WAIT_MS);
     this.process?.signal('SIGKILL');
   }
 
@@ -82,13 +97,32 @@ class Run implements RunningAction {
     this.kill();
   }
 
+  private advance(result: StepResult = { exitCode: 0, output: '' }): void {
+    if (this.isOver) return;
+    const next = this.steps.next(result);
+    if (next.done === true) this.finish(next.value, false);
+    else if (this.isKilled) this.abort({ signal: 'SIGKILL' }, result.output);
+    else this.take(next.value);
+  }
+
+  private take(step: Step | Wait): void {
+    if ('program' in step) return this.start(step);
+    if ('pauseMs' in step) return this.pause.start(step.pauseMs);
+    this.processes.end(
+      this.call.instance,
+      () => this.advance(),
+      (reason) => this.finish({ code: OcfCode.Error, remains: 'found', outcome: `failed: ${reason}` }),
+    );
+  }
+
   private start({ isQuery, ...command }: Step): void {
     const { call, secrets } = this;
     const decoder = new TextDecoder();
     const lines = new OutputLines((line) => isQuery !== true && call.onLine?.(withoutSecrets(line, secrets)));
     let printed = '';
     const options = {
-      name: call.instance,
+      // The stop of a shared resource ends the processes of its name, while another service may be checking it.
+      name: call.outlives === true && CHECKS.includes(call.action) ? `check of ${call.instance}` : call.instance,
       directory: '/',
       cleanEnvironment: true,
       output: true,
@@ -111,10 +145,7 @@ class Run implements RunningAction {
       const output = withoutSecrets(printed, secrets).slice(0, MAX_OUTPUT_LENGTH);
       if (isQuery !== true) this.output = output;
       if (event.exitCode === undefined) return this.abort(event, output);
-      const next = this.steps.next({ exitCode: event.exitCode, output });
-      if (next.done === true) return this.finish(next.value, false);
-      if (this.isKilled) this.abort({ signal: 'SIGKILL' }, output);
-      else this.start(next.value);
+      this.advance({ exitCode: event.exitCode, output });
     });
   }
 
@@ -133,6 +164,7 @@ class Run implements RunningAction {
     if (this.isOver) return;
     this.isOver = true;
     this.timer.stop();
+    this.pause.stop();
     const text = `${agentName(this.call.agent)} ${this.call.action} ${outcome}`;
     this.done({ ...result, hasTimedOut, output: this.output, text });
   }

@@ -5,13 +5,13 @@ import { EXIT_REASON_PREFIX, reasonIn } from './steps.js';
 import type { Steps } from './steps.js';
 import { systemdSteps } from './systemd.js';
 
-export function stepsOf(call: ResourceAction): Steps {
+export function stepsOf(call: ResourceAction, isQuery = false): Steps {
   const { agent } = call;
-  if (agent.kind === 'systemd') return systemdSteps(agent.unit, call.action);
-  return agent.kind === 'ocf' ? ocfSteps(agent, call) : lsbSteps(agent.path, call);
+  if (agent.kind === 'systemd') return systemdSteps(agent.unit, call);
+  return agent.kind === 'ocf' ? ocfSteps(agent, call, isQuery) : lsbSteps(agent.path, call, isQuery);
 }
 
-function* ocfSteps(agent: ResourceAgent & { kind: 'ocf' }, call: ResourceAction): Steps {
+function* ocfSteps(agent: ResourceAgent & { kind: 'ocf' }, call: ResourceAction, isQuery: boolean): Steps {
   const { action, parameters = {}, depth = 0 } = call;
   const environment = {
     OCF_ROOT: agent.root,
@@ -32,14 +32,20 @@ function* ocfSteps(agent: ResourceAgent & { kind: 'ocf' }, call: ResourceAction)
     program: agent.path,
     arguments: [action, ...(call.arguments ?? [])],
     environment,
+    isQuery,
   };
   return { code: exitCode, outcome: outcomeOf(exitCode, ocfCodeText(exitCode), output) };
 }
 
-function* lsbSteps(path: string, call: ResourceAction): Steps {
+function* lsbSteps(path: string, call: ResourceAction, isQuery: boolean): Steps {
   const action = call.action === 'monitor' ? 'status' : call.action;
   const environment = call.environment ?? {};
-  const { exitCode, output } = yield { program: path, arguments: [action, ...(call.arguments ?? [])], environment };
+  const { exitCode, output } = yield {
+    program: path,
+    arguments: [action, ...(call.arguments ?? [])],
+    environment,
+    isQuery,
+  };
   const result = action === 'status' ? fromLsbStatus(exitCode) : { code: exitCode };
   return { ...result, outcome: outcomeOf(exitCode, `${exitCode}`, output) };
 }

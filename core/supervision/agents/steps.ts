@@ -6,6 +6,9 @@ export type Step = Pick<ProcessCommand, 'program' | 'arguments' | 'environment'>
   readonly isQuery?: boolean;
 };
 
+/** A step without a program: a pause, or `Processes.end` for the resource. */
+export type Wait = { readonly pauseMs: number } | { readonly endsProcesses: true };
+
 export interface StepResult {
   readonly exitCode: number;
   readonly output: string;
@@ -15,7 +18,23 @@ export interface StepResult {
 export type Outcome = Pick<ActionResult, 'code' | 'remains' | 'pid'> & { readonly outcome: string };
 
 /** The programs of one action, in turn. The runner ends the action itself if one cannot start, is killed or times out. */
-export type Steps = Generator<Step, Outcome, StepResult>;
+export type Steps<T = Outcome> = Generator<Step | Wait, T, StepResult>;
+
+/** The time that the kernel and systemd get to release a resource after its stop. */
+export const SETTLE_MS = 5000;
+const FIRST_PAUSE_MS = 20;
+const MAX_PAUSE_MS = 500;
+
+/** Repeats steps until their result is final, or the pauses add up to `limitMs`. */
+export function* repeated<T>(steps: () => Steps<T>, isFinal: (result: T) => boolean, limitMs: number): Steps<T> {
+  for (let waitedMs = 0; ;) {
+    const result = yield* steps();
+    if (isFinal(result) || waitedMs >= limitMs) return result;
+    const pauseMs = Math.min(waitedMs + FIRST_PAUSE_MS, MAX_PAUSE_MS, limitMs - waitedMs);
+    waitedMs += pauseMs;
+    yield { pauseMs };
+  }
+}
 
 /** ocf-shellfuncs puts this before the reason for a failure. */
 export const EXIT_REASON_PREFIX = 'ocf-exit-reason:';

@@ -18,7 +18,8 @@ export class RealAgents {
       const [program, ...rest] = [...prefix, command.program, ...(command.arguments ?? [])];
       return localHost.processes.start({ ...command, program, arguments: rest }, listener);
     };
-    const agents = new InstalledAgents({ ...localHost, processes: { start } as Processes, log: silentLogger });
+    const end: Processes['end'] = (_name, ended) => queueMicrotask(ended);
+    const agents = new InstalledAgents({ ...localHost, processes: { start, end } as Processes, log: silentLogger });
     const events = {
       failed: (_service: string, reason: string) => this.failures.push(reason),
       partial: () => undefined,
