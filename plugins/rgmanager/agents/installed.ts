@@ -1,11 +1,11 @@
 import { AgentRunner, OcfCode } from 'chorale/sdk/agents';
 import type { ResourceAction } from 'chorale/sdk/agents';
-import type { Logger } from 'chorale/sdk/engine';
+import type { Logger, Store } from 'chorale/sdk/engine';
 import { flagOf } from '../configuration/findings.js';
 import type { Host } from '../configuration/load.js';
 import type { AgentCall, AgentResult, ResourceAgents } from '../node/types.js';
-import { MAPPINGS, definitionsOf, mappedPath } from './mappings.js';
-import { checkLink, findFile } from './queries.js';
+import { MAPPINGS, mappedPath } from './mappings.js';
+import { checkLink, prepare } from './queries.js';
 
 /** An OCF agent needs a time limit, even where the configuration has none. */
 const ADVISED_TIMEOUT_MS = 60_000;
@@ -19,18 +19,22 @@ type Command = Pick<ResourceAction, 'agent' | 'action' | 'parameters' | 'environ
 export class InstalledAgents implements ResourceAgents {
   private readonly runner: AgentRunner;
 
-  constructor(private readonly host: Host & { readonly log: Logger }) {
-    this.runner = new AgentRunner(host.processes, host.clock);
+  constructor(private readonly host: Host & { readonly log: Logger; readonly store?: Store }) {
+    this.runner = new AgentRunner(host.processes, host.clock, host.store);
   }
 
   run(call: AgentCall, done: (result: AgentResult) => void): () => void {
-    const { agent, type, parameters } = call.resource;
-    const files = agent.kind === 'mapped' && type === 'vm' ? definitionsOf(parameters) : [];
-    if (files.length < 2) return this.runAgent(call, done);
+    const { id, agent, type, parameters } = call.resource;
+    if (agent.kind === 'mapped' && call.action === 'recover' && flagOf(parameters['allow_recover']) === false)
+      return this.answer({ code: OcfCode.Error, text: 'allow_recover is off' }, done);
+    const preparation = agent.kind === 'mapped' ? MAPPINGS[type]?.prepare?.(parameters, call) : undefined;
+    if (preparation === undefined) return this.runAgent(call, done);
     let isKilled = false;
-    let { kill } = findFile(this.host.processes, files, (xmlfile = files[0]!) => {
-      if (isKilled) return done({ code: undefined, text: 'the search for its definition was killed' });
-      kill = this.runAgent({ ...call, resource: { ...call.resource, parameters: { ...parameters, xmlfile } } }, done);
+    let { kill } = prepare(this.host.processes, preparation, ({ isOk, values, message }) => {
+      if (isKilled) return done({ code: undefined, text: `${call.action} was killed` });
+      if (!isOk) return done({ code: OcfCode.Error, text: message || `${call.action} could not be prepared` });
+      if (message !== '') this.host.log.log('warning', `[${id}] ${message}`);
+      kill = this.runAgent({ ...call, resource: { ...call.resource, parameters: { ...parameters, ...values } } }, done);
     });
     return () => {
       isKilled = true;
@@ -38,17 +42,21 @@ export class InstalledAgents implements ResourceAgents {
     };
   }
 
+  private answer(result: AgentResult, done: (result: AgentResult) => void): () => void {
+    this.host.clock.timer(() => done(result)).start(0);
+    return () => undefined;
+  }
+
   private runAgent(call: AgentCall, done: (result: AgentResult) => void): () => void {
     const { resource, action, isProbe } = call;
     const command = this.commandOf(call);
-    if (command === undefined) {
-      this.host.clock.timer(() => done({ code: OcfCode.Success, text: 'succeeded' })).start(0);
-      return () => undefined;
-    }
+    if (command === undefined) return this.answer({ code: OcfCode.Success, text: 'succeeded' }, done);
     const severity = action === 'status' ? 'debug' : 'info';
     let isKilled = false;
     const options = {
-      instance: resource.id.replace(/[^\w.-]/g, '_'),
+      // A stop ends the processes of this name, so no two resources may share it.
+      instance: resource.id.replace(/[%/]/g, encodeURIComponent),
+      confirmStop: isConfirmed(call),
       timeoutMs: call.timeoutMs || ADVISED_TIMEOUT_MS,
       enforceTimeout: false,
       outlives: true,
@@ -99,7 +107,7 @@ export class InstalledAgents implements ResourceAgents {
       const environment = { ...variablesOf(call), ...Object.fromEntries(own), OCF_CHECK_LEVEL: `${depth}` };
       return { agent: { kind: 'lsb', path: parameters['file']! }, action: ocfAction, environment };
     }
-    // Unlike the original agents, Filesystem knows nothing of a mount's other users.
+    // Unlike the original agents, Debian's know nothing of the other users of a mount or an export.
     if (action === 'stop' && (call.references > 0 || flagOf(parameters['no_unmount']) === true)) return undefined;
     const mapping = MAPPINGS[type]!;
     const translated = mapping.translate(parameters, call);
@@ -108,7 +116,8 @@ export class InstalledAgents implements ResourceAgents {
     );
     return {
       agent: { kind: 'ocf', path: mappedPath(agent.root, mapping), root: agent.root },
-      action: ocfAction,
+      action: action === 'recover' && type === 'nfsclient' ? 'start' : ocfAction,
+      environment: { OCF_RESOURCE_INSTANCE: translated.instance ?? resource.id.replace(/[^\w.-]/g, '_') },
       parameters: Object.fromEntries(given),
       depth: translated.depth ?? 0,
     };
@@ -128,6 +137,12 @@ function variablesOf({ resource, references, timeoutMs }: AgentCall): Record<str
 /** rgmanager's agents color their output even without a terminal. */
 function withoutColors(text: string): string {
   return text.replace(/\p{Cc}\[[\d;]*[mG]/gu, '');
+}
+
+/** A stop may leave a resource running if another service uses it, if it is never checked, or if it is a mount that nodes share. */
+function isConfirmed({ resource: { type, actions }, references }: AgentCall): boolean {
+  const isChecked = actions.some(({ name, intervalMs }) => name === 'status' && intervalMs > 0);
+  return references === 0 && isChecked && !['clusterfs', 'netfs', 'nfsexport'].includes(type);
 }
 
 function watchesLink({ resource: { agent, type, parameters }, action, isProbe }: AgentCall): boolean {

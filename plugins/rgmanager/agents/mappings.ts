@@ -1,33 +1,45 @@
 import { flagOf } from '../configuration/findings.js';
 import type { AgentCall } from '../node/types.js';
+import { nfsExport, nfsServer, prepareExport, prepareServer } from './nfs.js';
 
-type Values = Readonly<Record<string, string | undefined>>;
+export type Values = Readonly<Record<string, string | undefined>>;
 
 /** A call of one of the agents in Debian's resource-agents. */
 export interface Translation {
   readonly parameters: Values;
   /** Missing: 0. */
   readonly depth?: number;
+  /** OCF_RESOURCE_INSTANCE, for an agent that keeps state under it. */
+  readonly instance?: string;
+}
+
+/** A shell script that must succeed before the agent runs. A line `name=value` of its output replaces an attribute. */
+export interface Preparation {
+  readonly script: string;
+  readonly variables: Readonly<Record<string, string>>;
 }
 
 interface Mapping {
   /** Of the provider `heartbeat`. */
   readonly agent: string;
   readonly translate: (values: Values, call: AgentCall) => Translation;
+  readonly prepare?: (values: Values, call: AgentCall) => Preparation | undefined;
 }
 
 const LIBVIRT_DIRECTORY = '/etc/libvirt/qemu';
 const READ_DEPTH = 10;
 const WRITE_DEPTH = 20;
 
-/** rgmanager's types, except `script`, on the agents of resource-agents. */
+/** rgmanager's types, except `script` and `nfsexport`, on the agents of resource-agents. */
 export const MAPPINGS: Readonly<Record<string, Mapping>> = {
   ip: { agent: 'IPaddr2', translate: address },
   fs: { agent: 'Filesystem', translate: disk },
   clusterfs: { agent: 'Filesystem', translate: disk },
   netfs: { agent: 'Filesystem', translate: networkMount },
   lvm: { agent: 'LVM-activate', translate: volume },
-  vm: { agent: 'VirtualDomain', translate: machine },
+  vm: { agent: 'VirtualDomain', translate: machine, prepare: findDefinition },
+  nfsclient: { agent: 'exportfs', translate: nfsExport, prepare: prepareExport },
+  nfsserver: { agent: 'nfsserver', translate: nfsServer, prepare: prepareServer },
 };
 
 export function mappedPath(root: string, { agent }: Mapping): string {
@@ -84,6 +96,8 @@ function machine(values: Values, { depth, target }: AgentCall): Translation {
   return {
     parameters: {
       config: definitionsOf(values)[0],
+      // For the verification of a stop; the agent reads the name from the definition.
+      domain_name: values['name'],
       hypervisor: given('hypervisor_uri') ?? { qemu: 'qemu:///system', xen: 'xen:///' }[given('hypervisor') ?? ''],
       snapshot: values['snapshot'],
       monitor_scripts: depth >= READ_DEPTH ? values['status_program'] : undefined,
@@ -101,8 +115,15 @@ function machine(values: Values, { depth, target }: AgentCall): Translation {
   };
 }
 
+/** The daemon must not look itself: a cluster file system blocks until a lost node is fenced. */
+function findDefinition(values: Values): Preparation | undefined {
+  const files = definitionsOf(values);
+  const script = `echo "$files" | while read -r file; do [ ! -e "$file" ] || exec echo "xmlfile=$file"; done`;
+  return files.length < 2 ? undefined : { script, variables: { files: files.join('\n') } };
+}
+
 /** The files that can be the libvirt definition of a machine, in order of preference. */
-export function definitionsOf({ name, xmlfile, path }: Values): string[] {
+function definitionsOf({ name, xmlfile, path }: Values): string[] {
   if (xmlfile !== undefined) return [xmlfile];
   const files = path?.split(':').flatMap((directory) => [`${directory}/${name}.xml`, `${directory}/${name}`]) ?? [];
   return [...files, `${LIBVIRT_DIRECTORY}/${name}.xml`];

@@ -5,13 +5,23 @@ import type { Definition } from '../configuration/definitions.js';
 import { flagOf, quoted } from '../configuration/findings.js';
 import type { Findings } from '../configuration/findings.js';
 
-const FLAGS = ['monitor_link', 'force_unmount', 'force_fsck', 'quick_status', 'no_unmount', 'tunnelled'];
+const FLAGS = [
+  'monitor_link',
+  'force_unmount',
+  'force_fsck',
+  'quick_status',
+  'no_unmount',
+  'tunnelled',
+  'allow_recover',
+];
 
 /** Attributes that only the original agents act on, with what to do instead. */
 const WITHOUT_EFFECT: Readonly<Record<string, string>> = {
   self_fence: 'set hardrecovery="1" on the service to reboot after a failed stop',
-  nfslock: 'use the agent ocf:heartbeat:nfsserver',
-  nfsrestart: 'use the agent ocf:heartbeat:nfsserver',
+  nfslock: 'use <nfsserver> in place of <nfsexport>, so that clients reclaim their locks',
+  nfsrestart: 'use <nfsserver> in place of <nfsexport>, which stops the server before the unmount',
+  krbhost: 'set the principal in /etc/nfs.conf',
+  statdport: 'set the port in /etc/nfs.conf',
   no_kill: 'a machine that does not shut down in time is destroyed',
 };
 
@@ -21,6 +31,8 @@ export function checkParameters({ element, type, values }: Definition, findings:
   const refuse = (name: string, expected: string): void =>
     findings.error(element, `${name} is ${quoted(values[name]!)}: give ${expected}`);
   if (kind === 'systemd' && !isUnit(values['name']!)) refuse('name', 'the name of a unit, such as nginx.service');
+  // Agents put the name into file names.
+  if (kind === 'ocf' && values['name']!.includes('/')) refuse('name', 'a name without a slash');
   if (kind !== 'mapped' && !(kind === 'none' && element[0] === 'service')) return;
   const read = findings.values(element, values);
   FLAGS.forEach(read.flag);
@@ -28,10 +40,16 @@ export function checkParameters({ element, type, values }: Definition, findings:
     if (values[name]?.startsWith('/') === false) refuse(name, 'an absolute path');
   if (element[0] === 'ip' && !isAddress(values['address']!))
     refuse('address', 'an IPv4 or IPv6 address, such as 192.0.2.10 or 192.0.2.10/24');
+  if (element[0] === 'nfsclient') {
+    if (/^-|[\s,()]/.test(values['target']!)) refuse('target', 'one host, network, wildcard or @netgroup');
+    if (/\s/.test(values['options'] ?? '')) refuse('options', 'a list with commas and no spaces');
+  }
+  if (/\s/.test(values['nfspath'] ?? '')) refuse('nfspath', 'a path without spaces');
   read.choice('vg_access_mode', ['tagging', 'system_id', 'lvmlockd']);
   const warn = (name: string, remedy: string): void =>
     findings.warn(element, `${name} has no effect without rgmanager's own agent: ${remedy}`);
-  for (const [name, remedy] of Object.entries(WITHOUT_EFFECT)) if (flagOf(values[name]) === true) warn(name, remedy);
+  for (const [name, remedy] of Object.entries(WITHOUT_EFFECT))
+    if (name in values && flagOf(values[name]) !== false) warn(name, remedy);
   if (read.choice('migrate', ['live', 'pause']) === 'pause') warn('migrate="pause"', 'migration is live');
   if (flagOf(values['use_virsh']) === false) warn('use_virsh="0"', 'machines are managed through libvirt');
 }

@@ -7,6 +7,10 @@ import { problemText } from '../configuration/types.js';
 import type { Resource } from '../configuration/types.js';
 import { loadHere } from './local-host.js';
 
+const SEARCHED = [...(process.env['PATH']?.split(':') ?? []), '/usr/sbin'];
+
+const isExecutable = (path: string): boolean => attempt(() => (accessSync(path, constants.X_OK), true)) === true;
+
 /** For `choraled -t`: checks the `<rm>` section against the agents of this machine. */
 const hostCheck: HostCheck = async (keys) => {
   const source = documentOf(keys);
@@ -15,11 +19,13 @@ const hostCheck: HostCheck = async (keys) => {
   const warnings = new Set(configuration.warnings.map(problemText));
   const check = ({ id, type, agent, parameters, children }: Resource): void => {
     const path = agent.kind !== 'mapped' ? undefined : (parameters['file'] ?? mappedPath(agent.root, MAPPINGS[type]!));
-    if (path !== undefined && !attempt(() => (accessSync(path, constants.X_OK), true))) {
+    if (path !== undefined && !isExecutable(path)) {
       // A script may be on one of its service's file systems.
       if (type === 'script') warnings.add(`${id}: ${path} is missing or not executable on this node`);
       else errors.add(`<${type}> needs ${path}: install the package resource-agents`);
     }
+    if (path !== undefined && type.startsWith('nfs') && !SEARCHED.some((folder) => isExecutable(`${folder}/exportfs`)))
+      warnings.add('NFS exports cannot start on this node: install the package nfs-kernel-server');
     children.forEach(check);
   };
   for (const service of configuration.services) if (mayRun(source, service)) check(service.root);

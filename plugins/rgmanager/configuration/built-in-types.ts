@@ -5,6 +5,7 @@ import type { Action } from './types.js';
 
 const NAME: Parameter = { name: 'name', primary: true };
 const NFSLOCK: Parameter = { name: 'nfslock', inherit: 'service%nfslock' };
+const FSID: Parameter = { name: 'fsid', inherit: 'fsid' };
 const POLICY = POLICY_ATTRIBUTES.map((name) => ({ name, reconfig: true }));
 
 const optional = (...names: string[]): Parameter[] => names.map((name) => ({ name }));
@@ -83,6 +84,32 @@ export function builtInTypes(ocfRoot = OCF_ROOT): Map<string, ResourceType> {
       agent,
       parameters: [NAME, required('vg_name'), NFSLOCK, ...optional('lv_name', 'self_fence', 'vg_access_mode')],
       actions: [action('start', 90), action('stop', 90), action('status', 90, 3600)],
+      maxInstances: 1,
+    },
+    nfsexport: {
+      agent: { kind: 'none' },
+      parameters: [NAME, { name: 'device', inherit: 'device' }, { name: 'path', inherit: 'mountpoint' }, FSID],
+      actions: [],
+      children: [forbidden('nfsexport')],
+    },
+    nfsclient: {
+      agent,
+      parameters: [
+        ...[NAME, required('target'), { ...required('path'), inherit: 'path', orInherit: 'mountpoint' }, FSID],
+        ...[{ name: 'allow_recover', reconfig: true }, ...optional('options', 'use_cache', 'svcname', 'service_name')],
+      ],
+      // One client is usually referred to below several file systems.
+      identity: ['target', 'path'],
+      actions: [action('start', 90), action('stop', 30), action('recover', 90), action('status', 20, 60)],
+    },
+    nfsserver: {
+      agent,
+      parameters: [
+        ...[NAME, { ...required('path'), inherit: 'mountpoint' }, { name: 'nfspath', default: '.clumanager/nfs' }],
+        ...optional('statdport', 'krbhost'),
+      ],
+      actions: [action('start', 90), action('stop', 90), action('status', 20, 30)],
+      children: [forbidden('nfsexport'), forbidden('nfsserver'), level('nfsclient', 1, 2), level('ip', 2, 1)],
       maxInstances: 1,
     },
     vm: {

@@ -13,6 +13,8 @@ export interface Parameter {
   readonly reconfig?: boolean;
   /** `attribute` of the parent, or `type%attribute` of the nearest ancestor of that type. */
   readonly inherit?: string | undefined;
+  /** Inherited if no ancestor has `inherit`. */
+  readonly orInherit?: string;
   readonly default?: string | undefined;
 }
 
@@ -29,6 +31,8 @@ export interface ResourceType {
   readonly agent: Agent;
   readonly parameters: readonly Parameter[];
   readonly actions: readonly Action[];
+  /** The parameters, also inherited ones, that identify a resource in place of its name. */
+  readonly identity?: readonly string[];
   readonly children?: readonly ChildRule[];
   /** Missing: no limit. */
   readonly maxInstances?: number | undefined;

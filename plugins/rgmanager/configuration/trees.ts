@@ -2,6 +2,7 @@ import { childrenOf } from 'chorale/sdk/engine';
 import type { ClusterElement } from 'chorale/sdk/engine';
 import type { Definition, Definitions } from './definitions.js';
 import type { Findings, Values } from './findings.js';
+import { NfsRules } from './nfs-rules.js';
 import { POLICY_ATTRIBUTES } from './resource-type.js';
 import type { ChildRule } from './resource-type.js';
 import type { Action, Limit, Resource } from './types.js';
@@ -24,21 +25,26 @@ interface Ancestor {
 
 /** Builds the resource trees. All are placed before any is built, because a resource's references must be counted first. */
 export class Trees {
-  private readonly places = new Map<Definition, ClusterElement[]>();
+  /** By resource id. */
+  private readonly places = new Map<string, ClusterElement[]>();
+  private readonly nfs: NfsRules;
 
   constructor(
     private readonly definitions: Definitions,
     private readonly findings: Findings,
     private readonly statusPollMs: number,
-  ) {}
+  ) {
+    this.nfs = new NfsRules(findings);
+  }
 
   /** Undefined if the tree has an error. */
-  place(element: ClusterElement): Place | undefined {
+  place(element: ClusterElement, parent?: Ancestor): Place | undefined {
     const definition = this.definitions.of(element);
-    let isValid = definition !== undefined && this.count(definition, element);
+    const parameters = definition === undefined ? {} : parametersOf(definition, parent);
+    let isValid = definition !== undefined && this.count(idOf(definition, parameters), definition, element);
     const children: Place[] = [];
     for (const inner of element[2].filter(([name]) => name !== 'action')) {
-      const child = this.place(inner);
+      const child = this.place(inner, { type: element[0], parameters, parent });
       const isForbidden = definition?.type.children?.some(({ type, forbid }) => forbid && type === inner[0]) === true;
       if (isForbidden) this.findings.error(inner, `it cannot be a child of <${element[0]}>: move it`);
       if (child === undefined || isForbidden) isValid = false;
@@ -48,16 +54,15 @@ export class Trees {
   }
 
   build({ element, definition, children }: Place, parent?: Ancestor): Resource {
-    const { id, type, values, defaults } = definition;
-    const parameters = { ...values };
-    for (const { name, inherit, required } of type.parameters) {
-      if (inherit === undefined || name in parameters) continue;
-      const value = inherited(inherit, parent);
-      if (value !== undefined) parameters[name] = value;
-      else if (required) this.findings.error(element, `add the attribute ${name}, or a parent that has ${inherit}`);
-    }
+    const { type, defaults } = definition;
+    const parameters = parametersOf(definition, parent);
+    const id = idOf(definition, parameters);
+    for (const { name, inherit, required } of type.parameters)
+      if (required && !(name in parameters))
+        this.findings.error(element, `add the attribute ${name}, or a parent that has ${inherit}`);
+    if (type.agent.kind === 'mapped') this.nfs.check(element, parameters);
     const own = this.findings.values(element, { ...defaults?.[1], ...definition.element[1], ...element[1] });
-    const isShared = this.places.get(definition)!.length > 1;
+    const isShared = this.places.get(id)!.length > 1;
     const subtree = this.subtreeOf(element, own, parent === undefined, isShared);
     const restartLimit = limitOf(own, '__max_restarts', '__restart_expire_time');
     const failureLimit = limitOf(own, '__max_failures', '__failure_expire_time');
@@ -83,9 +88,9 @@ export class Trees {
     };
   }
 
-  private count(definition: Definition, element: ClusterElement): boolean {
-    const places = this.places.get(definition) ?? [];
-    this.places.set(definition, places);
+  private count(id: string, definition: Definition, element: ClusterElement): boolean {
+    const places = this.places.get(id) ?? [];
+    this.places.set(id, places);
     const { maxInstances = Infinity } = definition.type;
     if (places.push(element) <= maxInstances) return true;
     const limit = maxInstances === 1 ? 'only once' : `at most ${maxInstances} times`;
@@ -141,6 +146,20 @@ export class Trees {
 export function limitOf(values: Values, countName: string, timeName: string): Limit | undefined {
   const [count = 0, withinMs = 0] = [values.count(countName), values.timeMs(timeName)];
   return count === 0 ? undefined : { count, withinMs };
+}
+
+function parametersOf({ type, values }: Definition, parent: Ancestor | undefined): Resource['parameters'] {
+  const parameters = { ...values };
+  for (const { name, inherit, orInherit } of type.parameters) {
+    if (inherit === undefined || name in parameters) continue;
+    const value = inherited(inherit, parent) ?? (orInherit && inherited(orInherit, parent));
+    if (value !== undefined) parameters[name] = value;
+  }
+  return parameters;
+}
+
+function idOf({ id, type, element }: Definition, parameters: Resource['parameters']): string {
+  return type.identity === undefined ? id : [element[0], ...type.identity.map((name) => parameters[name])].join(':');
 }
 
 function inherited(inherit: string, parent: Ancestor | undefined): string | undefined {
