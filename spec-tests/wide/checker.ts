@@ -42,7 +42,7 @@ function checkOrder(members: readonly Member[], violate: Violate): void {
   const next = new Map<Sent, Set<Sent>>();
   const waiting = new Map<Sent, number>();
   for (const member of members) {
-    const order = [...new Set(member.messages)].filter(({ isExempt }) => !isExempt);
+    const order = [...new Set(member.messages)];
     order.forEach((message, at) => {
       if (!next.has(message)) next.set(message, new Set());
       const before = next.get(order[at - 1]!);
@@ -58,8 +58,13 @@ function checkOrder(members: readonly Member[], violate: Violate): void {
       if (waiting.get(later) === 0) free.push(later);
     }
   }
-  const stuck = [...waiting].filter(([, count]) => count > 0).sort(([a], [b]) => a.at - b.at)[0]?.[0];
-  if (stuck !== undefined) violate(W1, `the orders disagree at ${nameOf(stuck)}, sent at ${stuck.at.toFixed(0)} ms`);
+  const stuck = [...waiting].flatMap(([message, count]) => (count > 0 ? [message] : []));
+  if (stuck.length === 0) return;
+  // Every stuck message has a stuck predecessor, so the way back ends in a cycle.
+  const path = [stuck[0]!];
+  while (path.lastIndexOf(path[0]!) === 0) path.unshift(stuck.find((message) => next.get(message)!.has(path[0]!))!);
+  const cycle = path.slice(0, path.lastIndexOf(path[0]!)).slice(0, 6);
+  violate(W1, `the orders have a cycle: ${cycle.map((one) => `${nameOf(one)}, sent at ${one.at.toFixed(0)} ms`).join('; ')}`);
 }
 
 /** A member gets each sender's messages in order, and misses some only while it sees that sender away. */
@@ -111,7 +116,7 @@ function checkPair(a: Member, b: Member, violate: Violate): void {
   let previous: readonly [number, number] | undefined;
   let difference: { readonly at: number; readonly property: string; readonly text: string } | undefined;
   a.seen.forEach((event, i) => {
-    const j = event.kind === 'message' && !event.message.isExempt ? indexInB.get(event.message) : undefined;
+    const j = event.kind === 'message' ? indexInB.get(event.message) : undefined;
     if (j === undefined || event.kind !== 'message') return;
     const [fromA, fromB] = previous ?? [i, j];
     previous = [i, j];

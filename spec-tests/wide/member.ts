@@ -13,8 +13,6 @@ export interface Sent {
   /** From 1. */
   readonly number: number;
   readonly at: number;
-  /** It was on its way during a fault after which W1 promises nothing for it. */
-  isExempt: boolean;
 }
 
 export type Seen = { readonly at: number } & (
@@ -79,7 +77,7 @@ export class Member {
   /** Returns false while the node holds it back. */
   send(bytes = 8, isSafe = false): boolean {
     if (!this.isAlive || this.held !== undefined || !this.join()) return false;
-    const number = this.sent.push({ sender: this, number: this.sent.length + 1, at: this.rings.now, isExempt: false });
+    const number = this.sent.push({ sender: this, number: this.sent.length + 1, at: this.rings.now });
     const message = request(RequestId.MCAST, Size.REQUEST_MCAST + bytes);
     message.u32(24, isSafe ? CpgGuarantee.SAFE : CpgGuarantee.AGREED).u32(32, bytes);
     this.submit(message.u32(Size.REQUEST_MCAST, number).u32(Size.REQUEST_MCAST + bytes - 4, bytes).bytes);

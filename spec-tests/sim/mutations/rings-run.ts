@@ -15,16 +15,30 @@ const LOCAL_MS = 50;
 /** Longer than a ring needs to notice a fault and form again. */
 const REFORM_MS = 4000;
 
+/** A pause of a gateway as the only fault, until the rings have recovered. */
+interface Pause {
+  readonly nodeId: number;
+  readonly from: number;
+  readonly until: number;
+}
+
 /**
  * Wide groups under random faults. Even seeds have one fault at a time, of those that nobody may notice. Odd seeds have any faults on
- * all networks at once.
+ * all networks at once. On a backbone with a delay, more messages are on their way at each fault.
  */
 export function runRings(seed: number): Promise<ServiceRunResult> {
   const random = new Random(seed, 'rings');
   const sizes = Array.from({ length: random.between(2, 4) }, () => random.between(2, 4));
-  return new RingsRun(seed, sizes).play(async (run) => {
+  // Without a third candidate, a ring depends on the gateway that returns.
+  const count = random.pick([2, 4]);
+  const candidates = sizes.flatMap((size, ring) => nodeIdsOf(ring, Math.min(size, count)));
+  return new RingsRun(seed, sizes, { candidates, backboneLatencyMs: random.pick([0.2, 3]) }).play(async (run) => {
     for (let step = 0; step < STEPS; step++) await (seed % 2 === 0 ? run.hiddenFault() : run.anyFault());
   });
+}
+
+function nodeIdsOf(ring: number, length: number): number[] {
+  return Array.from({ length }, (_, at) => 100 * ring + at + 1);
 }
 
 export class RingsRun implements ServiceRunResult {
@@ -41,14 +55,16 @@ export class RingsRun implements ServiceRunResult {
   /** Rings whose own network or nodes have had a fault. */
   private readonly disturbed = new Set<SimSegment>();
   private readonly paused = new Set<number>();
+  private readonly pauses: Pause[] = [];
+  /** By pid: when its node was killed or stopped. */
+  private readonly retiredAt = new Map<number, number>();
   private readonly faults: [SimSegment, NetworkFault][] = [];
-  private exemptUntil = 0;
 
   constructor(seed: number, sizes: readonly number[], options: Partial<SimulatedRingsOptions> = {}) {
     this.random = new Random(seed, 'ring faults');
     const rings = sizes.map((size, ring) => [
       `ring${ring + 1}`,
-      Array.from({ length: size }, (_, at) => 100 * ring + at + 1),
+      nodeIdsOf(ring, size),
     ]);
     this.rings = new SimulatedRings({
       rings: Object.fromEntries(rings),
@@ -98,10 +114,15 @@ export class RingsRun implements ServiceRunResult {
     this.hiddenSince = Math.min(this.hiddenSince, rings.now);
     const gateway = random.pick(this.gateways);
     const ring = rings.ringOf(gateway);
+    let pause: Omit<Pause, 'until'> | undefined;
     // Messages are on their way at the moment of the fault.
     this.burst();
     await rings.run(random.uniform(0, 4));
-    switch (random.weighted({ kill: 3, upgrade: 2, cut: 3, down: 1, split: 2 })) {
+    switch (random.weighted({ kill: 3, upgrade: 2, cut: 3, down: 1, split: 2, pause: 3 })) {
+      case 'pause':
+        pause = { nodeId: gateway, from: rings.now };
+        this.pause(gateway);
+        break;
       case 'kill':
         this.kill(gateway);
         break;
@@ -122,6 +143,7 @@ export class RingsRun implements ServiceRunResult {
     this.heal();
     await rings.run(REFORM_MS);
     await this.settle();
+    if (pause !== undefined) this.pauses.push({ ...pause, until: rings.now });
   }
 
   async anyFault(): Promise<void> {
@@ -137,28 +159,68 @@ export class RingsRun implements ServiceRunResult {
       split: 3,
       cutRing: 3,
       cutAny: 2,
+      cutAll: 2,
+      killSeveral: 1,
+      staleGateway: 3,
       lose: 2,
       heal: 3,
       programs: 2,
     });
     if (kind === 'kill' && up.length > 1) this.kill(nodeId);
     else if (kind === 'stop' && up.length > 1) await this.stop(nodeId);
-    else if (kind === 'pause' && up.length > 1) {
-      this.disturbed.add(ring);
-      this.paused.add(nodeId);
-      rings.pause(nodeId);
+    else if (kind === 'pause' && up.length > 1) this.pause(nodeId);
+    else if (kind === 'staleGateway' && up.length > 2) await this.resumeWhilePartnerFails(nodeId);
+    else if (kind === 'killSeveral') {
+      for (const gateway of this.gateways) if (gateway !== nodeId && random.chance(0.4)) this.kill(gateway);
     } else if (kind === 'split') {
       this.disturbed.add(ring);
       ring.partition(up.filter(() => random.chance(0.5)));
     } else if (kind === 'cutRing') rings.backbone.partition([...ring.nodes.keys()]);
-    else if (kind === 'cutAny') {
-      this.exempt();
-      rings.backbone.partition(up.filter(() => random.chance(0.5)));
+    else if (kind === 'cutAny' || kind === 'cutAll') {
+      const side = up.filter(() => random.chance(0.5));
+      for (const segment of [rings.backbone, ...(kind === 'cutAll' ? rings.rings.values() : [])]) {
+        this.disturbed.add(segment);
+        segment.partition(side);
+      }
     } else if (kind === 'lose') this.lose(random.chance(0.5) ? ring : rings.backbone);
     else if (kind === 'heal') this.heal();
     else if (kind === 'programs') this.replacePrograms();
     await rings.run(random.logUniform(5, 5000));
     this.populate();
+  }
+
+  /** A gateway returns with an old state, just as the one that has served its ring meanwhile is lost. */
+  async resumeWhilePartnerFails(gateway: number): Promise<void> {
+    const { rings, random } = this;
+    const ring = rings.ringOf(gateway);
+    this.pause(gateway);
+    await rings.run(random.uniform(REFORM_MS / 2, 1.5 * REFORM_MS));
+    const partners = this.gateways.filter((nodeId) => ring.nodes.has(nodeId));
+    if (random.chance(0.3)) {
+      this.resume(gateway);
+      await rings.run(random.logUniform(1, 500));
+    }
+    this.burst();
+    await rings.run(random.uniform(0, 4));
+    // The other rings still get what the partners have forwarded.
+    ring.partition(partners);
+    await rings.run(random.logUniform(1, 300));
+    for (const partner of partners) {
+      if (random.chance(0.5)) this.kill(partner);
+      else this.pause(partner);
+    }
+    this.resume(gateway);
+    await rings.run(REFORM_MS);
+  }
+
+  pause(nodeId: number): void {
+    this.disturbed.add(this.rings.ringOf(nodeId));
+    this.paused.add(nodeId);
+    this.rings.pause(nodeId);
+  }
+
+  resume(nodeId: number): void {
+    if (this.paused.delete(nodeId)) this.rings.pause(nodeId, false);
   }
 
   kill(nodeId: number): void {
@@ -173,8 +235,7 @@ export class RingsRun implements ServiceRunResult {
       conditions.end(fault);
       for (const node of nodes.values()) node.interfaceChanges(100);
     }
-    for (const nodeId of this.paused) rings.pause(nodeId, false);
-    this.paused.clear();
+    for (const nodeId of this.paused) this.resume(nodeId);
     rings.start();
   }
 
@@ -210,7 +271,11 @@ export class RingsRun implements ServiceRunResult {
 
   private retire(nodeId: number): void {
     this.disturbed.add(this.rings.ringOf(nodeId));
-    for (const member of this.members) if (member.nodeId === nodeId) member.isAlive = false;
+    for (const member of this.members) {
+      if (member.nodeId !== nodeId || !member.isAlive) continue;
+      member.isAlive = false;
+      this.retiredAt.set(member.pid, this.rings.now);
+    }
   }
 
   private lose(segment: SimSegment): void {
@@ -222,13 +287,6 @@ export class RingsRun implements ServiceRunResult {
     this.faults.push([segment, fault]);
     segment.conditions.begin(fault);
     for (const node of segment.nodes.values()) node.interfaceChanges(100);
-  }
-
-  /** A partition that may separate the gateways of several rings from each other. */
-  private exempt(): void {
-    this.exemptUntil = this.rings.now + REFORM_MS;
-    for (const { sent } of this.members)
-      for (const message of sent) message.isExempt ||= message.at > this.rings.now - REFORM_MS;
   }
 
   /** Gives each node that lacks them a member of a wide group and one of a local group. */
@@ -261,7 +319,7 @@ export class RingsRun implements ServiceRunResult {
 
   private send(member: Member): void {
     const bytes = this.random.chance(0.005) && member.group !== LOCAL ? 70_000 : this.random.between(8, 200);
-    if (member.send(bytes, this.random.chance(0.02))) member.sent.at(-1)!.isExempt = this.rings.now < this.exemptUntil;
+    member.send(bytes, this.random.chance(0.02));
   }
 
   private sendSoon(): void {
@@ -277,17 +335,7 @@ export class RingsRun implements ServiceRunResult {
     const { members, rings } = this;
     const wide = members.filter(({ group }) => group !== LOCAL);
     checkWideGroups(wide, (property, text) => this.violate(property, text));
-    for (const { name, seen } of wide) {
-      for (const event of seen) {
-        const left = event.kind === 'membership' && event.at >= this.hiddenSince ? event.left : [];
-        const alive = left.find(({ pid }) => members[pid]!.isAlive);
-        if (alive)
-          this.violate(
-            W6,
-            `${name} saw process ${alive.pid} of node ${alive.nodeId} leave at ${event.at.toFixed(0)} ms`,
-          );
-      }
-    }
+    for (const member of wide) this.checkLeaves(member);
     for (const { name, seen, nodeId } of members.filter(({ group }) => group === LOCAL)) {
       const ring = rings.ringOf(nodeId);
       for (const event of seen) {
@@ -297,6 +345,20 @@ export class RingsRun implements ServiceRunResult {
         if (event.kind === 'message' && !this.disturbed.has(ring) && event.at - event.message.at > LOCAL_MS) {
           this.violate(W5, `${name} waited ${(event.at - event.message.at).toFixed(0)} ms for a local message`);
         }
+      }
+    }
+  }
+
+  /** A paused node and the others see each other leave, but only once. */
+  private checkLeaves({ name, seen, nodeId: own }: Member): void {
+    const excused = new Map<number, Pause>();
+    for (const event of seen) {
+      if (event.kind !== 'membership' || event.at < this.hiddenSince) continue;
+      const pause = this.pauses.find(({ from, until }) => from <= event.at && event.at <= until);
+      for (const { pid, nodeId } of event.left) {
+        if (event.at >= (this.retiredAt.get(pid) ?? Infinity)) continue;
+        if (pause && [own, nodeId].includes(pause.nodeId) && excused.get(pid) !== pause) excused.set(pid, pause);
+        else this.violate(W6, `${name} saw process ${pid} of node ${nodeId} leave at ${event.at.toFixed(0)} ms`);
       }
     }
   }
