@@ -16,7 +16,7 @@ export type Kind = number;
 export interface RingIdentity {
   clusterName: string;
   name: string;
-  /** A digest of rings.wide. */
+  /** A digest of the list of wide groups that is in force. */
   wide: string;
   nodeIds: number[];
   /** For each node, a short digest of its address in the nodelist. Two rings of one name differ in these. */
@@ -25,6 +25,8 @@ export interface RingIdentity {
   satelliteIds: number[];
   /** A digest of the ring sections, which define the majority. */
   votes: string;
+  /** The ring has no node of release 9951e65b, which needs one list of wide groups in all rings. */
+  acceptsOtherLists: boolean;
 }
 
 export const RingIdentity = codec('RingIdentity', writeRingIdentity, readRingIdentity, false);
@@ -49,6 +51,7 @@ function writeRingIdentity(writer: protobuf.Writer, message: RingIdentity): void
     writer.ldelim();
   }
   if (message.votes !== '') writer.uint32(58).string(message.votes);
+  if (message.acceptsOtherLists !== false) writer.uint32(64).bool(message.acceptsOtherLists);
 }
 
 function readRingIdentity(reader: protobuf.Reader, length: number): RingIdentity {
@@ -61,6 +64,7 @@ function readRingIdentity(reader: protobuf.Reader, length: number): RingIdentity
     addressTags: [],
     satelliteIds: [],
     votes: '',
+    acceptsOtherLists: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -94,6 +98,9 @@ function readRingIdentity(reader: protobuf.Reader, length: number): RingIdentity
         break;
       case 58:
         message.votes = reader.string();
+        break;
+      case 64:
+        message.acceptsOtherLists = reader.bool();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

@@ -2,8 +2,7 @@ import type { Cipher } from '../base/cipher.js';
 import type { Clock, Timer } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
 import { refusalsOf } from './admission.js';
-import { Announcement, Kind } from './announcement.proto.js';
-import type { RingIdentity } from './announcement.proto.js';
+import { Announcement, Kind, RingIdentity } from './announcement.proto.js';
 import { readDatagram, writeDatagram } from './datagram.js';
 import type { ReceivedAnnouncement } from './datagram.js';
 import { NO_FINDINGS, findingsOf } from './findings.js';
@@ -130,7 +129,7 @@ export class Discovery {
       ...Announcement.decode(new Uint8Array(0)),
       kind: Kind.OTHER_KEY,
       nodeId,
-      ring: { clusterName, name, wide: '', nodeIds: [], addressTags: [], satelliteIds: [], votes: '' },
+      ring: { ...RingIdentity.decode(new Uint8Array(0)), clusterName, name },
     });
     // A forged source address must not get more bytes than the forger sent.
     if (answer.length <= bytes) this.bindings.unicast(answer, from);

@@ -7,6 +7,8 @@ export interface RingDescription {
   readonly name: string;
   /** Sorted. */
   readonly wide: readonly string[];
+  /** Default: true. */
+  readonly acceptsOtherLists?: boolean;
   /** With each address as the nodelist writes it, which is the same text on all nodes. */
   readonly nodes: readonly { readonly nodeId: number; readonly ring0Address: string }[];
   readonly satelliteIds: readonly (readonly [number, number])[];
@@ -29,6 +31,7 @@ export function identityOf(cipher: Cipher, ring: RingDescription): RingIdentity 
     clusterName: ring.clusterName,
     name: ring.name,
     wide: digestOf(ring.wide, 8),
+    acceptsOtherLists: ring.acceptsOtherLists ?? true,
     nodeIds: nodes.map(({ nodeId }) => nodeId),
     addressTags: nodes.map(({ ring0Address }) => parseInt(digestOf([ring0Address], 3), 16)),
     satelliteIds: ring.satelliteIds.flat(),
@@ -36,8 +39,8 @@ export function identityOf(cipher: Cipher, ring: RingDescription): RingIdentity 
   };
 }
 
-/** Why a node of `own` refuses a node of `other` whatever else is on the backbone. */
-export function mismatchOf(own: RingIdentity, other: RingIdentity): Refusal | undefined {
+/** Why a node of `own` refuses a node of `other`, whichever of them was on the backbone first. */
+export function mismatchOf(own: RingIdentity, other: RingIdentity, needsOneList: boolean): Refusal | undefined {
   if (other.clusterName !== own.clusterName) {
     const names = `"${other.clusterName}" and "${own.clusterName}"`;
     return {
@@ -45,8 +48,11 @@ export function mismatchOf(own: RingIdentity, other: RingIdentity): Refusal | un
       text: `the cluster names differ, ${names}: set one totem.cluster_name in all rings`,
     };
   }
-  if (other.wide === own.wide) return undefined;
-  return { cause: 'wide groups', text: 'the lists of wide groups differ: set the same rings.wide on all nodes' };
+  if (other.wide === own.wide || !needsOneList) return undefined;
+  return {
+    cause: 'wide groups',
+    text: 'the lists of wide groups differ: set the same rings.wide on all nodes, until none runs release 9951e65b',
+  };
 }
 
 /** Why two rings of one cluster cannot both be on the backbone. */

@@ -11,8 +11,8 @@ const SMOOTHING = 0.25;
 
 type Heard = ReceivedAnnouncement['announcement'];
 
-export function ringKeyOf({ clusterName, name, wide, nodeIds, addressTags, satelliteIds }: RingIdentity): string {
-  return JSON.stringify([clusterName, name, wide, nodeIds, addressTags, satelliteIds]);
+export function ringKeyOf({ clusterName, name, nodeIds, addressTags, satelliteIds }: RingIdentity): string {
+  return JSON.stringify([clusterName, name, nodeIds, addressTags, satelliteIds]);
 }
 
 /** One run of another daemon, as its authentic announcements describe it. */

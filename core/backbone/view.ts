@@ -33,7 +33,7 @@ export function ringsViewOf(sources: ViewSources): RingsView {
     role: wide?.role ?? 'member',
     state: wide?.state ?? 'waiting',
     activeGateway: wide?.active ?? 0,
-    wide: [...config.wide],
+    wide: [...(wide?.wide ?? config.wide)],
     rings,
     ...(majority && { majority }),
     ...(backbone && { backbone }),
@@ -129,6 +129,7 @@ function warningsOf(
   );
   return [
     ...warnings,
+    ...(wide?.warnings ?? []),
     ...(wide?.excluded ?? []).map(({ nodeId, reason }) => `node ${nodeId} takes no part in wide groups: ${reason}`),
   ];
 }

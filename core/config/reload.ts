@@ -116,8 +116,11 @@ function withFixedParts(current: ClusterConfig, next: ClusterConfig): ClusterCon
   };
 }
 
-function ringsAfter(current: RingsConfig, { keyFiles, seeds, rings, tokenMs }: RingsConfig = current): RingsConfig {
-  return { ...current, keyFiles, seeds, rings, tokenMs };
+function ringsAfter(
+  current: RingsConfig,
+  { keyFiles, seeds, rings, tokenMs, wide }: RingsConfig = current,
+): RingsConfig {
+  return { ...current, keyFiles, seeds, rings, tokenMs, wide };
 }
 
 /** The links of a running node; each keeps its port. */

@@ -5,7 +5,7 @@ export interface ReachedRing {
   readonly nodes: readonly number[];
   /** Its nodes on the backbone. */
   readonly gateways: readonly number[];
-  /** One of those nodes is quorate in its own ring. Only then may the ring's votes count for this side. */
+  /** One of those nodes is quorate in its own ring, and no other part of that ring can be. The ring's votes then count for this side. */
   readonly quorate: boolean;
   /** Its processes in wide groups. */
   readonly processes: number;
@@ -23,6 +23,10 @@ export interface WideStatus {
   readonly active: number;
   /** The gateways of this ring, also those that are cut off from the backbone. */
   readonly gateways: readonly number[];
+  /** The list of wide names that is in force on this ring. */
+  readonly wide: readonly string[];
+  /** About that list and the ring's vote. */
+  readonly warnings: readonly string[];
   /** Sorted by name; includes this node's ring. */
   readonly rings: readonly ReachedRing[];
   /** Members of this ring that take no part, with the reason. */

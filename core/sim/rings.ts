@@ -9,6 +9,8 @@ import { widePlugin } from '../services/wide/index.js';
 import type { WideEngine, WideOptions } from '../services/wide/index.js';
 import { RING_LINKS } from '../services/wide/links.js';
 import type { BackboneEvent, Heard, RingLinks } from '../services/wide/links.js';
+import { WIDE_LIST } from '../services/wide/list.js';
+import type { ListHost } from '../services/wide/list.js';
 import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
 import { Random } from './random.js';
@@ -67,6 +69,9 @@ export class SimulatedRings {
   private readonly recorder = new Recorder(this.scheduler, false);
   private readonly ringNames = new Map<number, string>();
   private readonly links = new Map<number, Links>();
+  /** By node: its `rings.wide`, and the listener for a reload. */
+  private readonly lists = new Map<number, readonly string[]>();
+  private readonly reloads = new Map<number, () => void>();
   private hasPending = false;
 
   constructor(options: SimulatedRingsOptions) {
@@ -81,11 +86,13 @@ export class SimulatedRings {
     };
     for (const [ring, nodeIds] of Object.entries(options.rings)) {
       for (const nodeId of nodeIds) this.ringNames.set(nodeId, ring);
+      for (const nodeId of nodeIds) this.lists.set(nodeId, wide);
       const pluginsOf = options.plugins ?? ((_, own) => [cpgPlugin(), widePlugin(own)]);
       const dependenciesOf = (nodeId: number) => ({
-        plugins: () => pluginsOf(nodeId, { ring, wide }).map((plugin) => ({ plugin })),
+        plugins: () => pluginsOf(nodeId, { ring }).map((plugin) => ({ plugin })),
         capabilities: () => ({
           [RING_LINKS]: (user: CapabilityUser) => this.linksOf(nodeId, user),
+          [WIDE_LIST]: (user: CapabilityUser) => this.listOf(nodeId, user),
           ...options.capabilities?.(nodeId),
         }),
         ran,
@@ -141,6 +148,12 @@ export class SimulatedRings {
   /** Starts these nodes, or all. */
   start(...nodeIds: number[]): void {
     for (const nodeId of nodeIds.length > 0 ? nodeIds : this.nodeIds) this.simulated(nodeId).start();
+  }
+
+  /** Changes `rings.wide` on a node, with a reload if it runs. */
+  configure(nodeId: number, wide: readonly string[]): void {
+    this.lists.set(nodeId, wide);
+    if (this.isUp(nodeId)) this.reloads.get(nodeId)?.();
   }
 
   /** Kills a daemon, with both its nodes. */
@@ -215,6 +228,15 @@ export class SimulatedRings {
 
   private simulated(nodeId: number): SimNode {
     return this.ringOf(nodeId).nodes.get(nodeId)!;
+  }
+
+  private listOf(nodeId: number, user: CapabilityUser): ListHost {
+    return {
+      configured: () => this.lists.get(nodeId)!,
+      follow: (listener) => this.reloads.set(nodeId, () => user.run('a reload', listener)),
+      announce: () => undefined,
+      reform: () => this.node(nodeId).reform(),
+    };
   }
 
   private linksOf(nodeId: number, user: CapabilityUser): RingLinks {

@@ -9,6 +9,7 @@ import { quorumPlugin } from '../../core/services/quorum/index.js';
 import { widePlugin } from '../../core/services/wide/index.js';
 import type { WideEngine } from '../../core/services/wide/index.js';
 import { RING_LINKS } from '../../core/services/wide/links.js';
+import { WIDE_LIST } from '../../core/services/wide/list.js';
 import { Conditions } from '../../core/sim/conditions.js';
 import type { NetworkFault } from '../../core/sim/conditions.js';
 import { VirtualNetwork } from '../../core/sim/network.js';
@@ -21,6 +22,7 @@ import { VirtualTransport } from '../../core/sim/virtual-transport.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { AnnouncementNetwork, settingsOf } from './announcement-network.js';
 
+const LIST = { configured: () => ['wide*'], follow: () => undefined, announce: () => undefined };
 const SLOT_BYTES = 1536;
 /** A slow LAN, because the simulation's cost grows with the rotations of the local tokens. */
 const LOCAL_MS = 0.5;
@@ -194,7 +196,7 @@ export class Wan {
       const plugins = [
         cpgPlugin(),
         quorumPlugin(false),
-        widePlugin({ ring: `site${site}`, wide: ['wide*'] }),
+        widePlugin({ ring: `site${site}` }),
         this.pingPlugin(position === 0),
       ];
       const node = new ChoraleNode({
@@ -206,7 +208,7 @@ export class Wan {
           parameters: DEFAULT_RING_PARAMETERS,
         },
         plugins: plugins.map((plugin) => ({ plugin })),
-        capabilities: { [RING_LINKS]: () => connector },
+        capabilities: { [RING_LINKS]: () => connector, [WIDE_LIST]: () => LIST },
       });
       node.onConfiguration(({ members }) => this.events.push(`node ${nodeId} is on a ring of ${members}`));
       node.start();

@@ -69,17 +69,19 @@ describe('configuration: several rings', () => {
     expect((await failure(text)).message).to.contain('needs node ids up to 65535');
   });
 
-  it('reloads seeds and keys, and keeps the rest until a restart', async () => {
+  it('reloads seeds, keys and wide groups, and keeps the rest until a restart', async () => {
     const before = (await load(withRings())).config;
-    const after = (await load(withRings('seed: n1\nsecond_keyfile: /new.key', REQUIRED.replace('news*', 'all*'))))
-      .config;
+    const after = (
+      await load(withRings('seed: n1\nsecond_keyfile: /new.key\nmtu: 1400', REQUIRED.replace('news*', 'all*')))
+    ).config;
     const { config, notApplied } = reloadConfig(before, after);
     expect(config.rings).to.deep.equal({
       ...before.rings,
+      wide: ['all*', 'orders'],
       seeds: ['n1'],
       keyFiles: ['/etc/corosync/rings.key', '/new.key'],
     });
-    expect(notApplied.join()).to.contain('rings.wide');
+    expect(notApplied.join()).to.contain('rings.mtu').and.not.to.contain('rings.wide');
     const without = (await load(conf())).config;
     expect(reloadConfig(before, without).config.rings).to.deep.equal(before.rings);
     expect(reloadConfig(without, before).config).not.to.have.property('rings');

@@ -12,6 +12,7 @@ const HEADINGS = [...PAGE.matchAll(/^### `(.*)`$/gm)].map(([, heading]) => headi
 const SOURCES = [
   'core/protocol/node-warnings.ts',
   'core/backbone/view.ts',
+  'core/services/wide/status.ts',
   'plugins/amf/warnings.ts',
   'plugins/fence/warnings.ts',
   'plugins/rgmanager/warnings.ts',

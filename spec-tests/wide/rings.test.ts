@@ -180,12 +180,12 @@ describe('wide groups', function () {
     expect(new Member(rings, all, 1, 'news').joinError).to.equal(CsErrorCode.OK);
   });
 
-  it('do not mix with the local group of a node that has none, or another list', async () => {
+  it('do not mix with the local group of a node that has none, or names another ring', async () => {
     create({
       rings: { a: [1, 2, 3, 4], b: [11, 12] },
       plugins: (nodeId, options) => [
         cpgPlugin(),
-        ...(nodeId === 3 ? [] : [widePlugin(nodeId === 4 ? { ...options, wide: ['news'] } : options)]),
+        ...(nodeId === 3 ? [] : [widePlugin(nodeId === 4 ? { ...options, ring: 'x' } : options)]),
       ],
     });
     await rings.connected([1, 2, 11, 12]);
@@ -197,7 +197,7 @@ describe('wide groups', function () {
     const senders = members.map(({ messages }) => messages.map(({ sender }) => sender.nodeId).sort((x, y) => x - y));
     expect(senders).to.deep.equal([[1, 11], [3], [4], [1, 11]]);
     expect(members.map((member) => member.members.length)).to.deep.equal([2, 1, 1, 2]);
-    expect(rings.status(1).excluded).to.deep.equal([{ nodeId: 4, reason: 'it has another list in rings.wide' }]);
+    expect(rings.status(1).excluded).to.deep.equal([{ nodeId: 4, reason: 'its rings.name is "x"' }]);
   });
 
   it('tell which part of a split ring is quorate', async () => {

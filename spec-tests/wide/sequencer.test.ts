@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { Admission } from '../../core/services/wide/messages.proto.js';
+import { Admission, Claim } from '../../core/services/wide/messages.proto.js';
+import type { LastBatch } from '../../core/services/wide/messages.proto.js';
 import { Sequencer } from '../../core/services/wide/sequencer.js';
 import { Kind } from '../../core/services/wide/wire.js';
 import { Random } from '../../core/sim/random.js';
@@ -12,12 +13,13 @@ describe('the merge of the states of gateways', () => {
   let seq: number;
 
   /** Installs a backbone ring. `claims` has the members that each of its gateways claims. */
-  function install(claims: Readonly<Record<number, readonly number[]>>): void {
+  function install(claims: Readonly<Record<number, readonly number[]>>, delivered: LastBatch[] = []): void {
     const members = Object.keys(claims).map(Number);
     const backbone = { ringId: { representative: members[0]!, seq: (seq += 4) }, members };
     const states = members.map((member) => {
       const nodes = claims[member]!.map((nodeId) => ({ nodeId, run: 1 }));
-      return gateways.get(member)!.begin(backbone, { ring: ringOf(member), nodes, isSlow: false });
+      const claim = { ...Claim.decode(new Uint8Array(0)), ring: ringOf(member), nodes };
+      return gateways.get(member)!.begin(backbone, claim, delivered);
     });
     for (const member of members)
       states.forEach((state, at) => gateways.get(member)!.receive(Kind.STATE, state, members[at]!, false));
@@ -30,7 +32,9 @@ describe('the merge of the states of gateways', () => {
   beforeEach(() => {
     seq = 0;
     const listener = { merged: () => undefined, admitted: () => undefined };
-    gateways = new Map([1, 2, 11].map((nodeId) => [nodeId, new Sequencer(new Random(nodeId), listener)]));
+    gateways = new Map(
+      [1, 2, 11].map((nodeId) => [nodeId, new Sequencer(ringOf(nodeId), new Random(nodeId), listener)]),
+    );
     install({ 1: [1, 2, 3], 2: [1, 2, 3], 11: [11] });
     const fresh = { run: 1, taken: 0, isPresent: true, isQuorate: true, processes: [] };
     const nodes = [1, 2, 3, 11].map((nodeId) => ({ ...fresh, nodeId, ring: ringOf(nodeId) }));
@@ -51,6 +55,12 @@ describe('the merge of the states of gateways', () => {
     record(11, 11).taken = 7;
     install({ 1: [1, 2, 3], 2: [1, 2, 3], 11: [11] });
     expect([record(1, 11).taken, record(11, 3).isPresent]).to.deep.equal([7, true]);
+  });
+
+  it('ends the log of a ring whose batch another has delivered, if no gateway has that batch', () => {
+    const { head } = gateways.get(2)!.log;
+    install({ 2: [2, 3], 11: [11] }, [{ nodeId: 3, run: 1, taken: 1 }]);
+    expect([2, 11].map((gateway) => gateways.get(gateway)!.log.find(head) !== undefined)).to.deep.equal([false, true]);
   });
 
   it('ignores what a gateway has ordered while it was cut off', () => {

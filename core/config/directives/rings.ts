@@ -35,8 +35,8 @@ export const RINGS_DIRECTIVES = [
     type: 'str',
     default: 'none; required',
     meaning:
-      'The groups that span all rings, separated by spaces: names, or prefixes followed by `*`. The list must be the same in all rings.',
-    ...atStart,
+      'The groups that span all rings, separated by spaces: names, or prefixes followed by `*`. Give all rings the same list. A new list takes effect in a ring when all its members have it.',
+    ...own,
   },
   {
     path: 'rings.seed',

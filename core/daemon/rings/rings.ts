@@ -3,6 +3,7 @@ import { Connector } from '../../backbone/connector.js';
 import type { ConnectorSettings } from '../../backbone/connector.js';
 import { NO_FINDINGS } from '../../backbone/findings.js';
 import { identityOf } from '../../backbone/identity.js';
+import type { RingDescription } from '../../backbone/identity.js';
 import { ringsViewOf } from '../../backbone/view.js';
 import { CsError, messageOf } from '../../base/errors.js';
 import type { ClusterConfig } from '../../config/model.js';
@@ -20,9 +21,12 @@ import { widePlugin } from '../../services/wide/index.js';
 import type { WideEngine } from '../../services/wide/index.js';
 import { RING_LINKS } from '../../services/wide/links.js';
 import type { RingLinks } from '../../services/wide/links.js';
+import { WIDE_LIST } from '../../services/wide/list.js';
+import type { ListHost } from '../../services/wide/list.js';
 import { requireKey } from '../node-transport.js';
 import { machinePart, portsPart } from '../parts/machine.js';
 import type { Composition, Part } from '../parts/part.js';
+import { effectsPart } from '../parts/services.js';
 import { AnnouncementSocket, isWildcard } from './announcement-socket.js';
 import { openBackboneLink } from './backbone-link.js';
 import { BackboneKeys, readRingsKeys } from './keys.js';
@@ -32,10 +36,12 @@ import { Seeds } from './seeds.js';
 /** A ring that no `ring` section names is shown as unreachable for this long. */
 const REMEMBER_MS = 3_600_000;
 
+type ListInForce = Pick<RingDescription, 'wide' | 'acceptsOtherLists'>;
+
 export function ringsOf(daemon: Composition): Part<RingsKey[]> {
   const rings = new Rings(daemon);
   return {
-    ...serviceOf(daemon, () => rings.connector),
+    ...serviceOf(daemon, rings),
     status: { rings: () => rings.view },
     start: () => rings.start(),
     checkReload: async (next) => readRingsKeys(next),
@@ -47,16 +53,23 @@ export function ringsOf(daemon: Composition): Part<RingsKey[]> {
 
 /** A recording has the events of discovery and of the backbone, so its replay needs neither. */
 export function replayedRingsOf(daemon: Composition): Part {
-  return serviceOf(daemon, () => undefined);
+  return serviceOf(daemon);
 }
 
 /** The wide service, and its links to other rings. Their events enter the node through ports, where they are recorded. */
-function serviceOf(
-  daemon: Composition,
-  connector: () => Connector | undefined,
-): Pick<Part, 'services' | 'capabilities'> {
+function serviceOf(daemon: Composition, rings?: Rings): Pick<Part, 'services' | 'capabilities' | 'configChanged'> {
   const { ports } = daemon.get(portsPart);
-  const { name, wide } = daemon.config.rings!;
+  const connector = (): Connector | undefined => rings?.connector;
+  let reloaded: (() => void) | undefined;
+  const listOf = (user: CapabilityUser): ListHost => ({
+    configured: () => daemon.config.rings!.wide,
+    follow: (listener) => {
+      reloaded = () => user.run('a reload', listener);
+      user.onEnd(() => (reloaded = undefined));
+    },
+    announce: (wide, acceptsOtherLists) => rings?.announce({ wide, acceptsOtherLists }),
+    reform: () => daemon.get(effectsPart).effects.reform(),
+  });
   const linksOf = (user: CapabilityUser): RingLinks => ({
     listen: (heard, backbone) => {
       const opened = [
@@ -73,7 +86,11 @@ function serviceOf(
     stopBackbone: () => connector()?.stopBackbone(),
     send: (bytes, isSafe) => connector()?.send(bytes, isSafe),
   });
-  return { services: [widePlugin({ ring: name, wide })], capabilities: { [RING_LINKS]: linksOf } };
+  return {
+    services: [widePlugin({ ring: daemon.config.rings!.name })],
+    capabilities: { [RING_LINKS]: linksOf, [WIDE_LIST]: listOf },
+    configChanged: () => reloaded?.(),
+  };
 }
 
 /** Discovery and the backbone on this host's sockets. */
@@ -84,6 +101,8 @@ class Rings {
   private backboneKeys: BackboneKeys | undefined;
   private socket: AnnouncementSocket | undefined;
   private seeds: Seeds | undefined;
+  /** The list of wide groups that is in force; undefined before the first ring. */
+  private list: ListInForce | undefined;
   private readonly connectedAt = new Map<string, number>();
 
   constructor(private readonly daemon: Composition) {
@@ -138,6 +157,11 @@ class Rings {
     this.connector?.configure(this.settingsOf(config));
   }
 
+  announce(list: ListInForce): void {
+    this.list = list;
+    this.connector?.configure(this.settingsOf(this.daemon.config));
+  }
+
   async stop(): Promise<void> {
     this.seeds?.use([]);
     this.socket?.close();
@@ -152,6 +176,7 @@ class Rings {
       nodeId: localNode.nodeId,
       ring: identityOf(systemCipher(), {
         ...rings!,
+        ...this.list,
         clusterName: totem.clusterName,
         nodes,
         satelliteIds: satellites?.nodeIds ?? [],

@@ -99,9 +99,19 @@ export class WidePublisher {
       // The exception would stop the service for wide groups.
       return this.context.log.log('warning', `A topic message of node ${sender} is dropped: ${String(thrown)}`);
     }
-    if (wide.message !== undefined) this.deliver(wide.message);
+    // Another ring may have other wide topics, and this ring's may have changed. A late message would come after newer local ones.
+    const isWide = wide.message !== undefined && this.topics.isWide(encoder.encode(wide.message.topic));
+    if (isWide) this.deliver(wide.message!);
     if (sender !== this.context.nodeId) return;
-    this.sent.get(wide.number)?.reply({});
+    const call = this.sent.get(wide.number);
+    if (isWide) call?.reply({});
+    else
+      call?.fail(
+        new ClusterError(
+          'OUTCOME_UNKNOWN',
+          'rings.wide has made the topic local; only other rings may have got the message',
+        ),
+      );
     this.sent.delete(wide.number);
   }
 }

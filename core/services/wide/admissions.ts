@@ -1,8 +1,10 @@
 import { u32Bytes } from '../../base/bytes.js';
+import type { Backlog } from './backlog.js';
 import type { Channel } from './channel.js';
 import type { Cohort, Cohorts } from './cohorts.js';
 import { Admission, Welcome } from './messages.proto.js';
 import type { Sequencer } from './sequencer.js';
+import { WideState } from './state.js';
 import { Kind, decodePosition, encodePositions } from './wire.js';
 import type { WidePosition } from './wire.js';
 
@@ -17,7 +19,12 @@ export class Admissions {
   private readonly running = new Map<string, 'up' | 'down'>();
 
   constructor(
-    private readonly ring: { readonly name: string; readonly cohorts: Cohorts; readonly channel: Channel },
+    private readonly ring: {
+      readonly name: string;
+      readonly cohorts: Cohorts;
+      readonly channel: Channel;
+      readonly backlog: Backlog;
+    },
     private readonly sequencer: Sequencer,
     private readonly backbone: Channel,
   ) {}
@@ -41,11 +48,22 @@ export class Admissions {
     }
   }
 
+  /**
+   * Another ring may have delivered the cohort's backlog already, so those batches must get no position here. The records include them,
+   * and the cohort delivers them by itself before it is welcomed.
+   */
   offered(offer: Admission): void {
     const cohort = this.ring.cohorts.at(decodePosition(offer.position));
     if (cohort === undefined || !this.isNeeded(cohort)) return;
+    const state = new WideState();
+    state.update({ nodes: offer.nodes, gateways: [] });
+    for (const batch of this.ring.backlog.all) if (state.isNext(batch)) state.take(batch);
     this.running.set(offer.position.join(), 'up');
-    this.backbone.send({ kind: Kind.ADMIT, parts: [Admission.encode(offer)], isSafe: true });
+    this.backbone.send({
+      kind: Kind.ADMIT,
+      parts: [Admission.encode({ ...offer, nodes: state.whole.nodes })],
+      isSafe: true,
+    });
   }
 
   /** The backbone has ordered one of this gateway's admissions. */

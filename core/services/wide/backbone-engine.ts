@@ -39,7 +39,7 @@ export class BackboneEngine implements ServiceEngine {
   }
 
   configurationChanged({ kind, ringId, members }: Configuration): void {
-    this.listener(kind === 'regular' ? { kind, ringId, members } : { kind });
+    this.listener(kind === 'regular' ? { kind, ringId, members } : { kind, members });
   }
 
   stop(): void {

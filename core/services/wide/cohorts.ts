@@ -25,7 +25,8 @@ export class Cohorts {
   }
 
   of(nodeId: number): Cohort | undefined {
-    return this.all.find(({ nodes }) => nodes.includes(nodeId));
+    for (const cohort of this.all) if (cohort.nodes.includes(nodeId)) return cohort;
+    return undefined;
   }
 
   /** Moves the members at a position, or those of them that `moves` selects. Returns them. */

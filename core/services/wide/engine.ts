@@ -14,19 +14,23 @@ import { Cohorts } from './cohorts.js';
 import { Gateways } from './gateways.js';
 import { RING_WINDOW_BYTES } from './limits.js';
 import type { RingLinks } from './links.js';
+import { WideList } from './list.js';
+import type { ListHost } from './list.js';
 import { Members } from './members.js';
 import { Admission, Hello, Report } from './messages.proto.js';
-import { WideNames } from './names.js';
 import { WidePrograms } from './programs.js';
 import { Receiver } from './receiver.js';
 import { Replica } from './replica.js';
-import { reachedRings } from './status.js';
+import { Resend } from './resend.js';
+import { reachedRings, warningsOf } from './status.js';
 import type { WideTopics } from './topics.js';
 import { Uplink } from './uplink.js';
+import { RingVote } from './vote.js';
 import { Kind, decodeBatch, decodePosition, encodePositions, outsidePosition, u32At } from './wire.js';
 import type { WidePosition } from './wire.js';
 
 const Fn = { PIECE: 0, HELLO: 1, REPORT: 2 } as const;
+const HELLO_VERSION = 1;
 /** A stopping daemon checks at this interval whether its messages have come back. */
 const DRAIN_MS = 10;
 /** A node that has joined the ring within this time may be about to become a gateway, as in a rolling upgrade. */
@@ -35,8 +39,6 @@ const SUCCESSOR_MS = 5000;
 export interface WideOptions {
   /** The name of this node's ring. */
   readonly ring: string;
-  /** The names of wide groups and topics; one that ends in `*` is a prefix. */
-  readonly wide: readonly string[];
 }
 
 /** An engine that carries topics. */
@@ -54,7 +56,9 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
   readonly messages: readonly MessageReceiver[];
   /** Called when the roles, the rings reached or their quorum may have changed. */
   onChange: (() => void) | undefined;
-  private readonly names: WideNames;
+  private readonly list: WideList;
+  private readonly vote: RingVote;
+  private readonly resend: Resend;
   private readonly members: Members;
   private readonly cohorts = new Cohorts();
   private readonly backlog = new Backlog();
@@ -73,7 +77,6 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
   /** The members that have been on every ring with this node since its last synchronization. */
   private stayed: readonly number[] = [];
   private mergedAt = -Infinity;
-  private isQuorate = false;
   private reported = '';
 
   constructor(
@@ -81,13 +84,19 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     private readonly options: WideOptions,
     cpg: CpgEngine,
     private readonly links: RingLinks,
+    private readonly listHost: ListHost,
   ) {
     const { nodeId, ring, clock, entropy, log } = context;
     const { cohorts, backlog } = this;
     const run = entropy.below(2 ** 32);
     this.firstPosition = outsidePosition(nodeId, run);
-    this.names = new WideNames(options.wide);
-    this.members = new Members({ ring: options.ring, namesDigest: this.names.digest }, log);
+    const members = (this.members = new Members(options.ring, log));
+    // Deferred, because the ring is in the middle of a delivery.
+    const reform = clock.timer(() => listHost.reform());
+    const { names } = (this.list = new WideList(listHost, members, context, (before) => {
+      if (this.programs.namesChanged(before, this.replica.state.whole.nodes)) reform.start(0);
+    }));
+    this.vote = new RingVote(context, members, (isCarried) => this.programs.tellQuorum(isCarried));
     this.outbox = new Outbox(ring, true);
     const channel = (this.channel = new Channel({
       nodeId,
@@ -98,15 +107,18 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
       receive: (kind, bytes, sender) => this.receive(kind, bytes, sender),
     }));
     const uplink = (this.uplink = new Uplink(nodeId, run, ({ bytes }) => {
-      if (this.isSynchronized) channel.send({ kind: Kind.BATCH, parts: [bytes] });
+      if (this.isSynchronized && this.resend.maySendOwn) channel.send({ kind: Kind.BATCH, parts: [bytes] });
     }));
-    this.programs = new WidePrograms(nodeId, this.names, uplink, cpg, log, () => this.onChange?.());
+    this.resend = new Resend(nodeId, channel, { sendOwn: () => uplink.resend(), done: () => this.follow() });
+    this.programs = new WidePrograms(nodeId, names, uplink, cpg, log, () => this.onChange?.());
     const own = { nodeId, run, ring: options.ring, taken: 0, isPresent: true, isQuorate: false, processes: [] };
     const replica = (this.replica = new Replica(own, this.programs));
     this.receiver = new Receiver({ nodeId, cohorts, backlog, uplink, replica });
     const reportChanged = (): void => this.follow();
+    const delivered = () => replica.delivered;
+    const list = () => ({ namesDigest: names.digest, acceptsOtherLists: !members.hasOldRelease });
     this.gateways = new Gateways(
-      { nodeId, name: options.ring, clock, entropy, channel, cohorts, backlog, reportChanged },
+      { nodeId, name: options.ring, clock, entropy, channel, cohorts, backlog, delivered, list, reportChanged },
       links,
       log,
     );
@@ -141,6 +153,8 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
       state: isWaiting ? 'waiting' : roles.isAlone ? 'alone' : 'connected',
       active,
       gateways: roles.gateways,
+      wide: this.list.names.patterns,
+      warnings: warningsOf(this.list, this.vote),
       rings: reachedRings(state, roles.isAlone),
       excluded: [...excluded, ...duplicates],
       sendingBytes: this.uplink.bytes,
@@ -159,7 +173,11 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
       (heard) => candidate.hear(heard),
       (event) => this.gateways.real?.backboneEvent(event),
     );
-    this.context.cluster?.followQuorum(() => this.readQuorum());
+    this.context.cluster?.followQuorum(() => this.vote.read());
+    this.listHost.follow(() => {
+      this.report();
+      this.vote.read();
+    });
     this.offerTopics();
   }
 
@@ -192,10 +210,10 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     return this.status;
   }
 
-  syncInit(transitional: readonly number[], _members: readonly number[], ringId: RingId): void {
+  syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     this.isSynchronized = false;
     this.stayed = this.stayed.filter((nodeId) => transitional.includes(nodeId));
-    this.members.begin(ringId);
+    this.members.begin(ringId, members);
     this.gateways.suspend();
     this.channel.reset();
     this.outbox.forget();
@@ -207,28 +225,30 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     const position = encodePositions(this.cohorts.of(nodeId)?.position ?? this.firstPosition);
     const report = this.ownReport;
     this.reported = JSON.stringify(report);
-    const hello = { ring: this.options.ring, namesDigest: this.names.digest, run, position, taken, report };
+    const hello = { ring: this.options.ring, version: HELLO_VERSION, ...this.list.hello, run, position, taken, report };
     return ring.multicast(Fn.HELLO, [Hello.encode(hello)]);
   }
 
   syncActivate(): void {
     const { members } = this;
-    members.activate();
+    members.activate(this.list.names.digest);
     this.cohorts.reset(
       new Map([...members.hellos].map(([nodeId, { position }]) => [nodeId, decodePosition(position)])),
     );
     this.followCohort();
     const isMerge = members.hellos.size > this.stayed.length;
     if (isMerge) this.mergedAt = this.context.clock.now();
+    const current = [...members.hellos].flatMap(([nodeId, { version }]) => (version > 0 ? nodeId : []));
+    this.resend.begin(members.ringId.seq, current, this.stayed, isMerge ? this.backlog.all : undefined);
     this.backlog.reset(members.hellos, isMerge);
     this.isSynchronized = true;
-    this.uplink.resend();
     this.programs.satellites.ringChanged(this.stayed, members.runs);
     this.stayed = [...members.hellos.keys()];
+    this.list.ringChanged();
     this.gateways.real?.assess(true);
     this.follow();
     this.offerTopics();
-    this.readQuorum();
+    this.vote.read();
   }
 
   syncAbort(): void {
@@ -248,6 +268,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     } else if (kind === Kind.DOWN_BATCH && isActive) receiver.batch(bytes);
     else if (kind === Kind.DOWN_UPDATE && isActive) this.moved(receiver.update(bytes));
     else if (kind === Kind.WELCOME) this.moved(receiver.welcome(bytes));
+    else if (kind === Kind.BARRIER) this.resend.barrier(bytes, sender);
     else if (kind === Kind.OFFER) gateways.serving?.offered(Admission.decode(bytes));
     else if (kind === Kind.ASK && u32At(bytes, 0) === this.context.nodeId) {
       this.channel.send({ kind: Kind.OFFER, parts: [Admission.encode(receiver.offer)] });
@@ -262,7 +283,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
 
   /** `left` is a position that members have left for another than the next. */
   private moved(left: WidePosition | undefined): void {
-    if (left !== undefined) this.gateways.serving?.jumped(left);
+    this.gateways.serving?.moved(left);
     this.gateways.real?.assess(false);
     this.onChange?.();
   }
@@ -271,7 +292,10 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
   private follow(): void {
     if (!this.isSynchronized) return;
     const { ringId, runs, roles, reports } = this.members;
-    this.gateways.follow({ ringId, members: runs, roles, own: reports.get(this.context.nodeId)! });
+    this.list.reported();
+    // An admission needs the whole backlog.
+    if (this.resend.isDone)
+      this.gateways.follow({ ringId, members: runs, roles, own: reports.get(this.context.nodeId)! });
     // Not a gateway if possible, whose failure nobody should notice.
     this.programs.satellites.next = (
       runs.findLast(({ nodeId }) => !roles.gateways.includes(nodeId)) ?? runs.at(-1)!
@@ -297,6 +321,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     return {
       ringSeq: this.members.ringId.seq,
       ...this.candidate!.report,
+      wide: this.list.configured,
       isGateway: real !== undefined,
       ...(backbone && { backbone }),
     };
@@ -315,11 +340,5 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     const service = this.context.service?.<TopicService>('coordination');
     if (service !== this.topicService) service?.serveWide?.(this.programs);
     this.topicService = service;
-  }
-
-  private readQuorum(): void {
-    const { quorate } = this.context.quorum;
-    if (quorate !== this.isQuorate) this.programs.tellQuorum(quorate);
-    this.isQuorate = quorate;
   }
 }

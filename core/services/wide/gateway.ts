@@ -10,7 +10,7 @@ import type { Cohort, Cohorts } from './cohorts.js';
 import { BACKBONE_WINDOW_BYTES, SLOW_BYTES, STALLED_MS } from './limits.js';
 import type { BackboneEvent } from './links.js';
 import { Claim } from './messages.proto.js';
-import type { Admission, BackboneReport, NodeRun } from './messages.proto.js';
+import type { Admission, BackboneReport, LastBatch, NodeRun } from './messages.proto.js';
 import { Sequencer } from './sequencer.js';
 import { Kind, encodePositions, samePosition } from './wire.js';
 import type { Batch, WidePosition } from './wire.js';
@@ -30,6 +30,8 @@ export interface GatewayRing {
   readonly channel: Channel;
   readonly cohorts: Cohorts;
   readonly backlog: Backlog;
+  delivered(): LastBatch[];
+  list(): Pick<Claim, 'namesDigest' | 'acceptsOtherLists'>;
   /** `Gateway.report` may have changed. */
   reportChanged(): void;
 }
@@ -65,7 +67,7 @@ export class Gateway {
     private readonly ring: GatewayRing,
     multicast: (piece: Uint8Array, isSafe: boolean) => void,
   ) {
-    this.sequencer = new Sequencer(ring.entropy, {
+    this.sequencer = new Sequencer(ring.name, ring.entropy, {
       merged: () => this.merged(),
       admitted: (...admitted) => this.admitted(...admitted),
     });
@@ -86,7 +88,18 @@ export class Gateway {
 
   get report(): BackboneReport | undefined {
     const { backbone } = this.sequencer;
-    return backbone && { ...backbone.ringId, members: [...backbone.members], rings: this.rings, loss: this.loss };
+    if (backbone === undefined) return undefined;
+    const { namesDigest } = this.ring.list();
+    const others = [...this.sequencer.claims.values()].filter(({ ring }) => ring !== this.ring.name);
+    const differing = others.filter((claim) => claim.acceptsOtherLists && claim.namesDigest !== namesDigest);
+    return {
+      ...backbone.ringId,
+      members: [...backbone.members],
+      rings: this.rings,
+      loss: this.loss,
+      hasOldRelease: others.some(({ acceptsOtherLists }) => !acceptsOtherLists),
+      otherLists: [...new Set(differing.map(({ ring }) => ring))],
+    };
   }
 
   /** Bytes of the log that this node has not delivered. */
@@ -106,12 +119,11 @@ export class Gateway {
   backboneEvent(event: BackboneEvent): void {
     if (event.kind === 'message') return this.channel.delivered(event.bytes, event.sender);
     this.isTransitional = event.kind === 'transitional';
-    this.sequencer.isStable = false;
-    if (event.kind === 'transitional') return;
+    if (event.kind === 'transitional') return this.sequencer.transitional(event.members);
     this.channel.reset();
     const { claim } = this;
     this.sentClaim = JSON.stringify(claim);
-    this.channel.send({ kind: Kind.STATE, parts: [this.sequencer.begin(event, claim)] });
+    this.channel.send({ kind: Kind.STATE, parts: [this.sequencer.begin(event, claim, this.ring.delivered())] });
   }
 
   /** The duties for a backbone ring end when it changes: the ring must first learn which of its gateways is cut off. */
@@ -154,9 +166,11 @@ export class Gateway {
     if (this.isActive) this.admissions.offered(offer);
   }
 
-  /** The members at a position were welcomed, or have lost it. */
-  jumped(from: WidePosition): void {
-    this.admissions.ended(from);
+  /** Members have taken an update or a welcome. `left` is a position that some have left for another than the next. */
+  moved(left: WidePosition | undefined): void {
+    this.channel.pump();
+    if (left === undefined) return;
+    this.admissions.ended(left);
     this.resume();
   }
 
@@ -164,15 +178,23 @@ export class Gateway {
   assess(isNewRing: boolean): void {
     const { backbone, log } = this.sequencer;
     if (backbone === undefined || (this.loss === 0 && !isNewRing)) return;
-    const isCurrent = ({ position }: Cohort): boolean => sameRing(position.ringId, backbone.ringId);
     if (isNewRing) {
       const next = this.ownChunk;
       const own = this.ring.cohorts.of(this.ring.nodeId);
-      this.loss = next === undefined ? NO_POSITION : isCurrent(own!) ? 0 : log.leavesFrom(next);
-    } else if (this.ring.cohorts.all.every((cohort) => isCurrent(cohort) || this.admissions.isRefused(cohort))) {
+      this.loss = next === undefined ? NO_POSITION : this.isCurrent(own!) ? 0 : log.leavesFrom(next);
+    } else if (this.ring.cohorts.all.every((cohort) => !this.isAwaited(cohort))) {
       this.loss = 0;
       this.ring.reportChanged();
     }
+  }
+
+  private isCurrent({ position }: Cohort): boolean {
+    return sameRing(position.ringId, this.sequencer.backbone!.ringId);
+  }
+
+  /** The cohort has yet to reach this backbone ring's part of the order, through the log or by an admission. */
+  private isAwaited(cohort: Cohort): boolean {
+    return !this.isCurrent(cohort) && !this.admissions.isRefused(cohort);
   }
 
   private get isActive(): boolean {
@@ -186,7 +208,12 @@ export class Gateway {
 
   private get claim(): Claim {
     const { claimed } = this.duties;
-    return { ring: this.ring.name, nodes: [...claimed], isSlow: this.isSlow && claimed.length > 0 };
+    return {
+      ring: this.ring.name,
+      nodes: [...claimed],
+      isSlow: this.isSlow && claimed.length > 0,
+      ...this.ring.list(),
+    };
   }
 
   /** Safe delivery, here and for admissions: the active gateway must not deliver a message that only it has. */
@@ -204,6 +231,7 @@ export class Gateway {
       this.channel.pump();
       // The claim may have freed a duplicate node id.
       if (this.isActive) this.admissions.ask();
+      this.ring.reportChanged();
     }
     this.ring.channel.pump();
     if (this.sequencer.log.total - this.measuredAt >= MEASURE_BYTES) this.measure();
@@ -212,6 +240,7 @@ export class Gateway {
   private merged(): void {
     this.rings = new Set([...this.sequencer.claims.values()].map(({ ring }) => ring)).size;
     this.admissions.reset();
+    this.measuredAt = Math.min(this.measuredAt, this.sequencer.log.total);
     this.assign({ claimed: this.duties.claimed, isActive: false, forwards: false });
     this.assess(true);
     this.ring.reportChanged();
@@ -232,7 +261,11 @@ export class Gateway {
     const { isStable, state, claims } = this.sequencer;
     if (!isStable || this.unforwarded.length === 0) return undefined;
     for (const { isSlow } of claims.values()) if (isSlow) return undefined;
-    for (let batch; (batch = this.unforwarded.shift()) !== undefined;) {
+    while (this.unforwarded.length > 0) {
+      // The batch may have a position in the order that its sender comes from.
+      const cohort = this.ring.cohorts.of(this.unforwarded.at(0)!.nodeId);
+      if (cohort !== undefined && this.isAwaited(cohort)) break;
+      const batch = this.unforwarded.shift()!;
       const record = state.nodes.get(batch.nodeId);
       const isWanted = record?.isPresent === true && record.run === batch.run && batch.number > record.taken;
       if (isWanted) return { kind: Kind.BATCH, parts: [batch.bytes], isSafe: batch.isSafe };

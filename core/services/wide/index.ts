@@ -6,6 +6,8 @@ import { WideEngine } from './engine.js';
 import type { WideOptions } from './engine.js';
 import { RING_LINKS } from './links.js';
 import type { RingLinks } from './links.js';
+import { WIDE_LIST } from './list.js';
+import type { ListHost } from './list.js';
 
 export { WideEngine } from './engine.js';
 export type { WideOptions } from './engine.js';
@@ -17,8 +19,14 @@ export function widePlugin(options: WideOptions): Plugin {
     version: '1.0.0',
     sdk: 1,
     service: { id: SERVICE_IDS.wideGroups, name: 'wide' },
-    requires: ['cpg', RING_LINKS],
+    requires: ['cpg', RING_LINKS, WIDE_LIST],
     create: (context) =>
-      new WideEngine(context, options, context.capability<CpgEngine>('cpg'), context.capability<RingLinks>(RING_LINKS)),
+      new WideEngine(
+        context,
+        options,
+        context.capability<CpgEngine>('cpg'),
+        context.capability<RingLinks>(RING_LINKS),
+        context.capability<ListHost>(WIDE_LIST),
+      ),
   });
 }

@@ -12,7 +12,8 @@ export interface Heard {
 
 /** The events of this node's backbone node, in the backbone's order. */
 export type BackboneEvent =
-  | { readonly kind: 'transitional' }
+  /** A recording of release 9951e65b lacks `members`. */
+  | { readonly kind: 'transitional'; readonly members?: readonly number[] }
   | { readonly kind: 'regular'; readonly ringId: RingId; readonly members: readonly number[] }
   /** The listener keeps `bytes`. */
   | { readonly kind: 'message'; readonly sender: number; readonly bytes: Uint8Array };

@@ -7,16 +7,22 @@ import type { Hello, NodeRun, Report } from './messages.proto.js';
 /** The members of the own ring that take part in wide groups, their latest reports, and the roles that follow from them. */
 export class Members {
   ringId: RingId = { representative: 0, seq: 0 };
+  /** All members of the ring, also those without wide groups. */
+  all: readonly number[] = [];
   /** In ascending order of node ids. */
   hellos = new Map<number, Hello>();
   readonly reports = new Map<number, Report>();
   roles: Roles = NO_ROLES;
   /** Members whose `rings` section differs from this node's. */
   excluded: { readonly nodeId: number; readonly reason: string }[] = [];
+  /** A member runs release 9951e65b, which refuses those with another list of wide groups. */
+  hasOldRelease = false;
+  excludesOldRelease = false;
+  private joining: readonly number[] = [];
   private collected = new Map<number, Hello>();
 
   constructor(
-    private readonly own: Pick<Hello, 'ring' | 'namesDigest'>,
+    private readonly ring: string,
     private readonly log: Logger,
   ) {}
 
@@ -25,7 +31,8 @@ export class Members {
   }
 
   /** A synchronization begins. */
-  begin(ringId: RingId): void {
+  begin(ringId: RingId, members: readonly number[]): void {
+    this.joining = members;
     this.ringId = ringId;
     this.roles = NO_ROLES;
     this.collected = new Map();
@@ -36,12 +43,14 @@ export class Members {
   }
 
   /** The synchronization is complete. */
-  activate(): void {
+  activate(namesDigest: number): void {
+    this.all = this.joining;
+    this.hasOldRelease = [...this.collected.values()].some(({ version }) => version === 0);
     this.hellos = new Map();
     this.reports.clear();
     this.excluded = [];
     for (const [nodeId, hello] of [...this.collected].sort(([a], [b]) => a - b)) {
-      const reason = this.differenceOf(hello);
+      const reason = this.differenceOf(hello, namesDigest);
       if (reason === undefined) {
         this.hellos.set(nodeId, hello);
         this.reports.set(nodeId, hello.report!);
@@ -53,6 +62,7 @@ export class Members {
         );
       }
     }
+    this.excludesOldRelease = this.excluded.some(({ nodeId }) => this.collected.get(nodeId)!.version === 0);
     this.roles = elect(this.reports);
   }
 
@@ -64,8 +74,8 @@ export class Members {
     return true;
   }
 
-  private differenceOf({ ring, namesDigest }: Hello): string | undefined {
-    if (ring !== this.own.ring) return `its rings.name is "${ring}"`;
-    return namesDigest === this.own.namesDigest ? undefined : 'it has another list in rings.wide';
+  private differenceOf({ ring, namesDigest }: Hello, ownDigest: number): string | undefined {
+    if (ring !== this.ring) return `its rings.name is "${ring}"`;
+    return namesDigest === ownDigest || !this.hasOldRelease ? undefined : 'it has another list in rings.wide';
   }
 }

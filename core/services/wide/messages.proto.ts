@@ -225,6 +225,10 @@ export interface Claim {
   nodes: NodeRun[];
   /** Its ring is far behind the backbone. */
   isSlow: boolean;
+  /** Of its ring's list of wide names. */
+  namesDigest: number;
+  /** Its ring has no node of release 9951e65b. */
+  acceptsOtherLists: boolean;
 }
 
 export const Claim = codec('Claim', writeClaim, readClaim, false);
@@ -233,6 +237,8 @@ function writeClaim(writer: protobuf.Writer, message: Claim): void {
   if (message.ring !== '') writer.uint32(10).string(message.ring);
   for (const one of message.nodes) nested(writer.uint32(18), one, writeNodeRun);
   if (message.isSlow !== false) writer.uint32(24).bool(message.isSlow);
+  if (message.namesDigest !== 0) writer.uint32(32).uint32(message.namesDigest);
+  if (message.acceptsOtherLists !== false) writer.uint32(40).bool(message.acceptsOtherLists);
 }
 
 function readClaim(reader: protobuf.Reader, length: number): Claim {
@@ -241,6 +247,8 @@ function readClaim(reader: protobuf.Reader, length: number): Claim {
     ring: '',
     nodes: [],
     isSlow: false,
+    namesDigest: 0,
+    acceptsOtherLists: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -253,6 +261,54 @@ function readClaim(reader: protobuf.Reader, length: number): Claim {
         break;
       case 24:
         message.isSlow = reader.bool();
+        break;
+      case 32:
+        message.namesDigest = reader.uint32();
+        break;
+      case 40:
+        message.acceptsOtherLists = reader.bool();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** The last batch of a node that another has delivered. */
+export interface LastBatch {
+  nodeId: number;
+  run: number;
+  taken: number;
+}
+
+export const LastBatch = codec('LastBatch', writeLastBatch, readLastBatch, false);
+
+function writeLastBatch(writer: protobuf.Writer, message: LastBatch): void {
+  if (message.nodeId !== 0) writer.uint32(8).uint32(message.nodeId);
+  if (message.run !== 0) writer.uint32(16).uint32(message.run);
+  if (message.taken !== 0) writer.uint32(24).uint64(whole(message.taken));
+}
+
+function readLastBatch(reader: protobuf.Reader, length: number): LastBatch {
+  const end = reader.pos + length;
+  const message: LastBatch = {
+    nodeId: 0,
+    run: 0,
+    taken: 0,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 8:
+        message.nodeId = reader.uint32();
+        break;
+      case 16:
+        message.run = reader.uint32();
+        break;
+      case 24:
+        message.taken = whole(reader.uint64());
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -272,6 +328,8 @@ export interface GatewayState {
   /** The last backbone ring on which it has merged; 0 if there is none. */
   lastRepresentative: number;
   lastSeq: number;
+  /** Its node may have got more from another gateway than `nodes` has. */
+  delivered: LastBatch[];
 }
 
 export const GatewayState = codec('GatewayState', writeGatewayState, readGatewayState, true);
@@ -284,6 +342,7 @@ function writeGatewayState(writer: protobuf.Writer, message: GatewayState): void
   for (const one of message.nodes) nested(writer.uint32(42), one, writeNodeRecord);
   if (message.lastRepresentative !== 0) writer.uint32(48).uint32(message.lastRepresentative);
   if (message.lastSeq !== 0) writer.uint32(56).uint64(whole(message.lastSeq));
+  for (const one of message.delivered) nested(writer.uint32(66), one, writeLastBatch);
 }
 
 function readGatewayState(reader: protobuf.Reader, length: number): GatewayState {
@@ -295,6 +354,7 @@ function readGatewayState(reader: protobuf.Reader, length: number): GatewayState
     nodes: [],
     lastRepresentative: 0,
     lastSeq: 0,
+    delivered: [],
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -319,6 +379,9 @@ function readGatewayState(reader: protobuf.Reader, length: number): GatewayState
         break;
       case 56:
         message.lastSeq = whole(reader.uint64());
+        break;
+      case 66:
+        message.delivered.push(readLastBatch(reader, reader.uint32()));
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -426,6 +489,10 @@ export interface BackboneReport {
   rings: number;
   /** The number of nodes that the ring would see leave if it continued with this gateway's log. */
   loss: number;
+  /** One of its rings has a node of release 9951e65b. */
+  hasOldRelease: boolean;
+  /** The rings whose list of wide names differs from the gateway's. */
+  otherLists: string[];
 }
 
 export const BackboneReport = codec('BackboneReport', writeBackboneReport, readBackboneReport, false);
@@ -440,6 +507,8 @@ function writeBackboneReport(writer: protobuf.Writer, message: BackboneReport): 
   }
   if (message.rings !== 0) writer.uint32(32).uint32(message.rings);
   if (message.loss !== 0) writer.uint32(40).uint32(message.loss);
+  if (message.hasOldRelease !== false) writer.uint32(48).bool(message.hasOldRelease);
+  for (const one of message.otherLists) writer.uint32(58).string(one);
 }
 
 function readBackboneReport(reader: protobuf.Reader, length: number): BackboneReport {
@@ -450,6 +519,8 @@ function readBackboneReport(reader: protobuf.Reader, length: number): BackboneRe
     members: [],
     rings: 0,
     loss: 0,
+    hasOldRelease: false,
+    otherLists: [],
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -472,6 +543,12 @@ function readBackboneReport(reader: protobuf.Reader, length: number): BackboneRe
       case 40:
         message.loss = reader.uint32();
         break;
+      case 48:
+        message.hasOldRelease = reader.bool();
+        break;
+      case 58:
+        message.otherLists.push(reader.string());
+        break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
     }
@@ -490,6 +567,8 @@ export interface Report {
   roundTripMs: number;
   isGateway: boolean;
   backbone?: BackboneReport;
+  /** rings.wide in its configuration, sorted. */
+  wide: string[];
 }
 
 export const Report = codec('Report', writeReport, readReport, false);
@@ -501,6 +580,7 @@ function writeReport(writer: protobuf.Writer, message: Report): void {
   if (message.roundTripMs !== 0) writer.uint32(32).uint32(message.roundTripMs);
   if (message.isGateway !== false) writer.uint32(40).bool(message.isGateway);
   if (message.backbone !== undefined) nested(writer.uint32(50), message.backbone, writeBackboneReport);
+  for (const one of message.wide) writer.uint32(58).string(one);
 }
 
 function readReport(reader: protobuf.Reader, length: number): Report {
@@ -511,6 +591,7 @@ function readReport(reader: protobuf.Reader, length: number): Report {
     isSteady: false,
     roundTripMs: 0,
     isGateway: false,
+    wide: [],
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -533,6 +614,9 @@ function readReport(reader: protobuf.Reader, length: number): Report {
       case 50:
         message.backbone = readBackboneReport(reader, reader.uint32());
         break;
+      case 58:
+        message.wide.push(reader.string());
+        break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
     }
@@ -551,6 +635,11 @@ export interface Hello {
   /** The number of its last batch that has come back. */
   taken: number;
   report?: Report;
+  /** 0 in release 9951e65b, which lacks the fields below. */
+  version: number;
+  /** The list of wide names in force, and for how long it has been. */
+  names: string[];
+  namesAgeMs: number;
 }
 
 export const Hello = codec('Hello', writeHello, readHello, true);
@@ -562,6 +651,9 @@ function writeHello(writer: protobuf.Writer, message: Hello): void {
   unlessEmpty(writer, 34, toBytes(message.position, 'Hello.position'));
   if (message.taken !== 0) writer.uint32(40).uint64(whole(message.taken));
   if (message.report !== undefined) nested(writer.uint32(50), message.report, writeReport);
+  if (message.version !== 0) writer.uint32(56).uint32(message.version);
+  for (const one of message.names) writer.uint32(66).string(one);
+  if (message.namesAgeMs !== 0) writer.uint32(72).uint64(whole(message.namesAgeMs));
 }
 
 function readHello(reader: protobuf.Reader, length: number): Hello {
@@ -572,6 +664,9 @@ function readHello(reader: protobuf.Reader, length: number): Hello {
     run: 0,
     position: noBytes,
     taken: 0,
+    version: 0,
+    names: [],
+    namesAgeMs: 0,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -593,6 +688,15 @@ function readHello(reader: protobuf.Reader, length: number): Hello {
         break;
       case 50:
         message.report = readReport(reader, reader.uint32());
+        break;
+      case 56:
+        message.version = reader.uint32();
+        break;
+      case 66:
+        message.names.push(reader.string());
+        break;
+      case 72:
+        message.namesAgeMs = whole(reader.uint64());
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

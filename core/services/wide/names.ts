@@ -3,14 +3,22 @@ import { mix } from './wire.js';
 
 /** The names of `rings.wide`: whole names, and prefixes that end in `*`. */
 export class WideNames {
+  /** Sorted. */
+  patterns: readonly string[] = [];
   /** Equal for equal lists, in any order. */
-  readonly digest: number;
+  digest = 0;
   private readonly names = new Set<string>();
-  private readonly prefixes: string[] = [];
+  private prefixes: string[] = [];
 
   constructor(patterns: readonly string[]) {
+    this.set(patterns);
+  }
+
+  set(patterns: readonly string[]): void {
     const encoder = new TextEncoder();
-    const sorted = [...new Set(patterns)].sort();
+    const sorted = (this.patterns = [...new Set(patterns)].sort());
+    this.names.clear();
+    this.prefixes = [];
     for (const pattern of sorted) {
       const key = keyOf(encoder.encode(pattern));
       if (key.endsWith('*')) this.prefixes.push(key.slice(0, -1));

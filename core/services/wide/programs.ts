@@ -14,7 +14,7 @@ import type { Group } from '../cpg/processes.js';
 import type { WideAccess, WideGroups } from '../cpg/wide.js';
 import { Refusals } from '../handlers.js';
 import { MAX_NODE_PROCESSES } from './limits.js';
-import type { NodeRecord } from './messages.proto.js';
+import type { NodeRecord, WideProcess } from './messages.proto.js';
 import type { WideNames } from './names.js';
 import type { ReplicaListener } from './replica.js';
 import { SatelliteRelay } from './satellite-relay.js';
@@ -37,6 +37,8 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
   private topics: WideTopicListener | undefined;
   private cohort: readonly number[] = [];
   private processes = 0;
+  /** CPG has ignored a node's use of a wide group as a local one. */
+  private hasKeptOut = false;
   private isStopped = false;
 
   constructor(
@@ -61,6 +63,29 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
     for (const { group, client } of membership.sessions) if (group?.isWide === true) client.end?.(reason);
     const wide = membership.table.all.filter(({ group }) => group.isWide);
     membership.removeAll(wide, Reason.NODE_DOWN);
+  }
+
+  /**
+   * A group that has become wide or local has another order from here on, so its members are disconnected. Returns whether CPG must
+   * synchronize, to learn the members of groups that are local now.
+   */
+  namesChanged(before: WideNames, nodes: readonly NodeRecord[]): boolean {
+    const { membership } = this.cpg;
+    const { table } = membership;
+    const hasChanged = ({ name, isWide }: Group): boolean => isWide !== this.isWide(name);
+    for (const { group, client, pid } of membership.sessions) {
+      if (group === undefined || !hasChanged(group)) continue;
+      const text = `rings.wide has made group ${group.text} ${group.isWide ? 'local' : 'wide'}; connect and join again`;
+      this.log.log('warning', `process ${pid} is disconnected: ${text}`);
+      client.end?.(new CsError('ERR_LIBRARY', text));
+    }
+    // A satellite disconnects its program at the leave, but only after the join.
+    for (const { group, nodeId, pid } of this.satellites.keepOnly(this.names))
+      membership.join(table.open(group), nodeId, pid);
+    const changed = table.all.filter(({ group }) => before.has(group.name) !== this.isWide(group.name));
+    membership.removeAll(changed, Reason.NODE_DOWN);
+    this.addProcesses(nodes.filter(({ isPresent }) => isPresent));
+    return this.hasKeptOut && before.patterns.some((pattern) => !this.names.patterns.includes(pattern));
   }
 
   isWide(name: Uint8Array): boolean {
@@ -109,6 +134,9 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
 
   keepsOut(name: Uint8Array, nodeId: number): boolean {
     if (!this.isWide(name)) return false;
+    this.hasKeptOut = true;
+    // A member with wide groups has sent this just before the list changed.
+    if (this.cohort.includes(nodeId)) return true;
     const remedy = 'run the program on a Chorale node that has the rings section';
     this.refusals.note(`node ${nodeId} uses the wide group ${printableName(keyOf(name))} as a local one: ${remedy}`);
     return true;
@@ -133,6 +161,7 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
     this.uplink.add(entryHead(EntryKind.QUORUM, NO_NAME, this.nodeId, 0, Number(isQuorate)), []);
   }
 
+  /** Other rings may have wide groups that are local ones here. */
   entry(entry: Entry, sender: number): void {
     const { membership } = this.cpg;
     const { kind, nodeId, pid, data } = entry;
@@ -141,36 +170,40 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
       const group = membership.table.named(entry.group);
       const part = partOf(entry);
       const mark = nodeId === sender ? NO_MARK : entry.mark;
-      if (group === undefined) return;
+      if (group?.isWide !== true) return;
       const message = { group, nodeId, pid, mark, data };
       this.cpg.deliver(part === undefined ? message : { ...message, part });
     } else if (kind === EntryKind.TOPIC) {
       this.delivered++;
       this.topics?.message(this.slab.copy(data, 0, data.length), sender);
-    } else if (kind === EntryKind.JOIN) {
+    } else if (kind === EntryKind.JOIN && this.isWide(entry.group)) {
       if (nodeId !== sender) this.satellites.joined(entry);
       membership.join(membership.table.open(entry.group.slice()), nodeId, pid);
-    } else if (kind === EntryKind.LEAVE) {
+    } else if (kind === EntryKind.LEAVE && this.isWide(entry.group)) {
       membership.leave(membership.table.open(entry.group.slice()), nodeId, pid, entry.detail);
     } else if (kind === EntryKind.QUORUM) this.quorumChanged();
   }
 
   nodesChanged(left: readonly NodeRecord[], joined: readonly NodeRecord[]): void {
     const { membership } = this.cpg;
-    const gone = left.flatMap(({ processes }) => processes);
+    const gone = this.processesOf(left);
     membership.removeAll(
       [...new Set(gone.flatMap(({ group, nodeId, pid }) => membership.table.named(group)?.find(nodeId, pid) ?? []))],
       Reason.NODE_DOWN,
     );
-    membership.addAll(
-      joined.flatMap(({ processes }) =>
-        processes.map(({ group, nodeId, pid }) => ({ name: group.slice(), nodeId, pid })),
-      ),
-      Reason.NODE_UP,
-    );
+    this.addProcesses(joined);
     if (left.length + joined.length === 0) return;
     const [leftIds, joinedIds] = [left, joined].map((records) => records.map(({ nodeId }) => nodeId));
     this.log.log('info', `Nodes of wide groups: left [${leftIds!.join(' ')}], joined [${joinedIds!.join(' ')}]`);
     this.topics?.nodesChanged?.(leftIds!, joinedIds!);
+  }
+
+  private addProcesses(nodes: readonly NodeRecord[]): void {
+    const processes = this.processesOf(nodes).map(({ group, nodeId, pid }) => ({ name: group.slice(), nodeId, pid }));
+    this.cpg.membership.addAll(processes, Reason.NODE_UP);
+  }
+
+  private processesOf(nodes: readonly NodeRecord[]): WideProcess[] {
+    return nodes.flatMap(({ processes }) => processes).filter(({ group }) => this.isWide(group));
   }
 }

@@ -1,4 +1,4 @@
-import type { NodeRecord, Update } from './messages.proto.js';
+import type { LastBatch, NodeRecord, Update } from './messages.proto.js';
 import { WideState } from './state.js';
 import { EntryKind } from './wire.js';
 import type { Batch, Entry } from './wire.js';
@@ -14,13 +14,17 @@ export interface ReplicaListener {
 export class Replica {
   readonly state = new WideState();
   /** By node: batches that this node has delivered, and the side that it follows now has not ordered yet. */
-  private readonly ahead = new Map<number, Pick<NodeRecord, 'run' | 'taken'>>();
+  private readonly ahead = new Map<number, LastBatch>();
 
   constructor(
     own: NodeRecord,
     private readonly listener: ReplicaListener,
   ) {
     this.state.nodes.set(own.nodeId, own);
+  }
+
+  get delivered(): LastBatch[] {
+    return [...this.state.nodes.values(), ...this.ahead.values()];
   }
 
   take(batch: Batch): void {
@@ -39,8 +43,8 @@ export class Replica {
   }
 
   /**
-   * Continues at another position, whose state is `whole`. The nodes in `cohort` come along. Those of their batches that were ordered
-   * on the way there are taken from `backlog`, so that they do not see each other leave, and a sender gets all its own messages.
+   * Continues at another position, whose state is `whole`. The nodes in `cohort` come along. Those of their batches that this state
+   * includes are taken from `backlog`, so that they do not see each other leave, and a sender gets all its own messages.
    */
   jump(whole: Update, cohort: readonly number[], backlog: readonly Batch[]): void {
     const { state } = this;
@@ -62,7 +66,7 @@ export class Replica {
     const left = before.filter(({ isPresent }) => isPresent);
     for (const { nodeId, run, taken } of left) {
       const ahead = this.ahead.get(nodeId);
-      if (ahead?.run !== run || ahead.taken < taken) this.ahead.set(nodeId, { run, taken });
+      if (ahead?.run !== run || ahead.taken < taken) this.ahead.set(nodeId, { nodeId, run, taken });
     }
     this.listener.nodesChanged(
       left,

@@ -6,6 +6,7 @@ import { markOf } from '../cpg/outside.js';
 import { keyOf } from '../cpg/processes.js';
 import { MAX_NODE_PROCESSES, SATELLITE_BACKLOG_BYTES } from './limits.js';
 import type { NodeRun } from './messages.proto.js';
+import type { WideNames } from './names.js';
 import type { Uplink } from './uplink.js';
 import { EntryKind, entryHead } from './wire.js';
 import type { Entry } from './wire.js';
@@ -73,6 +74,13 @@ export class SatelliteRelay {
     } else if (fn === RingFn.PROCLEAVE) {
       if (process !== undefined) this.leave(process, message.u32(160));
     } else if (process?.relay === this.nodeId) this.multicast(process, fn, message);
+  }
+
+  /** Removes the processes of all other groups. Returns those of them whose join has not come back. */
+  keepOnly(names: WideNames): Relayed[] {
+    const others = [...this.processes.values()].filter(({ group }) => !names.has(group));
+    for (const process of others) this.leave(process, Reason.NODE_DOWN);
+    return others.filter(({ hasJoined }) => !hasJoined);
   }
 
   joined(entry: Entry): void {

@@ -2,7 +2,7 @@ import type { Entropy } from '../../base/entropy.js';
 import { sameRing } from '../../base/ring.js';
 import type { RingId } from '../../base/ring.js';
 import { Admission, Claim, GatewayState, Update } from './messages.proto.js';
-import type { NodeRecord } from './messages.proto.js';
+import type { LastBatch, NodeRecord } from './messages.proto.js';
 import { WideState, claimedBy, mergeRecords, sameRecord } from './state.js';
 import { WideLog } from './wide-log.js';
 import { Kind, decodeBatch, mix, outsidePosition } from './wire.js';
@@ -29,25 +29,43 @@ export interface SequencerListener {
  */
 export class Sequencer {
   readonly state = new WideState();
-  readonly log: WideLog;
+  log: WideLog;
   /** By gateway. */
   readonly claims = new Map<number, Claim>();
   /** The last backbone ring on which the states were merged. */
   backbone: Backbone | undefined;
   /** That ring has not begun to change. */
   isStable = false;
+  /** The members of that ring that have been on every ring with this gateway since. */
+  private stayed: readonly number[] = [];
+  /** The members of the last transitional configuration. */
+  private continuing: readonly number[] = [];
+  /** A batch was ordered in a transitional configuration, so this gateway may lack an earlier one. */
+  private mayHaveGap = false;
   private forming: (Backbone & { readonly states: Map<number, GatewayState> }) | undefined;
 
   constructor(
+    private readonly ring: string,
     private readonly entropy: Entropy,
     private readonly listener: SequencerListener,
   ) {
-    this.log = new WideLog(outsidePosition(entropy.below(2 ** 32), entropy.below(2 ** 32)));
+    this.log = this.emptyLog();
+  }
+
+  /** The backbone ring is ending, and `members` go on together. */
+  transitional(members = this.stayed): void {
+    this.isStable = false;
+    this.continuing = members;
+    this.stayed = this.stayed.filter((member) => members.includes(member));
   }
 
   /** A backbone ring is installed. Returns this gateway's first message on it. */
-  begin({ ringId, members }: Backbone, claim: Claim): Uint8Array {
+  begin({ ringId, members }: Backbone, claim: Claim, delivered: LastBatch[]): Uint8Array {
     this.isStable = false;
+    if (this.mayBeStale) {
+      this.state.nodes.clear();
+      this.log = this.emptyLog();
+    }
     this.forming = { ringId, members, states: new Map() };
     const { representative: lastRepresentative = 0, seq: lastSeq = 0 } = this.backbone?.ringId ?? {};
     const { nodes } = this.state.whole;
@@ -58,6 +76,7 @@ export class Sequencer {
       nodes,
       lastRepresentative,
       lastSeq,
+      delivered,
     });
   }
 
@@ -65,7 +84,7 @@ export class Sequencer {
   receive(kind: number, bytes: Uint8Array, sender: number, isTransitional: boolean): void {
     if (kind === Kind.STATE) this.collect(GatewayState.decode(bytes), sender, isTransitional);
     else if (this.forming !== undefined) return;
-    else if (kind === Kind.BATCH) this.order(bytes);
+    else if (kind === Kind.BATCH) this.order(bytes, isTransitional);
     else if (kind === Kind.CLAIM) this.claim(Claim.decode(bytes), sender);
     else if (kind === Kind.ADMIT) this.admit(Admission.decode(bytes), sender);
   }
@@ -76,11 +95,36 @@ export class Sequencer {
     return record?.isPresent === true && record.ring !== ring ? record.ring : undefined;
   }
 
-  private order(bytes: Uint8Array): void {
+  /**
+   * A lost gateway of the own ring may have forwarded batches that this one lacks, and another ring may have delivered them. A ring that
+   * continued with this log would send them again. An admission does not.
+   */
+  private get mayBeStale(): boolean {
+    const ringsOf = (hasStayed: boolean): string[] =>
+      [...this.claims].flatMap(([gateway, { ring }]) => (this.stayed.includes(gateway) === hasStayed ? ring : []));
+    const [lost, kept] = [ringsOf(false), ringsOf(true)];
+    const isInDoubt = (ring: string): boolean => ring !== this.ring && (this.mayHaveGap || !kept.includes(ring));
+    return lost.includes(this.ring) && lost.some(isInDoubt);
+  }
+
+  /** Whether another side has more batches of a node of the own ring than the merged state. */
+  private isBehind({ nodes, delivered }: GatewayState): boolean {
+    return [...nodes, ...delivered].some(({ nodeId, run, taken }) => {
+      const record = this.state.nodes.get(nodeId);
+      return record?.ring === this.ring && record.isPresent && record.run === run && record.taken < taken;
+    });
+  }
+
+  private emptyLog(): WideLog {
+    return new WideLog(outsidePosition(this.entropy.below(2 ** 32), this.entropy.below(2 ** 32)));
+  }
+
+  private order(bytes: Uint8Array, isTransitional: boolean): void {
     const batch = decodeBatch(bytes);
     if (!this.state.isNext(batch)) return;
     this.log.add(Kind.DOWN_BATCH, bytes, this.log.after(batch.nodeId, batch.number));
     this.state.take(batch);
+    this.mayHaveGap ||= isTransitional;
   }
 
   private claim(claim: Claim, sender: number): void {
@@ -111,14 +155,15 @@ export class Sequencer {
     const { ringId, members } = forming;
     const states = members.map((member) => forming.states.get(member)!);
     this.claims.clear();
-    members.forEach((member, at) =>
-      this.claims.set(member, states[at]!.claim ?? { ring: '', nodes: [], isSlow: false }),
-    );
+    members.forEach((member, at) => this.claims.set(member, states[at]!.claim ?? Claim.decode(new Uint8Array(0))));
     const isClaimed = claimedBy([...this.claims.values()]);
     const changed = [...mergeRecords(states).values()]
       .map((record) => ({ ...record, isPresent: record.isPresent && isClaimed(record) }))
       .filter((record) => !sameRecord(record, this.state.nodes.get(record.nodeId)));
     this.change(changed, { ringId, frame: 0, digest: states.map(({ nonce }) => nonce).reduce(mix) });
+    if (states.some((other) => this.isBehind(other))) this.log = new WideLog(this.log.head);
+    this.stayed = isTransitional ? this.continuing : members;
+    this.mayHaveGap = false;
     this.forming = undefined;
     this.backbone = { ringId, members };
     this.isStable = !isTransitional;

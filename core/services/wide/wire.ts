@@ -23,6 +23,8 @@ export const Kind = {
   STATE: 6,
   CLAIM: 7,
   ADMIT: 8,
+  /** On the own ring: the low half of its sequence number. The sender has finished a round of `Resend`. */
+  BARRIER: 9,
 } as const;
 
 /**
