@@ -56,9 +56,38 @@ export function withoutPasswords(json: string): string {
   return shown === JSON.stringify(root) ? json : shown;
 }
 
-/** Whether a configuration's keys have any. */
-export function hasPasswords(entries: readonly { readonly path: string; readonly value: unknown }[]): boolean {
-  return entries.some(({ path, value }) => isDocumentKey(path) && withoutPasswords(`${value}`) !== value);
+/** A plugin's setting. Other keys stay as they are, because programs such as corosync-qdevice read their configuration from cmap. */
+const SETTING_KEY = /^service\.\d+\./;
+
+/** Whether `shownText` can differ from the value of this cmap key. */
+export function isMaskedKey(key: string): boolean {
+  return isDocumentKey(key) || SETTING_KEY.test(key);
+}
+
+/** The text of a cmap key, as clients and recordings get it. */
+export function shownText(key: string, text: string): string {
+  if (isDocumentKey(key)) return withoutPasswords(text);
+  return SETTING_KEY.test(key) ? maskedSetting(key, text) : text;
+}
+
+/** Like `maskedValue`, for a key of a configuration file. A number under `token` is a timeout, and `bypass: yes` is a flag. */
+export function maskedSetting(key: string, text: string): string {
+  const name = key.slice(key.lastIndexOf('.') + 1);
+  const isHarmless = /^(yes|no|on|off|true|false|[01])$/i.test(text) || (name === 'token' && /^\d{1,7}\b/.test(text));
+  return isHarmless ? text : maskedValue(name, text);
+}
+
+/** An attribute of cluster.conf, and a line of corosync.conf. */
+const ASSIGNMENTS = [/\s([\w-]+)\s*=\s*(?:"([^"]*)"|'([^']*)')/g, /^[ \t#]*([\w.-]+)[ \t]*:(.*)/gm];
+/** The minimum length of `totem.key`. */
+export const MIN_KEY_BYTES = 128;
+
+/** Whether the text of a configuration file has a password or an inline key, also in a comment or an unused section. */
+export function hasPasswords(text: string): boolean {
+  return ASSIGNMENTS.flatMap((pattern) => [...text.matchAll(pattern)]).some(([, name = '', first, second]) => {
+    const value = (first ?? second!).replaceAll('&amp;', '&').trim();
+    return maskedSetting(name, value) !== value || (name === 'key' && value.length >= MIN_KEY_BYTES);
+  });
 }
 
 function masked([name, attributes, children]: ClusterElement, isResource = false): ClusterElement {

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY, FENCING_DOCUMENT_KEY } from '../base/cluster-document.js';
+import { maskedSetting } from '../base/passwords.js';
 import { SETTINGS_ELEMENTS } from './cluster-conf/document.js';
 import type { DocumentNode } from './cluster-conf/document.js';
 import { directiveOfKey } from './cmap-keys.js';
@@ -238,6 +239,7 @@ function withNames(path: string, { nodes, services }: ClusterConfig): string {
 }
 
 function shownValue({ path, value }: CmapEntry): SettingValue {
+  if (typeof value === 'string' && maskedSetting(path, value) !== value) return fingerprint(value);
   const meant = nearestDirective(path);
   return meant !== undefined && findDirective(meant)!.secret === true ? HIDDEN : value;
 }

@@ -1,6 +1,6 @@
 import type { Logger } from '../base/logger.js';
 import { CLUSTER_DOCUMENT_KEY } from '../base/cluster-document.js';
-import { isDocumentKey, withoutPasswords } from '../base/passwords.js';
+import { maskedSetting, shownText } from '../base/passwords.js';
 import type { LinkAddress } from '../config/host-names.js';
 import type { ClusterConfig, ServiceConfig } from '../config/model.js';
 import { nodeClock } from '../platform/node-clock.js';
@@ -68,9 +68,15 @@ export interface DaemonCommands {
 /** The configuration for a recording, with asterisks in place of an inline key and of passwords: recordings end up in bug reports. */
 export function withoutKey(config: ClusterConfig): ClusterConfig {
   const entries = config.entries.map((entry) =>
-    entry.type === 'str' && isDocumentKey(entry.path) ? { ...entry, value: withoutPasswords(entry.value) } : entry,
+    entry.type === 'str' ? { ...entry, value: shownText(entry.path, entry.value) } : entry,
   );
-  return withoutInlineKey({ ...config, entries });
+  const services = config.services.map((service) => {
+    const settings = Object.entries(service.settings ?? {}).map(
+      ([key, text]) => [key, maskedSetting(key, text)] as const,
+    );
+    return settings.length === 0 ? service : { ...service, settings: Object.fromEntries(settings) };
+  });
+  return withoutInlineKey({ ...config, entries, services });
 }
 
 function withoutInlineKey(config: ClusterConfig): ClusterConfig {

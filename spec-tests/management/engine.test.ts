@@ -108,6 +108,26 @@ describe('management: changes of a simulated cluster', () => {
     await cluster.sim.until(() => labelsAt(2) === 'a', 'the retry');
   });
 
+  it('confirms a push on a later ring', async () => {
+    await formed(3);
+    await down(3);
+    const { coordinator } = cluster.sim.node(1).host.service('management')!.engine as unknown as {
+      coordinator: { send: Send };
+    };
+    const { send } = coordinator;
+    coordinator.send = (step, fields) => {
+      if (step === Step.COMMIT) cluster.host(2).trouble = 'hangs';
+      send(step, fields);
+    };
+    const outcome = cluster.push(1, 'a', true);
+    await cluster.sim.until(() => labelsAt(1) === 'a', 'the commit');
+    cluster.start(3);
+    await cluster.sim.formed(1, 2, 3);
+    cluster.host(2).trouble = undefined;
+    expect(await resultOf(outcome)).to.equal('applied');
+    expect(labelsAt(2)).to.equal('a');
+  });
+
   it('does not promise a change that no node has applied, because one died after its vote', async () => {
     await formed(3);
     const { coordinator } = cluster.sim.node(1).host.service('management')!.engine as unknown as {

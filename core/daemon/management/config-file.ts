@@ -1,5 +1,6 @@
 import { link, open, readFile, readdir, realpath, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
+import { modeFor, restrictIfSecret } from '../../config/file-mode.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
 
 /**
@@ -20,7 +21,7 @@ export class ConfigFile {
     return Math.max(0, ...(await preparedVersions(await this.path())));
   }
 
-  /** Writes a version durably, with the mode and owner of the file in use. Resolves to its path. */
+  /** Writes a version durably, with the owner of the file in use, and its mode unless there are passwords. Resolves to its path. */
   async prepare(version: number, bytes: Uint8Array): Promise<string> {
     const path = await this.path();
     const { mode, uid, gid } = await stat(path);
@@ -29,7 +30,7 @@ export class ConfigFile {
     const file = await open(prepared, 'wx', 0o600);
     try {
       await file.writeFile(bytes);
-      await file.chmod(mode & 0o777);
+      await file.chmod(modeFor(bytes, mode));
       if (process.getuid?.() === 0) await file.chown(uid, gid);
       await file.sync();
     } finally {
@@ -47,6 +48,7 @@ export class ConfigFile {
     await rename(prepared, path);
     await syncDirectory(path);
     // The version is installed, whether or not the rest succeeds.
+    await restrictIfSecret(`${prepared}.old`);
     await rename(`${prepared}.old`, `${path}.previous`).catch(() => undefined);
     for (const old of await preparedVersions(path)) if (old < version) await this.discard(old).catch(() => undefined);
   }
@@ -61,6 +63,7 @@ export class ConfigFile {
     const path = await this.path();
     await rename(path, `${path}.removed`);
     await syncDirectory(path);
+    await restrictIfSecret(`${path}.removed`);
     for (const version of await preparedVersions(path)) {
       for (const end of ['', '.old']) await rm(`${preparedPath(path, version)}${end}`, { force: true });
     }

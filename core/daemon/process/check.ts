@@ -100,8 +100,9 @@ function checkOwnership(config: ClusterConfig): Promise<StartError[]> {
   );
 }
 
-function passwordWarnings({ file, entries }: ClusterConfig): string[] {
-  const isPublic = hasPasswords(entries) && existsSync(file) && (statSync(file).mode & 0o004) !== 0;
+function passwordWarnings({ file }: ClusterConfig): string[] {
+  const stats = existsSync(file) ? statSync(file) : undefined;
+  const isPublic = stats?.isFile() === true && (stats.mode & 0o004) !== 0 && hasPasswords(readFileSync(file, 'latin1'));
   return isPublic ? [`${file} has passwords, and every user can read it: run "chmod o-r" on it`] : [];
 }
 

@@ -1,4 +1,4 @@
-import { isDocumentKey } from '../../base/passwords.js';
+import { MIN_KEY_BYTES, isDocumentKey, maskedSetting } from '../../base/passwords.js';
 import { isCmapKey } from '../../base/cmap-key.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { CsErrorNumber } from '../../base/errors.js';
@@ -181,14 +181,13 @@ export class Icmap implements KeyMap {
       const value = this.get(key)!;
       if (isSecret(key, value.bytes.length)) shown[key] = '(not shown)';
       else if (isNumeric(value.type)) shown[key] = String(readNumber(value));
-      else shown[key] = value.type === ValueType.STRING ? textOf(value) : `${value.bytes.length} bytes`;
+      else
+        shown[key] =
+          value.type === ValueType.STRING ? maskedSetting(key, textOf(value)) : `${value.bytes.length} bytes`;
     }
     return shown;
   }
 }
-
-/** The minimum length of an authentication key. */
-const MIN_KEY_BYTES = 128;
 
 /** A cluster.conf has the passwords of fence devices, and a long value under `totem` may be a key with a misspelt name. */
 function isSecret(key: string, bytes: number): boolean {

@@ -1,7 +1,7 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
-import { isDocumentKey, withoutPasswords } from '../../base/passwords.js';
+import { isDocumentKey, isMaskedKey, shownText } from '../../base/passwords.js';
 import type { Client, RequestHandler } from '../../host/service-engine.js';
 import { requestHandlers } from '../handlers.js';
 import type { Refusals } from '../handlers.js';
@@ -179,17 +179,18 @@ function setUpdateOf(request: MessageView): KeyUpdate {
 
 /** No client gets a password, not even root: the output of `corosync-cmapctl` goes into bug reports. */
 function shownValue(key: string, value: CmapValue | undefined): CmapValue | undefined {
-  if (value?.type !== ValueType.STRING || !isDocumentKey(key)) return value;
+  if (value?.type !== ValueType.STRING || !isMaskedKey(key)) return value;
   const text = textOf(value);
-  const shown = withoutPasswords(text);
+  const shown = shownText(key, text);
   return shown === text ? value : stringValue(shown);
 }
 
 /** Undefined if only a password has changed. */
 function shownChange(change: KeyChange): KeyChange | undefined {
-  if (!isDocumentKey(change.key)) return change;
+  if (!isMaskedKey(change.key)) return change;
   const [newValue, oldValue] = [change.newValue, change.oldValue].map((value) => shownValue(change.key, value));
-  const isSame = newValue?.type === ValueType.STRING && oldValue && textOf(newValue) === textOf(oldValue);
+  const isSame =
+    newValue?.type === ValueType.STRING && oldValue?.type === ValueType.STRING && textOf(newValue) === textOf(oldValue);
   return isSame ? undefined : { ...change, newValue, oldValue };
 }
 

@@ -34,6 +34,8 @@ interface Proposal {
   deadline: number;
   notes: readonly string[];
   isCommitted: boolean;
+  /** Its ring has ended after the commit, so the members' versions take the place of their reports. */
+  isInterrupted?: true;
 }
 
 /** Carries this node's requests through a two-phase commit, one at a time. */
@@ -62,7 +64,8 @@ export class Coordinator {
    * @param isBusy a proposal has been delivered and is not decided
    */
   advance(situation: Situation | undefined, isBusy: boolean): void {
-    if (this.proposal !== undefined && situation !== undefined) this.review(this.proposal, situation);
+    if (this.proposal?.isInterrupted) this.reviewVersions(this.proposal, situation?.view);
+    else if (this.proposal !== undefined && situation !== undefined) this.review(this.proposal, situation);
     for (const job of this.jobs) {
       if (job === this.proposal?.job) continue;
       const plan = situation && planOf(job.request, situation);
@@ -93,11 +96,13 @@ export class Coordinator {
   ringEnded(): void {
     const { proposal } = this;
     if (proposal?.isCommitted !== true) this.proposal = undefined;
+    // A file that loads a service forms a new ring by itself.
+    else if (proposal.job.request.kind === 'push') proposal.isInterrupted = true;
     else this.unconfirmed(proposal, interrupted(proposal));
   }
 
   close(): void {
-    this.ringEnded();
+    if (this.proposal?.isCommitted === true) this.unconfirmed(this.proposal, interrupted(this.proposal));
     for (const job of this.jobs) this.finish(job, { kind: 'refused', reason: 'the service has stopped' });
   }
 
@@ -142,6 +147,14 @@ export class Coordinator {
     // The request goes on: the node leaves, and its section is deleted.
     else if (change.kind === ChangeKind.DEMOTE && change.nodeId !== nodeId) this.proposal = undefined;
     else this.finish(job, applied(view, change.nodeId, proposal.notes));
+  }
+
+  private reviewVersions(proposal: Proposal, view: RingView | undefined): void {
+    const { job, change, version, participants, deadline, notes } = proposal;
+    const versions = view && participants.map((node) => view.states.get(node)?.summary.version);
+    if (versions?.every((one) => one === version)) this.finish(job, applied(view!, change.nodeId, notes));
+    else if (versions?.includes(undefined) || this.clock.now() >= deadline)
+      this.unconfirmed(proposal, interrupted(proposal));
   }
 
   private commit(proposal: Proposal, view: RingView): void {

@@ -1,12 +1,12 @@
 import { execFile } from 'node:child_process';
-import { accessSync, constants, chmodSync, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { messageOf } from '../../../base/errors.js';
 import type { ConfigText } from '../../../config/config-text.js';
-import { hasPasswords } from '../../../base/passwords.js';
+import { modeFor, restrictIfSecret } from '../../../config/file-mode.js';
 import { DEFAULT_CONFIG_FILE } from '../../../config/default-file.js';
 import { thisHost } from '../../../config/host.js';
 import { loadConfig } from '../../../config/load.js';
@@ -123,9 +123,10 @@ export class LocalNode {
     files.directory(dirname(file));
     if (stateDir !== undefined) files.directory(stateDir);
     if (key !== undefined) files.write(keyFile, key, 0o400);
-    files.write(file, text.bytes, 0o600);
+    // An earlier file stays as a backup.
+    await restrictIfSecret(file);
+    files.write(file, text.bytes, modeFor(text.bytes, 0o644));
     const { config, warnings } = await loadConfig(file, thisHost());
-    if (!hasPasswords(config.entries)) chmodSync(file, 0o644);
     if (config.localNode.nodeId !== nodeId) {
       throw failed(
         `this host would take itself for node ${config.localNode.nodeId}: give each node on one host an --instance NAME`,
