@@ -1,6 +1,7 @@
 import { AisHandle, AisLibrary, B_01_01, SaError, daemonBindings } from 'chorale/sdk/library';
 import type { LibraryOptions, Session } from 'chorale/sdk/library';
-import type { Port, PortStatus } from './agents/actions.js';
+import type { Port } from './agents/plugs.js';
+import type { PortStatus } from './agents/queries.js';
 import { Operations, SERVICE, event } from './operations.js';
 import type { FenceEvent } from './state.js';
 import type { FenceNodeStatus, FenceStatus } from './status.js';

@@ -1,56 +1,76 @@
-import type { Clock, Timer } from 'chorale/sdk/engine';
-import { monitorDevice } from './agents/actions.js';
-import type { Agents } from './agents/agents.js';
+import type { AgentWork, Agents } from './agents/agents.js';
+import type { Inventory } from './agents/inventory.js';
+import { fencingUsesOf, monitorDevice } from './agents/queries.js';
 import type { FenceConfiguration } from './configuration/types.js';
 import type { Monitored } from './messages.proto.js';
 
 /** A failing device is checked at least this often, so that its warning ends soon after the repair. */
 const MAX_RECHECK_MS = 60_000;
+/** The nodes ask for the lists one after another, because many devices accept only one login. */
+const STAGGER_MS = 2000;
 
 export interface MonitorDependencies {
-  readonly clock: Clock;
+  readonly nodeId: number;
   readonly agents: Agents;
+  readonly inventory: Inventory;
   configuration(): FenceConfiguration;
   /** The error that the cluster knows of; empty for a working device. */
   errorOf(device: string): string;
   report(message: Monitored): void;
 }
 
-/** Runs each device's `monitor` action in turn. One node does it for the cluster. */
+/** Monitors the devices in turn, which one node does for the cluster, and fills the inventory, which every node does. */
 export class DeviceMonitor {
   private isActive = false;
-  private cancel: (() => void) | undefined;
-  private readonly timer: Timer;
+  private hasMetadata = false;
+  private cancelChecks: (() => void) | undefined;
+  private cancelReading: (() => void) | undefined;
 
-  constructor(private readonly dependencies: MonitorDependencies) {
-    this.timer = dependencies.clock.timer(() => this.check(0, false));
-  }
+  constructor(private readonly dependencies: MonitorDependencies) {}
 
   update(isActive: boolean): void {
     if (isActive === this.isActive) return;
     this.isActive = isActive;
-    this.restart();
+    this.restartChecks();
   }
 
-  /** Checks all devices now, as after a reload. */
+  /** Reads and checks all devices now, as at the start and after a reload. */
   restart(): void {
-    this.cancel?.();
-    this.cancel = undefined;
-    this.timer.stop();
-    if (this.isActive && this.dependencies.configuration().monitorIntervalMs > 0) this.check(0, false);
+    this.hasMetadata = false;
+    this.cancelChecks?.();
+    this.cancelReading?.();
+    this.cancelReading = this.dependencies.agents.run(this.read(), () => undefined);
   }
 
-  private check(index: number, hasFailures: boolean): void {
-    const { agents, configuration, errorOf, report } = this.dependencies;
+  private restartChecks(): void {
+    const { agents, configuration } = this.dependencies;
+    this.cancelChecks?.();
+    const isWanted = this.isActive && this.hasMetadata && configuration().monitorIntervalMs > 0;
+    this.cancelChecks = isWanted ? agents.run(this.check(), () => undefined) : undefined;
+  }
+
+  private *read(): AgentWork<void> {
+    const { inventory, configuration, nodeId: self } = this.dependencies;
+    const { devices, nodes } = configuration();
+    for (const device of new Map(devices.map((one) => [one.agent, one])).values())
+      yield* inventory.readMetadata(device);
+    this.hasMetadata = true;
+    this.restartChecks();
+    yield { waitMs: STAGGER_MS * nodes.filter(({ nodeId }) => nodeId < self).length };
+    yield* inventory.readPorts(nodes.filter(({ nodeId }) => nodeId !== self).flatMap(fencingUsesOf));
+  }
+
+  private *check(): AgentWork<never> {
+    const { inventory, configuration, errorOf, report } = this.dependencies;
     const { devices, nodes, monitorIntervalMs } = configuration();
-    const device = devices[index];
-    if (device === undefined) {
-      this.cancel = undefined;
-      return this.timer.start(hasFailures ? Math.min(monitorIntervalMs, MAX_RECHECK_MS) : monitorIntervalMs);
+    for (;;) {
+      let waitMs = monitorIntervalMs;
+      for (const device of devices) {
+        const { ok, text } = yield* monitorDevice(device, nodes, inventory);
+        if (ok !== (errorOf(device.name) === '')) report({ device: device.name, error: text });
+        if (!ok) waitMs = Math.min(waitMs, MAX_RECHECK_MS);
+      }
+      yield { waitMs };
     }
-    this.cancel = agents.run(monitorDevice(device, nodes), ({ ok, text }) => {
-      if (ok !== (errorOf(device.name) === '')) report({ device: device.name, error: text });
-      this.check(index + 1, hasFailures || !ok);
-    });
   }
 }

@@ -1,7 +1,8 @@
 import { LATER } from 'chorale/sdk/engine';
 import type { PluginContext } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
-import { checkNode, listPorts, unfenceNode } from './agents/actions.js';
+import { unfenceNode, unfenceOtherNode } from './agents/actions.js';
+import { checkNode, listPorts } from './agents/queries.js';
 import type { ConfiguredNode } from './configuration/types.js';
 import type { LocalNode } from './local-node.js';
 import { NodeOperations, Operations } from './operations.js';
@@ -16,7 +17,7 @@ export function serveDevices(server: OperationServer, local: LocalNode, { nodeId
     return node;
   };
   server.local(Operations.check, ({ name }, to) => {
-    local.agents.run(checkNode(nodeNamed(name)), (ports) =>
+    local.agents.run(checkNode(nodeNamed(name), local.configuration.nodes, local.inventory), (ports) =>
       server.reply(to, Operations.check, { json: JSON.stringify(ports) }),
     );
     return LATER;
@@ -24,7 +25,7 @@ export function serveDevices(server: OperationServer, local: LocalNode, { nodeId
   server.local(Operations.ports, ({ name }, to) => {
     const device = local.configuration.devices.find((one) => one.name === name);
     if (device === undefined) throw new SaError('ERR_NOT_EXIST', `there is no fence device "${name}"`);
-    local.agents.run(listPorts(device), (ports) => {
+    local.agents.run(listPorts(device, local.inventory), (ports) => {
       if (typeof ports === 'string') server.refuse(to, 'ERR_FAILED_OPERATION', ports);
       else server.reply(to, Operations.ports, { json: JSON.stringify(ports) });
     });
@@ -58,7 +59,8 @@ export function serveDevices(server: OperationServer, local: LocalNode, { nodeId
       server.refuse(to, 'ERR_FAILED_OPERATION', `the unfencing is cancelled: ${cause}`);
     };
     unfencings.add(cancelIfOvertaken);
-    const cancel = local.agents.run(unfenceNode(node), ({ ok, text }) => {
+    const work = (isOwn ? unfenceNode : unfenceOtherNode)(node, local.inventory);
+    const cancel = local.agents.run(work, ({ ok, text }) => {
       unfencings.delete(cancelIfOvertaken);
       if (!ok) return server.refuse(to, 'ERR_FAILED_OPERATION', text);
       if (isOwn) server.command(NodeOperations.readmit, {});

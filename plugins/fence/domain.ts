@@ -161,6 +161,14 @@ export class Domain {
     this.publish({ ...cause, nodeId, kind: 'unfenced', text: 'it may take work again' });
   }
 
+  /** The node has lost the merge after a race, but its command has come first. As a victim it could never confirm that. */
+  spareSurvivor(nodeId: number, cause: Cause): void {
+    const one = this.state.records.get(nodeId)?.case;
+    if (one?.reason !== 'failed' || one.waiters.length > 0) return;
+    this.admit(nodeId);
+    this.publish({ ...cause, nodeId, kind: 'averted', text: 'it has survived the race of two nodes' });
+  }
+
   /** Brings the records of the ring's members up to date. */
   private reconcile(cause: Cause): void {
     for (const [nodeId, one] of this.state.cases) {

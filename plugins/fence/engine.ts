@@ -187,6 +187,9 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     for (const to of this.dropped.splice(0)) this.refuse(to, 'ERR_TRY_AGAIN', 'this node has lost quorum; ask again');
     this.demanded.clear();
     domain.install(hasJoins, this.localCause);
+    // Local knowledge may change the state only on a ring of one.
+    if (members.length === 1 && this.local.executor.hasInterruptedCommand)
+      domain.spareSurvivor(this.nodeId, this.localCause);
     this.local.setDomain(domain);
   }
 

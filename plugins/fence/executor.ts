@@ -1,11 +1,15 @@
-import type { Clock, Logger, QuorumView, Timer } from 'chorale/sdk/engine';
+import type { Clock, DeviceVote, Logger, QuorumRules, QuorumView, Timer } from 'chorale/sdk/engine';
 import { fenceNode } from './agents/actions.js';
 import type { Agents } from './agents/agents.js';
-import { delayMsOf } from './agents/arguments.js';
+import type { Inventory } from './agents/inventory.js';
 import type { FenceConfiguration } from './configuration/types.js';
 import type { Domain } from './domain.js';
 import type { Begin, Confirm, Result } from './messages.proto.js';
+import { Race } from './race.js';
 import type { Case } from './state.js';
+
+/** A quorum device's poll has no notice. */
+const VOTE_POLL_MS = 100;
 
 export interface ExecutorDependencies {
   readonly nodeId: number;
@@ -13,9 +17,11 @@ export interface ExecutorDependencies {
   readonly log: Logger;
   readonly quorum: QuorumView;
   readonly agents: Agents;
+  readonly inventory: Inventory;
   configuration(): FenceConfiguration;
   /** The configured time within which a watchdog resets a node. */
   watchdogMs(): number;
+  rules(): QuorumRules | undefined;
   // These multicast ordered messages.
   confirm(message: Confirm): void;
   begin(message: Begin): void;
@@ -37,6 +43,11 @@ export class Executor {
   private readonly schedules = new Map<number, Schedule>();
   /** By attempt id. The function kills the agent; it is undefined once the result has been sent. */
   private readonly running = new Map<number, { readonly nodeId: number; cancel: (() => void) | undefined }>();
+  /** In a cluster of two, from this node's first attempt of a case. */
+  private contest: { readonly nodeId: number; readonly caseId: string; readonly race: Race } | undefined;
+  private ringAt = 0;
+  /** The time at which the last race ended while this node's agent was switching. */
+  private interruptedAt = -Infinity;
   private readonly timer: Timer;
   private domain: Domain | undefined;
   private isConfirming = false;
@@ -48,6 +59,7 @@ export class Executor {
   /** The domain of a new ring; undefined while one is being synchronized. */
   setDomain(domain: Domain | undefined): void {
     this.domain = domain;
+    this.ringAt = this.dependencies.clock.now();
     this.isConfirming = false;
   }
 
@@ -56,19 +68,27 @@ export class Executor {
     this.isConfirming = false;
   }
 
+  /** A device may have completed a command of this node after the two nodes of a race had merged. */
+  get hasInterruptedCommand(): boolean {
+    const { clock, configuration } = this.dependencies;
+    return clock.now() < this.interruptedAt + configuration().agentTimeoutMs;
+  }
+
   /** The time until the victim's next attempt; undefined before it is confirmed. */
   waitMsOf(nodeId: number, one: Case): number | undefined {
     const schedule = this.schedules.get(nodeId);
-    return schedule && Math.max(0, schedule.since + this.delayMsOf(nodeId, one) - this.dependencies.clock.now());
+    const minMs = this.mayHaveStaleVote ? VOTE_POLL_MS : 0;
+    return schedule && Math.max(minMs, schedule.since + this.delayMsOf(one) - this.dependencies.clock.now());
   }
 
   /** Call it after every change of the domain, of quorum or of the configuration. */
   update(): void {
     const { domain } = this;
     const { quorum, nodeId: self } = this.dependencies;
-    if (!quorum.quorate) this.cancelAll();
+    if (!quorum.quorate) this.cancelAll('this node has lost quorum');
     if (domain === undefined) return;
     this.schedule(domain);
+    this.followRace(domain);
     this.followAttempts(domain);
     if (!quorum.quorate) return;
     if (domain.needsConfirmation && domain.executors[0] === self && !this.isConfirming) this.confirm(domain);
@@ -117,19 +137,55 @@ export class Executor {
     }
   }
 
-  private delayMsOf(nodeId: number, { delay, failures, waiters }: Case): number {
+  private delayMsOf({ delay, failures, waiters }: Case): number {
     const { postFailDelayMs, postJoinDelayMs, retryMs } = this.dependencies.configuration();
     if (failures > 0) return waiters.length > 0 ? 0 : retryMs;
-    if (delay === 'none') return this.domain?.members.includes(nodeId) === true ? 0 : this.raceDelayMs(nodeId);
-    return (delay === 'join' ? postJoinDelayMs : postFailDelayMs) + this.raceDelayMs(nodeId);
+    if (delay === 'none') return 0;
+    return delay === 'join' ? postJoinDelayMs : postFailDelayMs;
   }
 
-  /** Both halves of a split cluster of two are quorate, and would switch each other off. Unequal `delay`s of the first agents settle that too. */
-  private raceDelayMs(victim: number): number {
+  /** The quorum device, if it votes for this node and for only one side. */
+  private get device(): DeviceVote | undefined {
+    const { by, device } = this.dependencies.rules()?.tieBreaker ?? {};
+    return by === 'device' && device !== undefined && device.votesSince < Infinity ? device : undefined;
+  }
+
+  /** The losing side of a partition keeps a quorum disk's votes for some cycles. Two nodes settle that sooner by their race. */
+  private get mayHaveStaleVote(): boolean {
+    const { device, domain, dependencies } = this;
+    if (device === undefined || device.isForThisRing || this.mayRace) return false;
+    let surplus = 0;
+    for (const [nodeId, votes] of dependencies.rules()!.votes)
+      surplus += domain?.members.includes(nodeId) ? votes : -votes;
+    return surplus <= 0 && dependencies.clock.now() < this.ringAt + device.maxDelayMs(0);
+  }
+
+  private get mayRace(): boolean {
     const { nodes, twoNodeDelayMs } = this.dependencies.configuration();
-    if (nodes.length !== 2 || this.dependencies.nodeId < victim) return 0;
-    const [one, other] = nodes.map(({ methods: [first] }) => (first === undefined ? 0 : delayMsOf(first.uses[0]!)));
-    return one !== other ? 0 : twoNodeDelayMs;
+    return nodes.length === 2 && twoNodeDelayMs > 0;
+  }
+
+  /** Undefined if the victim cannot be fencing this node. */
+  private raceWith(nodeId: number): Race | undefined {
+    const { members, state } = this.domain!;
+    const isRival = this.mayRace && !members.includes(nodeId) && this.device?.isForThisRing !== true;
+    if (isRival && this.contest?.race.isOver !== false)
+      this.contest = { nodeId, caseId: state.records.get(nodeId)!.case!.id, race: new Race(this.dependencies, nodeId) };
+    return this.contest?.race;
+  }
+
+  private followRace({ members, state }: Domain): void {
+    if (this.contest === undefined) return;
+    const { nodeId, caseId, race } = this.contest;
+    if (state.records.get(nodeId)?.case?.id !== caseId) {
+      const isSwitching = !race.isWaiting && [...this.running.values()].some(({ cancel }) => cancel !== undefined);
+      if (isSwitching) this.interruptedAt = this.dependencies.clock.now();
+      this.contest = undefined;
+    } else if (members.includes(nodeId) && !race.isOver) {
+      race.end();
+      // A node that has restarted is spared, unless an attempt is running.
+      if (race.isWaiting) this.cancelAll('it is back on the ring');
+    }
   }
 
   /** Starts the agents of this node's attempts, and kills those of attempts that are over. */
@@ -148,7 +204,7 @@ export class Executor {
   }
 
   private run(attempt: number, nodeId: number, failures: number): void {
-    const { agents, quorum, log, configuration } = this.dependencies;
+    const { agents, inventory, quorum, log, configuration } = this.dependencies;
     const entry = { nodeId, cancel: undefined as (() => void) | undefined };
     this.running.set(attempt, entry);
     let isOver = false;
@@ -161,16 +217,17 @@ export class Executor {
     if (!quorum.quorate) return report({ ok: false, text: '' }, true);
     if (node === undefined) return report({ ok: false, text: 'it is not in the configuration' });
     if (failures === 0) log.log('notice', `fencing node ${node.name}`);
-    const cancel = agents.run(fenceNode(node), report);
+    const race = this.raceWith(nodeId);
+    const cancel = agents.run(fenceNode(node, inventory, race?.awaitTurn.bind(race)), report);
     if (!isOver) entry.cancel = cancel;
   }
 
-  private cancelAll(): void {
+  private cancelAll(cause: string): void {
     for (const [attempt, entry] of this.running) {
       if (entry.cancel === undefined) continue;
       entry.cancel();
       entry.cancel = undefined;
-      this.dependencies.log.log('warning', `fencing of node ${entry.nodeId} is cancelled: this node has lost quorum`);
+      this.dependencies.log.log('warning', `fencing of node ${entry.nodeId} is cancelled: ${cause}`);
       this.dependencies.result({ node: entry.nodeId, attempt, ok: false, text: '', cancelled: true });
     }
   }

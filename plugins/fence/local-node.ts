@@ -3,6 +3,7 @@ import type { Files, PluginContext, Power, Processes, Timer } from 'chorale/sdk/
 import { attempt } from 'chorale/sdk/library';
 import type { Operation } from 'chorale/sdk/library';
 import { Agents } from './agents/agents.js';
+import { Inventory } from './agents/inventory.js';
 import type { ConfigurationSource, FenceConfiguration } from './configuration/types.js';
 import { DeviceMonitor } from './device-monitor.js';
 import type { Domain } from './domain.js';
@@ -37,6 +38,7 @@ export class LocalNode {
   /** The domain of the last synchronized ring. */
   domain: Domain | undefined;
   readonly agents: Agents;
+  readonly inventory: Inventory;
   readonly executor: Executor;
   private readonly unfencing: Unfencing;
   private readonly monitor: DeviceMonitor;
@@ -63,12 +65,25 @@ export class LocalNode {
     const configuration = (): FenceConfiguration => this.configuration;
     const agents = new Agents(context.capability<Processes>('processes'), clock, () => configuration().agentTimeoutMs);
     const contact = ringExtension(context.ring, 'contact');
-    const common = { nodeId, clock, log, quorum, contact, agents, configuration, changed: () => this.update() };
+    const inventory = new Inventory(clock);
+    const common = {
+      nodeId,
+      clock,
+      log,
+      quorum,
+      contact,
+      agents,
+      inventory,
+      configuration,
+      changed: () => this.update(),
+    };
     this.agents = agents;
+    this.inventory = inventory;
     this.settling = clock.timer(common.changed);
     this.executor = new Executor({
       ...common,
       watchdogMs: () => this.watchdog.configuredMs,
+      rules: () => context.cluster?.rules(),
       confirm: (message) => command(NodeOperations.confirm, message),
       begin: (message) => command(NodeOperations.begin, message),
       result: (message) => command(NodeOperations.result, message),
@@ -116,13 +131,14 @@ export class LocalNode {
     this.readConfiguration();
     const reload = this.context.clock.timer(() => {
       this.readConfiguration();
-      this.monitor.restart();
+      if (this.isPrepared) this.monitor.restart();
       this.update();
     });
     this.source.follow(() => reload.start(0));
     this.context.cluster?.followQuorum(() => this.update());
     this.agents.prepare(() => {
       this.isPrepared = true;
+      this.monitor.restart();
       this.update();
     });
   }

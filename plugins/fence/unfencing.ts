@@ -1,6 +1,7 @@
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
 import { unfenceNode } from './agents/actions.js';
 import type { Agents } from './agents/agents.js';
+import type { Inventory } from './agents/inventory.js';
 import type { FenceConfiguration } from './configuration/types.js';
 
 export interface UnfencingDependencies {
@@ -8,6 +9,7 @@ export interface UnfencingDependencies {
   readonly clock: Clock;
   readonly log: Logger;
   readonly agents: Agents;
+  readonly inventory: Inventory;
   configuration(): FenceConfiguration;
   changed(): void;
 }
@@ -26,7 +28,7 @@ export class Unfencing {
 
   /** `mayUnfence`: this node is a member of a quorate domain. Otherwise it could undo its own fencing. */
   update(mayUnfence: boolean): void {
-    const { agents, configuration, log, nodeId, changed } = this.dependencies;
+    const { agents, inventory, configuration, log, nodeId, changed } = this.dependencies;
     if (!mayUnfence) {
       this.cancel?.();
       this.cancel = undefined;
@@ -43,14 +45,17 @@ export class Unfencing {
       this.error = '';
       return;
     }
-    this.cancel = agents.run(unfenceNode(node!), ({ ok, text }) => {
+    let isOver = false;
+    const cancel = agents.run(unfenceNode(node!, inventory), ({ ok, text }) => {
       if (ok) log.log('notice', `unfence ${node!.name} success`);
       else if (text !== this.error) log.log('error', `unfence ${node!.name} failed, so it takes no work: ${text}`);
+      isOver = true;
       this.cancel = undefined;
       this.isDone = ok;
       this.error = text;
       if (!ok) this.pause.start(configuration().retryMs);
       changed();
     });
+    if (!isOver) this.cancel = cancel;
   }
 }

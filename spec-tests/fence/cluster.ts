@@ -42,6 +42,9 @@ export interface FenceClusterOptions {
   /** AMF runs one program, on one node at a time. */
   readonly amf?: boolean;
   readonly plugins?: (nodeId: number) => Plugin[];
+  readonly capabilities?: (nodeId: number) => Capabilities;
+  /** The actions in the agents' metadata; `on!` is `on` with `on_target`. With none, the agents have no metadata. */
+  readonly actions?: readonly string[];
 }
 
 export const device = (name: string, attributes: Attributes): ClusterElement => ['device', { name, ...attributes }, []];
@@ -93,7 +96,7 @@ export class FenceCluster {
         this.plugin(nodeId),
         ...(options.amf ? [amfPlugin] : []),
       ],
-      capabilities: (nodeId) => this.capabilities(nodeId),
+      capabilities: (nodeId) => ({ ...this.capabilities(nodeId), ...options.capabilities?.(nodeId) }),
     });
   }
 
@@ -279,6 +282,7 @@ export class FenceCluster {
     const { input = '', program } = process.command;
     const values = Object.fromEntries(input.split('\n').map((line) => line.split('=') as [string, string]));
     const { action = 'reboot', port } = values;
+    if (action === 'metadata') return this.after(executor, 1, () => this.describe(process));
     const run = {
       at: this.cluster.now,
       executor,
@@ -303,6 +307,15 @@ export class FenceCluster {
     });
   }
 
+  private describe(process: SimulatedProcess): void {
+    const reboot = process.command.program === 'fence_fabric' ? [] : ['reboot'];
+    const { actions = ['on', 'off', ...reboot, 'status', 'list', 'monitor'] } = this.options;
+    const elements = actions.map((name) => `<action name="${name.replace('!', '" on_target="1')}"/>`);
+    if (!process.running) return;
+    if (actions.length > 0) process.print(`<resource-agent><actions>${elements.join('')}</actions></resource-agent>`);
+    process.exit(actions.length > 0 ? 0 : 1);
+  }
+
   private act(run: AgentRun): number {
     const { device: name, action, target, process } = run;
     run.hasActed = true;
@@ -310,6 +323,8 @@ export class FenceCluster {
     if (action === 'status') return (name === 'fabric' ? this.cutOff.has(target) : !this.up.has(target)) ? 2 : 0;
     if (action === 'on' && name === 'fabric') this.cutOff.delete(target);
     if (action !== 'off' && action !== 'reboot') return 0;
+    // Like fence_apc_snmp, it takes an outlet that does not exist for one that is off.
+    if (!this.ids.includes(target)) return 0;
     if (name === 'fabric') this.cutOff.add(target);
     else this.powerOff(target);
     this.switched(run);

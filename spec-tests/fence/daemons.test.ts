@@ -79,7 +79,7 @@ describe('fencing on real daemons', () => {
     rmSync(fileOf('broken'));
     await notices.find(/fence: n3 fenced: method power/);
     expect(textOf('switched')).to.equal(
-      `port=3\nnodename=n3\nagent=${fileOf('agent')}\nip=pdu\npasswd=${NEW_PASSWORD}\n`,
+      `port=3\nnodename=n3\naction=reboot\nagent=${fileOf('agent')}\nip=pdu\npasswd=${NEW_PASSWORD}\n`,
     );
     expect(await output(2, 'fence', 'history')).to.match(/n3 +fenced/);
     await eventually("the line in fenced's log", () => textOf('fenced-1.log').includes('fence n3 success'));
@@ -139,7 +139,9 @@ describe('fencing on real daemons', () => {
     }
     await daemons[2]!.kill();
     await daemons[0]!.log.find(/fence n3 success/);
-    expect(textOf('switched')).to.match(/^port=3\nnodename=n3\nagent=.*\nip=new\npasswd=correct-horse\n$/);
+    expect(textOf('switched')).to.match(
+      /^port=3\nnodename=n3\naction=reboot\nagent=.*\nip=new\npasswd=correct-horse\n$/,
+    );
     await daemons[1]!.kill();
     await eventually('the loss of n2', async () => (await output(1, 'fence')).includes('n2 is not fenced yet'));
     expect(await output(1, 'fence', 'ack', 'n2')).to.contain('This node is not quorate');

@@ -46,14 +46,14 @@ input=$(cat)
 case $input in action=metadata)
   echo '<resource-agent name="agent"><parameters><parameter name="port"/><parameter name="passwd"/>
     <parameter name="ip" required="1"/><parameter name="power_wait"><content type="second"/></parameter>
-    </parameters></resource-agent>'
+    </parameters><actions><action name="reboot"/><action name="status"/><action name="monitor"/></actions></resource-agent>'
   exit ;;
 esac
 if [ -e ${directory}/broken ]; then
   echo "ERROR: login with $(echo "$input" | sed -n 's/^passwd=//p') denied" >&2
   exit 1
 fi
-case $input in *action=*) ;; *) echo "$input" >${directory}/switched ;; esac
+case $input in *action=reboot*) echo "$input" >${directory}/switched ;; esac
 `;
   writeFileSync(join(directory, 'agent'), script, { mode: 0o755 });
 }

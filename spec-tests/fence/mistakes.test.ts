@@ -30,13 +30,33 @@ describe('fence: the race of two nodes', () => {
   ] as const) {
     it(`with ${what}, the agents start at once on node ${executors.join(' and ')}`, async () => {
       const world = await FenceCluster.started({ nodes: 2, hasQuorum: false, fence });
-      world.behaviour = () => 'hangs';
+      world.behaviour = ({ action }) => (action === 'reboot' ? 'hangs' : 'works');
       world.cluster.partition([1], [2]);
       await world.until(() => world.switches.length > 0, 'an agent');
       await world.cluster.run(2500);
       expect(world.switches.map(({ executor }) => executor)).to.have.members([...executors]);
     });
   }
+
+  it('lets the second node fence a dead first one after two_node_delay', async () => {
+    const world = await FenceCluster.started({ nodes: 2, hasQuorum: false });
+    world.powerOff(1);
+    await world.cluster.formed(2);
+    const formedAt = world.cluster.now;
+    await world.until(() => world.switches.length > 0, 'an agent');
+    expect(world.cluster.now - formedAt).to.be.within(5000, 5100);
+  });
+
+  it('spares a first node that restarts within that time', async () => {
+    const world = await FenceCluster.started({ nodes: 2, hasQuorum: false });
+    world.powerOff(1);
+    await world.cluster.formed(2);
+    await world.cluster.run(1000);
+    world.start(1);
+    await world.cluster.run(30_000);
+    expect(world.switches).to.have.length(0);
+    expect(world.engine(1).mayStartWork).to.equal(true);
+  });
 });
 
 describe('fence: unfencing', () => {

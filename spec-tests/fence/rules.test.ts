@@ -36,7 +36,9 @@ describe('fence: the rules', () => {
     await state(world, 3, 2)('fenced');
     expect(words(world)).to.deep.equal(['1: power reboot 3']);
     expect(world.switches[0]!.at - formedAt).to.be.below(30);
-    expect(world.switches[0]!.input).to.equal(`port=3\nnodename=n3\nagent=fence_power\npasswd=${PASSWORD}\n`);
+    expect(world.switches[0]!.input).to.equal(
+      `port=3\nnodename=n3\naction=reboot\nagent=fence_power\npasswd=${PASSWORD}\n`,
+    );
     expect(events.map(({ kind, how }) => `${kind} ${how}`)).to.deep.equal(['pending undefined', 'fenced agent']);
     world.start(3);
     await state(world, 3)('member');

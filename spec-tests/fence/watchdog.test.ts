@@ -22,6 +22,7 @@ describe('fence: watchdog self-fencing', () => {
     expect(world.cluster.now - formedAt).to.be.within(16_800, 18_000);
     expect(world.engine(2).history.map(({ kind }) => kind)).to.not.include('failed');
     expect(world.engine(1).status.nodes[2]!.lastFence).to.include({ how: 'watchdog' });
+    expect(world.engine(1).isPresumed(3)).to.equal(false);
     expect([...world.up]).to.deep.equal([1, 2]);
   });
 
@@ -36,6 +37,9 @@ describe('fence: watchdog self-fencing', () => {
     expect(world.engine(1).mayStartWork).to.equal(false);
     await fenced(world, 3);
     expect(world.engine(1).mayStartWork).to.equal(true);
+    expect(world.engine(1).isPresumed(3), 'nobody has seen its watchdog armed').to.equal(true);
+    await world.cluster.settled((await world.client(1)).acknowledge('n3'));
+    expect([world.engine(1).stateOf(3), world.engine(1).isPresumed(3)]).to.deep.equal(['fenced', false]);
   });
 
   it('survives a short outage of the whole network, and not a long one', async () => {

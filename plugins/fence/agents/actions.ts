@@ -1,9 +1,8 @@
-import type { ConfiguredNode, Device, DeviceUse } from '../configuration/types.js';
+import type { ConfiguredNode, DeviceUse, Method } from '../configuration/types.js';
 import type { AgentWork } from './agents.js';
-import { actionOf } from './arguments.js';
-
-/** The exit code of `status`, and of `monitor` on a device with one outlet, for "off". */
-const OFF = 2;
+import { actionOf, switchesOff } from './arguments.js';
+import type { Inventory } from './inventory.js';
+import { actionFor, missingAction } from './metadata.js';
 
 export interface Outcome {
   readonly ok: boolean;
@@ -11,93 +10,72 @@ export interface Outcome {
   readonly text: string;
 }
 
+/** Waits until a method may begin. It returns an error if the method is to be skipped. */
+export type MethodGate = (method: Method, nodeName: string) => AgentWork<string | undefined>;
+
 /** Tries the node's methods in order until all devices of one succeed. */
-export function* fenceNode({ name, methods }: ConfiguredNode): AgentWork<Outcome> {
+export function* fenceNode(
+  { name, methods }: ConfiguredNode,
+  inventory: Inventory,
+  gate?: MethodGate,
+): AgentWork<Outcome> {
   const errors: string[] = [];
   for (const method of methods) {
-    const error = yield* switchAll(method.uses, name);
+    const error = (gate && (yield* gate(method, name))) ?? (yield* switchAll(method.uses, name, inventory));
     if (error === undefined) return { ok: true, text: `method ${method.name}` };
     errors.push(`method ${method.name}: ${error}`);
   }
   return { ok: false, text: errors.join('; ') || 'it has no fence method' };
 }
 
-function* switchAll(uses: readonly DeviceUse[], nodeName: string): AgentWork<string | undefined> {
+function* switchAll(uses: readonly DeviceUse[], nodeName: string, inventory: Inventory): AgentWork<string | undefined> {
   for (const use of uses) {
-    const { exitCode, text } = yield { use, nodeName, switches: true };
+    const metadata = yield* inventory.metadataOf(use.device);
+    const action = actionFor(actionOf(use), metadata);
+    if (action === undefined) return missingAction(use.device, actionOf(use));
+    if (metadata?.targetActions.includes(action) === true) {
+      if (switchesOff(use)) return onlyOnTarget(use, action, nodeName);
+      // The node does that itself when it unfences.
+      continue;
+    }
+    const { exitCode, output, text } = yield { use, nodeName, action, isUrgent: true };
     if (exitCode !== 0) return text;
+    const error = switchesOff(use) ? yield* inventory.verifyPlug(use, output) : undefined;
+    if (error !== undefined) return error;
   }
   return undefined;
 }
 
 /** Tries all devices, and succeeds if all do. A line without an action gets `on`, because the agent's default would fence. */
-export function* unfenceNode({ name, unfence, unfenceProblem }: ConfiguredNode): AgentWork<Outcome> {
+export function* unfenceNode(
+  { name, unfence, unfenceProblem }: ConfiguredNode,
+  inventory: Inventory,
+): AgentWork<Outcome> {
   const errors = unfenceProblem === undefined ? [] : [unfenceProblem];
   for (const use of unfence) {
-    const { exitCode, text } = yield {
-      use,
-      nodeName: name,
-      switches: true,
-      ...(actionOf(use) === '' && { action: 'on' }),
-    };
-    if (exitCode !== 0) errors.push(text);
+    const wanted = actionOf(use) || 'on';
+    const action = actionFor(wanted, yield* inventory.metadataOf(use.device));
+    const result = action === undefined ? undefined : yield { use, nodeName: name, action, isUrgent: true };
+    if (result?.exitCode !== 0) errors.push(result?.text ?? missingAction(use.device, wanted));
   }
   return { ok: errors.length === 0, text: errors.join('; ') };
 }
 
-export function* monitorDevice(device: Device, nodes: readonly ConfiguredNode[]): AgentWork<Outcome> {
-  // Devices with one outlet often have their address in a node's line.
-  const [first] = nodes.flatMap(({ name, methods }) =>
-    methods.flatMap(({ uses }) => uses.filter((use) => use.device === device).map((use) => ({ use, nodeName: name }))),
-  );
-  const { exitCode, text } = yield { ...(first ?? { use: { device, parameters: [] } }), action: 'monitor' };
-  return exitCode === 0 || exitCode === OFF ? { ok: true, text: '' } : { ok: false, text };
-}
-
-/** The state of one device line of a node. */
-export interface PortStatus {
-  readonly node: string;
-  readonly method: string;
-  readonly device: string;
-  readonly status: 'on' | 'off' | 'error';
-  readonly error?: string;
-}
-
-/** Asks for the status of each of the node's ports. It switches nothing. */
-export function* checkNode({ name, methods }: ConfiguredNode): AgentWork<PortStatus[]> {
-  const ports: PortStatus[] = [];
-  for (const method of methods) {
-    // Dual power supplies name each port twice.
-    for (const use of method.uses.filter((one) => actionOf(one) !== 'on')) {
-      const { exitCode, text } = yield { use, nodeName: name, action: 'status' };
-      const status = exitCode === 0 ? 'on' : exitCode === OFF ? 'off' : 'error';
-      ports.push({
-        node: name,
-        method: method.name,
-        device: use.device.name,
-        status,
-        ...(status === 'error' && { error: text }),
-      });
-    }
+/** The same from another node. There, fence_scsi would register the target's key in place of that node's own. */
+export function* unfenceOtherNode(node: ConfiguredNode, inventory: Inventory): AgentWork<Outcome> {
+  const refusal = (cause: string): Outcome => ({
+    ok: false,
+    text: `${cause}: run "chorale fence unfence" on ${node.name}`,
+  });
+  for (const use of node.unfence) {
+    if (!(yield* inventory.ensureMetadata(use.device))) return refusal(`${use.device.agent} does not answer`);
+    const metadata = yield* inventory.metadataOf(use.device);
+    const action = actionFor(actionOf(use) || 'on', metadata) ?? '';
+    if (metadata?.targetActions.includes(action) === true) return refusal(onlyOnTarget(use, action, node.name));
   }
-  return ports;
+  return yield* unfenceNode(node, inventory);
 }
 
-export interface Port {
-  readonly port: string;
-  readonly alias: string;
-}
-
-/** The ports of a device, or the error. */
-export function* listPorts(device: Device): AgentWork<Port[] | string> {
-  const { exitCode, output, text } = yield { use: { device, parameters: [] }, action: 'list' };
-  if (exitCode !== 0) return text;
-  const separator = device.parameters.findLast(([name]) => name === 'separator')?.[1] ?? ',';
-  return output
-    .split(/\r?\n/)
-    .filter((line) => line.includes(separator) && !/^\S+ \S+ (WARNING|ERROR|DEBUG|INFO)\b/.test(line))
-    .map((line) => {
-      const at = line.indexOf(separator);
-      return { port: line.slice(0, at), alias: line.slice(at + separator.length) };
-    });
+function onlyOnTarget({ device }: DeviceUse, action: string, nodeName: string): string {
+  return `the action "${action}" of ${device.agent} (device ${device.name}) works only on ${nodeName} itself`;
 }

@@ -1,22 +1,28 @@
 import { processEndText, withoutSecrets } from 'chorale/sdk/engine';
 import type { Clock, Processes, RunningProcess } from 'chorale/sdk/engine';
 import type { DeviceUse } from '../configuration/types.js';
-import { argumentsOf, delayMsOf, secretsOf } from './arguments.js';
+import { argumentsOf, delayMsOf, inputOf, secretsOf } from './arguments.js';
+import { messagesOf } from './output.js';
 
 /** The name of all agents' processes. */
 const PROCESS_NAME = 'agent';
-const MAX_OUTPUT_LENGTH = 256 * 1024;
-const MAX_REASON_LENGTH = 300;
-const TIMESTAMP = /^\d{4}-\d\d-\d\d [\d:,]+ /;
+export const MAX_OUTPUT_LENGTH = 256 * 1024;
+const NO_RESULT: AgentResult = { exitCode: undefined, output: '', text: '' };
 
 export interface AgentCall {
   readonly use: DeviceUse;
   /** Missing for an action on the whole device. */
   readonly nodeName?: string;
-  /** Missing: the configured action. */
-  readonly action?: string;
-  /** It goes ahead of the device's other calls, and ends one that only reads. */
-  readonly switches?: boolean;
+  /** Empty: the agent's default. */
+  readonly action: string;
+  /** It is part of a fencing or an unfencing. It goes ahead of the device's other calls, and interrupts them. */
+  readonly isUrgent?: boolean;
+  /** Default: `agent_timeout` beyond the agent's `delay`. */
+  readonly timeoutMs?: number;
+}
+
+interface Pause {
+  readonly waitMs: number;
 }
 
 export interface AgentResult {
@@ -29,7 +35,7 @@ export interface AgentResult {
 }
 
 /** Work that calls agents one after another. */
-export type AgentWork<T> = Generator<AgentCall, T, AgentResult>;
+export type AgentWork<T> = Generator<AgentCall | Pause, T, AgentResult>;
 
 interface Job {
   call: AgentCall;
@@ -58,17 +64,22 @@ export class Agents {
 
   /** Runs the work, and passes its result to `done`. The function returned kills its agent; `done` is not called then. */
   run<T>(work: AgentWork<T>, done: (result: T) => void): () => void {
-    let job: Job | undefined;
-    const proceed = (step: IteratorResult<AgentCall, T>): void => {
-      if (step.done === true) {
-        job = undefined;
-        return done(step.value);
+    let cancel: (() => void) | undefined;
+    const proceed = (step: IteratorResult<AgentCall | Pause, T>): void => {
+      cancel = undefined;
+      if (step.done === true) return done(step.value);
+      const next = (result: AgentResult): void => proceed(work.next(result));
+      if ('waitMs' in step.value) {
+        const timer = this.clock.timer(() => next(NO_RESULT));
+        cancel = () => timer.stop();
+        return timer.start(step.value.waitMs);
       }
-      job = { call: step.value, next: (result) => proceed(work.next(result)) };
+      const job = { call: step.value, next };
+      cancel = () => this.cancel(job);
       this.enqueue(job);
     };
     proceed(work.next());
-    return () => job && this.cancel(job);
+    return () => cancel?.();
   }
 
   private enqueue(job: Job): void {
@@ -76,10 +87,10 @@ export class Agents {
     const queue = this.queues.get(name) ?? [];
     this.queues.set(name, queue);
     const [running] = queue;
-    const reader = job.call.switches === true ? queue.findIndex((one, at) => at > 0 && !one.call.switches) : -1;
+    const reader = job.call.isUrgent === true ? queue.findIndex((one, at) => at > 0 && !one.call.isUrgent) : -1;
     queue.splice(reader < 0 ? queue.length : reader, 0, job);
     if (running === undefined) return this.start(job, queue);
-    if (job.call.switches !== true || running.call.switches === true) return;
+    if (job.call.isUrgent !== true || running.call.isUrgent === true) return;
     running.isPreempted = true;
     running.process?.signal('SIGKILL');
   }
@@ -95,7 +106,7 @@ export class Agents {
     const { use, nodeName, action } = job.call;
     const parameters = argumentsOf(use, nodeName, action);
     const secrets = secretsOf(parameters);
-    const timeoutMs = this.timeoutMs() + delayMsOf(use);
+    const timeoutMs = job.call.timeoutMs ?? this.timeoutMs() + delayMsOf(use);
     const decoder = new TextDecoder();
     let output = '';
     let hasTimedOut = false;
@@ -104,7 +115,7 @@ export class Agents {
       job.process?.signal('SIGKILL');
     });
     timer.start(timeoutMs);
-    const input = parameters.map(([name, value]) => `${name}=${value}\n`).join('');
+    const input = inputOf(parameters);
     const command = { program: use.device.agent, name: PROCESS_NAME, input, output: true, cleanEnvironment: true };
     job.process = this.processes.start({ ...command, secrets }, (event) => {
       if (event.kind === 'output' && output.length < MAX_OUTPUT_LENGTH)
@@ -129,9 +140,8 @@ export class Agents {
 }
 
 function resultOf({ device }: DeviceUse, exitCode: number | undefined, how: string, output: string): AgentResult {
-  // The agents' library ends its errors with a hint at --help.
-  const lines = output.split('\n').filter((line) => line.trim() !== '' && !line.includes("Please use '-h'"));
+  const lines = messagesOf(output);
   const reason = lines.findLast((line) => /error|fail/i.test(line)) ?? lines.at(-1);
-  const because = reason === undefined ? '' : `: ${reason.replace(TIMESTAMP, '').trim().slice(0, MAX_REASON_LENGTH)}`;
+  const because = reason === undefined ? '' : `: ${reason}`;
   return { exitCode, output, text: `${device.agent} (device ${device.name}) ${how}${because}` };
 }

@@ -1,39 +1,51 @@
-import { isSecretParameter } from 'chorale/sdk/engine';
+import { secretsIn } from 'chorale/sdk/engine';
 import type { DeviceUse, Parameters } from '../configuration/types.js';
 
-/** `option` is the name of `action` in old agents. */
-const ACTION_NAMES = ['action', 'option'];
+/** Actions after which a node is off, or cut off from its storage. Without one, an agent reboots or disables. */
+export const FENCING_ACTIONS = ['', 'off', 'reboot', 'disable'];
 
-/** The value that the agent uses: that of the last parameter with one of these names. */
-function valueOf({ parameters, device }: DeviceUse, names: readonly string[]): string | undefined {
-  return [...parameters, ...device.parameters].findLast(([name]) => names.includes(name))?.[1];
+/** The value that the agent uses: that of the last parameter with one of these names. The agents strip quotes. */
+export function valueOf({ parameters, device }: DeviceUse, ...names: readonly string[]): string | undefined {
+  const last = [...parameters, ...device.parameters].findLast(([name]) => names.includes(name.replaceAll('-', '_')));
+  return last?.[1].trim().replace(/^"(.*)"$/, '$1');
 }
 
-/** The configured action in lower case; empty if the agent uses its default. */
+/** The configured action in lower case; empty for the agent's default. `option` is its name in old files. */
 export function actionOf(use: DeviceUse): string {
-  return (valueOf(use, ACTION_NAMES) ?? '').trim().toLowerCase();
+  return (valueOf(use, 'action') || valueOf(use, 'option') || '').toLowerCase();
+}
+
+/** False for the lines of a method that restore the power. */
+export function switchesOff(use: DeviceUse): boolean {
+  return FENCING_ACTIONS.includes(actionOf(use));
 }
 
 /** The time for which the agent waits before it fences. */
 export function delayMsOf(use: DeviceUse): number {
-  return Math.max(0, 1000 * Number(valueOf(use, ['delay'])) || 0);
+  return Math.max(0, 1000 * Number(valueOf(use, 'delay')) || 0);
 }
 
-/** An agent's arguments, in fenced's order. `action` replaces the configured one. */
-export function argumentsOf(use: DeviceUse, nodeName?: string, action?: string): Parameters {
-  const own = use.parameters;
-  const all: Parameters = [
+/**
+ * An agent's arguments, in fenced's order. `action` replaces the configured one. Current agents ignore `option`, and old ones read
+ * nothing else, so a line with `option` gets both.
+ */
+export function argumentsOf(use: DeviceUse, nodeName?: string, action = actionOf(use)): Parameters {
+  const others = (parameters: Parameters) => parameters.filter(([name]) => name !== 'action' && name !== 'option');
+  const own = others(use.parameters);
+  const actionNames = valueOf(use, 'option') === undefined ? ['action'] : ['action', 'option'];
+  return [
     ...own,
     ...(nodeName === undefined || own.some(([name]) => name === 'nodename') ? [] : [['nodename', nodeName] as const]),
-    ...(action === undefined ? [] : [['action', action] as const]),
-    ...use.device.parameters,
+    ...(action === '' ? [] : actionNames.map((name) => [name, action] as const)),
+    ...others(use.device.parameters),
   ];
-  const isReplaced = ([name, value]: Parameters[number]): boolean =>
-    action !== undefined && ACTION_NAMES.includes(name) && value !== action;
-  return all.filter((parameter) => !isReplaced(parameter));
+}
+
+export function inputOf(parameters: Parameters): string {
+  return parameters.map(([name, value]) => `${name}=${value}\n`).join('');
 }
 
 /** Agents repeat their arguments in errors and in verbose output. */
 export function secretsOf(parameters: Parameters): string[] {
-  return parameters.filter(([name, value]) => isSecretParameter(name) && value !== '').map(([, value]) => value);
+  return parameters.flatMap(([name, value]) => secretsIn(name, value));
 }

@@ -1,7 +1,7 @@
 import { CommandError, CommandExit, messageOf, printable, show, tableLines, withJson } from 'chorale/sdk/cli';
 import type { Command, CommandContext, JsonOption, Style } from 'chorale/sdk/cli';
+import type { AgentMetadata } from '../agents/metadata.js';
 import { installedAgents, readMetadata } from './metadata.js';
-import type { AgentMetadata } from './metadata.js';
 
 /** The commands about this host's agents. They need no daemon. */
 export function addAgents(fence: Command, { io }: CommandContext): void {

@@ -1,21 +1,25 @@
 import { messageOf } from 'chorale/sdk/cli';
 import type { HostCheck } from 'chorale/sdk/cli';
-import { actionOf, argumentsOf } from '../agents/arguments.js';
+import { withoutSecrets } from 'chorale/sdk/engine';
+import { actionOf, argumentsOf, inputOf, secretsOf, switchesOff } from '../agents/arguments.js';
+import { actionFor, hasAction, missingAction } from '../agents/metadata.js';
+import type { AgentMetadata, AgentParameter } from '../agents/metadata.js';
+import { messagesOf } from '../agents/output.js';
+import { sharedPlug } from '../agents/plugs.js';
+import { fencingUsesOf } from '../agents/queries.js';
 import { readConfiguration } from '../configuration/source.js';
 import type { ConfiguredNode, DeviceUse, Method } from '../configuration/types.js';
-import { findAgent, readMetadata } from './metadata.js';
-import type { AgentMetadata, AgentParameter } from './metadata.js';
+import { findAgent, readMetadata, runAgent } from './metadata.js';
 
 /** Every agent accepts these, whatever its metadata says. */
 const ALWAYS_KNOWN = ['agent', 'nodename', 'action', 'option'];
-const SYNONYMS: Readonly<Record<string, string>> = { enable: 'on', disable: 'off' };
 
 interface Findings {
   readonly errors: Set<string>;
   readonly warnings: Set<string>;
 }
 
-/** For `choraled -t`: checks the fencing configuration, and each agent's parameters against its metadata. */
+/** For `choraled -t`: checks the fencing configuration, and each agent's parameters against its metadata and by `validate-all`. */
 const hostCheck: HostCheck = async (keys) => {
   const { nodes, devices, problems, watchdogSeconds } = readConfiguration(keys);
   const found: Findings = { errors: new Set(problems), warnings: new Set() };
@@ -31,6 +35,11 @@ const hostCheck: HostCheck = async (keys) => {
   for (const node of nodes) {
     if (node.methods.length === 0 && watchdogSeconds === 0) found.warnings.add(`node ${node.name} has no fence method`);
     checkNode(node, agents, found);
+    await validateNode(node, agents, found);
+    for (const use of fencingUsesOf(node)) {
+      const shared = sharedPlug(use, node, nodes, agents.get(use.device.agent));
+      if (shared !== undefined) found.warnings.add(shared);
+    }
   }
   if (watchdogSeconds > 0 && nodes.length === 2)
     found.warnings.add('of two nodes, the watchdog resets the survivor too or is not used: add a third node');
@@ -50,8 +59,51 @@ function checkNode(node: ConfiguredNode, agents: ReadonlyMap<string, AgentMetada
     const metadata = agents.get(use.device.agent);
     if (metadata === undefined) continue;
     checkUse(use, name, metadata, found);
+    checkAction(use, node, metadata, found);
     if (metadata.needsUnfencing && !unfence.some(({ device }) => device === use.device))
       found.warnings.add(`node ${name} needs device ${use.device.name} among its unfence devices`);
+  }
+}
+
+function checkAction(
+  use: DeviceUse,
+  node: ConfiguredNode,
+  metadata: AgentMetadata,
+  { errors, warnings }: Findings,
+): void {
+  const here = `device ${use.device.name} of node ${node.name}`;
+  const isUnfencing = node.unfence.includes(use);
+  const wanted = actionOf(use) || (isUnfencing ? 'on' : '');
+  const action = actionFor(wanted, metadata);
+  if (action === undefined || (wanted === 'reboot' && !hasAction(metadata, wanted)))
+    errors.add(`${here}: ${missingAction(use.device, wanted)}`);
+  else if (!isUnfencing && metadata.targetActions.includes(action))
+    (switchesOff(use) ? errors : warnings).add(
+      `${here}: the action "${action}" works only on the node itself, so a method cannot run it: remove the line`,
+    );
+}
+
+/** Lets the agents check their own parameters. That reaches no device. */
+async function validateNode(
+  node: ConfiguredNode,
+  agents: ReadonlyMap<string, AgentMetadata>,
+  found: Findings,
+): Promise<void> {
+  const checked = new Set<string>();
+  for (const use of [...node.methods.flatMap(({ uses }) => uses), ...node.unfence]) {
+    const { agent, name } = use.device;
+    const parameters = argumentsOf(use, node.name, 'validate-all');
+    const input = inputOf(parameters);
+    if (agents.get(agent)?.actions.includes('validate-all') !== true || checked.has(input)) continue;
+    checked.add(input);
+    const { ok, hasTimedOut, stdout, stderr } = await runAgent(findAgent(agent)!, [], input);
+    const lines = messagesOf(withoutSecrets(`${stdout}\n${stderr}`, secretsOf(parameters)));
+    // fence_scsi and fence_mpath report an error, and exit with 0.
+    const failures = new Set(lines.flatMap((line) => /\bFailed: (.*)/.exec(line)?.[1] ?? []));
+    const reason = [...failures].join('; ') || (lines.at(-1) ?? 'it gives no reason');
+    const here = `device ${name} of node ${node.name}: ${agent}`;
+    if (hasTimedOut) found.warnings.add(`${here} has timed out in validate-all`);
+    else if (!ok || failures.size > 0) found.errors.add(`${here} rejects its parameters: ${reason}`);
   }
 }
 
@@ -79,15 +131,16 @@ function checkUse(use: DeviceUse, node: string, metadata: AgentMetadata, { error
     else if (expected !== undefined) errors.add(`${where}: the parameter ${key} must be ${expected}`);
   }
   const isGiven = (name: string | undefined): boolean => name !== undefined && (given.get(name) ?? '') !== '';
+  // Some agents take the plug from `nodename` or `uuid`. fence_scsi does without declaring it, which only `validate-all` shows.
+  const mayLackPlug =
+    actions.includes('validate-all') ||
+    ['plug', 'port', 'uuid'].some(isGiven) ||
+    parameters.some(({ name }) => name === 'nodename');
   for (const { name, required, deprecated, obsoletes, default: usual } of parameters) {
     if (!required || deprecated || usual !== undefined || ALWAYS_KNOWN.includes(name)) continue;
-    // The node's name is the default port, and `uuid` replaces the port of a virtual machine.
-    if (isGiven(name) || isGiven(obsoletes) || name === 'plug' || name === 'port') continue;
+    if (isGiven(name) || isGiven(obsoletes) || ((name === 'plug' || name === 'port') && mayLackPlug)) continue;
     errors.add(`${here}: ${device.agent} needs the parameter ${name}; ${see}`);
   }
-  const action = actionOf(use);
-  if (action !== '' && actions.length > 0 && !actions.includes(action) && !actions.includes(SYNONYMS[action] ?? action))
-    errors.add(`${here}: ${device.agent} has no action "${action}"; ${see}`);
 }
 
 /** Undefined if the value fits. */

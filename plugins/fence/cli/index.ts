@@ -132,7 +132,7 @@ function addDevices(fence: Command, context: CommandContext): void {
   withJson(fence.command('check'))
     .summary('test every device, without switching anything')
     .description(
-      "Asks every device, from this node, for the status of each node's port. It exits with 1 if one fails, or a node has no method.",
+      "Asks every device, from this node, for the status of each node's port. It exits with 1 if one fails, a port is not listed or belongs to two nodes, or a node has no method.",
     )
     .action(async (json: JsonOption) => {
       const ports: PortStatus[] = [];

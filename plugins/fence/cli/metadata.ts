@@ -1,9 +1,8 @@
 import { execFile } from 'node:child_process';
 import { accessSync, constants, readdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import type { ClusterElement } from 'chorale/sdk/engine';
-import { childrenOf } from 'chorale/sdk/engine';
-import { attempt, messageOf } from 'chorale/sdk/library';
+import { attempt } from 'chorale/sdk/library';
+import type { AgentMetadata } from '../agents/metadata.js';
 
 const TIMEOUT_MS = 30_000;
 /** An ordinary user's PATH lacks them, but the daemon's has them. */
@@ -11,30 +10,6 @@ const SYSTEM_DIRECTORIES = ['/usr/local/sbin', '/usr/sbin', '/sbin'];
 /** Programs with an agent's prefix that are tools or daemons. They are never run to ask for metadata. */
 const NOT_AGENTS =
   /^fence_(?:ack_manual|check|legacy|node|tool|virtd|xvmd|kdump_send|sanlockd|watchdog|.*_check(?:_\w+)?)$/;
-
-export interface AgentParameter {
-  readonly name: string;
-  /** string, boolean, integer, second or select. */
-  readonly type: string;
-  readonly required: boolean;
-  readonly default?: string;
-  /** The choices of a `select`. */
-  readonly values: readonly string[];
-  /** The old name that this one replaces. */
-  readonly obsoletes?: string;
-  readonly deprecated: boolean;
-  readonly description: string;
-}
-
-export interface AgentMetadata {
-  readonly name: string;
-  readonly summary: string;
-  readonly description: string;
-  readonly parameters: readonly AgentParameter[];
-  readonly actions: readonly string[];
-  /** It is a fabric agent, whose nodes must be unfenced at their start. */
-  readonly needsUnfencing: boolean;
-}
 
 function directories(): string[] {
   return [...(process.env['PATH'] ?? '').split(delimiter).filter((one) => one !== ''), ...SYSTEM_DIRECTORIES];
@@ -57,62 +32,27 @@ export async function readMetadata(agent: string): Promise<AgentMetadata> {
   const path = findAgent(agent);
   if (path === undefined) throw new Error(`the agent ${agent} is not installed: see "chorale fence agents"`);
   if (NOT_AGENTS.test(path.slice(path.lastIndexOf('/') + 1))) throw new Error(`${agent} is not a fence agent`);
-  const xml = await new Promise<string>((resolve, reject) => {
-    const options = {
-      timeout: TIMEOUT_MS,
-      killSignal: 'SIGKILL',
-      env: { PATH: directories().join(delimiter) },
-    } as const;
-    // The arguments serve the standard agents, and the input serves scripts that read nothing else.
-    const child = execFile(path, ['-o', 'metadata'], options, (error, stdout) => {
-      if (stdout.includes('<resource-agent')) resolve(stdout);
-      else reject(new Error(`${agent} gives no metadata${error?.killed ? ` within ${TIMEOUT_MS / 1000} s` : ''}`));
-    });
-    child.stdin!.on('error', () => undefined).end('action=metadata\n');
-  });
-  return parseMetadata(agent, xml);
+  // The arguments serve the standard agents, and the input serves scripts that read nothing else.
+  const { stdout, hasTimedOut } = await runAgent(path, ['-o', 'metadata'], 'action=metadata\n');
+  if (!stdout.includes('<resource-agent'))
+    throw new Error(`${agent} gives no metadata${hasTimedOut ? ` within ${TIMEOUT_MS / 1000} s` : ''}`);
+  const { parseMetadata } = await import('../agents/metadata.js');
+  return parseMetadata(agent, stdout);
 }
 
-async function parseMetadata(name: string, xml: string): Promise<AgentMetadata> {
-  const { parseAgentMetadata } = await import('chorale/sdk/agents');
-  let parsed;
-  try {
-    parsed = parseAgentMetadata(xml);
-  } catch (error) {
-    throw new Error(
-      messageOf(error).replace('the metadata', () => `the metadata of ${name}`),
-      { cause: error },
+interface AgentEnd {
+  readonly ok: boolean;
+  readonly hasTimedOut: boolean;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+export function runAgent(path: string, args: readonly string[], input: string): Promise<AgentEnd> {
+  const options = { timeout: TIMEOUT_MS, killSignal: 'SIGKILL', env: { PATH: directories().join(delimiter) } } as const;
+  return new Promise((resolve) => {
+    const child = execFile(path, args, options, (error, stdout, stderr) =>
+      resolve({ ok: error === null, hasTimedOut: error?.killed === true, stdout, stderr }),
     );
-  }
-  const { root, texts } = parsed;
-  const textOf = (element: ClusterElement, child: string): string =>
-    (texts.get(inside(element, child)[0]!) ?? '').replace(/\s+/g, ' ').trim();
-  const actions = inside(root, 'actions', 'action').map(([, attributes]) => attributes);
-  return {
-    name,
-    summary: root[1]['shortdesc'] ?? '',
-    description: textOf(root, 'longdesc'),
-    parameters: inside(root, 'parameters', 'parameter').map((one) => parameterOf(one, textOf(one, 'shortdesc'))),
-    actions: actions.map((action) => action['name'] ?? ''),
-    needsUnfencing: actions.some((action) => action['name'] === 'on' && action['automatic'] === '1'),
-  };
-}
-
-function parameterOf(element: ClusterElement, description: string): AgentParameter {
-  const { name = '', required, obsoletes, deprecated } = element[1];
-  const { type = 'string', default: usual } = inside(element, 'content')[0]?.[1] ?? {};
-  return {
-    name,
-    type,
-    required: required === '1',
-    ...(usual !== undefined && { default: usual }),
-    values: inside(element, 'content', 'option').map(([, { value = '' }]) => value),
-    ...(obsoletes !== undefined && { obsoletes }),
-    deprecated: deprecated === '1',
-    description,
-  };
-}
-
-function inside(root: ClusterElement, ...path: string[]): readonly ClusterElement[] {
-  return path.reduce(childrenOf, [root]);
+    child.stdin!.on('error', () => undefined).end(input);
+  });
 }

@@ -1,6 +1,6 @@
 import { childrenOf } from 'chorale/sdk/engine';
 import type { ClusterElement } from 'chorale/sdk/engine';
-import { actionOf } from '../agents/arguments.js';
+import { actionOf, switchesOff } from '../agents/arguments.js';
 import { DEFAULT_SETTINGS } from './types.js';
 import type {
   ConfiguredNode,
@@ -12,8 +12,6 @@ import type {
   Parameters,
 } from './types.js';
 
-/** Actions after which a node is off, or cut off from its storage. Without one, an agent reboots or disables. */
-const FENCING_ACTIONS = ['', 'off', 'reboot', 'disable'];
 const MIN_RETRY_MS = 3000;
 
 type Report = (problem: string) => void;
@@ -44,7 +42,7 @@ function nodeOf(element: ClusterElement, devices: ReadonlyMap<string, Device>, r
     const uses = usesOf([method], devices, (problem) => report(`${where} ${problem}`));
     // Configuration tools write empty methods.
     if (uses === undefined || uses.length === 0) return [];
-    if (uses.some((use) => FENCING_ACTIONS.includes(actionOf(use)))) return [{ name: methodName, uses }];
+    if (uses.some(switchesOff)) return [{ name: methodName, uses }];
     report(`${where} switches nothing off: give one of its devices the action off or reboot`);
     return [];
   });
@@ -60,7 +58,7 @@ function nodeOf(element: ClusterElement, devices: ReadonlyMap<string, Device>, r
 function unfenceOf(node: ClusterElement, devices: ReadonlyMap<string, Device>): DeviceUse[] | string {
   let error = '';
   const uses = usesOf(childrenOf([node], 'unfence'), devices, (problem) => (error = problem));
-  const wrong = uses?.find((use) => actionOf(use) !== '' && FENCING_ACTIONS.includes(actionOf(use)));
+  const wrong = uses?.find((use) => actionOf(use) !== '' && switchesOff(use));
   if (wrong === undefined) return uses ?? error;
   return `has the action "${actionOf(wrong)}" for device ${wrong.device.name}: write "on", and no action in the device's definition`;
 }

@@ -38,7 +38,7 @@ export interface FenceSettings {
   /** The delays may be Infinity. */
   readonly postJoinDelayMs: number;
   readonly postFailDelayMs: number;
-  /** In a cluster of two, the node with the higher id waits this much longer. */
+  /** In a cluster of two, the time between the commands of the two nodes; see `Race`. */
   readonly twoNodeDelayMs: number;
   /** The pause after a failed attempt (`override_time`). */
   readonly retryMs: number;

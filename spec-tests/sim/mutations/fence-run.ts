@@ -55,7 +55,12 @@ class FenceRun extends ClusterRun {
       ['unfence', {}, [device('fabric', { port: `${id}`, action: 'on' })]] as const,
     ];
     const options = { nodes, seed, daemon, amf: true, parameters: QUICK_RING, hasQuorum: nodes > 2 };
-    this.world = new FenceCluster({ ...options, ...(this.usesFabric && { fence: fabric }) });
+    // The first method has an outlet that does not exist.
+    const wrongPlug = (id: number) => [
+      methods([device('backup', { port: `${90 + id}` })], [device('power', { port: `${id}` })]),
+    ];
+    const fence = this.usesFabric ? fabric : seed % 10 === 1 && nodes > 2 ? wrongPlug : undefined;
+    this.world = new FenceCluster({ ...options, ...(fence && { fence }) });
     this.cluster = this.world.cluster;
     this.nodeIds = this.world.ids;
     this.world.behaviour = (run) => this.agentStarted(run);

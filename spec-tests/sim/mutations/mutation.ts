@@ -28,6 +28,7 @@ export interface Mutation {
     | 'votes'
     | 'fence'
     | 'rgmanager'
+    | 'race'
     | 'watchdog'
     | 'trees'
     | 'fulldisk'

@@ -34,6 +34,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   cman: async (seed) => (await import('./cman-run.js')).runCman(seed),
   rgmanager: async (seed) => (await import('./rgmanager-run.js')).runManager(seed),
   fence: async (seed) => (await import('./fence-run.js')).runFence(seed),
+  race: async (seed) => (await import('./fence-race-run.js')).runFenceRace(seed),
   watchdog: async (seed) => (await import('./watchdog-run.js')).runWatchdog(seed),
   fulldisk: async (seed) => (await import('./full-disk-run.js')).runFullDisk(seed),
   trees: async () => (await import('./tree-run.js')).runTreeRules(),

@@ -2,6 +2,7 @@ import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('fence', 'plugins', 'fence');
+const raceMutation = mutationsOf('fence-race', 'plugins/fence', 'race', ['fence: exactly one side']);
 const watchdogMutation = mutationsOf('fence-watchdog', 'plugins/fence', 'watchdog', ['fence: a node counts as fenced']);
 
 /** Bugs in fencing (docs/operating/fencing.md). */
@@ -18,8 +19,8 @@ export const fenceMutations: readonly Mutation[] = [
     'timeout-counts',
     'an agent that was killed has not fenced',
     'fence/agents/actions.ts',
-    'if (exitCode !== 0) return text;\n  }\n  return undefined;',
-    'if (exitCode) return text;\n  }\n  return undefined;',
+    'if (exitCode !== 0) return text;',
+    'if (exitCode) return text;',
     ['fence: only an agent', 'fence: no work moves'],
   ),
   mutation(
@@ -113,13 +114,58 @@ export const fenceMutations: readonly Mutation[] = [
     '',
     ['fence: a node is unfenced'],
   ),
+  mutation('no-race-delay', 'the higher of two nodes waits', 'fence/race.ts', 'dependencies.nodeId < victim', 'true', [
+    'fence: one of two',
+  ]),
   mutation(
-    'no-race-delay',
-    'the higher of two nodes waits',
-    'fence/executor.ts',
-    '? 0 : twoNodeDelayMs',
-    '? twoNodeDelayMs : 0',
-    ['fence: one of two'],
+    'unlisted-plug-counts',
+    'a plug that the device does not list has not fenced',
+    'fence/agents/inventory.ts',
+    'return unlistedPlug(use, this.portsOf(use));',
+    'return undefined;',
+    ['fence: only an agent', 'fence: no work moves'],
+  ),
+  raceMutation(
+    'first-attempt-only',
+    'the rules of the race hold for every attempt',
+    'executor.ts',
+    'const race = this.raceWith(nodeId);',
+    'const race = failures > 0 ? undefined : this.raceWith(nodeId);',
+  ),
+  raceMutation(
+    'no-slots',
+    'the nodes begin methods in alternating slots',
+    'race.ts',
+    'if (phaseMs > toMs - fromMs)',
+    'if (phaseMs > toMs + periodMs)',
+  ),
+  raceMutation(
+    'no-probe',
+    "the second node waits for the device's answer",
+    'race.ts',
+    'uses.filter(switchesOff)',
+    'uses.filter(switchesOff).slice(0, 0)',
+  ),
+  raceMutation(
+    'short-lead',
+    'the preferred node gets a whole attempt after an outage',
+    'race.ts',
+    '(needsAttempt ? attemptMs : 0)',
+    '(needsAttempt ? 0 * attemptMs : 0)',
+  ),
+  raceMutation(
+    'survivor-stays-victim',
+    'a node whose command outlasts the merge goes on',
+    'engine.ts',
+    'members.length === 1 &&',
+    'members.length === 0 &&',
+  ),
+  raceMutation(
+    'stale-vote',
+    "a side without a majority waits for the quorum disk's vote",
+    'executor.ts',
+    'surplus <= 0 &&',
+    'surplus <= -Infinity &&',
   ),
   watchdogMutation(
     'no-wait',

@@ -1,0 +1,91 @@
+import type { Clock } from 'chorale/sdk/engine';
+import { attempt } from 'chorale/sdk/library';
+import type { Device, DeviceUse } from '../configuration/types.js';
+import { MAX_OUTPUT_LENGTH } from './agents.js';
+import type { AgentCall, AgentWork } from './agents.js';
+import { parseMetadata } from './metadata.js';
+import type { AgentMetadata } from './metadata.js';
+import { hasChangedState, wasAlreadyOff } from './output.js';
+import { addressOf, plugsOf, portsIn, unlistedPlug } from './plugs.js';
+import type { Port } from './plugs.js';
+
+const METADATA_TIMEOUT_MS = 10_000;
+/** A fencing waits no longer for a list that has been outstanding for this time. */
+const LIST_WAIT_MS = 3000;
+
+interface Listing {
+  /** The last complete list. */
+  ports?: Port[];
+  /** The time of the oldest request that the agent has not answered. */
+  askedAt?: number;
+}
+
+/** The agents' metadata and the devices' lists of ports. Each node reads them ahead, so that a fencing need not wait for them. */
+export class Inventory {
+  /** By agent. `hasAnswered` without `metadata`: the agent has none. */
+  private readonly agents = new Map<string, { metadata: AgentMetadata | undefined; hasAnswered: boolean }>();
+  /** By `addressOf`. */
+  private readonly listings = new Map<string, Listing>();
+
+  constructor(private readonly clock: Clock) {}
+
+  /** Undefined if the agent gives none. */
+  *metadataOf(device: Device): AgentWork<AgentMetadata | undefined> {
+    if (!this.agents.has(device.agent)) yield* this.readMetadata(device);
+    return this.agents.get(device.agent)!.metadata;
+  }
+
+  /** Asks again if the agent could not start or has timed out. Returns whether it has answered. */
+  *ensureMetadata(device: Device): AgentWork<boolean> {
+    if (this.agents.get(device.agent)?.hasAnswered !== true) yield* this.readMetadata(device);
+    return this.agents.get(device.agent)!.hasAnswered;
+  }
+
+  /** The agent gets no parameters, so it reaches no device and waits for none. */
+  *readMetadata({ agent }: Device): AgentWork<void> {
+    const use = { device: { name: `metadata of ${agent}`, agent, parameters: [] }, parameters: [] };
+    const { exitCode, output } = yield { use, action: 'metadata', timeoutMs: METADATA_TIMEOUT_MS };
+    const metadata = attempt(() => parseMetadata(agent, output)) ?? this.agents.get(agent)?.metadata;
+    this.agents.set(agent, { metadata, hasAnswered: metadata !== undefined || exitCode !== undefined });
+  }
+
+  /** Undefined if the line's device has never given a list. */
+  portsOf(use: DeviceUse): Port[] | undefined {
+    return this.listings.get(addressOf(use))?.ports;
+  }
+
+  /** Asks each device on which these lines have a plug for its list, if its agent has that action. */
+  *readPorts(uses: readonly DeviceUse[], urgency: Pick<AgentCall, 'isUrgent' | 'timeoutMs'> = {}): AgentWork<void> {
+    const withPlugs = uses.filter((use) => plugsOf(use).length > 0);
+    for (const [address, { device, parameters }] of new Map(withPlugs.map((use) => [addressOf(use), use]))) {
+      if ((yield* this.metadataOf(device))?.actions.includes('list') !== true) continue;
+      const listing = this.listings.get(address) ?? {};
+      this.listings.set(address, listing);
+      const startedAt = this.clock.now();
+      listing.askedAt ??= startedAt;
+      const use = { device, parameters: parameters.filter(([name]) => name !== 'plug' && name !== 'port') };
+      const { exitCode, output } = yield { use, action: 'list', ...urgency };
+      const isPrompt = exitCode !== undefined && this.clock.now() < startedAt + LIST_WAIT_MS;
+      if (exitCode === 0 || isPrompt) delete listing.askedAt;
+      // Long output may have been cut, and agents that cannot list print nothing or a notice.
+      const ports = exitCode === 0 && output.length < MAX_OUTPUT_LENGTH / 2 ? portsIn(output, use) : [];
+      if (ports.length > 0) listing.ports = ports;
+    }
+  }
+
+  /** For a line whose agent has reported a success with this output: the error if its plug does not exist. */
+  *verifyPlug(use: DeviceUse, output: string): AgentWork<string | undefined> {
+    // A device may accept a name that it lists in another form. With several plugs, the report covers only one of them.
+    if (hasChangedState(output) && plugsOf(use).length === 1) return undefined;
+    const listing = this.listings.get(addressOf(use));
+    const isFirst = listing === undefined || (listing.ports === undefined && listing.askedAt !== undefined);
+    const timeoutMs = Math.floor(
+      LIST_WAIT_MS - (listing?.askedAt === undefined ? 0 : this.clock.now() - listing.askedAt),
+    );
+    // The plug may be newer than the list.
+    if (unlistedPlug(use, listing?.ports) !== undefined) yield* this.readPorts([use], { isUrgent: true });
+    else if ((isFirst || wasAlreadyOff(output)) && timeoutMs > 0)
+      yield* this.readPorts([use], { isUrgent: true, timeoutMs });
+    return unlistedPlug(use, this.portsOf(use));
+  }
+}

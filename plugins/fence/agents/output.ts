@@ -1,0 +1,20 @@
+const MAX_LINE_LENGTH = 300;
+const TIMESTAMP = /^\d{4}-\d\d-\d\d [\d:,]+ /;
+/** The agents' library adds these to its errors. The second quotes a value, which could be a password under a misspelled name. */
+const NOISE = /Please use '-h'|Ignoring unknown option/;
+
+/** The lines of an agent's output that can explain a failure. */
+export function messagesOf(output: string): string[] {
+  const lines = output.split('\n').filter((line) => line.trim() !== '' && !NOISE.test(line));
+  return lines.map((line) => line.replace(TIMESTAMP, '').trim().slice(0, MAX_LINE_LENGTH));
+}
+
+/** The agents' library has found the plug off and done nothing. Some devices give that answer for a plug that they do not have. */
+export function wasAlreadyOff(output: string): boolean {
+  return output.includes('Success: Already OFF');
+}
+
+/** The agents' library has seen the plug change its state, so the plug exists. */
+export function hasChangedState(output: string): boolean {
+  return /^Success: (Powered OFF|Rebooted)/m.test(output) && !output.includes('Timed out waiting to power ON');
+}
