@@ -88,6 +88,32 @@ describe('fencing with real agents and daemons', () => {
     expect(await statesOf(3)).to.deep.equal([ON, ON]);
   });
 
+  for (const [agent, parameters, expected] of [
+    ['fence_apc_snmp', 'ip="127.0.0.1" blade="ID"', 'You have to enter plug number'],
+    ['fence_ipmilan', 'username="u"', 'You have to enter fence address'],
+    ['fence_virsh', `ip="127.0.0.1" username="u" plug="ID" pasword="${COMMUNITY}"`, 'You have to enter password'],
+    ['fence_mpath', 'devices="/dev/null"', 'You have to enter plug number'],
+    ['fence_ipmilan', 'ip="127.0.0.1"', 'n1 and n2 and n3 have the same plug'],
+    ['fence_ipmilan', 'ip="127.0.0.ID"', undefined],
+    ['fence_scsi', 'devices="/dev/null"', undefined],
+    ['fence_kdump', '', undefined],
+  ] as const) {
+    it(`choraled -t ${expected === undefined ? 'accepts' : 'objects to'} ${agent} with ${parameters || 'no parameter'}`, async () => {
+      writeClusterConf(cluster, {
+        node: (id) =>
+          `<fence><method name="m"><device name="d" ${parameters.replace('ID', `${id}`)}/></method></fence>`,
+        more: `<fencedevices><fencedevice name="d" agent="${agent}"/></fencedevices>`,
+      });
+      const { code, stdout, stderr } = await run(CHORALED, ['-t', ...cluster.daemonArguments(1)], cluster.env);
+      expect(code, stderr).to.equal(expected?.startsWith('You') ? 8 : 0);
+      if (expected === undefined) expect(stdout + stderr).to.not.contain('same plug');
+      else
+        expect(stdout + stderr)
+          .to.contain(expected)
+          .and.not.contain(COMMUNITY);
+    });
+  }
+
   it('starts the agent within 0.2 s of a killed daemon', async () => {
     const agent = join(cluster.directory, 'agent');
     writeFileSync(agent, `#!/bin/sh\ndate +%s%3N >${agent}.started\n`, { mode: 0o755 });

@@ -3,7 +3,7 @@ import { needsLab } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
 import { ChoraleManager, PacemakerManager } from './web-service/managers.js';
 import type { Manager } from './web-service/managers.js';
-import { HOSTS, Site } from './web-service/site.js';
+import { HOSTS, Site, killNginx } from './web-service/site.js';
 import type { Outage } from './web-service/site.js';
 
 const ROUNDS = Number(process.env['WEB_ROUNDS'] ?? 3);
@@ -34,7 +34,7 @@ describe("a floating address and Debian's nginx, with a client that keeps asking
 
   async function outagesOf(manager: Manager): Promise<Outages> {
     const victims: number[] = [];
-    const killedNginx = await site.outage((host) => site.killNginx(host));
+    const killedNginx = await site.outage((host) => killNginx(host));
     await manager.settled();
     const relocation = await site.outage((host) => manager.relocate((host % HOSTS.length) + 1));
     await manager.settled();

@@ -12,7 +12,7 @@ export const ADDRESS = '10.77.0.100';
 const CLIENT_HOST = 4;
 const CLIENT = fileURLToPath(new URL('client.mjs', import.meta.url));
 
-const NGINX_CONF = `pid /run/nginx.pid; error_log /run/nginx.log; events {}
+export const NGINX_CONF = `pid /run/nginx.pid; error_log /run/nginx.log; events {}
 http { access_log off; server { listen 80; return 200 "$hostname $pid"; } }`;
 const FENCE_METADATA = `<resource-agent name="fence_dummy"><parameters>
 <parameter name="action"><content type="string"/></parameter><parameter name="port"><content type="string"/></parameter>
@@ -106,12 +106,6 @@ esac
     return Math.max(...times.slice(1).map((at, index) => at - times[index]!));
   }
 
-  killNginx(host: number): void {
-    const pids = execFileSync('ip', ['netns', 'pids', namespaceOf(host)], { encoding: 'utf8' }).trim();
-    const { stdout } = spawnSync('ps', ['-o', 'pid=,args=', '-p', pids.replaceAll('\n', ',')], { encoding: 'utf8' });
-    for (const [, pid] of `${stdout}`.matchAll(/(\d+) nginx: /g)) process.kill(Number(pid), 'SIGKILL');
-  }
-
   async close(): Promise<void> {
     for (const program of this.programs) program.kill('SIGKILL');
     await this.lab.close();
@@ -122,4 +116,10 @@ esac
     createInterface(program.stdout).on('line', take);
     this.programs.push(program);
   }
+}
+
+export function killNginx(host: number): void {
+  const pids = execFileSync('ip', ['netns', 'pids', namespaceOf(host)], { encoding: 'utf8' }).trim();
+  const { stdout } = spawnSync('ps', ['-o', 'pid=,args=', '-p', pids.replaceAll('\n', ',')], { encoding: 'utf8' });
+  for (const [, pid] of `${stdout}`.matchAll(/(\d+) nginx: /g)) process.kill(Number(pid), 'SIGKILL');
 }
