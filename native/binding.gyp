@@ -87,7 +87,7 @@
       }, {
         'target_name': 'chorale-subreaper',
         'type': 'executable',
-        'sources': ['src/subreaper/descendants.c', 'src/subreaper/launch.c', 'src/subreaper/main.c'],
+        'sources': ['src/subreaper/descendants.c', 'src/subreaper/launch.c', 'src/subreaper/main.c', 'src/subreaper/record.c'],
         'defines': ['_GNU_SOURCE'],
         'cflags': ['-std=c11', '-Wall', '-Wextra', '-O2'],
         # One runs per supervised program, so it omits the C++ library that the linker would add.

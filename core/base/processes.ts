@@ -31,8 +31,9 @@ export interface ProcessCommand {
   /** The program keeps running, unobserved, after the engine stops. Missing: it is killed then, with its descendants. */
   readonly outlives?: boolean;
   /**
-   * With `outlives`: only what the program leaves behind survives. A program that is still running when the engine stops is killed with
-   * its process group, so that it cannot complete its work after the next engine has looked for the result.
+   * With `outlives`: the program's descendants survive only after it has exited with 0, or with OCF's 190 (degraded). Otherwise `end`
+   * and the engine's stop kill them all, detached ones too, so that none completes the work later. If a signal ends the program, they
+   * are killed before that is reported; the report waits 1.5 s for one that does not exit.
    */
   readonly abortOnStop?: boolean;
   /**
@@ -45,6 +46,8 @@ export interface ProcessCommand {
    * The program can then clean up after a daemon that has died or lost its lease.
    */
   readonly holdsInput?: boolean;
+  /** With `holdsInput`: the input ends only after the programs that start later under this name have been killed, with their descendants. */
+  readonly guards?: string;
 }
 
 export type ProcessEvent =

@@ -15,6 +15,9 @@ export class SimulatedProcess {
   /** Callbacks for its exit. */
   readonly watchers = new Set<(end: WatchedEnd) => void>();
   running = true;
+  private readonly detached: SimulatedProcess[] = [];
+  /** Its descendants outlive the engine, and `Processes.end` does not find them. */
+  private isReleased = false;
 
   constructor(
     readonly pid: number,
@@ -24,6 +27,19 @@ export class SimulatedProcess {
 
   print(text: string): void {
     if (this.running && this.command.output) this.emit({ kind: 'output', bytes: new TextEncoder().encode(text) });
+  }
+
+  /** Starts a descendant in a session of its own, which signals to this process do not reach. */
+  detach(): SimulatedProcess {
+    const descendant = new SimulatedProcess(0, { program: this.command.program }, () => undefined);
+    this.detached.push(descendant);
+    return descendant;
+  }
+
+  /** Kills it with its descendants, as `Processes.end` and the engine's stop do. */
+  killTree(): void {
+    if (!this.isReleased) for (const descendant of this.detached) descendant.killTree();
+    this.signal('SIGKILL');
   }
 
   exit(exitCode = 0): void {
@@ -40,6 +56,9 @@ export class SimulatedProcess {
   private end(event: ProcessEnd & { readonly kind: 'ended' }): void {
     if (!this.running) return;
     this.running = false;
+    const { outlives = false, abortOnStop } = this.command;
+    this.isReleased = outlives && (!abortOnStop || event.exitCode === 0 || event.exitCode === 190);
+    if (outlives && event.signal !== undefined) this.killTree();
     this.emit(event);
     for (const watcher of this.watchers) watcher({ ...event, pid: this.pid });
   }
@@ -57,13 +76,13 @@ export class SimulatedProcesses {
       const emit = (event: ProcessEvent): void => user.run(`process ${command.program}`, () => listener(event));
       const process = new SimulatedProcess(this.started.length + 1, command, emit);
       this.started.push(process);
-      if (!command.outlives || command.abortOnStop) user.onEnd(() => process.signal('SIGKILL'));
+      if (!command.outlives || command.abortOnStop) user.onEnd(() => process.killTree());
       // As on a real machine, the engine is notified after its call has returned.
       queueMicrotask(() => emit({ kind: 'started', pid: process.pid }));
       return process;
     },
     end: (name, ended) => {
-      for (const process of this.running) if (process.command.name === name) process.signal('SIGKILL');
+      for (const process of this.started.filter(({ command }) => command.name === name)) process.killTree();
       queueMicrotask(() => user.run(`end of ${name}`, ended));
     },
     watch: (pid, _depth, ended) => {

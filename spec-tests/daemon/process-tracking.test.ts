@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { on, once } from 'node:events';
+import { on } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, rmdirSync } from 'node:fs';
-import { writeFileSync } from 'node:fs';
+import { appendFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -22,6 +22,7 @@ const SOURCES = fileURLToPath(new URL('../support/sources.mjs', import.meta.url)
 const DAEMONIZE = `echo $(env -i setsid sh -c 'echo $$; exec sleep 100 >&-' &) $$`;
 const shell = (script: string): ProcessCommand => ({ program: 'sh', arguments: ['-c', script], output: true });
 const SERVER = shell(`${DAEMONIZE}; exec sleep 100`);
+const ACTION = { outlives: true, abortOnStop: true };
 
 const statusOf = (pid: number): string => readFileSync(`/proc/${pid}/status`, 'utf8');
 const parentOf = (pid: number): number => Number(/^PPid:\t(\d+)/m.exec(statusOf(pid))![1]);
@@ -97,6 +98,75 @@ describe('tracking of programs that engines start', () => {
     child.kill('SIGKILL');
     await death(daemon);
     await death(main);
+  });
+
+  /** Kills a daemon with its helper and a subreaper, so that none of them can react. */
+  async function killTogether(daemon: ChildProcess, subreaper: number): Promise<void> {
+    const all = [subreaper, parentOf(subreaper), daemon.pid!];
+    for (const signal of ['SIGSTOP', 'SIGKILL']) for (const pid of all) process.kill(pid, signal);
+    for (const pid of all) await death(pid);
+  }
+
+  for (const [kind, options] of Object.entries({ program: {}, action: ACTION })) {
+    it(`kills at the next start what a running ${kind} has detached, without a cgroup`, async () => {
+      const { child, next } = owner({ ...SERVER, ...options });
+      const [daemon, main] = pidsIn(await next());
+      await killTogether(child, parentOf(main));
+      expect(isAlive(daemon)).to.equal(true);
+      await end();
+      expect([daemon, main].map(isAlive)).to.deep.equal([false, false]);
+    });
+  }
+
+  it('finds a process whose limits were reset by its record, and spares one that has reused a pid', async () => {
+    const bystander = spawn('sleep', ['100']);
+    owners.push(bystander);
+    const { child, next } = owner(shell(`prlimit --pid $$ --locks=unlimited; ${DAEMONIZE}; exec sleep 100`));
+    const [daemon, main] = pidsIn(await next());
+    const record = /CHORALE_RECORD=([^\0]+)/.exec(readFileSync(`/proc/${parentOf(main)}/environ`, 'utf8'))![1]!;
+    await user.until(() => (existsSync(record) && readFileSync(record, 'utf8').includes(` ${daemon}@`)) || undefined);
+    await killTogether(child, parentOf(main));
+    appendFileSync(record, `${bystander.pid}@1\n`);
+    expect(isAlive(daemon)).to.equal(true);
+    await end();
+    expect([isAlive(daemon), isAlive(bystander.pid!), existsSync(record)]).to.deep.equal([false, true, false]);
+  });
+
+  it('kills what an interrupted action has detached before it reports the end', async () => {
+    const one = await run({ ...SERVER, ...ACTION });
+    process.kill(one.main, 'SIGKILL');
+    expect((await one.next('ended')).signal).to.equal('SIGKILL');
+    expect(isAlive(one.daemon)).to.equal(false);
+  });
+
+  it('kills what a failed action has left, and spares what a successful one has, also at the next start', async () => {
+    const all = await Promise.all(
+      [0, 190, 1].map((code) => run({ ...shell(`${DAEMONIZE}; exit ${code}`), ...ACTION })),
+    );
+    for (const one of all) await one.next('ended');
+    const pids = all.map(({ daemon }) => daemon);
+    try {
+      await end();
+      expect(pids.map(isAlive)).to.deep.equal([true, true, false]);
+      const helper = parentOf(parentOf(pids[0]!));
+      process.kill(helper, 'SIGKILL');
+      await death(helper);
+      await end();
+      expect(pids.map(isAlive)).to.deep.equal([true, true, false]);
+    } finally {
+      for (const pid of pids.filter(isAlive)) process.kill(pid, 'SIGKILL');
+    }
+  });
+
+  it("ends a guard's input only after the programs that it guards", async () => {
+    const options = { name: 'guard', input: '', outlives: true, holdsInput: true, guards: 'one' };
+    const guard = await run({ ...shell('echo 0 $$; cat'), ...options });
+    await run(SERVER);
+    await end('guard');
+    await (await run({ ...shell('echo 0 0'), name: 'other' })).next('ended');
+    expect(isAlive(guard.main)).to.equal(true);
+    await end();
+    expect((await guard.next('ended')).exitCode).to.equal(0);
   });
 
   it('kills all programs on request, and starts others afterwards', async () => {
@@ -227,10 +297,7 @@ describe('tracking of programs that engines start', () => {
       it('kills at the next start what survived the daemon, the helper and the subreaper', async () => {
         const first = owner(SERVER, ...inCgroup);
         const [daemon, main] = pidsIn(await first.next());
-        const all = [first.child.pid!, parentOf(parentOf(main)), parentOf(main)];
-        const exited = once(first.child, 'close');
-        for (const signal of ['SIGSTOP', 'SIGKILL']) for (const pid of all) process.kill(pid, signal);
-        await exited;
+        await killTogether(first.child, parentOf(main));
         expect(isAlive(daemon)).to.equal(true);
         await owner(shell('echo up'), ...inCgroup).next();
         expect(isAlive(daemon)).to.equal(false);

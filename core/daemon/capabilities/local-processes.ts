@@ -31,9 +31,11 @@ export class LocalProcesses implements Processes {
     let group: number | undefined;
     let hasEnded = false;
     const waiting: string[] = [];
-    const mark = command.outlives && !command.holdsInput ? {} : { mark: this.markOf(command.name) };
+    const mark =
+      command.outlives && !command.holdsInput && !command.abortOnStop ? {} : { mark: this.markOf(command.name) };
+    const guarded = command.guards === undefined ? {} : { guarded: this.markOf(command.guards) };
     const masked = command.secrets?.length ? new MaskedOutput(command.secrets) : undefined;
-    const id = this.helper.ask({ kind: 'start', command, ...mark }, (event) => {
+    const id = this.helper.ask({ kind: 'start', command, ...mark, ...guarded }, (event) => {
       if (masked !== undefined && event.kind === 'output') return masked.add(event.bytes);
       if (masked !== undefined && event.kind === 'ended' && !hasEnded)
         port.emit({ kind: 'output', bytes: masked.bytes });

@@ -2,7 +2,13 @@ import type { ProcessCommand, ProcessEvent, WatchedEnd } from '../../base/proces
 
 /** A message from the daemon to its helper. Events for a request carry its `id`. */
 export type HelperRequest =
-  | { readonly kind: 'start'; readonly id: number; readonly command: ProcessCommand; readonly mark?: string }
+  | {
+      readonly kind: 'start';
+      readonly id: number;
+      readonly command: ProcessCommand;
+      readonly mark?: string;
+      readonly guarded?: string;
+    }
   /** Kills the programs whose mark has this prefix. */
   | { readonly kind: 'end'; readonly id: number; readonly mark: string }
   | { readonly kind: 'watch'; readonly id: number; readonly pid: number; readonly depth: number }

@@ -1,4 +1,6 @@
 import { killCgroup, membersOf, removeCgroup } from './cgroups.js';
+import { removeRecord } from './process-records.js';
+import type { ProcessRecords } from './process-records.js';
 import { processTable, readProcessFile } from './process-table.js';
 import type { ProcessEntry } from './process-table.js';
 import { signal } from './signals.js';
@@ -17,6 +19,7 @@ export interface Orphan {
 }
 
 export interface OrphanDependencies {
+  readonly records: ProcessRecords;
   /** Whether a child of this process is one of its subreapers. */
   isSubreaper(pid: number): boolean;
   /** Removes the zombie of an adopted child. Undefined: this process adopts none. */
@@ -33,7 +36,9 @@ export class Orphans {
   /** By identity. */
   private known = new Map<string, Orphan>();
   private readonly cgroups = new Set<string>();
-  /** The mark of the daemon, while processes are searched by their environment. */
+  /** The paths of the records that are removed when no orphan is left. */
+  private readonly records: string[] = [];
+  /** The mark of the daemon, while processes are searched by their environment and their records. */
   private searched: string | undefined;
   private sweeps = 0;
   private timer: NodeJS.Timeout | undefined;
@@ -52,11 +57,13 @@ export class Orphans {
   /** Kills the processes that a previous helper of this daemon has left. */
   recover(daemon: string, cgroup: string | undefined): void {
     this.searched = daemon;
+    this.records.push(...this.dependencies.records.load());
     this.collect(cgroup);
   }
 
   /** Kills the processes in a cgroup, and the children that this process has adopted. */
-  collect(cgroup: string | undefined): void {
+  collect(cgroup: string | undefined, record?: string): void {
+    if (record !== undefined) this.records.push(record);
     if (cgroup !== undefined) this.cgroups.add(cgroup);
     this.sweeps = 0;
     this.sweep();
@@ -79,6 +86,7 @@ export class Orphans {
       this.cgroups.clear();
     }
     if (found.size > 0) this.timer = setTimeout(() => this.sweep(), PAUSES_MS[this.sweeps++] ?? PAUSES_MS.at(-1));
+    else this.records.splice(0).forEach(removeRecord);
     this.dependencies.swept();
   }
 
@@ -93,7 +101,7 @@ export class Orphans {
       if (isAdopted && entry.isZombie) reap(pid);
       if (entry.isZombie || pid === process.pid) continue;
       if (!children.get(parent)?.push(entry)) children.set(parent, [entry]);
-      const origin = this.known.get(identity) ?? this.originOf(pid) ?? ((isAdopted || members.has(pid)) && UNKNOWN);
+      const origin = this.known.get(identity) ?? this.originOf(entry) ?? ((isAdopted || members.has(pid)) && UNKNOWN);
       if (origin) found.set(entry, origin);
     }
     for (const [{ pid }, { mark }] of found) {
@@ -104,12 +112,13 @@ export class Orphans {
     return found;
   }
 
-  private originOf(pid: number): Origin | undefined {
+  private originOf(entry: ProcessEntry): Origin | undefined {
     if (this.searched === undefined) return undefined;
-    for (const variable of readProcessFile(pid, 'environ').split('\0')) {
+    for (const variable of readProcessFile(entry.pid, 'environ').split('\0')) {
       const name = [PROGRAM_MARK, SUBREAPER_MARK].find((one) => variable.startsWith(`${one}=${this.searched}/`));
       if (name !== undefined) return { mark: variable.slice(name.length + 1), isSubreaper: name === SUBREAPER_MARK };
     }
-    return undefined;
+    const program = this.dependencies.records.programOf(entry);
+    return program && { ...program, isSubreaper: false };
   }
 }

@@ -4,6 +4,7 @@ import { removeCgroup } from './cgroups.js';
 import type { Cgroups } from './cgroups.js';
 import type { EndEvent, ProgramEvent } from './messages.js';
 import { Orphans } from './orphans.js';
+import { ProcessRecords } from './process-records.js';
 import { Subreaper } from './subreaper.js';
 
 export interface ProgramsOptions {
@@ -20,8 +21,10 @@ export interface ProgramsOptions {
 
 interface StartRequest {
   readonly command: ProcessCommand;
-  /** Undefined: the program outlives the daemon, and does not hold its input. */
+  /** Undefined: the program outlives the daemon, and has neither `holdsInput` nor `abortOnStop`. */
   readonly mark: string | undefined;
+  /** The mark of the programs that `command.guards` names. */
+  readonly guarded: string | undefined;
   readonly listener: (event: ProgramEvent) => void;
 }
 
@@ -37,12 +40,17 @@ interface EndRequest {
 export class Programs {
   private readonly subreapers = new Set<Subreaper>();
   private readonly orphans: Orphans;
+  private readonly records: ProcessRecords;
+  /** By the mark of the programs that they guard. */
+  private readonly guards = new Map<string | undefined, Subreaper>();
   private readonly ends = new Set<EndRequest>();
   private readonly queued = new Set<StartRequest>();
   private nextLaunch: NodeJS.Immediate | undefined;
 
   constructor(private readonly options: ProgramsOptions) {
+    this.records = new ProcessRecords(options.daemon);
     this.orphans = new Orphans({
+      records: this.records,
       isSubreaper: (pid) => [...this.subreapers].some((one) => one.pid === pid),
       reap: options.reap,
       swept: () => this.proceed(),
@@ -50,8 +58,13 @@ export class Programs {
     this.orphans.recover(options.daemon, options.cgroups?.root);
   }
 
-  start(command: ProcessCommand, mark: string | undefined, listener: (event: ProgramEvent) => void): void {
-    const request = { command, mark, listener };
+  start(
+    command: ProcessCommand,
+    mark: string | undefined,
+    listener: (event: ProgramEvent) => void,
+    guarded?: string,
+  ): void {
+    const request = { command, mark, guarded, listener };
     if (mark === undefined && !this.orphans.isRecovering) return this.launch(request);
     this.queued.add(request);
     this.launchSoon();
@@ -69,19 +82,21 @@ export class Programs {
    * scans nothing. Each program is reported as ended by SIGKILL, and later ones start as usual.
    */
   killAllPrograms(): void {
-    this.kill('');
+    this.kill('', isAbortable);
   }
 
   isRunning(pid: number): boolean {
     return [...this.subreapers].some(({ programPid }) => programPid === pid);
   }
 
-  private kill(prefix: string): Subreaper[] {
-    const matching = [...this.subreapers].filter(({ launch }) => launch.mark?.startsWith(prefix));
+  private kill(prefix: string, isSpared?: (command: ProcessCommand) => boolean): Subreaper[] {
+    const matches = ({ mark, command }: Pick<StartRequest, 'mark' | 'command'>): boolean =>
+      mark?.startsWith(prefix) === true && !isSpared?.(command);
+    const matching = [...this.subreapers].filter(({ launch, isReleased }) => !isReleased && matches(launch));
     for (const subreaper of matching) subreaper.kill();
     for (const subreaper of this.subreapers) if (subreaper.launch.inputMark?.startsWith(prefix)) subreaper.endInput();
     for (const request of this.queued) {
-      if (!request.mark?.startsWith(prefix)) continue;
+      if (!matches(request)) continue;
       this.queued.delete(request);
       abort(request, { signal: 'SIGKILL' });
     }
@@ -89,26 +104,32 @@ export class Programs {
   }
 
   private launch(request: StartRequest): void {
-    const { command, listener } = request;
-    const [mark, inputMark] = command.outlives ? [undefined, request.mark] : [request.mark, undefined];
+    const { command, guarded, listener } = request;
+    const outlives = command.outlives === true;
+    const mark = !outlives || command.abortOnStop ? request.mark : undefined;
+    const inputMark = outlives && command.holdsInput ? request.mark : undefined;
     const { socket, cgroups, ended } = this.options;
-    const cgroup = mark === undefined ? undefined : cgroups?.create(command.name ?? '');
+    const cgroup = outlives ? undefined : cgroups?.create(command.name ?? '');
+    const record = mark === undefined || cgroup !== undefined ? undefined : this.records.create(mark, outlives);
     try {
       const subreaper: Subreaper = new Subreaper(
-        { command, socket, mark, inputMark, cgroup },
+        { command, socket, mark, inputMark, cgroup, record, guardInput: this.guards.get(mark)?.input },
         {
           event: (event) => {
             listener(event);
             if (event.kind !== 'ended') return;
+            if (this.guards.get(guarded) === subreaper) this.guards.delete(guarded);
             const how: ProcessEnd & { kind?: string } = { ...event };
             delete how.kind;
             if (subreaper.programPid !== undefined) ended?.(subreaper.programPid, how);
           },
           denied: () => this.proceed(),
+          released: () => this.stopAwaiting(subreaper),
           exited: (isEmpty) => this.exited(subreaper, isEmpty),
         },
       );
       this.subreapers.add(subreaper);
+      if (guarded !== undefined) this.guards.set(guarded, subreaper);
     } catch (error) {
       if (cgroup !== undefined) removeCgroup(cgroup);
       abort(request, { failure: messageOf(error) });
@@ -116,10 +137,14 @@ export class Programs {
   }
 
   private exited(subreaper: Subreaper, isEmpty: boolean): void {
-    const { cgroup } = subreaper.launch;
+    const { cgroup, record } = subreaper.launch;
     this.subreapers.delete(subreaper);
-    if (!isEmpty) this.orphans.collect(cgroup);
+    if (!isEmpty) this.orphans.collect(cgroup, record?.path);
     else if (cgroup !== undefined) removeCgroup(cgroup);
+    this.stopAwaiting(subreaper);
+  }
+
+  private stopAwaiting(subreaper: Subreaper): void {
     for (const request of this.ends) if (request.subreapers.delete(subreaper)) this.answer(request);
   }
 
@@ -154,6 +179,10 @@ export class Programs {
     request.isDenied = true;
     request.listener({ kind: 'denied', pid });
   }
+}
+
+function isAbortable({ outlives, abortOnStop }: ProcessCommand): boolean {
+  return outlives === true && abortOnStop === true;
 }
 
 function abort({ listener }: StartRequest, how: ProcessEnd): void {

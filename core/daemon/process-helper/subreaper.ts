@@ -3,12 +3,14 @@ import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { constants } from 'node:os';
 import { createInterface } from 'node:readline';
+import type { Writable } from 'node:stream';
 import { getSystemErrorName } from 'node:util';
 import type { ProcessCommand, ProcessEnd } from '../../base/processes.js';
 import { subreaperPath, subreaperRequest } from '../../platform/subreaper.js';
 import { killCgroup } from './cgroups.js';
 import type { ProgramEvent } from './messages.js';
 import { OutputLimit } from './output-limit.js';
+import type { ProcessRecord } from './process-records.js';
 import { signalGroup } from './signals.js';
 import { scopeWordsOf } from './systemd-scope.js';
 
@@ -25,17 +27,22 @@ export interface Launch {
   readonly command: ProcessCommand;
   /** The daemon's socket path, for programs that are its clients. */
   readonly socket: string;
-  /** Undefined: the program outlives the daemon. */
+  /** Undefined: the program outlives the daemon, whether or not it succeeds. */
   readonly mark: string | undefined;
   /** Of a program that outlives the daemon and holds its input. */
   readonly inputMark?: string | undefined;
   readonly cgroup: string | undefined;
+  readonly record: ProcessRecord | undefined;
+  /** The input of the program that guards this one. The subreaper holds it open. */
+  readonly guardInput: Writable | undefined;
 }
 
 export interface SubreaperListener {
   event(event: ProgramEvent): void;
   /** `deniedPid` has been set. */
   denied(): void;
+  /** `isReleased` has been set. */
+  released(): void;
   /** `isEmpty`: no process of the program is left. Otherwise the subreaper was killed, and has left orphans to the helper. */
   exited(isEmpty: boolean): void;
 }
@@ -46,12 +53,15 @@ export class Subreaper {
   programPid: number | undefined;
   /** A process that may not be killed. */
   deniedPid: number | undefined;
+  /** The program has succeeded, and its processes outlive the daemon. */
+  isReleased = false;
   private readonly child: ChildProcess;
   private readonly control: Socket;
   private readonly output: OutputLimit;
   private hasEnded = false;
   private isKilled = false;
   private isInLine = false;
+  private holdsInput = true;
 
   /** Throws if the command is invalid, or the helper is out of file descriptors. */
   constructor(
@@ -61,11 +71,15 @@ export class Subreaper {
     const request = encode(launch);
     const { input } = launch.command;
     const out = launch.command.output ? 'pipe' : 'ignore';
-    const env = launch.mark === undefined ? {} : { [SUBREAPER_MARK]: launch.mark };
+    const { mark, record, guardInput } = launch;
+    const env = {
+      ...(!launch.command.outlives && { [SUBREAPER_MARK]: mark }),
+      ...(record && { CHORALE_RECORD: record.path, CHORALE_RECORD_HEADER: record.header }),
+    };
     const [program, ...words] = [...scopeWordsOf(launch.command), subreaperPath()];
     this.child = spawn(program, words, {
       ...(words.length === 0 ? { argv0: 'chorale-subreaper', env } : { env: { ...env, PATH: DEFAULT_PATH } }),
-      stdio: [input === undefined ? 'ignore' : 'pipe', out, out, 'pipe'],
+      stdio: [input === undefined ? 'ignore' : 'pipe', out, out, 'pipe', ...(guardInput ? [guardInput] : [])],
       detached: true,
     });
     this.child.on('error', (error) => this.end({ failure: error.message }));
@@ -82,7 +96,7 @@ export class Subreaper {
     this.control.on('error', () => undefined).write(request);
     // The program need not read it.
     this.child.stdin?.on('error', () => undefined).write(input);
-    if (launch.inputMark === undefined) this.endInput();
+    if (launch.inputMark === undefined) this.child.stdin?.end();
     this.follow();
   }
 
@@ -90,8 +104,17 @@ export class Subreaper {
     return this.child.pid;
   }
 
+  /** The program's input, until it is ended. */
+  get input(): Writable | undefined {
+    const { stdin } = this.child;
+    return this.holdsInput && stdin?.writable ? stdin : undefined;
+  }
+
+  /** Closes the socket without a shutdown, so that the input lasts while other subreapers hold it. */
   endInput(): void {
-    this.child.stdin?.end();
+    const { input } = this;
+    this.holdsInput = false;
+    input?.write('', () => input.destroy());
   }
 
   /** Kills the whole tree. The cgroup and the process group are killed before this returns, the rest when the subreaper runs. */
@@ -99,7 +122,8 @@ export class Subreaper {
     if (this.isKilled) return;
     this.isKilled = true;
     if (this.launch.cgroup !== undefined) killCgroup(this.launch.cgroup);
-    if (this.programPid !== undefined) signalGroup(this.programPid, 'SIGKILL');
+    // A program that outlives the daemon may just have succeeded, which only its subreaper knows.
+    if (this.programPid !== undefined && !this.launch.command.outlives) signalGroup(this.programPid, 'SIGKILL');
     this.control.write('k');
     this.child.kill('SIGCONT');
   }
@@ -136,6 +160,9 @@ export class Subreaper {
     } else if (kind === 'denied') {
       this.deniedPid = number;
       this.listener.denied();
+    } else if (kind === 'released') {
+      this.isReleased = true;
+      this.listener.released();
     } else if (kind === 'failed') {
       this.end({ failure: [...rest, ...(number > 0 ? [getSystemErrorName(-number)] : [])].join(' ') });
     } else this.end(kind === 'exited' ? { exitCode: number } : { signal: signalName(number) });
@@ -160,13 +187,13 @@ function afterNextPoll(callback: () => void): void {
 }
 
 function encode(launch: Launch): Uint8Array {
-  const { program, arguments: words = [], directory, user = '', openFiles, abortOnStop } = launch.command;
+  const { program, arguments: words = [], directory, user = '', openFiles, outlives, abortOnStop } = launch.command;
   return subreaperRequest({
     cgroup: launch.cgroup,
     directory,
     user: typeof user === 'string' ? user : `${user.uid}:${user.gid}`,
     openFiles,
-    mode: launch.mark !== undefined ? undefined : abortOnStop ? 'abort' : 'outlives',
+    mode: !outlives ? undefined : abortOnStop ? 'abort' : 'outlives',
     words: [program, ...words],
     environment: environmentOf(launch),
   });
@@ -181,7 +208,7 @@ function environmentOf({ command, socket, mark }: Launch): NodeJS.ProcessEnv {
     ...Object.fromEntries(inherited),
     CHORALE_SOCKET: socket,
     ...command.environment,
-    ...(mark !== undefined && { [PROGRAM_MARK]: mark }),
+    ...(!command.outlives && { [PROGRAM_MARK]: mark }),
   };
 }
 

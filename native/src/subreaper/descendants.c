@@ -58,17 +58,21 @@ static void add_scanned_children(struct pids* pids, int parent) {
   closedir(all);
 }
 
-int kill_descendants(void) {
+int visit_descendants(bool (*visit)(int pid)) {
   const bool has_lists = access("/proc/thread-self/children", R_OK) == 0;
   struct pids pids = {0};
   (has_lists ? add_listed_children : add_scanned_children)(&pids, getpid());
-  int denied = 0;
+  int failed = 0;
   for (size_t i = 0; i < pids.count; i++) {
     const int pid = pids.items[i];
     // Children move up when their parent has died, but that can take long: a large process frees its memory first.
     if (has_lists) add_listed_children(&pids, pid);
-    if (kill(pid, SIGKILL) != 0 && errno == EPERM && denied == 0) denied = pid;
+    if (!visit(pid) && failed == 0) failed = pid;
   }
   free(pids.items);
-  return denied;
+  return failed;
 }
+
+static bool kill_process(int pid) { return kill(pid, SIGKILL) == 0 || errno != EPERM; }
+
+int kill_descendants(void) { return visit_descendants(kill_process); }

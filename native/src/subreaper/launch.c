@@ -94,6 +94,7 @@ static void become_user(char* user) {
 void launch(const struct command* command, int errors, int subreaper) {
   error_pipe = errors;
   environ = command->environment;
+  set_tag();
   if (!command->foreground) setsid();
   // Without the cgroup the subreaper still tracks everything.
   if (*command->cgroup != '\0') write_setting(command->cgroup, "cgroup.procs", "0");
@@ -105,7 +106,8 @@ void launch(const struct command* command, int errors, int subreaper) {
   if (*command->directory != '\0' && chdir(command->directory) != 0) fail(errno, "change to directory", command->directory);
   if (*command->user != '\0') become_user(command->user);
   // After the change of user, which clears it.
-  if (!command->outlives && (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != subreaper)) _exit(127);
+  const bool is_bound = !command->outlives || command->aborts;
+  if (is_bound && (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != subreaper)) _exit(127);
   sigset_t none;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, NULL);

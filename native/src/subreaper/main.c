@@ -6,7 +6,9 @@
  * arguments or variables, so that ps and pkill do not take this process for the program, and LD_PRELOAD does not apply to it as root.
  *
  *   in:  a 32-bit length, then NUL-terminated fields (read_command); after that any byte, or the end of the stream, means "kill all"
- *   out: lines: "started PID", "failed ERRNO TEXT", "exited CODE", "signaled NUMBER", "denied PID"
+ *   out: lines: "started PID", "failed ERRNO TEXT", "exited CODE", "signaled NUMBER", "denied PID", "released"
+ *
+ * File descriptor 4, if it is open, keeps the input of a guard from ending until the tree has been killed.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -25,13 +27,21 @@
 
 enum {
   HELPER = 3,
+  GUARD_INPUT = 4,
   /** Fields before the arguments. */
   SETTINGS = 6,
   RETRY_MS = 10,
   /** A process that is exiting anyway can refuse a signal too: only a refusal that lasts is reported. */
   MAX_DENIALS = 20,
   SLOW_RETRY_MS = 500,
+  /** A process that outlasts these is stuck in the kernel, or may not be killed. */
+  QUICK_RETRIES = 100,
+  MAX_RECORD_INTERVAL_MS = 2560,
+  /** The exit code of an OCF agent that has started its resource, with a warning. */
+  DEGRADED = 190,
 };
+
+static bool has_guard, has_record;
 
 static bool read_exactly(void* into, size_t length) {
   for (size_t done = 0; done < length;) {
@@ -75,40 +85,75 @@ static void report_launch(struct pollfd* errors, pid_t program) {
   errors->fd = -1;
 }
 
-/** Returns false when no child is left. */
-static bool reap(pid_t* program, struct pollfd* errors) {
+/** Sets `program` to 0 when it has ended. Returns false when no child is left. */
+static bool reap(pid_t* program, int* program_status, struct pollfd* errors) {
   for (;;) {
     int status;
     const pid_t pid = waitpid(-1, &status, WNOHANG | __WALL);
     if (pid <= 0) return pid == 0;
     if (pid != *program) continue;
     report_launch(errors, pid);
-    if (WIFEXITED(status)) dprintf(HELPER, "exited %d\n", WEXITSTATUS(status));
-    else dprintf(HELPER, "signaled %d\n", WTERMSIG(status));
+    *program_status = status;
     *program = 0;
   }
+}
+
+static void report_end(int status) {
+  if (WIFEXITED(status)) dprintf(HELPER, "exited %d\n", WEXITSTATUS(status));
+  else dprintf(HELPER, "signaled %d\n", WTERMSIG(status));
+}
+
+static void release_guard(void) {
+  if (has_guard) close(GUARD_INPUT);
+  has_guard = false;
+}
+
+/** Lets the processes of a successful program outlive the helper. */
+static void release(struct pollfd* helper) {
+  helper->fd = -1;
+  helper->revents = 0;
+  has_record = false;
+  remove_record();
+  release_guard();
+  dprintf(HELPER, "released\n");
 }
 
 static void supervise(const struct command* command, pid_t program, int signals, int launch_errors) {
   const int watched = command->outlives && !command->aborts ? -1 : HELPER;
   struct pollfd sources[] = {{signals, POLLIN, 0}, {launch_errors, POLLIN, 0}, {watched, POLLIN, 0}};
   struct pollfd *children = &sources[0], *errors = &sources[1], *helper = &sources[2];
-  bool killing = false;
-  int denials = 0;
-  for (unsigned rounds = 0;;) {
-    poll(sources, 3, !killing ? -1 : rounds < 100 ? RETRY_MS : SLOW_RETRY_MS);
+  bool killing = false, is_reported = false;
+  int denials = 0, status = 0, record_ms = RETRY_MS;
+  for (unsigned retries = 0;;) {
+    const bool is_late = retries >= QUICK_RETRIES;
+    const bool is_idle = poll(sources, 3, killing ? (is_late ? SLOW_RETRY_MS : RETRY_MS) : has_record ? record_ms : -1) == 0;
     struct signalfd_siginfo info;
     if (children->revents != 0 && read(signals, &info, sizeof info) < 0) continue;
     if (errors->revents != 0) report_launch(errors, program);
-    if (!reap(&program, errors)) return;
+    const bool is_empty = !reap(&program, &status, errors), has_ended = program == 0 && !is_reported;
+    if (has_ended && command->aborts) {
+      if (WIFSIGNALED(status)) killing = true;
+      // A program may exit with 0 at the moment when its tree is killed.
+      else if (killing) status = W_EXITCODE(0, SIGKILL);
+      else if (WEXITSTATUS(status) == 0 || WEXITSTATUS(status) == DEGRADED) release(helper);
+    }
+    if (has_record && !killing && !is_empty && (is_idle || children->revents != 0)) {
+      update_record();
+      if (has_ended) record_ms = RETRY_MS;
+      else if (record_ms < MAX_RECORD_INTERVAL_MS) record_ms *= 2;
+    }
+    if (has_ended && (!command->aborts || !killing || is_empty || is_late)) {
+      report_end(status);
+      is_reported = true;
+    }
+    if (is_empty) return;
     if (helper->revents != 0) {
       helper->fd = -1;
-      killing = !command->aborts;
-      // The program has no group of its own until it has called setsid.
-      if (command->aborts && program != 0 && kill(program, SIGKILL) == 0) kill(-program, SIGKILL);
+      killing = true;
     }
     if (!killing) continue;
-    rounds++;
+    if (is_late) release_guard();
+    else if (is_idle) retries++;
     // The cgroup needs no right to signal, and no fork outruns it.
     const bool by_cgroup = *command->cgroup != '\0' && write_setting(command->cgroup, "cgroup.kill", "1");
     const int denied = kill_descendants();
@@ -119,6 +164,7 @@ static void supervise(const struct command* command, pid_t program, int signals,
 
 static int fail(const char* step) {
   dprintf(HELPER, "failed %d %s\n", errno, step);
+  remove_record();
   return 0;
 }
 
@@ -132,6 +178,8 @@ int main(void) {
     fputs("chorale-subreaper is started by Chorale only\n", stderr);
     return 2;
   }
+  has_guard = !command.foreground && fcntl(GUARD_INPUT, F_SETFD, FD_CLOEXEC) == 0;
+  has_record = begin_record(&command);
   if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0) return fail("prctl(PR_SET_CHILD_SUBREAPER)");
   sigemptyset(&set);
   sigaddset(&set, SIGCHLD);
@@ -149,5 +197,6 @@ int main(void) {
   close(STDOUT_FILENO);
   close(STDERR_FILENO);
   supervise(&command, program, signals, errors[0]);
+  remove_record();
   return 0;
 }

@@ -11,7 +11,7 @@ struct command {
   const char* open_files;
   /** The program keeps running when the helper is gone. */
   bool outlives;
-  /** With `outlives`: only what the program has left behind keeps running. Its process group is killed if it has not exited yet. */
+  /** With `outlives`: only what a successful program has left behind keeps running. */
   bool aborts;
   /** The program stays in its caller's process group, with the caller's terminal and limits, as `chorale lock` needs. */
   bool foreground;
@@ -27,3 +27,17 @@ bool write_setting(const char* directory, const char* name, const char* value);
 
 /** Sends SIGKILL to every descendant of this process. Returns a process that may not be signalled, or 0. */
 int kill_descendants(void);
+
+/** Calls `visit` for every descendant of this process. Returns the first one for which that has failed, or 0. */
+int visit_descendants(bool (*visit)(int pid));
+
+/** Returns false if the helper has asked for no record. */
+bool begin_record(const struct command* command);
+
+/** Tags the calling process, and so its descendants. */
+void set_tag(void);
+
+/** Records the descendants that have lost the tag. */
+void update_record(void);
+
+void remove_record(void);
