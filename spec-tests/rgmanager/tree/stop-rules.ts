@@ -1,0 +1,123 @@
+import { expect } from 'chai';
+import { AgentRunner, hasSucceeded, parseResourceAgent, resourceStateOf } from 'chorale/sdk/agents';
+import type { ActionResult, ResourceAction } from 'chorale/sdk/agents';
+import type { ProcessCommand, Processes } from '../../../core/base/processes.js';
+import { FOUND } from '../../../core/supervision/agents/inspections.js';
+import { FakeClock } from '../../support/fake-clock.js';
+
+const TIMEOUT_MS = 20_000;
+const LSB_STOPPED = 3;
+
+/** A runner whose programs are answered by their first argument, with an exit code or with an output. `-c` is an inspection. */
+class Host {
+  readonly calls: string[] = [];
+  readonly clock = new FakeClock();
+  canKill = true;
+  private stored: Uint8Array | undefined;
+  private runner!: AgentRunner;
+
+  constructor(
+    private readonly agent: string,
+    readonly answers: Record<string, (command: ProcessCommand) => number | string> = {},
+  ) {
+    this.restart();
+  }
+
+  restart(): void {
+    const soon = (event: () => void): void => this.clock.timer(event).start(1);
+    const processes: Omit<Processes, 'watch'> = {
+      start: (command, listener) => {
+        const word = command.arguments![0]!;
+        this.calls.push(word);
+        const answer = this.answers[word]?.(command) ?? 0;
+        soon(() => {
+          if (typeof answer === 'string') listener({ kind: 'output', bytes: new TextEncoder().encode(answer) });
+          listener({ kind: 'ended', exitCode: typeof answer === 'string' ? 0 : answer });
+        });
+        return { signal: () => undefined };
+      },
+      end: (_name, ended, failed) => {
+        this.calls.push('kill');
+        soon(() => (this.canKill ? ended() : failed?.('EPERM')));
+      },
+    };
+    const store = { load: () => this.stored, save: (_key: string, bytes: Uint8Array) => void (this.stored = bytes) };
+    this.runner = new AgentRunner(processes as Processes, this.clock, store);
+  }
+
+  /** `ok`, or the state that the failure shows. */
+  run(action: string, more: Partial<ResourceAction> = {}): string {
+    const results: ActionResult[] = [];
+    const call = { agent: parseResourceAgent(this.agent), instance: 'r', action, timeoutMs: TIMEOUT_MS, outlives: true };
+    this.calls.length = 0;
+    this.runner.run({ ...call, parameters: { ip: '192.0.2.1' }, ...more }, (result) => results.push(result));
+    this.clock.advance(2 * TIMEOUT_MS);
+    expect(results).to.have.length(1);
+    return hasSucceeded(action, results[0]!) ? 'ok' : resourceStateOf(results[0]!);
+  }
+}
+
+/** An init script that was probed and started, and whose `stop` does nothing. */
+function startedScript(): Host {
+  const host = new Host('lsb:app', { status: () => LSB_STOPPED });
+  host.run('monitor');
+  host.run('start');
+  host.answers['status'] = () => 0;
+  return host;
+}
+
+const unit = (...lines: string[]): Host => new Host('systemd:app', { show: () => ['LoadState=loaded', ...lines].join('\n') });
+
+/** The rules of verified stops and of the agents' results, by title. */
+export const STOP_RULES: Readonly<Record<string, () => void>> = {
+  'exit codes have one meaning'() {
+    const states = (agent: string, codes: number[]): string =>
+      codes.map((code) => new Host(agent, { monitor: () => code, status: () => code }).run('monitor')).join(' ');
+    expect(states('ocf:a:b', [0, 190, 7, 2, 5, 6, 8, 1])).to.equal('ok ok stopped refused refused refused partial unknown');
+    expect(states('lsb:a', [0, 1, 2, 3, 4, 7, 190])).to.equal('ok dead dead stopped unknown unknown unknown');
+  },
+  'the processes of an unsuccessful start end before a stop'() {
+    const host = new Host('lsb:app');
+    expect([host.run('stop'), host.calls]).to.deep.equal(['ok', ['kill', 'stop']]);
+    host.canKill = false;
+    expect(host.run('stop')).to.equal('partial');
+  },
+  'a stop counts when the check no longer finds the resource'() {
+    const host = startedScript();
+    expect([host.run('stop'), host.run('stop'), host.run('stop', { confirmStop: false })]).to.deep.equal(['partial', 'partial', 'ok']);
+    const endsAt = host.clock.now() + 3000;
+    host.answers['status'] = () => (host.clock.now() < endsAt ? 0 : LSB_STOPPED);
+    expect(host.run('stop')).to.equal('ok');
+  },
+  'the next daemon confirms a stop too'() {
+    const host = startedScript();
+    host.restart();
+    expect([host.run('monitor'), host.run('stop')]).to.deep.equal(['ok', 'partial']);
+  },
+  'a check that always succeeds confirms nothing'() {
+    const host = new Host('lsb:app');
+    expect(['monitor', 'start', 'stop'].map((action) => host.run(action))).to.deep.equal(['ok', 'ok', 'ok']);
+  },
+  'the kernel overrules an agent'() {
+    const results = (code: number): string[] => {
+      const host = new Host('ocf:heartbeat:IPaddr2', { monitor: () => 7, '-c': () => code });
+      return [host.run('monitor'), host.run('stop')];
+    };
+    expect([0, FOUND, 1].flatMap(results).join(' ')).to.equal('stopped ok partial partial unknown unknown');
+  },
+  'a unit has stopped when it has no process and no job'() {
+    const hosts = ['ControlGroup=', 'ControlGroup=/app', 'Job=7'].map((line) => unit('ActiveState=failed', line));
+    expect(hosts.flatMap((host) => [host.run('monitor'), host.run('stop')]).join(' ')).to.equal('stopped ok partial partial partial partial');
+  },
+  'a unit without processes needs its ExecStop'() {
+    const failed = ['ActiveState=failed', 'ExecStop={ path=/bin/false ; ignore_errors=no ; pid=9 ; code=exited ; status=1 }'];
+    expect(['yes', 'no'].map((value) => unit(...failed, `RemainAfterExit=${value}`).run('stop'))).to.deep.equal(['partial', 'ok']);
+  },
+  'a check waits while systemd restarts a unit'() {
+    const host = unit('ActiveState=activating', 'Restart=always');
+    expect(host.run('monitor', { intervalMs: 1000 })).to.equal('partial');
+    const backAt = host.clock.now() + 3000;
+    host.answers['show'] = () => `Restart=always\nActiveState=${host.clock.now() < backAt ? 'activating' : 'active'}`;
+    expect(host.run('monitor', { intervalMs: 1000 })).to.equal('ok');
+  },
+};
