@@ -11,6 +11,9 @@ const MOUNTED = 'findmnt -n -o SOURCE /srv/data';
 const node = (id: number): string => `<clusternode name="n${id}" nodeid="${id}" votes="${id === 1 ? 2 : 1}">
   <fence><method name="power"><device name="switch" plug="${id}"/></method></fence></clusternode>`;
 
+/** Emulation is slow. */
+const patient = (type: string): string => `<${type}><action name="status" interval="2m" timeout="10m"/></${type}>`;
+
 const clusterConf = (inside: string, beside: string): string => `<cluster name="san" config_version="1">
   <cman transport="udpu"/>
   <totem token="20000" host_timeout="0"/>
@@ -22,6 +25,7 @@ const clusterConf = (inside: string, beside: string): string => `<cluster name="
   <service name="chorale/rgmanager"/>
   <system sched_rr="no" rehearsal="no"/>
   <rm>
+    <resource-defaults>${['lvm', 'fs', 'ip', 'nfsclient', 'nfsserver'].map(patient).join('')}</resource-defaults>
     <resources><nfsclient name="client" target="desk" options="rw,no_root_squash"/></resources>
     <service name="files" autostart="0">
       <lvm name="volume" vg_name="san-vg" lv_name="data"/>
@@ -47,7 +51,7 @@ const LAYOUTS = [
 // Each test continues with the cluster that the previous one has left.
 for (const [type, options, conf] of LAYOUTS)
   describe(`a service of lvm, fs, ${type} and ip on Debian's agents, under systemd`, function () {
-    this.bail(true);
+    this.bail(true).timeout(1_800_000);
     let machines: Machines;
     let written = '';
     const manage = (words: string): string => `chorale --timeout 800 rgmanager ${words}`;
@@ -60,7 +64,12 @@ for (const [type, options, conf] of LAYOUTS)
       await machines.on(CLIENT, `echo n${id} > /run/lines; [ "$(cat /run/results)" = 0 ]`);
       written += `n${id}\n`;
       expect(await machines.on(id, 'cat /srv/data/file')).to.equal(written);
-      expect(await holdings(id)).to.deep.equal(['san--vg-data', '/dev/mapper/san--vg-data', '/srv/data\tdesk.example.test', ADDRESS]);
+      expect(await holdings(id)).to.deep.equal([
+        'san--vg-data',
+        '/dev/mapper/san--vg-data',
+        '/srv/data\tdesk.example.test',
+        ADDRESS,
+      ]);
     };
 
     before(async () => {
@@ -111,6 +120,8 @@ for (const [type, options, conf] of LAYOUTS)
     it('fails to stop while its volume is active, although the agent reports success', async () => {
       await machines.on(1, 'mount --bind /bin/false /usr/sbin/dmsetup');
       expect((await machines.attempt(1, manage('disable files'))).code).not.to.equal(0);
-      expect(machines.read('n1.chorale')).to.contain('succeeded, but this node has the volume /dev/mapper/san--vg-data active');
+      expect(machines.read('n1.chorale')).to.contain(
+        'succeeded, but this node has the volume /dev/mapper/san--vg-data active',
+      );
     });
   });

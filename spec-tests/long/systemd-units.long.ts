@@ -35,7 +35,10 @@ describe('the runner of resource agents, with a user manager of systemd', () => 
   let group: string;
   let manager: ChildProcess;
   const start: Processes['start'] = (command, listener) =>
-    localHost.processes.start({ ...command, arguments: ['--user', ...command.arguments!], environment: { XDG_RUNTIME_DIR: folder } }, listener);
+    localHost.processes.start(
+      { ...command, arguments: ['--user', ...command.arguments!], environment: { XDG_RUNTIME_DIR: folder } },
+      listener,
+    );
   const runner = new AgentRunner({ start } as Processes, localHost.clock);
   const systemctl = (...words: string[]): string =>
     execFileSync('systemctl', ['--user', ...words], { env: { XDG_RUNTIME_DIR: folder }, encoding: 'utf8' }).trim();
@@ -45,8 +48,18 @@ describe('the runner of resource agents, with a user manager of systemd', () => 
   async function run(unit: string, actions: string, more: Partial<ResourceAction> = {}): Promise<string> {
     const results: string[] = [];
     for (const action of actions.split(' ')) {
-      const call: ResourceAction = { agent: { kind: 'systemd', unit }, instance: unit, action, timeoutMs: 30_000, ...more };
-      results.push(await new Promise((done) => runner.run(call, (one) => done(hasSucceeded(action, one) ? 'ok' : resourceStateOf(one)))));
+      const call: ResourceAction = {
+        agent: { kind: 'systemd', unit },
+        instance: unit,
+        action,
+        timeoutMs: 30_000,
+        ...more,
+      };
+      results.push(
+        await new Promise((done) =>
+          runner.run(call, (one) => done(hasSucceeded(action, one) ? 'ok' : resourceStateOf(one))),
+        ),
+      );
     }
     return results.join(' ');
   }
@@ -57,10 +70,16 @@ describe('the runner of resource agents, with a user manager of systemd', () => 
     mkdirSync(group);
     writeFileSync(`${folder}/default.target`, '[Unit]\n');
     for (const [name, text] of Object.entries(UNITS))
-      writeFileSync(`${folder}/${name}.service`, `[Unit]\nDefaultDependencies=no\n[Service]\nStandardOutput=null\n${text}\n`);
+      writeFileSync(
+        `${folder}/${name}.service`,
+        `[Unit]\nDefaultDependencies=no\n[Service]\nStandardOutput=null\n${text}\n`,
+      );
     const script = `echo $$ > ${group}/cgroup.procs; exec unshare --cgroup --mount --net sh -ec '
       mount -t cgroup2 none /sys/fs/cgroup; mount -t tmpfs none /run; mkdir -p /run/systemd/system; exec /lib/systemd/systemd --user'`;
-    manager = spawn('sh', ['-ec', script], { env: { HOME: folder, XDG_RUNTIME_DIR: folder, SYSTEMD_UNIT_PATH: folder }, stdio: 'ignore' });
+    manager = spawn('sh', ['-ec', script], {
+      env: { HOME: folder, XDG_RUNTIME_DIR: folder, SYSTEMD_UNIT_PATH: folder },
+      stdio: 'ignore',
+    });
     await eventually('the manager', () => existsSync(`${folder}/systemd/private`));
   });
 
@@ -98,7 +117,8 @@ describe('the runner of resource agents, with a user manager of systemd', () => 
 
   it('cancels the job of a start that has timed out', async () => {
     expect(await run('queued', 'start', { timeoutMs: 2000 })).to.equal('unknown');
-    for (const unit of ['queued', 'slow']) expect(await run(unit, 'monitor stop monitor')).to.equal('partial ok stopped');
+    for (const unit of ['queued', 'slow'])
+      expect(await run(unit, 'monitor stop monitor')).to.equal('partial ok stopped');
     expect([systemctl('list-jobs', '--no-legend'), show('queued', 'ActiveState')]).to.deep.equal(['', 'inactive']);
   });
 

@@ -68,6 +68,29 @@ describe('the runner of resource agents', () => {
     expect(await run(callOf('sleep 0.1', { timeoutMs: 20, enforceTimeout: false }))).to.include({ code: 0 });
   });
 
+  for (const [how, ending] of [
+    ['is killed', 'sleep 1000'],
+    ['fails', 'exit 1'],
+  ])
+    it(`ends what a start has detached before it ${how}, ahead of the stop`, async () => {
+      const script = `[ $1 = stop ] && exec test ! -e /proc/$(cat ${folder}/pid)
+        (setsid sh -c 'echo $$ > ${folder}/pid; exec sleep 120' > /dev/null 2>&1 &)
+        until [ -s ${folder}/pid ]; do sleep 0.01; done; echo detached; ${ending}`;
+      const call = callOf(script, { outlives: true });
+      await new Promise((resolve) => {
+        const start = runner.run({ ...call, onLine: () => how === 'is killed' && start.kill() }, resolve);
+      });
+      expect((await run({ ...call, action: 'stop' })).code).to.equal(OcfCode.Success);
+    });
+
+  it('leaves the daemon of a successful start to its stop', async () => {
+    const call = callOf(
+      `if [ $1 = start ]; then sleep 120 & echo $! > ${folder}/pid; else kill $(cat ${folder}/pid); fi`,
+      { outlives: true },
+    );
+    expect([(await run(call)).code, (await run({ ...call, action: 'stop' })).code]).to.deep.equal([0, 0]);
+  });
+
   it('reports a missing agent as not installed, and translates the status of an init script', async () => {
     const call = callOf('[ $1 = status ] && exit 3', { action: 'monitor' });
     expect((await run({ ...call, agent: parseResourceAgent('ocf:a:b', folder) })).code).to.equal(OcfCode.NotInstalled);

@@ -23,7 +23,10 @@ export interface Outcome {
 export class Machines {
   private readonly lab = process.env['STORAGE_LAB'] ?? mkdtempSync(join(tmpdir(), 'chorale-storage-'));
 
-  constructor(readonly ids: readonly number[], private readonly variables: Readonly<Record<string, string>> = {}) {}
+  constructor(
+    readonly ids: readonly number[],
+    private readonly variables: Readonly<Record<string, string>> = {},
+  ) {}
 
   async up(): Promise<void> {
     await this.control('up', `${this.ids.length}`);
@@ -119,8 +122,12 @@ export class Machines {
 
   private call(args: string[]): Promise<Outcome> {
     return new Promise((done) => {
-      execFile(SCRIPT, args, { env: { ...process.env, ...this.variables, STORAGE_LAB: this.lab } }, (error, stdout, stderr) =>
-        done({ code: error === null ? 0 : Number(error.code ?? 1), output: stdout + stderr }),
+      execFile(
+        SCRIPT,
+        args,
+        { env: { ...process.env, ...this.variables, STORAGE_LAB: this.lab } },
+        (error, stdout, stderr) =>
+          done({ code: error === null ? 0 : Number(error.code ?? 1), output: stdout + stderr }),
       );
     });
   }

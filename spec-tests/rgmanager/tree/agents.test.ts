@@ -134,6 +134,33 @@ exit $(cat ${directory}/code)\n`;
     expect(cifs).to.include({ device: '//files/share' });
   });
 
+  it('exports each file system to a client that several services refer to, and unexports them separately', async () => {
+    for (const name of ['Filesystem', 'exportfs']) writeAgent(`ocf/resource.d/heartbeat/${name}`);
+    const exported = '<nfsexport ref="e"><nfsclient ref="c"/></nfsexport>';
+    const own = '<nfsclient name="own" target="*" path="/srv/a/own" options="ro,fsid=9"/>';
+    const services = await real.services(
+      `<resources><nfsexport name="e"/><nfsclient name="c" target="fd00::/64" options="rw"/></resources>
+      <service name="s">${disk('a', 'fsid="7"', exported + own)}</service><service name="t">${disk('b', '', exported)}</service>`,
+      attributes,
+    );
+    // A start would start this machine's NFS server.
+    for (const service of services) real.runner.adopt(service);
+    for (const service of services) expect(await real.act('stop', service)).to.equal('ok');
+    const stops = calls().filter((call) => 'clientspec' in call);
+    expect(stops.map(({ clientspec, directory, fsid }) => `${clientspec} ${directory} ${fsid}`)).to.deep.equal([
+      '* /srv/a/own 9',
+      '[fd00::]/64 /srv/a 7',
+      '[fd00::]/64 /srv/b 43983b8d-593c-64bf-6e0e-fcc52b2ef78a',
+    ]);
+    expect(new Set(stops.map((call) => call['OCF_RESOURCE_INSTANCE'])).size).to.equal(3);
+  });
+
+  it('refuses a name that an OCF agent cannot put into a file name', async () => {
+    writeAgent('ocf/resource.d/shop/web', WEB_METADATA);
+    const { errors } = await check('<service name="s"><ocf name="shop/web" agent="ocf:shop:web" port="80"/></service>');
+    expect(errors.join()).to.contain('give a name without a slash');
+  });
+
   it('finds the definition of a virtual machine, and migrates it over the mapped network', async () => {
     writeAgent('ocf/resource.d/heartbeat/VirtualDomain');
     writeFileSync(join(directory, 'guest.xml'), '');

@@ -1,10 +1,13 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, mkdtempSync, openSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { AgentRunner, parseResourceAgent } from 'chorale/sdk/agents';
+import type { Processes } from '../../../core/base/processes.js';
+import { nodeClock } from '../../../core/platform/node-clock.js';
 import { execFileSync } from '../../support/commands.js';
 import { eventually } from '../../support/wait.js';
 import { RealAgents } from './real-agents.js';
@@ -58,6 +61,55 @@ describe("rgmanager's types on Debian's resource-agents, in network and mount na
     expect(await failure()).to.contain('the link of lan is down');
     expect([await real.probe(service!), await real.act('stop', service!)]).to.deep.equal(['running', 'ok']);
     expect(inside('ip -brief address show lan')).not.to.contain('192.0.2.10');
+  });
+
+  for (const [address, resource] of [
+    ['198.51.100.10/24', '<ip address="198.51.100.10"/>'],
+    ['2001:db8::a/64', '<ocf name="a" agent="ocf:heartbeat:IPaddr2" ip="2001:DB8:0::A"/>'],
+  ] as const)
+    it(`finds and removes ${address} on an interface that is down, and leaves it on lo`, async () => {
+      const [ip] = address.split('/');
+      const [service] = await real.services(`<service name="s">${resource}</service>`, ATTRIBUTES);
+      inside(`ip link set lan down; ip address add ${address} dev lan; ip address add ${ip} dev lo`);
+      expect(await real.probe(service!)).not.to.be.oneOf(['stopped', 'running']);
+      expect([await real.act('stop', service!), await real.probe(service!)]).to.deep.equal(['ok', 'stopped']);
+      expect(inside(`ip -brief address show to ${ip} | cut -d' ' -f1`)).to.equal('lo');
+    });
+
+  it('has a guard remove an address from an interface that is down', () => {
+    inside('ip link set lan down; ip address add 203.0.113.10/24 dev lan');
+    // The guard's input ends at once, as at the daemon's death.
+    const start: Processes['start'] = ({ program, arguments: words = [], environment, input }) => {
+      execFileSync('nsenter', [...enter().slice(1), program, ...words], {
+        input,
+        env: { PATH: process.env['PATH'], ...environment },
+      });
+      return { signal: () => undefined };
+    };
+    const stop = {
+      agent: parseResourceAgent('ocf:heartbeat:IPaddr2'),
+      instance: 'a',
+      action: 'stop',
+      timeoutMs: 60_000,
+    };
+    const events = { ready: () => undefined, ended: () => undefined };
+    new AgentRunner({ start } as Processes, nodeClock).guard({ ...stop, parameters: { ip: '203.0.113.10' } }, events);
+    expect(inside('ip -brief address show to 203.0.113.10')).to.equal('');
+  });
+
+  it('fails the stop of a file system that is mounted elsewhere, or in use after a lazy unmount', async () => {
+    const content = `<fs name="f" device="${device}" mountpoint="${directory}/data"><action name="stop" timeout="0.1"/></fs>`;
+    const [service] = await real.services(`<service name="s">${content}</service>`, ATTRIBUTES);
+    inside(`mkdir ${directory}/other; mount ${device} ${directory}/other`);
+    const user = openSync(`/proc/${holder!.pid}/root${directory}/other`, 'r');
+    try {
+      expect(await real.act('stop', service!)).to.contain(`${device} mounted on ${directory}/other`);
+      inside(`umount --lazy ${directory}/other`);
+      expect(await real.act('stop', service!)).to.contain('in use after a lazy unmount');
+    } finally {
+      closeSync(user);
+    }
+    expect(await real.act('stop', service!)).to.equal('ok');
   });
 
   it('mounts a file system, and notices that it cannot be written', async () => {

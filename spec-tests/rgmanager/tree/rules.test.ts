@@ -6,10 +6,12 @@ import { TreeBench } from './bench.js';
 import { app, disk, valid } from './documents.js';
 import { MODEL_RULES } from './model-rules.js';
 import { RUNNER_RULES } from './runner-rules.js';
+import { STOP_RULES } from './stop-rules.js';
 import { UPDATE_RULES } from './update-rules.js';
 
 describe("rgmanager's resource trees", () => {
-  for (const [title, rule] of Object.entries({ ...MODEL_RULES, ...RUNNER_RULES, ...UPDATE_RULES })) it(title, rule);
+  for (const [title, rule] of Object.entries({ ...MODEL_RULES, ...RUNNER_RULES, ...STOP_RULES, ...UPDATE_RULES }))
+    it(title, rule);
 
   it('answer every operation once and stop everything, whatever agents and callers do', () => {
     for (let seed = 1; seed <= times(160); seed++) play(seed);

@@ -48,7 +48,13 @@ class Host {
   /** `ok`, or the state that the failure shows. */
   run(action: string, more: Partial<ResourceAction> = {}): string {
     const results: ActionResult[] = [];
-    const call = { agent: parseResourceAgent(this.agent), instance: 'r', action, timeoutMs: TIMEOUT_MS, outlives: true };
+    const call = {
+      agent: parseResourceAgent(this.agent),
+      instance: 'r',
+      action,
+      timeoutMs: TIMEOUT_MS,
+      outlives: true,
+    };
     this.calls.length = 0;
     this.runner.run({ ...call, parameters: { ip: '192.0.2.1' }, ...more }, (result) => results.push(result));
     this.clock.advance(2 * TIMEOUT_MS);
@@ -66,14 +72,17 @@ function startedScript(): Host {
   return host;
 }
 
-const unit = (...lines: string[]): Host => new Host('systemd:app', { show: () => ['LoadState=loaded', ...lines].join('\n') });
+const unit = (...lines: string[]): Host =>
+  new Host('systemd:app', { show: () => ['LoadState=loaded', ...lines].join('\n') });
 
 /** The rules of verified stops and of the agents' results, by title. */
 export const STOP_RULES: Readonly<Record<string, () => void>> = {
   'exit codes have one meaning'() {
     const states = (agent: string, codes: number[]): string =>
       codes.map((code) => new Host(agent, { monitor: () => code, status: () => code }).run('monitor')).join(' ');
-    expect(states('ocf:a:b', [0, 190, 7, 2, 5, 6, 8, 1])).to.equal('ok ok stopped refused refused refused partial unknown');
+    expect(states('ocf:a:b', [0, 190, 7, 2, 5, 6, 8, 1])).to.equal(
+      'ok ok stopped refused refused refused partial unknown',
+    );
     expect(states('lsb:a', [0, 1, 2, 3, 4, 7, 190])).to.equal('ok dead dead stopped unknown unknown unknown');
   },
   'the processes of an unsuccessful start end before a stop'() {
@@ -84,7 +93,11 @@ export const STOP_RULES: Readonly<Record<string, () => void>> = {
   },
   'a stop counts when the check no longer finds the resource'() {
     const host = startedScript();
-    expect([host.run('stop'), host.run('stop'), host.run('stop', { confirmStop: false })]).to.deep.equal(['partial', 'partial', 'ok']);
+    expect([host.run('stop'), host.run('stop'), host.run('stop', { confirmStop: false })]).to.deep.equal([
+      'partial',
+      'partial',
+      'ok',
+    ]);
     const endsAt = host.clock.now() + 3000;
     host.answers['status'] = () => (host.clock.now() < endsAt ? 0 : LSB_STOPPED);
     expect(host.run('stop')).to.equal('ok');
@@ -107,11 +120,19 @@ export const STOP_RULES: Readonly<Record<string, () => void>> = {
   },
   'a unit has stopped when it has no process and no job'() {
     const hosts = ['ControlGroup=', 'ControlGroup=/app', 'Job=7'].map((line) => unit('ActiveState=failed', line));
-    expect(hosts.flatMap((host) => [host.run('monitor'), host.run('stop')]).join(' ')).to.equal('stopped ok partial partial partial partial');
+    expect(hosts.flatMap((host) => [host.run('monitor'), host.run('stop')]).join(' ')).to.equal(
+      'stopped ok partial partial partial partial',
+    );
   },
   'a unit without processes needs its ExecStop'() {
-    const failed = ['ActiveState=failed', 'ExecStop={ path=/bin/false ; ignore_errors=no ; pid=9 ; code=exited ; status=1 }'];
-    expect(['yes', 'no'].map((value) => unit(...failed, `RemainAfterExit=${value}`).run('stop'))).to.deep.equal(['partial', 'ok']);
+    const failed = [
+      'ActiveState=failed',
+      'ExecStop={ path=/bin/false ; ignore_errors=no ; pid=9 ; code=exited ; status=1 }',
+    ];
+    expect(['yes', 'no'].map((value) => unit(...failed, `RemainAfterExit=${value}`).run('stop'))).to.deep.equal([
+      'partial',
+      'ok',
+    ]);
   },
   'a check waits while systemd restarts a unit'() {
     const host = unit('ActiveState=activating', 'Restart=always');

@@ -17,6 +17,7 @@ import { orderingMutations } from './catalog/ordering.js';
 import { packingMutations } from './catalog/packing.js';
 import { recoveryMutations } from './catalog/recovery.js';
 import { resizeMutations } from './catalog/resize.js';
+import { agentMutations } from './catalog/agents.js';
 import { resourceTreeMutations } from './catalog/resource-trees.js';
 import { satelliteGroupMutations } from './catalog/satellite-groups.js';
 import { satelliteMutations } from './catalog/satellites.js';
@@ -40,6 +41,7 @@ export const mutations: readonly Mutation[] = [
   ...cmanMutations,
   ...fenceMutations,
   ...managerMutations,
+  ...agentMutations,
   ...resourceTreeMutations,
   ...resizeMutations,
   ...sessionMutations,

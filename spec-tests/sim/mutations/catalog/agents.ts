@@ -1,0 +1,39 @@
+import type { Mutation } from '../mutation.js';
+
+/** @param rule the beginning of a title in spec-tests/rgmanager/tree/stop-rules.ts */
+function mutation(id: string, module: string, find: string, replace: string, rule: string): Mutation {
+  const file = `core/supervision/agents/${module}.ts`;
+  return { id: `agent-${id}`, breaks: rule, file, find, replace, properties: [`tree: ${rule}`], runs: 'trees' };
+}
+
+/** Bugs in the verification of stops (docs/reference/resources.md). */
+export const agentMutations: readonly Mutation[] = [
+  mutation('degraded-fails', 'results', "[OcfCode.Degraded, 'degraded'],", '', 'exit codes have one meaning'),
+  mutation(
+    'start-survives',
+    'verification',
+    'if (call.outlives === true) yield { endsProcesses: true };',
+    '',
+    'the processes of an unsuccessful start',
+  ),
+  mutation('unconfirmed', 'verification', '!asksAgent ||', 'true ||', 'a stop counts when'),
+  mutation(
+    'history-lost',
+    'check-history',
+    "call.action !== 'start' || this.isSaved",
+    'true',
+    'the next daemon confirms',
+  ),
+  mutation(
+    'any-check-confirms',
+    'check-history',
+    'keyOf(stop)) === true',
+    'keyOf(stop)) !== false',
+    'a check that always succeeds',
+  ),
+  mutation('failed-inspection-passes', 'verification', 'exitCode === 0 ||', 'true ||', 'the kernel overrules'),
+  mutation('probe-uninspected', 'verification', '? probe(call)', '? stepsOf(call)', 'the kernel overrules'),
+  mutation('cgroup-ignored', 'systemd', "properties.ControlGroup !== ''", 'false', 'a unit has stopped when'),
+  mutation('execstop-ignored', 'systemd', 'if (hasFailedToStop(properties))', 'if (false)', 'a unit without processes'),
+  mutation('restart-fails', 'systemd', 'intervalMs ? timeoutMs / 2 : 0', '0', 'a check waits while'),
+];
