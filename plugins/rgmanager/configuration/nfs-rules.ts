@@ -7,6 +7,7 @@ import type { Resource } from './types.js';
 /** The rules of the built-in NFS types that depend on inherited values, or on other services. */
 export class NfsRules {
   private readonly pathsByFsid = new Map<string, string>();
+  /** The first `<nfsserver>` or `<nfsexport>`. */
   private server: ClusterElement | undefined;
 
   constructor(private readonly findings: Findings) {}
@@ -14,11 +15,11 @@ export class NfsRules {
   check(element: ClusterElement, parameters: Resource['parameters']): void {
     const { findings } = this;
     const { path } = parameters;
+    if (element[0] === 'nfsserver' || element[0] === 'nfsexport') this.checkServer(element);
     if (!['nfsclient', 'nfsserver'].includes(element[0]) || path === undefined) return;
     // The agents split it at spaces, and would export other directories.
     if (!/^\/[^\s*?[]*$/.test(path))
       findings.error(element, `path is ${quoted(path)}: give an absolute path without spaces or wildcards`);
-    if (element[0] === 'nfsserver') return this.checkServer(element);
     const fsid = fsidOf(parameters);
     if (fsid === undefined) return;
     if (!/^(\d+|root|([\da-f][-:]?){32})$/i.test(fsid))
@@ -34,11 +35,11 @@ export class NfsRules {
 
   private checkServer(element: ClusterElement): void {
     this.server ??= element;
-    if (this.server === element) return;
+    if (this.server === element || ![this.server[0], element[0]].includes('nfsserver')) return;
     const remedy = 'merge the services, or give them restricted domains without a common node';
     this.findings.warn(
       element,
-      `a node has one NFS server, and another is ${this.findings.place(this.server)}: ${remedy}`,
+      `a node has one NFS server, which <nfsserver> stops, and it is also used ${this.findings.place(this.server)}: ${remedy}`,
     );
   }
 }

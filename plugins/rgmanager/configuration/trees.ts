@@ -60,7 +60,7 @@ export class Trees {
     for (const { name, inherit, required } of type.parameters)
       if (required && !(name in parameters))
         this.findings.error(element, `add the attribute ${name}, or a parent that has ${inherit}`);
-    if (type.agent.kind === 'mapped') this.nfs.check(element, parameters);
+    if (type.agent.kind !== 'rgmanager') this.nfs.check(element, parameters);
     const own = this.findings.values(element, { ...defaults?.[1], ...definition.element[1], ...element[1] });
     const isShared = this.places.get(id)!.length > 1;
     const subtree = this.subtreeOf(element, own, parent === undefined, isShared);
