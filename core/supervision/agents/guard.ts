@@ -38,6 +38,7 @@ export function startGuard(processes: Processes, stop: ResourceAction, events: G
     outlives: true,
     ownScope: true,
     holdsInput: true,
+    guards: stop.instance,
   };
   let state: 'starting' | 'ready' | 'cancelled' = 'starting';
   const running = processes.start(command, (event) => {
