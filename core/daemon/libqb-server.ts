@@ -9,6 +9,7 @@ import { CONTROL_SERVICE } from '../protocol/control.js';
 import { socketName } from '../protocol/libqb/names.js';
 import { LibqbServer, NAME_IN_USE } from '../ipc/server.js';
 import { prepareDirectory } from '../protocol/socket-path.js';
+import { backlogLimits } from './backlog-limits.js';
 import type { Icmap } from '../services/cmap/index.js';
 
 export interface LibqbDependencies {
@@ -25,7 +26,7 @@ export interface LibqbDependencies {
  * an Error that includes the remedy if a socket name is in use.
  */
 export function openLibqbServer({ node, map, config, log, path }: LibqbDependencies): LibqbServer {
-  const { qbIpcType, ipcQueueBytes, ipcAllQueuesBytes, schedRr } = config.system;
+  const { qbIpcType, schedRr } = config.system;
   prepareDirectory(path);
   const server = new LibqbServer({
     gate: node.clients,
@@ -40,8 +41,7 @@ export function openLibqbServer({ node, map, config, log, path }: LibqbDependenc
     },
     ...(schedRr && { cpus }),
     type: qbIpcType,
-    queueBytes: ipcQueueBytes,
-    allQueuesBytes: ipcAllQueuesBytes,
+    ...backlogLimits(config),
   });
   const offered = (): string[] => node.hub.serviceNames;
   try {

@@ -5,7 +5,7 @@ import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import { MessageView } from '../base/message-view.js';
 import type { Ring } from '../base/ring.js';
 import { MERGED_AT } from '../protocol/list.js';
-import type { EventList, RequestMerging } from '../protocol/list.js';
+import type { EventList, RequestMerging, SharedEvent } from '../protocol/list.js';
 import { RequestPostponed } from './service-engine.js';
 import type { Client, RequestRoom } from './service-engine.js';
 
@@ -39,6 +39,9 @@ export interface ClientService {
   /** Throws a CsError to refuse the client. */
   clientConnected(client: Client): void;
   clientDisconnected(client: Client): void;
+  /** See `ServiceEngine`. */
+  clientBacklog?(client: Client, level: number): void;
+  clientExiting?(client: Client): void;
   /**
    * A thrown CsError becomes the response; a RequestFailure also closes the connection. On ERR_TRY_AGAIN, a flow-controlled request
    * that has no response is held.
@@ -69,7 +72,9 @@ export interface ClientChannel {
   /** Sends one response; the parts are copied before it returns. */
   respond(parts: readonly Uint8Array[]): void;
   /** Queues one event; the parts are copied before it returns. For `joined` see `Client.event`; a channel may ignore it. */
-  event(parts: readonly Uint8Array[], joined?: boolean): void;
+  event(parts: readonly Uint8Array[], joined?: boolean, shared?: SharedEvent): void;
+  /** See `Client.refuseMulticasts`. */
+  refuseMulticasts?(refuses: boolean): void;
   /** See `Client.eventList`. Without it, the events are queued one by one. */
   eventList?(list: EventList): void;
   /** Missing for a channel that queues nothing itself. */
@@ -90,6 +95,9 @@ export interface ClientPort {
   readonly pid: number;
   /** See `ClientSession.request`. */
   request(bytes: Uint8Array, data: DataView, offset: number, length: number, shared?: boolean): boolean;
+  /** See `ServiceEngine.clientBacklog` and `clientExiting`. Call them only while the node handles nothing else. */
+  backlog?(level: number): void;
+  exiting?(): void;
   /** The client is gone. For `dropped` see `Client.dropped`. */
   close(dropped?: boolean): void;
 }
@@ -324,10 +332,22 @@ export class ClientSession implements Client, ClientPort {
     this.channel.respond(toByteParts(parts, 'a response'));
   }
 
-  event(parts: readonly Uint8Array[], joined = false): void {
+  event(parts: readonly Uint8Array[], joined = false, shared?: SharedEvent): void {
     if (!this.open) return;
     this.events++;
-    this.channel.event(toByteParts(parts, 'an event'), joined);
+    this.channel.event(toByteParts(parts, 'an event'), joined, shared);
+  }
+
+  refuseMulticasts(refuses: boolean): void {
+    if (this.open) this.channel.refuseMulticasts?.(refuses);
+  }
+
+  backlog(level: number): void {
+    if (this.open) this.service.clientBacklog?.(this, level);
+  }
+
+  exiting(): void {
+    if (this.open) this.service.clientExiting?.(this);
   }
 
   eventList(list: EventList): void {

@@ -248,6 +248,14 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     }
   }
 
+  clientBacklog(client: Client, level: number): void {
+    if (this.state === 'running') this.guarded('clientBacklog', () => this.engine.clientBacklog?.(client, level));
+  }
+
+  clientExiting(client: Client): void {
+    if (this.state === 'running') this.guarded('clientExiting', () => this.engine.clientExiting?.(client));
+  }
+
   clientDisconnected(client: Client): void {
     if (this.state === 'running') this.guarded('clientDisconnected', () => this.engine.clientDisconnected?.(client));
   }

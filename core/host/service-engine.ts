@@ -2,7 +2,7 @@ import { CsError } from '../base/errors.js';
 import type { Ballot } from '../base/leases.js';
 import type { MessageView } from '../base/message-view.js';
 import type { MessageReceiver, Configuration, Position, RingContact } from '../base/ring.js';
-import type { EventList, RequestMerging } from '../protocol/list.js';
+import type { EventList, RequestMerging, SharedEvent } from '../protocol/list.js';
 import type { SyncParticipant } from '../sync/participant.js';
 import type { QuorumRules } from './durability.js';
 
@@ -55,6 +55,10 @@ export interface ServiceEngine {
   clientConnected?(client: Client): void;
   /** Called when the connection has closed for any reason. Nothing may be sent to the client afterwards. */
   clientDisconnected?(client: Client): void;
+  /** @internal The level of a client's backlog of shared events has changed: see `backlogLevel`. */
+  clientBacklog?(client: Client, level: number): void;
+  /** @internal The client has closed its connection, and its last requests still wait. */
+  clientExiting?(client: Client): void;
   /** Missing for a service without shared state: it takes no part in synchronization. */
   readonly sync?: SyncParticipant;
   /** Other members are waiting for this engine's part of a state transfer. If it is unloaded now, the ring is re-formed. */
@@ -125,9 +129,11 @@ export interface Client {
    *
    * Pass `joined` if the client library reads such events as lists. The first part must then be the 24-byte header, the same array
    * each time, and the rest one entry. Entries queued before the client is woken may arrive as one event, each aligned to 8 bytes from
-   * its start.
+   * its start. `shared` is for Chorale's own services.
    */
-  event(parts: readonly Uint8Array[], joined?: boolean): void;
+  event(parts: readonly Uint8Array[], joined?: boolean, shared?: SharedEvent): void;
+  /** @internal Makes the client's library refuse multicasts with ERR_TRY_AGAIN, if it can. Those that it has accepted still arrive. */
+  refuseMulticasts?(refuses: boolean): void;
   /** @internal Queues the events of a list, as `event` would one by one. Call it through `EventList.sendTo`. */
   eventList?(list: EventList): void;
   /** Closes the connection with an error. The client may reconnect. */

@@ -7,6 +7,8 @@ const MAX_RETRY_MS = 16;
 
 export interface Backlogged {
   readonly queuedBytes: number;
+  /** Its current backlog has slowed down its group's senders. */
+  readonly holdsGroup?: boolean;
   /** Moves queued messages to the client's buffer. Returns true if none remain. */
   flush(): boolean;
 }
@@ -24,10 +26,6 @@ export class Backlogs<Client extends Backlogged> {
     private readonly cpus?: Cpus,
   ) {}
 
-  get longest(): Client {
-    return [...this.clients].reduce((a, b) => (b.queuedBytes > a.queuedBytes ? b : a));
-  }
-
   add(client: Client): void {
     if (this.clients.size === 0) this.pausesLeft = MAX_UNPRODUCTIVE_PAUSES;
     this.clients.add(client);
@@ -40,11 +38,12 @@ export class Backlogs<Client extends Backlogged> {
 
   /**
    * Call before handling frames. A real-time daemon would take the CPU from its readers, and order ever more messages that it has to
-   * queue for them. While no CPU is free, it lets them read first, which slows the ring to their pace.
+   * queue for them. While no CPU is free, it lets them read first, which slows the ring to their pace. It does not pause for a
+   * reader that has had to hold its group back, since that would delay all other groups for as long as a flood lasts.
    */
   pauseForReaders(): void {
     const { cpus, clients } = this;
-    if (clients.size === 0 || this.pausesLeft === 0) return;
+    if (clients.size === 0 || this.pausesLeft === 0 || this.allHoldGroups) return;
     this.flush();
     if (clients.size === 0 || cpus?.areAllBusy() !== true) return;
     this.wakeClients();
@@ -56,6 +55,11 @@ export class Backlogs<Client extends Backlogged> {
   close(): void {
     clearTimeout(this.retry);
     this.clients.clear();
+  }
+
+  private get allHoldGroups(): boolean {
+    for (const client of this.clients) if (client.holdsGroup !== true) return false;
+    return true;
   }
 
   /** Returns whether any client has made room. */

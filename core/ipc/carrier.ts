@@ -1,12 +1,13 @@
 import type { ConnectionResponse } from '../protocol/libqb/handshake.js';
-import type { EventList, RequestMerging } from '../protocol/list.js';
+import type { EventBuffer } from '../host/queues/event-queue.js';
+import type { RequestMerging } from '../protocol/list.js';
 
 /** Returned by `Carrier.next` instead of a length. */
 export const NO_MESSAGE = -1;
 export const BAD_MESSAGE = -2;
 
 /** The message transport of one connection: shared memory or datagram sockets. */
-export interface Carrier {
+export interface Carrier extends EventBuffer {
   /** The connection response for the client. */
   readonly offer: ConnectionResponse;
   /** Registers with the poller. Called once, after the offer has been sent. */
@@ -33,10 +34,6 @@ export interface Carrier {
   postpone(): void;
   /** Returns false, sending nothing, if the buffer is full. */
   respond(parts: readonly Uint8Array[]): boolean;
-  /** `joined`: see ClientChannel.event. */
-  event(parts: readonly Uint8Array[], joined: boolean): boolean;
-  /** Sends those events at the start of the list that it can send in one step, which may be none. */
-  leadingEvents?(list: EventList): void;
   /** Takes a FlowControl value. */
   setFlowControl(value: number): void;
   /** Set when the connection is broken, to the reason. */

@@ -1,13 +1,11 @@
 import { REQUEST_HEADER_BYTES } from '../protocol/client-message.js';
 import type { ChannelLoad, ClientChannel, ClientPort, Credentials } from '../host/client-hub.js';
-import { BacklogThrottle } from './backlog-throttle.js';
+import { ClientBacklog } from '../host/queues/client-backlog.js';
+import type { BacklogPool } from '../host/queues/client-backlog.js';
 import { BAD_MESSAGE, NO_MESSAGE } from './carrier.js';
 import type { Carrier } from './carrier.js';
-import { EventQueue, sendList } from './event-queue.js';
 import { FlowControl } from '../protocol/libqb/layout.js';
-import type { EventList } from '../protocol/list.js';
-import { MessageQueue } from './message-queue.js';
-import type { QueueBudget } from './message-queue.js';
+import type { EventList, SharedEvent } from '../protocol/list.js';
 
 /** The request id with which a client asks to be disconnected. */
 const DISCONNECT = -3;
@@ -16,13 +14,13 @@ const DISCONNECT = -3;
 export interface ConnectionHost {
   /** A request of any connection is being handled. */
   handling: boolean;
-  readonly budget: QueueBudget;
-  /** The most that may be queued for one client. */
-  readonly queueBytes: number;
+  readonly pool: BacklogPool;
   /** Requests handled per client and round. */
   readonly requestsAtOnce: number;
   /** The connection has queued messages: schedule a `flush`. */
   queued(connection: Connection): void;
+  /** The client has begun to slow down its group. */
+  fellBehind(connection: Connection): void;
   /** The connection is `ready`: schedule a `serve`. */
   due(connection: Connection): void;
   /** Logs the reason and disconnects the client. The removal is deferred, because the node may be handling something. */
@@ -58,18 +56,20 @@ export class Connection implements ClientChannel {
   /** Limits how long its last multicasts wait for the ring. */
   linger: NodeJS.Timeout | undefined;
   open = true;
+  holdsGroup = false;
   readonly load: ChannelLoad;
   private port: ClientPort | undefined;
   private carrier: Carrier | undefined;
-  private readonly responses: MessageQueue;
-  private readonly events: EventQueue;
+  private readonly backlog: ClientBacklog;
   /** Length of the request that waits for the ring, or -1, and whether it may be retried. */
   private held = -1;
   private resumed = false;
   /** The client is being disconnected: nothing is read or written any more. */
   private cut = false;
   private flowControl: number = FlowControl.OPEN;
-  private readonly throttle: BacklogThrottle;
+  /** The service wants no more multicasts for now. */
+  private isRefused = false;
+  /** The library is told to refuse multicasts, for that reason or because of the client's own backlog. */
   private lagging = false;
   private readonly counts = { requests: 0, responses: 0, events: 0, sendRetries: 0, flowControl: 0 };
 
@@ -80,10 +80,13 @@ export class Connection implements ClientChannel {
     readonly credentials: Credentials,
     readonly procname: string,
   ) {
-    this.responses = new MessageQueue(host.budget);
-    this.events = new EventQueue(host.budget);
-    this.throttle = new BacklogThrottle(host.queueBytes);
-    const { counts, responses, events } = this;
+    this.backlog = new ClientBacklog(host.pool, {
+      queued: () => host.queued(this),
+      levelChanged: (level) => this.levelChanged(level),
+      overflowed: (why) => host.drop(this, why),
+    });
+    const { counts } = this;
+    const { responses, events } = this.backlog;
     this.load = {
       get queued() {
         return responses.length + events.length;
@@ -108,7 +111,7 @@ export class Connection implements ClientChannel {
   }
 
   get queuedBytes(): number {
-    return this.responses.bytes + this.events.bytes;
+    return this.backlog.bytes;
   }
 
   get status(): ConnectionStatus {
@@ -167,26 +170,34 @@ export class Connection implements ClientChannel {
   }
 
   respond(parts: readonly Uint8Array[]): void {
-    if (this.cut) return;
+    if (this.cut || !this.open) return;
     this.counts.responses++;
-    if (this.carrier !== undefined && this.responses.length === 0 && this.carrier.respond(parts)) return;
-    this.queue(this.responses, parts);
+    if (this.carrier !== undefined && this.backlog.responses.length === 0 && this.carrier.respond(parts)) return;
+    this.backlog.queueResponse(parts);
   }
 
-  event(parts: readonly Uint8Array[], joined = false): void {
-    if (this.cut) return;
+  event(parts: readonly Uint8Array[], joined = false, shared?: SharedEvent): void {
+    if (this.cut || !this.open) return;
     this.counts.events++;
-    if (this.carrier !== undefined && this.events.length === 0 && this.carrier.event(parts, joined)) return;
-    this.queue(this.events, parts);
+    this.backlog.event(this.carrier, parts, joined, shared);
   }
 
   eventList(list: EventList): void {
     if (this.cut || !this.open) return;
     this.counts.events += list.count;
-    if (list.count === 0 || (this.carrier !== undefined && this.events.length === 0 && sendList(this.carrier, list)))
-      return;
-    this.events.pushList(list);
-    this.queued();
+    this.backlog.eventList(this.carrier, list);
+  }
+
+  refuseMulticasts(refuses: boolean): void {
+    this.isRefused = refuses;
+    this.applyThrottle();
+  }
+
+  /** The client has closed its socket. */
+  hungUp(): void {
+    if (this.dying) return;
+    this.dying = true;
+    if (this.port?.hasBulk === true) this.port.exiting?.();
   }
 
   resume(): void {
@@ -207,8 +218,7 @@ export class Connection implements ClientChannel {
 
   cutOff(): void {
     this.cut = true;
-    this.responses.clear();
-    this.events.clear();
+    this.backlog.clear();
   }
 
   setFlowControl(value: number): void {
@@ -222,7 +232,7 @@ export class Connection implements ClientChannel {
 
   /** Requests that a throttled client has already sent are still handled: it may be waiting for a response before it reads events. */
   private applyThrottle(): void {
-    const value = this.throttle.isClosed;
+    const value = this.isRefused || this.backlog.throttle.isClosed;
     if (value === this.lagging) return;
     if (value) this.counts.flowControl++;
     this.lagging = value;
@@ -236,17 +246,17 @@ export class Connection implements ClientChannel {
 
   /** Sends as many queued messages as fit. Returns true if none remain. */
   flush(): boolean {
-    const { carrier, counts, responses } = this;
+    const { carrier, counts, backlog } = this;
+    const { responses } = backlog;
     if (!this.open || this.cut || carrier === undefined) return true;
-    const before = this.queuedBytes;
     while (responses.length > 0 && carrier.respond([responses.first])) responses.shift();
     if (responses.length > 0) counts.sendRetries++;
-    if (!this.events.flush(carrier)) counts.sendRetries++;
+    if (backlog.flush(carrier, performance.now())) this.holdsGroup = false;
+    if (backlog.events.length > 0) counts.sendRetries++;
     if (carrier.fault !== undefined) {
       this.host.drop(this, carrier.fault);
       return true;
     }
-    this.throttle.flushed(this.queuedBytes, before - this.queuedBytes, performance.now());
     this.applyThrottle();
     return this.queuedBytes === 0;
   }
@@ -256,8 +266,7 @@ export class Connection implements ClientChannel {
     if (!this.open) return;
     this.open = false;
     clearTimeout(this.linger);
-    this.responses.clear();
-    this.events.clear();
+    this.backlog.clear();
     this.held = -1;
     this.port?.close();
     this.carrier?.close();
@@ -282,7 +291,7 @@ export class Connection implements ClientChannel {
       return false;
     }
     this.counts.requests += carrier.merged || 1;
-    this.throttle.requested(length);
+    this.backlog.throttle.requested(length);
     this.applyThrottle();
     this.offer(length);
     return true;
@@ -306,14 +315,9 @@ export class Connection implements ClientChannel {
     }
   }
 
-  private queue(queue: MessageQueue | EventQueue, parts: readonly Uint8Array[]): void {
-    if (!this.open) return;
-    queue.push(parts);
-    this.queued();
-  }
-
-  private queued(): void {
-    this.throttle.queued(this.queuedBytes);
-    this.host.queued(this);
+  private levelChanged(level: number): void {
+    if (!this.holdsGroup && level > 0) this.host.fellBehind(this);
+    this.holdsGroup ||= level > 0;
+    this.port?.backlog?.(level);
   }
 }

@@ -3,6 +3,9 @@ import { freemem, totalmem } from 'node:os';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import type { ClientGate, ClientPort, Credentials } from '../host/client-hub.js';
+import { RateLimit } from '../base/log-limits.js';
+import { BacklogPool } from '../host/queues/client-backlog.js';
+import type { BacklogLimits } from '../host/queues/client-backlog.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../protocol/client-message.js';
 import { loadNative } from '../platform/native.js';
 import { ACCEPT_NONE, ACCEPT_REJECTED, IPC_READY, READY_FIELDS } from '../platform/native-ipc.js';
@@ -22,13 +25,12 @@ import type { Cpus } from '../platform/cpus.js';
 import { Handshakes } from './handshakes.js';
 import type { HandshakeResult } from './handshakes.js';
 import { RecentClients } from './recent-clients.js';
-import { QueueBudget } from './message-queue.js';
 import { RateControl } from './rate-control.js';
 import { ShmCarrier } from './shm-carrier.js';
 import { SocketCarrier } from './socket-carrier.js';
 import { TurnQueue } from './turn-queue.js';
 
-export interface LibqbServerOptions {
+export interface LibqbServerOptions extends BacklogLimits {
   readonly gate: ClientGate;
   readonly log: Logger;
   /** A service's socket name, as returned by `socketName`. */
@@ -43,17 +45,12 @@ export interface LibqbServerOptions {
   /** Given if the daemon has a higher scheduling priority than its clients: see FloodPauses and Backlogs. */
   readonly cpus?: Cpus;
   readonly type?: 'native' | 'shm' | 'socket';
-  /** Limits for queued bytes, per client and in total. Exceeding one disconnects a client. */
-  readonly queueBytes?: number;
-  readonly allQueuesBytes?: number;
 }
 
 /** The remedy if another daemon holds a service's socket name. */
 export const NAME_IN_USE =
   'corosync or another choraled runs on this host: stop it, or give this one an instance name of its own.';
 
-const QUEUE_BYTES = 64 * 1024 * 1024;
-const ALL_QUEUES_BYTES = 256 * 1024 * 1024;
 const BACKLOG = 128;
 /** Anyone may open a socket file: the daemon checks credentials itself. */
 const PATH_MODE = 0o777;
@@ -102,7 +99,7 @@ export interface LibqbCounters {
  */
 export class LibqbServer implements ConnectionHost {
   handling = false;
-  readonly budget = new QueueBudget();
+  readonly pool: BacklogPool;
   readonly counters: LibqbCounters = { accepted: 0, closed: 0, refused: 0, dropped: 0 };
   private readonly scratch: Scratch;
   private readonly native = loadNative();
@@ -124,9 +121,11 @@ export class LibqbServer implements ConnectionHost {
   private roundIsDue = false;
   private recheck: NodeJS.Timeout | undefined;
   private readonly descriptorLimit = descriptorLimit();
+  private readonly logLimit = new RateLimit(1);
   private closed = false;
 
   constructor(private readonly options: LibqbServerOptions) {
+    this.pool = new BacklogPool(options);
     const bytes = new Uint8Array(MAX_CLIENT_MESSAGE_BYTES);
     this.scratch = { bytes, data: new DataView(bytes.buffer) };
     this.poller = new this.native.IpcPoller((count) => this.wake(count));
@@ -196,23 +195,13 @@ export class LibqbServer implements ConnectionHost {
     return this.rate.budget;
   }
 
-  get queueBytes(): number {
-    return this.options.queueBytes ?? QUEUE_BYTES;
+  queued(connection: Connection): void {
+    this.backlogs.add(connection);
   }
 
-  queued(connection: Connection): void {
-    const { allQueuesBytes = ALL_QUEUES_BYTES } = this.options;
-    if (connection.queuedBytes === 0) return;
-    if (connection.queuedBytes > this.queueBytes) {
-      this.drop(connection, `it does not read its messages: ${connection.queuedBytes} bytes are queued`);
-      return;
-    }
-    this.backlogs.add(connection);
-    if (this.budget.bytes > allQueuesBytes) {
-      const { longest } = this.backlogs;
-      const all = `${this.budget.bytes} bytes are queued for all clients`;
-      this.drop(longest, `it does not read its messages: ${longest.queuedBytes} bytes are queued, and ${all}`);
-    }
+  fellBehind({ name, queuedBytes }: Connection): void {
+    if (!this.logLimit.admits(name, performance.now())) return;
+    this.options.log.log('notice', `${name} is ${queuedBytes} bytes behind its group`);
   }
 
   drop(connection: Connection, why: string): void {
@@ -292,7 +281,7 @@ export class LibqbServer implements ConnectionHost {
   }
 
   private handleReady(connection: Connection, socket: number, what: number): void {
-    if ((what & IPC_READY.HUNG_UP) !== 0 && socket === connection.socket) connection.dying = true;
+    if ((what & IPC_READY.HUNG_UP) !== 0 && socket === connection.socket) connection.hungUp();
     if ((what & IPC_READY.WRITABLE) !== 0) connection.flush();
     this.recent.note(connection);
     this.serve(connection);

@@ -151,6 +151,10 @@ export class ShmCarrier implements Carrier {
     if (count > 0) this.wakeups.sendByte(this.wakeup, count);
   }
 
+  get readMark(): number {
+    return this.eventer.free();
+  }
+
   setFlowControl(value: number): void {
     this.requests.flowControl = value;
   }

@@ -145,6 +145,10 @@ export class SocketCarrier implements Carrier {
     return this.send(this.events, ControlWord.EVENTS, parts);
   }
 
+  get readMark(): number {
+    return Atomics.load(this.words, ControlWord.EVENTS);
+  }
+
   setFlowControl(value: number): void {
     Atomics.store(this.words, ControlWord.FLOW_CONTROL, value);
   }

@@ -42,6 +42,11 @@ export interface RequestMerging {
 /** In a list request: the number of requests that were merged into it, or 0 if the client sent it as a list. */
 export const MERGED_AT = 20;
 
+/** Marks an event that several clients get, so that it is queued once. Its source reuses the object, and counts its events. */
+export interface SharedEvent {
+  serial: number;
+}
+
 /** Accepts events one by one, and possibly as a list. */
 export interface EventSink {
   event(parts: readonly Uint8Array[]): void;
@@ -57,9 +62,11 @@ export class EventList {
   entries = new MessageView();
   at = 0;
   count = 0;
+  shared: SharedEvent | undefined;
   private readonly parts: Uint8Array[] = [nothing, nothing];
 
-  set(head: Uint8Array, lengthAt: number, entries: MessageView, at: number, count: number): this {
+  set(head: Uint8Array, lengthAt: number, entries: MessageView, at: number, count: number, shared?: SharedEvent): this {
+    this.shared = shared;
     this.head = head;
     this.lengthAt = lengthAt;
     this.entries = entries;

@@ -51,6 +51,10 @@ export const Tag = {
   ENDED: 15,
   /** Only in recordings of 4eb924b: a probed host has not answered. One number. */
   DISTURBED: 16,
+  /** Number of the connection, and the level of its backlog. */
+  BACKLOG: 17,
+  /** Number of a connection that has closed while requests of it wait. */
+  EXITING: 18,
 
   /** A reading of the clock: microseconds since the last input or reading. */
   NOW: 32,

@@ -1,6 +1,6 @@
 import type { CsError } from '../base/errors.js';
 import type { ClientChannel, ClientGate, ClientPort, Credentials } from '../host/client-hub.js';
-import type { EventList } from '../protocol/list.js';
+import type { EventList, SharedEvent } from '../protocol/list.js';
 import { ClientDigest } from './client-digest.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { Tag } from './format.js';
@@ -88,6 +88,19 @@ class RecordingPort extends OutsidePort {
     super(port, recorder, number);
   }
 
+  backlog(level: number): void {
+    const fields = (): void => {
+      this.recorder.number(this.number);
+      this.recorder.number(level);
+    };
+    this.recorder.input(Tag.BACKLOG, fields, () => this.port.backlog?.(level));
+  }
+
+  exiting(): void {
+    const fields = (): void => this.recorder.number(this.number);
+    this.recorder.input(Tag.EXITING, fields, () => this.port.exiting?.());
+  }
+
   override request(bytes: Uint8Array, data: DataView, offset: number, length: number, shared = false): boolean {
     const { recorder } = this;
     if (shared && (recorder.on || this.copy !== undefined)) {
@@ -126,9 +139,13 @@ class RecordingChannel implements ClientChannel {
     this.channel.respond(parts);
   }
 
-  event(parts: readonly Uint8Array[], joined?: boolean): void {
+  event(parts: readonly Uint8Array[], joined?: boolean, shared?: SharedEvent): void {
     if (this.recorder.on) this.digest?.event(this.number, parts);
-    this.channel.event(parts, joined);
+    this.channel.event(parts, joined, shared);
+  }
+
+  refuseMulticasts(refuses: boolean): void {
+    this.channel.refuseMulticasts?.(refuses);
   }
 
   eventList(list: EventList): void {

@@ -148,7 +148,7 @@ function scan(
 }
 
 export function isInput(tag: number): boolean {
-  return tag >= Tag.RECEIVE && tag <= Tag.DISTURBED;
+  return tag >= Tag.RECEIVE && tag <= Tag.EXITING;
 }
 
 /** Skips a record's fields, and returns its time delta in microseconds. */
@@ -178,6 +178,7 @@ export function skipFields(cursor: RecordCursor, tag: number): void {
     case Tag.TIMER:
     case Tag.REQUEST_AGAIN:
     case Tag.CLOSE:
+    case Tag.EXITING:
     case Tag.ENTROPY:
     case Tag.DISCARDED:
     case Tag.OUT:
@@ -199,6 +200,7 @@ export function skipFields(cursor: RecordCursor, tag: number): void {
     case Tag.SAVED:
       if (cursor.number(1) === 0) cursor.field();
       break;
+    case Tag.BACKLOG:
     case Tag.UNUSUAL:
       cursor.number();
       cursor.number();

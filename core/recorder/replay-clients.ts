@@ -60,6 +60,14 @@ export class ReplayClients {
     if (!done) connection.digest?.held(number);
   }
 
+  backlog(number: number, level: number): void {
+    this.connections.get(number)?.port.backlog?.(level);
+  }
+
+  exiting(number: number): void {
+    this.connections.get(number)?.port.exiting?.();
+  }
+
   close(number: number): void {
     const connection = this.connections.get(number);
     this.connections.delete(number);

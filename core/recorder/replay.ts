@@ -213,6 +213,10 @@ export class Replay {
       }
       case Tag.REQUEST_AGAIN:
         return clients.request(cursor.number(), undefined);
+      case Tag.BACKLOG:
+        return clients.backlog(cursor.number(), cursor.number());
+      case Tag.EXITING:
+        return clients.exiting(cursor.number());
       case Tag.CLOSE:
         return clients.close(cursor.number());
       case Tag.ENDED:

@@ -37,6 +37,9 @@ export class OrderLog<Chunk extends OrderChunk> {
   /** Number of the oldest retained chunk. */
   first = 0;
   private bytes = 0;
+  /** The bytes of all chunks so far, and that sum before each retained chunk. */
+  private total = 0;
+  private readonly offsets = new Fifo<number>();
   /** By reader: the number of the last chunk that lacks one of its messages. */
   private readonly unheard = new Map<number, number>();
   /** New readers start here. */
@@ -60,10 +63,17 @@ export class OrderLog<Chunk extends OrderChunk> {
     return this.chunks.at(number - this.first)!;
   }
 
+  /** The retained bytes from a chunk on. */
+  bytesFrom(number: number): number {
+    return this.total - (this.offsets.at(Math.max(0, number - this.first)) ?? this.total);
+  }
+
   add(chunk: Chunk): void {
     const { ringId } = chunk.sections.at(-1)!;
     for (const reader of chunk.unheard) this.unheard.set(reader, this.end);
     this.chunks.push(chunk);
+    this.offsets.push(this.total);
+    this.total += costOf(chunk);
     this.bytes += costOf(chunk);
     this.head = { ringId, frame: chunk.through };
     while (this.bytes > this.maxBytes && this.chunks.length > 1) this.forgetFirst();
@@ -114,6 +124,7 @@ export class OrderLog<Chunk extends OrderChunk> {
 
   private forgetFirst(): void {
     const chunk = this.chunks.shift()!;
+    this.offsets.shift();
     this.first++;
     this.bytes -= costOf(chunk);
     this.begin = { ringId: chunk.sections.at(-1)!.ringId, frame: chunk.through };

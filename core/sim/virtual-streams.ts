@@ -18,6 +18,7 @@ export class VirtualStreams {
   private readonly ends = new Set<StreamEnd>();
   private readonly cuts = new Set<string>();
   private readonly dead = new Set<string>();
+  private readonly rates = new Map<string, number>();
   /** The largest number of bytes ever queued in one connection. */
   mostUnsent = 0;
 
@@ -57,6 +58,11 @@ export class VirtualStreams {
     this.cuts.delete(`${from} ${to}`);
   }
 
+  /** Limits each connection to a host. */
+  limitRate(to: string, bytesPerMs: number): void {
+    this.rates.set(to, bytesPerMs);
+  }
+
   /** Closes all of a host's connections and servers. With `silently` the host itself has died, and its peers are not notified. */
   crash(host: string, silently = false): void {
     for (const { at, close } of [...this.servers.values()]) if (at.host === host) close();
@@ -79,14 +85,14 @@ export class VirtualStreams {
   }
 
   /** @internal `then` runs on the other host as soon as something can pass. */
-  send(from: string, to: string, isWanted: () => boolean, then: () => void): void {
+  send(from: string, to: string, isWanted: () => boolean, then: () => void, bytes = 0): void {
     const { scheduler } = this;
     const attempt = (): void => {
       if (!isWanted()) return;
       if (this.passes(from, to)) then();
       else scheduler.call(scheduler.now + RETRANSMIT_MS, attempt);
     };
-    scheduler.call(scheduler.now + this.latencyMs, attempt);
+    scheduler.call(scheduler.now + this.latencyMs + bytes / (this.rates.get(to) ?? Infinity), attempt);
   }
 
   /** @internal */
@@ -190,7 +196,7 @@ class StreamEnd implements Stream {
     const { streams, host, peer, leaving } = this;
     const [first] = leaving;
     const isWanted = (): boolean => leaving[0] === first;
-    streams.send(host, peer, isWanted, () => {
+    const arrive = (): void => {
       leaving.shift();
       const other = this.other!;
       if (first === 'end') return other.ended('the other side closed the connection');
@@ -199,6 +205,7 @@ class StreamEnd implements Stream {
       else if (streams.isOpen(this)) return this.ended('read ECONNRESET');
       if (leaving.length > 0) this.sendFirst();
       else if (this.unsent === 0) streams.tell(this, (listener) => listener.drained?.());
-    });
+    };
+    streams.send(host, peer, isWanted, arrive, first === 'end' ? 0 : first!.length);
   }
 }

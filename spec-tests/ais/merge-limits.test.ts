@@ -83,7 +83,7 @@ describe('thousands of things of a service', () => {
 
   it('CPG: the processes of a node join and leave a group in proportion to their number', () => {
     expectProportional(8192, (size) => {
-      const membership = new Membership(1);
+      const membership = new Membership(1, () => undefined);
       const name = Buffer.from('G');
       return () => {
         membership.addAll(

@@ -13,6 +13,7 @@ const SYSTEM: SystemConfig = {
   stateDir: '/var/lib/corosync',
   qbIpcType: 'native',
   ipcQueueBytes: 67108864,
+  ipcStallTimeoutMs: 30000,
   ipcAllQueuesBytes: 268435456,
   schedRr: true,
   busyPoll: 0,

@@ -188,6 +188,7 @@ describe('the system section', () => {
       stateDir: '/var/lib/corosync',
       qbIpcType: 'native',
       ipcQueueBytes: 67108864,
+      ipcStallTimeoutMs: 30000,
       ipcAllQueuesBytes: 268435456,
       schedRr: true,
       busyPoll: 4000,

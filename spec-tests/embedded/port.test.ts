@@ -6,28 +6,32 @@ import { connectToThread } from '../../core/client/embedded/port-wire.js';
 import { PortChannel } from '../../core/daemon/embedded/port-channel.js';
 import type { PortClient } from '../../core/daemon/embedded/port-channel.js';
 import type { ClientChannel, ClientGate } from '../../core/host/client-hub.js';
+import { BacklogPool } from '../../core/host/queues/client-backlog.js';
 import { eventually } from '../support/wait.js';
 
-const MAX_UNREAD_BYTES = 4000;
+const EVENT_BYTES = 600_000;
+/** More than a client that is behind may send at once. */
+const REQUEST_BYTES = 100_000;
 
 describe('the connection to an embedded node', () => {
   let channel: ClientChannel;
   let handled: number[];
   let isClosed: boolean;
-  /** A service that answers each message with an event of 600 bytes. */
+  /** A service that answers each message with an event. */
   const gate: ClientGate = {
     open: (name, { pid }, opened) => {
       if (name !== 'echo') throw new CsError('ERR_NOT_SUPPORTED', 'no such service');
       [channel, handled, isClosed] = [opened, [], false];
       const request = (bytes: Uint8Array): boolean => {
         handled.push(bytes[0]!);
-        opened.event([new Uint8Array(600).fill(bytes[0]!)]);
+        opened.event([new Uint8Array(EVENT_BYTES).fill(bytes[0]!)]);
         return true;
       };
       return { service: { name }, pid, request, close: () => void (isClosed = true) };
     },
   };
-  const postMessage = (client: PortClient): void => new PortChannel(client, MAX_UNREAD_BYTES, silentLogger).open(gate);
+  const postMessage = (client: PortClient): void =>
+    new PortChannel(client, new BacklogPool({ queueBytes: 4_000_000 }), silentLogger).open(gate);
   const connect = (service: string) => connectToThread({ postMessage } as unknown as Worker, service);
 
   it('holds the messages of a client that does not read, and loses none', async () => {
@@ -36,9 +40,9 @@ describe('the connection to an embedded node', () => {
     connection.onEvent((event) => events.push(event[0]!));
     connection.pauseEvents();
     const sent = Array.from({ length: 20 }, (_, i) => i);
-    for (const i of sent) connection.send(Uint8Array.of(i));
-    await eventually('the first messages', () => handled.length >= 2);
-    expect(handled).to.deep.equal([0, 1]);
+    for (const i of sent) connection.send(new Uint8Array(REQUEST_BYTES).fill(i));
+    await eventually('the first messages', () => handled.length >= 4);
+    expect(handled).to.deep.equal([0, 1, 2, 3]);
     connection.resumeEvents();
     await eventually('all events', () => events.length === sent.length);
     expect(events).to.deep.equal(sent);
@@ -46,12 +50,20 @@ describe('the connection to an embedded node', () => {
     await eventually('the end of the session', () => isClosed);
   });
 
+  it('lets a client go on that reads only after its messages have been handled', async () => {
+    const connection = await connect('echo');
+    connection.pauseEvents();
+    for (let i = 0; i < 6; i++) connection.send(new Uint8Array(10_000));
+    await eventually('all messages', () => handled.length === 6);
+    connection.close();
+  });
+
   it('ends at the limit of unread events, with the reason', async () => {
     const connection = await connect('echo');
     const closed = new Promise((resolve) => connection.onClose(resolve));
     connection.pauseEvents();
-    for (let i = 0; i < 10; i++) channel.event([new Uint8Array(600)]);
-    expect(String(await closed)).to.contain('more than 4000 bytes of events of service echo were not read');
+    for (let i = 0; i < 10; i++) channel.event([new Uint8Array(EVENT_BYTES)]);
+    expect(String(await closed)).to.match(/service echo is disconnected: it does not read .* \d+ bytes are queued/);
     await eventually('the end of the session', () => isClosed);
   });
 

@@ -163,7 +163,7 @@ describe("Corosync's client libraries and choraled", function () {
   });
 
   it('that never read are cut off by name, and others do not notice', async () => {
-    await start('ipc_queue_limit: 4194304');
+    await start('ipc_queue_limit: 4194304\nipc_stall_timeout: 200');
     const stuck = beside('libqb-client stuck 120');
     const pid = await stuck.pid;
     const flood = beside('cpg-bench flood 1000 2');

@@ -46,6 +46,8 @@ export abstract class Satellites {
   /** The ring nodes take each other for Chorale's; if not, for Corosync's. */
   hasChoraleAlone = true;
   protected abstract readonly streams: VirtualStreams;
+  /** See `ServerRules`. */
+  protected readonly tail: number = 64 << 20;
   private readonly random: Random;
   private runs = 0;
 
@@ -72,7 +74,7 @@ export abstract class Satellites {
   }
 
   protected capabilitiesOf(nodeId: number): Capabilities {
-    const rules = { master: MASTER, nodeIds: [[1000, 9999]] as const, refused: [], limit: 1000 };
+    const rules = { master: MASTER, nodeIds: [[1000, 9999]] as const, refused: [], limit: 1000, tail: this.tail };
     const options = { cipher: sodiumCipher, nodeId, host: hostOf(nodeId), port: PORT, rules };
     return { [SATELLITE_LINKS]: (user) => new SimulatedLinks(user, { streams: this.streams, ...options }) };
   }

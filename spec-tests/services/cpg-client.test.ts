@@ -17,7 +17,8 @@ class Bench {
 
   constructor(queueLimit = 50) {
     this.cluster = new FakeCluster({ nodes: [1, 2, 3], random: seededRandom(5), queueLimit });
-    for (const node of this.cluster.nodes) node.add(new CpgEngine({ ring: node.ringOf(2), logger: silentLogger }));
+    for (const node of this.cluster.nodes)
+      node.add(new CpgEngine({ clock: new FakeClock(), ring: node.ringOf(2), logger: silentLogger }));
     this.cluster.reform([1, 2, 3]);
     this.cluster.settle();
   }

@@ -12,6 +12,7 @@ import { FakeClient } from '../support/fake-client.js';
 import { FakeCluster, seededRandom } from '../support/ring-fake.js';
 import type { FakeNode, Random } from '../support/ring-fake.js';
 import { joinRequest, leaveRequest, listsRequest, multicastRequest, multicastsRequest } from './cpg-requests.js';
+import { FakeClock } from '../support/fake-clock.js';
 
 const NODES = [1, 2, 3, 4];
 const GROUPS = ['a', 'b'];
@@ -118,7 +119,11 @@ class World {
 
   private equip(node: FakeNode): void {
     const isReleased = this.released && this.random(3) === 0;
-    node.add(isReleased ? releasedEngine(node) : new CpgEngine({ ring: node.ringOf(2), logger: silentLogger }));
+    node.add(
+      isReleased
+        ? releasedEngine(node)
+        : new CpgEngine({ clock: new FakeClock(), ring: node.ringOf(2), logger: silentLogger }),
+    );
     node.passed = (ring, position) => {
       if (node.synchronizing) return;
       const list = this.processes(node).join();
@@ -202,7 +207,7 @@ function releasedEngine(node: FakeNode): CpgEngine {
     return ring.multicast(fn, [new Uint8Array(Buffer.concat(parts)).fill(0, 12, 16)], guarantee);
   };
   const older = Object.create(ring, { multicast: { value: multicast } }) as ServiceRing;
-  const engine = new CpgEngine({ ring: older, logger: silentLogger });
+  const engine = new CpgEngine({ clock: new FakeClock(), ring: older, logger: silentLogger });
   return Object.assign(engine, { messages: engine.messages.slice(0, RingFn.MULTICASTS) });
 }
 

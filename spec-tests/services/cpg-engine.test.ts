@@ -19,6 +19,7 @@ import {
   multicastRequest,
 } from './cpg-requests.js';
 import { deliver, StubRing } from './stub-ring.js';
+import { FakeClock } from '../support/fake-clock.js';
 
 const { OK, ERR_TRY_AGAIN, ERR_INVALID_PARAM, ERR_BUSY, ERR_NOT_EXIST, ERR_NAME_TOO_LONG, ERR_EXIST } = CsErrorCode;
 const { ERR_INTERRUPT, ERR_NOT_SUPPORTED, ERR_NO_SECTIONS, ERR_LIBRARY } = CsErrorCode;
@@ -38,7 +39,7 @@ function bench(): Bench {
   const ring = new StubRing(1);
   const log: string[] = [];
   const logger: Logger = { enabled: () => true, log: (severity, text) => void log.push(`${severity}: ${text}`) };
-  const engine = new CpgEngine({ ring, logger });
+  const engine = new CpgEngine({ clock: new FakeClock(), ring, logger });
   synchronize(engine, ring, [], [1, 2, 3]);
   return { ring, engine, client: new FakeClient(engine, 1, PID), log };
 }

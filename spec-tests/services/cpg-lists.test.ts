@@ -23,7 +23,7 @@ import { StubRing } from './stub-ring.js';
 /** A node on a ring with itself, or with another one that reads no lists. */
 function nodeOn(members: readonly number[]): { engine: CpgEngine; ring: StubRing } {
   const ring = new StubRing(1);
-  const engine = new CpgEngine({ ring, logger: silentLogger });
+  const engine = new CpgEngine({ clock: new FakeClock(), ring, logger: silentLogger });
   ringOf(members, { engine, ring });
   return { engine, ring };
 }

@@ -13,6 +13,7 @@ import { request } from '../../core/protocol/packet.js';
 import { FakeClient } from '../support/fake-client.js';
 import { joinRequest } from './cpg-requests.js';
 import { StubRing } from './stub-ring.js';
+import { FakeClock } from '../support/fake-clock.js';
 
 const { OK, ERR_TRY_AGAIN, ERR_INVALID_PARAM, ERR_NOT_EXIST, ERR_NOT_SUPPORTED, ERR_TOO_BIG } = CsErrorCode;
 const HEAD = 56;
@@ -50,7 +51,7 @@ function bench() {
   const lines: string[] = [];
   const logger: Logger = { enabled: () => true, log: (severity, text) => lines.push(`${severity} ${text}`) };
   const memory = new Memory();
-  const engine = new CpgEngine({ ring, logger, zeroCopy: memory });
+  const engine = new CpgEngine({ clock: new FakeClock(), ring, logger, zeroCopy: memory });
   const client = new FakeClient(engine, 1, 1001);
   /** A buffer with `data` in it, as the client's library fills it. */
   const buffer = (path: string, data: string, to = client, room = 100): bigint => {
@@ -139,7 +140,11 @@ describe('cpg: zero-copy buffers', () => {
     const removed: string[] = [];
     const zeroCopy = { remove: ({ path }: { path: string }) => removed.push(path), tidy: () => undefined };
     const logger: Logger = { enabled: () => false, log: () => undefined };
-    const client = new FakeClient(new CpgEngine({ ring: new StubRing(1), logger, zeroCopy }), 1, 1001);
+    const client = new FakeClient(
+      new CpgEngine({ clock: new FakeClock(), ring: new StubRing(1), logger, zeroCopy }),
+      1,
+      1001,
+    );
     expect(client.ask(allocate('one', 100))).to.equal(ERR_NOT_SUPPORTED);
     expect(client.ask(execute(0n))).to.equal(ERR_NOT_SUPPORTED);
     expect(removed).to.deep.equal(['one']);

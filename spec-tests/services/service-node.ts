@@ -98,7 +98,7 @@ export class ServiceNode {
       }),
     );
     this.cfg = node.add(new CfgEngine({ ring: node.ringOf(1), logger, clock: this.clock, map, network, effects }));
-    this.cpg = node.add(new CpgEngine({ ring: node.ringOf(2), logger }));
+    this.cpg = node.add(new CpgEngine({ clock: new FakeClock(), ring: node.ringOf(2), logger }));
     this.quorum = node.add(new QuorumEngine({ logger, provided: true }));
     this.votequorum = node.add(
       new VotequorumEngine({

@@ -1,6 +1,7 @@
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import type { MessagePort, Worker } from 'node:worker_threads';
 import { CsError } from '../../base/errors.js';
+import { Fifo } from '../../base/fifo.js';
 import { ClientConnection } from '../../protocol/client-connection.js';
 import type { Wire } from '../../protocol/client-connection.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../../protocol/client-message.js';
@@ -26,8 +27,9 @@ class PortWire implements Wire {
   readonly maxBytes = MAX_CLIENT_MESSAGE_BYTES;
   private readonly connection: ClientConnection;
   private sentBytes = 0;
-  /** While events are paused: the bytes that the node must go on counting as unread. */
-  private pausedBytes: number | undefined;
+  private isPaused = false;
+  /** The node counts these as unread, and so sees the progress of a slow reader. */
+  private readonly events = new Fifo<Uint8Array>();
 
   constructor(
     private readonly port: MessagePort,
@@ -53,12 +55,12 @@ class PortWire implements Wire {
   }
 
   pauseEvents(): void {
-    this.pausedBytes ??= 0;
+    this.isPaused = true;
   }
 
   resumeEvents(): void {
-    Atomics.sub(this.unread, 0, this.pausedBytes ?? 0);
-    this.pausedBytes = undefined;
+    this.isPaused = false;
+    this.giveEvents();
   }
 
   pollEvents(): void {
@@ -82,15 +84,23 @@ class PortWire implements Wire {
       case 'response':
         return this.connection.responded(answer.bytes);
       case 'event':
-        if (this.pausedBytes === undefined) Atomics.sub(this.unread, 0, answer.bytes.length);
-        else this.pausedBytes += answer.bytes.length;
-        return this.connection.occurred(answer.bytes);
+        this.events.push(answer.bytes);
+        return this.giveEvents();
       case 'ended':
         return this.end(new CsError(answer.code, answer.advice));
     }
   }
 
+  private giveEvents(): void {
+    while (!this.isPaused && this.events.length > 0) {
+      const event = this.events.shift()!;
+      Atomics.sub(this.unread, 0, event.length);
+      this.connection.occurred(event);
+    }
+  }
+
   private end(reason: CsError): void {
+    while (this.events.length > 0) this.connection.occurred(this.events.shift()!);
     this.refused(reason);
     this.connection.ended(reason);
   }

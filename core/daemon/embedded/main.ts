@@ -22,6 +22,8 @@ import { createDaemonNode } from '../compose.js';
 import type { Daemon } from '../compose.js';
 import { embeddedNode } from '../roles/embedded.js';
 import { embeddedConfig } from './config.js';
+import { BacklogPool } from '../../host/queues/client-backlog.js';
+import { backlogLimits } from '../backlog-limits.js';
 import { PortChannel } from './port-channel.js';
 
 /** Time limit for a graceful shutdown. After it the other nodes see a failure. */
@@ -115,11 +117,12 @@ async function finish(last: FromNode): Promise<void> {
 
 async function serve(daemon: Daemon): Promise<FromNode> {
   const log = logging!.loggerOf('IPC');
+  const pool = new BacklogPool(backlogLimits(daemon.config));
   const asked = new Promise<void>((leave) =>
     parentPort!.on('message', (message: ToNode) => {
       if (message.kind === 'leave') return leave();
       ports.add(message.port.once('close', () => ports.delete(message.port)));
-      new PortChannel(message, daemon.config.system.ipcQueueBytes, log).open(daemon.node.clients);
+      new PortChannel(message, pool, log).open(daemon.node.clients);
     }),
   );
   post({ kind: 'started' });

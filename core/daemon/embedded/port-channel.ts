@@ -3,10 +3,19 @@ import { concat } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { ClientChannel, ClientGate, ClientPort } from '../../host/client-hub.js';
+import { ClientBacklog } from '../../host/queues/client-backlog.js';
+import type { BacklogPool } from '../../host/queues/client-backlog.js';
+import type { EventBuffer } from '../../host/queues/event-queue.js';
+import type { EventList, SharedEvent } from '../../protocol/list.js';
 import type { PortAnswer, PortRequest } from '../../protocol/embedded.js';
 
-/** The interval at which a slow reader's multicasts are tried again. */
-const SLOW_READER_MS = 2;
+/** Further events stay in the backlog while the program has not taken this much. */
+const WINDOW_BYTES = 1024 * 1024;
+/** The polling interval for a full window, and its maximum for a program that does not read. */
+const RETRY_MS = 1;
+const MAX_RETRY_MS = 16;
+/** How long the last requests of a closed connection may wait for the ring. */
+const LINGER_MS = 2000;
 
 export interface PortClient {
   readonly service: string;
@@ -14,10 +23,7 @@ export interface PortClient {
   readonly unread: Int32Array;
 }
 
-/**
- * The node's end of a connection from its own program. It treats a slow reader as the daemon does: from a quarter of `maxUnreadBytes`
- * on its multicasts wait, and at the limit it is disconnected.
- */
+/** The node's end of a connection from its own program. It treats a slow reader as the daemon does. */
 export class PortChannel implements ClientChannel {
   private session: ClientPort | undefined;
   private readonly requests: PortRequest[] = [];
@@ -25,12 +31,30 @@ export class PortChannel implements ClientChannel {
   private isHeld = false;
   private isEnded = false;
   private retry: NodeJS.Timeout | undefined;
+  private retryMs = RETRY_MS;
+  /** Set when the program has closed the connection before its last requests were handled. */
+  private linger: NodeJS.Timeout | undefined;
+  private windowBytes = WINDOW_BYTES;
+  private readonly backlog: ClientBacklog;
+  private readonly buffer: EventBuffer;
 
   constructor(
     private readonly client: PortClient,
-    private readonly maxUnreadBytes: number,
+    pool: BacklogPool,
     private readonly log: Logger,
-  ) {}
+  ) {
+    this.backlog = new ClientBacklog(pool, {
+      queued: () => void (this.retry ??= setTimeout(this.poll, (this.retryMs = RETRY_MS))),
+      levelChanged: (level) => this.session?.backlog?.(level),
+      overflowed: (why) => this.overflowed(why),
+    });
+    this.buffer = {
+      event: (parts) => this.post(parts),
+      get readMark() {
+        return Atomics.load(client.unread, 0);
+      },
+    };
+  }
 
   open(gate: ClientGate): void {
     const { port, service } = this.client;
@@ -43,29 +67,23 @@ export class PortChannel implements ClientChannel {
       return this.end(error);
     }
     port.on('message', (request: PortRequest) => {
+      if (this.isEnded) return;
       this.requests.push(request);
       if (this.requests.length === 1) this.offer();
     });
-    port.once('close', () => {
-      this.isEnded = true;
-      clearTimeout(this.retry);
-      this.session!.close();
-    });
+    port.once('close', () => this.portClosed());
   }
 
   respond(parts: readonly Uint8Array[]): void {
     this.queue({ kind: 'response', bytes: concat(parts) });
   }
 
-  event(parts: readonly Uint8Array[]): void {
-    if (this.isEnded) return;
-    const bytes = concat(parts);
-    if (Atomics.add(this.client.unread, 0, bytes.length) <= this.maxUnreadBytes) {
-      return this.queue({ kind: 'event', bytes });
-    }
-    const text = `more than ${this.maxUnreadBytes} bytes of events of service ${this.client.service} were not read`;
-    this.log.log('warning', `A client of this program is disconnected: ${text}`);
-    this.end(new CsError('ERR_LIBRARY', `${text}; read them faster, and do not block the event loop`));
+  event(parts: readonly Uint8Array[], _joined?: boolean, shared?: SharedEvent): void {
+    if (!this.isEnded) this.backlog.event(this.buffer, parts, false, shared);
+  }
+
+  eventList(list: EventList): void {
+    if (!this.isEnded) this.backlog.eventList(this.buffer, list);
   }
 
   resume(): void {
@@ -74,25 +92,61 @@ export class PortChannel implements ClientChannel {
   }
 
   end({ code, spec, message }: CsError): void {
+    this.windowBytes = Infinity;
+    this.backlog.events.flush(this.buffer);
+    this.requests.length = 0;
     this.queue({ kind: 'ended', code, advice: message.slice(`${spec}: `.length) });
     this.isEnded = true;
   }
 
+  private post(parts: readonly Uint8Array[]): boolean {
+    if (Atomics.load(this.client.unread, 0) >= this.windowBytes) return false;
+    const bytes = concat(parts);
+    Atomics.add(this.client.unread, 0, bytes.length);
+    this.queue({ kind: 'event', bytes });
+    return true;
+  }
+
+  private readonly poll = (): void => {
+    const before = this.backlog.bytes;
+    const isEmpty = this.backlog.flush(this.buffer, performance.now());
+    this.retryMs = this.backlog.bytes < before ? RETRY_MS : Math.min(2 * this.retryMs, MAX_RETRY_MS);
+    this.retry = isEmpty ? undefined : setTimeout(this.poll, this.retryMs);
+    this.offer();
+  };
+
+  private overflowed(why: string): void {
+    const text = `client of service ${this.client.service} is disconnected: ${why}`;
+    this.log.log('warning', `This program's ${text}`);
+    this.end(new CsError('ERR_LIBRARY', `this ${text}; read events faster, and do not block the event loop`));
+  }
+
+  /** The program was told that its multicasts are accepted, so a slow reader must not cause their loss. */
+  private portClosed(): void {
+    this.isEnded = true;
+    clearTimeout(this.retry);
+    this.backlog.clear();
+    if (this.requests.length === 0 || this.session!.hasBulk !== true) return this.session!.close();
+    this.linger = setTimeout(() => this.session!.close(), LINGER_MS).unref();
+    this.session!.exiting?.();
+    this.offer();
+  }
+
   private offer(): void {
+    const { throttle } = this.backlog;
     let done = 0;
     for (const { bytes, answered, wantsDrained } of this.requests) {
-      if (this.isHeld || this.isEnded) break;
-      if (!answered && Atomics.load(this.client.unread, 0) > this.maxUnreadBytes / 4) {
-        clearTimeout(this.retry);
-        this.retry = setTimeout(() => this.offer(), SLOW_READER_MS);
-        break;
-      }
+      if (this.isHeld || (!answered && throttle.isClosed && !this.isEnded)) break;
       this.isHeld = !this.session!.request(bytes, new DataView(bytes.buffer), 0, bytes.length);
       if (this.isHeld) break;
+      throttle.requested(bytes.length);
       if (wantsDrained) this.queue({ kind: 'drained' });
       done++;
     }
     this.requests.splice(0, done);
+    if (this.linger === undefined || this.requests.length > 0) return;
+    clearTimeout(this.linger);
+    this.session!.close();
   }
 
   private queue(answer: PortAnswer): void {

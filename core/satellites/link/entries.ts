@@ -38,6 +38,7 @@ export const EntryType = {
   REFUSED: 16,
   /** See group-entries.ts. */
   COHORT: 17,
+  HOLD: 18,
   /** A message for a group. The function in the header is CPG's ring function. */
   SEND: 32,
   BEAT: 33,

@@ -154,6 +154,20 @@ export function readCohort(body: MessageView): readonly number[] {
   return numbersFrom(body, 5 + body.u8(0));
 }
 
+/** HOLD: a slow reader, and the level at which it holds back the group's senders. */
+export interface GroupHold extends GroupProcess {
+  readonly level: number;
+}
+
+export function writeHold(body: Writer, name: Uint8Array, { nodeId, pid, level }: GroupHold): void {
+  writeName(body, name).u32(nodeId).u32(pid).u32(level);
+}
+
+export function readHold(body: MessageView): GroupHold {
+  const at = 1 + body.u8(0);
+  return { nodeId: body.u32(at), pid: body.u32(at + 4), level: body.u32(at + 8) };
+}
+
 /** The recipients of an entry: its group (empty for all groups) and its satellite (0 for all satellites). */
 export function audienceOf(
   body: MessageView,

@@ -114,13 +114,12 @@ export class Outgoing {
     this.run = run;
   }
 
-  /** Discards all messages and listeners. */
+  /** Discards all messages. The listeners stay, because an Outbox does not register twice. */
   restart(): void {
     this.close();
     this.messages.length = 0;
     this.bytes = this.last = this.given = 0;
     this.wasGiven = false;
-    this.waiting = [];
   }
 
   private roomMade(): void {

@@ -52,6 +52,16 @@ export class OrderReader {
     return !this.log.has(this.satellite, this.next);
   }
 
+  /** The number of the next chunk to read. */
+  get position(): number {
+    return this.next;
+  }
+
+  /** The size of the unread part of the log, which includes other satellites' groups. */
+  get backlogBytes(): number {
+    return this.log.bytesFrom(this.next);
+  }
+
   get isAtEnd(): boolean {
     return this.next === this.log.end;
   }

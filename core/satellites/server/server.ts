@@ -14,6 +14,7 @@ import { beginOf, isNowhere } from '../../relay/place.js';
 import { Batches } from './batches.js';
 import { Feed } from './feed.js';
 import { Acceptor } from './acceptor.js';
+import { LinkBacklogs } from './link-backlogs.js';
 import { OrderFeed } from './order-feed.js';
 import { isAmong, isNewer } from './messages.js';
 import type { ClusterStatus, LinkName, LinkTimes, ServerOrder, ServerReport, ServerRules } from './messages.js';
@@ -62,6 +63,7 @@ export class SatelliteServer {
   private readonly acceptor: Acceptor;
   private readonly feed: Feed;
   private readonly groups: OrderFeed;
+  private readonly backlogs: LinkBacklogs;
   private readonly keys = new Map<string, KeyChange>();
   /** The newest known run of each satellite that has moved to another parent. */
   private readonly newest = new Map<number, number>();
@@ -89,7 +91,11 @@ export class SatelliteServer {
     const { clock, cipher } = options;
     this.rules = options.rules;
     this.feed = new Feed(cipher, () => new Unit(this.status!));
-    this.groups = new OrderFeed(options.rules.tail ?? DEFAULT_TAIL, this.feed);
+    const { tail = DEFAULT_TAIL } = options.rules;
+    this.groups = new OrderFeed(tail, this.feed);
+    this.backlogs = new LinkBacklogs(clock, tail, (nodeId, level) =>
+      options.report({ kind: 'backlog', nodeId, level }),
+    );
     this.acceptor = new Acceptor({
       clock,
       cipher,
@@ -118,6 +124,7 @@ export class SatelliteServer {
     this.server?.close();
     for (const { stream } of this.sessions.values()) stream.close();
     this.sessions.clear();
+    this.backlogs.stop();
     this.options.closed?.();
   }
 
@@ -294,7 +301,7 @@ export class SatelliteServer {
   }
 
   private sendOrdered(session: Session, batches?: Batches): void {
-    if (this.groups.send(session, batches)) return;
+    if (this.groups.send(session, batches)) return this.backlogs.check(session);
     this.end(
       session,
       'the group messages that it needs are not available here: it reads too slowly, or sent messages in another partition',
@@ -495,6 +502,7 @@ export class SatelliteServer {
   private forget(session: Session): void {
     this.sessions.delete(session.link.nodeId);
     this.questions.delete(session);
+    this.backlogs.forget(session);
     this.feed.readers.delete(session);
     session.stream.close();
   }

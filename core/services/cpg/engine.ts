@@ -1,4 +1,5 @@
 import { setU32 } from '../../base/bytes.js';
+import type { Clock } from '../../base/clock.js';
 import { CsErrorCode } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage } from '../../base/message-view.js';
@@ -13,6 +14,9 @@ import { nameAt, processBody, Reason, RequestId, ResponseId, RingFn, Size } from
 import { entryData, EventList, nextEntry } from '../../protocol/list.js';
 import type { RequestMerging } from '../../protocol/list.js';
 import { DeliveryEntry } from './delivery-entry.js';
+import { SATELLITE_HOLD_FN, holdBody, isHold, readHold } from './hold-message.js';
+import type { Hold } from './hold-message.js';
+import { Holds } from './holds.js';
 import { checkList } from './lists.js';
 import type { Lists } from './lists.js';
 import { Membership } from './membership.js';
@@ -21,6 +25,7 @@ import { NO_MARK, markOf } from './outside.js';
 import type { DeliveredMessage, OutsideNodes, ProxyAccess } from './outside.js';
 import { CpgRequests } from './requests.js';
 import type { FindProcesses } from './requests.js';
+import { SlowReaders } from './slow-readers.js';
 import { CpgSynchronization } from './synchronization.js';
 import type { WideAccess, WideGroups } from './wide.js';
 import { ZeroCopyBuffers } from './zero-copy.js';
@@ -31,6 +36,7 @@ const DELIVERED_LENGTH_AT = 160;
 
 export interface CpgDependencies {
   readonly ring: ServiceRing;
+  readonly clock: Clock;
   readonly logger: Logger;
   /** Without it, requests for zero-copy buffers get ERR_NOT_SUPPORTED. */
   readonly zeroCopy?: ZeroCopyMemory;
@@ -70,6 +76,8 @@ export class CpgEngine implements ServiceEngine {
   };
   readonly sync?: SyncParticipant;
   readonly requestRoom?: ServiceRing;
+  readonly holds: Holds;
+  readonly slowReaders: SlowReaders;
   protected readonly membership: Membership;
   private readonly ring: ServiceRing;
   private readonly synchronization: CpgSynchronization;
@@ -86,9 +94,20 @@ export class CpgEngine implements ServiceEngine {
   private outside: OutsideNodes | undefined;
   private ringMembers: ReadonlySet<number> = new Set();
 
-  constructor({ ring, logger, zeroCopy, isRemote }: CpgDependencies) {
+  constructor({ ring, clock, logger, zeroCopy, isRemote }: CpgDependencies) {
     this.ring = ring;
-    this.membership = new Membership(ring.nodeId);
+    this.membership = new Membership(ring.nodeId, (group) => {
+      this.holds.groupChanged(group);
+      this.slowReaders.groupChanged(group);
+    });
+    this.holds = new Holds(clock, logger);
+    this.slowReaders = new SlowReaders(this.membership, clock, {
+      isBusy: () => this.outbox.length > 0,
+      send: (group, hold) => {
+        if (group.isWide) this.membership.wide!.hold(group, hold, false);
+        else this.outbox.send(isRemote === true ? SATELLITE_HOLD_FN : RingFn.MCAST, holdBody(group.name, hold));
+      },
+    });
     this.synchronization = new CpgSynchronization(this.membership, ring, logger, () => this.outside);
     if (isRemote === true) this.requestRoom = ring;
     else this.sync = this.synchronization;
@@ -105,6 +124,7 @@ export class CpgEngine implements ServiceEngine {
       this.buffers,
       find,
       this.synchronization,
+      this.holds,
     );
     this.requests = requests.handlers;
     this.lists = requests.lists;
@@ -124,6 +144,7 @@ export class CpgEngine implements ServiceEngine {
   /** Sets the proxy for nodes outside the ring. Without one, their messages are not checked for duplicates. */
   serveOutside(nodes: OutsideNodes | undefined): void {
     this.outside = nodes;
+    this.slowReaders.forgetLinks();
     this.membership.changed = nodes && ((...change) => nodes.changed(...change));
   }
 
@@ -135,6 +156,7 @@ export class CpgEngine implements ServiceEngine {
     return {
       membership,
       cohortIs: (...cohort) => this.outside?.cohortIs(...cohort),
+      held: (group, hold) => this.held(group, hold),
       deliver: (message) => {
         const { group, nodeId, pid, data, part } = message;
         if (this.outside?.follows(group) === true) this.outside.delivered(message);
@@ -156,11 +178,22 @@ export class CpgEngine implements ServiceEngine {
     this.membership.connect(client);
   }
 
+  clientBacklog(client: Client, level: number): void {
+    const session = this.membership.session(client);
+    if (session) this.slowReaders.readerIs(session, level);
+  }
+
+  clientExiting(client: Client): void {
+    const session = this.membership.session(client);
+    if (session) session.isExiting = true;
+  }
+
   /** A process that disconnects without leaving is announced as down, as soon as the ring accepts the message. */
   clientDisconnected(client: Client): void {
     this.buffers?.disconnect(client);
     const session = this.membership.session(client);
     if (!session) return;
+    this.slowReaders.readerIs(session, 0);
     const { group, state, pid } = session;
     if (group?.isWide === true) {
       if (state !== 'leave started') this.membership.wide!.leave(group, pid, Reason.PROCESS_DOWN);
@@ -243,11 +276,28 @@ export class CpgEngine implements ServiceEngine {
   private multicastDelivered(message: MessageView, sender: number): void {
     const length = message.u32(152);
     checkLength(message, Size.MCAST, length);
+    if (isHold(message)) return this.holdDelivered(message, sender);
     if (!this.counts(message, RingFn.MCAST, sender) || this.isForWide(message, RingFn.MCAST, sender)) return;
     if (this.outside !== undefined) this.follow(message, RingFn.MCAST, sender, message.u32(160));
     const group = this.receivingGroup(message, sender);
     if (!group) return;
     this.deliverMessage(group, sender, message.u32(160), message.piece(Size.MCAST, length));
+  }
+
+  private holdDelivered(message: MessageView, sender: number): void {
+    const { name, ...hold } = readHold(message);
+    const isFromSatellite = this.outside !== undefined && !this.ringMembers.has(sender);
+    if (isFromSatellite && !this.outside!.accepts(sender, markOf(message, RingFn.MCAST), SATELLITE_HOLD_FN)) return;
+    const group = this.membership.table.named(name);
+    if (group === undefined || (isFromSatellite && hold.nodeId !== sender)) return;
+    if (!group.isWide) this.held(group, hold);
+    else if (isFromSatellite) this.membership.wide!.hold(group, hold, true);
+  }
+
+  protected held(group: Group, hold: Hold): void {
+    if (!group.hasNode(hold.nodeId)) return;
+    if (this.outside?.follows(group) === true) this.outside.held(group, hold);
+    this.holds.delivered(group, hold);
   }
 
   /** Delivers a message or a fragment to the group's connections. */
@@ -259,12 +309,13 @@ export class CpgEngine implements ServiceEngine {
     part?: DeliveredMessage['part'],
   ): void {
     if (part !== undefined) return this.deliverPart(group, nodeId, pid, data, part);
+    group.nextEvent();
     let event: readonly Uint8Array[] | undefined;
     let entry: readonly Uint8Array[] | undefined;
     for (const session of group.sessions) {
       if (!session.receives) continue;
-      if (session.readsLists) session.client.event((entry ??= this.entry.of(nodeId, pid, data)), true);
-      else session.client.event((event ??= this.deliveryEvent(group, nodeId, pid, data)));
+      if (session.readsLists) session.client.event((entry ??= this.entry.of(nodeId, pid, data)), true, group.listEvent);
+      else session.client.event((event ??= this.deliveryEvent(group, nodeId, pid, data)), false, group.plainEvent);
     }
   }
 
@@ -292,15 +343,16 @@ export class CpgEngine implements ServiceEngine {
     const group = this.receivingGroup(message, sender);
     if (!group) return;
     const pid = message.u32(160);
+    group.nextEvent();
     let list: Uint8Array | undefined;
     for (const session of group.sessions) {
       if (!session.receives) continue;
       if (session.readsLists) {
         list ??= message.subarray(Size.MCAST, message.length - Size.MCAST);
-        session.client.event(this.entry.ofList(sender, pid, list), true);
+        session.client.event(this.entry.ofList(sender, pid, list), true, group.listEvent);
       } else {
         const head = deliveryHead(group, sender, pid);
-        this.events.set(head, DELIVERED_LENGTH_AT, message, Size.MCAST, count).sendTo(session.client);
+        this.events.set(head, DELIVERED_LENGTH_AT, message, Size.MCAST, count, group.plainEvent).sendTo(session.client);
       }
     }
   }
@@ -391,7 +443,9 @@ export class CpgEngine implements ServiceEngine {
   private deliver(group: Group, head: Uint8Array, data: Uint8Array): void {
     this.parts[0] = head;
     this.parts[1] = data;
-    for (const session of group.sessions) if (session.receives) session.client.event(this.parts);
+    group.nextEvent();
+    for (const session of group.sessions)
+      if (session.receives) session.client.event(this.parts, false, group.plainEvent);
   }
 }
 

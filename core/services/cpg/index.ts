@@ -1,10 +1,13 @@
 import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
+import type { PluginMonitoring } from '../../host/plugin-monitoring.js';
 import { CpgEngine } from './engine.js';
 import type { ZeroCopyMemory } from './zero-copy.js';
 
 export { CpgEngine } from './engine.js';
 export type { ZeroCopyFile, ZeroCopyMapping, ZeroCopyMemory } from './zero-copy.js';
+
+export const cpgMonitoring: PluginMonitoring<CpgEngine> = { status: ({ holds }) => ({ warnings: holds.warnings }) };
 
 export function cpgPlugin(zeroCopy?: ZeroCopyMemory): Plugin {
   return definePlugin({
@@ -13,6 +16,7 @@ export function cpgPlugin(zeroCopy?: ZeroCopyMemory): Plugin {
     sdk: 1,
     service: { id: 2, name: 'cpg' },
     ringExtensions: ['safeDelivery'],
-    create: ({ ring, log }) => new CpgEngine({ ring, logger: log, ...(zeroCopy && { zeroCopy }) }),
+    monitoring: cpgMonitoring,
+    create: ({ ring, clock, log }) => new CpgEngine({ ring, clock, logger: log, ...(zeroCopy && { zeroCopy }) }),
   });
 }

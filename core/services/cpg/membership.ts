@@ -28,7 +28,10 @@ export class Membership {
   private readonly byClient = new Map<Client, Session>();
   private serial = 0;
 
-  constructor(readonly nodeId: number) {}
+  constructor(
+    readonly nodeId: number,
+    private readonly groupChanged: (group: Group) => void,
+  ) {}
 
   connect(client: Client): void {
     const session = new Session(client, ++this.serial);
@@ -117,6 +120,7 @@ export class Membership {
   replace(group: Group, processes: readonly { readonly nodeId: number; readonly pid: number }[]): void {
     for (const process of [...group.processes]) this.table.remove(process);
     for (const { nodeId, pid } of processes) this.table.add(group, nodeId, pid);
+    this.groupChanged(group);
   }
 
   /** Applies a change that another node observed. */
@@ -132,6 +136,7 @@ export class Membership {
 
   private announce(group: Group, joined: readonly Address[], left: readonly Address[]): void {
     this.changed?.(group, joined, left);
+    this.groupChanged(group);
     for (const { nodeId, pid, reason } of joined) {
       // On a satellite, what comes with a merge may be an earlier process with the same pid.
       if (nodeId !== this.nodeId || reason === Reason.NODE_UP) continue;

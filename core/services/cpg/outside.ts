@@ -3,6 +3,7 @@ import type { RingId } from '../../base/ring.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import { RingFn } from '../../protocol/cpg.js';
 import type { Address } from '../../protocol/cpg.js';
+import type { Hold } from './hold-message.js';
 import type { Group, Process, ProcessTable } from './processes.js';
 
 /*
@@ -67,6 +68,7 @@ export interface OutsideNodes {
   /** Whether a node outside the ring needs the group's messages. */
   follows(group: Group): boolean;
   delivered(message: DeliveredMessage): void;
+  held(group: Group, hold: Hold): void;
   /** Names the ring nodes that deliver the same messages of wide groups as this one: to all, or to a node that asks to join one. */
   cohortIs(nodes: readonly number[], name?: Uint8Array, nodeId?: number): void;
   /** CPG has completed synchronization on a new ring. */

@@ -3,6 +3,7 @@ import type { MessageView } from '../../base/message-view.js';
 import { printableName } from '../../base/printable.js';
 import { event } from '../../protocol/packet.js';
 import { NAME_BYTES, NAME_LIMIT, nameField, ResponseId, Size } from '../../protocol/cpg.js';
+import type { SharedEvent } from '../../protocol/list.js';
 import type { Session } from './sessions.js';
 
 /** A name's bytes as characters 0 to 255. */
@@ -27,6 +28,9 @@ export class Group {
   readonly processes: Process[] = [];
   /** Connections of this node that name this group, newest first. Replaced, never changed. */
   sessions: readonly Session[] = [];
+  /** The current delivery, in libcpg's format and in that for clients which read lists. */
+  readonly plainEvent: SharedEvent = { serial: 0 };
+  readonly listEvent: SharedEvent = { serial: 0 };
   /** Its processes by node and pid. */
   private readonly nodes = new Map<number, Map<number, Process>>();
   private head: Uint8Array | undefined;
@@ -38,6 +42,11 @@ export class Group {
   ) {
     this.key = keyOf(name);
     this.field = nameField(name);
+  }
+
+  /** Call it before each delivery to the connections. */
+  nextEvent(): void {
+    this.listEvent.serial = ++this.plainEvent.serial;
   }
 
   hasNode(nodeId: number): boolean {

@@ -7,6 +7,8 @@ import { requestHandlers } from '../handlers.js';
 import type { Refusals } from '../handlers.js';
 import type { Outbox } from '../../host/outbox.js';
 import { response, RESPONSE_HEADER } from '../../protocol/packet.js';
+import { isCarrierGroup } from './hold-message.js';
+import type { Holds } from './holds.js';
 import { Iteration } from './iteration.js';
 import { checkList, Lists } from './lists.js';
 import {
@@ -71,6 +73,7 @@ export class CpgRequests {
     private readonly buffers: ZeroCopyBuffers | undefined,
     private readonly find: FindProcesses,
     sync: { readonly allReadLists: boolean },
+    private readonly holds: Holds,
   ) {
     this.lists = new Lists(sync, ring, outbox, (...message) => this.multicastData(...message));
     const answer =
@@ -122,6 +125,7 @@ export class CpgRequests {
     const { table, sessions, nodeId } = this.membership;
     if (request.u32(16) > NAME_LIMIT) return ERR_NAME_TOO_LONG;
     const name = nameAt(request, 16);
+    if (isCarrierGroup(name)) return ERR_INVALID_PARAM;
     const key = keyOf(name);
     const pid = request.u32(152);
     const flags = request.u32(160);
@@ -137,6 +141,7 @@ export class CpgRequests {
       return error;
     }
     session.enter(group, pid, flags, nodeId);
+    this.holds.limit(session);
     return OK;
   }
 
@@ -177,10 +182,12 @@ export class CpgRequests {
       this.refusals.note(`process ${client.pid} multicast without being in a group`);
       return;
     }
+    session.awaitQuota();
     const data = request.piece(Size.REQUEST_MCAST, length);
     if (session.group!.isWide) {
       if (!this.multicastData(session, data, ringGuarantee(guarantee))) throw this.wide.full;
     } else if (!this.lists.sendOne(session, data, ringGuarantee(guarantee))) throw LATER;
+    session.charge(length);
   }
 
   private multicasts(client: Client, request: MessageView): void {
@@ -190,9 +197,11 @@ export class CpgRequests {
       this.refusals.note(`process ${client.pid} multicast without being in a group`);
       return;
     }
+    session.awaitQuota();
     const guarantee = ringGuarantee(request.u32(16));
     if (session.group!.isWide) this.multicastWideList(session, request, guarantee);
     else if (!this.lists.sendAll(session, request, guarantee)) throw LATER;
+    session.charge(request.length);
   }
 
   private multicastWideList({ group, pid }: Session, list: MessageView, guarantee: Guarantee): void {
@@ -227,7 +236,10 @@ export class CpgRequests {
     const message = buffers.message(session.client, request);
     if (typeof message === 'number') return message;
     if (session.listsInFlight > 0) throw LATER;
-    return this.multicastData(session, message.data, ringGuarantee(message.guarantee)) ? OK : ERR_TRY_AGAIN;
+    if (session.quota?.isExhausted === true) return ERR_TRY_AGAIN;
+    if (!this.multicastData(session, message.data, ringGuarantee(message.guarantee))) return ERR_TRY_AGAIN;
+    session.charge(message.data.length);
+    return OK;
   }
 
   /** As `multicast`: each field is read once. */
@@ -237,17 +249,23 @@ export class CpgRequests {
     if (fragment.length > FRAGMENT_LIMIT) return ERR_INVALID_PARAM;
     const data = request.subarray(Size.REQUEST_PARTIAL_MCAST, fragment.length);
     if (session.listsInFlight > 0) throw LATER;
+    session.awaitQuota();
     if (type === FragmentType.FIRST) session.transitionsAtFirstFragment = session.transitions;
     // Members that joined meanwhile missed the first fragments, so the client must start over.
     if (session.transitions !== session.transitionsAtFirstFragment) return CsErrorCode.ERR_INTERRUPT;
     const { group } = session;
     if (!session.mayMulticast || !group) return ERR_NOT_EXIST;
     const guarantee = ringGuarantee(request.u32(24));
-    if (group.isWide) return this.multicastWide(session, data, guarantee, fragment) ? OK : ERR_TRY_AGAIN;
-    const head = partialHead(group.field, session.pid, this.membership.nodeId, session.client.id, fragment);
-    if (this.ring.synchronizing) return ERR_TRY_AGAIN;
-    const taken = this.ring.multicast(RingFn.PARTIAL_MCAST, [head, data], guarantee);
-    return taken ? OK : ERR_TRY_AGAIN;
+    if (group.isWide) {
+      if (!this.multicastWide(session, data, guarantee, fragment)) return ERR_TRY_AGAIN;
+    } else {
+      const head = partialHead(group.field, session.pid, this.membership.nodeId, session.client.id, fragment);
+      if (this.ring.synchronizing || !this.ring.multicast(RingFn.PARTIAL_MCAST, [head, data], guarantee))
+        return ERR_TRY_AGAIN;
+    }
+    session.isInMessage = type !== FragmentType.LAST;
+    session.charge(data.length);
+    return OK;
   }
 
   private members(client: Client, request: MessageView): void {

@@ -3,6 +3,7 @@ import type { Iteration } from './iteration.js';
 import { multicastHead } from '../../protocol/cpg.js';
 import { REQUEST_HEADER } from '../../protocol/packet.js';
 import type { Group } from './processes.js';
+import type { SendQuota } from './send-quota.js';
 
 export type SessionState = 'unjoined' | 'join started' | 'join completed' | 'leave started';
 
@@ -30,6 +31,14 @@ export class Session {
   isGone = false;
   /** Runs when all its lists have been delivered. */
   afterDelivery: (() => void) | undefined;
+  /** See `backlogLevel`. */
+  backlogLevel = 0;
+  /** Set while a slow reader limits its multicasts. */
+  quota: SendQuota | undefined;
+  /** The client has closed the connection, and its last requests are being handled. */
+  isExiting = false;
+  /** It has sent some fragments of a message, but not the last. */
+  isInMessage = false;
   readonly iterations = new Map<bigint, Iteration>();
   private head: Int32Array | undefined;
   private headBytes: Uint8Array | undefined;
@@ -46,6 +55,26 @@ export class Session {
 
   get mayMulticast(): boolean {
     return this.state === 'join started' || this.state === 'join completed';
+  }
+
+  /** Postpones the current request if the quota is exhausted. */
+  awaitQuota(): void {
+    if (this.quota?.isExhausted === true) throw this.quota.postponed;
+  }
+
+  /** A multicast request of this length has been sent. */
+  charge(bytes: number): void {
+    if (this.quota === undefined) return;
+    this.quota.charge(bytes);
+    if (this.quota.isExhausted) this.signalQuota();
+  }
+
+  /**
+   * Tells libcpg whether to return ERR_TRY_AGAIN. Between fragments it would soon give up the message, and then start over. Chorale's
+   * own client waits when its buffer is full, and would hold back all its other requests too.
+   */
+  signalQuota(): void {
+    this.client.refuseMulticasts?.(this.quota?.isExhausted === true && !this.isInMessage && !this.readsLists);
   }
 
   /** Adds the connection to the group. It gets no events until its join is delivered. */

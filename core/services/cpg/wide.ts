@@ -1,6 +1,7 @@
 import type { MessageView } from '../../base/message-view.js';
 import type { Guarantee } from '../../base/ring.js';
 import type { RequestPostponed } from '../../host/service-engine.js';
+import type { Hold } from './hold-message.js';
 import type { Membership } from './membership.js';
 import type { DeliveredMessage, OutsideNodes } from './outside.js';
 import type { Group } from './processes.js';
@@ -16,6 +17,8 @@ export interface WideGroups {
   leave(group: Group, pid: number, reason: number): void;
   /** Copies the data. */
   multicast(group: Group, pid: number, data: Uint8Array, guarantee: Guarantee, part?: DeliveredMessage['part']): void;
+  /** Sends a hold to all rings. Every member of this ring is given a satellite's hold. */
+  hold(group: Group, hold: Hold, isFromSatellite: boolean): void;
   /** Takes a satellite's CPG message for a wide group, which this ring has ordered. */
   relay(fn: number, message: MessageView, satellite: number): void;
   /** A node uses a group as a local one. Returns whether it is wide, in which case that node's processes are ignored. */
@@ -26,5 +29,6 @@ export interface WideGroups {
 export interface WideAccess {
   readonly membership: Membership;
   deliver(message: DeliveredMessage): void;
+  held(group: Group, hold: Hold): void;
   readonly cohortIs: OutsideNodes['cohortIs'];
 }

@@ -12,6 +12,7 @@ import {
   readCohort,
   readCompleted,
   readGroup,
+  readHold,
   readMessage,
   readName,
   readProcesses,
@@ -83,7 +84,7 @@ export class SatelliteCpgEngine extends CpgEngine {
 
   constructor({ nodeId, clock, logger }: SatelliteCpgDependencies) {
     const outgoing = new Outgoing(clock);
-    super({ ring: new LinkRing(nodeId, outgoing), logger, isRemote: true });
+    super({ ring: new LinkRing(nodeId, outgoing), clock, logger, isRemote: true });
     this.nodeId = nodeId;
     this.log = logger;
     this.outgoing = outgoing;
@@ -113,6 +114,8 @@ export class SatelliteCpgEngine extends CpgEngine {
     switch (type) {
       case EntryType.MESSAGE:
         return this.messageCame(group, body, fn);
+      case EntryType.HOLD:
+        return this.held(group, readHold(body));
       case EntryType.CHANGE: {
         const { joined, left } = readChange(body);
         for (const { nodeId, pid } of left) if (nodeId === this.nodeId) this.leaveCame(group, pid);

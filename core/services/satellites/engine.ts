@@ -363,6 +363,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       case 'ready':
         // The server may replace one that failed and lost all its links.
         this.own.clear();
+        this.groups.slowReaders.forgetLinks();
         this.tunnels.stop();
         this.news.sendSnapshot();
         this.sendParents();
@@ -373,6 +374,8 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
         return this.attach(report);
       case 'send':
         return this.groups.send(report);
+      case 'backlog':
+        return this.groups.slowReaders.linkIs(report.nodeId, report.level);
       case 'settled':
         if (sameRing(report.ringId, this.ringId)) this.handover.settled();
         return;

@@ -14,6 +14,7 @@ import {
   writeCompleted,
   writeConfirm,
   writeGroup,
+  writeHold,
   writeMessage,
   writeProcesses,
 } from '../../satellites/link/group-entries.js';
@@ -22,6 +23,8 @@ import { Writer } from '../../satellites/link/writer.js';
 import type { LinkName, SentMessage } from '../../satellites/server/messages.js';
 import type { OrderChunk } from '../../relay/order-log.js';
 import type { CpgEngine } from '../cpg/engine.js';
+import { SATELLITE_HOLD_FN } from '../cpg/hold-message.js';
+import type { Hold } from '../cpg/hold-message.js';
 import { setMark } from '../cpg/outside.js';
 import type { DeliveredMessage, OutsideMark, OutsideNodes, ProxyAccess } from '../cpg/outside.js';
 import type { Group, Process } from '../cpg/processes.js';
@@ -84,6 +87,10 @@ export class SatelliteGroups implements OutsideNodes {
       afterToken: (listener) => ring.whenRoom(listener),
       tell: options.tell,
     });
+  }
+
+  get slowReaders(): CpgEngine['slowReaders'] {
+    return this.options.cpg.slowReaders;
   }
 
   private get members(): readonly number[] {
@@ -165,7 +172,8 @@ export class SatelliteGroups implements OutsideNodes {
   }
 
   /** Multicasts a message of a satellite for which this node is the proxy. */
-  send({ link, number, opening, fn, isSafe, body }: SentMessage): void {
+  send({ link, number, opening, fn: sentFn, isSafe, body }: SentMessage): void {
+    const fn = sentFn === SATELLITE_HOLD_FN ? RingFn.MCAST : sentFn;
     const fault = validationErrorOf(fn, body);
     if (fault !== undefined) {
       const count = ++this.faults;
@@ -277,6 +285,10 @@ export class SatelliteGroups implements OutsideNodes {
     const message = { nodeId, pid, ...mark, ...(part && { part }) };
     const write = (body: Parameters<typeof writeMessage>[0]): void => writeMessage(body, group.name, message, data);
     this.tap.add(EntryType.MESSAGE, write, functionOf(message));
+  }
+
+  held(group: Group, hold: Hold): void {
+    this.tap.add(EntryType.HOLD, (body) => writeHold(body, group.name, hold));
   }
 
   cohortIs(nodes: readonly number[], name: Uint8Array = new Uint8Array(0), satellite = 0): void {

@@ -5,6 +5,7 @@ import { SATELLITES_SERVICE } from '../../protocol/satellites.js';
 import type { LinkTimes, SatelliteLinks } from '../../satellites/server/messages.js';
 import type { CmapEngine } from '../cmap/engine.js';
 import type { CpgEngine } from '../cpg/engine.js';
+import { cpgMonitoring } from '../cpg/index.js';
 import type { QuorumEngine } from '../quorum/engine.js';
 import type { VotequorumEngine } from '../votequorum/engine.js';
 import type { VotequorumObserver } from '../votequorum/observer.js';
@@ -67,6 +68,7 @@ export function satelliteCpgPlugin(): Plugin {
     version: '1.0.0',
     sdk: 1,
     service: { id: 2, name: 'cpg' },
+    monitoring: cpgMonitoring,
     create: ({ nodeId, clock, log }) => new SatelliteCpgEngine({ nodeId, clock, logger: log }),
   });
 }

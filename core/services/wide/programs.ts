@@ -7,6 +7,7 @@ import { Slab } from '../../base/slab.js';
 import { RequestPostponed } from '../../host/service-engine.js';
 import { Reason, RingFn, nameAt } from '../../protocol/cpg.js';
 import type { CpgEngine } from '../cpg/engine.js';
+import type { Hold } from '../cpg/hold-message.js';
 import { NO_MARK } from '../cpg/outside.js';
 import type { DeliveredMessage } from '../cpg/outside.js';
 import { keyOf } from '../cpg/processes.js';
@@ -120,6 +121,11 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
     this.uplink.add(head, [data], guarantee === Guarantee.SAFE);
   }
 
+  hold(group: Group, { nodeId, pid, level }: Hold, isFromSatellite: boolean): void {
+    if (isFromSatellite && this.satellites.next !== this.nodeId) return;
+    this.uplink.add(entryHead(EntryKind.HOLD, group.name, nodeId, pid, level), []);
+  }
+
   relay(fn: number, message: MessageView, satellite: number): void {
     if (fn === RingFn.PROCJOIN) this.cpg.cohortIs(this.cohort, nameAt(message, 16), satellite);
     this.satellites.relay(fn, message, satellite);
@@ -173,6 +179,9 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
       if (group?.isWide !== true) return;
       const message = { group, nodeId, pid, mark, data };
       this.cpg.deliver(part === undefined ? message : { ...message, part });
+    } else if (kind === EntryKind.HOLD) {
+      const group = membership.table.named(entry.group);
+      if (group?.isWide === true) this.cpg.held(group, { nodeId, pid, level: entry.detail });
     } else if (kind === EntryKind.TOPIC) {
       this.delivered++;
       this.topics?.message(this.slab.copy(data, 0, data.length), sender);

@@ -92,7 +92,7 @@ export function decodeBatch(bytes: Uint8Array): Batch {
   };
 }
 
-export const EntryKind = { MESSAGE: 0, JOIN: 1, LEAVE: 2, TOPIC: 3, QUORUM: 4 } as const;
+export const EntryKind = { MESSAGE: 0, JOIN: 1, LEAVE: 2, TOPIC: 3, QUORUM: 4, HOLD: 16 } as const;
 
 /** u8 kind, u8 length of the group's name, u8 detail, u8 0, u32 each: node, pid, length of the data, whole length, mark; name; data. */
 const ENTRY_HEADER = 28;

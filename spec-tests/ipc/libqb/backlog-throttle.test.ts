@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { BacklogThrottle } from '../../../core/ipc/backlog-throttle.js';
+import { BacklogThrottle } from '../../../core/host/queues/backlog-throttle.js';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;

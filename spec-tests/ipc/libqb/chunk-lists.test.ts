@@ -225,7 +225,7 @@ describe('lists and the chunks of a libqb ring buffer (docs/internals/performanc
       while (got.length < data.length) got.push(hex(await client.event()));
       expect(got).to.deep.equal(data.map(eventOf).map(hex));
       expect(fixture.server.status[0]).to.include({ queued: 0, queuedBytes: 0 });
-      expect(fixture.server.budget.bytes).to.equal(0);
+      expect(fixture.server.pool.budget.bytes).to.equal(0);
     });
   });
 });

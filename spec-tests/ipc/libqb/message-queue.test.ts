@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { BlockPool } from '../../../core/ipc/block-pool.js';
-import { MessageQueue, QueueBudget } from '../../../core/ipc/message-queue.js';
+import { BlockPool } from '../../../core/host/queues/block-pool.js';
+import { MessageQueue, QueueBudget } from '../../../core/host/queues/message-queue.js';
 
 const push = fc.record({ push: fc.oneof(fc.nat(300), fc.nat(70_000), fc.constantFrom(0, 65536, 1_048_576)) });
 const shift = fc.record({ shift: fc.nat(20) });

@@ -116,10 +116,10 @@ describe("libqb's server", function () {
     await idler.until('the end', () => idler.hungUp);
     expect(fixture.log.join()).to.match(
       new RegExp(
-        `client ${process.pid} \\(.+\\) of service cpg is disconnected: it does not read its messages: \\d+ bytes`,
+        `client ${process.pid} \\(.+\\) of service cpg is disconnected: it does not read its messages fast enough: \\d+ bytes`,
       ),
     );
-    expect(fixture.server.budget.bytes).to.equal(0);
+    expect(fixture.server.pool.budget.bytes).to.equal(0);
     reader.send(Request.ECHO);
     await reader.response();
   });

@@ -46,6 +46,7 @@ export interface Mutation {
     | 'satellites'
     | 'groups'
     | 'slow'
+    | 'readers'
     | 'rings'
     | 'events';
   readonly change?: (plan: Plan) => Plan;

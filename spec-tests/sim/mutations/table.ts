@@ -19,6 +19,7 @@ import { recoveryMutations } from './catalog/recovery.js';
 import { resizeMutations } from './catalog/resize.js';
 import { agentMutations } from './catalog/agents.js';
 import { resourceTreeMutations } from './catalog/resource-trees.js';
+import { readerMutations } from './catalog/readers.js';
 import { satelliteGroupMutations } from './catalog/satellite-groups.js';
 import { satelliteMutations } from './catalog/satellites.js';
 import { serviceMutations } from './catalog/services.js';
@@ -55,5 +56,6 @@ export const mutations: readonly Mutation[] = [
   ...managementMutations,
   ...satelliteMutations,
   ...satelliteGroupMutations,
+  ...readerMutations,
   ...wideMutations,
 ];

@@ -54,6 +54,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   events: async (seed) => (await import('./event-run.js')).runEvents(seed),
   rings: async (seed) => (await import('./rings-run.js')).runRings(seed),
   groups: async (seed) => (await import('./group-run.js')).runGroups(seed),
+  readers: async (seed) => (await import('./readers-run.js')).runReaders(seed),
   slow: async (seed) => (await import('./slow-satellite-run.js')).runSlowSatellite(seed),
 };
 

@@ -16,7 +16,6 @@ interface Block {
 /** The initial capacity of `lengths`, and the largest that an empty queue keeps. */
 const INITIAL_CAPACITY = 64;
 const MAX_IDLE_CAPACITY = 4096;
-const NO_PREFIX = new Uint8Array(0);
 
 /** A FIFO of messages for one client. Messages are copied into pooled blocks, so a temporarily slow client creates no garbage. */
 export class MessageQueue {
@@ -36,12 +35,10 @@ export class MessageQueue {
     return this.count;
   }
 
-  push(parts: readonly Uint8Array[], prefix: Uint8Array = NO_PREFIX): void {
-    let length = prefix.length;
+  push(parts: readonly Uint8Array[]): void {
+    let length = 0;
     for (const part of parts) length += part.length;
     const block = this.blockFor(length);
-    block.bytes.set(prefix, block.end);
-    block.end += prefix.length;
     for (const part of parts) {
       block.bytes.set(part, block.end);
       block.end += part.length;

@@ -1,0 +1,52 @@
+import { STALL_TIMEOUT_MS, backlogLevel } from '../../base/backlog-level.js';
+import type { Clock, Timer } from '../../base/clock.js';
+import type { Session } from './session.js';
+
+/** The fraction of the retained order from which a satellite slows down its groups. */
+const FIRST_LEVEL = 1 / 4;
+const CHECK_MS = 1000;
+
+interface Backlog {
+  level: number;
+  position: number;
+  progressAt: number;
+}
+
+/** Finds the satellites whose links fall behind their groups, so that the senders slow down before the parent discards messages. */
+export class LinkBacklogs {
+  private readonly behind = new Map<Session, Backlog>();
+  private readonly timer: Timer;
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly tailBytes: number,
+    private readonly levelChanged: (satellite: number, level: number) => void,
+  ) {
+    this.timer = clock.timer(() => [...this.behind.keys()].forEach((session) => this.check(session)));
+  }
+
+  /** Call it after sending to the satellite. */
+  check(session: Session): void {
+    const { order } = session;
+    if (order === undefined) return;
+    const { position, backlogBytes } = order;
+    let backlog = this.behind.get(session);
+    const level = backlogLevel(backlogBytes, backlog?.level ?? 0, this.tailBytes * FIRST_LEVEL, this.tailBytes);
+    if (level === 0) return this.forget(session);
+    const now = this.clock.now();
+    if (backlog === undefined) this.behind.set(session, (backlog = { level: 0, position, progressAt: now }));
+    if (position !== backlog.position) backlog.progressAt = now;
+    backlog.position = position;
+    const held = now - backlog.progressAt < STALL_TIMEOUT_MS ? level : 0;
+    if (held !== backlog.level) this.levelChanged(session.link.nodeId, (backlog.level = held));
+    if (!this.timer.running) this.timer.start(CHECK_MS);
+  }
+
+  forget(session: Session): void {
+    if (this.behind.delete(session)) this.levelChanged(session.link.nodeId, 0);
+  }
+
+  stop(): void {
+    this.timer.stop();
+  }
+}

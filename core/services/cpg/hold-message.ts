@@ -1,0 +1,58 @@
+import type { MessageView } from '../../base/message-view.js';
+import { NAME_BYTES, Size, nameAt, nameField } from '../../protocol/cpg.js';
+import { ringMessage } from '../../protocol/packet.js';
+
+/*
+ * On the ring a hold is an MCAST from a reserved pid to a group that has no members. Corosync and earlier releases drop that without
+ * a warning, so it also works between the other nodes of a mixed ring.
+ */
+
+/** A node's request to slow down a group's senders. */
+export interface Hold {
+  readonly nodeId: number;
+  /** The reader with the longest backlog on that node, or NO_PROCESS for the link to a satellite. */
+  readonly pid: number;
+  /** See `backlogLevel`. 0 ends the hold. */
+  readonly level: number;
+}
+
+export const NO_PROCESS = 0xffff_ffff;
+/** A satellite sends a hold under this function. A parent of an earlier release refuses it, but would never confirm the MCAST. */
+export const SATELLITE_HOLD_FN = 8;
+
+const CARRIER_GROUP = new TextEncoder().encode('\0chorale.hold');
+/** The data is the group's name field, and then u32 each: node, pid, level. */
+const FIELDS_AT = Size.MCAST + NAME_BYTES;
+const HOLD_BYTES = FIELDS_AT + 12;
+
+export function holdBody(group: Uint8Array, { nodeId, pid, level }: Hold): Uint8Array {
+  return ringMessage(HOLD_BYTES)
+    .put(16, nameField(CARRIER_GROUP))
+    .u32(152, HOLD_BYTES - Size.MCAST)
+    .u32(160, NO_PROCESS)
+    .put(Size.MCAST, nameField(group))
+    .u32s(FIELDS_AT, [nodeId, pid, level]).body;
+}
+
+/** Whether an MCAST is a hold. */
+export function isHold(message: MessageView): boolean {
+  return message.u32(160) === NO_PROCESS && isCarrierGroup(nameAt(message, 16));
+}
+
+export function isCarrierGroup(name: Uint8Array): boolean {
+  return name.length === CARRIER_GROUP.length && name.every((byte, i) => byte === CARRIER_GROUP[i]);
+}
+
+export function readHold(message: MessageView): Hold & { readonly name: Uint8Array } {
+  return {
+    name: nameAt(message, Size.MCAST),
+    nodeId: message.u32(FIELDS_AT),
+    pid: message.u32(FIELDS_AT + 4),
+    level: message.u32(FIELDS_AT + 8),
+  };
+}
+
+/** A later hold replaces the one with the same key. */
+export function holdKey(groupKey: string, { nodeId, pid }: Hold): string {
+  return `${nodeId} ${pid === NO_PROCESS ? 'link' : 'reader'} ${groupKey}`;
+}
