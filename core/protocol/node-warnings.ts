@@ -204,6 +204,7 @@ function clientWarnings({ clients }: Overview): string[] {
   return clients
     .filter(({ queued }) => queued > 1000)
     .map(
-      ({ pid, program, queued }) => `${queued} events wait for process ${pid} (${program}), which does not read them`,
+      ({ pid, program, queued }) =>
+        `${queued} events wait for process ${pid} (${program}), which does not read them fast enough`,
     );
 }

@@ -19,6 +19,7 @@ const SOURCES = [
   'core/replication/durable/status.ts',
   'core/replication/durable/leased-quorum.ts',
   'core/monitoring/overview/plugin-views.ts',
+  'core/services/cpg/holds.ts',
   'core/totem/srp/receive-stall.ts',
 ];
 

@@ -1,6 +1,8 @@
 import { expect } from 'chai';
 import { cpgPlugin } from '../../core/services/cpg/index.js';
 import { CpgClient } from '../../core/client/cpg/client.js';
+import { BacklogPool } from '../../core/host/queues/client-backlog.js';
+import { PacedMember } from '../../core/sim/paced-member.js';
 import { RecordedCluster, replayed, stateOf } from './recorded-cluster.js';
 
 const plugins = [{ plugin: cpgPlugin() }];
@@ -45,6 +47,20 @@ describe('a recorded node', () => {
       await same(nodeId);
       expect(cluster.stops).to.deep.equal([]);
     }
+  });
+
+  it("is replayed through a slow reader's hold, and the exit of a sender that it holds", async () => {
+    cluster.startAll();
+    await cluster.formed(1, 2, 3);
+    const pool = new BacklogPool({ queueBytes: 1 << 18 });
+    const shared = { gate: cluster.node(2).clients, pool, clock: cluster.clock, group: 'group', messageBytes: 4000 };
+    const [reader, sender] = [new PacedMember({ ...shared, pid: 1 }), new PacedMember({ ...shared, pid: 2 })];
+    [reader.readRate, sender.sendRate] = [100, 5000];
+    await cluster.until(() => reader.backlog.level > 0 && sender.refused > 0, 'the hold');
+    sender.exit();
+    reader.readRate = Infinity;
+    await cluster.until(() => cluster.node(2).hub.clientCount() === 1, 'the exit');
+    await same(2);
   });
 
   it('is replayed through a partition, a merge, back-pressure and the leave of another', async () => {

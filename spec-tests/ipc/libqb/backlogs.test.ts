@@ -10,6 +10,7 @@ describe('pauses for clients with a backlog (docs/internals/performance-mechanis
   let pauses: number;
   const client = {
     queuedBytes: 0,
+    holdsGroup: false,
     flush(): boolean {
       this.queuedBytes = Math.max(0, this.queuedBytes - room);
       room = 0;
@@ -25,6 +26,7 @@ describe('pauses for clients with a backlog (docs/internals/performance-mechanis
 
   beforeEach(() => {
     [isBusy, readsBytes, room, client.queuedBytes] = [true, 10, 0, 1000];
+    client.holdsGroup = false;
     const yieldFor = (): void => {
       pauses++;
       room += readsBytes;
@@ -44,6 +46,11 @@ describe('pauses for clients with a backlog (docs/internals/performance-mechanis
   it('end soon if the client does not read', () => {
     readsBytes = 0;
     expect(pausesIn(1000)).to.equal(8);
+  });
+
+  it('are not made for a reader that holds its group back', () => {
+    client.holdsGroup = true;
+    expect(pausesIn(1000)).to.equal(0);
   });
 
   it('are not made while a CPU is free', () => {
