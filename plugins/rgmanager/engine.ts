@@ -19,7 +19,6 @@ import type {
 } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation } from 'chorale/sdk/library';
-import type { Resource } from './configuration/types.js';
 import { Configurations } from './local/configurations.js';
 import { Executor } from './local/executor.js';
 import { FlagStore } from './local/flag-store.js';
@@ -36,6 +35,7 @@ import { ManagerState } from './model/state.js';
 import type { Report } from './model/state.js';
 import { applyReport } from './model/transitions.js';
 import { chooseConfiguration } from './model/updates.js';
+import { longestActionMsOf, stopTimeMsOf } from './node/calls.js';
 import type { RunnerEvents, ServiceRunner } from './node/types.js';
 import { NodeOperations, Operations, SERVICE, event } from './operations.js';
 import { OriginalTools } from './socket/tools.js';
@@ -50,8 +50,8 @@ const MAX_HISTORY = 500;
 /** In one message. */
 const MAX_REPORTS = 100;
 const MAX_NAME_LENGTH = 256;
-/** The time that a shutdown allows for a resource whose agent names no timeout, and for the probes and messages. */
-const DEFAULT_STOP_MS = 60_000;
+/** The time that a shutdown allows for the probes and messages. */
+const STOP_MARGIN_MS = 60_000;
 
 /** The engine's access to the machine. A simulation replaces it. */
 export interface Environment {
@@ -91,7 +91,9 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
       this.command(NodeOperations.saved, { version, hasFailed }),
     );
     this.executor = new Executor({
-      ...{ nodeId, configurations },
+      ...{ context, nodeId, configurations },
+      cluster: () => this.cluster,
+      obstacleTo: (service) => this.member.ineligible.get(service),
       createRunner: (events) => environment.createRunner(events),
       report: (report) => this.report(report),
       changed: () => this.member.update(),
@@ -146,14 +148,15 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   // ServiceEngine
 
   get stopTimeoutMs(): number {
-    const timeOf = ({ actions, children }: Resource): number =>
-      (actions.find(({ name }) => name === 'stop')?.timeoutMs || DEFAULT_STOP_MS) +
-      children.reduce((sum, child) => sum + timeOf(child), 0);
-    return this.executor.services.reduce((sum, { root }) => sum + timeOf(root), DEFAULT_STOP_MS);
+    const { holdings } = this.executor;
+    const roots = [...holdings.names].map((name) => holdings.definitionOf(name)!.root);
+    const runningMs = Math.max(0, ...roots.map(longestActionMsOf));
+    return roots.reduce((sum, root) => sum + stopTimeMsOf(root), STOP_MARGIN_MS + runningMs);
   }
 
   start(): void {
     this.flags.load(this.log);
+    this.executor.holdings.load();
     this.loader.start();
     this.tools.start();
   }

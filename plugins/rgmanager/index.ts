@@ -13,9 +13,9 @@ import { refuseBesideOriginal } from './original.js';
 export * from './client.js';
 
 function environmentOf(context: PluginContext): Environment {
-  const { clock, log } = context;
+  const { clock, log, store } = context;
   const [processes, files] = [context.capability<Processes>('processes'), context.capability<Files>('files')];
-  const host = { processes, files, clock, log };
+  const host = { processes, files, clock, log, store };
   return {
     load: (keys, done) => {
       const source = documentOf(keys);
@@ -31,7 +31,7 @@ export default definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
-  requires: ['configuration', 'files', 'machine', 'power', 'processes', 'sockets'],
+  requires: ['configuration', 'files', 'machine', 'power', 'processes', 'recordDisk', 'sockets'],
   ringExtensions: ['membershipHints', 'safeDelivery'],
   create: (context) => {
     refuseBesideOriginal(context);

@@ -2,6 +2,8 @@ import type { Cluster } from './model/cluster.js';
 import { lostNodes } from './model/membership.js';
 import type { LocalView } from './status.js';
 
+const MAX_NAMES = 5;
+
 export function warningsOf(cluster: Cluster, view: LocalView): string[] {
   const { state, records } = cluster;
   const warnings: string[] = [];
@@ -18,6 +20,14 @@ export function warningsOf(cluster: Cluster, view: LocalView): string[] {
     const subject = `configuration ${version} of ${cluster.nameOf(nodeId)}`;
     if (error !== undefined) warnings.push(`${subject} is invalid: ${error}`);
     else if (hash !== state.policy.hash) warnings.push(`${subject} is not in effect until all nodes have the same`);
+    const { ineligible = {}, unmanaged = [] } = state.nodes[nodeId]!.presence ?? {};
+    const node = cluster.nameOf(nodeId);
+    for (const [reason, names] of Object.entries(ineligible))
+      warnings.push(
+        `${node} cannot run ${names.length > MAX_NAMES ? `${names.length} services` : names.join(', ')}, because ${reason}`,
+      );
+    for (const [what, reason] of unmanaged)
+      warnings.push(`${node} may still run ${what}, which the configuration no longer has: ${reason}`);
   }
   for (const record of records.filter((one) => cluster.has(one, 'failed')))
     warnings.push(`${record.policy.name} has failed to stop on ${cluster.nameOf(cluster.flag(record, 'failed'))}`);

@@ -45,12 +45,16 @@ export interface Call {
   readonly at: number;
   readonly node: number;
   readonly action: AgentCall['action'] | 'probe';
-  /** Such as `script:web`. */
+  /** Such as `script:web`. A script is identified by its file, whatever the configuration calls it. */
   readonly id: string;
 }
 
-/** A number is an exit code without any effect. */
-export type Behaviour = 'works' | 'fails' | 'hangs' | { readonly afterMs: number } | number;
+/**
+ * A number is an exit code without any effect. A start that `isDelegated` asks another program, which completes it even if the agent
+ * is killed, and which a stop does not see until then. A status that is `dead` is an init script's exit code 1.
+ */
+export type Behaviour =
+  'works' | 'fails' | 'hangs' | 'dead' | { readonly afterMs: number; readonly isDelegated?: boolean } | number;
 
 export interface ManagerClusterOptions {
   /** The children of `<rm>`. */
@@ -64,6 +68,8 @@ export interface ManagerClusterOptions {
   readonly hasQuorum?: boolean;
   /** The keys of the `quorum` section. Default: a plain majority. */
   readonly quorum?: QuorumKeys;
+  /** The hosts keep their boot id when they lose power, as containers do. */
+  readonly keepsBootId?: boolean;
   /** Of the service `chorale/rgmanager`. */
   readonly settings?: Attributes;
 }
@@ -85,10 +91,14 @@ export class ManagerCluster {
   readonly duplicates: string[] = [];
   behaviour: (call: Call) => Behaviour = () => 'works';
   canFence = true;
+  /** Their fencing has no effect, like the wait for a watchdog that was disarmed. */
+  readonly presumed = new Set<number>();
   /** The nodes that have asked to reboot. */
   readonly reboots: number[] = [];
   private readonly documents = new Map<number, string>();
   private readonly followers = new Map<number, (() => void)[]>();
+  /** By node: the resources whose delegated start has not completed, with the time at which it does. */
+  private readonly delegated = new Map<number, Map<string, number>>();
   private version = 0;
 
   constructor(private readonly options: ManagerClusterOptions) {
@@ -121,6 +131,11 @@ export class ManagerCluster {
 
   status(name: string, nodeId?: number): ServiceStatus | undefined {
     return this.engine(nodeId).status.services.find((one) => one.name === fullNameOf(name));
+  }
+
+  /** The node's start records. Release 9951e65b leaves none. */
+  recordsOf(nodeId: number): Map<string, string> {
+    return this.cluster.disk(nodeId).records.of('rgmanager');
   }
 
   nodesWith(id: string): number[] {
@@ -187,6 +202,8 @@ export class ManagerCluster {
   powerOff(nodeId: number): void {
     this.killDaemon(nodeId);
     this.resources.get(nodeId)!.clear();
+    this.delegated.delete(nodeId);
+    if (this.options.keepsBootId !== true) this.cluster.disk(nodeId).records.reboot();
   }
 
   async shutDown(nodeId: number): Promise<void> {
@@ -205,6 +222,7 @@ export class ManagerCluster {
           createRunner: (events) =>
             new LocalRunner({ run: (call, done) => this.runAgent(nodeId, clock, call, done) }, clock, log, events),
         };
+        Object.assign(context.service?.<object>('fence') ?? {}, { isPresumed: (id: number) => this.presumed.has(id) });
         return new ManagerEngine(
           Object.create(context, { settings: { value: this.options.settings ?? {} } }),
           environment,
@@ -214,15 +232,19 @@ export class ManagerCluster {
   }
 
   private runAgent(node: number, clock: Clock, agent: AgentCall, done: (result: AgentResult) => void): () => void {
-    const { id } = agent.resource;
+    const id = agent.resource.parameters['file']?.replace('/etc/init.d/', 'script:') ?? agent.resource.id;
     const call: Call = { at: this.cluster.now, node, id, action: agent.isProbe === true ? 'probe' : agent.action };
     this.calls.push(call);
     const behaviour = this.behaviour(call);
     const here = this.resources.get(node)!;
     if (agent.action === 'start') this.activate(node, id);
+    if (typeof behaviour === 'object' && behaviour.isDelegated === true)
+      this.delegated.set(node, new Map(this.delegated.get(node)).set(id, call.at + behaviour.afterMs));
     const act = (): number => {
       if (typeof behaviour === 'number') return behaviour;
       if (behaviour === 'fails') return 1;
+      if (behaviour === 'dead') return 7;
+      if (this.cluster.now < (this.delegated.get(node)?.get(id) ?? 0)) return agent.action === 'status' ? 7 : 0;
       if (agent.action === 'status') return here.has(id) ? 0 : 7;
       if (agent.action === 'stop' || agent.action === 'migrate') here.delete(id);
       const target = Number(agent.target?.slice(1));
@@ -230,7 +252,10 @@ export class ManagerCluster {
       return 0;
     };
     let isKilled = false;
-    const timer = clock.timer(() => done({ code: isKilled ? undefined : act(), text: 'as the test wants' }));
+    const remains = behaviour === 'dead' && ({ remains: 'possible' } as const);
+    const timer = clock.timer(() =>
+      done({ code: isKilled ? undefined : act(), ...remains, text: 'as the test wants' }),
+    );
     if (behaviour !== 'hangs') timer.start(typeof behaviour === 'object' ? behaviour.afterMs : AGENT_MS);
     return () => {
       isKilled = true;
@@ -270,7 +295,7 @@ export class ManagerCluster {
             const victim = input.includes('action=monitor') ? 0 : Number(/^port=(\d+)/m.exec(input)?.[1]);
             const fence = (): void => {
               if (!this.up.has(nodeId) || this.followers.get(nodeId) !== followers || !process.running) return;
-              if (this.canFence && victim > 0) {
+              if (this.canFence && victim > 0 && !this.presumed.has(victim)) {
                 this.powerOff(victim);
                 this.fencings.push({ at: this.cluster.now, node: victim });
               }

@@ -202,12 +202,13 @@ describe('rgmanager: requests', () => {
     expect(await world.request('relocate', 'web', 3)).to.include({ code: 'originalOwner', owner: 1 });
   });
 
-  it('disables a service whose start hangs', async () => {
+  it('disables a service whose start hangs, at the timeout of the start', async () => {
     const world = await started([service('web', { autostart: '0' })]);
     world.behaviour = on('start', 'hangs');
     const enabled = world.ask({ action: 'enable', service: 'web' });
     await world.reaches('web', 'starting');
     expect(await codeOf(world, 'freeze', 'web')).to.equal('tryAgain');
+    await world.cluster.run(1000);
     expect(await codeOf(world, 'disable', 'web')).to.equal('success');
     expect((await enabled).code).to.equal('failure');
   });

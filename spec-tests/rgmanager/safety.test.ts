@@ -114,7 +114,7 @@ describe('rgmanager: safety', () => {
     expect(await world.request('disable', 'web')).to.include({ code: 'success', text: 'service:web is disabled' });
   });
 
-  it('keeps disabled, frozen and failed services over a restart of all nodes, with any majority', async () => {
+  it('keeps disabled and frozen services over a restart of all nodes, with any majority, and ends a failed stop', async () => {
     const world = await started(['off', 'cold', 'bad', 'again'].map((name) => service(name)));
     await world.request('disable', 'again');
     await world.shutDown(3);
@@ -127,8 +127,8 @@ describe('rgmanager: safety', () => {
     world.calls.length = 0;
     await restartAll(world, 'powerOff', [2, 3]);
     const states = world.engine(3).status.services.map(({ state, frozen }) => `${state}${frozen ? ' frozen' : ''}`);
-    expect(states).to.deep.equal(['disabled', 'stopped frozen', 'failed', 'started']);
-    expect(world.actions).to.have.length(1);
+    expect(states).to.deep.equal(['disabled', 'stopped frozen', 'started', 'started']);
+    expect(world.actions).to.have.length(2);
   });
 
   it('keeps a disable over a merge', async () => {
@@ -260,12 +260,13 @@ describe('rgmanager: configuration updates', () => {
     expect(world.actions.slice(2)).to.deep.equal(['stop script:db on 2', 'start script:new on 3']);
   });
 
-  it('fails a service whose daemon restarts before it has stopped a removed resource', async () => {
+  it('fails a service without a start record whose daemon restarts before it has stopped a removed resource', async () => {
     const world = await started([web(script('moved')), service('db')], { hasFence: false });
     world.behaviour = on('stop', 'hangs');
     world.configure([web(), service('db', {}, script('db'), script('moved'))]);
     await world.settle();
     world.killDaemon(1);
+    world.recordsOf(1).clear();
     world.start(1);
     await world.settle();
     expect(world.status('web')!.reason).to.contain('script:moved may still run');

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { MASK, isSecretParameter } from '../../base/passwords.js';
+import { maskedValue } from '../../base/passwords.js';
 import type { RecordDisk, RecordResult } from '../../base/record-disk.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
 import { RecordDirectory } from '../../platform/record-directory.js';
@@ -34,7 +34,6 @@ export function recordDiskOf(user: CapabilityUser, ports: EventPorts, directory?
 }
 
 function masked(result: RecordResult): RecordResult {
-  const mask = (key: string, value: unknown): unknown =>
-    typeof value === 'string' && value !== '' && isSecretParameter(key) ? MASK : value;
+  const mask = (key: string, value: unknown): unknown => (typeof value === 'string' ? maskedValue(key, value) : value);
   return JSON.parse(JSON.stringify(result, mask)) as RecordResult;
 }

@@ -32,12 +32,20 @@ export class Configurations {
     return this.withHash();
   }
 
+  /** The configuration in effect lacks its invalid services. */
+  get hasErrors(): boolean {
+    return this.inEffect?.offer.error !== undefined;
+  }
+
   withHash(hash = this.hashInEffect()): KnownConfiguration | undefined {
     return this.known.get(hash);
   }
 
-  get summary(): Presence['configurations'] {
-    return Object.fromEntries([...this.known].map(([hash, one]) => [hash, one.configuration.invalidServices]));
+  /** `ineligible`: the services that this node cannot run with any configuration. */
+  summary(ineligible: readonly string[]): Presence['configurations'] {
+    return Object.fromEntries(
+      [...this.known].map(([hash, one]) => [hash, [...one.configuration.invalidServices, ...ineligible]]),
+    );
   }
 
   add(root: ClusterElement, configuration: RmConfiguration): void {
@@ -61,6 +69,17 @@ export class Configurations {
     const all = [this.inEffect, ...[...this.known.values()].reverse()];
     return all.find((one) => one?.services.has(name))?.services.get(name);
   }
+
+  /** Of `definitionOf`. The digest of one definition may differ between releases, so that of the cluster's policy is preferred. */
+  digestOf({ name, digest }: ServicePolicy): string | undefined {
+    if (this.inEffect?.services.has(name) === true) return digest;
+    const service = this.definitionOf(name);
+    return service && hashOf(service.root);
+  }
+}
+
+export function resourceIdsOf({ id, children }: Resource): string[] {
+  return [id, ...children.flatMap(resourceIdsOf)];
 }
 
 /** A configuration that is too large for the cluster becomes an invalid one. */
@@ -82,8 +101,12 @@ function policyOf(root: ClusterElement, { domains, services }: RmConfiguration):
 }
 
 function servicePolicyOf({ root, domain, ...rest }: Service): ServicePolicy {
-  const idsOf = ({ id, children }: Resource): string[] => [id, ...children.flatMap(idsOf)];
-  return { ...rest, ...(domain && { domain: domain.name }), digest: hashOf(root), resources: idsOf(root).slice(1) };
+  return {
+    ...rest,
+    ...(domain && { domain: domain.name }),
+    digest: hashOf(root),
+    resources: resourceIdsOf(root).slice(1),
+  };
 }
 
 /** Two independent 32-bit hashes. Passwords are left out, because the hash is multicast and recorded. */

@@ -5,8 +5,10 @@ import type { Introduction } from '../model/membership.js';
 import { mergeFlags } from '../model/state.js';
 import type { Presence } from '../model/state.js';
 import type { Configurations } from './configurations.js';
+import { DerivedFlags } from './derived-flags.js';
 import type { Executor } from './executor.js';
 import type { FlagStore } from './flag-store.js';
+import { MAX_TEXT_LENGTH } from './jobs.js';
 
 /** The poll notices what has no event: an expired wait, a newly loaded fence service, and the original rgmanager. */
 const POLL_MS = 100;
@@ -16,6 +18,8 @@ const JOIN_MS = 2000;
 const SETTLE_MS = 1000;
 /** A restarted daemon that finds services running stops them if it has no quorum after this time. */
 const QUORUM_GRACE_MS = 10_000;
+/** Of each kind in a presence, which is multicast as one message. */
+const MAX_REASONS = 20;
 
 export interface MemberDependencies {
   readonly context: PluginContext;
@@ -39,6 +43,7 @@ export class Member {
   private readonly soon: Timer;
   private readonly settle: Timer;
   private readonly startedAt: number;
+  private readonly derived: DerivedFlags;
   /** The current ring is synchronized, and has not begun to change. */
   private isOnRing = false;
   /** The presence of this node's last introduction on this ring, as JSON. */
@@ -56,7 +61,9 @@ export class Member {
   private whenLeft: (() => void) | undefined;
 
   constructor(private readonly dependencies: MemberDependencies) {
-    const { clock, cluster } = dependencies.context;
+    const { clock, cluster, nodeId } = dependencies.context;
+    const { holdings } = dependencies.executor;
+    this.derived = new DerivedFlags({ nodeId, fencing: () => this.fencing, isClear: (name) => holdings.isClear(name) });
     this.startedAt = clock.now();
     this.poll = clock.timer(() => this.update());
     this.soon = clock.timer(() => this.update());
@@ -96,6 +103,23 @@ export class Member {
     const unseen = latest.policy.nodes.map(({ nodeId }) => nodeId).filter((nodeId) => !(nodeId in nodes));
     if (hasServed || unseen.length === 0 || this.doesWithoutFencing) return undefined;
     return `${names(unseen)} may run services: start the resource manager there, load chorale/fence, or set <rm fencing="no">`;
+  }
+
+  /** By service: the reason why this node cannot run it. */
+  get ineligible(): Map<string, string> {
+    const { holdings, eligibility } = this.dependencies.executor;
+    const cluster = this.dependencies.cluster();
+    const reasons = new Map(eligibility.reasons);
+    for (const [{ policy }, nodeId] of this.doesWithoutFencing ? [] : this.derived.absentOwners(cluster)) {
+      const node = cluster.nameOf(nodeId);
+      const remedy = this.fencing === undefined ? '' : `, or switch it off and run "chorale fence ack ${node}"`;
+      reasons.set(policy.name, `${node} left it running while it was frozen: start the daemon there${remedy}`);
+    }
+    if (holdings.failure !== undefined)
+      for (const { policy } of cluster.records) reasons.set(policy.name, holdings.failure);
+    // The cluster would not adopt what runs on an ineligible node.
+    for (const name of reasons.keys()) if (holdings.holds(name)) reasons.delete(name);
+    return reasons;
   }
 
   ringChanged(): void {
@@ -144,7 +168,13 @@ export class Member {
     this.watchFencing();
     this.originals = this.dependencies.originalNodes() ?? this.originals;
     this.checkQuorum(cluster);
-    if (!this.isOnRing || context.ring.synchronizing || configurations.latest === undefined) return this.checkLeft();
+    if (
+      !this.isOnRing ||
+      context.ring.synchronizing ||
+      configurations.latest === undefined ||
+      !executor.holdings.isReady
+    )
+      return this.checkLeft();
     const mayStart = this.obstacle === undefined;
     this.introduce(cluster, mayStart);
     if (quorum.quorate && quorum.isExclusive()) this.releaseLost(cluster);
@@ -181,30 +211,56 @@ export class Member {
       !isLost && !isExcluded && name in services && cluster.has(services[name]!, 'frozen');
     const isFailed = (name: string): boolean => !isLost && name in services && cluster.has(services[name]!, 'failed');
     const stopped = executor.abandon((name) => !isSpared(name) && !isFailed(name));
+    executor.stopOrphans((name) => !this.isFrozen(name));
     const cause = isExcluded ? 'has been fenced' : 'has no quorum';
     if (stopped.length > 0) context.log.log('crit', `This node ${cause}, and stops ${stopped.join(', ')}`);
   }
 
-  private introduce({ state }: Cluster, isReady: boolean): void {
+  /** It also knows the services that the cluster does not have yet. */
+  private isFrozen(name: string): boolean {
+    const { cluster, flags } = this.dependencies;
+    return (cluster().state.flags[`frozen ${name}`] ?? flags.flags[`frozen ${name}`])?.[0] === 1;
+  }
+
+  private get limitations(): Pick<Presence, 'configurations' | 'ineligible' | 'unmanaged'> {
+    const { configurations, executor } = this.dependencies;
+    const reasons = this.ineligible;
+    const ineligible: Record<string, string[]> = {};
+    for (const [name, reason] of reasons) {
+      const text = reason.slice(0, MAX_TEXT_LENGTH);
+      const isListed = text in ineligible || Object.keys(ineligible).length < MAX_REASONS;
+      (ineligible[isListed ? text : 'of further problems: see its log'] ??= []).push(name);
+    }
+    const unmanaged = executor.leftovers.unmanaged
+      .slice(0, MAX_REASONS)
+      .map(([what, reason]) => [what, reason.slice(0, MAX_TEXT_LENGTH)] as const);
+    return { configurations: configurations.summary([...reasons.keys()]), ineligible, unmanaged };
+  }
+
+  private introduce(cluster: Cluster, isReady: boolean): void {
+    const { state } = cluster;
     const { context, configurations, executor, flags } = this.dependencies;
     const isEarly = context.clock.now() - this.startedAt < JOIN_MS && !context.quorum.quorate && !this.isLeaving;
     if (this.isIntroducing || isEarly) return;
     const { offer, policy } = configurations.latest!;
     const { isLeaving } = this;
     const { generation } = executor;
-    const presence: Presence = { generation, isReady, isLeaving, offer, configurations: configurations.summary };
+    const presence: Presence = { generation, isReady, isLeaving, offer, ...this.limitations };
     const text = JSON.stringify(presence);
-    if (text === this.sent) return;
+    const derived = isReady && this.isIntroduced ? this.derived.changes(cluster) : {};
+    if (text === this.sent && Object.keys(derived).length === 0) return;
     this.sent = text;
     this.isIntroducing = true;
     const news = { ...state.flags };
     const newer = mergeFlags(news, flags.flags).map((key) => [key, news[key]!] as const);
-    const introduction = { presence, flags: Object.fromEntries(newer) };
+    const introduction = { presence, flags: { ...derived, ...Object.fromEntries(newer) } };
     this.dependencies.introduce(offer.key in state.offered ? introduction : { ...introduction, policy });
   }
 
   private releaseLost(cluster: Cluster): void {
     const { fencing, released } = this;
+    for (const [record, nodeId] of this.derived.absentOwners(cluster))
+      if (!cluster.has(record, 'frozen')) fencing?.demand(nodeId);
     for (const [nodeId, { isNeeded }] of lostNodes(cluster)) {
       // A node on the ring has only lost its engine, which finds the services again when it restarts.
       const isOnRing = this.dependencies.context.ring.servicesOf?.(nodeId) !== undefined;
@@ -218,7 +274,9 @@ export class Member {
 
   private checkLeft(): void {
     const { whenLeft, dependencies } = this;
-    if (whenLeft === undefined || dependencies.executor.isAbandoning) return;
+    if (whenLeft === undefined) return;
+    dependencies.executor.stopOrphans((name) => !this.isFrozen(name));
+    if (dependencies.executor.isBusy) return;
     const { nodeId } = dependencies.context;
     const cluster = dependencies.cluster();
     const isBusy = (record: (typeof cluster.records)[number]): boolean =>

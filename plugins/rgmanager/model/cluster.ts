@@ -43,7 +43,7 @@ export class Cluster {
     return this.state.nodes[nodeId]?.presence?.isLeaving === true;
   }
 
-  /** The node has the service's definition, as the cluster has it. */
+  /** The node has the service's definition, as the cluster has it, and is eligible for it. */
   hasDefinition(nodeId: number, { policy }: ServiceRecord): boolean {
     return this.state.nodes[nodeId]?.presence?.configurations[this.state.policy.hash]?.includes(policy.name) === false;
   }

@@ -78,8 +78,14 @@ export class Placement {
     if (!cluster.isPresent(nodeId)) return obstacle('nodeDown', 'is offline, or does not run the resource manager');
     if (cluster.isLeaving(nodeId)) return obstacle('nodeDown', 'is shutting down');
     if (!cluster.isReady(nodeId)) return obstacle('tryAgain', 'waits for quorum or for fencing');
-    if (!cluster.hasDefinition(nodeId, record))
-      return obstacle('domain', 'has another configuration, or lacks an agent');
+    if (!cluster.hasDefinition(nodeId, record)) {
+      const reasons = Object.entries(cluster.state.nodes[nodeId]!.presence!.ineligible ?? {});
+      const [reason] = reasons.find(([, names]) => names.includes(record.policy.name)) ?? [];
+      return obstacle(
+        'domain',
+        reason ? `cannot run it, because ${reason}` : 'has another configuration, or lacks an agent',
+      );
+    }
     const other = this.owned.get(nodeId)?.find((one) => one !== record)?.policy;
     if (other?.exclusive === true) return obstacle('exclusive', `runs the exclusive ${other.name}`);
     if (other !== undefined && record.policy.exclusive) return obstacle('exclusive', `runs ${other.name}`);

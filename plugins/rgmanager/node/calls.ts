@@ -1,5 +1,7 @@
+import { hasSucceeded } from 'chorale/sdk/agents';
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
 import { EMPTY_CONFIGURATION } from '../configuration/types.js';
+import type { Resource } from '../configuration/types.js';
 import type { Instance } from './instance.js';
 import { Slots } from './slots.js';
 import type { AgentCall, AgentResult, ResourceAgents } from './types.js';
@@ -10,6 +12,8 @@ const MAX_STARTS = 16;
 const START_SLOT_MS = 2000;
 /** An action is overdue after its timeout, but not before this time: many agents advise 0 or 5 s and take longer. */
 const MIN_OVERDUE_MS = 60_000;
+/** The time that a stop allows an action without a timeout. */
+const DEFAULT_TIMEOUT_MS = 60_000;
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 const SUCCESS: AgentResult = { code: 0, text: 'succeeded' };
@@ -22,6 +26,27 @@ export type Step = Pick<AgentCall, 'action' | 'isProbe' | 'target'> & {
 
 /** Work that calls agents one after another. */
 export type Work<T> = Generator<Step, T, AgentResult>;
+
+/** Ends a step. With `mayFinish`, an agent that has begun is killed only at its timeout. */
+export type Cancel = (mayFinish?: boolean) => void;
+
+/** The sum of the timeouts of a tree's stops. */
+export function stopTimeMsOf({ agent, actions, children }: Resource): number {
+  const own = agent.kind === 'none' ? 0 : actions.find(({ name }) => name === 'stop')?.timeoutMs || DEFAULT_TIMEOUT_MS;
+  return Math.min(
+    children.reduce((sum, child) => sum + stopTimeMsOf(child), own),
+    MAX_TIMER_MS,
+  );
+}
+
+/** The longest time for which an orderly stop waits before it begins. */
+export function longestActionMsOf({ actions, children }: Resource): number {
+  return Math.max(
+    0,
+    ...actions.map(({ timeoutMs }) => timeoutMs || DEFAULT_TIMEOUT_MS),
+    ...children.map(longestActionMsOf),
+  );
+}
 
 /** Carries out the steps of all services: it limits their number, enforces timeouts, and counts references. */
 export class Calls {
@@ -63,13 +88,13 @@ export class Calls {
   }
 
   /** The function returned cancels the step. `done` is called in any case, when no agent is running. */
-  run(step: Step, done: (result: AgentResult) => void): () => void {
+  run(step: Step, done: (result: AgentResult) => void): Cancel {
     const { id } = step.instance.resource;
     const isChange = step.action !== 'status';
     if (isChange && !this.locks.has(id)) this.locks.set(id, new Slots(1));
     const lock = isChange ? this.locks.get(id) : undefined;
     const pool = step.action === 'start' || step.isProbe === true ? this.starts : isChange ? undefined : this.checks;
-    let cancel: () => void;
+    let cancel: Cancel;
     const finish = (result: AgentResult): void => {
       cancel = () => undefined;
       lock?.leave();
@@ -90,10 +115,10 @@ export class Calls {
       if (!this.isClosed) cancel = this.execute(step, pool, finish);
     };
     enter(lock, () => enter(pool, execute, finish), done);
-    return () => cancel();
+    return (mayFinish) => cancel(mayFinish);
   }
 
-  private execute(step: Step, pool: Slots | undefined, done: (result: AgentResult) => void): () => void {
+  private execute(step: Step, pool: Slots | undefined, done: (result: AgentResult) => void): Cancel {
     const { instance, depth = 0, ...rest } = step;
     const { resource } = instance;
     const named = resource.actions.filter(({ name }) => name === step.action);
@@ -139,12 +164,22 @@ export class Calls {
         this.timers.delete(timer);
       }
       if (step.action === 'stop') this.drop(instance);
-      if (step.action === 'start' && result.code === 0) this.hold(instance);
+      const isSuccess = hasSucceeded(step.action, result);
+      if (step.action === 'start' && isSuccess) this.hold(instance);
       leave();
       const text = `${step.action} timed out after ${limitMs / 1000} s`;
-      done(hasTimedOut && result.code !== 0 ? { code: undefined, text } : result);
+      done(hasTimedOut && !isSuccess ? { code: undefined, text } : result);
     });
-    return kill;
+    const deadline = this.clock.now() + (timeoutMs || DEFAULT_TIMEOUT_MS);
+    return (mayFinish) => {
+      if (mayFinish !== true) return kill();
+      const leftMs = Math.max(0, deadline - this.clock.now());
+      this.log.log(
+        'notice',
+        `The stop waits up to ${Math.ceil(leftMs / 1000)} s for the ${step.action} of ${resource.id}`,
+      );
+      timers.push(this.after(leftMs, kill));
+    };
   }
 
   private after(delayMs: number, expired: () => void): Timer {

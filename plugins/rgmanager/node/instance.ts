@@ -21,6 +21,9 @@ export class Allowance {
 export class Instance {
   children: readonly Instance[];
   isRunning = false;
+  /** Its agent has rejected the last start, and so has started nothing. */
+  isRefused = false;
+  isDegraded = false;
   /** The reason why this non-critical subtree was given up. It stays stopped until it convalesces or changes. */
   givenUp: string | undefined;
   needsReconfig = false;

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from 'chorale/sdk/engine';
-import type { Calls, Step, Work } from './calls.js';
+import type { Calls, Cancel, Step, Work } from './calls.js';
 import type { AgentResult } from './types.js';
 
 export interface Operation<T> {
@@ -22,7 +22,7 @@ export class Operations {
   private readonly entries: Entry[] = [];
   private readonly next: Timer;
   /** The step of the first entry that an agent is running, or that waits for a slot. */
-  private current: { readonly step: Step; cancel?: () => void } | undefined;
+  private current: { readonly step: Step; cancel?: Cancel } | undefined;
 
   constructor(
     private readonly calls: Calls,
@@ -41,10 +41,11 @@ export class Operations {
     if (this.entries.length === 1) this.next.start(0);
   }
 
-  /** Cancels all but stops. An agent that is stopping a resource may finish. */
-  cancel(): void {
+  /** Cancels all but stops. An agent that is stopping a resource may finish; so may one that changes it otherwise, unless `isUrgent`. */
+  cancel(isUrgent: boolean): void {
     for (const entry of this.entries) entry.isCancelled ||= entry.kind !== 'stop';
-    if (this.current?.step.action !== 'stop') this.current?.cancel?.();
+    const action = this.current?.step.action;
+    if (action !== 'stop') this.current?.cancel?.(!isUrgent && action !== 'status');
   }
 
   /** Keeps a slow status check from delaying what follows. */

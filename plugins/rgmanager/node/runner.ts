@@ -49,7 +49,7 @@ export class LocalRunner implements ServiceRunner {
     for (const { poll } of this.services.values()) if (isChanged && poll.running) poll.start(statusPollMs);
   }
 
-  probe(service: Service, done: (presence: Presence) => void): void {
+  probe(service: Service, done: (presence: Presence) => void, wasStarted = false): void {
     const local = this.local(service.name);
     const tree = this.treeOf(service);
     const finish = (presence: Presence): void => {
@@ -59,9 +59,9 @@ export class LocalRunner implements ServiceRunner {
     };
     this.add(
       local,
-      () => tree.probe(),
+      () => tree.probe(wasStarted),
       finish,
-      () => done('mixed'),
+      () => done('unclear'),
     );
   }
 
@@ -86,7 +86,7 @@ export class LocalRunner implements ServiceRunner {
     this.change(local, work, 'running', done);
   }
 
-  stop(service: Service, done: (outcome: Outcome) => void): void {
+  stop(service: Service, done: (outcome: Outcome) => void, isUrgent = false): void {
     const local = this.local(service.name);
     const isJoined = local.stoppers !== undefined;
     const stoppers = (local.stoppers ??= []);
@@ -102,7 +102,7 @@ export class LocalRunner implements ServiceRunner {
         },
         cancelled: () => undefined,
       });
-    local.operations.cancel();
+    local.operations.cancel(isUrgent);
   }
 
   release(name: string): void {
@@ -142,7 +142,7 @@ export class LocalRunner implements ServiceRunner {
 
   stopChanged(next: Service, done: (outcome: Outcome) => void): void {
     const local = this.local(next.name);
-    const work = (): Work<Failure> => (local.phase === 'unsure' ? just(undefined) : local.tree!.stopChanged(next.root));
+    const work = (): Work<Failure> => local.tree?.stopChanged(next.root) ?? just(undefined);
     this.change(local, work, 'updating', done);
   }
 

@@ -1,4 +1,5 @@
-import { OcfCode } from 'chorale/sdk/agents';
+import { OcfCode, hasSucceeded, resourceStateOf } from 'chorale/sdk/agents';
+import type { ResourceState } from 'chorale/sdk/agents';
 import type { Clock, Logger } from 'chorale/sdk/engine';
 import { changedParameters, counterpartsOf, needsRestart } from '../configuration/diff.js';
 import type { Action, Resource } from '../configuration/types.js';
@@ -8,6 +9,16 @@ import type { AgentResult, Migration, Presence } from './types.js';
 
 /** The exit code of a migration that has failed and left the machine running. */
 const STILL_RUNNING = 150;
+
+const PRESENCES: Readonly<Record<ResourceState, Presence>> = {
+  running: 'running',
+  degraded: 'running',
+  stopped: 'stopped',
+  dead: 'dead',
+  partial: 'mixed',
+  refused: 'unclear',
+  unknown: 'unclear',
+};
 
 /** The reason for a failure; undefined for a success. */
 export type Failure = string | undefined;
@@ -53,9 +64,13 @@ export class Tree {
     if (instance.givenUp !== undefined) return undefined;
     let failure: Failure;
     if (!instance.isRunning) {
-      failure = failureOf(instance, yield { instance, action: 'start' });
+      instance.isRefused = false;
+      const result = yield { instance, action: 'start' };
+      instance.isRefused = resourceStateOf(result) === 'refused';
+      failure = failureOf(instance, 'start', result);
       if (failure === undefined) instance.markRunning(this.clock.now());
-    } else if (instance.needsReconfig) failure = failureOf(instance, yield { instance, action: 'reconfig' });
+    } else if (instance.needsReconfig)
+      failure = failureOf(instance, 'reconfig', yield { instance, action: 'reconfig' });
     instance.needsReconfig = false;
     for (const child of instance.children) failure ??= yield* this.start(child);
     if (failure === undefined || instance.resource.subtree !== 'non-critical') return failure;
@@ -69,8 +84,9 @@ export class Tree {
     const result = yield { instance, action: 'stop' };
     this.calls.drop(instance);
     const isAbsent = result.code === OcfCode.NotInstalled && !instance.isRunning;
-    if (result.code === OcfCode.Success) instance.isRunning = false;
-    if (!isAbsent) failures.push(failureOf(instance, result));
+    const isRefused = instance.isRefused && resourceStateOf(result) === 'refused';
+    if (hasSucceeded('stop', result)) instance.isRunning = false;
+    if (!isAbsent && !isRefused) failures.push(failureOf(instance, 'stop', result));
     return failures.find((failure) => failure !== undefined);
   }
 
@@ -96,17 +112,22 @@ export class Tree {
     return yield* this.start();
   }
 
-  *probe(): Work<Presence> {
+  *probe(wasStarted: boolean): Work<Presence> {
     const found = new Map<Instance, Presence>();
     for (const instance of this.root.all()) {
       const step = { instance, action: 'status', isProbe: true } as const;
-      if (this.calls.skip(step) === undefined) found.set(instance, presenceOf(yield step));
+      if (this.calls.skip(step) !== undefined) continue;
+      const result = yield step;
+      const isMissing = result.code === OcfCode.NotInstalled && result.remains === undefined;
+      // After a resource that is stopped, the agent may be missing with that file system. Otherwise it was removed while its resource ran.
+      instance.isRunning = isMissing && wasStarted && ![...found.values()].includes('stopped');
+      found.set(instance, isMissing && !instance.isRunning ? 'stopped' : PRESENCES[resourceStateOf(result)]);
     }
-    const isStopped = (top: Instance): boolean => {
-      // A shared resource may run for another service.
-      const own = [...top.all()].filter((instance) => found.has(instance) && !instance.resource.isShared);
-      return own.length > 0 && own.every((instance) => found.get(instance) === 'stopped');
-    };
+    // A shared resource may run for another service.
+    const ownOf = (top: Instance): Presence[] =>
+      [...top.all()].flatMap((instance) => (instance.resource.isShared ? [] : (found.get(instance) ?? [])));
+    const isDown = (presence: Presence): boolean => presence === 'stopped' || presence === 'dead';
+    const isStopped = (top: Instance): boolean => ownOf(top).length > 0 && ownOf(top).every(isDown);
     const isRunning = (instance: Instance): boolean => {
       if (instance.resource.subtree === 'non-critical' && isStopped(instance)) {
         instance.givenUp = `${instance.resource.id} was found stopped`;
@@ -114,9 +135,11 @@ export class Tree {
       }
       return (found.get(instance) ?? 'running') === 'running' && instance.children.every(isRunning);
     };
-    if (isStopped(this.root) || [...found.values()].every((presence) => presence === 'stopped')) return 'stopped';
+    const own = ownOf(this.root).length > 0 ? ownOf(this.root) : [...found.values()];
+    if (own.every(isDown)) return own.includes('dead') ? 'dead' : 'stopped';
     // Until it is adopted or stopped, another service must not take a shared resource away.
     for (const [instance, presence] of found) if (presence === 'running') this.calls.hold(instance);
+    if (!own.includes('running') && !own.includes('mixed')) return 'unclear';
     return isRunning(this.root) ? 'running' : 'mixed';
   }
 
@@ -126,12 +149,12 @@ export class Tree {
     if (this.calls.skip(step) !== undefined || instance.children.length > 0)
       return { ok: false, reason: `${this.service} cannot migrate: relocate it`, isStillRunning: true };
     const result = yield step;
-    const reason = failureOf(instance, result);
+    const reason = failureOf(instance, 'migrate', result);
     if (reason === undefined) return { ok: true };
     if (result.code === STILL_RUNNING || result.code === OcfCode.NotConfigured)
       return { ok: false, reason, isStillRunning: true };
     // A migration whose agent was killed may still complete.
-    const isStillRunning = result.code !== undefined && (yield { instance, action: 'status' }).code === OcfCode.Success;
+    const isStillRunning = result.code !== undefined && hasSucceeded('status', yield { instance, action: 'status' });
     return { ok: false, reason, isStillRunning };
   }
 
@@ -157,14 +180,19 @@ export class Tree {
       name === 'status' && intervalMs > 0 && now - (instance.checkedAt.get(depth) ?? instance.startedAt) >= intervalMs;
     const due = actions.filter(isDue).map((action) => action.depth);
     if (due.length === 0) return undefined;
-    const failure = failureOf(instance, yield { instance, action: 'status', depth: Math.max(...due) });
+    const result = yield { instance, action: 'status', depth: Math.max(...due) };
+    const failure = failureOf(instance, 'status', result);
+    const isDegraded = resourceStateOf(result) === 'degraded';
+    if (isDegraded && !instance.isDegraded)
+      this.log.log('warning', `${this.service}: ${id} is degraded: ${result.text}`);
+    instance.isDegraded = isDegraded;
     // A deep check includes the shallower ones.
     for (const depth of due) instance.checkedAt.set(depth, now);
     if (failure === undefined) return undefined;
     if (failureLimit !== undefined && instance.failures.take(failureLimit, now))
       return void this.log.log('warning', `${this.service}: ignoring a failure within __max_failures: ${failure}`);
     const recover = { instance, action: 'recover' } as const;
-    if (this.calls.skip(recover) !== undefined || (yield recover).code !== OcfCode.Success) return failure;
+    if (this.calls.skip(recover) !== undefined || !hasSucceeded('recover', yield recover)) return failure;
     return void this.log.log('warning', `${this.service}: the agent of ${id} has recovered from a failure: ${failure}`);
   }
 
@@ -194,11 +222,6 @@ function updated(instance: Instance | undefined, next: Resource): Instance {
   return instance;
 }
 
-function failureOf({ resource }: Instance, { code, text }: AgentResult): Failure {
-  return code === OcfCode.Success ? undefined : `${resource.id}: ${text}`;
-}
-
-function presenceOf({ code }: AgentResult): Presence {
-  if (code === OcfCode.Success) return 'running';
-  return code === OcfCode.NotRunning || code === OcfCode.NotInstalled ? 'stopped' : 'mixed';
+function failureOf({ resource }: Instance, action: string, result: AgentResult): Failure {
+  return hasSucceeded(action, result) ? undefined : `${resource.id}: ${result.text}`;
 }

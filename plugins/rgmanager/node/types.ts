@@ -1,3 +1,4 @@
+import type { ResultCode } from 'chorale/sdk/agents';
 import type { Resource, RmSettings, Service } from '../configuration/types.js';
 
 /** One action of one resource. */
@@ -15,9 +16,7 @@ export interface AgentCall {
   readonly target?: string;
 }
 
-export interface AgentResult {
-  /** An OCF exit code: 0 for success, 7 for not running. Undefined if the agent was killed. */
-  readonly code: number | undefined;
+export interface AgentResult extends ResultCode {
   /** The way in which the agent ended, with the agent's own reason. */
   readonly text: string;
 }
@@ -30,8 +29,12 @@ export interface ResourceAgents {
 
 export type Outcome = { readonly ok: true } | { readonly ok: false; readonly reason: string };
 
-/** `mixed`: a part runs or has failed, so the service must be stopped here before it starts anywhere. */
-export type Presence = 'running' | 'stopped' | 'mixed';
+/**
+ * - `mixed`: a part is here, so the service must be stopped before it starts anywhere.
+ * - `dead`: nothing runs, but a start may have left something.
+ * - `unclear`: nothing was found, and an agent has failed.
+ */
+export type Presence = 'running' | 'stopped' | 'mixed' | 'dead' | 'unclear';
 
 /** `isStillRunning`: the machine is known to run on this node as before. Otherwise its state is unknown on both nodes. */
 export type Migration =
@@ -50,17 +53,18 @@ export interface RunnerEvents {
  */
 export interface ServiceRunner {
   configure(settings: Pick<RmSettings, 'statusPollMs' | 'statusChildMax'>): void;
-  /** Finds out what runs, and changes nothing. */
-  probe(service: Service, done: (presence: Presence) => void): void;
+  /** Finds out what runs, and changes nothing. If the service `wasStarted` here, a missing agent proves nothing. */
+  probe(service: Service, done: (presence: Presence) => void, wasStarted?: boolean): void;
   /** Begins to check a service that already runs: after a probe, or after a migration to this node. */
   adopt(service: Service): void;
   /** Checks begin after a success. After a failure, parts may run: call `stop`. */
   start(service: Service, done: (outcome: Outcome) => void): void;
   /**
-   * Kills the service's running agent, fails its waiting operations, and stops the whole tree. A stop that is already running is
-   * joined. A service that was started or adopted is stopped with the tree that it runs with.
+   * Waits for the service's running action up to its timeout, or kills it if `isUrgent`. Then it fails the waiting operations, and stops
+   * the whole tree. A stop that is already running is joined.
+   * A service that was started or adopted is stopped with the tree that it runs with.
    */
-  stop(service: Service, done: (outcome: Outcome) => void): void;
+  stop(service: Service, done: (outcome: Outcome) => void, isUrgent?: boolean): void;
   /** Ends the checks of a service and leaves it running. */
   release(name: string): void;
   /** A frozen service is not checked. */

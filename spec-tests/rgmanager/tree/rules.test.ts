@@ -56,7 +56,7 @@ function play(seed: number): void {
     const service = random.pick(random.pick(versions));
     random.pick([
       () => runner.start(service, answer()),
-      () => runner.stop(service, answer()),
+      () => runner.stop(service, answer(), random.chance(0.5)),
       () => runner.probe(service, answer()),
       () => runner.adopt(service),
       () => runner.release(service.name),
@@ -71,7 +71,7 @@ function play(seed: number): void {
   isCalm = true;
   // The first stop has the tree that runs, and the others clean up after the callers' disorder.
   for (const services of [versions[0]!, ...versions]) {
-    for (const service of services) runner.stop(service, answer());
+    for (const service of services) runner.stop(service, answer(), true);
     bench.during(30);
   }
   expect(

@@ -39,7 +39,7 @@ export const RUNNER_RULES: Readonly<Record<string, () => void>> = {
     bench.faults.set('stop a', 5);
     expect([bench.stop(service).ok, bench.stop(service).ok]).to.deep.equal([false, true]);
   },
-  'a stop kills a start or a check that hangs, and waits for a stop'() {
+  'an urgent stop kills a start or a check that hangs, and waits for a stop'() {
     const [bench, service] = TreeBench.started(app('a') + app('b'));
     bench.faults.set('status a', 'hangs').set('start a', 'hangs');
     bench.during(11);
@@ -47,9 +47,39 @@ export const RUNNER_RULES: Readonly<Record<string, () => void>> = {
     const outcomes: boolean[] = [];
     bench.runner.start(service, ({ ok }) => outcomes.push(ok));
     expect(bench.during(1)).to.equal('stop b, stop a, start a');
-    for (let count = 0; count < 2; count++) bench.runner.stop(service, ({ ok }) => outcomes.push(ok));
+    for (let count = 0; count < 2; count++) bench.runner.stop(service, ({ ok }) => outcomes.push(ok), count > 0);
     expect(bench.during(1)).to.equal('stop b, stop a');
     expect([outcomes, bench.events, bench.active.size]).to.deep.equal([[false, true, true], [], 0]);
+  },
+  'an orderly stop waits for a start, up to its timeout'() {
+    for (const [startMs, waitMs] of [
+      [4000, 4000],
+      [100_000, 30_000],
+    ] as const) {
+      const bench = new TreeBench();
+      const service = serviceOf(app('a', '', '<action name="start" timeout="30"/>') + app('b'));
+      bench.durationMs = () => startMs;
+      bench.runner.start(service, () => undefined);
+      expect(bench.during(1)).to.equal('start a');
+      bench.durationMs = () => 1;
+      bench.runner.stop(service, () => undefined);
+      expect([bench.during(waitMs / 1000 - 1.1), bench.during(0.2)]).to.deep.equal(['', 'stop b, stop a']);
+    }
+  },
+  'a degraded resource keeps running, with one warning'() {
+    const [bench, service] = TreeBench.started(app('a'));
+    bench.faults.set('status a', 190);
+    expect([changes(bench.during(60)), bench.events, bench.probe(service)]).to.deep.equal(['', [], 'running']);
+    expect(bench.logged).to.deep.equal(['service:s: app:a is degraded: status gave 190']);
+  },
+  'an agent may refuse the stop only if it has refused the start'() {
+    const [bench, service] = TreeBench.started(app('a'));
+    bench.faults.set('start a', 2).set('stop a', 2);
+    expect([bench.stop(service).ok, bench.start(service).ok, bench.stop(service).ok]).to.deep.equal([
+      false,
+      false,
+      true,
+    ]);
   },
   'each poll runs the deepest check that is due'() {
     const [bench] = TreeBench.started(app('a') + app('b', '', `${SHALLOW}<action name="status" interval="25"/>`));
@@ -182,7 +212,7 @@ export const RUNNER_RULES: Readonly<Record<string, () => void>> = {
     const service = serviceOf(app('a') + app('b'));
     expect(bench.probe(service)).to.equal('stopped');
     bench.faults.set('status a', 1);
-    expect(bench.probe(service)).to.equal('mixed');
+    expect(bench.probe(service)).to.equal('unclear');
     bench.faults.clear();
     bench.running.add('app:b');
     expect(bench.probe(service)).to.equal('mixed');
@@ -193,12 +223,12 @@ export const RUNNER_RULES: Readonly<Record<string, () => void>> = {
     bench.runner.release(service.name);
     expect(bench.during(60)).to.equal('');
   },
-  'a probe that hangs ends as mixed'() {
+  'a probe that hangs ends as unclear'() {
     const bench = new TreeBench();
     bench.faults.set('status a', 'hangs');
     bench.runner.probe(serviceOf(app('a')), (presence) => bench.events.push(presence));
     bench.during(61);
-    expect(bench.events).to.deep.equal(['mixed']);
+    expect(bench.events).to.deep.equal(['unclear']);
   },
   'a probe counts a shared resource for the service that runs'() {
     const bench = new TreeBench();

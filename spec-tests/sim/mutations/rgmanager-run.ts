@@ -16,6 +16,8 @@ const UPDATE = 'rgmanager: an update changes only what has changed';
 const RECOVERY = 'rgmanager: a failure is handled by the recovery policy';
 const DEPEND = 'rgmanager: a service stops with its hard dependency';
 const AGREE = 'rgmanager: all nodes show what runs';
+const LEFT = 'rgmanager: nothing runs that the configuration does not have';
+const STANDBY = 'rgmanager: a node that does not hold a service blocks no other';
 const END = 'rgmanager: every service runs when it can';
 
 const FAULTS = 14;
@@ -35,11 +37,22 @@ class ManagerRun extends ClusterRun {
   private readonly held = new Set<string>();
   private isCalm = true;
   private isMoved = false;
+  /** The file of one script, and the name of the service that has another. */
+  private address = 'a';
+  private extra = 'service:x';
+  private readonly hasFence: boolean;
 
   constructor(seed: number) {
     super();
     this.random = new Random(seed, 'rgmanager');
-    this.world = new ManagerCluster({ rm: this.rm, seed, nodes: seed % 4 === 0 ? 5 : 3, hasFence: seed % 5 !== 0 });
+    this.hasFence = seed % 5 !== 0;
+    this.world = new ManagerCluster({
+      rm: this.rm,
+      seed,
+      nodes: seed % 4 === 0 ? 5 : 3,
+      hasFence: this.hasFence,
+      keepsBootId: seed % 3 === 0,
+    });
     this.cluster = this.world.cluster;
     this.nodeIds = this.world.ids;
     this.world.behaviour = (call) => this.called(call);
@@ -48,16 +61,23 @@ class ManagerRun extends ClusterRun {
   /** An update moves one resource between two services. */
   private get rm(): ClusterElement[] {
     const timeouts = ['start', 'stop', 'status'].map((name) => element('action', { name, depth: '*', timeout: '4' }));
-    const limited = (name: string): ClusterElement => {
-      const [, attributes, actions] = script(name, { __enforce_timeouts: '1' });
+    const limited = (name: string, file = name): ClusterElement => {
+      const [, attributes, actions] = script(name, { __enforce_timeouts: '1', file: `/etc/init.d/${file}` });
       return element('script', attributes, ...actions, ...timeouts);
     };
     const moved = (isHere: boolean) => (isHere ? [limited('moved')] : []);
     return [
       domain({ ordered: '1', restricted: '1' }, 3, 2),
       service('app', { depend: 'service:db' }, limited('app')),
-      service('web', { max_restarts: '1', restart_expire_time: '60' }, limited('web'), ...moved(!this.isMoved)),
+      service(
+        'web',
+        { max_restarts: '1', restart_expire_time: '60' },
+        limited('web'),
+        limited('address', this.address),
+        ...moved(!this.isMoved),
+      ),
       service('db', { domain: 'd', recovery: 'relocate' }, limited('db'), ...moved(this.isMoved)),
+      service(this.extra.slice('service:'.length), {}, limited('extra', this.extra.slice('service:'.length))),
       element('vm', { name: 'guest', xmlfile: '/etc/guest.xml' }),
     ];
   }
@@ -69,6 +89,19 @@ class ManagerRun extends ClusterRun {
     for (const scene of [this.updateCalmly, this.failStop, this.holdOverRestart, this.loseQuorum, this.killOwner]) {
       if (random.chance(0.4)) continue;
       await scene.call(this);
+      await this.repair();
+    }
+    for (const scene of [
+      this.stopDuringStart,
+      this.confuseStandby,
+      this.editWhileDown,
+      this.failBeforeFencing,
+      this.restartDead,
+    ]) {
+      if (random.chance(0.5)) continue;
+      const { behaviour } = world;
+      await scene.call(this);
+      world.behaviour = behaviour;
       await this.repair();
     }
     for (let fault = 0; fault < FAULTS && world.duplicates.length === 0; fault++) {
@@ -85,6 +118,88 @@ class ManagerRun extends ClusterRun {
     await super.play(property);
     for (const text of this.world.duplicates) this.violate(ONE, text);
     return this;
+  }
+
+  private async stopDuringStart(): Promise<void> {
+    const { world, cluster } = this;
+    await world.request('disable', 'web');
+    world.behaviour = ({ action, node }) =>
+      action === 'start' && node === 1 ? { afterMs: 800, isDelegated: true } : 'works';
+    void world.ask({ action: 'enable', service: 'web', nodeId: 1 });
+    await cluster.until(() => world.nodesWith('script:web').length > 0, 'a start');
+    if (this.random.chance(0.5)) return world.shutDown(1);
+    await world.request('disable', 'web');
+    await world.request('enable', 'web', 2);
+  }
+
+  /** The agent needs the service's storage, so on a standby it can neither check nor stop. */
+  private async confuseStandby(): Promise<void> {
+    const { world, random } = this;
+    await world.request('relocate', 'web', 1);
+    if (this.hasFence && random.chance(0.5)) world.powerOff(1);
+    else await world.shutDown(1);
+    await this.cluster.until(() => (world.status('web')!.owner ?? 1) !== 1, 'a failover');
+    await world.settle();
+    const code = random.pick([1, 2, 6]);
+    world.behaviour = ({ node, id }) => (node === 1 && id === 'script:web' ? code : 'works');
+    world.start(1);
+    await world.settle();
+    const result = await world.request('relocate', 'web');
+    if (result.code !== 'success' || result.owner === 1) this.violate(STANDBY, result.text);
+  }
+
+  private async editWhileDown(): Promise<void> {
+    const { world, random, nodeIds } = this;
+    if (random.chance(0.5)) await world.request('freeze', random.pick(['web', 'db', this.extra]));
+    const down = random.chance(0.3) ? [world.status('web')!.owner!] : [...nodeIds];
+    world.canFence = false;
+    for (const node of down) world.killDaemon(node);
+    this.edit();
+    world.configure(this.rm, down);
+    world.behaviour = ({ action }) => (action === 'stop' ? { afterMs: 80 } : 'works');
+    world.start(...down);
+    await world.settle();
+    world.configure(this.rm);
+  }
+
+  private edit(): void {
+    const { random } = this;
+    if (random.chance(0.6)) this.isMoved = !this.isMoved;
+    if (random.chance(0.6)) this.address = this.address === 'a' ? 'b' : 'a';
+    if (random.chance(0.4)) this.extra = this.extra === 'service:x' ? 'service:y' : 'service:x';
+  }
+
+  /** Only the node that was cut off knows of its failed stop. */
+  private async failBeforeFencing(): Promise<void> {
+    const { world, nodeIds, cluster } = this;
+    if (!this.hasFence) return;
+    await world.request('relocate', 'web', 3);
+    world.behaviour = ({ action, node, id }) => (action === 'stop' && node === 3 && id === 'script:web' ? 1 : 'works');
+    world.canFence = false;
+    this.part([3]);
+    await world.reaches('web', 'failed', undefined, 3);
+    world.canFence = true;
+    await cluster.until(() => !world.up.has(3), 'the fencing');
+    await world.settle();
+    for (const node of nodeIds) world.powerOff(node);
+    cluster.partition();
+    world.start(3);
+    await cluster.run(this.random.pick([0, 2500]));
+    world.start(...nodeIds);
+    await world.settle();
+    await cluster.run(1200);
+    if (world.status('web')!.state !== 'started') this.violate(STANDBY, world.status('web')!.reason);
+  }
+
+  /** The probe does not see what runs. */
+  private async restartDead(): Promise<void> {
+    const { world, nodeIds } = this;
+    await world.request('relocate', 'db', 2);
+    const answer = this.random.pick(['dead', 7] as const);
+    world.behaviour = ({ action }) => (action === 'probe' ? answer : 'works');
+    for (const node of nodeIds) world.killDaemon(node);
+    world.start(...nodeIds);
+    await world.settle();
   }
 
   private async loseQuorum(): Promise<void> {
@@ -198,16 +313,16 @@ class ManagerRun extends ClusterRun {
       () => (world.canFence = !world.canFence),
       () => world.resources.get(victim)!.delete(random.pick([...world.resources.get(victim)!])!),
       () => this.update(),
+      () => (cluster.disk(victim).records.trouble = random.pick(['full', 'hangs', undefined] as const)),
       () => void world.ask({ action: 'freeze', service: name }, victim),
     ];
     random.pick(faults)!();
     for (const node of paused) if (!world.up.has(node)) paused.delete(node);
   }
 
-  /** A host that is down may have resources that only the old configuration names. */
   private update(): void {
-    if (this.world.up.size < this.nodeIds.length || this.paused.size > 0) return;
-    this.isMoved = !this.isMoved;
+    if (this.paused.size > 0) return;
+    this.edit();
     this.world.configure(this.rm);
   }
 
@@ -222,14 +337,16 @@ class ManagerRun extends ClusterRun {
     this.isCalm = world.canFence = true;
     cluster.partition();
     this.resume();
+    for (const node of nodeIds) cluster.disk(node).records.trouble = undefined;
     for (let round = 0, calm = 0; calm < 2; round++) {
       world.start(...nodeIds);
       await cluster.run(round < 20 ? 600 : 5000);
       if (world.up.size < nodeIds.length) continue;
-      const { services, nodes } = world.engine().status;
+      const { services, nodes, warnings } = world.engine().status;
       if (round > 60) throw new Error(`not all run: ${services.map(({ state, reason }) => `${state} (${reason})`)}`);
       const isUp = services.every(({ state, frozen, name }) => state === 'started' && !frozen && this.runs(name));
-      calm = isUp && services.length > 0 && nodes.every(({ state }) => state === 'ready') ? calm + 1 : 0;
+      const isClear = !warnings.some((text) => /cannot run|no longer has/.test(text));
+      calm = isUp && isClear && services.length > 0 && nodes.every(({ state }) => state === 'ready') ? calm + 1 : 0;
       for (const { name, state, frozen, reason } of services) {
         const ask = (action: ServiceAction): void => void world.ask({ action, service: name });
         this.held.delete(name);
@@ -238,6 +355,14 @@ class ManagerRun extends ClusterRun {
         else if (state === 'disabled' || /^no node could|^it was stopped by/.test(reason)) ask('enable');
       }
     }
+    const wanted = [...NAMES, this.extra, 'script:moved', `script:${this.address}`].map((name) =>
+      name.replace('service:', 'script:'),
+    );
+    const leftovers = (): string[] =>
+      nodeIds.flatMap((node) => [...world.resources.get(node)!].filter((id) => !wanted.includes(id)));
+    await cluster
+      .until(() => leftovers().length === 0, 'the stops', 10_000)
+      .catch(() => this.violate(LEFT, leftovers().join()));
     const views = new Set(nodeIds.map((node) => JSON.stringify(world.engine(node).status.services)));
     if (views.size > 1) this.violate(AGREE, [...views].join(' and '));
   }

@@ -90,7 +90,7 @@ export const resourceTreeMutations: readonly Mutation[] = [
   mutation(
     'failed-recover-counts',
     'node/tree.ts',
-    '(yield recover).code !== OcfCode.Success',
+    "!hasSucceeded('recover', yield recover)",
     '(yield recover) === undefined',
     'an agent with a recover',
   ),
@@ -122,13 +122,7 @@ export const resourceTreeMutations: readonly Mutation[] = [
     'return failure;',
     'a non-critical subtree',
   ),
-  mutation(
-    'probe-error-is-stopped',
-    'node/tree.ts',
-    "? 'stopped' : 'mixed';",
-    "? 'stopped' : 'stopped';",
-    'a probe tells',
-  ),
+  mutation('probe-error-is-stopped', 'node/tree.ts', "unknown: 'unclear'", "unknown: 'stopped'", 'a probe tells'),
   mutation(
     'probe-holds-nothing',
     'node/tree.ts',
@@ -139,7 +133,7 @@ export const resourceTreeMutations: readonly Mutation[] = [
   mutation(
     'lost-machine-still-runs',
     'node/tree.ts',
-    "(yield { instance, action: 'status' }).code === OcfCode.Success",
+    "hasSucceeded('status', yield { instance, action: 'status' })",
     'true',
     'a migration',
   ),
@@ -181,7 +175,13 @@ export const resourceTreeMutations: readonly Mutation[] = [
     'a probe that hangs',
   ),
   mutation('frozen-is-checked', 'node/runner.ts', 'if (this.frozen.has(local.name))', 'if (false)', 'a frozen service'),
-  mutation('stop-waits-for-start', 'node/runner.ts', '    local.operations.cancel();\n', '', 'a stop kills'),
+  mutation(
+    'stop-waits-for-start',
+    'node/runner.ts',
+    '    local.operations.cancel(isUrgent);\n',
+    '',
+    'an urgent stop kills',
+  ),
   mutation(
     'checks-between-phases',
     'node/runner.ts',

@@ -1,0 +1,94 @@
+import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
+import type { Service } from '../configuration/types.js';
+import { stopTimeMsOf } from '../node/calls.js';
+import type { ServiceRunner } from '../node/types.js';
+
+const RECHECK_MS = 10_000;
+/** An agent that keeps to its timeout ends within this further time. */
+const MARGIN_MS = 1000;
+
+export interface EligibilityDependencies {
+  readonly runner: ServiceRunner;
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** Undefined if the service is no longer configured. */
+  definitionOf(name: string): Service | undefined;
+  /** The cluster has given this node no task for the service, which is not frozen. */
+  mayRecheck(name: string): boolean;
+  /** A part of a service runs here after all. */
+  found(): void;
+  changed(): void;
+}
+
+/** The services that this node does not hold, and whose agents can neither tell that they are stopped nor stop them. It takes none of them. */
+export class Eligibility {
+  /** By service. */
+  readonly reasons = new Map<string, string>();
+  /** The definitions whose stop has been tried. */
+  private readonly tried = new WeakSet<Service>();
+  private readonly busy = new Set<string>();
+  private readonly timer: Timer;
+
+  constructor(private readonly dependencies: EligibilityDependencies) {
+    this.timer = dependencies.clock.timer(() => {
+      for (const name of this.reasons.keys()) this.recheck(name);
+      if (this.reasons.size > 0) this.timer.start(RECHECK_MS);
+    });
+  }
+
+  /** The service is excluded, and one of its agents is running. That may take any time. */
+  isBusy(name: string): boolean {
+    return this.busy.has(name) && this.reasons.has(name);
+  }
+
+  exclude(name: string, reason: string): void {
+    if (!this.reasons.has(name))
+      this.dependencies.log.log('warning', `This node cannot run ${name}, because ${reason}`);
+    this.reasons.set(name, reason);
+    if (!this.timer.running) this.timer.start(RECHECK_MS);
+  }
+
+  admit(name: string): void {
+    if (this.reasons.delete(name)) this.dependencies.log.log('notice', `This node can run ${name} again`);
+  }
+
+  /** Stops a service as a precaution. `done` is called once, at the latest after the stop's timeouts. */
+  clean(service: Service, mayFail: boolean, done?: () => void): void {
+    const { runner, clock, changed } = this.dependencies;
+    const { name } = service;
+    const overdue = clock.timer(() => {
+      this.exclude(name, 'its state is unclear, and its stop does not end');
+      done?.();
+      changed();
+    });
+    overdue.start(stopTimeMsOf(service.root) + MARGIN_MS);
+    this.busy.add(name);
+    this.tried.add(service);
+    runner.stop(service, (outcome) => {
+      this.busy.delete(name);
+      if (outcome.ok || mayFail) this.admit(name);
+      else this.exclude(name, `its state is unclear, and its stop fails: ${outcome.reason}`);
+      if (overdue.running) done?.();
+      overdue.stop();
+      changed();
+    });
+  }
+
+  private recheck(name: string): void {
+    const { runner, definitionOf, mayRecheck, found, changed } = this.dependencies;
+    const service = definitionOf(name);
+    if (this.busy.has(name)) return;
+    if (service === undefined) return void this.reasons.delete(name);
+    if (!mayRecheck(name)) return;
+    this.busy.add(name);
+    runner.probe(service, (presence) => {
+      this.busy.delete(name);
+      if (!mayRecheck(name)) return;
+      if (presence === 'unclear' && !this.tried.has(service)) return this.clean(service, false);
+      runner.release(name);
+      if (presence === 'stopped' || presence === 'dead') this.admit(name);
+      else if (presence !== 'unclear') found();
+      changed();
+    });
+  }
+}

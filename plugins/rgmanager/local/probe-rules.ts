@@ -1,0 +1,93 @@
+import type { Service } from '../configuration/types.js';
+import type { Cluster } from '../model/cluster.js';
+import type { Finding, ServiceRecord } from '../model/state.js';
+import type { Presence } from '../node/types.js';
+import type { Configurations } from './configurations.js';
+import { hasUnknownOwner } from './derived-flags.js';
+import type { Eligibility } from './eligibility.js';
+import type { Holdings } from './holdings.js';
+
+export type Verdict = readonly [finding: Finding, text?: string];
+
+export interface ProbeRulesDependencies {
+  readonly nodeId: number;
+  readonly configurations: Configurations;
+  readonly holdings: Holdings;
+  readonly eligibility: Eligibility;
+}
+
+/** Decides what a probe proves, from its result and the service's start record. `mixed` makes the cluster order a stop. */
+export class ProbeRules {
+  /** Services whose last probe said `dead`. Many such scripts fail to stop what does not run. */
+  readonly dead = new Set<string>();
+  /** Services for which the start records are complete, because this engine has probed or stopped them. */
+  private readonly examined = new Set<string>();
+  /** Services that release 9951e65b froze on an unknown node, and whose probe here was unclear. */
+  private readonly suspected = new Set<string>();
+  /** By service that may run without a record: the digest of the definition that started it. */
+  private readonly digests = new Map<string, string>();
+
+  constructor(private readonly dependencies: ProbeRulesDependencies) {}
+
+  /** The service has no record, but the cluster says that an earlier engine had it here. */
+  isUnrecorded(cluster: Cluster, record: ServiceRecord): boolean {
+    const { nodeId, holdings } = this.dependencies;
+    const { name } = record.policy;
+    if (holdings.isClear(name) || holdings.definitionOf(name) !== undefined || this.examined.has(name)) return false;
+    const isHolder = record.owner === nodeId || (record.copies[nodeId] ?? 'unknown') !== 'unknown';
+    return isHolder || this.digests.has(name) || cluster.flag(record, 'failed') === nodeId;
+  }
+
+  /** The answer if this node lacks the definition that started the service, so that a probe would be about something else. */
+  withoutDefinition(cluster: Cluster, record: ServiceRecord): Verdict | undefined {
+    const { nodeId, configurations } = this.dependencies;
+    const { policy, owner, releasing = [] } = record;
+    if (!this.isUnrecorded(cluster, record)) return undefined;
+    if (owner === nodeId && releasing.length > 0)
+      return ['failed', `the node has restarted during an update, and ${releasing.join(', ')} may still run`];
+    if (!this.digests.has(policy.name)) this.digests.set(policy.name, policy.digest);
+    return this.digests.get(policy.name) === configurations.digestOf(policy) ? undefined : ['unknown'];
+  }
+
+  /** The service has an owner, or an operator has answered for it. */
+  settled(name: string): void {
+    this.examined.add(name);
+    this.suspected.delete(name);
+    this.digests.delete(name);
+  }
+
+  /** Also brings the start record and this node's eligibility up to date. */
+  verdict(cluster: Cluster, record: ServiceRecord, service: Service, presence: Presence): Verdict {
+    const { nodeId, holdings, eligibility } = this.dependencies;
+    const { name } = service;
+    const isFrozen = cluster.has(record, 'frozen');
+    const isSuspected = this.suspected.has(name) && record.owner === 0 && !isFrozen;
+    const mayHaveRun = this.isUnrecorded(cluster, record) || isSuspected;
+    const unreadable = holdings.errorOf(name);
+    this.examined.add(name);
+    this.dead.delete(name);
+    if (unreadable !== undefined && presence !== 'running')
+      return ['failed', `it may run with another definition: ${unreadable}`];
+    const isFound = presence === 'running' || presence === 'mixed';
+    // The operator's word counts only if the agents do not fail again.
+    const isDoubtful = presence === 'unclear' && holdings.isOverridden(name) && !holdings.wasFenced(name);
+    if (isFound || isDoubtful || holdings.holds(name) || (mayHaveRun && presence !== 'stopped')) {
+      this.settled(name);
+      holdings.hold(service);
+      eligibility.admit(name);
+      return [presence === 'running' ? 'running' : 'mixed'];
+    }
+    holdings.drop(name);
+    // With either flag, the cluster would take `mixed` for a copy of the service, and order no stop.
+    const mayStop = !isFrozen && cluster.flag(record, 'failed') !== nodeId;
+    const mayBeUnrecorded = !holdings.isClear(name) && record.owner === 0;
+    if (presence === 'dead') this.dead.add(name);
+    if (mayStop && (presence === 'unclear' || (presence === 'dead' && mayBeUnrecorded))) return ['mixed'];
+    if (presence !== 'unclear') eligibility.admit(name);
+    else {
+      if (mayBeUnrecorded && hasUnknownOwner(cluster, name)) this.suspected.add(name);
+      eligibility.exclude(name, 'its agents cannot tell whether it runs');
+    }
+    return ['stopped'];
+  }
+}
