@@ -8,12 +8,13 @@ import { ManagerEngine } from '../../plugins/rgmanager/engine.js';
 import type { Environment } from '../../plugins/rgmanager/engine.js';
 import managerPlugin from '../../plugins/rgmanager/index.js';
 import { LocalRunner } from '../../plugins/rgmanager/node/runner.js';
-import type { AgentCall, AgentResult } from '../../plugins/rgmanager/node/types.js';
+import type { AgentCall, AgentResult, ResourceAgents } from '../../plugins/rgmanager/node/types.js';
 import { fullNameOf } from '../../plugins/rgmanager/types.js';
 import type { ManagerRequest, RequestResult, ServiceState, ServiceStatus } from '../../plugins/rgmanager/types.js';
 import { votequorumPlugins } from '../durable/journal-cluster.js';
 import type { QuorumKeys } from '../durable/journal-cluster.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { verifiedAgents } from './verified-agents.js';
 
 type Attributes = Readonly<Record<string, string>>;
 
@@ -50,11 +51,11 @@ export interface Call {
 }
 
 /**
- * A number is an exit code without any effect. A start that `isDelegated` asks another program, which completes it even if the agent
- * is killed, and which a stop does not see until then. A status that is `dead` is an init script's exit code 1.
+ * A number is an exit code without any effect, so a stop with 0 reports success wrongly. A start `via` a detached child or a service
+ * manager completes even if its agent is killed, and no stop or check sees it until then. `dead` is an init script's status 1.
  */
 export type Behaviour =
-  'works' | 'fails' | 'hangs' | 'dead' | { readonly afterMs: number; readonly isDelegated?: boolean } | number;
+  'works' | 'fails' | 'hangs' | 'dead' | { readonly afterMs: number; readonly via?: 'child' | 'manager' } | number;
 
 export interface ManagerClusterOptions {
   /** The children of `<rm>`. */
@@ -68,6 +69,8 @@ export interface ManagerClusterOptions {
   readonly hasQuorum?: boolean;
   /** The keys of the `quorum` section. Default: a plain majority. */
   readonly quorum?: QuorumKeys;
+  /** Scripts run through `AgentRunner`, which adds checks of its own. */
+  readonly verifiesStops?: boolean;
   /** The hosts keep their boot id when they lose power, as containers do. */
   readonly keepsBootId?: boolean;
   /** Of the service `chorale/rgmanager`. */
@@ -98,7 +101,7 @@ export class ManagerCluster {
   private readonly documents = new Map<number, string>();
   private readonly followers = new Map<number, (() => void)[]>();
   /** By node: the resources whose delegated start has not completed, with the time at which it does. */
-  private readonly delegated = new Map<number, Map<string, number>>();
+  private readonly delegated = new Map<number, Map<string, { readonly at: number; readonly via: string }>>();
   private version = 0;
 
   constructor(private readonly options: ManagerClusterOptions) {
@@ -217,10 +220,12 @@ export class ManagerCluster {
       ...managerPlugin,
       create: (context) => {
         const { clock, log } = context;
+        const plain: ResourceAgents = { run: (call, done) => this.runAgent(nodeId, clock, call, done) };
+        const end = (file: string): void => this.killDetached(nodeId, identityOf(file));
+        const agents = this.options.verifiesStops === true ? verifiedAgents(context, plain, end) : plain;
         const environment: Environment = {
           load: (keys, done) => done(documentOf(keys).root, readConfiguration(documentOf(keys))),
-          createRunner: (events) =>
-            new LocalRunner({ run: (call, done) => this.runAgent(nodeId, clock, call, done) }, clock, log, events),
+          createRunner: (events) => new LocalRunner(agents, clock, log, events),
         };
         Object.assign(context.service?.<object>('fence') ?? {}, { isPresumed: (id: number) => this.presumed.has(id) });
         return new ManagerEngine(
@@ -232,19 +237,22 @@ export class ManagerCluster {
   }
 
   private runAgent(node: number, clock: Clock, agent: AgentCall, done: (result: AgentResult) => void): () => void {
-    const id = agent.resource.parameters['file']?.replace('/etc/init.d/', 'script:') ?? agent.resource.id;
+    const id = identityOf(agent.resource.parameters['file'] ?? agent.resource.id);
     const call: Call = { at: this.cluster.now, node, id, action: agent.isProbe === true ? 'probe' : agent.action };
     this.calls.push(call);
     const behaviour = this.behaviour(call);
     const here = this.resources.get(node)!;
     if (agent.action === 'start') this.activate(node, id);
-    if (typeof behaviour === 'object' && behaviour.isDelegated === true)
-      this.delegated.set(node, new Map(this.delegated.get(node)).set(id, call.at + behaviour.afterMs));
+    if (typeof behaviour === 'object' && behaviour.via !== undefined)
+      this.delegated.set(
+        node,
+        new Map(this.delegated.get(node)).set(id, { at: call.at + behaviour.afterMs, via: behaviour.via }),
+      );
     const act = (): number => {
       if (typeof behaviour === 'number') return behaviour;
       if (behaviour === 'fails') return 1;
       if (behaviour === 'dead') return 7;
-      if (this.cluster.now < (this.delegated.get(node)?.get(id) ?? 0)) return agent.action === 'status' ? 7 : 0;
+      if (this.cluster.now < (this.delegated.get(node)?.get(id)?.at ?? 0)) return agent.action === 'status' ? 7 : 0;
       if (agent.action === 'status') return here.has(id) ? 0 : 7;
       if (agent.action === 'stop' || agent.action === 'migrate') here.delete(id);
       const target = Number(agent.target?.slice(1));
@@ -261,6 +269,13 @@ export class ManagerCluster {
       isKilled = true;
       timer.start(1);
     };
+  }
+
+  private killDetached(node: number, id: string): void {
+    const start = this.delegated.get(node)?.get(id);
+    if (start?.via !== 'child' || start.at <= this.cluster.now) return;
+    this.delegated.get(node)!.delete(id);
+    this.resources.get(node)!.delete(id);
   }
 
   private activate(node: number, id: string): void {
@@ -310,4 +325,5 @@ export class ManagerCluster {
   }
 }
 
+const identityOf = (file: string): string => file.replace('/etc/init.d/', 'script:');
 const isChange = ({ action }: Call): boolean => action !== 'status';

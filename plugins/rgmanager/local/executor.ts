@@ -263,7 +263,10 @@ export class Executor {
     const isUnrecorded = rules.isUnrecorded(cluster, record);
     const isHeld = isUnrecorded || holdings.holds(name);
     // The stop that the cluster then orders waits for the leftover.
-    if (!isHeld && !holdings.isReleased(name) && this.leftovers.blocks(record)) return job.end('mixed');
+    if (!isHeld && !holdings.isReleased(name) && this.leftovers.blocks(record)) {
+      rules.settled(name);
+      return job.end('mixed');
+    }
     if (service === undefined)
       return job.end(isHeld || !(holdings.isComplete || holdings.isContinued) ? 'unknown' : 'stopped');
     const verdict = rules.withoutDefinition(cluster, record);

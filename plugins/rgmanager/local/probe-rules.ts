@@ -49,7 +49,7 @@ export class ProbeRules {
     return this.digests.get(policy.name) === configurations.digestOf(policy) ? undefined : ['unknown'];
   }
 
-  /** The service has an owner, or an operator has answered for it. */
+  /** From now on, only a start record says that the service may run here. */
   settled(name: string): void {
     this.examined.add(name);
     this.suspected.delete(name);

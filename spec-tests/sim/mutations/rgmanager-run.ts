@@ -51,6 +51,7 @@ class ManagerRun extends ClusterRun {
       seed,
       nodes: seed % 4 === 0 ? 5 : 3,
       hasFence: this.hasFence,
+      verifiesStops: true,
       keepsBootId: seed % 3 === 0,
     });
     this.cluster = this.world.cluster;
@@ -97,6 +98,7 @@ class ManagerRun extends ClusterRun {
       this.editWhileDown,
       this.failBeforeFencing,
       this.restartDead,
+      this.leaveFrozen,
     ]) {
       if (random.chance(0.5)) continue;
       const { behaviour } = world;
@@ -124,7 +126,7 @@ class ManagerRun extends ClusterRun {
     const { world, cluster } = this;
     await world.request('disable', 'web');
     world.behaviour = ({ action, node }) =>
-      action === 'start' && node === 1 ? { afterMs: 800, isDelegated: true } : 'works';
+      action === 'start' && node === 1 ? { afterMs: 800, via: 'manager' } : 'works';
     void world.ask({ action: 'enable', service: 'web', nodeId: 1 });
     await cluster.until(() => world.nodesWith('script:web').length > 0, 'a start');
     if (this.random.chance(0.5)) return world.shutDown(1);
@@ -189,6 +191,24 @@ class ManagerRun extends ClusterRun {
     await world.settle();
     await cluster.run(1200);
     if (world.status('web')!.state !== 'started') this.violate(STANDBY, world.status('web')!.reason);
+  }
+
+  /** The other daemons restart too, and startup fencing trusts a watchdog that the owner has disarmed. */
+  private async leaveFrozen(): Promise<void> {
+    const { world } = this;
+    if (!this.hasFence) return;
+    const owner = (await world.request('freeze', 'web')).owner!;
+    await world.shutDown(owner);
+    const others = [...world.up];
+    for (const node of others) world.killDaemon(node);
+    world.presumed.add(owner);
+    world.start(...others);
+    await world.settle();
+    await world.request('unfreeze', 'web');
+    await world.settle();
+    world.start(owner);
+    await world.settle();
+    world.presumed.clear();
   }
 
   /** The probe does not see what runs. */
@@ -280,7 +300,8 @@ class ManagerRun extends ClusterRun {
   private async failStop(): Promise<void> {
     const { world } = this;
     const { behaviour } = world;
-    world.behaviour = (call) => (call.action === 'stop' ? 'fails' : 'works');
+    const code = this.random.pick([0, 1]);
+    world.behaviour = (call) => (call.action === 'stop' ? code : 'works');
     await world.request('relocate', 'web');
     await world.settle();
     world.behaviour = behaviour;
@@ -382,6 +403,7 @@ class ManagerRun extends ClusterRun {
     if (action === 'start' && id === 'script:db' && node !== 2 && node !== 3) this.violate(PLACE, text);
     if (this.isCalm || !this.random.chance(action === 'status' ? 0.03 : 0.2)) return 'works';
     const behaviour = this.random.pick(FAULTY)!;
+    if (action === 'start' && id !== VM && typeof behaviour === 'object') return { ...behaviour, via: 'child' };
     // Only timeouts that the configuration asks for are enforced.
     return behaviour === 'hangs' && id === VM ? 'fails' : behaviour;
   }

@@ -1,11 +1,15 @@
 import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
 
-const mutation = mutationsOf('rgmanager', 'plugins/rgmanager', 'rgmanager', ['rgmanager: no resource runs on two']);
+const ONE = ['rgmanager: no resource runs on two'];
+const mutation = mutationsOf('rgmanager', 'plugins/rgmanager', 'rgmanager', ONE);
+const agentMutation = mutationsOf('rgmanager', 'core/supervision/agents', 'rgmanager', ONE);
 const FLAGS = ['rgmanager: a disabled or frozen'];
 const PLACE = ['rgmanager: a service starts only where'];
 const UPDATE = ['rgmanager: an update changes only'];
 const RECOVERY = ['rgmanager: a failure is handled'];
+const LEFT = ['rgmanager: nothing runs that', ...ONE];
+const STANDBY = ['rgmanager: a node that does not hold'];
 const END = ['rgmanager: every service runs'];
 
 /** Bugs in the resource manager. */
@@ -115,5 +119,87 @@ export const managerMutations: readonly Mutation[] = [
     'model/scheduler.ts',
     "update === 'startChanged' && !placement.releaseObstacle(record)",
     "update === 'startChanged'",
+  ),
+  mutation(
+    'stop-kills-start',
+    'an orderly stop waits for the running action',
+    'node/operations.ts',
+    "!isUrgent && action !== 'status'",
+    'false',
+  ),
+  mutation(
+    'probes-new-definition',
+    'a service is probed and stopped with the definition that started it',
+    'local/holdings.ts',
+    'if (service !== undefined) held.set(',
+    'if (service === null) held.set(',
+    LEFT,
+  ),
+  mutation(
+    'probe-ends-hold',
+    'only a stop ends the hold of a start record',
+    'local/probe-rules.ts',
+    '|| holdings.holds(name) ||',
+    '||',
+  ),
+  mutation(
+    'orphan-runs-on',
+    'a service that was removed while the daemon was down is stopped',
+    'local/orphans.ts',
+    '!service.destroyOnDelete ||',
+    'service.destroyOnDelete ||',
+    LEFT,
+  ),
+  mutation(
+    'leftover-blocks-nothing',
+    'a resource that was moved while the daemons were down stops before it starts',
+    'local/leftovers.ts',
+    'return this.firstIn(record) !== undefined;',
+    'return false;',
+  ),
+  mutation(
+    'standby-blocks',
+    'an unclear probe without a start record blocks no other node',
+    'local/probe-rules.ts',
+    "(mayHaveRun && presence !== 'stopped')",
+    "presence !== 'stopped'",
+    STANDBY,
+  ),
+  mutation(
+    'record-outlives-fencing',
+    'fencing ends the hold of a start record',
+    'local/holdings.ts',
+    'this.isOverridden(name) || this.wasFenced(name)',
+    'this.isOverridden(name)',
+    STANDBY,
+  ),
+  mutation(
+    'failure-outlives-boot',
+    'a failed stop ends with a reboot or fencing of its node',
+    'local/derived-flags.ts',
+    'if (this.hasFailureEnded(cluster, record))',
+    'if (false)',
+    STANDBY,
+  ),
+  mutation(
+    'presumed-fencing-counts',
+    'a frozen service waits for a verified fencing of its owner',
+    'local/derived-flags.ts',
+    'fencing.isPresumed?.(nodeId) !== true',
+    'true',
+  ),
+  agentMutation(
+    'stop-not-confirmed',
+    'a stop that reports success wrongly has failed',
+    'verification.ts',
+    '|| !asksAgent ||',
+    '|| true ||',
+  ),
+  agentMutation(
+    'detached-start-survives',
+    'an interrupted start leaves no process',
+    'verification.ts',
+    'if (call.outlives === true) yield { endsProcesses: true };',
+    '',
   ),
 ];
