@@ -150,8 +150,8 @@ export class TestCluster {
   }
 
   /** Starts node `id` in the foreground. */
-  start(id: number, args: readonly string[] = [], env: NodeJS.ProcessEnv = {}): TestDaemon {
-    const child = start(CHORALED, ['-f', ...this.daemonArguments(id), ...args], { ...this.env, ...env });
+  start(id: number, args: readonly string[] = [], env: NodeJS.ProcessEnv = {}, program = CHORALED): TestDaemon {
+    const child = start(program, ['-f', ...this.daemonArguments(id), ...args], { ...this.env, ...env });
     const daemon = new TestDaemon(id, child);
     this.daemons.push(daemon);
     return daemon;

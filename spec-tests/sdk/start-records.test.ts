@@ -4,6 +4,9 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { StartRecords } from 'chorale/sdk/agents';
 import { silentLogger } from '../../core/base/logger.js';
+import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
+import { recordDiskOf } from '../../core/daemon/capabilities/record-disks.js';
+import type { CapabilityUser } from '../../core/host/capabilities.js';
 import { RecordDirectory } from '../../core/platform/record-directory.js';
 import { FakeClock } from '../support/fake-clock.js';
 import { eventually } from '../support/wait.js';
@@ -11,11 +14,17 @@ import { eventually } from '../support/wait.js';
 describe('start records on a real disk', () => {
   let directory: string;
   let clock: FakeClock;
+  let recording = '';
   const path = (...names: string[]): string => join(directory, ...names);
   const idle = (records: StartRecords<unknown>) => eventually('the disk', () => records.isIdle);
 
   async function open(): Promise<StartRecords<unknown>> {
-    const disk = new RecordDirectory(path('started'), path('boot_id'));
+    const ports = new EventPorts((event, dispatch) => {
+      recording += JSON.stringify(event);
+      dispatch();
+    });
+    const user = { run: (_what, callback) => callback() } as CapabilityUser;
+    const disk = recordDiskOf(user, ports, new RecordDirectory(path('started'), path('boot_id')));
     const records = new StartRecords({ disk, clock, log: silentLogger, changed: () => undefined });
     records.load();
     await idle(records);
@@ -44,6 +53,14 @@ describe('start records on a real disk', () => {
     const rebooted = await open();
     expect([rebooted.names, readdirSync(path('started'))]).to.deep.equal([[], ['second']]);
     expect(rebooted.expired).to.include('web');
+  });
+
+  it('give their passwords to the engine, and not to the recorder', async () => {
+    const definition = { parameters: { password: 'hunter2', options: 'user=shop,password=hunter2' } };
+    const records = await open();
+    await new Promise((resolve) => records.save('db', definition, resolve));
+    expect((await open()).get('db')).to.deep.equal(definition);
+    expect(recording).to.contain('user=shop').and.not.contain('hunter2');
   });
 
   it('count a damaged record, and do not quote it', async () => {
