@@ -184,6 +184,7 @@ describe('management: init, join, node and config push on real daemons', () => {
       /n1, n[23], n[23]: .*totem.token: "soon"/,
     );
     expect(await failureOf(push(2, edited.replace('token: 21000', `key: ${'k'.repeat(200)}`)))).to.include('keyfile');
+    expect(await failureOf(push(2, `${edited}\nfencing {\ndevice {\npassword: x\n}\n}\n`))).to.include('would record');
     // A directory in the place of the new file fails the write, also for root. A ring change during a proposal skips its version.
     const version = Number(/config_version: (\d+)/.exec(edited)![1]);
     const obstacles = [1, 2, 3].map((ahead) => `${fileOf(3)}.${version + ahead}.prepared`);

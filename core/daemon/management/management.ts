@@ -1,3 +1,4 @@
+import { hasPasswords } from '../../base/passwords.js';
 import { ConfigText } from '../../config/config-text.js';
 import { HOST_DIRECTIVES, MAX_MANAGED_BYTES, MAX_MANAGED_VERSION } from '../../config/managed.js';
 import { thisHost } from '../../config/host.js';
@@ -99,6 +100,12 @@ class Management {
     if (bytes.length > MAX_MANAGED_BYTES) throw tooLarge(shown, bytes.length);
     const text = new ConfigText(bytes, shown);
     if (text.get('totem.key') !== undefined) throw new Error(`${shown} has totem.key: use totem.keyfile instead`);
+    // The nodes would refuse the file too, but only after they have recorded it.
+    const [fencing = ''] = /^[ \t]*fencing\b[^]*/m.exec(bytes.toString('latin1')) ?? [];
+    if ((text.get('system.flight_recorder') ?? 'no') !== 'no' && hasPasswords(fencing))
+      throw new Error(
+        `${shown} has passwords, which all nodes would record: use password_script, or remove system.flight_recorder`,
+      );
     const version = Number(parseInteger(text.get('totem.config_version') ?? '0') ?? -1);
     if (version < 0 || version > MAX_MANAGED_VERSION) {
       throw new Error(`${shown}: totem.config_version must be a number from 0 to ${MAX_MANAGED_VERSION}`);
