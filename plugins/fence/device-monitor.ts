@@ -8,6 +8,9 @@ import type { Monitored } from './messages.proto.js';
 const MAX_RECHECK_MS = 60_000;
 /** The nodes ask for the lists one after another, because many devices accept only one login. */
 const STAGGER_MS = 2000;
+/** Missing metadata and lists are asked for again at growing intervals, because some devices never give a list. */
+const MIN_REREAD_MS = 30_000;
+const MAX_REREAD_MS = 3_600_000;
 
 export interface MonitorDependencies {
   readonly nodeId: number;
@@ -49,7 +52,7 @@ export class DeviceMonitor {
     this.cancelChecks = isWanted ? agents.run(this.check(), () => undefined) : undefined;
   }
 
-  private *read(): AgentWork<void> {
+  private *read(): AgentWork<never> {
     const { inventory, configuration, nodeId: self } = this.dependencies;
     const { devices, nodes } = configuration();
     for (const device of new Map(devices.map((one) => [one.agent, one])).values())
@@ -57,7 +60,13 @@ export class DeviceMonitor {
     this.hasMetadata = true;
     this.restartChecks();
     yield { waitMs: STAGGER_MS * nodes.filter(({ nodeId }) => nodeId < self).length };
-    yield* inventory.readPorts(nodes.filter(({ nodeId }) => nodeId !== self).flatMap(fencingUsesOf));
+    const uses = nodes.filter(({ nodeId }) => nodeId !== self).flatMap(fencingUsesOf);
+    yield* inventory.readPorts(uses);
+    for (let waitMs = MIN_REREAD_MS; ; waitMs = Math.min(2 * waitMs, MAX_REREAD_MS)) {
+      yield { waitMs };
+      for (const device of devices) yield* inventory.ensureMetadata(device);
+      yield* inventory.readPorts(uses.filter((use) => inventory.portsOf(use) === undefined));
+    }
   }
 
   private *check(): AgentWork<never> {

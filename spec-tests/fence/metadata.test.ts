@@ -84,6 +84,15 @@ describe('fence: plugs', () => {
     expect(await world.cluster.settled(request)).to.contain('does not list');
   });
 
+  it('a node asks again for a list that it did not get at its start', async () => {
+    const world = new FenceCluster({ fence: wrongFor(1) });
+    world.behaviour = () => (world.cluster.now < 10_000 ? 'fails' : 'works');
+    world.start(1, 2, 3);
+    await world.cluster.run(40_000);
+    const request = (await world.client(2)).fence('n1').catch((error: Error) => error.message);
+    expect(await world.cluster.settled(request)).to.contain('does not list');
+  });
+
   for (const behaviour of ['works', 'fails', 'hangs'] as const) {
     it(`a list that ${behaviour} does not delay the fencing`, async () => {
       const world = new FenceCluster();

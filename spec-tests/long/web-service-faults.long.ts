@@ -133,7 +133,11 @@ async function repair(site: WatchedSite): Promise<void> {
   let report = '';
   const isWhole = async (): Promise<boolean> => {
     // A host may still be fenced for the fault.
-    for (const host of HOSTS) if (!site.daemon(host).running) site.start(host);
+    for (const host of HOSTS.filter((one) => !site.daemon(one).running)) {
+      const daemon = site.daemon(host);
+      if (daemon.output.count > 0) expect(await daemon.ended(), `the exit code of n${host}`).to.be.oneOf([0, null]);
+      site.start(host);
+    }
     for (const host of HOSTS) if ((await site.daemon(host).membership())?.members.length !== HOSTS.length) return false;
     try {
       // Both fail while there is a warning.
