@@ -25,6 +25,18 @@ export interface SupervisedProgram {
 /** Gets the outcome of an action, once. It returns false if the caller no longer waits for that action. */
 export type ActionDone = (ok: boolean, cause?: string) => boolean;
 
+/** The least time that the process helper gets to start or kill a program. It may have to start first, or be busy with others. */
+const HELPER_TIMEOUT_MS = 10_000;
+
+interface Deadline {
+  /** Reports the outcome, unless that has been done. */
+  readonly finish: ActionDone;
+  /** Starts the action's own timeout. `expired` replaces the failure that is reported after it. */
+  readonly begin: (expired?: (cause: string) => void) => void;
+  /** Waits for the process helper instead. */
+  readonly suspend: () => void;
+}
+
 interface Run {
   /** The process of `command` or `startCommand`, while it runs. */
   main: RunningProcess | undefined;
@@ -51,10 +63,11 @@ export class ProgramSupervisor {
     const isForeground = program.command.length > 0;
     const run: Run = { main: undefined, ends: [] };
     this.runs.set(name, run);
-    const finish = this.within(program.startTimeoutMs, done);
+    const { finish, begin } = this.within(program.startTimeoutMs, done);
     const words = isForeground ? program.command : program.startCommand;
-    if (words.length === 0) return;
+    if (words.length === 0) return begin();
     run.main = this.spawn(program, words, (event) => {
+      if (event.kind === 'started') begin();
       if (event.kind === 'started' && isForeground && !reportsReady) finish(true);
       if (event.kind !== 'ended') return;
       run.main = undefined;
@@ -72,21 +85,24 @@ export class ProgramSupervisor {
   /** Stops a program gracefully, then kills the processes that it has left. */
   stop(program: SupervisedProgram, done: ActionDone): void {
     const { stopCommand, stopTimeoutMs } = program;
-    const finish = this.within(stopTimeoutMs, done);
+    const { finish, begin, suspend } = this.within(stopTimeoutMs, done);
     const isGone = (): void =>
-      this.whenEnded(program, () =>
+      this.whenEnded(program, () => {
+        suspend();
         this.end(
           program.name,
           () => finish(true),
           (reason) => finish(false, reason),
-        ),
-      );
+        );
+      });
     if (stopCommand.length === 0) {
+      begin();
       this.runs.get(program.name)?.main?.signal('SIGTERM');
       isGone();
       return;
     }
     this.spawn(program, stopCommand, (event) => {
+      if (event.kind === 'started') begin();
       if (event.kind !== 'ended') return;
       if (event.exitCode === 0) isGone();
       else finish(false, `${stopCommand[0]} ${processEndText(event)}`);
@@ -95,7 +111,7 @@ export class ProgramSupervisor {
 
   /** Waits for a program that was asked to exit by other means, and kills it after its stop timeout. */
   awaitExit(program: SupervisedProgram, done: ActionDone): void {
-    const finish = this.within(program.stopTimeoutMs, () => {
+    const { finish, begin } = this.within(program.stopTimeoutMs, () => {
       this.kill(
         program.name,
         () => done(true),
@@ -103,16 +119,30 @@ export class ProgramSupervisor {
       );
       return true;
     });
+    begin();
     this.whenEnded(program, () => finish(true));
   }
 
   /**
    * Kills all processes of a program, then runs its cleanup command. `isPrecaution`: the program has not run, so a command that fails for
-   * lack of a pid file is no error.
+   * lack of a pid file is no error, and one that times out is only killed.
    */
   cleanup(program: SupervisedProgram, isPrecaution: boolean, done: ActionDone): void {
     const { cleanupCommand, cleanupTimeoutMs } = program;
-    const finish = this.within(cleanupTimeoutMs, done);
+    const { finish, begin, suspend } = this.within(cleanupTimeoutMs, done);
+    const ignore = (outcome: string): void =>
+      this.log.log('notice', `the precautionary cleanup of ${program.name} is ignored: ${outcome}`);
+    let hasTimedOut = false;
+    const abort = (cause: string): void => {
+      hasTimedOut = true;
+      ignore(cause);
+      suspend();
+      this.end(
+        program.name,
+        () => finish(true),
+        (reason) => finish(false, reason),
+      );
+    };
     let isDenied = false;
     const killed = (): void => {
       if (isDenied) return;
@@ -121,10 +151,10 @@ export class ProgramSupervisor {
         return;
       }
       this.spawn(program, cleanupCommand, (event) => {
-        if (event.kind !== 'ended') return;
+        if (event.kind === 'started') begin(isPrecaution ? abort : undefined);
+        if (event.kind !== 'ended' || hasTimedOut) return;
         const outcome = `${cleanupCommand[0]} ${processEndText(event)}`;
-        if (isPrecaution && event.exitCode !== 0)
-          this.log.log('notice', `${program.name} has not run; ignored: ${outcome}`);
+        if (isPrecaution && event.exitCode !== 0) ignore(outcome);
         finish(event.exitCode === 0 || isPrecaution, outcome);
       });
     };
@@ -196,8 +226,8 @@ export class ProgramSupervisor {
     });
   }
 
-  /** Wraps `done` so that it is called once, and with a failure after `limit` milliseconds. */
-  private within(limit: number, done: ActionDone): ActionDone {
+  /** Wraps `done` so that it is called once, and with a failure `limit` milliseconds after `begin`. */
+  private within(limit: number, done: ActionDone): Deadline {
     let isOver = false;
     const finish: ActionDone = (ok, cause) => {
       if (isOver) return false;
@@ -205,9 +235,15 @@ export class ProgramSupervisor {
       timer.stop();
       return done(ok, ok ? undefined : cause);
     };
-    const timer = this.clock.timer(() => void finish(false, `it took more than ${limit} ms`));
-    timer.start(limit);
-    return finish;
+    let expire: () => void;
+    const timer = this.clock.timer(() => expire());
+    const wait = (delayMs: number, expired = (cause: string): void => void finish(false, cause)): void => {
+      expire = () => expired(`it took more than ${delayMs} ms`);
+      if (!isOver) timer.start(delayMs);
+    };
+    const suspend = (): void => wait(Math.max(limit, HELPER_TIMEOUT_MS));
+    suspend();
+    return { finish, begin: (expired) => wait(limit, expired), suspend };
   }
 }
 

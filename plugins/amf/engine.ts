@@ -1,3 +1,4 @@
+import type { RecordDisk } from 'chorale/sdk/agents';
 import {
   LATER,
   LeasedQuorum,
@@ -29,11 +30,11 @@ import type {
 import type { Severity } from 'chorale/sdk/engine';
 import { readInitial } from './configuration/initial.js';
 import type { ClusterConfiguration } from './configuration/types.js';
-import { RecommendedRecovery } from './states.js';
-import type { AdminOperation } from './states.js';
+import { AdminOperation, RecommendedRecovery } from './states.js';
 import { FenceWatch } from './fence-watch.js';
 import { healthOf } from './health.js';
 import type { ApplicationHealth } from './health.js';
+import type { FailedLeftovers } from './leftovers.js';
 import { Loader } from './loader.js';
 import type { Effects } from './model/effects.js';
 import type { AmfNode, Component } from './model/entities.js';
@@ -42,6 +43,7 @@ import { registered, registrable } from './model/registration.js';
 import { treeOf } from './model/tree.js';
 import { CrashLoops } from './node/crash-loops.js';
 import { NodeDuty } from './node/duty.js';
+import { outlastsProcesses } from './node/resource.js';
 import { Operations, SERVICE, callback, change, protectionGroup } from './operations.js';
 import { ProtectionGroups, protectionGroupOf } from './protection-groups.js';
 import { planOf } from './reconfiguration.js';
@@ -50,8 +52,11 @@ import type { Callback, ConfigurationText } from './messages.proto.js';
 
 /** Operations that change which programs run. */
 const COMMANDS: readonly number[] = [Operations.configure.id, Operations.administer.id];
-/** 1: configurations are parsed on a worker thread before they are used, and the rules that ask `hasOlderMembers` apply. */
-const GENERATION = 1;
+/**
+ * 1: configurations are parsed on a worker thread before they are used, and the rules that ask `hasOlderMembers` apply.
+ * 2: SGs wait for leftovers, and the rules that ask `hasEarlierRules` apply.
+ */
+const GENERATION = 2;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -90,8 +95,12 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       clock: this.clock,
       quorum: context.quorum,
       fencing: () => this.fencing,
-      held: () => this.awaitingFence,
-      release: (node) => this.command(Operations.fenced, { node, ring: this.ringId }),
+      held: () => this.held,
+      statusOf: (node) => {
+        if (this.participants.has(node) || this.ring.servicesOf?.(node) !== undefined) return 'present';
+        return this.state.serving.has(node) || this.state.leftovers.isKnown(node) ? 'lost' : 'unknown';
+      },
+      release: (node, hasLeft) => this.command(Operations.fenced, { node, ring: this.ringId, hasLeft }),
     });
     this.serveComponents();
     this.serveNodes();
@@ -99,11 +108,15 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.serveLocalOperations();
   }
 
+  start(): void {
+    this.duty.resources.records.load();
+  }
+
   dump(): unknown {
     const { model } = this.state;
     return model === undefined
       ? {}
-      : treeOf(model.cluster, (instance) => model.assignmentOf(instance), this.awaitingFence);
+      : treeOf(model.cluster, (instance) => model.assignmentOf(instance), this.awaitingFence, this.failedLeftovers);
   }
 
   /** For the daemon's status and metrics. */
@@ -114,6 +127,18 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   /** The lost nodes that keep their assignments until they are fenced. */
   get awaitingFence(): number[] {
     return [...this.state.serving.keys()].filter((node) => !this.participants.has(node));
+  }
+
+  /** The components that nodes have failed to stop outside an order. */
+  get failedLeftovers(): FailedLeftovers[] {
+    if (this.generation >= 2) return this.state.leftovers.failures((node) => this.participants.has(node));
+    const own = this.duty.resources.leftovers(true).flatMap(({ name, failure }) => (failure === undefined ? [] : name));
+    return own.length === 0 ? [] : [{ nodeId: this.nodeId, host: this.machine.name, components: own }];
+  }
+
+  /** The reason why this node cannot record a start. */
+  get recordFailure(): string | undefined {
+    return this.duty.resources.records.failure;
   }
 
   /** The other nodes may be forming a ring without this one. */
@@ -170,17 +195,22 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   protected override activated({ participants, ringId }: Activation): void {
     for (const [node, { run }] of this.state.serving) {
-      if (participants.get(node)?.run !== run && !this.mustBeFenced(node)) this.state.serving.delete(node);
+      if (participants.get(node)?.run !== run && !this.mustBeFenced(node)) this.engineEnded(node);
     }
+    this.reviewLeftovers();
+    for (const node of this.generation < 2 ? [] : participants.keys())
+      if (!this.state.serving.has(node)) this.state.leftovers.expect(node, this.hostOf(node));
     this.ringId = formatRingId(ringId);
     this.fenceWatch.restart();
     this.membersChanged(undefined);
     this.resumeLoading();
-    this.duty.gate.synchronized();
+    this.duty.synchronized();
   }
 
   protected override nodeStopped(node: number): void {
-    this.state.serving.delete(node);
+    this.engineEnded(node);
+    this.reviewLeftovers();
+    this.fenceWatch.wake();
     this.membersChanged(undefined);
     this.loader.decideIfComplete();
   }
@@ -231,22 +261,30 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       const { serving } = this.state;
       const isSame = on && serving.get(node)?.life === life;
       if (!isSame) {
-        const name = decoder.decode(this.participants.get(node)!.announcement);
+        const name = this.hostOf(node);
         if (on) serving.set(node, { run: runOfOwner(owner), life, name });
         else serving.delete(node);
+        // An earlier fencing says nothing about what it starts from now on.
+        if (on && this.state.leftovers.nodes.get(node)?.isFenced) this.state.leftovers.nodes.delete(node);
       }
       if (node === this.nodeId) this.duty.gate.announced(on, life);
       if (!isSame) this.membersChanged(node);
     });
-    this.fromNodes(Operations.fenced, ({ node, ring }) => {
-      if (ring !== this.ringId || !this.awaitingFence.includes(node)) return;
+    this.fromNodes(Operations.fenced, ({ node, ring, hasLeft }) => {
+      if (ring !== this.ringId || !this.held.includes(node)) return;
+      if (hasLeft) this.state.leftovers.nodes.delete(node);
+      else if (this.generation >= 2) this.state.leftovers.fenced(node);
       this.state.serving.delete(node);
       // It runs nothing, so there is no takeover delay.
       this.membersChanged(node);
     });
-    this.fromNodes(Operations.reported, ({ reports }) => {
-      for (const { component, order, ok, cancelled } of reports)
-        this.state.model?.ordered(component, order, ok, cancelled);
+    this.fromNodes(Operations.reported, ({ reports, leftovers }, { node }) => {
+      for (const { component, order, ok, cancelled, ineligible } of reports)
+        this.state.model?.ordered(component, order, ok, cancelled, ineligible);
+      if (leftovers === undefined || this.generation < 2) return;
+      this.state.leftovers.reported(node, this.hostOf(node), leftovers);
+      this.fenceWatch.wake();
+      this.membersChanged(undefined);
     });
     this.fromNodes(Operations.failed, ({ component: name, recovery, cause, life }) => {
       const component = this.state.model?.cluster.components.get(name);
@@ -256,9 +294,11 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   }
 
   private serveOperators(): void {
-    this.change(Operations.administer, ({ operation, name }) =>
-      this.model.administer(operation as AdminOperation, name),
-    );
+    this.change(Operations.administer, ({ operation, name }) => {
+      const hasLeftovers = operation === AdminOperation.REPAIRED && this.repairLeftovers(name);
+      if (!hasLeftovers || this.model.administration.isDisabled(name))
+        this.model.administer(operation as AdminOperation, name);
+    });
     this.serve(Operations.configure, (source, context) => {
       const client = isFromNode(context) ? undefined : { owner: context.owner, call: context.call };
       if (client === undefined && this.state.configuration !== undefined) return LATER;
@@ -364,6 +404,46 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       assertFromNode(context);
       handle(request, context);
     });
+  }
+
+  private hostOf(node: number): string {
+    return decoder.decode(this.participants.get(node)!.announcement);
+  }
+
+  /** The nodes whose fencing would release work. */
+  private get held(): number[] {
+    return [...new Set([...this.awaitingFence, ...this.state.leftovers.holders])];
+  }
+
+  /** A node has stopped serving without having announced that it runs nothing. */
+  private engineEnded(node: number): void {
+    const { serving, leftovers, model } = this.state;
+    const host = serving.get(node)?.name;
+    if (host === undefined) return;
+    serving.delete(node);
+    // A daemon that has stopped its engine has killed the programs.
+    const remains = (one: Component): boolean => this.participants.has(node) || outlastsProcesses(one.configuration);
+    leftovers.abandoned(node, host, model?.startedOn(node).filter(remains) ?? []);
+  }
+
+  /** Drops the leftovers that neither a report nor a fencing would end. */
+  private reviewLeftovers(): void {
+    const { leftovers } = this.state;
+    if (this.generation < 2) return leftovers.nodes.clear();
+    for (const node of leftovers.holders) {
+      const waits = leftovers.isKnown(node) ? this.usesFencing(this.participants.keys()) : this.mustBeFenced(node);
+      if (!waits && !this.participants.has(node)) leftovers.nodes.delete(node);
+    }
+  }
+
+  /** Returns whether the cluster knows of failed leftovers in this entity. */
+  private repairLeftovers(entity: string): boolean {
+    const node = this.model.cluster.nodes.find(({ name }) => name === entity);
+    const isIn = (id: number, host: string) => (component: string) =>
+      entity === this.model.cluster.name || (node?.isOn(id, host) ?? `,${component}`.endsWith(`,${entity}`));
+    this.duty.resources.repaired(isIn(this.nodeId, this.machine.name));
+    const present = [...this.state.leftovers.nodes].filter(([id]) => this.participants.has(id));
+    return present.some(([id, { host, failed }]) => failed.some(isIn(id, host)));
   }
 
   private get fencing(): Fencing | undefined {
@@ -518,6 +598,9 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       crashLoops: this.crashLoops,
       hostName: this.machine.name,
       processes: context.capability<Processes>('processes'),
+      disk: context.capability<RecordDisk>('recordDisk'),
+      store: context.store,
+      leftovers: () => this.state.leftovers.nodes.get(nodeId),
       power: context.settings['reboot'] === 'yes' ? context.capability<Power>('power') : undefined,
       folder: this.files.configuration.replace(/\/[^/]*$/, '') || '/',
       hasOlderMembers: () => this.generation === 0,
@@ -527,7 +610,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       isLocal: (owner) => this.isLocal(owner),
       ask: (owner, asked) => this.notify(owner, callback, { ...NO_CALLBACK, ...asked }),
       serve: (on, life) => this.command(Operations.serving, { on, life }),
-      report: (reports) => this.command(Operations.reported, { reports }),
+      report: (reports, leftovers) => this.command(Operations.reported, { reports, ...(leftovers && { leftovers }) }),
       failed: (report) => this.command(Operations.failed, report),
       late: (invocation) => this.command(Operations.late, { invocation, ok: false }),
     });
@@ -536,6 +619,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private effectsOf(state: AmfState): Effects {
     return {
       hasOlderMembers: () => this.generation === 0,
+      hasEarlierRules: () => this.generation < 2,
+      hasLeftovers: (group) => state.leftovers.blocks(group),
       nextId: () => ++state.lastId,
       timer: (key, milliseconds) => this.expiries.start(key, milliseconds, ++state.lastId),
       log: (severity, node, text) => this.publish(severity, node, text),

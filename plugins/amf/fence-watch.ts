@@ -7,10 +7,12 @@ export interface FenceWatchDependencies {
   readonly quorum: QuorumView;
   /** Undefined if this node does not run the fence service. */
   fencing(): Fencing | undefined;
-  /** The lost nodes whose work has not been taken over. */
+  /** The nodes whose work cannot be taken over yet. */
   held(): readonly number[];
-  /** Multicasts that the node is fenced. */
-  release(nodeId: number): void;
+  /** `unknown`: the node was lost before it had reported whether it runs anything. */
+  statusOf(nodeId: number): 'present' | 'lost' | 'unknown';
+  /** Multicasts that the node is fenced, or has left the fence domain gracefully. */
+  release(nodeId: number, hasLeft: boolean): void;
 }
 
 /** Reports when a lost node is fenced. It polls, because the fence service can be loaded and restarted at any time. */
@@ -28,15 +30,24 @@ export class FenceWatch {
     this.timer.start(0);
   }
 
+  /** Call it when a node may have become held, or ceased to be. */
+  wake(): void {
+    if (!this.timer.running) this.timer.start(0);
+  }
+
   private check(): void {
-    const { quorum, fencing, held, release } = this.dependencies;
-    const waiting = held().filter((nodeId) => !this.reported.has(nodeId));
+    const { quorum, fencing, held, statusOf, release } = this.dependencies;
+    const nodes = held();
+    for (const nodeId of this.reported) if (!nodes.includes(nodeId)) this.reported.delete(nodeId);
+    const waiting = nodes.filter((nodeId) => !this.reported.has(nodeId));
     const fence = quorum.quorate ? fencing() : undefined;
     for (const nodeId of waiting) {
-      fence?.demand(nodeId);
-      if (fence?.stateOf(nodeId) !== 'fenced') continue;
+      const status = statusOf(nodeId);
+      if (status === 'lost') fence?.demand(nodeId);
+      const hasLeft = status === 'unknown' && fence?.stateOf(nodeId) === 'outside';
+      if (fence?.stateOf(nodeId) !== 'fenced' && !hasLeft) continue;
       this.reported.add(nodeId);
-      release(nodeId);
+      release(nodeId, hasLeft);
     }
     if (waiting.length > 0) this.timer.start(POLL_MS);
   }

@@ -1,5 +1,6 @@
 import type { AmfModel } from './model/index.js';
 import { isFailed } from './model/life-cycle.js';
+import { waitsForProxy } from './model/proxies.js';
 import type { CrashLoops } from './node/crash-loops.js';
 import { AssignmentState } from './states.js';
 
@@ -11,6 +12,7 @@ export interface ApplicationHealth {
   readonly failures: number;
   readonly crashLooping: string[];
   readonly failed: string[];
+  readonly withoutProxy: string[];
 }
 
 export function healthOf(model: AmfModel, crashLoops: CrashLoops): ApplicationHealth[] {
@@ -22,6 +24,7 @@ export function healthOf(model: AmfModel, crashLoops: CrashLoops): ApplicationHe
       assignedInstances: instances.filter((one) => model.assignmentOf(one) !== AssignmentState.UNASSIGNED).length,
       failures: crashLoops.failures.get(name) ?? 0,
       crashLooping: components.filter((one) => !isFailed(one) && crashLoops.isLooping(one)).map((one) => one.name),
+      withoutProxy: components.filter((one) => one.unit.isUnlocked && waitsForProxy(one)).map((one) => one.name),
       failed: components.filter(isFailed).map((one) => one.name),
     };
   });

@@ -17,7 +17,7 @@ export default definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
-  requires: ['files', 'machine', 'power', 'processes', 'workers'],
+  requires: ['files', 'machine', 'power', 'processes', 'recordDisk', 'workers'],
   check: ({ files, settings }) => problemsOfInitial(files, settings),
   ringExtensions: ['membershipHints'],
   create: (context) => new AmfEngine(context),

@@ -381,12 +381,15 @@ function readServing(reader: protobuf.Reader, length: number): Serving {
 /** A node's results since its previous report. */
 export interface Reports {
   reports: Report[];
+  /** Earlier releases ignore it. */
+  leftovers?: LeftoverReport;
 }
 
 export const Reports = codec('Reports', writeReports, readReports, false);
 
 function writeReports(writer: protobuf.Writer, message: Reports): void {
   for (const one of message.reports) nested(writer.uint32(10), one, writeReport);
+  if (message.leftovers !== undefined) nested(writer.uint32(18), message.leftovers, writeLeftoverReport);
 }
 
 function readReports(reader: protobuf.Reader, length: number): Reports {
@@ -399,6 +402,54 @@ function readReports(reader: protobuf.Reader, length: number): Reports {
     switch (tag) {
       case 10:
         message.reports.push(readReport(reader, reader.uint32()));
+        break;
+      case 18:
+        message.leftovers = readLeftoverReport(reader, reader.uint32());
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** What a node may have active outside its assignments. */
+export interface LeftoverReport {
+  /** The SGs that have to wait. */
+  groups: string[];
+  /** The components whose stop has failed. */
+  failed: string[];
+  /** The SGs are not known yet. */
+  isPartial: boolean;
+}
+
+export const LeftoverReport = codec('LeftoverReport', writeLeftoverReport, readLeftoverReport, false);
+
+function writeLeftoverReport(writer: protobuf.Writer, message: LeftoverReport): void {
+  for (const one of message.groups) writer.uint32(10).string(one);
+  for (const one of message.failed) writer.uint32(18).string(one);
+  if (message.isPartial !== false) writer.uint32(24).bool(message.isPartial);
+}
+
+function readLeftoverReport(reader: protobuf.Reader, length: number): LeftoverReport {
+  const end = reader.pos + length;
+  const message: LeftoverReport = {
+    groups: [],
+    failed: [],
+    isPartial: false,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.groups.push(reader.string());
+        break;
+      case 18:
+        message.failed.push(reader.string());
+        break;
+      case 24:
+        message.isPartial = reader.bool();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -416,6 +467,8 @@ export interface Report {
   cause: string;
   /** A start that was backing off never began, and is no longer wanted. */
   cancelled: boolean;
+  /** A cleanup has failed, but the node has neither started nor found the component. */
+  ineligible: boolean;
 }
 
 export const Report = codec('Report', writeReport, readReport, false);
@@ -426,6 +479,7 @@ function writeReport(writer: protobuf.Writer, message: Report): void {
   if (message.ok !== false) writer.uint32(24).bool(message.ok);
   if (message.cause !== '') writer.uint32(34).string(message.cause);
   if (message.cancelled !== false) writer.uint32(40).bool(message.cancelled);
+  if (message.ineligible !== false) writer.uint32(48).bool(message.ineligible);
 }
 
 function readReport(reader: protobuf.Reader, length: number): Report {
@@ -436,6 +490,7 @@ function readReport(reader: protobuf.Reader, length: number): Report {
     ok: false,
     cause: '',
     cancelled: false,
+    ineligible: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -454,6 +509,9 @@ function readReport(reader: protobuf.Reader, length: number): Report {
         break;
       case 40:
         message.cancelled = reader.bool();
+        break;
+      case 48:
+        message.ineligible = reader.bool();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
@@ -962,6 +1020,8 @@ export interface Fenced {
   node: number;
   /** It is void on another ring, where the node may have been back. */
   ring: string;
+  /** It was not fenced: it has left gracefully before its first report. */
+  hasLeft: boolean;
 }
 
 export const Fenced = codec('Fenced', writeFenced, readFenced, false);
@@ -969,6 +1029,7 @@ export const Fenced = codec('Fenced', writeFenced, readFenced, false);
 function writeFenced(writer: protobuf.Writer, message: Fenced): void {
   if (message.node !== 0) writer.uint32(8).uint32(message.node);
   if (message.ring !== '') writer.uint32(18).string(message.ring);
+  if (message.hasLeft !== false) writer.uint32(24).bool(message.hasLeft);
 }
 
 function readFenced(reader: protobuf.Reader, length: number): Fenced {
@@ -976,6 +1037,7 @@ function readFenced(reader: protobuf.Reader, length: number): Fenced {
   const message: Fenced = {
     node: 0,
     ring: '',
+    hasLeft: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -985,6 +1047,9 @@ function readFenced(reader: protobuf.Reader, length: number): Fenced {
         break;
       case 18:
         message.ring = reader.string();
+        break;
+      case 24:
+        message.hasLeft = reader.bool();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

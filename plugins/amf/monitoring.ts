@@ -12,7 +12,7 @@ export const monitoring: PluginMonitoring<AmfEngine> = {
   status(engine) {
     const applications = engine.health();
     const fields = applications.map((one) => [one.name, `${one.assignedInstances}/${one.instances} SIs assigned`]);
-    return { fields: Object.fromEntries(fields), warnings: warningsOf(applications, engine.quorum) };
+    return { fields: Object.fromEntries(fields), warnings: warningsOf(applications, engine) };
   },
   metrics: [
     metric('gauge', 'instances', 'Service instances of an application', (it) => it.instances),

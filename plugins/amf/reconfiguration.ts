@@ -214,9 +214,11 @@ export function isSameJson(one: unknown, other: unknown): boolean {
 function canKeepRunning(before: UnitConfiguration, next: UnitConfiguration): boolean {
   if (before === next) return true;
   if (before.node !== next.node || before.components.length !== next.components.length) return false;
-  return before.components.every((one, at) =>
-    RESTART_SETTINGS.every((key) => isSameJson(one[key], next.components[at]![key])),
-  );
+  return !before.components.some((one, at) => needsRestart(one, next.components[at]!));
+}
+
+export function needsRestart(before: ComponentConfiguration, next: ComponentConfiguration): boolean {
+  return !RESTART_SETTINGS.every((key) => isSameJson(before[key], next[key]));
 }
 
 /** The SU has no assignments and no running components. */

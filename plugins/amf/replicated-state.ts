@@ -1,4 +1,6 @@
 import type { ClusterConfiguration } from './configuration/types.js';
+import { Leftovers } from './leftovers.js';
+import type { NodeLeftovers } from './leftovers.js';
 import type { Proposal } from './loader.js';
 import type { Effects } from './model/effects.js';
 import { AmfModel } from './model/index.js';
@@ -23,6 +25,7 @@ export class AmfState {
   proposals: Proposal[] = [];
   model: AmfModel | undefined;
   serving = new Map<number, Serving>();
+  leftovers = new Leftovers();
   /** The last id given to an order, call or timer. */
   lastId = 0;
 
@@ -61,7 +64,8 @@ export class AmfState {
 
   toJSON(): object {
     const { configuration, next, proposals, serving, lastId, model } = this;
-    return { configuration, next, proposals, serving: [...serving], lastId, states: model?.states };
+    const leftovers = this.leftovers.nodes.size > 0 ? [...this.leftovers.nodes] : undefined;
+    return { configuration, next, proposals, serving: [...serving], leftovers, lastId, states: model?.states };
   }
 
   /** Loads the output of another node's `toJSON`. */
@@ -71,6 +75,7 @@ export class AmfState {
       next,
       proposals = [],
       serving,
+      leftovers,
       lastId,
       states,
     } = JSON.parse(text) as {
@@ -78,10 +83,12 @@ export class AmfState {
       readonly next?: ClusterConfiguration;
       readonly proposals?: Proposal[];
       readonly serving: readonly (readonly [number, Serving])[];
+      readonly leftovers?: readonly (readonly [number, NodeLeftovers])[];
       readonly lastId: number;
       readonly states?: Readonly<Record<string, object>>;
     };
     this.serving = new Map(serving);
+    this.leftovers = new Leftovers(leftovers);
     this.lastId = lastId;
     this.next = next;
     this.proposals = proposals;

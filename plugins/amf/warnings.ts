@@ -1,19 +1,30 @@
-import type { LeasedQuorum } from 'chorale/sdk/engine';
+import type { AmfEngine } from './engine.js';
 import type { ApplicationHealth } from './health.js';
 
 const MAX_NAMES = 3;
 
 /** Warnings about quorum, and about components that keep failing, or that AMF has given up. */
-export function warningsOf(applications: readonly ApplicationHealth[], quorum?: LeasedQuorum): string[] {
+export function warningsOf(
+  applications: readonly ApplicationHealth[],
+  { quorum, recordFailure, failedLeftovers = [] }: Partial<AmfEngine> = {},
+): string[] {
   const failed = applications.flatMap((one) => one.failed);
   const looping = applications.flatMap((one) => one.crashLooping);
   const warnings: string[] = [];
-  if (quorum?.obstacle !== undefined) warnings.push(`AMF starts nothing on this node, because ${quorum.obstacle}`);
+  const obstacle = quorum?.obstacle ?? recordFailure;
+  if (obstacle !== undefined) warnings.push(`AMF starts nothing on this node, because ${obstacle}`);
   if (quorum?.warning !== undefined) warnings.push(quorum.warning);
   if (failed.length > 0) {
     warnings.push(`AMF cannot start or stop ${listOf(failed)}: see the log of that node, then chorale amf repaired`);
   }
   if (looping.length > 0) warnings.push(`crash loop of ${listOf(looping)}: see its output in the log of that node`);
+  for (const { host, components } of failedLeftovers)
+    warnings.push(
+      `${listOf(components)} may still be active on ${host}: stop it by hand, or run chorale fence node ${host}`,
+    );
+  const waiting = applications.flatMap((one) => one.withoutProxy);
+  if (waiting.length > 0)
+    warnings.push(`AMF has no proxy for ${listOf(waiting)}: start the proxy, or correct proxyWork`);
   return warnings;
 }
 

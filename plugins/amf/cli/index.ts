@@ -12,7 +12,8 @@ import {
   withService,
 } from 'chorale/sdk/cli';
 import type { Command, CommandContext, CommandFamily, CountOption, JsonOption } from 'chorale/sdk/cli';
-import { AdminOperation, configurationSchema, readConfiguration } from '../index.js';
+import { checkConfiguration } from '../configuration/index.js';
+import { AdminOperation, configurationSchema } from '../index.js';
 import { entityOf } from './names.js';
 import { openAmf } from './open.js';
 import { operate } from './operate.js';
@@ -155,9 +156,9 @@ async function readText(file: string): Promise<string> {
   }
 }
 
-function checked(text: string, file: string): ReturnType<typeof readConfiguration> {
+function checked(text: string, file: string): ReturnType<typeof checkConfiguration> {
   try {
-    return readConfiguration(text, file);
+    return checkConfiguration(text, file);
   } catch (error) {
     throw new CommandError(CommandExit.FAILED, messageOf(error));
   }

@@ -8,7 +8,10 @@ type Unit = Application['groups'][number]['units'][number];
 type Instance = Application['instances'][number];
 
 /** Formats the AMF tree for a terminal, highlighting abnormal states. */
-export function treeLines({ applications = [], nodes = [], started }: Partial<AmfTree>, style: Style): string[] {
+export function treeLines(
+  { applications = [], nodes = [], leftovers = [], started }: Partial<AmfTree>,
+  style: Style,
+): string[] {
   if (applications.length === 0) {
     return [
       'AMF has no applications: write amf.conf beside corosync.conf, or give a file with "chorale amf load FILE"',
@@ -19,7 +22,7 @@ export function treeLines({ applications = [], nodes = [], started }: Partial<Am
     ? []
     : [style.yellow('SIs are assigned when all nodes have joined, or the startup timeout expires')];
   return [
-    ...(down.length === nodes.length
+    ...(down.length === nodes.length && leftovers.length === 0
       ? [style.red('nothing runs: no node is quorate, see "chorale quorum status"')]
       : []),
     ...(down.length > 0 && down.length < nodes.length ? [style.yellow(`nodes down: ${down.join(', ')}`)] : []),
@@ -28,6 +31,9 @@ export function treeLines({ applications = [], nodes = [], started }: Partial<Am
       .map(({ name }) =>
         style.red(`${shortOf(name)} is lost; its work moves when it is fenced, see "chorale fence status"`),
       ),
+    ...leftovers.flatMap(({ host, components }) =>
+      components.map((name) => style.red(`${name} may still be active on ${host}, see "chorale status"`)),
+    ),
     ...waits,
     ...applications.flatMap((one) => applicationLines(one, nodes, style)),
   ];
@@ -74,6 +80,7 @@ function stateOf(unit: Unit, groupAdmin: string, style: Style): string {
   if (isFailed) return style.red(unit.presence.endsWith('FAILED') ? wordsOf(unit.presence) : 'disabled');
   const admin = [unit.admin, groupAdmin].find((one) => one !== 'UNLOCKED');
   if (admin !== undefined) return style.yellow(wordsOf(admin));
+  if (unit.waitsForProxy) return style.yellow('waits for a proxy');
   if (unit.readiness === 'IN_SERVICE') return style.green('in service');
   return style.yellow(wordsOf(unit.presence === 'INSTANTIATED' ? unit.readiness : unit.presence));
 }

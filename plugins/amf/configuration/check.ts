@@ -40,6 +40,29 @@ export function checked(cluster: ClusterConfiguration, reject: Reject): ClusterC
   return { ...cluster, nodes, applications };
 }
 
+/** Rejects a `proxyWork` that names no CSI. */
+export function checkProxies({ applications }: ClusterConfiguration, reject: Reject): void {
+  const names = new Set(['']);
+  for (const application of applications) {
+    for (const instance of application.instances) {
+      for (const { name } of instance.work) {
+        const inApplication = `${name},safSi=${instance.name}`;
+        names.add(name).add(inApplication).add(`safCsi=${inApplication},safApp=${application.name}`);
+      }
+    }
+  }
+  for (const application of applications) {
+    for (const group of application.groups) {
+      for (const unit of group.units) {
+        const bad = unit.components.find(({ category, proxyWork }) => category === 'proxied' && !names.has(proxyWork));
+        if (bad === undefined) continue;
+        const problem = `proxyWork "${bad.proxyWork}" names no CSI: write NAME or safCsi=NAME,safSi=SI,safApp=APPLICATION`;
+        reject([application.name, group.name, unit.name, bad.name], problem);
+      }
+    }
+  }
+}
+
 function plainNode(name: string): NodeConfiguration {
   const of = CLUSTER.children.find((child) => child.name === 'node')!;
   const settings = Object.fromEntries(of.directives.map(({ key, initial }) => [key, initial]));

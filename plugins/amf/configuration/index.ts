@@ -1,6 +1,7 @@
 import { readAmfConf } from './amf-conf.js';
 import { Builder } from './build.js';
-import { checked } from './check.js';
+import { checkProxies, checked } from './check.js';
+import type { Reject } from './check.js';
 import { readJson } from './json.js';
 import { MAX_FILE_BYTES } from './limits.js';
 import { readSections } from './sections.js';
@@ -17,6 +18,22 @@ export type * from './types.js';
  * the line number.
  */
 export function readConfiguration(text: string, file: string): ClusterConfiguration {
+  return read(text, file).configuration;
+}
+
+/** Like `readConfiguration`, but also rejects mistakes that a daemon tolerates because earlier releases do. */
+export function checkConfiguration(text: string, file: string): ClusterConfiguration {
+  const { configuration, reject } = read(text, file);
+  checkProxies(configuration, reject);
+  return configuration;
+}
+
+interface Read {
+  readonly configuration: ClusterConfiguration;
+  readonly reject: Reject;
+}
+
+function read(text: string, file: string): Read {
   const { length } = new TextEncoder().encode(text);
   if (length > MAX_FILE_BYTES) {
     throw new AmfConfigurationError(
@@ -35,7 +52,7 @@ export function readConfiguration(text: string, file: string): ClusterConfigurat
   }
 }
 
-function parse(plain: string, file: string): ClusterConfiguration {
+function parse(plain: string, file: string): Read {
   const isAmfConf = /^[^\S\r\n]*safAmfCluster\s*=/m.test(plain);
   if (isAmfConf) {
     const [cluster, ...more] = readAmfConf(plain, file);
@@ -56,18 +73,13 @@ function parse(plain: string, file: string): ClusterConfiguration {
   return made(name === undefined ? 'cluster' : String(name.value), 1, rest, file, false);
 }
 
-function made(
-  name: string,
-  line: number,
-  entries: readonly Entry[],
-  file: string,
-  strict: boolean,
-): ClusterConfiguration {
+function made(name: string, line: number, entries: readonly Entry[], file: string, strict: boolean): Read {
   const cluster = new Builder(file, strict).cluster(name, line, entries);
-  return checked(cluster, (names, problem) => {
+  const reject: Reject = (names, problem) => {
     const place = placeOf(entries, names) ?? line;
     throw new AmfConfigurationError(file, place, `${names.join('/')}: ${problem}`);
-  });
+  };
+  return { configuration: checked(cluster, reject), reject };
 }
 
 /** The line of the entity with this path, or of its nearest ancestor that is in the file. */

@@ -1,5 +1,5 @@
 import type { Files, PluginSettings } from 'chorale/sdk/engine';
-import { readConfiguration } from './index.js';
+import { checkConfiguration } from './index.js';
 
 /** Environment variables that name the file: openais's code uses one, its manual the other. */
 const VARIABLES = ['COROSYNC_AMF_CONFIG_FILE', 'OPENAIS_AMF_CONFIG_FILE'];
@@ -33,7 +33,7 @@ export function readInitial(
 export function problemsOfInitial(files: Files, settings: PluginSettings): readonly string[] {
   try {
     const found = readInitial(files, settings);
-    if (found !== undefined) readConfiguration(found.text, found.file);
+    if (found !== undefined) checkConfiguration(found.text, found.file);
     return [];
   } catch (error) {
     return [(error as Error).message];

@@ -58,9 +58,19 @@ export class Administration {
     const isExempt = (unit: Unit): boolean =>
       operation === AdminOperation.LOCK && unit.assignments.length === 0 && isStarting(unit);
     if (!this.groupsOf(entity).every((group) => this.isStable(group, isExempt))) return false;
-    if (operation !== AdminOperation.LOCK_INSTANTIATION) return true;
     const units = entity instanceof Component ? [] : unitsOf(entity);
+    // An SG counts as stable while one of its SUs waits for a proxy, but moves no work meanwhile.
+    const isStillActive = (unit: Unit): boolean =>
+      !unit.isUnlocked && unit.components.some((one) => one.isActive && one.isRunning);
+    if (operation === AdminOperation.LOCK) return !units.some(isStillActive);
+    if (operation !== AdminOperation.LOCK_INSTANTIATION) return true;
     return units.every(({ components }) => components.every((component) => !component.isRunning));
+  }
+
+  isDisabled(name: string): boolean {
+    const entity = entityOf(this.cluster, name);
+    const units = entity instanceof Component ? [entity.unit] : unitsOf(entity);
+    return units.some(({ state }) => state.disabled) || (entity instanceof AmfNode && entity.state.disabled === true);
   }
 
   /** Turns completed shutdowns into locks. Returns whether anything changed. */
@@ -137,8 +147,7 @@ export class Administration {
 
   private repaired(entity: ReturnType<typeof entityOf>): void {
     const units = entity instanceof Component ? [entity.unit] : unitsOf(entity);
-    const isBroken = units.some(({ state }) => state.disabled) || (entity instanceof AmfNode && entity.state.disabled);
-    if (!isBroken) throw badOperation(entity.name, 'is not disabled');
+    if (!this.isDisabled(entity.name)) throw badOperation(entity.name, 'is not disabled');
     if (entity instanceof AmfNode) delete entity.state.disabled;
     for (const unit of units) this.recovery.repaired(unit);
   }

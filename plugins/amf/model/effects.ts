@@ -1,10 +1,14 @@
 import type { Severity } from 'chorale/sdk/engine';
-import type { AmfNode, Component } from './entities.js';
+import type { AmfNode, Component, Group } from './entities.js';
 
 /** The model's dependencies. They behave the same on every node. */
 export interface Effects {
   /** A node of an earlier release is on the ring: all nodes keep its rules, so that their models stay the same. */
   hasOlderMembers?(): boolean;
+  /** The same for the rules of generation 2. */
+  hasEarlierRules?(): boolean;
+  /** Whether a node may have a component of the SG active outside its assignments. */
+  hasLeftovers?(group: Group): boolean;
   /** Calls `expired(key)` after the delay, replacing any timer with this key. */
   timer(key: string, milliseconds: number): void;
   /** Logs on the given node, or on the first member if there is none. */

@@ -53,10 +53,16 @@ export class Cluster implements Administered {
   readonly works = new Map<string, Instance>();
   /** The entities that can be locked: all but components. */
   readonly administered: readonly (Cluster | AmfNode | Application | Group | Unit | Instance)[];
+  /** The applications with proxied components. */
+  readonly proxiedApplications = new Set<Application>();
   private readonly allGroups: readonly Group[];
   private readonly allUnits: readonly Unit[];
 
-  constructor(readonly configuration: ClusterConfiguration) {
+  constructor(
+    readonly configuration: ClusterConfiguration,
+    /** See `Effects.hasEarlierRules`. */
+    readonly hasEarlierRules: () => boolean,
+  ) {
     this.name = `safAmfCluster=${configuration.name}`;
     this.nodes = configuration.nodes.map((node) => new AmfNode(this, node));
     this.nodesByName = new Map(this.nodes.map((node) => [node.configuration.name, node]));
@@ -65,6 +71,8 @@ export class Cluster implements Administered {
     this.allUnits = this.allGroups.flatMap(({ units }) => units);
     for (const unit of this.units())
       for (const component of unit.components) this.components.set(component.name, component);
+    for (const { isProxied, unit } of this.components.values())
+      if (isProxied) this.proxiedApplications.add(unit.group.application);
     for (const { instances } of this.applications) {
       for (const instance of instances) {
         this.instances.set(instance.name, instance);
@@ -100,6 +108,11 @@ export class AmfNode implements Administered {
   ) {
     this.name = `safAmfNode=${configuration.name}`;
     this.above = [cluster];
+  }
+
+  /** Whether its host is the cluster node with this id and name. */
+  isOn(nodeId: number, name: string): boolean {
+    return [name, `${nodeId}`].includes(this.configuration.host);
   }
 
   get isUp(): boolean {
@@ -166,11 +179,12 @@ export class Unit implements Administered {
   /** The components have different instantiation levels. */
   readonly hasLevels: boolean;
   private readonly byName: ReadonlyMap<string, Component>;
-  private required: readonly Component[] | undefined;
+  /** The result of `needs`, under the current and the earlier rules. */
+  private readonly required: (readonly Component[] | undefined)[] = [];
 
   constructor(
     readonly group: Group,
-    cluster: Cluster,
+    readonly cluster: Cluster,
     readonly configuration: UnitConfiguration,
     place: number,
   ) {
@@ -222,8 +236,10 @@ export class Unit implements Administered {
   }
 
   get presence(): Presence {
-    this.required ??= this.components.filter((one) => this.needs(one));
-    const all = this.required.map(({ state }) => state.presence);
+    const required = (this.required[Number(this.cluster.hasEarlierRules())] ??= this.components.filter((one) =>
+      this.needs(one),
+    ));
+    const all = required.map(({ state }) => state.presence);
     const { INSTANTIATION_FAILED, TERMINATION_FAILED, RESTARTING, INSTANTIATING, TERMINATING, INSTANTIATED } = Presence;
     const worst = [TERMINATION_FAILED, INSTANTIATION_FAILED, TERMINATING, INSTANTIATING, RESTARTING];
     // Components that run only while assigned count only when they fail.
@@ -237,11 +253,18 @@ export class Unit implements Administered {
 
   /**
    * Whether a component must be instantiated before the SU gets assignments. One whose proxy CSI is in this SG can only start
-   * afterwards.
+   * afterwards, and so may one without a proxy CSI.
    */
-  private needs({ isPreInstantiable, isProxied, configuration }: Component): boolean {
-    const isProxyWork = (work: Work): boolean => work.configuration.name === configuration.proxyWork;
-    return isPreInstantiable && !(isProxied && this.group.instances.some(({ works }) => works.some(isProxyWork)));
+  private needs(component: Component): boolean {
+    if (!component.isPreInstantiable || component.isProxiedByRegistration) return false;
+    return (
+      !component.isProxied ||
+      !component.proxyWorks.some(
+        ({ instance, configuration }) =>
+          instance.group === this.group &&
+          (configuration.name === component.configuration.proxyWork || !this.cluster.hasEarlierRules()),
+      )
+    );
   }
 
   /** The SU is eligible for assignments. */
@@ -272,6 +295,7 @@ export interface Duty {
 export class Component {
   readonly name: string;
   state: ComponentRecord = { presence: Presence.UNINSTANTIATED, attempts: 0, held: {}, calls: [] };
+  private namedWorks: readonly Work[] | undefined;
 
   constructor(
     readonly unit: Unit,
@@ -289,8 +313,38 @@ export class Component {
     return this.configuration.category === 'proxied';
   }
 
+  get cluster(): Cluster {
+    return this.unit.cluster;
+  }
+
+  /** It has no proxy CSI, so it waits until a proxy registers it. */
+  get isProxiedByRegistration(): boolean {
+    return this.isProxied && this.configuration.proxyWork === '' && !this.cluster.hasEarlierRules();
+  }
+
+  /** The CSIs that `proxyWork` names. A short name means those of its own application, if that has any. */
+  get proxyWorks(): readonly Work[] {
+    const { proxyWork } = this.configuration;
+    const isShort = ({ name }: Work): boolean => name.startsWith(`safCsi=${proxyWork},`);
+    this.namedWorks ??= this.cluster
+      .groups()
+      .flatMap(({ instances }) =>
+        instances.flatMap(({ works }) => works.filter((one) => one.name === proxyWork || isShort(one))),
+      );
+    const own = this.namedWorks.filter(
+      (one) => one.instance.application === this.unit.group.application && isShort(one),
+    );
+    return own.length > 0 || this.cluster.hasEarlierRules() ? own : this.namedWorks;
+  }
+
+  /** Its next cleanup precedes its first start on this node, or follows a repair. */
+  get awaitsPrecaution(): boolean {
+    return this.state.unclean === true && !this.cluster.hasEarlierRules();
+  }
+
   /** Whether this kind of order is delivered as a callback, to the component or its proxy. */
   isAsked(kind: Order['kind']): boolean {
+    if (kind === 'cleanup' && this.awaitsPrecaution && this.configuration.cleanup.length > 0) return false;
     return this.isProxied || (this.isAware && kind === 'terminate');
   }
 

@@ -37,6 +37,8 @@ export class GroupPlan {
     const placement = place(group, units, instances.filter(isAssignable));
     for (const phase of PHASES) {
       const steps = group.units.flatMap((unit) => phase(unit, instances, placement));
+      // The phases before this one only take work away.
+      if (steps.some(({ ha }) => ha === ACTIVE) && this.effects.hasLeftovers?.(group)) return false;
       const possible = steps.filter((step) => this.take(step, placement));
       if (possible.length > 0) return true;
     }
@@ -64,7 +66,7 @@ export class GroupPlan {
     const isComing = (unit: Unit): boolean =>
       unit.node.isUp &&
       (unit.presence === Presence.INSTANTIATING || unit.components.some((one) => one.state.unclean && !isFailed(one)));
-    if (group.units.some(isComing)) return false;
+    if (group.units.some(isComing) || this.effects.hasLeftovers?.(group)) return false;
     group.state.begun = true;
     return true;
   }

@@ -1,6 +1,6 @@
 import { RECOVERIES } from '../configuration/types.js';
 import type { ClusterConfiguration, Recovery as Reaction } from '../configuration/types.js';
-import { AssignmentState, HaState } from '../states.js';
+import { AssignmentState, HaState, Presence } from '../states.js';
 import { Administration } from './administration.js';
 import type { AdminOperation } from '../states.js';
 import { Calls } from './calls.js';
@@ -10,6 +10,7 @@ import type { AmfNode, Application, Component, Group, Instance, Unit } from './e
 import { GroupPlan } from './group-plan.js';
 import { LifeCycle } from './life-cycle.js';
 import { Recovery } from './error-recovery.js';
+import { waitsForProxy } from './proxies.js';
 import type { Call, Order } from './records.js';
 import { isSettled } from './work-state.js';
 
@@ -36,7 +37,7 @@ export class AmfModel {
     configuration: ClusterConfiguration,
     private readonly effects: Effects,
   ) {
-    this.cluster = new Cluster(configuration);
+    this.cluster = new Cluster(configuration, () => effects.hasEarlierRules?.() === true);
     this.lifeCycle = new LifeCycle(effects);
     this.calls = new Calls(effects);
     this.plan = new GroupPlan(effects);
@@ -60,7 +61,7 @@ export class AmfModel {
     this.touched = 'all';
     const wasAlive = this.cluster.nodes.some(({ isUp }) => isUp);
     for (const node of this.cluster.nodes) {
-      const [member] = [...members].find(([id, name]) => [name, `${id}`].includes(node.configuration.host)) ?? [];
+      const [member] = [...members].find(([id, name]) => node.isOn(id, name)) ?? [];
       const { state } = node;
       const isSame = state.member === member && (member === undefined || !fresh(member));
       if (isSame) continue;
@@ -76,6 +77,15 @@ export class AmfModel {
     // While this partition was inquorate another may have been quorate, and may not have noticed its loss of quorum yet.
     const isAwake = !wasAlive && this.cluster.nodes.some(({ isUp }) => isUp);
     if (isAwake) for (const node of this.cluster.nodes) if (!node.isUp) this.linger(node);
+  }
+
+  /** The components that have been started on a member, and not stopped. */
+  startedOn(member: number): Component[] {
+    const stopped: readonly Presence[] = [Presence.UNINSTANTIATED, Presence.INSTANTIATION_FAILED];
+    const units = this.cluster
+      .units()
+      .filter(({ node, assignments }) => node.state.member === member && assignments.length > 0);
+    return units.flatMap(({ components }) => components.filter(({ state }) => !stopped.includes(state.presence)));
   }
 
   /** Resets an SU without assignments, so that it starts with its current configuration. */
@@ -102,12 +112,13 @@ export class AmfModel {
   }
 
   /** Applies the result of an order, unless the order is stale. */
-  ordered(name: string, id: number, ok: boolean, cancelled = false): void {
+  ordered(name: string, id: number, ok: boolean, cancelled = false, ineligible = false): void {
     const component = this.cluster.components.get(name);
     const order = component?.state.order;
     if (component === undefined || order?.id !== id) return;
     this.touch(component);
     if (cancelled && !this.effects.hasOlderMembers?.()) this.lifeCycle.cancelled(component);
+    else if (ineligible && !this.cluster.hasEarlierRules()) this.lifeCycle.ineligible(component);
     else this.done(component, order, ok);
   }
 
@@ -161,8 +172,10 @@ export class AmfModel {
     const order = component?.state.order;
     if (component === undefined || order === undefined || !component.isAsked(order.kind)) return false;
     this.touch(component);
-    if (!ok) this.done(component, order, false);
+    // A proxy may refuse to clean up a component that it has never started.
+    if (!ok) this.done(component, order, component.isProxied && component.awaitsPrecaution);
     else if (order.accepted) return false;
+    else if (component.isProxiedByRegistration) this.done(component, order, true);
     // An instantiation completes on registration, and an unproxied termination when the process exits.
     else if (order.kind === 'instantiate' || !component.isProxied) component.state.order = { ...order, accepted: true };
     else this.done(component, order, true);
@@ -240,6 +253,9 @@ export class AmfModel {
     for (let round = 0; round < MAX_ROUNDS; round++) {
       if (this.recovery.repairNodes()) this.touched = 'all';
       const { touched } = this;
+      // A proxy may be in another application.
+      if (touched !== 'all' && touched.size > 0 && !this.cluster.hasEarlierRules())
+        for (const application of this.cluster.proxiedApplications) touched.add(application);
       const due = touched === 'all' ? applications : applications.filter((one) => touched.has(one));
       if (concerned === undefined || touched === 'all') concerned = due;
       if (touched !== 'all' && touched.size === 0) return concerned;
@@ -264,7 +280,9 @@ export class AmfModel {
     return (
       this.plan.isStable(group, isExempt) &&
       group.state.swap === undefined &&
-      group.instances.every((instance) => group.units.every((unit) => isSettled(unit, instance)))
+      group.units.every(
+        (unit) => group.instances.every((one) => isSettled(unit, one)) || unit.components.some(waitsForProxy),
+      )
     );
   }
 

@@ -1,6 +1,7 @@
 import { HaState, Presence, nameOf } from '../states.js';
 import type { Effects } from './effects.js';
 import type { Component, Duty, Unit } from './entities.js';
+import { proxyOf } from './proxies.js';
 import type { Order } from './records.js';
 import { isNeeded, left } from './work-state.js';
 
@@ -74,6 +75,17 @@ export class LifeCycle {
   cancelled(component: Component): void {
     delete component.state.order;
     this.enter(component, UNINSTANTIATED);
+  }
+
+  /** Its node can neither probe nor stop it, but has not started it: other SUs may take its SIs. */
+  ineligible(component: Component): void {
+    const { state, unit, name } = component;
+    delete state.order;
+    this.gone(component);
+    this.enter(component, INSTANTIATION_FAILED);
+    unit.state.disabled = true;
+    const advice = `see why in its output above, then: chorale amf repaired ${unit.name}`;
+    this.effects.log('warning', unit.node, `${name} cannot be probed, and its SU gets no work: ${advice}`);
   }
 
   /** The delay before the next attempt has expired. */
@@ -212,7 +224,8 @@ export class LifeCycle {
     delete state.unclean;
     delete state.fails;
     // A proxy registers such a component once, for all its starts.
-    if (!component.isStartedByWork || state.proxy === undefined || this.effects.hasOlderMembers?.()) {
+    const staysRegistered = component.isStartedByWork || component.isProxiedByRegistration;
+    if (!staysRegistered || state.proxy === undefined || this.effects.hasOlderMembers?.()) {
       delete state.owner;
       delete state.proxy;
     }
@@ -239,16 +252,4 @@ function isPreferredInService(unit: Unit): boolean {
   if (configuration.inService >= units.length) return true;
   const able = units.filter((one) => one.mayBeStarted && !one.state.disabled && !one.node.state.disabled);
   return able.indexOf(unit) < configuration.inService;
-}
-
-/** The component that is active for the proxy CSI, preferably on the same node. */
-export function proxyOf({ unit, configuration }: Component): Component | undefined {
-  const isProxy = ({ state }: Component): boolean =>
-    state.owner !== undefined &&
-    Object.entries(state.held).some(
-      ([work, ha]) => ha === HaState.ACTIVE && work.startsWith(`safCsi=${configuration.proxyWork},`),
-    );
-  const all = unit.group.application.groups.flatMap(({ units }) => units.flatMap(({ components }) => components));
-  const proxies = all.filter(isProxy);
-  return proxies.find((one) => one.unit.node === unit.node) ?? proxies[0];
 }

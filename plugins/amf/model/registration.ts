@@ -30,6 +30,9 @@ export function registrable(
   }
   // It has no start to wait for, and its CSIs may have reached the proxy's own handle already.
   if (component.isStartedByWork && state.proxy !== proxy && !hasOlderMembers) return component;
+  // Its proxy may register it again with each start.
+  const isFree = state.owner === undefined || state.owner === owner;
+  if (component.isProxiedByRegistration && component.isPreInstantiable && isFree) return component;
   if (state.owner !== undefined) throw new SaError('ERR_EXIST', `${name} is registered already`);
   const hasLostProxy = component.isProxied && component.isRunning;
   if (state.order?.kind === 'instantiate' || hasLostProxy) return component;

@@ -1,6 +1,8 @@
+import type { FailedLeftovers } from '../leftovers.js';
 import { AdminState, AssignmentState, HaState, Presence, nameOf } from '../states.js';
 import type { AssignmentState as Assignment } from '../states.js';
 import type { AmfNode, Application, Cluster, Group, Instance, Unit } from './entities.js';
+import { waitsForProxy } from './proxies.js';
 
 /** AMF's status for operators. States have the specification's names. */
 export interface AmfTree {
@@ -9,6 +11,8 @@ export interface AmfTree {
   /** SIs are being assigned: all nodes have joined, or the startup timeout has expired. */
   readonly started: boolean;
   readonly nodes: readonly ReturnType<typeof nodeTree>[];
+  /** Components that may still be active outside their assignments, because their nodes have failed to stop them. */
+  readonly leftovers?: readonly FailedLeftovers[];
   readonly applications: readonly ReturnType<typeof applicationTree>[];
 }
 
@@ -16,12 +20,14 @@ export function treeOf(
   cluster: Cluster,
   assignmentOf: (instance: Instance) => Assignment,
   awaitingFence: readonly number[],
+  leftovers: readonly FailedLeftovers[],
 ): AmfTree {
   return {
     name: cluster.name,
     admin: nameOf(AdminState, cluster.state.admin),
     started: cluster.state.started === true,
     nodes: cluster.nodes.map((node) => nodeTree(node, awaitingFence)),
+    ...(leftovers.length > 0 && { leftovers }),
     applications: cluster.applications.map((one) => applicationTree(one, assignmentOf)),
   };
 }
@@ -67,6 +73,7 @@ function unitTree(unit: Unit) {
     operational: operational(unit.state.disabled),
     presence: nameOf(Presence, unit.presence),
     readiness: unit.isInService ? 'IN_SERVICE' : unit.isShuttingDown ? 'STOPPING' : 'OUT_OF_SERVICE',
+    ...(unit.components.some(waitsForProxy) && { waitsForProxy: true }),
     assignments: unit.assignments.map(([instance, { ha, rank }]) => ({
       instance,
       ha: nameOf(HaState, ha),

@@ -1,5 +1,6 @@
 import { HaState, Presence } from '../states.js';
 import type { Component, Duty, Instance, Unit, Work } from './entities.js';
+import { waitsForProxy } from './proxies.js';
 import type { AssignmentRecord } from './records.js';
 
 const { ACTIVE, STANDBY, QUIESCED, QUIESCING } = HaState;
@@ -39,7 +40,7 @@ export function isSettled(unit: Unit, instance: Instance): boolean {
   const ha = assignment.ends ? 0 : assignment.ha;
   return instance.works.every((work) => {
     const component = unit.component(assignment.components[work.name]!);
-    if (isAt(component, work, ha)) return true;
+    if (isAt(component, work, ha) || (!instance.isUnlocked && waitsForProxy(component))) return true;
     // A terminated component has released its CSIs and needs no callback.
     const releases = ha === 0 || ha === QUIESCED || ha === QUIESCING || !unit.isInService;
     const { order, presence } = component.state;

@@ -1,68 +1,67 @@
-import { OcfCode, parseResourceAgent } from 'chorale/sdk/agents';
+import { hasSucceeded, parseResourceAgent, resourceStateOf } from 'chorale/sdk/agents';
 import type { ActionResult, AgentRunner, ResourceAction, RunningAction, StopGuard } from 'chorale/sdk/agents';
-import type { ActionDone, Clock, Logger, Processes, Timer } from 'chorale/sdk/engine';
-import type { Component } from '../model/entities.js';
+import type { ActionDone, Clock, Logger, Processes } from 'chorale/sdk/engine';
+import { Resource } from './resource.js';
+import type { Definition } from './resource.js';
 
-/** With these an agent has refused to do anything. */
-const REFUSALS: readonly number[] = [OcfCode.InvalidArgument, OcfCode.NotInstalled, OcfCode.NotConfigured];
+/** The least time that the process helper gets, which may have to start first. */
+const HELPER_TIMEOUT_MS = 10_000;
 
 interface Dependencies {
   readonly runner: AgentRunner;
   readonly processes: Processes;
   readonly clock: Clock;
   readonly log: Logger;
+  /** Called at most once, after a successful start. */
+  failed(component: string, life: number, cause: string): void;
+  /** A probe has changed `evidence`. */
+  probed(): void;
 }
 
 /** Starts, monitors and stops one component through its agent, one action at a time. */
-export class AgentResource {
-  /** A start has begun, and no stop has succeeded since. */
-  wasStarted = false;
+export class AgentResource extends Resource {
   private wasRefused = false;
-  /** Changes with each interruption, after which the callbacks of earlier work do nothing. */
-  private epoch = 0;
-  private action: RunningAction | undefined;
-  /** Work that waits for a killed action to exit. */
+  private isDegraded = false;
+  private action: { readonly name: string; readonly running: RunningAction } | undefined;
+  /** Work that waits for the action to end. */
   private next: (() => void) | undefined;
   private guard: StopGuard | undefined;
   private watch: { stop(): void } | undefined;
-  private readonly timer: Timer;
-  private expired: () => void = () => undefined;
   /** The name of its processes, and OCF_RESOURCE_INSTANCE. Agents put it into file names. */
   private readonly instance: string;
 
   constructor(
-    /** Replaced when a new configuration changes only its timeouts. */
-    public component: Component,
-    private readonly environment: Readonly<Record<string, string>>,
+    definition: Definition,
     private readonly dependencies: Dependencies,
   ) {
-    this.instance = component.name
+    super(definition, dependencies.clock);
+    this.instance = definition.name
       .split(',')
       .map((part) => part.slice(part.indexOf('=') + 1))
       .reverse()
       .join(',');
-    this.timer = dependencies.clock.timer(() => this.expired());
   }
 
-  /** `failed` is called at most once, after a successful start. */
-  start(done: ActionDone, failed: (cause: string) => void): void {
-    const { instantiateTimeout, cleanupTimeout } = this.component.configuration;
-    this.interrupt(false);
+  get drainTimeoutMs(): number {
+    const { instantiateTimeout, terminateTimeout, cleanupTimeout } = this.definition.configuration;
+    return Math.max(instantiateTimeout, terminateTimeout, cleanupTimeout) + terminateTimeout + cleanupTimeout;
+  }
+
+  start(done: ActionDone): void {
+    const { name, life, configuration } = this.definition;
+    const { instantiateTimeout, cleanupTimeout } = configuration;
     let report = (cause: string): unknown => done(false, cause);
     const fail = this.current((cause: string) => {
-      this.interrupt(false);
+      this.interrupt();
+      this.abortStart();
       report(cause);
     });
     const started = (result: ActionResult): void => {
-      this.wasRefused = REFUSALS.includes(result.code);
-      if (result.code !== OcfCode.Success) return fail(result.text);
-      report = failed;
+      if (!hasSucceeded('start', result)) return void fail(result.text);
+      report = (cause) => this.dependencies.failed(name, life, cause);
       this.monitor(result.pid, fail);
       done(true);
     };
-    this.wasStarted = true;
-    this.wasRefused = false;
-    this.guard?.cancel();
     this.guard = this.dependencies.runner.guard(this.callOf('stop', cleanupTimeout), {
       ready: this.current(() => {
         this.timer.stop();
@@ -70,55 +69,95 @@ export class AgentResource {
       }),
       ended: () => fail('the process that would stop it after a failure of the daemon has ended'),
     });
-    this.after(instantiateTimeout, () =>
+    this.after(Math.max(instantiateTimeout, HELPER_TIMEOUT_MS), () =>
       fail('the process that would stop it after a failure of the daemon does not start'),
     );
   }
 
-  /** Unless `isGentle`, its processes are killed first. Those that the agent leaves are killed in any case. */
+  /** A gentle stop waits for the action in progress; any other kills it and its processes. Those that the agent leaves are killed too. */
   stop(isGentle: boolean, done: ActionDone): void {
-    const { terminateTimeout, cleanupTimeout } = this.component.configuration;
-    const timeoutMs = isGentle ? terminateTimeout : cleanupTimeout;
-    this.interrupt(false);
+    const { terminateTimeout, cleanupTimeout } = this.definition.configuration;
+    const run = (action: string, then: (result: ActionResult) => unknown): void =>
+      this.run(this.callOf(action, isGentle ? terminateTimeout : cleanupTimeout), then);
     const stopped = (): void =>
       this.endProcesses(done, () => {
-        this.wasStarted = false;
         this.guard?.cancel();
         done(true);
       });
     const stop = (): void =>
-      this.run(this.callOf('stop', timeoutMs), ({ code, text }) =>
-        code === OcfCode.Success || code === OcfCode.NotRunning ? stopped() : done(false, text),
-      );
-    // An agent that is not installed or not configured here fails every action, which must not block the failover.
-    const probe = (): void =>
-      this.run(this.callOf('monitor', timeoutMs), ({ code }) =>
-        code === OcfCode.NotRunning || REFUSALS.includes(code) ? stopped() : stop(),
-      );
-    const begin = this.wasStarted && !this.wasRefused ? stop : probe;
-    if (isGentle) begin();
-    else this.endProcesses(done, begin);
+      run('stop', (result) => {
+        if (hasSucceeded('stop', result)) return stopped();
+        const isFound = resourceStateOf(result) === 'partial';
+        if (isFound && this.evidence !== 'recorded') this.adopt();
+        if (this.evidence === 'unprobed') this.clear();
+        if (isFound || !this.isInherited || this.evidence === 'none') return done(false, result.text);
+        // The guard may have stopped it already, and the second stop of some scripts fails.
+        run('monitor', (check) => (resourceStateOf(check) === 'stopped' ? stopped() : done(false, result.text)));
+      });
+    const probe = (): void => run('monitor', (result) => (this.needsStop(result) ? stop() : stopped()));
+    const begin = (): void => (this.evidence === 'recorded' && !this.wasRefused ? stop() : probe());
+    if (isGentle) return begin();
+    this.action?.running.kill();
+    this.endProcesses(done, begin);
   }
 
-  /** Ends the monitoring and the action in progress. With `kills`, all its processes are killed too. */
-  interrupt(kills: boolean): void {
-    this.epoch++;
+  drain(isGentle: boolean, done: ActionDone): void {
+    this.stop(isGentle, done);
+  }
+
+  override kill(): void {
+    this.action?.running.kill();
+    this.dependencies.processes.end(this.instance, () => undefined);
+  }
+
+  override abortStart(): void {
+    if (this.action?.name === 'start') this.action.running.kill();
+  }
+
+  /** Also ends the monitoring. */
+  override interrupt(): void {
+    super.interrupt();
     this.next = undefined;
-    this.timer.stop();
     this.watch?.stop();
-    this.action?.kill();
-    if (kills) this.dependencies.processes.end(this.instance, () => undefined);
+    if (this.action?.name === 'monitor') this.action.running.kill();
+  }
+
+  private needsStop(probe: ActionResult): boolean {
+    const state = resourceStateOf(probe);
+    // An agent that is not installed or not configured here fails every action, which must not block the failover.
+    if (state === 'stopped' || (state === 'refused' && this.evidence !== 'assigned')) return false;
+    if (this.evidence === 'recorded') return true;
+    if (this.evidence === 'assigned' || state === 'partial' || hasSucceeded('monitor', probe)) this.adopt();
+    // Workers of a dead program may live on, so the other nodes wait for this one stop.
+    else if (state !== 'dead') this.clear();
+    return true;
+  }
+
+  private adopt(): void {
+    this.evidence = 'recorded';
+    this.isInherited = true;
+    this.dependencies.probed();
+  }
+
+  private clear(): void {
+    this.evidence = 'none';
+    this.guard?.cancel();
+    this.dependencies.probed();
   }
 
   /** `pid` is the main process of a systemd unit, whose exit needs no check to be noticed. */
   private monitor(pid: number | undefined, fail: (cause: string) => void): void {
-    const { monitorInterval: intervalMs, monitorTimeout } = this.component.configuration.agent!;
+    const { monitorInterval: intervalMs, monitorTimeout } = this.definition.configuration.agent!;
     if (intervalMs === 0) return;
     const check = (): void => {
       this.timer.stop();
       this.watch?.stop();
       this.run({ ...this.callOf('monitor', monitorTimeout), intervalMs }, (result) => {
-        if (result.code !== OcfCode.Success) fail(result.text);
+        const isDegraded = resourceStateOf(result) === 'degraded';
+        if (isDegraded && !this.isDegraded)
+          this.dependencies.log.log('warning', `${this.definition.name}: ${result.text}`);
+        this.isDegraded = isDegraded;
+        if (!hasSucceeded('monitor', result)) fail(result.text);
         // A unit can stay active without the process that it has reported.
         else this.monitor(hasExited && result.pid === pid ? undefined : result.pid, fail);
       });
@@ -133,16 +172,16 @@ export class AgentResource {
   }
 
   private endProcesses(done: ActionDone, then: () => void): void {
-    const { cleanupTimeout } = this.component.configuration;
+    const timeoutMs = Math.max(this.definition.configuration.cleanupTimeout, HELPER_TIMEOUT_MS);
     const fail = this.current((cause: string) => {
-      this.interrupt(false);
+      this.interrupt();
       done(false, cause);
     });
     const ended = (): void => {
       this.timer.stop();
       then();
     };
-    this.after(cleanupTimeout, () => fail(`its processes have not exited after ${cleanupTimeout} ms`));
+    this.after(timeoutMs, () => fail(`its processes have not exited after ${timeoutMs} ms`));
     this.dependencies.processes.end(this.instance, this.current(ended), fail);
   }
 
@@ -152,34 +191,25 @@ export class AgentResource {
       return;
     }
     const take = this.current(then);
-    this.action = this.dependencies.runner.run(call, (result) => {
+    const running = this.dependencies.runner.run(call, (result) => {
+      if (call.action === 'start') this.wasRefused = resourceStateOf(result) === 'refused';
       const { next } = this;
       this.action = this.next = undefined;
       take(result);
       next?.();
     });
-  }
-
-  private after(delayMs: number, action: () => void): void {
-    this.expired = action;
-    this.timer.start(delayMs);
-  }
-
-  /** Wraps a callback so that it does nothing after the next interruption. */
-  private current<A extends unknown[]>(callback: (...values: A) => unknown): (...values: A) => void {
-    const { epoch } = this;
-    return (...values) => void (epoch === this.epoch && callback(...values));
+    this.action = { name: call.action, running };
   }
 
   private callOf(action: string, timeoutMs: number): ResourceAction {
-    const { name, configuration } = this.component;
+    const { name, configuration, environment } = this.definition;
     const severity = action === 'monitor' ? 'debug' : 'info';
     return {
       agent: parseResourceAgent(configuration.agent!.name),
       instance: this.instance,
       action,
       parameters: configuration.agent!.parameters,
-      environment: { ...configuration.environment, ...this.environment },
+      environment,
       timeoutMs,
       onLine: (line) => this.dependencies.log.log(severity, `${name}: ${line}`),
     };

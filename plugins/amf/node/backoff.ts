@@ -78,7 +78,7 @@ export class Backoff {
   private refuse({ name }: Component, start: Start, cause: string, cancelled: boolean): false {
     start.state = 'refused';
     start.timer?.stop();
-    this.dependencies.report({ component: name, order: start.id, ok: false, cause, cancelled });
+    this.dependencies.report({ component: name, order: start.id, ok: false, cause, cancelled, ineligible: false });
     return false;
   }
 }

@@ -1,7 +1,7 @@
 import type { Clock, OwnerId, Timer } from 'chorale/sdk/engine';
 import type { Callback } from '../messages.proto.js';
 import type { Component, Instance } from '../model/entities.js';
-import { proxyOf } from '../model/life-cycle.js';
+import { proxyOf } from '../model/proxies.js';
 import type { Call, Order } from '../model/records.js';
 import { CallbackKind } from '../operations.js';
 import { CsiFlags, HaState } from '../states.js';
@@ -37,8 +37,9 @@ export class Callbacks {
     private readonly late: (invocation: number) => void,
   ) {}
 
-  update(component: Component): void {
-    const questions = this.pendingFor(component);
+  /** `hasCommand`: a command is carrying out the component's order. */
+  update(component: Component, hasCommand: boolean): void {
+    const questions = this.pendingFor(component, hasCommand);
     const before = this.asked.get(component.name);
     if (before === undefined && questions.length === 0) return;
     const open = new Map(questions.map((question) => [question.id, this.ask(question, before?.get(question.id))]));
@@ -52,11 +53,11 @@ export class Callbacks {
     this.asked.clear();
   }
 
-  private pendingFor(component: Component): PendingCallback[] {
+  private pendingFor(component: Component, hasCommand: boolean): PendingCallback[] {
     const { state } = component;
     const { order } = state;
     const questions: PendingCallback[] = [];
-    if (order !== undefined && component.isAsked(order.kind)) {
+    if (order !== undefined && !hasCommand && component.isAsked(order.kind)) {
       const owner = state.owner ?? (component.isProxied ? proxyOf(component)?.state.owner : undefined);
       const isHere = owner !== undefined && this.isLocal(owner);
       if (isHere && (order.kind !== 'instantiate' || this.backoff.admits(component, order.id)))

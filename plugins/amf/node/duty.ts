@@ -1,19 +1,26 @@
+import type { RecordDisk } from 'chorale/sdk/agents';
 import { QuorumGate } from 'chorale/sdk/engine';
-import type { Clock, Fencing, LeasedQuorum, Logger, OwnerId, Power, Processes, Timer } from 'chorale/sdk/engine';
-import type { Callback, ErrorReport, Report } from '../messages.proto.js';
+import type { Clock, Fencing, LeasedQuorum, Logger, OwnerId, Power, Processes, Store, Timer } from 'chorale/sdk/engine';
+import type { NodeLeftovers } from '../leftovers.js';
+import type { Callback, ErrorReport, LeftoverReport, Report } from '../messages.proto.js';
 import type { Application, Cluster, Component } from '../model/entities.js';
+import { isSameJson } from '../reconfiguration.js';
 import { RecommendedRecovery } from '../states.js';
 import { Backoff } from './backoff.js';
 import { Callbacks } from './callbacks.js';
 import type { CrashLoops } from './crash-loops.js';
 import { HealthChecks } from './health-checks.js';
+import { isEmptyReport, reportOf } from './leftover-report.js';
 import { Monitors } from './monitors.js';
 import { Reports } from './reports.js';
+import type { Resources } from './resources.js';
 import { Supervisor } from './supervisor.js';
 
 /** Components with an order or a call that are handled in one turn of the event loop. */
 const MAX_BUSY_PER_TURN = 100;
 const EXCLUSIVE_POLL_MS = 10;
+/** Changes of the leftovers are collected for this long. */
+const LEFTOVERS_MS = 10;
 
 export interface DutyDependencies {
   readonly nodeId: number;
@@ -25,6 +32,8 @@ export interface DutyDependencies {
   followQuorum(listener: () => void): void;
   fencing(): Fencing | undefined;
   readonly processes: Processes;
+  readonly disk: RecordDisk;
+  readonly store: Store;
   readonly crashLoops: CrashLoops;
   /** Without it, a node that must reboot kills its components and starts over instead. */
   readonly power: Power | undefined;
@@ -36,11 +45,13 @@ export interface DutyDependencies {
   isMember(): boolean;
   isSynchronizing(): boolean;
   hasOlderMembers(): boolean;
+  /** This node's leftovers as the cluster has recorded them. */
+  leftovers(): NodeLeftovers | undefined;
   isLocal(owner: OwnerId): boolean;
   ask(owner: OwnerId, callback: Partial<Callback>): void;
   // These multicast ordered messages.
   serve(on: boolean, life: number): void;
-  report(reports: Report[]): void;
+  report(reports: Report[], leftovers?: LeftoverReport): void;
   failed(report: ErrorReport): void;
   late(invocation: number): void;
 }
@@ -53,6 +64,7 @@ export class NodeDuty {
   readonly healthChecks: HealthChecks;
   readonly monitors: Monitors;
   readonly gate: QuorumGate;
+  readonly resources: Resources;
   private readonly supervisor: Supervisor;
   private readonly callbacks: Callbacks;
   private readonly backoff: Backoff;
@@ -63,6 +75,10 @@ export class NodeDuty {
   private isRetiring = false;
   /** Before its first announcement, the node has to stop what an earlier daemon has left. */
   private hasAnnounced = false;
+  private hasProbed = false;
+  private readonly leftoversTimer: Timer;
+  /** The last report, unless it has to be repeated. */
+  private reported: LeftoverReport | undefined;
 
   constructor(private readonly dependencies: DutyDependencies) {
     const { clock, processes } = dependencies;
@@ -83,13 +99,23 @@ export class NodeDuty {
       },
     });
     this.nextTurn = clock.timer(() => this.handlePending());
+    this.leftoversTimer = clock.timer(() => {
+      this.reportLeftovers();
+      this.gate.check();
+    });
     this.supervisor = new Supervisor({
       ...dependencies,
       backoff: this.backoff,
-      report: (component, order, ok, cause) => reports.add({ component, order, ok, cause, cancelled: false }),
+      report: (report) => {
+        // The SG must know of a leftover before it stops waiting for this order.
+        if (!report.ok) this.reportLeftovers();
+        reports.add(report);
+      },
+      changed: () => this.leftoversChanged(),
       failed: (component, life, cause) => failed(component, RecommendedRecovery.NO_RECOMMENDATION, cause, life),
       forget: (component) => this.monitors.forget(component),
     });
+    this.resources = this.supervisor.resources;
     this.callbacks = new Callbacks(
       clock,
       this.backoff,
@@ -99,9 +125,10 @@ export class NodeDuty {
     );
     this.gate = new QuorumGate({
       ...dependencies,
-      isExclusive: () => this.isExclusive,
+      isExclusive: () => this.isExclusive && this.isClean(),
       delaysTakeover: () => (this.cluster?.configuration.takeoverDelay ?? 0) > 0,
       announce: (on, life) => {
+        this.reportLeftovers();
         this.hasAnnounced = true;
         dependencies.serve(on, life);
       },
@@ -111,13 +138,23 @@ export class NodeDuty {
         this.supervisor.stop(gone, this.isRetiring);
       },
     });
+    dependencies.followQuorum(() => {
+      if (this.isRetiring && !dependencies.quorum.quorate) this.resources.abortStarts();
+    });
+  }
+
+  synchronized(): void {
+    // The merged state may expect a report, or lack the last one.
+    if (this.dependencies.leftovers() || (this.reported && !isEmptyReport(this.reported))) this.reported = undefined;
+    this.reportLeftovers();
+    this.gate.synchronized();
   }
 
   /** Carries out the model's orders and calls, if this node may run components. */
   update(cluster: Cluster, changed: readonly Application[]): void {
     const isNew = cluster !== this.cluster;
     if (isNew) this.pending.clear();
-    if (isNew && !this.hasAnnounced) this.supervisor.agents.suspect(this.ownComponents(cluster));
+    if (isNew) this.leftoversChanged();
     this.cluster = cluster;
     for (const { groups } of isNew ? cluster.applications : changed) {
       for (const { units } of groups)
@@ -133,18 +170,49 @@ export class NodeDuty {
 
   /** The time that the agents may need in `retire`. */
   get stopTimeoutMs(): number {
-    return this.supervisor.agents.stopTimeoutMs;
+    return this.resources.stopTimeoutMs;
   }
 
   /** Ends all components for a graceful shutdown. */
   retire(done: () => void): void {
     this.isRetiring = true;
-    this.gate.retire(done);
+    // The others would fence a node that leaves before they know that it has no leftovers.
+    const finish = (): void => {
+      if (this.resources.records.isIdle && !this.dependencies.leftovers()?.groups.length) done();
+      else this.dependencies.clock.timer(finish).start(1);
+    };
+    this.gate.retire(finish);
   }
 
   stop(): void {
-    this.supervisor.agents.abandon();
-    this.supervisor.stop(() => undefined, false);
+    this.resources.abandon();
+  }
+
+  private isClean(): boolean {
+    this.probe();
+    return this.resources.isClean;
+  }
+
+  /** Looks once for components that are active without a record. Returns false while the records are being read. */
+  private probe(): boolean {
+    const { isLoaded, failure } = this.resources.records;
+    if (!isLoaded && failure === undefined) return false;
+    if (this.hasProbed || this.hasAnnounced || this.cluster === undefined) return true;
+    this.hasProbed = true;
+    this.resources.suspect(this.ownComponents(this.cluster), this.dependencies.leftovers()?.assigned ?? []);
+    return true;
+  }
+
+  private leftoversChanged(): void {
+    if (!this.leftoversTimer.running) this.leftoversTimer.start(LEFTOVERS_MS);
+  }
+
+  private reportLeftovers(): void {
+    const { dependencies, reported } = this;
+    if (!dependencies.isMember() || !this.probe()) return;
+    const report = reportOf(this.resources.leftovers(dependencies.isServing()), this.cluster);
+    this.reported = report;
+    if (!isSameJson(report, reported)) dependencies.report([], report);
   }
 
   /** An absent node stops its components when its lease ends, so the time for that counts from there. */
@@ -154,7 +222,7 @@ export class NodeDuty {
 
   private ownComponents({ nodes }: Cluster): Component[] {
     const { hostName, nodeId } = this.dependencies;
-    const own = nodes.filter(({ configuration }) => [hostName, `${nodeId}`].includes(configuration.host));
+    const own = nodes.filter((node) => node.isOn(nodeId, hostName));
     return own.flatMap(({ units }) => units.flatMap(({ components }) => components));
   }
 
@@ -167,7 +235,7 @@ export class NodeDuty {
       if ((order !== undefined || calls.length > 0) && ++busy > MAX_BUSY_PER_TURN) return this.nextTurn.start(1);
       this.pending.delete(component);
       this.backoff.update(component);
-      this.callbacks.update(component);
+      this.callbacks.update(component, this.supervisor.hasBegun(component));
       this.supervisor.update(component);
     }
   }

@@ -14,6 +14,12 @@ describe('AMF: whole clusters under faults', function () {
     expect(at.process('C1').words).to.deep.equal(['ACTIVE X1']);
   });
 
+  it("a command's timeout does not include the wait for the process helper", async () => {
+    const prepare = ({ machines }: AmfCluster): void => void (machines.get(1)!.dyingMs = () => 200);
+    const at = await AmfCluster.of({ units: 1, component: { cleanupTimeout: 100 } }, { prepare });
+    expect(at.process('C1').words).to.deep.equal(['ACTIVE X1']);
+  });
+
   it('a node that begins again is waited for until its last process is gone', async () => {
     const at = await AmfCluster.of();
     const last = at.process('C1');

@@ -127,7 +127,7 @@ export class AmfMachine {
   /** Commands that have run: `start c1`. */
   readonly commands: string[] = [];
   /** Whether a component does what it should when it starts; `exit`: it ends at once. */
-  behaves: (command: ProcessCommand) => 'well' | 'silent' | 'exit' = () => 'well';
+  behaves: (command: ProcessCommand) => 'well' | 'silent' | 'exit' | 'hang' = () => 'well';
 
   /** How long a process takes to die. */
   dyingMs: () => number = () => 0;
@@ -137,7 +137,7 @@ export class AmfMachine {
   constructor(
     private readonly nodeId: number,
     private readonly cluster: () => SimulatedCluster,
-    private readonly configuration: string,
+    public configuration: string,
   ) {}
 
   readonly capabilities = {
@@ -195,6 +195,7 @@ export class AmfMachine {
     const name = command.environment!['SA_AMF_COMPONENT_NAME']!;
     this.commands.push(`${command.program} ${shortOf(name)}`);
     const how = this.behaves(command);
+    if (how === 'hang') return;
     // `start` is a component that stays in the foreground, the others are commands.
     if (command.program !== '/start' || how === 'exit') {
       queueMicrotask(() => process.exit(how === 'exit' ? 1 : 0));

@@ -24,6 +24,7 @@ export interface Mutation {
     | 'services'
     | 'restarts'
     | 'applications'
+    | 'agents'
     | 'cman'
     | 'votes'
     | 'fence'

@@ -1,6 +1,8 @@
+import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
 
 const ONE_OWNER = ['amf: work has one owner'];
+const ofAgents = mutationsOf('amf', 'plugins/amf', 'agents', ['amf: a resource starts only']);
 
 /** Bugs in the Availability Management Framework (docs/programming/amf.md). */
 export const applicationMutations: readonly Mutation[] = [
@@ -58,4 +60,47 @@ export const applicationMutations: readonly Mutation[] = [
     properties: ONE_OWNER,
     runs: 'applications',
   },
+  ofAgents(
+    'leftovers-ignored',
+    'an SG waits for what a restarted node has not stopped',
+    'engine.ts',
+    'state.leftovers.blocks(group)',
+    'false',
+  ),
+  ofAgents(
+    'record-has-no-definition',
+    'a resource is stopped with the definition that started it',
+    'node/resources.ts',
+    'this.hasInherited = true;',
+    'this.hasInherited = true;\n    for (const name of this.records.names) this.records.remove(name);',
+  ),
+  ofAgents(
+    'renamed-leftover-ignored',
+    'a leftover of an earlier file holds the SGs with its agent',
+    'node/leftover-report.ts',
+    'isUnknown || agents.size > 0',
+    'isUnknown',
+  ),
+  ofAgents(
+    'holder-leaves-unfenced',
+    'a node that leaves with a leftover is fenced first',
+    'engine.ts',
+    '!waits && !this.participants.has(node)',
+    '!this.participants.has(node)',
+  ),
+  ofAgents(
+    'cleanup-command-skipped',
+    'what a command has started counts until its cleanup has succeeded',
+    'node/program-resource.ts',
+    "this.evidence === 'recorded' && outlastsProcesses",
+    'false && outlastsProcesses',
+  ),
+  ofAgents(
+    'shutdown-kills-start',
+    'an orderly stop waits for the running action',
+    'node/agent-resource.ts',
+    'if (isGentle) return begin();',
+    '',
+    ['amf: an orderly stop'],
+  ),
 ];

@@ -1,0 +1,111 @@
+import type { ActionDone, Clock, Timer } from 'chorale/sdk/engine';
+import type { ComponentConfiguration } from '../configuration/types.js';
+import type { Component } from '../model/entities.js';
+import { HaState } from '../states.js';
+
+/** All that is needed to stop a component. It is stored as the component's start record. */
+export interface Definition {
+  readonly name: string;
+  readonly unit: string;
+  readonly configuration: ComponentConfiguration;
+  readonly environment: Readonly<Record<string, string>>;
+  readonly directory: string;
+  /** The id of the order that started it. The components of an SU stop in reverse order. */
+  readonly life: number;
+}
+
+/** The evidence that a component is active on this node. */
+export type Evidence =
+  /** It has a start record: it was started here, or a probe has found it. */
+  | 'recorded'
+  /** It has no record, but the cluster had it running under an earlier daemon. */
+  | 'assigned'
+  | 'unprobed'
+  | 'none';
+
+/** A component on this node, with the definition that started it. */
+export abstract class Resource {
+  evidence: Evidence = 'none';
+  /** This engine did not start it. */
+  isInherited = false;
+  /** It is stopped without an order, until that succeeds. */
+  isDraining = false;
+  /** The reason why the last such stop has failed. */
+  failure: string | undefined;
+  protected readonly timer: Timer;
+  private expired: () => void = () => undefined;
+  /** Changes with each interruption, after which the callbacks of earlier work do nothing. */
+  private epoch = 0;
+
+  constructor(
+    public definition: Definition,
+    clock: Clock,
+  ) {
+    this.timer = clock.timer(() => this.expired());
+  }
+
+  /** The time that `drain` may need in a graceful shutdown. */
+  abstract get drainTimeoutMs(): number;
+
+  abstract start(done: ActionDone): void;
+
+  /** Carries out an order to terminate, or without `isGentle` to clean up. */
+  abstract stop(isGentle: boolean, done: ActionDone): void;
+
+  /** Stops it without an order. */
+  abstract drain(isGentle: boolean, done: ActionDone): void;
+
+  /** Kills its processes and its action in progress. */
+  kill?(): void;
+
+  /** Kills a start that an orderly stop is waiting for. */
+  abortStart?(): void;
+
+  /** Drops the callbacks of the work in progress. */
+  interrupt(): void {
+    this.epoch++;
+    this.timer.stop();
+  }
+
+  after(delayMs: number, action: () => void): void {
+    this.expired = action;
+    this.timer.start(delayMs);
+  }
+
+  /** Wraps a callback so that it does nothing after the next interruption. */
+  current<A extends unknown[]>(callback: (...values: A) => unknown): (...values: A) => boolean {
+    const { epoch } = this;
+    return (...values) => epoch === this.epoch && callback(...values) !== false;
+  }
+}
+
+/** `folder` is the directory of the node's configuration. */
+export function definitionOf(component: Component, folder: string): Definition {
+  const { name, unit, configuration, state } = component;
+  const { environment, directory } = configuration;
+  return {
+    name,
+    unit: unit.name,
+    configuration,
+    environment: { ...variablesOf(component), ...environment, SA_AMF_COMPONENT_NAME: name },
+    directory: directory.startsWith('/') ? directory : `${folder}/${directory}`,
+    life: state.life ?? 0,
+  };
+}
+
+/** Whether the component may be active without any process, as an address is. */
+export function outlastsProcesses({ agent, category, command, cleanup }: ComponentConfiguration): boolean {
+  return agent !== undefined || (category === 'local' && command.length === 0 && cleanup.length > 0);
+}
+
+/** Programs without callbacks get their CSI attributes as environment variables: the first value of each. */
+function variablesOf({ isAware, unit, configuration }: Component): Record<string, string> {
+  if (isAware) return {};
+  const works = unit.group.instances.flatMap((instance) => {
+    const assignment = unit.state.assignments[instance.name];
+    const own = instance.works.filter(({ name }) => assignment?.components[name] === configuration.name);
+    return assignment?.ha === HaState.ACTIVE ? own : [];
+  });
+  const attributes = works.flatMap((work) => work.configuration.attributes);
+  return Object.fromEntries(attributes.map(({ name, values }) => [name, values[0] ?? '']));
+}
