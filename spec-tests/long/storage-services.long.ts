@@ -12,7 +12,8 @@ const node = (id: number): string => `<clusternode name="n${id}" nodeid="${id}" 
   <fence><method name="power"><device name="switch" plug="${id}"/></method></fence></clusternode>`;
 
 /** Emulation is slow. */
-const patient = (type: string): string => `<${type}><action name="status" interval="2m" timeout="10m"/></${type}>`;
+const patient = (type: string): string =>
+  `<${type}><action name="status" interval="${type === 'nfsclient' ? '1m' : '5m'}" timeout="10m"/></${type}>`;
 
 const clusterConf = (inside: string, beside: string): string => `<cluster name="san" config_version="1">
   <cman transport="udpu"/>
@@ -54,7 +55,7 @@ for (const [type, options, conf] of LAYOUTS)
     this.bail(true).timeout(1_800_000);
     let machines: Machines;
     let written = '';
-    const manage = (words: string): string => `chorale --timeout 800 rgmanager ${words}`;
+    const manage = (words: string): string => `chorale --timeout 1800 rgmanager ${words}`;
     const holdings = async (id: number): Promise<string[]> => {
       const script = `cat /sys/block/dm-*/dm/name; ${MOUNTED}; cut -d'(' -f1 /var/lib/nfs/etab; ip -o address | grep -o ${ADDRESS}`;
       return (await machines.attempt(id, `exec 2> /dev/null; ${script}`)).output.match(/.+/g) ?? [];
@@ -73,7 +74,7 @@ for (const [type, options, conf] of LAYOUTS)
     };
 
     before(async () => {
-      machines = new Machines([...SERVERS, CLIENT], { STORAGE_LAB_SYSTEMD: '1' });
+      machines = new Machines([...SERVERS, CLIENT], { STORAGE_LAB_SYSTEMD: '1', STORAGE_LAB_TIMEOUT: '1800' });
       await machines.up();
       machines.write('cluster.conf', conf);
       await machines.onAll(PREPARE);

@@ -15,6 +15,8 @@ import { verifiedStepsOf } from './verification.js';
 const MAX_OUTPUT_LENGTH = 256 * 1024;
 /** An agent that waits for a dead disk does not exit when it is killed. Its timeout is reported this much later. */
 const KILL_WAIT_MS = 2000;
+/** The time that the process helper may take to start an action's first program. It does not count against the timeout. */
+const LAUNCH_MS = 10_000;
 const CHECKS = ['monitor', 'status'];
 /** The actions that start no daemon. */
 const LEAVE_NOTHING = [...CHECKS, 'stop', 'meta-data', 'validate-all'];
@@ -63,6 +65,7 @@ class Run implements RunningAction {
   private readonly timer;
   private readonly pause;
   private process: RunningProcess | undefined;
+  private phase: 'launching' | 'acting' | 'verifying' = 'launching';
   private output = '';
   private hasTimedOut = false;
   private isKilled = false;
@@ -78,7 +81,7 @@ class Run implements RunningAction {
     this.secrets = Object.entries(call.parameters ?? {}).flatMap(([name, value]) => secretsIn(name, value));
     this.timer = clock.timer(() => this.expired());
     this.pause = clock.timer(() => this.advance());
-    if (call.enforceTimeout !== false) this.timer.start(call.timeoutMs);
+    this.allow(call.timeoutMs + LAUNCH_MS);
     const first = this.steps.next();
     if (first.done === true) clock.timer(() => this.finish(first.value)).start(0);
     else this.take(first.value);
@@ -89,6 +92,18 @@ class Run implements RunningAction {
     this.isKilled = true;
     this.timer.start(this.process === undefined ? 0 : KILL_WAIT_MS);
     this.process?.signal('SIGKILL');
+  }
+
+  private allow(limitMs: number): void {
+    if (this.call.enforceTimeout !== false && !this.isKilled) this.timer.start(limitMs);
+  }
+
+  /** The queries that verify an action get a timeout of their own, so that the agent has all of the time that it was told. */
+  private started(isQuery: boolean): void {
+    const phase = isQuery ? 'verifying' : 'acting';
+    if (this.phase === phase || this.phase === 'verifying') return;
+    this.phase = phase;
+    this.allow(this.call.timeoutMs);
   }
 
   private expired(): void {
@@ -134,7 +149,8 @@ class Run implements RunningAction {
       }),
     };
     this.process = this.processes.start({ ...command, ...options }, (event) => {
-      if (this.isOver || event.kind === 'started') return;
+      if (this.isOver) return;
+      if (event.kind === 'started') return this.started(isQuery === true);
       if (event.kind === 'output') {
         if (printed.length >= MAX_OUTPUT_LENGTH) return;
         printed += decoder.decode(event.bytes, { stream: true });

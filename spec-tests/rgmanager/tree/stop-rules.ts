@@ -13,6 +13,8 @@ class Host {
   readonly calls: string[] = [];
   readonly clock = new FakeClock();
   canKill = true;
+  launchMs = 1;
+  runMs = 1;
   private stored: Uint8Array | undefined;
   private runner!: AgentRunner;
 
@@ -24,17 +26,20 @@ class Host {
   }
 
   restart(): void {
-    const soon = (event: () => void): void => this.clock.timer(event).start(1);
+    const soon = (event: () => void, delayMs = 1): void => this.clock.timer(event).start(delayMs);
     const processes: Omit<Processes, 'watch'> = {
       start: (command, listener) => {
         const word = command.arguments![0]!;
         this.calls.push(word);
         const answer = this.answers[word]?.(command) ?? 0;
+        let isKilled = false;
+        soon(() => listener({ kind: 'started', pid: 1 }), this.launchMs);
         soon(() => {
+          if (isKilled) return listener({ kind: 'ended', signal: 'SIGKILL' });
           if (typeof answer === 'string') listener({ kind: 'output', bytes: new TextEncoder().encode(answer) });
           listener({ kind: 'ended', exitCode: typeof answer === 'string' ? 0 : answer });
-        });
-        return { signal: () => undefined };
+        }, this.launchMs + this.runMs);
+        return { signal: () => void (isKilled = true) };
       },
       end: (_name, ended, failed) => {
         this.calls.push('kill');
@@ -101,6 +106,12 @@ export const STOP_RULES: Readonly<Record<string, () => void>> = {
     const endsAt = host.clock.now() + 3000;
     host.answers['status'] = () => (host.clock.now() < endsAt ? 0 : LSB_STOPPED);
     expect(host.run('stop')).to.equal('ok');
+  },
+  'neither the launch nor the verification counts against the timeout'() {
+    const host = Object.assign(new Host('ocf:heartbeat:IPaddr2'), { launchMs: 2000, runMs: 400 });
+    expect([500, 300].map((timeoutMs) => host.run('start', { timeoutMs }))).to.deep.equal(['ok', 'unknown']);
+    host.launchMs = 1;
+    expect(host.run('stop', { timeoutMs: 500 })).to.equal('ok');
   },
   'the next daemon confirms a stop too'() {
     const host = startedScript();
