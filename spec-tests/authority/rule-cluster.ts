@@ -1,5 +1,6 @@
 import { connect } from '../../core/client/cluster/index.js';
 import type { Cluster, Hold } from '../../core/client/cluster/index.js';
+import type { Capabilities } from '../../core/host/capabilities.js';
 import type { Durability } from '../../core/host/durability.js';
 import type { Plugin } from '../../core/host/plugin.js';
 import { coordinationPlugin } from '../../core/services/coordination/index.js';
@@ -37,6 +38,9 @@ export interface RuleClusterOptions {
   readonly deviceVotes?: number;
   readonly parameters?: Partial<RingParameters>;
   readonly takeoverDelay?: number;
+  /** Further ones for each node. */
+  readonly plugins?: () => readonly Plugin[];
+  readonly capabilities?: Capabilities;
 }
 
 const WRITE_INTERVAL_MS = 700;
@@ -80,9 +84,10 @@ export class RuleCluster {
     for (const node of nodes) this.addMachine(node, options.takeoverDelay ?? 0);
     this.simulated = new SimulatedCluster({
       ...{ nodes, seed, coreServices: false, parameters: { ...QUICK_RING, ...options.parameters } },
-      plugins: (node) => [...provider(node), coordinationPlugin(), amfPlugin],
+      plugins: (node) => [...provider(node), coordinationPlugin(), amfPlugin, ...(options.plugins?.() ?? [])],
       capabilities: (node) => ({
         ...this.machines.get(node)!.capabilities,
+        ...options.capabilities,
         sockets: cman.get(node)!.sockets.capability,
         configuration: () => cman.get(node)!.configuration,
       }),

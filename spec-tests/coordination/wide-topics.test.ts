@@ -15,6 +15,7 @@ import { failure, scenario } from './scenario.js';
 /** Stands for the service for wide groups. It orders the topics that begin with "wide" when the test says so. */
 class Backbone {
   hasRoom = true;
+  prefix = 'wide';
   readonly unordered: [data: Uint8Array, sender: number][] = [];
   private readonly listeners = new Map<number, WideTopicListener | undefined>();
   private readonly waiting: (() => void)[] = [];
@@ -22,7 +23,7 @@ class Backbone {
   constructor(private readonly cluster: SimulatedCluster) {
     for (const node of [1, 2]) {
       this.serve(node, {
-        isWide: (name) => Buffer.from(name).toString().startsWith('wide'),
+        isWide: (name) => Buffer.from(name).toString().startsWith(this.prefix),
         publish: (parts) => this.hasRoom && this.unordered.push([Buffer.concat(parts), node]) > 0,
         whenRoom: (listener) => void this.waiting.push(listener),
         listen: (listener) => void this.listeners.set(node, listener),
@@ -110,6 +111,19 @@ describe('wide topics', () => {
     await sleep(10);
     backbone.order();
     for (const data of [1, 2, 3]) expect((await wide.next()).value).to.deep.equal({ data, nodeId: 1 });
+  });
+
+  scenario('deliver no late message to a topic that has become local', async ({ cluster, one, two, sleep }) => {
+    const backbone = new Backbone(cluster);
+    const subscription = two.topic('wide').subscribe();
+    await subscription.ready;
+    const late = failure(one.topic('wide').publish(1));
+    await sleep(10);
+    backbone.prefix = 'other';
+    backbone.order();
+    expect(await late).to.match(/^OUTCOME_UNKNOWN.*made the topic local/);
+    await one.topic('wide').publish(2);
+    expect((await subscription.next()).value).to.deep.equal({ data: 2, nodeId: 1 });
   });
 
   scenario('tell the outcome of each call when the service stops', async ({ cluster, one, sleep }) => {

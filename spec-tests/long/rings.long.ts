@@ -1,27 +1,20 @@
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { ControlClient } from '../../core/client/control-client.js';
-import type { RingsView } from '../../core/client/rings/index.js';
 import { configurationText } from '../interop/lab-configuration.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import type { Client, Daemon } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
+import { PATIENCE_MS, connected } from './ring-views.js';
 
 const RINGS = ['a', 'b', 'c', 'd'];
 const NODES_EACH = 4;
 const COROSYNC_HOST = 4;
 const BACKBONE = 1;
-const PATIENCE_MS = 180_000;
 /** Sixteen daemons share the CPUs. */
 const TOKEN_MS = 5000;
 
 const ringOf = ({ host }: Daemon): string => RINGS[Math.floor((host - 1) / NODES_EACH)]!;
-
-async function viewOf({ socket }: Daemon): Promise<RingsView | undefined> {
-  const control = await ControlClient.connect({ path: socket }).catch(() => undefined);
-  return (await control?.overview().finally(() => control.close()))?.rings;
-}
 
 describe('4 rings of 4 daemons, one of them Corosync', function () {
   needsLab(this);
@@ -51,21 +44,6 @@ describe('4 rings of 4 daemons, one of them Corosync', function () {
     await lab.daemons[COROSYNC_HOST - 1]!.on([1, 2, 3, 4], PATIENCE_MS);
   });
   after(() => lab.close());
-
-  /** Waits until these nodes reach exactly each other, with two gateways in each ring. */
-  async function connected(side: readonly Daemon[]): Promise<RingsView[]> {
-    const wanted = side.map(({ host }) => host).join();
-    const fits = (view: RingsView | undefined): view is RingsView =>
-      view?.state === 'connected' &&
-      view.rings.flatMap(({ nodes }) => nodes).join() === wanted &&
-      view.rings.every(({ nodes, gateways, quorate }) => nodes.length === 0 || (gateways.length === 2 && quorate));
-    let views: (RingsView | undefined)[] = [];
-    const holds = async () =>
-      (views = await sleep(300).then(() => Promise.all(side.map(viewOf)))).every(fits) && (views as RingsView[]);
-    return eventually(`nodes ${wanted} to be connected`, holds, PATIENCE_MS).catch((error: Error) => {
-      throw new Error(`${error.message}: ${JSON.stringify(views.find((view) => !fits(view)))}`);
-    });
-  }
 
   /** A libcpg program on each Chorale node, all in a new wide group. */
   async function joined(): Promise<Client[]> {

@@ -2,7 +2,9 @@ import { expect } from 'chai';
 import { LOG_BYTES, SLOW_BYTES } from '../../core/services/wide/limits.js';
 import { SimulatedRings } from '../../core/sim/rings.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
-import { RingsRun, runRings } from '../sim/mutations/rings-run.js';
+import { runRingVote } from '../sim/mutations/ring-vote-run.js';
+import { RingsRun, runBusyRings, runRings } from '../sim/mutations/rings-run.js';
+import { runWideList } from '../sim/mutations/wide-list-run.js';
 import { checkWideGroups } from '../wide/checker.js';
 import { Member } from '../wide/member.js';
 
@@ -18,7 +20,17 @@ describe('several rings in the simulator', function () {
     }
   });
 
-  it('keep them with 300 nodes in 10 rings, while gateways are killed and rings are cut off', async () => {
+  for (const [title, run, seeds] of [
+    ['them when several gateways fail under load', runBusyRings, 2 * SEEDS],
+    ['W8 under every quorum rule', runRingVote, SEEDS / 5],
+    ['W9 while the list of wide groups changes', runWideList, SEEDS / 10],
+  ] as const) {
+    it(`keep ${title}`, async () => {
+      for (let seed = 1; seed <= seeds; seed++) expect((await run(seed)).violations, `seed ${seed}`).to.deep.equal([]);
+    });
+  }
+
+  it('keep W1 to W7 with 300 nodes in 10 rings, while gateways are killed and rings are cut off', async () => {
     const candidates = Array.from({ length: 30 }, (_, at) => 100 * Math.floor(at / 3) + (at % 3) + 1);
     const large = new RingsRun(1, Array<number>(10).fill(30), { candidates, slots: 1024 });
     // An event lists at most 128 members.

@@ -7,6 +7,8 @@ export const W4 = 'W4 member lists agree';
 export const W5 = 'W5 local groups do not depend on other rings';
 export const W6 = 'W6 no member leaves while a gateway serves it';
 export const W7 = 'W7 all nodes choose the same gateways';
+export const W8 = "W8 a ring's vote counts on one side";
+export const W9 = 'W9 a ring has one list of wide groups';
 
 type Violate = (property: string, text: string) => void;
 
@@ -64,7 +66,10 @@ function checkOrder(members: readonly Member[], violate: Violate): void {
   const path = [stuck[0]!];
   while (path.lastIndexOf(path[0]!) === 0) path.unshift(stuck.find((message) => next.get(message)!.has(path[0]!))!);
   const cycle = path.slice(0, path.lastIndexOf(path[0]!)).slice(0, 6);
-  violate(W1, `the orders have a cycle: ${cycle.map((one) => `${nameOf(one)}, sent at ${one.at.toFixed(0)} ms`).join('; ')}`);
+  violate(
+    W1,
+    `the orders have a cycle: ${cycle.map((one) => `${nameOf(one)}, sent at ${one.at.toFixed(0)} ms`).join('; ')}`,
+  );
 }
 
 /** A member gets each sender's messages in order, and misses some only while it sees that sender away. */

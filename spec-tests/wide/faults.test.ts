@@ -1,14 +1,26 @@
 import { expect } from 'chai';
-import { runRings } from '../sim/mutations/rings-run.js';
+import { runBusyRings, runRings } from '../sim/mutations/rings-run.js';
+import { runWideList } from '../sim/mutations/wide-list-run.js';
 import { times } from '../support/effort.js';
 
 describe('wide groups under random faults', function () {
   this.timeout(120_000);
 
-  // Seed 237 merges a ring whose sides have ordered the same batches differently.
-  for (const seed of [237, ...Array.from({ length: times(16) }, (_, at) => at + 2)]) {
+  // With seed 27 a gateway resumes while its partner fails.
+  for (const seed of [27, ...Array.from({ length: times(16) }, (_, at) => at + 2)]) {
     it(`keep W1 to W7 with seed ${seed}`, async () => {
       expect((await runRings(seed)).violations).to.deep.equal([]);
     });
   }
+
+  // With seed 127 the parts of a ring merge at one position, with batches that another ring has delivered.
+  for (const seed of [127, ...Array.from({ length: times(16) }, (_, at) => at + 1)]) {
+    it(`keep them when several gateways fail under load, with seed ${seed}`, async () => {
+      expect((await runBusyRings(seed)).violations).to.deep.equal([]);
+    });
+  }
+
+  it('keep them and W9 while the nodes get another list one by one', async () => {
+    expect((await runWideList(1)).violations).to.deep.equal([]);
+  });
 });

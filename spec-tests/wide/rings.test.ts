@@ -95,6 +95,57 @@ describe('wide groups', function () {
     expect(changesOf(far)).to.deep.equal(before);
   });
 
+  for (const gateways of [
+    [1, 11],
+    [1, 12],
+    [2, 12],
+  ]) {
+    it(`lose no message when the gateways ${gateways.join(' and ')} of two rings are killed at once`, async () => {
+      create();
+      await rings.connected();
+      const members = await join('news', 3, 13);
+      for (let round = 0; round < 20; round++) {
+        for (const member of members) member.send();
+        await rings.run(1);
+        if (round === 10) for (const nodeId of gateways) rings.crash(nodeId);
+      }
+      await rings.until(() => members.every(({ messages }) => messages.length === 40), 'all messages');
+      expect(members.flatMap(changesOf).join()).not.to.include('down');
+    });
+  }
+
+  for (const candidates of [[1, 2], [1]]) {
+    it(`let the programs of a resumed gateway join once, if its ring has ${candidates.length}`, async () => {
+      create({ candidates: [...candidates, 11, 12] });
+      await rings.connected();
+      const [far] = (await join('news', 13, 1, 3)) as [Member];
+      rings.pause(1);
+      await rings.run(6000);
+      const before = changesOf(far).length;
+      rings.pause(1, false);
+      await rings.run(6000);
+      expect(changesOf(far).slice(before)).to.have.members(
+        candidates.length === 2 ? ['1 node up'] : ['1 node up', '3 node up'],
+      );
+    });
+  }
+
+  it('say which nodes and rings lack a new list, and disconnect only the members of the group that changes', async () => {
+    create();
+    await rings.connected();
+    const members = [...(await join('locks', 1, 11)), ...(await join('news', 1))];
+    rings.configure(1, ['news*']);
+    await rings.run(100);
+    expect(rings.status(1).warnings.join()).to.include('set the same list on node 2, 3');
+    for (const nodeId of [2, 3]) rings.configure(nodeId, ['news*']);
+    await rings.run(100);
+    expect(rings.status(13).warnings.join()).to.include('ring a has another list');
+    expect(members.map(({ isAlive }) => isAlive)).to.deep.equal([false, true, true]);
+    for (const nodeId of [11, 12, 13]) rings.configure(nodeId, ['news*']);
+    await rings.run(100);
+    expect(rings.nodeIds.flatMap((nodeId) => rings.status(nodeId).warnings)).to.deep.equal([]);
+  });
+
   it('do not delay the local messages of the active gateway, however many there are', async () => {
     create();
     await rings.connected();

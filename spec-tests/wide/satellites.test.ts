@@ -110,6 +110,24 @@ describe('a satellite in a wide group', function () {
     await rings.until(() => seen.far.at(-1) === '1001 leave', 'the leave');
   });
 
+  it('is disconnected when the group becomes local or wide, and can join again', async () => {
+    await create();
+    for (const [pid, name] of [
+      [50, 'other'],
+      [51, 'news'],
+    ] as const) {
+      near.multicast('on its way').catch(() => undefined);
+      for (const nodeId of [1, 2, 3]) rings.configure(nodeId, [name]);
+      await rings.until(() => seen.near.join().includes('join again'), 'the disconnection');
+      void watch((near = program(pid)), (seen.near = []));
+      await rings.until(() => seen.near.includes('1001 join'), 'the join');
+      void near.multicast(name);
+      await rings.until(() => seen.near.includes(`1001: ${name}`), 'the message');
+    }
+    await rings.run(100);
+    expect(seen.far.slice(-3)).to.deep.equal(['1001 node down', '1001 join', '1001: news']);
+  });
+
   describe('while a restarted node waits for its admission', () => {
     /** Node 3 is on the ring again, and the slow backbone has not ordered its admission yet. */
     async function restartNode(eachMs: () => void = () => undefined): Promise<void> {

@@ -109,11 +109,11 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     const uplink = (this.uplink = new Uplink(nodeId, run, ({ bytes }) => {
       if (this.isSynchronized && this.resend.maySendOwn) channel.send({ kind: Kind.BATCH, parts: [bytes] });
     }));
-    this.resend = new Resend(nodeId, channel, { sendOwn: () => uplink.resend(), done: () => this.follow() });
+    this.resend = new Resend(nodeId, channel, backlog, { sendOwn: () => uplink.resend(), done: () => this.follow() });
     this.programs = new WidePrograms(nodeId, names, uplink, cpg, log, () => this.onChange?.());
     const own = { nodeId, run, ring: options.ring, taken: 0, isPresent: true, isQuorate: false, processes: [] };
     const replica = (this.replica = new Replica(own, this.programs));
-    this.receiver = new Receiver({ nodeId, cohorts, backlog, uplink, replica });
+    this.receiver = new Receiver({ nodeId, cohorts, backlog, uplink, replica, resend: this.resend });
     const reportChanged = (): void => this.follow();
     const delivered = () => replica.delivered;
     const list = () => ({ namesDigest: names.digest, acceptsOtherLists: !members.hasOldRelease });
@@ -239,7 +239,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     const isMerge = members.hellos.size > this.stayed.length;
     if (isMerge) this.mergedAt = this.context.clock.now();
     const current = [...members.hellos].flatMap(([nodeId, { version }]) => (version > 0 ? nodeId : []));
-    this.resend.begin(members.ringId.seq, current, this.stayed, isMerge ? this.backlog.all : undefined);
+    this.resend.begin(members.ringId.seq, current, this.stayed, isMerge);
     this.backlog.reset(members.hellos, isMerge);
     this.isSynchronized = true;
     this.programs.satellites.ringChanged(this.stayed, members.runs);

@@ -3,6 +3,7 @@ import type { Cohorts } from './cohorts.js';
 import { Update, Welcome } from './messages.proto.js';
 import type { Admission } from './messages.proto.js';
 import type { Replica } from './replica.js';
+import type { Resend } from './resend.js';
 import type { Uplink } from './uplink.js';
 import { POSITION_BYTES, decodeBatch, decodePosition, encodePositions, mix, outsidePosition } from './wire.js';
 import type { WidePosition } from './wire.js';
@@ -13,6 +14,7 @@ export interface ReceiverParts {
   readonly backlog: Backlog;
   readonly uplink: Uplink;
   readonly replica: Replica;
+  readonly resend: Resend;
 }
 
 /**
@@ -61,14 +63,14 @@ export class Receiver {
 
   /** Returns the position that the members have left. */
   welcome(bytes: Uint8Array): WidePosition {
-    const { nodeId, cohorts, replica, backlog, uplink } = this.parts;
+    const { nodeId, cohorts, replica, resend, uplink } = this.parts;
     const { nodeIds, state = { nodes: [], gateways: [] }, ...welcome } = Welcome.decode(bytes);
     const from = decodePosition(welcome.from);
     const moved = cohorts.move(from, decodePosition(welcome.to), (member) => nodeIds.includes(member));
     if (moved.includes(nodeId)) {
       this.isAdmitted = true;
       this.admissions++;
-      replica.jump(state, moved, [...backlog.all, ...uplink.batches]);
+      replica.jump(state, moved, [...resend.inKnownOrder, ...uplink.batches]);
     }
     for (const record of state.nodes) if (moved.includes(record.nodeId)) this.cameBack(record.nodeId, record.taken);
     return from;

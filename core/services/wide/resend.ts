@@ -1,4 +1,5 @@
 import { u32Bytes } from '../../base/bytes.js';
+import type { Backlog } from './backlog.js';
 import type { Channel } from './channel.js';
 import { Kind, u32At } from './wire.js';
 import type { Batch } from './wire.js';
@@ -14,10 +15,13 @@ export class Resend {
   private awaited = new Set<number>();
   /** Kept until both rounds are done, also across further ring changes. */
   private part: { nodes: readonly number[]; readonly batches: readonly Batch[] } | undefined;
+  /** By node: the last batch that came with another part. */
+  private readonly foreign = new Map<number, Pick<Batch, 'run' | 'number'>>();
 
   constructor(
     private readonly nodeId: number,
     private readonly channel: Channel,
+    private readonly backlog: Backlog,
     private readonly listener: { sendOwn(): void; done(): void },
   ) {}
 
@@ -29,15 +33,25 @@ export class Resend {
     return this.round === 'done';
   }
 
+  /** The backlog without the batches of other parts, for which this node cannot tell where they were in the order of forwarding. */
+  get inKnownOrder(): Batch[] {
+    return this.backlog.all.filter(({ nodeId, run, number }) => {
+      const last = this.foreign.get(nodeId);
+      return last?.run !== run || number > last.number;
+    });
+  }
+
   /**
+   * Call it before the backlog is reset.
+   *
    * @param members those that know the barriers; release 9951e65b sends its own batches at once
    * @param stayed the members that come from this node's previous ring
-   * @param merged the backlog from before a merge
    */
-  begin(ringSeq: number, members: readonly number[], stayed: readonly number[], merged?: readonly Batch[]): void {
+  begin(ringSeq: number, members: readonly number[], stayed: readonly number[], isMerge: boolean): void {
     this.ringSeq = ringSeq >>> 0;
     this.members = members;
-    const part = (this.part ??= merged && { nodes: stayed, batches: merged });
+    if (isMerge) this.part ??= { nodes: stayed, batches: this.backlog.all };
+    const { part } = this;
     if (part !== undefined) part.nodes = part.nodes.filter((nodeId) => stayed.includes(nodeId));
     if (part?.nodes.find((nodeId) => members.includes(nodeId)) === this.nodeId) {
       for (const { nodeId, bytes } of part.batches) {
@@ -56,6 +70,9 @@ export class Resend {
       this.sendBarrier();
     } else {
       this.round = 'done';
+      for (const { nodeId, run, number } of this.backlog.all) {
+        if (this.part?.nodes.includes(nodeId) === false) this.foreign.set(nodeId, { run, number });
+      }
       this.part = undefined;
       this.listener.done();
     }

@@ -62,7 +62,9 @@ export class Sequencer {
   /** A backbone ring is installed. Returns this gateway's first message on it. */
   begin({ ringId, members }: Backbone, claim: Claim, delivered: LastBatch[]): Uint8Array {
     this.isStable = false;
-    if (this.mayBeStale) {
+    // A gateway that was paused would make the nodes of its old state join, only to leave at their admission.
+    const isReturning = this.stayed.length === 1 && this.claims.size > 1 && members.length > 1;
+    if (isReturning || this.mayBeStale) {
       this.state.nodes.clear();
       this.log = this.emptyLog();
     }

@@ -49,6 +49,9 @@ export interface Mutation {
     | 'slow'
     | 'readers'
     | 'rings'
+    | 'busy-rings'
+    | 'ring-vote'
+    | 'wide-list'
     | 'events';
   readonly change?: (plan: Plan) => Plan;
 }

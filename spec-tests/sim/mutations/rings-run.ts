@@ -37,6 +37,14 @@ export function runRings(seed: number): Promise<ServiceRunResult> {
   });
 }
 
+/** One fault of several gateways at once, while many batches are on their way. With odd seeds the backbone loses packets too. */
+export function runBusyRings(seed: number): Promise<ServiceRunResult> {
+  const run = new RingsRun(seed, [3, 3, 3], { backboneLatencyMs: 3, candidates: [1, 2, 101, 102, 201, 202] });
+  run.groups = ['wide-a'];
+  run.intervalMs = 300;
+  return run.play(() => run.faultUnderLoad(seed % 2 === 1));
+}
+
 function nodeIdsOf(ring: number, length: number): number[] {
   return Array.from({ length }, (_, at) => 100 * ring + at + 1);
 }
@@ -62,10 +70,7 @@ export class RingsRun implements ServiceRunResult {
 
   constructor(seed: number, sizes: readonly number[], options: Partial<SimulatedRingsOptions> = {}) {
     this.random = new Random(seed, 'ring faults');
-    const rings = sizes.map((size, ring) => [
-      `ring${ring + 1}`,
-      nodeIdsOf(ring, size),
-    ]);
+    const rings = sizes.map((size, ring) => [`ring${ring + 1}`, nodeIdsOf(ring, size)]);
     this.rings = new SimulatedRings({
       rings: Object.fromEntries(rings),
       wide: ['wide-*'],
@@ -108,10 +113,15 @@ export class RingsRun implements ServiceRunResult {
     return this.up.filter((nodeId) => this.rings.status(nodeId).role !== 'member');
   }
 
+  /** W6 is checked from now on. */
+  expectNoLeaves(): void {
+    this.hiddenSince = Math.min(this.hiddenSince, this.rings.now);
+  }
+
   /** One fault of one gateway, or a split that leaves each part of a ring a gateway. Then the rings recover. */
   async hiddenFault(): Promise<void> {
     const { rings, random } = this;
-    this.hiddenSince = Math.min(this.hiddenSince, rings.now);
+    this.expectNoLeaves();
     const gateway = random.pick(this.gateways);
     const ring = rings.ringOf(gateway);
     let pause: Omit<Pause, 'until'> | undefined;
@@ -178,15 +188,30 @@ export class RingsRun implements ServiceRunResult {
     } else if (kind === 'cutRing') rings.backbone.partition([...ring.nodes.keys()]);
     else if (kind === 'cutAny' || kind === 'cutAll') {
       const side = up.filter(() => random.chance(0.5));
-      for (const segment of [rings.backbone, ...(kind === 'cutAll' ? rings.rings.values() : [])]) {
-        this.disturbed.add(segment);
-        segment.partition(side);
-      }
+      this.cut(side, kind === 'cutAll');
     } else if (kind === 'lose') this.lose(random.chance(0.5) ? ring : rings.backbone);
     else if (kind === 'heal') this.heal();
     else if (kind === 'programs') this.replacePrograms();
     await rings.run(random.logUniform(5, 5000));
     this.populate();
+  }
+
+  async faultUnderLoad(hasLoss: boolean): Promise<void> {
+    const { rings, random } = this;
+    if (hasLoss) this.begin(rings.backbone, { kind: 'loss', probability: 0.08 });
+    for (let round = 0; round < 20; round++) {
+      this.burst();
+      await rings.run(random.uniform(1, 4));
+    }
+    const side = this.up.filter(() => random.chance(0.5));
+    const kind = random.pick(['cutAny', 'cutAll', 'kill']);
+    if (kind !== 'kill') this.cut(side, kind === 'cutAll');
+    else for (const gateway of this.gateways) if (side.includes(gateway)) this.kill(gateway);
+    for (let round = 0; round < 5; round++) {
+      this.burst();
+      await rings.run(3);
+    }
+    await rings.run(random.uniform(1000, 5000));
   }
 
   /** A gateway returns with an old state, just as the one that has served its ring meanwhile is lost. */
@@ -264,7 +289,7 @@ export class RingsRun implements ServiceRunResult {
     return gateways.length === 2 && active.length === 1 && statuses.every(agrees);
   }
 
-  private async stop(nodeId: number): Promise<void> {
+  async stop(nodeId: number): Promise<void> {
     this.retire(nodeId);
     await this.rings.leave(nodeId);
   }
@@ -275,6 +300,14 @@ export class RingsRun implements ServiceRunResult {
       if (member.nodeId !== nodeId || !member.isAlive) continue;
       member.isAlive = false;
       this.retiredAt.set(member.pid, this.rings.now);
+    }
+  }
+
+  private cut(side: readonly number[], isOnAllNetworks: boolean): void {
+    const { backbone, rings } = this.rings;
+    for (const segment of [backbone, ...(isOnAllNetworks ? rings.values() : [])]) {
+      this.disturbed.add(segment);
+      segment.partition(side);
     }
   }
 
@@ -313,7 +346,7 @@ export class RingsRun implements ServiceRunResult {
     return this.members.filter(({ isAlive, nodeId }) => isAlive && !this.paused.has(nodeId));
   }
 
-  private burst(): void {
+  burst(): void {
     for (const member of this.running) this.send(member);
   }
 
@@ -363,7 +396,7 @@ export class RingsRun implements ServiceRunResult {
     }
   }
 
-  private violate(property: string, text: string): void {
+  violate(property: string, text: string): void {
     if (this.violations.length < 200) this.violations.push({ property, text });
   }
 }
