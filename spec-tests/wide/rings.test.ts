@@ -130,6 +130,29 @@ describe('wide groups', function () {
     });
   }
 
+  it('lose no message when a restarted gateway joins the backbone before its ring, which is behind', async () => {
+    create();
+    await rings.connected();
+    const [sender, receiver] = (await join('news', 3, 13)) as [Member, Member];
+    const ring = rings.ringOf(12);
+    await rings.leave(12);
+    await rings.connected();
+    ring.partition([12]);
+    rings.start(12);
+    await rings.until(() => rings.status(12).role !== 'member', 'the gateway');
+    ring.conditions.begin({ kind: 'delay', leastMs: 15 });
+    for (let count = 0; count < 25; count++) {
+      sender.send(60_000);
+      await rings.run(2);
+    }
+    await rings.until(() => rings.status(12).rings.length === 2, 'the backbone');
+    ring.partition([]);
+    rings.node(11).reform();
+    await rings.until(() => rings.node(12).members.length === 3, 'the ring');
+    expect(receiver.messages.length).to.be.below(sender.sent.length);
+    await rings.until(() => receiver.messages.length === sender.sent.length, 'all messages', 20_000);
+  });
+
   it('say which nodes and rings lack a new list, and disconnect only the members of the group that changes', async () => {
     create();
     await rings.connected();

@@ -15,8 +15,8 @@ import { Sequencer } from './sequencer.js';
 import { Kind, encodePositions, samePosition } from './wire.js';
 import type { Batch, WidePosition } from './wire.js';
 
-/** The `loss` of a gateway whose log does not have the ring's position. */
-const NO_POSITION = 0xffff_ffff;
+/** A gateway's `loss` for each member whose position its log lacks. It outweighs any number of leaves. */
+const NO_POSITION = 1 << 20;
 /** The ring's backlog is measured each time the log has grown by this much, and at this interval while the ring is slow. */
 const MEASURE_BYTES = 512 << 10;
 const MEASURE_MS = 50;
@@ -179,22 +179,21 @@ export class Gateway {
     const { backbone, log } = this.sequencer;
     if (backbone === undefined || (this.loss === 0 && !isNewRing)) return;
     if (isNewRing) {
-      const next = this.ownChunk;
-      const own = this.ring.cohorts.of(this.ring.nodeId);
-      this.loss = next === undefined ? NO_POSITION : this.isCurrent(own!) ? 0 : log.leavesFrom(next);
+      // Not only the own cohort: a gateway that has restarted may be on the backbone before it meets the rest of its ring.
+      this.loss = 0;
+      for (const { position, nodes } of this.ring.cohorts.all.filter((cohort) => this.isAwaited(cohort))) {
+        const next = log.find(position);
+        this.loss += next === undefined ? nodes.length * NO_POSITION : log.leavesFrom(next);
+      }
     } else if (this.ring.cohorts.all.every((cohort) => !this.isAwaited(cohort))) {
       this.loss = 0;
       this.ring.reportChanged();
     }
   }
 
-  private isCurrent({ position }: Cohort): boolean {
-    return sameRing(position.ringId, this.sequencer.backbone!.ringId);
-  }
-
   /** The cohort has yet to reach this backbone ring's part of the order, through the log or by an admission. */
   private isAwaited(cohort: Cohort): boolean {
-    return !this.isCurrent(cohort) && !this.admissions.isRefused(cohort);
+    return !sameRing(cohort.position.ringId, this.sequencer.backbone!.ringId) && !this.admissions.isRefused(cohort);
   }
 
   private get isActive(): boolean {
