@@ -18,6 +18,8 @@ describe('a rolling upgrade of two rings from release 9951e65b, under traffic', 
   this.timeout(1_200_000);
   let lab: Lab;
   let sending: NodeJS.Timeout;
+  /** Each step has its own message length, because a new program numbers its messages from 0 again. */
+  let bytes = 1000;
   /** By host: its program in the group `news`, and the number of messages that it has sent. */
   let programs: Map<number, { readonly client: Client; sent: number }>;
 
@@ -48,24 +50,26 @@ describe('a rolling upgrade of two rings from release 9951e65b, under traffic', 
       const from = { sent: program.sent, changes: client.changes().length };
       return host === restarted ? [] : [{ host, program, client, from }];
     });
+    bytes++;
     sending = setInterval(() => {
       for (const { program } of staying) {
-        program.client.send(1000);
+        program.client.send(bytes);
         program.sent++;
       }
-    }, 20);
+    }, 50);
     await sleep(500);
     await step();
     await sleep(500);
     clearInterval(sending);
     const sent = new Set(
       staying.flatMap(({ host, program, from }) =>
-        Array.from({ length: program.sent - from.sent }, (_, at) => `${host}:${from.sent + at}:1000`),
+        Array.from({ length: program.sent - from.sent }, (_, at) => `${host}:${from.sent + at}:${bytes}`),
       ),
     );
     const orderAt = (client: Client): string[] => client.deliveries().filter((one) => sent.has(one));
     for (const { host, client } of staying)
-      await eventually(`all messages at node ${host}`, () => orderAt(client).length === sent.size, 60_000);
+      await eventually(`all messages at node ${host}`, () => orderAt(client).length >= sent.size, PATIENCE_MS);
+    expect(orderAt(staying[0]!.client).sort()).to.deep.equal([...sent].sort());
     expect(new Set(staying.map(({ client }) => orderAt(client).join())).size, 'different orders').to.equal(1);
     for (const { host, client, from } of staying) {
       const changes = client.changes().slice(from.changes);
