@@ -35,7 +35,7 @@ export class Leftovers {
     return [...this.nodes].flatMap(([node, { isFenced }]) => (isFenced ? [] : node));
   }
 
-  /** Those whose stop has failed, and those that no engine is left to stop. */
+  /** The leftovers whose stop has failed, and those that no engine is left to stop. */
   failures(hasEngine: (node: number) => boolean): FailedLeftovers[] {
     return [...this.nodes].flatMap(([nodeId, { host, failed, assigned, isFenced }]) => {
       if (isFenced && !hasEngine(nodeId)) return [];

@@ -414,7 +414,7 @@ function readReports(reader: protobuf.Reader, length: number): Reports {
   return message;
 }
 
-/** What a node may have active outside its assignments. */
+/** The components that a node may have active outside its assignments. */
 export interface LeftoverReport {
   /** The SGs that have to wait. */
   groups: string[];

@@ -19,7 +19,7 @@ import { Supervisor } from './supervisor.js';
 /** Components with an order or a call that are handled in one turn of the event loop. */
 const MAX_BUSY_PER_TURN = 100;
 const EXCLUSIVE_POLL_MS = 10;
-/** Changes of the leftovers are collected for this long. */
+/** Changes of the leftovers are collected for this long, and 1 ms more for each SG: every report makes all nodes plan again. */
 const LEFTOVERS_MS = 10;
 
 export interface DutyDependencies {
@@ -178,6 +178,7 @@ export class NodeDuty {
     this.isRetiring = true;
     // The others would fence a node that leaves before they know that it has no leftovers.
     const finish = (): void => {
+      this.reportLeftovers();
       if (this.resources.records.isIdle && !this.dependencies.leftovers()?.groups.length) done();
       else this.dependencies.clock.timer(finish).start(1);
     };
@@ -204,7 +205,7 @@ export class NodeDuty {
   }
 
   private leftoversChanged(): void {
-    if (!this.leftoversTimer.running) this.leftoversTimer.start(LEFTOVERS_MS);
+    if (!this.leftoversTimer.running) this.leftoversTimer.start(LEFTOVERS_MS + (this.reported?.groups.length ?? 0));
   }
 
   private reportLeftovers(): void {

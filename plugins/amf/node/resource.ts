@@ -3,7 +3,7 @@ import type { ComponentConfiguration } from '../configuration/types.js';
 import type { Component } from '../model/entities.js';
 import { HaState } from '../states.js';
 
-/** All that is needed to stop a component. It is stored as the component's start record. */
+/** The settings that start and stop a component. They are stored as its start record. */
 export interface Definition {
   readonly name: string;
   readonly unit: string;
