@@ -114,12 +114,17 @@ describe('rgmanager: start records', () => {
       expect(world.status('web')).to.include({ state: 'started', owner: 2 });
     });
 
-    it('keeps a service of release 9951e65b that it cannot probe or stop', async () => {
+    it('keeps a service of release 9951e65b that it cannot probe or stop, also if it starts alone', async () => {
       const world = await started([service('web')]);
       world.recordsOf(1).clear();
       breakAgents(world, 1);
-      await restart(world, [1]);
-      expect(world.status('web')!.state).to.equal('failed');
+      world.canFence = false;
+      world.killDaemon(1);
+      world.cluster.partition([1], [2, 3]);
+      world.start(1);
+      await world.cluster.until(() => world.actions.length > 0, 'its first probe and stop');
+      world.cluster.partition();
+      await world.reaches('web', 'failed', undefined, 2);
     });
 
     it('does not answer for such a service with another definition', async () => {

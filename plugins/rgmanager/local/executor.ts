@@ -221,6 +221,7 @@ export class Executor {
 
   private start(service: Service, task: Task, job: Job): void {
     const { name } = service;
+    this.rules.settled(name);
     // The cluster may have chosen this node before it learnt of the obstacle.
     const obstacle = this.dependencies.obstacleTo(name);
     if (obstacle !== undefined) return job.end('failed', obstacle);
@@ -228,7 +229,6 @@ export class Executor {
     this.instances.set(name, instance);
     this.abandoned.delete(name);
     this.unstarted.add(name);
-    this.rules.settled(name);
     this.whenRecorded(service, job, () => {
       this.unstarted.delete(name);
       this.runner.start(service, (outcome) => {

@@ -20,7 +20,8 @@ export interface ProbeRulesDependencies {
 export class ProbeRules {
   /** Services whose last probe said `dead`. Many such scripts fail to stop what does not run. */
   readonly dead = new Set<string>();
-  /** Services for which the start records are complete, because this engine has probed or stopped them. */
+  /** Services for which the start records are complete, because this engine has had them, or has seen another owner. */
+  private readonly recorded = new Set<string>();
   private readonly examined = new Set<string>();
   /** Services that release 9951e65b froze on an unknown node, and whose probe here was unclear. */
   private readonly suspected = new Set<string>();
@@ -33,9 +34,11 @@ export class ProbeRules {
   isUnrecorded(cluster: Cluster, record: ServiceRecord): boolean {
     const { nodeId, holdings } = this.dependencies;
     const { name } = record.policy;
-    if (holdings.isClear(name) || holdings.definitionOf(name) !== undefined || this.examined.has(name)) return false;
-    const isHolder = record.owner === nodeId || (record.copies[nodeId] ?? 'unknown') !== 'unknown';
-    return isHolder || this.digests.has(name) || cluster.flag(record, 'failed') === nodeId;
+    if (holdings.isClear(name) || holdings.definitionOf(name) !== undefined || this.recorded.has(name)) return false;
+    // A copy may stem from this engine's own probe. An owner that has started alone learns of its role only at the merge.
+    if (record.owner === nodeId || this.examined.has(name)) return record.owner === nodeId;
+    const hasCopy = (record.copies[nodeId] ?? 'unknown') !== 'unknown';
+    return hasCopy || this.digests.has(name) || cluster.flag(record, 'failed') === nodeId;
   }
 
   /** The answer if this node lacks the definition that started the service, so that a probe would be about something else. */
@@ -43,6 +46,7 @@ export class ProbeRules {
     const { nodeId, configurations } = this.dependencies;
     const { policy, owner, releasing = [] } = record;
     if (!this.isUnrecorded(cluster, record)) return undefined;
+    this.examined.delete(policy.name);
     if (owner === nodeId && releasing.length > 0)
       return ['failed', `the node has restarted during an update, and ${releasing.join(', ')} may still run`];
     if (!this.digests.has(policy.name)) this.digests.set(policy.name, policy.digest);
@@ -51,7 +55,7 @@ export class ProbeRules {
 
   /** From now on, only a start record says that the service may run here. */
   settled(name: string): void {
-    this.examined.add(name);
+    this.recorded.add(name);
     this.suspected.delete(name);
     this.digests.delete(name);
   }

@@ -360,6 +360,7 @@ class ManagerRun extends ClusterRun {
     this.resume();
     for (const node of nodeIds) cluster.disk(node).records.trouble = undefined;
     for (let round = 0, calm = 0; calm < 2; round++) {
+      if (world.duplicates.length > 0) throw new Error('a resource has run twice');
       world.start(...nodeIds);
       await cluster.run(round < 20 ? 600 : 5000);
       if (world.up.size < nodeIds.length) continue;
