@@ -1,3 +1,4 @@
+import type { Bottleneck } from './bottleneck.js';
 import type { Conditions } from './conditions.js';
 import type { Packet } from './packet.js';
 import { PacketPool } from './packet.js';
@@ -67,6 +68,8 @@ class Burst implements ScheduledEvent {
  */
 export class VirtualNetwork {
   readonly pool = new PacketPool();
+  /** Links without one have no rate limit. */
+  readonly bottlenecks: Bottleneck[] = [];
   private readonly endpoints: (Endpoint | undefined)[];
   /** The arrival time of the last frame on each directed link; the next does not arrive earlier. */
   private readonly lastArrival: Float64Array;
@@ -123,12 +126,8 @@ export class VirtualNetwork {
       const burst = this.filling[to];
       if (burst === undefined) continue;
       this.filling[to] = undefined;
-      const link = from * this.nodes + to;
-      const time = this.scheduler.now + this.latency() + this.extraDelay[to]!;
+      this.sendInOrder(burst, from, this.extraDelay[to]!);
       this.extraDelay[to] = 0;
-      const arrival = Math.max(time, this.lastArrival[link]!);
-      this.lastArrival[link] = arrival;
-      this.scheduler.at(arrival, burst);
     }
   }
 
@@ -154,6 +153,16 @@ export class VirtualNetwork {
     this.pool.done(packet);
   }
 
+  /** The time that a packet spends in the bottlenecks of its link; Infinity if one drops it. */
+  queueingMs(from: number, to: number, bytes: number): number {
+    let delayMs = 0;
+    for (const line of this.bottlenecks) {
+      if (delayMs === Infinity || !line.from.includes(from) || !line.to.includes(to)) continue;
+      delayMs += line.delayOf(bytes, this.scheduler.now);
+    }
+    return delayMs;
+  }
+
   private route(packet: Packet, to: number): void {
     const fate = this.conditions.fateOf(packet.from, to, packet.type, packet.length);
     if (fate.lost !== '') {
@@ -166,10 +175,17 @@ export class VirtualNetwork {
       this.lose(packet, to, 'damaged');
       return;
     }
+    const queueingMs = this.queueingMs(packet.from, to, packet.length);
+    if (queueingMs === Infinity) {
+      packet.copies++;
+      this.lose(packet, to, 'queueOverflow');
+      return;
+    }
     const { twice, overtakenMs } = fate;
     const sent = fate.corrupt === '' ? packet : this.pool.damaged(packet, fate.corrupt, this.random);
-    if (fate.delayMs > this.extraDelay[to]!) this.extraDelay[to] = fate.delayMs;
-    if (overtakenMs > 0) this.sendAlone(sent, to, overtakenMs + fate.delayMs);
+    if (queueingMs === 0 && fate.delayMs > this.extraDelay[to]!) this.extraDelay[to] = fate.delayMs;
+    if (overtakenMs > 0) this.sendAlone(sent, to, overtakenMs + fate.delayMs + queueingMs);
+    else if (queueingMs > 0) this.sendQueued(sent, to, fate.delayMs + queueingMs);
     else (this.filling[to] ??= this.burstTo(to)).add(sent);
     if (twice) this.sendAlone(sent, to, this.copyDelay());
   }
@@ -186,6 +202,20 @@ export class VirtualNetwork {
     const burst = this.burstTo(to);
     burst.add(packet);
     this.scheduler.at(this.scheduler.now + this.latency() + delayMs, burst);
+  }
+
+  /** A bottleneck spreads out the frames of a burst. */
+  private sendQueued(packet: Packet, to: number, delayMs: number): void {
+    const burst = this.burstTo(to);
+    burst.add(packet);
+    this.sendInOrder(burst, packet.from, delayMs);
+  }
+
+  private sendInOrder(burst: Burst, from: number, delayMs: number): void {
+    const link = from * this.nodes + burst.to;
+    const arrival = Math.max(this.scheduler.now + this.latency() + delayMs, this.lastArrival[link]!);
+    this.lastArrival[link] = arrival;
+    this.scheduler.at(arrival, burst);
   }
 
   private burstTo(to: number): Burst {

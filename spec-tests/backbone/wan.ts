@@ -3,6 +3,7 @@ import { silentLogger } from '../../core/base/logger.js';
 import type { Logger } from '../../core/base/logger.js';
 import { definePlugin } from '../../core/host/plugin.js';
 import type { Plugin } from '../../core/host/plugin.js';
+import { DEFAULT_SLOTS } from '../../core/net/frame-pool.js';
 import { ChoraleNode } from '../../core/node/node.js';
 import { cpgPlugin } from '../../core/services/cpg/index.js';
 import { quorumPlugin } from '../../core/services/quorum/index.js';
@@ -10,6 +11,7 @@ import { widePlugin } from '../../core/services/wide/index.js';
 import type { WideEngine } from '../../core/services/wide/index.js';
 import { RING_LINKS } from '../../core/services/wide/links.js';
 import { WIDE_LIST } from '../../core/services/wide/list.js';
+import { Bottleneck } from '../../core/sim/bottleneck.js';
 import { Conditions } from '../../core/sim/conditions.js';
 import type { NetworkFault } from '../../core/sim/conditions.js';
 import { VirtualNetwork } from '../../core/sim/network.js';
@@ -36,6 +38,8 @@ export interface WanOptions {
   readonly sites: number;
   readonly nodesEach: number;
   readonly oneWayMs: number;
+  /** The latency of the sites' own rings. */
+  readonly localMs?: number;
   readonly log?: (text: string) => void;
 }
 
@@ -73,6 +77,8 @@ export class Wan {
   /** From sending to self-delivery, of a message within a ring and of a wide one. */
   local = new Latencies();
   wide = new Latencies();
+  /** From sending to each node's delivery. */
+  everywhere = new Latencies();
   /** Membership changes of the backbone, of a ring, or of the wide order, and messages out of order. */
   readonly events: string[] = [];
   private readonly random: Random;
@@ -91,7 +97,8 @@ export class Wan {
     this.announcements.hasMulticast = false;
     this.announcements.delayMs = (from, to) => {
       const { lost, delayMs } = this.lines.fateOf(positionOf(from), positionOf(to), -1, 100);
-      return lost === '' ? delayMs + LOCAL_MS : undefined;
+      const queueingMs = lost === '' ? this.backbone.queueingMs(positionOf(from), positionOf(to), 200) : Infinity;
+      return queueingMs < Infinity ? delayMs + queueingMs + LOCAL_MS : undefined;
     };
     this.onLines({ kind: 'delay', leastMs: options.oneWayMs });
     for (let site = 0; site < sites; site++) this.startSite(site);
@@ -105,6 +112,26 @@ export class Wan {
     });
     for (const one of faults) this.lines.begin(one);
     return () => faults.forEach((one) => this.lines.end(one));
+  }
+
+  /** Gives both directions of a site's line a rate and a queue, which its gateways share. */
+  limit(site: number, megabits: number, queueMs: number): Bottleneck[] {
+    const inside = this.positionsOf(site);
+    const outside = [...this.nodeIds.keys()].filter((position) => !inside.includes(position));
+    const both = [
+      new Bottleneck(outside, inside, 1e6 * megabits, queueMs),
+      new Bottleneck(inside, outside, 1e6 * megabits, queueMs),
+    ];
+    this.backbone.bottlenecks.push(...both);
+    return both;
+  }
+
+  /** Cuts the backbone's links between two sets of node ids. Returns the function that repairs them. */
+  cut(some: readonly number[], others = this.nodeIds.filter((nodeId) => !some.includes(nodeId))): () => void {
+    const links = some.flatMap((a) => others.flatMap((b) => [[a - 1, b - 1] as const, [b - 1, a - 1] as const]));
+    const fault = { kind: 'cut', links } as const;
+    this.lines.begin(fault);
+    return () => this.lines.end(fault);
   }
 
   /** Each direction of each line drops everything for about `burstMs` at a time, for that share of the time. */
@@ -136,9 +163,9 @@ export class Wan {
     this.events.length = 0;
   }
 
-  /** All nodes together offer `rate` messages a second. Returns the number that back-pressure refused. */
-  run(seconds: number, rate = 0, bytes = 1000): number {
-    const { scheduler, nodes } = this;
+  /** The nodes together offer `rate` messages a second. Returns the number that back-pressure refused. */
+  run(seconds: number, rate = 0, bytes = 1000, nodes = this.nodes): number {
+    const { scheduler } = this;
     const message = new Uint8Array(bytes);
     const view = new DataView(message.buffer);
     let [due, refused] = [0, 0];
@@ -163,10 +190,10 @@ export class Wan {
     return Array.from({ length: this.options.nodesEach }, (_, at) => site * this.options.nodesEach + at);
   }
 
-  private networkOf(name: string, conditions: Conditions, nodes: number): VirtualNetwork {
+  private networkOf(name: string, conditions: Conditions, nodes: number, latencyMs = LOCAL_MS): VirtualNetwork {
     const traits = {
       style: 'udpu',
-      latencyMs: LOCAL_MS,
+      latencyMs,
       jitterMs: LOCAL_MS / 10,
       selfLatencyMs: LOCAL_MS / 4,
     } as const;
@@ -188,7 +215,7 @@ export class Wan {
 
   private startSite(site: number): void {
     const ids = this.positionsOf(site).map((position) => position + 1);
-    const network = this.networkOf(`site ${site}`, new Conditions(ids.length, this.random), ids.length);
+    const network = this.networkOf(`site ${site}`, new Conditions(ids.length, this.random), ids.length, this.options.localMs);
     const positions = new Map(ids.map((nodeId, position) => [nodeId, position]));
     for (const [nodeId, position] of positions) {
       const [clock, entropy] = [new VirtualClock(this.scheduler, 1), this.random.split(`node ${nodeId}`)];
@@ -231,7 +258,7 @@ export class Wan {
               node: nodeId - 1,
               nodeIds: this.nodeIds,
               tokenMs: 3000,
-              frames: this.takeFrames(16_384),
+              frames: this.takeFrames(DEFAULT_SLOTS),
               clock,
               log,
               guard: direct,
@@ -255,6 +282,7 @@ export class Wan {
           this.events.push(`node ${one.nodeId} got message ${number} of ${sender} out of turn`);
         next.set(sender, number + 1);
         one.delivered++;
+        this.everywhere.add(this.scheduler.now - view.getFloat64(0));
         one.digest = (Math.imul(one.digest, 31) + sender) | 0;
         if (sender === one.nodeId) this.wide.add(this.scheduler.now - view.getFloat64(0));
       },
