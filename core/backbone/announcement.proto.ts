@@ -110,6 +110,93 @@ function readRingIdentity(reader: protobuf.Reader, length: number): RingIdentity
   return message;
 }
 
+/** A congested path from a gateway to another ring. */
+export interface Limit {
+  ring: string;
+  bitsPerSecond: number;
+}
+
+export const Limit = codec('Limit', writeLimit, readLimit, false);
+
+function writeLimit(writer: protobuf.Writer, message: Limit): void {
+  if (message.ring !== '') writer.uint32(10).string(message.ring);
+  if (message.bitsPerSecond !== 0) writer.uint32(16).uint64(whole(message.bitsPerSecond));
+}
+
+function readLimit(reader: protobuf.Reader, length: number): Limit {
+  const end = reader.pos + length;
+  const message: Limit = {
+    ring: '',
+    bitsPerSecond: 0,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.ring = reader.string();
+        break;
+      case 16:
+        message.bitsPerSecond = whole(reader.uint64());
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+/** The state of a gateway's paths. */
+export interface Paths {
+  /** The gateways that reply to it. */
+  reached: number[];
+  /** The slowest of those that limit its rate. */
+  limit?: Limit;
+  /** The time for which its backbone has ordered nothing, although it should. */
+  stalledMs: number;
+}
+
+export const Paths = codec('Paths', writePaths, readPaths, false);
+
+function writePaths(writer: protobuf.Writer, message: Paths): void {
+  if (message.reached.length > 0) {
+    writer.uint32(10).fork();
+    for (const one of message.reached) writer.uint32(one);
+    writer.ldelim();
+  }
+  if (message.limit !== undefined) nested(writer.uint32(18), message.limit, writeLimit);
+  if (message.stalledMs !== 0) writer.uint32(24).uint32(message.stalledMs);
+}
+
+function readPaths(reader: protobuf.Reader, length: number): Paths {
+  const end = reader.pos + length;
+  const message: Paths = {
+    reached: [],
+    stalledMs: 0,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 8:
+        message.reached.push(reader.uint32());
+        break;
+      case 10:
+        for (const last = packedEnd(reader); reader.pos < last;) message.reached.push(reader.uint32());
+        break;
+      case 18:
+        message.limit = readLimit(reader, reader.uint32());
+        break;
+      case 24:
+        message.stalledMs = reader.uint32();
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
 export interface Announcement {
   kind: Kind;
   ring?: RingIdentity;
@@ -131,6 +218,8 @@ export interface Announcement {
   gateways: string[];
   /** In a reply, why the sender refuses the receiver; empty if it does not. */
   refusal: string;
+  /** From a gateway that has congestion control; release 9951e65b has none. */
+  paths?: Paths;
 }
 
 export const Announcement = codec('Announcement', writeAnnouncement, readAnnouncement, false);
@@ -148,6 +237,7 @@ function writeAnnouncement(writer: protobuf.Writer, message: Announcement): void
   if (!Object.is(message.rotationMs, 0)) writer.uint32(81).double(message.rotationMs);
   for (const one of message.gateways) writer.uint32(90).string(one);
   if (message.refusal !== '') writer.uint32(98).string(message.refusal);
+  if (message.paths !== undefined) nested(writer.uint32(106), message.paths, writePaths);
 }
 
 function readAnnouncement(reader: protobuf.Reader, length: number): Announcement {
@@ -203,6 +293,9 @@ function readAnnouncement(reader: protobuf.Reader, length: number): Announcement
         break;
       case 98:
         message.refusal = reader.string();
+        break;
+      case 106:
+        message.paths = readPaths(reader, reader.uint32());
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

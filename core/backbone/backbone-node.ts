@@ -12,6 +12,9 @@ import { backbonePlugin } from '../services/wide/backbone-engine.js';
 import type { BackboneEngine } from '../services/wide/backbone-engine.js';
 import type { BackboneEvent } from '../services/wide/links.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
+import type { Limit, Paths } from './announcement.proto.js';
+import { PacedTransport } from './congestion/paced-transport.js';
+import type { GatewayPeer } from './findings.js';
 import { frameBytesOf, linkOptionsOf } from './timeouts.js';
 import type { BackboneEnd } from './timeouts.js';
 
@@ -40,19 +43,23 @@ export interface BackboneBindings {
 export class BackboneNode {
   /** Why the link cannot be opened. */
   problem: string | undefined;
-  private running: { readonly link: BackboneLink; readonly node: ChoraleNode } | undefined;
+  private running:
+    { readonly link: BackboneLink; readonly transport: PacedTransport; readonly node: ChoraleNode } | undefined;
   private engine: BackboneEngine | undefined;
   private readonly retrying: Timer;
   private isStopped = false;
+  /** The last token visit at which the backbone is known to have been in order. */
+  private orderingAt: number;
 
   constructor(
     private readonly end: BackboneEnd,
-    private gateways: readonly Peer[],
+    private gateways: readonly GatewayPeer[],
     private parameters: RingParameters,
     private readonly bindings: BackboneBindings,
     private readonly listener: (event: BackboneEvent) => void,
   ) {
     this.retrying = bindings.clock.timer(() => this.open());
+    this.orderingAt = bindings.clock.now();
     this.open();
   }
 
@@ -64,16 +71,29 @@ export class BackboneNode {
       members,
       rotationMs,
       tokenTimeoutMs: this.parameters.tokenMs,
-      retransmitted,
+      retransmitted: this.streams.reduce((sum, stream) => sum + stream.retransmitted, retransmitted),
       tokensLost: operationalTokenLost,
     };
+  }
+
+  /** Call it about once a second. */
+  samplePaths(): Omit<Paths, 'reached'> {
+    const now = this.bindings.clock.now();
+    const { node } = this.running ?? {};
+    if (node === undefined) this.orderingAt = now;
+    else if (node.state === 'operational' && node.status.trouble === undefined) {
+      this.orderingAt = Math.max(this.orderingAt, node.ringCounters.ring.lastTokenAt);
+    }
+    const [limit] = this.limits(now).sort((a, b) => a.bitsPerSecond - b.bitsPerSecond);
+    const stalledMs = Math.max(0, Math.round(now - this.orderingAt - this.parameters.tokenRetransmitMs));
+    return { stalledMs, ...(limit && { limit }) };
   }
 
   send(bytes: Uint8Array, isSafe: boolean): void {
     this.engine!.send(bytes, isSafe);
   }
 
-  configure(gateways: readonly Peer[], parameters: RingParameters): void {
+  configure(gateways: readonly GatewayPeer[], parameters: RingParameters): void {
     if (JSON.stringify([gateways, parameters]) === JSON.stringify([this.gateways, this.parameters])) return;
     this.gateways = gateways;
     this.parameters = parameters;
@@ -85,6 +105,19 @@ export class BackboneNode {
     this.isStopped = true;
     this.retrying.stop();
     await this.running?.node.leave();
+  }
+
+  private get streams() {
+    return this.running?.transport.streams.all ?? [];
+  }
+
+  private limits(now: number): Limit[] {
+    return this.streams.flatMap((stream) => {
+      const ring = this.gateways.find(({ nodeId }) => nodeId === stream.nodeId)?.ring;
+      return ring !== undefined && stream.isLimiting(now)
+        ? [{ ring, bitsPerSecond: Math.round(8 * stream.bytesPerSecond) }]
+        : [];
+    });
   }
 
   private get linkOptions(): KnetOptions {
@@ -112,8 +145,9 @@ export class BackboneNode {
       (event) => this.isStopped || this.listener(event),
       (engine) => (this.engine = engine),
     );
+    const transport = new PacedTransport(this.end.nodeId, link.transport, clock);
     const node = new ChoraleNode({
-      ...{ ...link, clock, entropy, plugins: [{ plugin }] },
+      ...{ ...link, transport, clock, entropy, plugins: [{ plugin }] },
       store: {
         load: (key) => store.load(STORE_PREFIX + key),
         save: (key, bytes) => store.save(STORE_PREFIX + key, bytes),
@@ -128,14 +162,15 @@ export class BackboneNode {
       },
     });
     this.problem = undefined;
-    this.running = { link, node };
+    this.running = { link, transport, node };
     this.apply();
     node.start();
   }
 
   private apply(): void {
     if (this.running === undefined) return;
-    const { link, node } = this.running;
+    const { link, transport, node } = this.running;
+    transport.configure(this.gateways, this.parameters.tokenMs);
     link.transport.reconfigure(this.linkOptions, new Map());
     link.witness?.setPeers(this.gateways);
     node.reconfigure(this.peers, this.parameters);

@@ -93,7 +93,12 @@ export class Connector implements RingLinks {
   private announceRole(): void {
     const isGateway = this.backbone !== undefined;
     const isConnected = this.bindings.isConnected();
-    this.discovery.setRole({ isGateway, isConnected, rotationMs: isGateway ? this.rotation.ms : 0 });
+    this.discovery.setRole({
+      isGateway,
+      isConnected,
+      rotationMs: isGateway ? this.rotation.ms : 0,
+      paths: this.backbone?.samplePaths(),
+    });
   }
 
   private report({ rings }: Findings): void {

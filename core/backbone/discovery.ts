@@ -3,6 +3,8 @@ import type { Clock, Timer } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
 import { refusalsOf } from './admission.js';
 import { Announcement, Kind, RingIdentity } from './announcement.proto.js';
+import type { Paths } from './announcement.proto.js';
+import { BrokenLines } from './broken-lines.js';
 import { readDatagram, writeDatagram } from './datagram.js';
 import type { ReceivedAnnouncement } from './datagram.js';
 import { NO_FINDINGS, findingsOf } from './findings.js';
@@ -19,6 +21,8 @@ const FORGET_GATEWAY_MS = 600_000;
 const FORGET_MS = 30_000;
 /** The nodes of a ring that are probed while none of its gateways replies. */
 const SAMPLE = 3;
+/** A gateway announces that it reaches those that have replied within this time. */
+const REACHED_MS = 4000;
 const MAX_NEIGHBOURS = 4096;
 /** A reply names this many gateways, others each time, so that it fits in one packet. */
 const MAX_NAMED = 16;
@@ -50,6 +54,7 @@ export interface OwnRole {
   /** Its ring reaches other rings through the backbone. */
   readonly isConnected: boolean;
   readonly rotationMs: number;
+  readonly paths?: Omit<Paths, 'reached'> | undefined;
 }
 
 type Heard = ReceivedAnnouncement['announcement'];
@@ -74,6 +79,8 @@ export class Discovery {
   private helloAt = -Infinity;
   private uptimeMs = 0;
   private named = 0;
+  private reached: number[] = [];
+  private readonly brokenLines = new BrokenLines();
 
   constructor(
     private settings: DiscoverySettings,
@@ -246,8 +253,27 @@ export class Discovery {
       const isQuick = one.isInDoubt(now) ? now - one.heardAt < ALIVE_MS : this.role.isGateway && one.last.isGateway;
       if (now - one.probedAt >= (isQuick ? TICK_MS : SLOW_MS) - TICK_MS / 2) this.probe(one, now);
     }
-    this.findings = findingsOf(ring, all, this.unauthenticated.list(now), refusals.has(own), now);
+    this.findings = {
+      ...findingsOf(ring, all, this.unauthenticated.list(now), refusals.has(own), now),
+      ...this.reviewPaths(all, now),
+    };
     this.bindings.found(this.findings);
+  }
+
+  private reviewPaths(all: readonly Neighbour[], now: number): Pick<Findings, 'paths' | 'brokenLines'> {
+    const { settings } = this;
+    const gateways = all.filter((one) => one.last.isGateway && one.isAccepted && !one.isInDoubt(now));
+    this.reached = gateways.filter(({ repliedAt }) => now - repliedAt < REACHED_MS).map(({ nodeId }) => nodeId);
+    const paths = [{ ...settings, paths: this.paths }, ...gateways.map(({ last }) => last)].flatMap((one) =>
+      one.paths === undefined ? [] : [{ ...one.paths, nodeId: one.nodeId, ring: one.ring.name }],
+    );
+    const ringOf = (nodeId: number): string =>
+      [settings, ...all].find(({ ring }) => ring.nodeIds.includes(nodeId))?.ring.name ?? `of node ${nodeId}`;
+    return { paths, brokenLines: this.brokenLines.update(paths, ringOf, now) };
+  }
+
+  private get paths(): Paths | undefined {
+    return this.role.paths && { ...this.role.paths, reached: this.reached };
   }
 
   /** The gateways, a few nodes of each ring that has none, and any node with this one's id. */
@@ -281,10 +307,11 @@ export class Discovery {
   private datagram(kind: Kind, fields: Partial<Announcement>): Uint8Array {
     const { nodeId, ring, keys } = this.settings;
     const { isGateway, rotationMs } = this.role;
+    const { paths } = this;
     this.uptimeMs = Math.max(this.uptimeMs + 0.001, this.bindings.clock.now() - this.startedAt);
     return writeDatagram(this.bindings.cipher, keys[0]!, {
       ...{ kind, ring, nodeId, incarnation: this.incarnation, uptimeMs: this.uptimeMs },
-      ...{ isGateway, isEstablished: this.isEstablished, rotationMs },
+      ...{ isGateway, isEstablished: this.isEstablished, rotationMs, ...(paths && { paths }) },
       ...{ toIncarnation: 0, echoMs: 0, gateways: [], refusal: '', ...fields },
     });
   }

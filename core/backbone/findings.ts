@@ -1,22 +1,47 @@
 import type { Peer } from '../net/transport.js';
-import type { RingIdentity } from './announcement.proto.js';
+import type { Paths, RingIdentity } from './announcement.proto.js';
+import type { BrokenLine } from './broken-lines.js';
 import type { Neighbour } from './neighbour.js';
 import type { RefusedPeer } from './refused-peers.js';
+
+export interface GatewayPeer extends Peer {
+  readonly ring: string;
+  /** It belongs to this node's ring. */
+  readonly isPartner: boolean;
+  /** It has congestion control. */
+  readonly isPaced: boolean;
+}
+
+export interface GatewayPaths extends Paths {
+  readonly nodeId: number;
+  readonly ring: string;
+}
 
 /** The result of discovery at one moment. */
 export interface Findings {
   /** The other rings that this node reaches and may join, by name, with the shortest round trip to each. */
   readonly rings: readonly { readonly name: string; readonly roundTripMs: number }[];
   /** The other gateways, by node id. A silent one stays for a while, so that the backbone merges as soon as it returns. */
-  readonly gateways: readonly Peer[];
+  readonly gateways: readonly GatewayPeer[];
   /** The longest rotation that a reachable gateway estimates. */
   readonly rotationMs: number;
   readonly refused: readonly RefusedPeer[];
   /** Rings whose `ring` sections differ from this node's. */
   readonly otherVotes: readonly string[];
+  /** As the reachable gateways announce them, this node included. */
+  readonly paths: readonly GatewayPaths[];
+  readonly brokenLines: readonly BrokenLine[];
 }
 
-export const NO_FINDINGS: Findings = { rings: [], gateways: [], rotationMs: 0, refused: [], otherVotes: [] };
+export const NO_FINDINGS: Findings = {
+  rings: [],
+  gateways: [],
+  rotationMs: 0,
+  refused: [],
+  otherVotes: [],
+  paths: [],
+  brokenLines: [],
+};
 
 /** @param isRefused this node has lost a conflict, and joins nobody */
 export function findingsOf(
@@ -25,7 +50,7 @@ export function findingsOf(
   unauthenticated: readonly RefusedPeer[],
   isRefused: boolean,
   now: number,
-): Findings {
+): Omit<Findings, 'paths' | 'brokenLines'> {
   const accepted = isRefused ? [] : neighbours.filter(({ isAccepted }) => isAccepted);
   const alive = accepted.filter((one) => one.isAlive(now));
   const roundTrips = new Map<string, number>();
@@ -39,7 +64,13 @@ export function findingsOf(
   return {
     rings: [...roundTrips.keys()].sort().map((name) => ({ name, roundTripMs: roundTrips.get(name)! })),
     gateways: [...latest.values()]
-      .map(({ nodeId, address }) => ({ nodeId, address }))
+      .map(({ nodeId, address, ring, last }) => ({
+        nodeId,
+        address,
+        ring: ring.name,
+        isPartner: ring.name === own.name,
+        isPaced: last.paths !== undefined,
+      }))
       .sort((a, b) => a.nodeId - b.nodeId),
     rotationMs: Math.max(0, ...alive.map(({ last }) => last.rotationMs)),
     refused: [...refused, ...unauthenticated].sort((a, b) => a.nodeId - b.nodeId),

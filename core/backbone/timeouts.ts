@@ -63,10 +63,14 @@ export function backboneParameters(rotationMs: number, minTokenMs: number): Ring
     mergeMs: Math.ceil(Math.max(DEFAULT_RING_PARAMETERS.mergeMs, rotation)),
     // A rotation is long enough for any frame that is only late.
     missCountConst: rotation > 2 * MIN_ROTATION_MS ? 1 : 2,
+    // The token of a LAN makes many rotations while a stream repairs a loss. The consensus timeout still ends a stall.
+    failRecvConst: 1_000_000,
+    // The window applies only beside gateways without congestion control.
     windowSize: 2000,
     maxMessages: 1000,
     cancelTokenHoldOnRetransmit: true,
     detectsExits: true,
+    sharesRecovery: true,
   };
 }
 

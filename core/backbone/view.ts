@@ -1,8 +1,11 @@
-import type { BackboneView, MajorityView, RingView, RingsView } from '../protocol/control.proto.js';
+import type { BackboneView, LineLimitView, MajorityView, RingView, RingsView } from '../protocol/control.proto.js';
 import type { WideStatus } from '../protocol/wide.js';
 import type { Findings } from './findings.js';
 import { refusalText } from './refused-peers.js';
 import type { RefusedPeer } from './refused-peers.js';
+
+/** Loss and congestion cause shorter pauses. */
+const STALL_WARNING_MS = 3000;
 
 /** The sources of a node's view of the rings. */
 export interface ViewSources {
@@ -27,6 +30,7 @@ export function ringsViewOf(sources: ViewSources): RingsView {
   const { nodeId, config, wide, findings, backbone } = sources;
   const rings = ringViews(sources);
   const majority = config.rings.length === 0 ? undefined : majorityOf(rings);
+  const lines = limitingLines(findings);
   return {
     ring: config.name,
     nodeId,
@@ -37,6 +41,7 @@ export function ringsViewOf(sources: ViewSources): RingsView {
     rings,
     ...(majority && { majority }),
     ...(backbone && { backbone }),
+    ...(lines.length > 0 && { limit: { lines } }),
     backlog: {
       nodeBytes: wide?.sendingBytes ?? 0,
       outgoingBytes: wide?.upBacklogBytes ?? 0,
@@ -72,6 +77,32 @@ function ringViews({ config, wide, findings, remembered }: ViewSources): RingVie
   });
 }
 
+function limitingLines({ paths }: Findings): LineLimitView[] {
+  return [...new Set(paths.flatMap(({ limit }) => limit?.ring ?? []))]
+    .map((to) => {
+      const senders = paths.filter(({ limit }) => limit?.ring === to);
+      const bitsPerSecond = senders.reduce((sum, { limit }) => sum + limit!.bitsPerSecond, 0);
+      return { from: [...new Set(senders.map(({ ring }) => ring))].sort(), to, bitsPerSecond };
+    })
+    .sort((a, b) => a.bitsPerSecond - b.bitsPerSecond);
+}
+
+function lineWarnings(wide: WideStatus | undefined, { paths, brokenLines }: Findings): string[] {
+  const warnings = brokenLines.map(({ rings: [one, other], pairs }) => {
+    const nodes = pairs.map((pair) => pair.join('-')).join(', ');
+    return `the line between ring ${one} and ring ${other} is broken (gateways ${nodes}): every gateway must reach every other, so check routes and firewalls`;
+  });
+  // A ring that sends nothing learns of a stall only from its gateways, of which one may be cut off.
+  const own = paths.filter(({ ring }) => ring === wide?.ring).map(({ stalledMs }) => stalledMs);
+  const stalledMs = Math.max(wide?.stalledMs ?? 0, own.length === 0 ? 0 : Math.min(...own));
+  if (stalledMs >= STALL_WARNING_MS) {
+    warnings.push(
+      `wide messages have not moved for ${Math.floor(stalledMs / 1000)} s: if that lasts, check the gateways of all rings and the lines between them`,
+    );
+  }
+  return warnings;
+}
+
 function byName<Ring extends { readonly name: string }>(
   rings: readonly Ring[] | undefined,
   name: string,
@@ -92,6 +123,7 @@ function warningsOf(
   majority: MajorityView | undefined,
 ): string[] {
   const warnings = [...problems, ...grouped(findings.refused).map(refusalText)];
+  warnings.push(...lineWarnings(wide, findings));
   const warn = (names: readonly string[], text: (names: string) => string): void => {
     if (names.length > 0) warnings.push(text(names.join(', ')));
   };
@@ -111,7 +143,7 @@ function warningsOf(
     (names) => `ring ${names} cannot be reached: check its daemons, the line, and firewalls for rings.port`,
   );
   warn(
-    where(({ state }) => state === 'heard'),
+    where(({ state }) => state === 'heard' && findings.brokenLines.length === 0),
     (names) =>
       `ring ${names} replies but is not on the backbone: if that lasts, open the port after rings.port, and check rings.mtu`,
   );

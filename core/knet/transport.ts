@@ -169,6 +169,13 @@ export class KnetTransport implements Transport {
     this.send(frame, length, undefined);
   }
 
+  /** As `multicast`, to one other host. Unlike `unicast` it writes no target into the frame, so many frames leave in one flush. */
+  multicastTo(frame: number, length: number, nodeId: number): void {
+    const host = this.links.hosts.get(nodeId);
+    if (host === undefined) this.counts.sendNoPeer++;
+    else if (!this.closed) this.send(frame, length, host);
+  }
+
   unicast(frame: number, length: number, nodeId: number): boolean {
     if (this.closed) return false;
     if (nodeId === this.options.nodeId) {

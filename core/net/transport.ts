@@ -27,6 +27,14 @@ export interface Peer {
   readonly address: string;
 }
 
+/** The congestion control of a transport that queues multicasts and repairs their loss. The token overtakes them. */
+export interface Pacing {
+  /** The number of frames that may be multicast at this token visit. It replaces the ring's window. */
+  allowance(now: number): number;
+  /** The ring requests retransmissions only when it has waited this long for one frame. */
+  readonly repairMs: number;
+}
+
 /**
  * Carries frames between nodes, and knows no protocol. A new driver implements only this interface.
  *
@@ -43,6 +51,8 @@ export interface Transport {
   readonly receiveBuffer?: number;
   /** The size of the longest frame that is sent without fragmentation; missing: all that `netmtu` allows. */
   readonly packetMost?: number;
+  /** Only the backbone's transport has it. */
+  readonly pacing?: Pacing | undefined;
   /** Starts to receive. Frames are delivered from the event loop, never from inside another call. */
   open(receiver: FrameReceiver): void;
   /** Sets the nodes to send to and receive from, this node included. May be called while open (configuration reload). */

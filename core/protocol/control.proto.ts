@@ -1485,6 +1485,80 @@ function readBackboneView(reader: protobuf.Reader, length: number): BackboneView
   return message;
 }
 
+/** A congested line, for which the senders of wide messages wait. */
+export interface LineLimitView {
+  /** The names of the sending rings. */
+  from: string[];
+  to: string;
+  /** The rate of the backbone's frames that arrive. */
+  bitsPerSecond: number;
+}
+
+export const LineLimitView = codec('LineLimitView', writeLineLimitView, readLineLimitView, false);
+
+function writeLineLimitView(writer: protobuf.Writer, message: LineLimitView): void {
+  for (const one of message.from) writer.uint32(10).string(one);
+  if (message.to !== '') writer.uint32(18).string(message.to);
+  if (message.bitsPerSecond !== 0) writer.uint32(24).uint64(whole(message.bitsPerSecond));
+}
+
+function readLineLimitView(reader: protobuf.Reader, length: number): LineLimitView {
+  const end = reader.pos + length;
+  const message: LineLimitView = {
+    from: [],
+    to: '',
+    bitsPerSecond: 0,
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.from.push(reader.string());
+        break;
+      case 18:
+        message.to = reader.string();
+        break;
+      case 24:
+        message.bitsPerSecond = whole(reader.uint64());
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
+export interface LineLimitsView {
+  /** The slowest first. */
+  lines: LineLimitView[];
+}
+
+export const LineLimitsView = codec('LineLimitsView', writeLineLimitsView, readLineLimitsView, false);
+
+function writeLineLimitsView(writer: protobuf.Writer, message: LineLimitsView): void {
+  for (const one of message.lines) nested(writer.uint32(10), one, writeLineLimitView);
+}
+
+function readLineLimitsView(reader: protobuf.Reader, length: number): LineLimitsView {
+  const end = reader.pos + length;
+  const message: LineLimitsView = {
+    lines: [],
+  };
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case 10:
+        message.lines.push(readLineLimitView(reader, reader.uint32()));
+        break;
+      default:
+        reader.skipType(tag & 7, 0, tag >>> 3);
+    }
+  }
+  if (reader.pos !== end) throw new RangeError('a field is longer than its message');
+  return message;
+}
+
 /** Wide messages in transit. */
 export interface BacklogView {
   /** Sent by this node and not delivered yet. */
@@ -1613,6 +1687,8 @@ export interface RingsView {
   /** Wide messages since the daemon started. */
   sent: number;
   delivered: number;
+  /** Missing while no line limits the rate. */
+  limit?: LineLimitsView;
 }
 
 export const RingsView = codec('RingsView', writeRingsView, readRingsView, false);
@@ -1632,6 +1708,7 @@ function writeRingsView(writer: protobuf.Writer, message: RingsView): void {
   for (const one of message.warnings) writer.uint32(98).string(one);
   if (message.sent !== 0) writer.uint32(104).uint64(whole(message.sent));
   if (message.delivered !== 0) writer.uint32(112).uint64(whole(message.delivered));
+  if (message.limit !== undefined) nested(writer.uint32(162), message.limit, writeLineLimitsView);
 }
 
 function readRingsView(reader: protobuf.Reader, length: number): RingsView {
@@ -1693,6 +1770,9 @@ function readRingsView(reader: protobuf.Reader, length: number): RingsView {
         break;
       case 112:
         message.delivered = whole(reader.uint64());
+        break;
+      case 162:
+        message.limit = readLineLimitsView(reader, reader.uint32());
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);

@@ -35,6 +35,8 @@ export interface WideStatus {
   readonly sendingBytes: number;
   /** Bytes that this ring has sent and not yet got back. */
   readonly upBacklogBytes: number;
+  /** The time for which those have waited while this ring has delivered no wide message. */
+  readonly stalledMs?: number;
   /** On a gateway: bytes that the backbone has ordered and this ring has not delivered yet. */
   readonly downBacklogBytes: number;
   /** On a gateway: the rings whose backlog holds back all senders. */

@@ -215,7 +215,12 @@ export class Wan {
 
   private startSite(site: number): void {
     const ids = this.positionsOf(site).map((position) => position + 1);
-    const network = this.networkOf(`site ${site}`, new Conditions(ids.length, this.random), ids.length, this.options.localMs);
+    const network = this.networkOf(
+      `site ${site}`,
+      new Conditions(ids.length, this.random),
+      ids.length,
+      this.options.localMs,
+    );
     const positions = new Map(ids.map((nodeId, position) => [nodeId, position]));
     for (const [nodeId, position] of positions) {
       const [clock, entropy] = [new VirtualClock(this.scheduler, 1), this.random.split(`node ${nodeId}`)];

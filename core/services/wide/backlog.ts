@@ -1,3 +1,4 @@
+import type { Clock } from '../../base/clock.js';
 import { Fifo } from '../../base/fifo.js';
 import type { Batch } from './wire.js';
 
@@ -17,6 +18,19 @@ export class Backlog {
   bytes = 0;
   private senders = new Map<number, Sender>();
   private serial = 0;
+  private movedAt = 0;
+
+  constructor(private readonly clock: Clock) {}
+
+  /** The time for which batches have waited while the wide order has not advanced. */
+  get stalledMs(): number {
+    return this.bytes === 0 ? 0 : this.clock.now() - this.movedAt;
+  }
+
+  /** The ring has delivered a batch of any ring. */
+  moved(): void {
+    if (this.bytes > 0) this.movedAt = this.clock.now();
+  }
 
   /**
    * Takes the members of a new ring, which then send their batches again. After a merge, only the order of those copies is common to
@@ -40,6 +54,7 @@ export class Backlog {
   add(batch: Batch): boolean {
     const sender = this.senders.get(batch.nodeId);
     if (sender?.run !== batch.run || batch.number !== sender.taken + sender.batches.length + 1) return false;
+    if (this.bytes === 0) this.movedAt = this.clock.now();
     sender.batches.push({ batch, serial: ++this.serial });
     this.bytes += batch.bytes.length;
     return true;

@@ -22,6 +22,7 @@ import { WidePrograms } from './programs.js';
 import { Receiver } from './receiver.js';
 import { Replica } from './replica.js';
 import { Resend } from './resend.js';
+import { SendWindow } from './send-window.js';
 import { reachedRings, warningsOf } from './status.js';
 import type { WideTopics } from './topics.js';
 import { Uplink } from './uplink.js';
@@ -61,7 +62,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
   private readonly resend: Resend;
   private readonly members: Members;
   private readonly cohorts = new Cohorts();
-  private readonly backlog = new Backlog();
+  private readonly backlog: Backlog;
   private readonly outbox: Outbox;
   private readonly channel: Channel;
   private readonly uplink: Uplink;
@@ -87,7 +88,8 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     private readonly listHost: ListHost,
   ) {
     const { nodeId, ring, clock, entropy, log } = context;
-    const { cohorts, backlog } = this;
+    const { cohorts } = this;
+    const backlog = (this.backlog = new Backlog(clock));
     const run = entropy.below(2 ** 32);
     this.firstPosition = outsidePosition(nodeId, run);
     const members = (this.members = new Members(options.ring, log));
@@ -106,7 +108,8 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
       pull: () => this.gateways.serving?.nextDown(),
       receive: (kind, bytes, sender) => this.receive(kind, bytes, sender),
     }));
-    const uplink = (this.uplink = new Uplink(nodeId, run, ({ bytes }) => {
+    const window = new SendWindow(clock, () => this.replica.state.nodes.size);
+    const uplink = (this.uplink = new Uplink(nodeId, run, window, ({ bytes }) => {
       if (this.isSynchronized && this.resend.maySendOwn) channel.send({ kind: Kind.BATCH, parts: [bytes] });
     }));
     this.resend = new Resend(nodeId, channel, backlog, { sendOwn: () => uplink.resend(), done: () => this.follow() });
@@ -159,6 +162,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
       excluded: [...excluded, ...duplicates],
       sendingBytes: this.uplink.bytes,
       upBacklogBytes: this.backlog.bytes,
+      stalledMs: this.backlog.stalledMs,
       downBacklogBytes: real?.backlogBytes ?? 0,
       slowRings: real?.slowRings ?? [],
       sent: this.programs.sent,

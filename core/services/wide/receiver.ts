@@ -33,6 +33,7 @@ export class Receiver {
     const batch = decodeBatch(bytes.subarray(2 * POSITION_BYTES));
     const moved = cohorts.move(decodePosition(bytes), decodePosition(bytes, POSITION_BYTES));
     if (moved.includes(nodeId)) replica.take(batch);
+    if (moved.length > 0) this.parts.backlog.moved();
     if (moved.includes(batch.nodeId)) this.cameBack(batch.nodeId, batch.number);
   }
 

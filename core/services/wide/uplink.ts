@@ -1,5 +1,6 @@
 import { Fifo } from '../../base/fifo.js';
-import { BATCH_COST, PIECE_BYTES, SEND_WINDOW_BYTES } from './limits.js';
+import { BATCH_COST, PIECE_BYTES } from './limits.js';
+import type { SendWindow } from './send-window.js';
 import { BatchWriter } from './wire.js';
 import type { Batch, EntryHead } from './wire.js';
 
@@ -20,6 +21,7 @@ export class Uplink {
   constructor(
     private readonly nodeId: number,
     readonly run: number,
+    private readonly window: SendWindow,
     private readonly multicast: (batch: Batch) => void,
   ) {}
 
@@ -28,7 +30,7 @@ export class Uplink {
   }
 
   get hasRoom(): boolean {
-    return this.bytes < SEND_WINDOW_BYTES;
+    return this.bytes < this.window.bytes;
   }
 
   /** The number of the batch that has the last entry. */
@@ -48,6 +50,8 @@ export class Uplink {
 
   /** Never refuses: a caller that can wait checks `hasRoom` first. */
   add(head: EntryHead, data: readonly Uint8Array[], isSafe = false): void {
+    // After an idle time the lines may be slower. A pause of the backbone leaves the window as it is.
+    if (this.bytes === 0) this.window.expire();
     this.open.add(head, data, isSafe);
     this.flush();
   }
@@ -66,9 +70,11 @@ export class Uplink {
   }
 
   cameBack(number: number): void {
+    const before = this.sentBytes;
     for (; this.taken < number && this.sent.length > 0; this.taken++) {
       this.sentBytes -= this.sent.shift()!.bytes.length + BATCH_COST;
     }
+    this.window.cameBack(before - this.sentBytes);
     this.onRing(this.taken);
     if (this.waiting.length === 0 || !this.hasRoom) return;
     const { waiting } = this;

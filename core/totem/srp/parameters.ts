@@ -36,6 +36,8 @@ export interface RingParameters {
   readonly hostTimeoutMs?: number;
   /** Whether a member is failed at once when its process has ended. Missing: only with `hostTimeoutMs`. */
   readonly detectsExits?: boolean;
+  /** In recovery, this node leaves an old message to another member that is known to have it. Missing: all retransmit it, as in Corosync. */
+  readonly sharesRecovery?: boolean;
 }
 
 /** Corosync's defaults for three nodes. */

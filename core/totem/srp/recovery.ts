@@ -32,7 +32,7 @@ export class Recovery {
   private originated = 0;
   private originateTo = 0;
   private waitingCount = 0;
-  /** Old messages that another member multicast in this attempt, so this node need not. */
+  /** Old messages that another member multicasts in this attempt, so this node need not. */
   private readonly restored = new Set<number>();
   /** Old messages that another transitional member has marked as OWED. */
   private readonly owedByPeers = new Set<number>();
@@ -75,9 +75,12 @@ export class Recovery {
       order.highSeq,
     );
     this.originated = later(low, order.queue.lastReleased);
+    const best = peers.reduce((a, b) => (before(a.entry.aru, b.entry.aru) ? b : a));
     for (let seq = this.originated; seq !== this.originateTo;) {
       seq = next(seq);
-      if (order.queue.has(seq)) this.waitingCount++;
+      if (!order.queue.has(seq)) continue;
+      if (this.isLeftToOther(seq, best.node, best.entry.aru)) this.restored.add(seq);
+      else this.waitingCount++;
     }
     ring.logger.log(
       'debug',
@@ -200,6 +203,15 @@ export class Recovery {
   adoptPeerDeliveries(): void {
     const { order } = this.ring;
     order.safeThrough = later(order.safeThrough, this.deliveredByPeers);
+  }
+
+  /** An old message is retransmitted by its originator, or else by the member with the highest aru if that covers it, or else by all. */
+  private isLeftToOther(seq: number, best: number, bestAru: number): boolean {
+    const { parameters, owed, order, view, deliverMembers, nodeId } = this.ring;
+    if (parameters.sharesRecovery !== true || owed.has(seq)) return false;
+    const offset = order.queue.offsetAt(seq);
+    const originator = mcastOriginator(view, offset, byteOrderOf(view, offset, MCAST_HEADER_BYTES)!);
+    return deliverMembers.has(originator) ? originator !== nodeId : best !== nodeId && notAfter(seq, bestAru);
   }
 
   private restore(through: number): void {

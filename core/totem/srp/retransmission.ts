@@ -26,6 +26,10 @@ export class Retransmission {
   private readonly unrequested = new Uint32Array(MAX_RETRANSMIT_ENTRIES);
   private unrequestedCount = 0;
   private helpUntil = 0;
+  /** With a paced transport: the aru that has not advanced since `stuckAt`, and the last frame that the transport has failed to deliver. */
+  private stuckAru = NaN;
+  private stuckAt = 0;
+  private overdue: number | undefined;
 
   constructor(
     private readonly ring: RingState,
@@ -34,6 +38,8 @@ export class Retransmission {
 
   reset(): void {
     this.visits = this.answered = this.failures = this.unrequestedCount = this.helpUntil = 0;
+    this.stuckAru = NaN;
+    this.overdue = undefined;
   }
 
   /** Records a duplicate of a message that this node has: another member has retransmitted it. */
@@ -112,6 +118,8 @@ export class Retransmission {
   request(order: RingOrder): void {
     const { ring, token } = this;
     const { missCountConst } = ring.parameters;
+    const { pacing } = ring.transport;
+    if (pacing !== undefined && !this.isOverdue(order, pacing.repairMs)) return;
     for (let seq = order.aru; before(seq, token.seq) && token.requests < MAX_RETRANSMIT_ENTRIES;) {
       seq = next(seq);
       if (!order.queue.inRange(seq)) return;
@@ -119,6 +127,17 @@ export class Retransmission {
       token.addRequest(ring.ringId.representative, ring.ringId.seq, seq);
       ring.statistics.retransmitRequests++;
     }
+  }
+
+  /** A frame that is missing is usually still in the queue of a paced transport, and a request would send it twice. */
+  private isOverdue({ aru }: RingOrder, repairMs: number): boolean {
+    const now = this.ring.statistics.lastTokenAt;
+    if (aru !== this.stuckAru) {
+      this.stuckAru = aru === this.token.seq ? NaN : aru;
+      this.stuckAt = now;
+    } else if (now - this.stuckAt > repairMs) this.overdue = this.token.seq;
+    if (this.overdue !== undefined && !before(aru, this.overdue)) this.overdue = undefined;
+    return this.overdue !== undefined;
   }
 
   /** Whether a request is for a message of this ring. Requests of other rings stay on the token. */

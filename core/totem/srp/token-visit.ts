@@ -241,6 +241,8 @@ export class TokenVisit {
     const waiting = ring.phase === 'recovery' ? recovery.waiting : ring.queueInUse.length;
     ring.statistics.backlog += ROTATION_SMOOTHING * (waiting - ring.statistics.backlog);
     let allowed = flow.allowed(token, waiting, parameters);
+    const { pacing } = ring.transport;
+    if (pacing !== undefined) allowed = pacing.allowance(ring.statistics.lastTokenAt);
     const retransmitted = this.retransmission.answer(order, allowed);
     allowed -= retransmitted;
     this.retransmission.request(order);

@@ -29,6 +29,10 @@ export function ringsText(view: RingsView, style: Style): string {
     const token = `rotation ${milliseconds(rotationMs)}, timeout ${tokenTimeoutMs} ms`;
     fields.push(['backbone', `${members.length} gateways, ${token}, ${short(retransmitted)} retransmitted`]);
   }
+  for (const { from, to, bitsPerSecond } of view.limit?.lines ?? []) {
+    const rate = `${(bitsPerSecond / 1e6).toFixed(1)} Mbit/s`;
+    fields.push(['limit', `the line from ${from.join(', ')} to ${style.yellow(to)} limits the rate, at ${rate}`]);
+  }
   return [
     view.warnings.map((text) => `${style.yellow('!')} ${text}`),
     fieldLines(fields, style),

@@ -1,0 +1,120 @@
+/* Rates are packets per millisecond. */
+const INITIAL_RATE = 0.3;
+const MIN_RATE = 0.02;
+/** A round lasts a round trip, and at least this time and this number of packets. */
+const ROUND_MS = 10;
+const ROUND_PACKETS = 16;
+/** A round shows congestion if every packet has queued for this time, or if more than this share and number are lost. */
+const MAX_QUEUE_MS = 40;
+const MAX_LOSS = 0.1;
+const MAX_RANDOM_LOSSES = 2;
+const DECREASE = 0.85;
+/** The increase per round begins at this share after congestion, and grows by a factor until the rate doubles. */
+const FIRST_INCREASE = 0.04;
+const INCREASE_GROWTH = 1.4;
+/** The rate rises only to this multiple of what the path has carried. */
+const MAX_UNPROVEN = 4;
+/** The window covers the round trip and this time in queues. */
+const WINDOW_QUEUE_MS = 150;
+const MIN_WINDOW = 4;
+const BASE_PERIOD_MS = 5000;
+const INITIAL_ROUND_TRIP_MS = 200;
+const SMOOTHING = 1 / 8;
+
+/** The least sample of the last two periods with samples, so that a longer route or a drifting clock is not taken for a queue for long. */
+class RecentMinimum {
+  private current = Infinity;
+  private previous = Infinity;
+  private since = -Infinity;
+
+  get value(): number {
+    return Math.min(this.current, this.previous);
+  }
+
+  add(sample: number, now: number): void {
+    if (now - this.since > BASE_PERIOD_MS) {
+      this.previous = now - this.since > 2 * BASE_PERIOD_MS ? Infinity : this.current;
+      this.current = Infinity;
+      this.since = now;
+    }
+    this.current = Math.min(this.current, sample);
+  }
+}
+
+/**
+ * The pacing rate and the congestion window of one path, after Google Congestion Control: the rate rises multiplicatively, and falls
+ * below the delivery rate when a queue builds or many packets are lost. Less loss counts as random. The queue is measured as in LEDBAT,
+ * by the one-way delay above its minimum, so the clocks need not agree and the reverse path has no effect.
+ */
+export class RateController {
+  rate = INITIAL_RATE;
+  roundTripMs = INITIAL_ROUND_TRIP_MS;
+  congestedAt = -Infinity;
+  private readonly baseRoundTrip = new RecentMinimum();
+  private baseDelay = new RecentMinimum();
+  private increase = 1;
+  private lastDeliveryRate = 0;
+  private roundStartedAt = 0;
+  private delivered = 0;
+  /** Of the round's packets that were sent after the last decrease. Earlier ones would report the same congestion again. */
+  private samples = 0;
+  private losses = 0;
+  private queueMs = Infinity;
+
+  /** The limit for the packets in flight. */
+  get window(): number {
+    return MIN_WINDOW + this.rate * (Math.min(this.baseRoundTrip.value, this.roundTripMs) + WINDOW_QUEUE_MS);
+  }
+
+  /** The receiver may have restarted with another clock. */
+  forgetDelay(): void {
+    this.baseDelay = new RecentMinimum();
+  }
+
+  /** Time without a packet in flight says nothing about the path. */
+  wasIdle(ms: number): void {
+    this.roundStartedAt += ms;
+  }
+
+  acknowledged(sentAt: number): void {
+    this.delivered++;
+    if (sentAt >= this.congestedAt) this.samples++;
+  }
+
+  lost(sentAt: number): void {
+    if (sentAt < this.congestedAt) return;
+    this.samples++;
+    this.losses++;
+  }
+
+  /** Takes the times of an acknowledgement's last packet; `arrivedAt` is by the receiver's clock. */
+  measured(sentAt: number, arrivedAt: number, now: number): void {
+    const weight = this.baseRoundTrip.value === Infinity ? 1 : SMOOTHING;
+    this.roundTripMs += weight * (now - sentAt - this.roundTripMs);
+    this.baseRoundTrip.add(now - sentAt, now);
+    this.baseDelay.add(arrivedAt - sentAt, now);
+    this.queueMs = Math.min(this.queueMs, arrivedAt - sentAt - this.baseDelay.value);
+    const elapsedMs = now - this.roundStartedAt;
+    if (this.samples >= ROUND_PACKETS && elapsedMs >= Math.max(ROUND_MS, this.roundTripMs))
+      this.endRound(elapsedMs, now);
+  }
+
+  private endRound(elapsedMs: number, now: number): void {
+    const deliveryRate = this.delivered / elapsedMs;
+    const isLossy = this.losses > Math.max(MAX_RANDOM_LOSSES, MAX_LOSS * this.samples);
+    if (isLossy || this.queueMs > MAX_QUEUE_MS) {
+      // One round alone may have had an outage.
+      const carried = Math.max(deliveryRate, this.lastDeliveryRate);
+      this.rate = Math.max(MIN_RATE, DECREASE * Math.min(this.rate, carried));
+      this.increase = FIRST_INCREASE;
+      this.congestedAt = now;
+    } else {
+      this.rate = Math.max(this.rate, Math.min(this.rate * (1 + this.increase), MAX_UNPROVEN * deliveryRate));
+      this.increase = Math.min(1, INCREASE_GROWTH * this.increase);
+    }
+    this.lastDeliveryRate = deliveryRate;
+    this.roundStartedAt = now;
+    this.delivered = this.samples = this.losses = 0;
+    this.queueMs = Infinity;
+  }
+}
