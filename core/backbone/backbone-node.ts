@@ -113,7 +113,7 @@ export class BackboneNode {
 
   private limits(now: number): Limit[] {
     return this.streams.flatMap((stream) => {
-      const ring = this.gateways.find(({ nodeId }) => nodeId === stream.nodeId)?.ring;
+      const ring = this.gateways.find(({ nodeId, isPartner }) => nodeId === stream.nodeId && !isPartner)?.ring;
       return ring !== undefined && stream.isLimiting(now)
         ? [{ ring, bitsPerSecond: Math.round(8 * stream.bytesPerSecond) }]
         : [];

@@ -4,8 +4,10 @@ const MIN_RATE = 0.02;
 /** A round lasts a round trip, and at least this time and this number of packets. */
 const ROUND_MS = 10;
 const ROUND_PACKETS = 16;
-/** A round shows congestion if every packet has queued for this time, or if more than this share and number are lost. */
+/** The path is congested if every packet of an interval has queued this long. A busy receiver delays packets for shorter intervals. */
 const MAX_QUEUE_MS = 40;
+const QUEUE_INTERVAL_MS = 100;
+/** It is also congested if more than this share and number of a round's packets are lost. */
 const MAX_LOSS = 0.1;
 const MAX_RANDOM_LOSSES = 2;
 const DECREASE = 0.85;
@@ -59,7 +61,8 @@ export class RateController {
   /** Of the round's packets that were sent after the last decrease. Earlier ones would report the same congestion again. */
   private samples = 0;
   private losses = 0;
-  private queueMs = Infinity;
+  /** When the first of the acknowledgements arrived that have all shown a queue. */
+  private queuedSince = Infinity;
 
   /** The limit for the packets in flight. */
   get window(): number {
@@ -74,6 +77,7 @@ export class RateController {
   /** Time without a packet in flight says nothing about the path. */
   wasIdle(ms: number): void {
     this.roundStartedAt += ms;
+    this.queuedSince = Infinity;
   }
 
   acknowledged(sentAt: number): void {
@@ -93,7 +97,8 @@ export class RateController {
     this.roundTripMs += weight * (now - sentAt - this.roundTripMs);
     this.baseRoundTrip.add(now - sentAt, now);
     this.baseDelay.add(arrivedAt - sentAt, now);
-    this.queueMs = Math.min(this.queueMs, arrivedAt - sentAt - this.baseDelay.value);
+    const hasQueued = arrivedAt - sentAt - this.baseDelay.value > MAX_QUEUE_MS;
+    this.queuedSince = hasQueued ? Math.min(this.queuedSince, now) : Infinity;
     const elapsedMs = now - this.roundStartedAt;
     if (this.samples >= ROUND_PACKETS && elapsedMs >= Math.max(ROUND_MS, this.roundTripMs))
       this.endRound(elapsedMs, now);
@@ -102,19 +107,19 @@ export class RateController {
   private endRound(elapsedMs: number, now: number): void {
     const deliveryRate = this.delivered / elapsedMs;
     const isLossy = this.losses > Math.max(MAX_RANDOM_LOSSES, MAX_LOSS * this.samples);
-    if (isLossy || this.queueMs > MAX_QUEUE_MS) {
+    if (isLossy || now - this.queuedSince >= QUEUE_INTERVAL_MS) {
       // One round alone may have had an outage.
       const carried = Math.max(deliveryRate, this.lastDeliveryRate);
       this.rate = Math.max(MIN_RATE, DECREASE * Math.min(this.rate, carried));
       this.increase = FIRST_INCREASE;
       this.congestedAt = now;
-    } else {
+      this.queuedSince = Infinity;
+    } else if (this.queuedSince === Infinity) {
       this.rate = Math.max(this.rate, Math.min(this.rate * (1 + this.increase), MAX_UNPROVEN * deliveryRate));
       this.increase = Math.min(1, INCREASE_GROWTH * this.increase);
     }
     this.lastDeliveryRate = deliveryRate;
     this.roundStartedAt = now;
     this.delivered = this.samples = this.losses = 0;
-    this.queueMs = Infinity;
   }
 }
