@@ -4,7 +4,7 @@ import { CpgClient } from '../../core/client/cpg/client.js';
 import type { CpgEvent } from '../../core/client/cpg/client.js';
 import { cpgPlugin } from '../../core/services/cpg/index.js';
 import { widePlugin } from '../../core/services/wide/index.js';
-import { MAX_NODE_PROCESSES, SEND_WINDOW_BYTES } from '../../core/services/wide/limits.js';
+import { INITIAL_WINDOWS_BYTES, MAX_NODE_PROCESSES } from '../../core/services/wide/limits.js';
 import { SimulatedRings } from '../../core/sim/rings.js';
 import type { SimulatedRingsOptions } from '../../core/sim/rings.js';
 import { VirtualClock } from '../../core/sim/virtual-clock.js';
@@ -232,7 +232,8 @@ describe('wide groups', function () {
       members[0]!.send(90_000);
       await rings.run(10);
     }
-    expect(rings.status(3).sendingBytes).to.be.within(SEND_WINDOW_BYTES, SEND_WINDOW_BYTES + 100_000);
+    const window = INITIAL_WINDOWS_BYTES / rings.nodeIds.length;
+    expect(rings.status(3).sendingBytes).to.be.within(window, window + 100_000);
     local.send();
     await rings.run(5);
     expect([local.returned, members[0]!.returned]).to.deep.equal([1, 0]);

@@ -1,5 +1,5 @@
 /* Rates are packets per millisecond. */
-const INITIAL_RATE = 0.3;
+const INITIAL_RATE = 0.6;
 const MIN_RATE = 0.02;
 /** A round lasts a round trip, and at least this time and this number of packets. */
 const ROUND_MS = 10;
@@ -11,6 +11,8 @@ const QUEUE_INTERVAL_MS = 100;
 const MAX_LOSS = 0.1;
 const MAX_RANDOM_LOSSES = 2;
 const DECREASE = 0.85;
+/** One round with loss and no queue may be a short outage, and leaves at least this share of the rate. */
+const FIRST_LOSS_DECREASE = 0.7;
 /** The increase per round begins at this share after congestion, and grows by a factor until the rate doubles. */
 const FIRST_INCREASE = 0.04;
 const INCREASE_GROWTH = 1.4;
@@ -56,6 +58,7 @@ export class RateController {
   private baseDelay = new RecentMinimum();
   private increase = 1;
   private lastDeliveryRate = 0;
+  private wasLossy = false;
   private roundStartedAt = 0;
   private delivered = 0;
   /** Of the round's packets that were sent after the last decrease. Earlier ones would report the same congestion again. */
@@ -107,10 +110,11 @@ export class RateController {
   private endRound(elapsedMs: number, now: number): void {
     const deliveryRate = this.delivered / elapsedMs;
     const isLossy = this.losses > Math.max(MAX_RANDOM_LOSSES, MAX_LOSS * this.samples);
-    if (isLossy || now - this.queuedSince >= QUEUE_INTERVAL_MS) {
-      // One round alone may have had an outage.
+    const hasQueue = now - this.queuedSince >= QUEUE_INTERVAL_MS;
+    if (isLossy || hasQueue) {
+      const least = hasQueue || this.wasLossy ? 0 : FIRST_LOSS_DECREASE * this.rate;
       const carried = Math.max(deliveryRate, this.lastDeliveryRate);
-      this.rate = Math.max(MIN_RATE, DECREASE * Math.min(this.rate, carried));
+      this.rate = Math.max(MIN_RATE, least, DECREASE * Math.min(this.rate, carried));
       this.increase = FIRST_INCREASE;
       this.congestedAt = now;
       this.queuedSince = Infinity;
@@ -119,6 +123,7 @@ export class RateController {
       this.increase = Math.min(1, INCREASE_GROWTH * this.increase);
     }
     this.lastDeliveryRate = deliveryRate;
+    this.wasLossy = isLossy;
     this.roundStartedAt = now;
     this.delivered = this.samples = this.losses = 0;
   }

@@ -185,7 +185,7 @@ export class CpgRequests {
     session.awaitQuota();
     const data = request.piece(Size.REQUEST_MCAST, length);
     if (session.group!.isWide) {
-      if (!this.multicastData(session, data, ringGuarantee(guarantee))) throw this.wide.full;
+      if (!this.multicastData(session, data, ringGuarantee(guarantee))) throw session.postponeWide(this.wide.full);
     } else if (!this.lists.sendOne(session, data, ringGuarantee(guarantee))) throw LATER;
     session.charge(length);
   }
@@ -204,9 +204,10 @@ export class CpgRequests {
     session.charge(request.length);
   }
 
-  private multicastWideList({ group, pid }: Session, list: MessageView, guarantee: Guarantee): void {
+  private multicastWideList(session: Session, list: MessageView, guarantee: Guarantee): void {
     const { wide } = this;
-    if (!wide.hasRoom) throw wide.full;
+    const { group, pid } = session;
+    if (!wide.hasRoom) throw session.postponeWide(wide.full);
     checkList(list, Size.MULTICASTS);
     for (let at: number = Size.MULTICASTS; at < list.length; at = nextEntry(list, at)) {
       wide.multicast(group!, pid, entryData(list, at), guarantee);
@@ -257,6 +258,8 @@ export class CpgRequests {
     if (!session.mayMulticast || !group) return ERR_NOT_EXIST;
     const guarantee = ringGuarantee(request.u32(24));
     if (group.isWide) {
+      // libcpg would give up the message before a slow line has carried the previous fragment.
+      if (type !== FragmentType.FIRST && !this.wide.hasRoom) throw this.wide.full;
       if (!this.multicastWide(session, data, guarantee, fragment)) return ERR_TRY_AGAIN;
     } else {
       const head = partialHead(group.field, session.pid, this.membership.nodeId, session.client.id, fragment);

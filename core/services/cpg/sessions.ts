@@ -1,3 +1,4 @@
+import { RequestPostponed } from '../../host/service-engine.js';
 import type { Client } from '../../host/service-engine.js';
 import type { Iteration } from './iteration.js';
 import { multicastHead } from '../../protocol/cpg.js';
@@ -40,6 +41,8 @@ export class Session {
   /** It has sent some fragments of a message, but not the last. */
   isInMessage = false;
   readonly iterations = new Map<bigint, Iteration>();
+  private awaitsWideRoom = false;
+  private widePostponement: RequestPostponed | undefined;
   private head: Int32Array | undefined;
   private headBytes: Uint8Array | undefined;
 
@@ -62,6 +65,23 @@ export class Session {
     if (this.quota?.isExhausted === true) throw this.quota.postponed;
   }
 
+  /**
+   * Returns what to throw instead of `full`. The library refuses multicasts until all that it has accepted are sent, because a slow line
+   * needs many seconds for a full buffer.
+   */
+  postponeWide(full: RequestPostponed): RequestPostponed {
+    this.awaitsWideRoom = true;
+    this.signalQuota();
+    return (this.widePostponement ??= new RequestPostponed({
+      whenRoom: (resume) =>
+        full.room!.whenRoom(() => {
+          this.awaitsWideRoom = false;
+          resume();
+          this.signalQuota();
+        }),
+    }));
+  }
+
   /** A multicast request of this length has been sent. */
   charge(bytes: number): void {
     if (this.quota === undefined) return;
@@ -74,7 +94,8 @@ export class Session {
    * own client waits when its buffer is full, and would hold back all its other requests too.
    */
   signalQuota(): void {
-    this.client.refuseMulticasts?.(this.quota?.isExhausted === true && !this.isInMessage && !this.readsLists);
+    const mustWait = this.awaitsWideRoom || this.quota?.isExhausted === true;
+    this.client.refuseMulticasts?.(mustWait && !this.isInMessage && !this.readsLists);
   }
 
   /** Adds the connection to the group. It gets no events until its join is delivered. */
@@ -95,6 +116,7 @@ export class Session {
     this.state = 'unjoined';
     this.group = undefined;
     this.pid = 0;
+    this.widePostponement = undefined;
   }
 
   /** The ring header for a multicast of `length` bytes; valid until the next call. For a list it also carries the guarantee. */

@@ -4,8 +4,8 @@
 export const SEND_WINDOW_BYTES = 2 << 20;
 /** The window is smaller if less has come back within this time. */
 export const SEND_WINDOW_MS = 2000;
-/** The smallest windows of all nodes together. A line of 2 Mbit/s carries that in about 6 s. */
-export const INITIAL_WINDOWS_BYTES = 1 << 20;
+/** The windows of all idle nodes together. A line of 2 Mbit/s carries that in about 7 s. */
+export const INITIAL_WINDOWS_BYTES = 1280 << 10;
 /** The memory of a batch beside its bytes. It counts towards the window. */
 export const BATCH_COST = 256;
 /** Satellites cannot be held back by that window. Beyond this backlog, one that sends is removed from its group. */

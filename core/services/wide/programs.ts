@@ -14,7 +14,7 @@ import { keyOf } from '../cpg/processes.js';
 import type { Group } from '../cpg/processes.js';
 import type { WideAccess, WideGroups } from '../cpg/wide.js';
 import { Refusals } from '../handlers.js';
-import { MAX_NODE_PROCESSES } from './limits.js';
+import { MAX_NODE_PROCESSES, SEND_WINDOW_BYTES } from './limits.js';
 import type { NodeRecord, WideProcess } from './messages.proto.js';
 import type { WideNames } from './names.js';
 import type { ReplicaListener } from './replica.js';
@@ -104,7 +104,8 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
       this.refusals.note(`process ${pid} cannot join group ${group.text}: ${limit}; use fewer groups, or local ones`);
       return CsErrorCode.ERR_TOO_MANY_GROUPS;
     }
-    if (!this.hasRoom) return CsErrorCode.ERR_TRY_AGAIN;
+    // Senders may keep the window full for ever.
+    if (this.uplink.bytes >= 2 * SEND_WINDOW_BYTES) return CsErrorCode.ERR_TRY_AGAIN;
     this.processes++;
     this.uplink.add(entryHead(EntryKind.JOIN, group.name, this.nodeId, pid), []);
     return CsErrorCode.OK;

@@ -1,8 +1,12 @@
 import type { Clock } from '../../base/clock.js';
+import { Fifo } from '../../base/fifo.js';
 import { INITIAL_WINDOWS_BYTES, SEND_WINDOW_BYTES, SEND_WINDOW_MS } from './limits.js';
 
 const INTERVALS = 16;
 const INTERVAL_MS = SEND_WINDOW_MS / INTERVALS;
+/** After a batch has waited this long, the initial window is no longer added, and this share of it is the minimum. */
+const SLOW_MS = 0.75 * SEND_WINDOW_MS;
+const MIN_SHARE = 0.25;
 
 /**
  * The bytes that a node may have on their way: as many as have come back within `SEND_WINDOW_MS`. By Little's law, its messages then
@@ -12,6 +16,8 @@ export class SendWindow {
   private readonly returned = new Float64Array(INTERVALS);
   private interval = 0;
   private total = 0;
+  private readonly sentAt = new Fifo<number>();
+  private isSlow = false;
 
   /** @param nodes the number of nodes in the wide order */
   constructor(
@@ -20,18 +26,29 @@ export class SendWindow {
   ) {}
 
   get bytes(): number {
-    return Math.min(SEND_WINDOW_BYTES, Math.max(this.total, INITIAL_WINDOWS_BYTES / this.nodes()));
+    const initial = INITIAL_WINDOWS_BYTES / this.nodes();
+    return Math.min(SEND_WINDOW_BYTES, this.isSlow ? Math.max(this.total, MIN_SHARE * initial) : this.total + initial);
   }
 
+  sent(): void {
+    const now = this.clock.now();
+    // After an idle time the lines may be slower. A pause of the backbone leaves the window as it is.
+    if (this.sentAt.length === 0) this.expire(now);
+    this.sentAt.push(now);
+  }
+
+  /** The oldest batch has come back. */
   cameBack(bytes: number): void {
-    this.expire();
+    const now = this.clock.now();
+    this.isSlow = now - this.sentAt.shift()! > SLOW_MS;
+    this.expire(now);
     this.returned[this.interval % INTERVALS]! += bytes;
     this.total += bytes;
   }
 
-  expire(): void {
+  private expire(now: number): void {
     const { returned } = this;
-    const current = Math.floor(this.clock.now() / INTERVAL_MS);
+    const current = Math.floor(now / INTERVAL_MS);
     for (let next = Math.max(this.interval, current - INTERVALS) + 1; next <= current; next++) {
       this.total -= returned[next % INTERVALS]!;
       returned[next % INTERVALS] = 0;

@@ -50,8 +50,6 @@ export class Uplink {
 
   /** Never refuses: a caller that can wait checks `hasRoom` first. */
   add(head: EntryHead, data: readonly Uint8Array[], isSafe = false): void {
-    // After an idle time the lines may be slower. A pause of the backbone leaves the window as it is.
-    if (this.bytes === 0) this.window.expire();
     this.open.add(head, data, isSafe);
     this.flush();
   }
@@ -70,11 +68,11 @@ export class Uplink {
   }
 
   cameBack(number: number): void {
-    const before = this.sentBytes;
     for (; this.taken < number && this.sent.length > 0; this.taken++) {
-      this.sentBytes -= this.sent.shift()!.bytes.length + BATCH_COST;
+      const bytes = this.sent.shift()!.bytes.length + BATCH_COST;
+      this.sentBytes -= bytes;
+      this.window.cameBack(bytes);
     }
-    this.window.cameBack(before - this.sentBytes);
     this.onRing(this.taken);
     if (this.waiting.length === 0 || !this.hasRoom) return;
     const { waiting } = this;
@@ -90,6 +88,7 @@ export class Uplink {
     if (open.length === 0 || (last - this.ordered >= BATCHES_ON_RING && open.length < PIECE_BYTES / 2)) return;
     const batch = open.finish(this.nodeId, this.run, last + 1);
     this.sent.push(batch);
+    this.window.sent();
     this.sentBytes += batch.bytes.length + BATCH_COST;
     this.multicast(batch);
   }
