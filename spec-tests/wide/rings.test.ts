@@ -211,8 +211,9 @@ describe('wide groups', function () {
     const work = (async () => {
       await receiver.join('news');
       await sender.join('news');
+      const events = receiver.events() as AsyncIterable<CpgEvent>;
       await Promise.all([sender.multicast('a'), sender.multicast(large, { safe: true }), sender.multicast('')]);
-      for await (const event of receiver.events() as AsyncIterable<CpgEvent>) {
+      for await (const event of events) {
         if (event.kind === 'message' && got.push(event.data) === 3) return;
       }
     })();

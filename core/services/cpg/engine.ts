@@ -185,7 +185,9 @@ export class CpgEngine implements ServiceEngine {
 
   clientExiting(client: Client): void {
     const session = this.membership.session(client);
-    if (session) session.isExiting = true;
+    if (!session) return;
+    session.isExiting = true;
+    session.resumeWide();
   }
 
   /** A process that disconnects without leaving is announced as down, as soon as the ring accepts the message. */

@@ -207,11 +207,15 @@ export class CpgRequests {
   private multicastWideList(session: Session, list: MessageView, guarantee: Guarantee): void {
     const { wide } = this;
     const { group, pid } = session;
-    if (!wide.hasRoom) throw session.postponeWide(wide.full);
+    if (!this.hasWideRoom(session)) throw session.postponeWide(wide.full);
     checkList(list, Size.MULTICASTS);
     for (let at: number = Size.MULTICASTS; at < list.length; at = nextEntry(list, at)) {
       wide.multicast(group!, pid, entryData(list, at), guarantee);
     }
+  }
+
+  private hasWideRoom({ isExiting }: Session): boolean {
+    return isExiting ? this.wide.hasReserve : this.wide.hasRoom;
   }
 
   private multicastWide(
@@ -220,7 +224,7 @@ export class CpgRequests {
     guarantee: Guarantee,
     part?: DeliveredMessage['part'],
   ): boolean {
-    if (!this.wide.hasRoom) return false;
+    if (!this.hasWideRoom(session)) return false;
     this.wide.multicast(session.group!, session.pid, data, guarantee, part);
     return true;
   }
@@ -259,7 +263,7 @@ export class CpgRequests {
     const guarantee = ringGuarantee(request.u32(24));
     if (group.isWide) {
       // libcpg would give up the message before a slow line has carried the previous fragment.
-      if (type !== FragmentType.FIRST && !this.wide.hasRoom) throw this.wide.full;
+      if (type !== FragmentType.FIRST && !this.hasWideRoom(session)) throw session.postponeWide(this.wide.full);
       if (!this.multicastWide(session, data, guarantee, fragment)) return ERR_TRY_AGAIN;
     } else {
       const head = partialHead(group.field, session.pid, this.membership.nodeId, session.client.id, fragment);

@@ -41,7 +41,7 @@ export class Session {
   /** It has sent some fragments of a message, but not the last. */
   isInMessage = false;
   readonly iterations = new Map<bigint, Iteration>();
-  private awaitsWideRoom = false;
+  private afterWideRoom: (() => void) | undefined;
   private widePostponement: RequestPostponed | undefined;
   private head: Int32Array | undefined;
   private headBytes: Uint8Array | undefined;
@@ -70,16 +70,21 @@ export class Session {
    * needs many seconds for a full buffer.
    */
   postponeWide(full: RequestPostponed): RequestPostponed {
-    this.awaitsWideRoom = true;
-    this.signalQuota();
     return (this.widePostponement ??= new RequestPostponed({
-      whenRoom: (resume) =>
-        full.room!.whenRoom(() => {
-          this.awaitsWideRoom = false;
-          resume();
-          this.signalQuota();
-        }),
+      whenRoom: (resume) => {
+        this.afterWideRoom = resume;
+        this.signalQuota();
+        full.room!.whenRoom(() => this.resumeWide());
+      },
     }));
+  }
+
+  resumeWide(): void {
+    const resume = this.afterWideRoom;
+    if (resume === undefined) return;
+    this.afterWideRoom = undefined;
+    resume();
+    this.signalQuota();
   }
 
   /** A multicast request of this length has been sent. */
@@ -94,7 +99,7 @@ export class Session {
    * own client waits when its buffer is full, and would hold back all its other requests too.
    */
   signalQuota(): void {
-    const mustWait = this.awaitsWideRoom || this.quota?.isExhausted === true;
+    const mustWait = this.afterWideRoom !== undefined || this.quota?.isExhausted === true;
     this.client.refuseMulticasts?.(mustWait && !this.isInMessage && !this.readsLists);
   }
 

@@ -12,6 +12,8 @@ export interface WideGroups {
   /** Whether a program may multicast now. If not, throwing `full` holds its request until it may. */
   readonly hasRoom: boolean;
   readonly full: RequestPostponed;
+  /** Whether there is room beyond that, for a program that has exited and cannot wait. */
+  readonly hasReserve: boolean;
   /** Returns a cs_error. */
   join(group: Group, pid: number): number;
   leave(group: Group, pid: number, reason: number): void;

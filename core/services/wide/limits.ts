@@ -6,6 +6,8 @@ export const SEND_WINDOW_BYTES = 2 << 20;
 export const SEND_WINDOW_MS = 2000;
 /** The windows of all idle nodes together. A line of 2 Mbit/s carries that in about 7 s. */
 export const INITIAL_WINDOWS_BYTES = 1280 << 10;
+/** Joins, and the last messages of a program that has exited, may exceed the window up to this. */
+export const RESERVE_BYTES = 8 << 20;
 /** The memory of a batch beside its bytes. It counts towards the window. */
 export const BATCH_COST = 256;
 /** Satellites cannot be held back by that window. Beyond this backlog, one that sends is removed from its group. */

@@ -14,7 +14,7 @@ import { keyOf } from '../cpg/processes.js';
 import type { Group } from '../cpg/processes.js';
 import type { WideAccess, WideGroups } from '../cpg/wide.js';
 import { Refusals } from '../handlers.js';
-import { MAX_NODE_PROCESSES, SEND_WINDOW_BYTES } from './limits.js';
+import { MAX_NODE_PROCESSES, RESERVE_BYTES } from './limits.js';
 import type { NodeRecord, WideProcess } from './messages.proto.js';
 import type { WideNames } from './names.js';
 import type { ReplicaListener } from './replica.js';
@@ -93,6 +93,10 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
     return this.names.has(name);
   }
 
+  get hasReserve(): boolean {
+    return this.uplink.bytes < RESERVE_BYTES;
+  }
+
   get hasRoom(): boolean {
     return this.uplink.hasRoom;
   }
@@ -105,7 +109,7 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
       return CsErrorCode.ERR_TOO_MANY_GROUPS;
     }
     // Senders may keep the window full for ever.
-    if (this.uplink.bytes >= 2 * SEND_WINDOW_BYTES) return CsErrorCode.ERR_TRY_AGAIN;
+    if (!this.hasReserve) return CsErrorCode.ERR_TRY_AGAIN;
     this.processes++;
     this.uplink.add(entryHead(EntryKind.JOIN, group.name, this.nodeId, pid), []);
     return CsErrorCode.OK;
