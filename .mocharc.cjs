@@ -11,7 +11,7 @@ const SLOW = [
   'spec-tests/ais/{native,c-abi,c-runtime}/**',
   'spec-tests/ais/amf/growth.test.ts',
   'spec-tests/sim/{command,mutations,seeds}.test.ts',
-  'spec-tests/backbone/{daemons,wan}.test.ts',
+  'spec-tests/backbone/{daemons,lines,wan}.test.ts',
   'spec-tests/cli/backup.test.ts',
   'spec-tests/cli/lock-queue.test.ts',
   'spec-tests/coordination/{daemons,node-kinds}.test.ts',

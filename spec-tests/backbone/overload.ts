@@ -23,13 +23,15 @@ export interface Overload {
 export interface OverloadResult {
   /** The payload that the slowest node has delivered, as a share of the line's rate. */
   readonly share: number;
-  /** The share of the packets that the lines' queues have dropped. */
+  /** The share of the packets that the lines' queues have dropped after the start. */
   readonly dropped: number;
   /** The median latency before the load, and the 90th percentile in the tenth second after it. */
   readonly beforeMs: number;
   readonly afterMs: number;
   /** Leaves, errors, and differences in what the nodes have delivered. */
   readonly faults: readonly string[];
+  /** Statuses that do not name the line under load, or that warn. */
+  readonly misreports: readonly string[];
 }
 
 const START_SECONDS = 3;
@@ -37,7 +39,7 @@ const PAUSE_SECONDS = 16;
 
 export function runOverload(overload: Overload, seed = 1): OverloadResult {
   const { sites, megabits, queueMs, oneWayMs = 50, bytes = 1000, loss = 0, cutOff, seconds = 6 } = overload;
-  const wan = new Wan({ seed, sites, nodesEach: 2, oneWayMs, localMs: 2 });
+  const wan = new Wan({ seed, sites, nodesEach: 2, oneWayMs, localMs: Math.min(2, 20 / megabits) });
   const { nodes } = wan;
   const limited = overload.limitsAll === true ? [...Array(sites).keys()] : [sites - 1];
   const lines = limited.flatMap((site) => wan.limit(site, megabits, queueMs));
@@ -53,11 +55,17 @@ export function runOverload(overload: Overload, seed = 1): OverloadResult {
   const senders = overload.senders?.map((nodeId) => nodes[nodeId - 1]!) ?? nodes.slice(0, -2);
   const shareAfter = (waitSeconds: number): number => {
     wan.run(waitSeconds, 2 * lineRate, bytes, senders);
+    for (const line of lines) line.dropped = line.packets = 0;
     const before = nodes.map(({ delivered }) => delivered);
     wan.run(seconds, 2 * lineRate, bytes, senders);
     return Math.min(...nodes.map(({ delivered }, at) => delivered - before[at]!)) / seconds / lineRate;
   };
   const shares = [shareAfter(START_SECONDS)];
+  const slow = limited.map((site) => `site${site}`);
+  const misreports = wan.views.flatMap(({ nodeId, limit, warnings }) => {
+    const isNamed = limit?.lines.every(({ from, to }) => [...from, to].some((ring) => slow.includes(ring)));
+    return isNamed === true ? warnings : [`node ${nodeId} shows the limit ${JSON.stringify(limit)}`];
+  });
   if (cutOff !== undefined) {
     const repair = wan.cut([cutOff]);
     shares.push(shareAfter(PAUSE_SECONDS));
@@ -77,5 +85,17 @@ export function runOverload(overload: Overload, seed = 1): OverloadResult {
   ];
   wan.close();
   const afterMs = after.count === 0 ? Infinity : after.percentile(0.9);
-  return { share: Math.min(...shares), dropped, beforeMs, afterMs, faults };
+  return { share: Math.min(...shares), dropped, beforeMs, afterMs, faults, misreports };
+}
+
+export function violationsOf(result: OverloadResult): { property: string; text: string }[] {
+  const { share, dropped, beforeMs, afterMs, faults, misreports } = result;
+  const unless = (holds: boolean, property: string, text: string) => (holds ? [] : [{ property, text }]);
+  return [
+    ...unless(share >= 0.5, 'B1', `${share.toFixed(2)} of the line's rate is delivered`),
+    ...unless(afterMs <= 3 * beforeMs, 'B2', `the latency is ${afterMs} ms after the load, and was ${beforeMs} ms`),
+    ...unless(dropped <= 0.2, 'B3', `a line has dropped ${dropped.toFixed(2)} of the packets`),
+    ...faults.map((text) => ({ property: 'B3', text })),
+    ...misreports.map((text) => ({ property: 'B4', text })),
+  ];
 }

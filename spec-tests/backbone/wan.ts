@@ -1,10 +1,12 @@
 import { Connector } from '../../core/backbone/connector.js';
+import { ringsViewOf } from '../../core/backbone/view.js';
 import { silentLogger } from '../../core/base/logger.js';
 import type { Logger } from '../../core/base/logger.js';
 import { definePlugin } from '../../core/host/plugin.js';
 import type { Plugin } from '../../core/host/plugin.js';
 import { DEFAULT_SLOTS } from '../../core/net/frame-pool.js';
 import { ChoraleNode } from '../../core/node/node.js';
+import type { RingsView } from '../../core/protocol/control.proto.js';
 import { cpgPlugin } from '../../core/services/cpg/index.js';
 import { quorumPlugin } from '../../core/services/quorum/index.js';
 import { widePlugin } from '../../core/services/wide/index.js';
@@ -102,6 +104,16 @@ export class Wan {
     };
     this.onLines({ kind: 'delay', leastMs: options.oneWayMs });
     for (let site = 0; site < sites; site++) this.startSite(site);
+  }
+
+  /** As `chorale rings` on each node. */
+  get views(): RingsView[] {
+    return this.nodes.map(({ nodeId, wide: { status }, connector: { findings, backbone } }) =>
+      ringsViewOf({
+        ...{ nodeId, config: { name: status.ring, wide: status.wide, rings: [] }, hasAddress: true },
+        ...{ wide: status, findings, backbone: backbone?.view, remembered: [], problems: [] },
+      }),
+    );
   }
 
   /** Applies a fault between all sites. Returns the function that ends it. */

@@ -166,3 +166,8 @@ export function awakened(plan: Plan): Plan {
     ],
   });
 }
+
+/** The members share the retransmissions of a recovery, as on the backbone. */
+export function sharedRecovery(plan: Plan): Plan {
+  return { ...plan, parameters: { ...plan.parameters, sharesRecovery: true } };
+}

@@ -47,6 +47,7 @@ export interface Mutation {
     | 'satellites'
     | 'groups'
     | 'slow'
+    | 'lines'
     | 'readers'
     | 'rings'
     | 'busy-rings'

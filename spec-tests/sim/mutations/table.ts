@@ -1,5 +1,6 @@
 import { applicationMutations } from './catalog/applications.js';
 import { authorityMutations } from './catalog/authority.js';
+import { backboneMutations } from './catalog/backbone.js';
 import { clusterMapMutations } from './catalog/cluster-map.js';
 import { programMutations } from './catalog/programs.js';
 import { lockMutations } from './catalog/locks.js';
@@ -58,4 +59,5 @@ export const mutations: readonly Mutation[] = [
   ...satelliteGroupMutations,
   ...readerMutations,
   ...wideMutations,
+  ...backboneMutations,
 ];

@@ -59,6 +59,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   rings: async (seed) => (await import('./rings-run.js')).runRings(seed),
   groups: async (seed) => (await import('./group-run.js')).runGroups(seed),
   readers: async (seed) => (await import('./readers-run.js')).runReaders(seed),
+  lines: async (seed) => (await import('./lines-run.js')).runLines(seed),
   slow: async (seed) => (await import('./slow-satellite-run.js')).runSlowSatellite(seed),
 };
 

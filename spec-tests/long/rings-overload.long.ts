@@ -1,0 +1,47 @@
+import { expect } from 'chai';
+import { generatePlan } from '../../core/sim/generate.js';
+import { runPlan } from '../../core/sim/run.js';
+import { runOverload, violationsOf } from '../backbone/overload.js';
+import type { Overload } from '../backbone/overload.js';
+import { sharedRecovery } from '../sim/mutations/changes.js';
+
+const RECOVERY_SEEDS = 100;
+
+const OVERLOADS: readonly Overload[] = [
+  { sites: 3, megabits: 2, queueMs: 200, cutOff: 5 },
+  { sites: 3, megabits: 2, queueMs: 50, oneWayMs: 0.5 },
+  { sites: 5, megabits: 2, queueMs: 5 },
+  { sites: 5, megabits: 2, queueMs: 1000 },
+  { sites: 3, megabits: 5, queueMs: 50, bytes: 100 },
+  { sites: 3, megabits: 5, queueMs: 50, bytes: 100_000 },
+  { sites: 3, megabits: 5, queueMs: 200, cutOff: 4 },
+  { sites: 4, megabits: 5, queueMs: 50, limitsAll: true },
+  { sites: 5, megabits: 5, queueMs: 1000, senders: [9] },
+  { sites: 3, megabits: 10, queueMs: 50, loss: 0.03 },
+  { sites: 3, megabits: 10, queueMs: 200, senders: [1, 2, 3, 4, 5, 6] },
+  { sites: 3, megabits: 20, queueMs: 2, oneWayMs: 0.2 },
+  { sites: 3, megabits: 20, queueMs: 5 },
+  { sites: 3, megabits: 20, queueMs: 200 },
+  { sites: 2, megabits: 100, queueMs: 5, bytes: 8000, seconds: 3 },
+  { sites: 5, megabits: 100, queueMs: 200, bytes: 8000, seconds: 3, senders: [1] },
+];
+
+describe('simulated sites with overloaded lines', function () {
+  this.timeout(0);
+
+  for (const overload of OVERLOADS) {
+    it(`keep B1 to B4: ${JSON.stringify(overload)}`, () => {
+      const result = runOverload(overload);
+      console.log(
+        `${JSON.stringify(overload)}: ${result.share.toFixed(2)} of the rate, ${result.dropped.toFixed(2)} dropped`,
+      );
+      expect(violationsOf(result)).to.deep.equal([]);
+    });
+  }
+
+  it("keep extended virtual synchrony with the backbone's shared recovery", async () => {
+    for (let seed = 1; seed <= RECOVERY_SEEDS; seed++) {
+      expect((await runPlan(sharedRecovery(generatePlan(seed)))).violations, `seed ${seed}`).to.deep.equal([]);
+    }
+  });
+});

@@ -1,0 +1,75 @@
+import { sharedRecovery } from '../changes.js';
+import { mutationsOf } from '../mutation.js';
+import type { Mutation } from '../mutation.js';
+
+const mutation = mutationsOf('backbone', 'core', 'lines');
+const DISTRIBUTOR = 'backbone/congestion/distributor.ts';
+
+/** Bugs in the backbone's congestion control, and in its status (docs/internals/wide-groups.md). */
+export const backboneMutations: readonly Mutation[] = [
+  mutation(
+    'copy-for-each-gateway',
+    'a frame crosses a line once',
+    DISTRIBUTOR,
+    'for (const relay of relays) this.push(relay, copy, 1, now);',
+    'for (const member of this.routes.members) this.push(member, copy, 0, now);',
+    ['B1'],
+  ),
+  mutation(
+    'copy-for-each-site',
+    'one copy leaves a site whose own line is congested',
+    DISTRIBUTOR,
+    'if (needsChain)',
+    'if (false)',
+    ['B1'],
+  ),
+  mutation(
+    'requests-queued-frames',
+    'Totem leaves the repair to the streams',
+    'totem/srp/retransmission.ts',
+    'return this.overdue !== undefined;',
+    'return true;',
+    ['B1'],
+  ),
+  mutation(
+    'fixed-send-window',
+    'the queue before the backbone is bounded in time',
+    'services/wide/uplink.ts',
+    'this.window.bytes',
+    '2 << 20',
+    ['B2'],
+  ),
+  mutation(
+    'ignores-loss',
+    'the rate falls when a short queue overflows',
+    'backbone/congestion/rate-controller.ts',
+    'if (isLossy || hasQueue)',
+    'if (hasQueue)',
+    ['B3'],
+  ),
+  mutation(
+    'hides-the-limit',
+    'the status names the line that limits the rate',
+    'backbone/backbone-node.ts',
+    'stream.isLimiting(now)',
+    'false',
+    ['B4'],
+  ),
+  mutation(
+    'hides-a-stall',
+    'a ring that sends nothing also warns of a stall',
+    'backbone/view.ts',
+    'Math.min(...own)',
+    '0',
+    ['B4'],
+  ),
+  {
+    id: 'backbone-recovery-left-to-a-failed-node',
+    breaks: 'in a shared recovery, some member retransmits the messages of a failed node',
+    file: 'core/totem/srp/recovery.ts',
+    find: 'best !== nodeId && notAfter(seq, bestAru)',
+    replace: 'true',
+    properties: ['3 ', '4 ', '5 ', '6.', '7.'],
+    change: sharedRecovery,
+  },
+];
