@@ -1,7 +1,7 @@
 import { OcfCode } from './agent.js';
 import type { ActionResult } from './agent.js';
 
-/** What a `monitor` says about a resource on this node. */
+/** The state of a resource on this node, according to a `monitor`. */
 export type ResourceState =
   | 'running'
   /** It provides its service, and deserves a warning. */
