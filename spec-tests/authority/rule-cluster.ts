@@ -243,7 +243,7 @@ export class RuleCluster {
     this.machines.set(node, machine);
   }
 
-  private work(node: number, program: SimulatedProgram, client: Cluster): void {
+  protected work(node: number, program: SimulatedProgram, client: Cluster): void {
     const repeat = async (intervalMs: number, step: () => Promise<unknown>): Promise<void> => {
       while (this.programs.get(node) === program) {
         await step().catch(ignore);

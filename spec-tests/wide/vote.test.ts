@@ -9,7 +9,7 @@ describe("a ring's vote", function () {
 
   it('stays with the lower node under two_node, and the other says why it lacks it', async () => {
     ring = new VotingRing({ size: 2, quorum: { two_node: 1 } });
-    await ring.recover();
+    await ring.form();
     ring.split([1]);
     expect(await ring.counting()).to.deep.equal([1]);
     expect(ring.status(2).warnings.join()).to.include("quorate but lacks the ring's vote");
@@ -17,16 +17,16 @@ describe("a ring's vote", function () {
 
   it('goes to the higher node if a quorum device with ffsplit votes for it', async () => {
     ring = new VotingRing({ size: 2, device: 'ffsplit' });
-    await ring.recover();
+    await ring.form();
     ring.split([1], [1]);
     expect(await ring.counting()).to.deep.equal([2]);
   });
 
   it('counts for one of two halves that auto_tie_breaker makes quorate', async () => {
     ring = new VotingRing({ size: 4, quorum: { auto_tie_breaker: 1 } });
-    await ring.recover();
+    await ring.form();
     ring.split([1]);
-    await ring.serves([2, 3, 4]);
+    expect(await ring.counting()).to.deep.equal([2, 3, 4]);
     ring.split([1, 4]);
     expect(await ring.counting()).to.deep.equal([2, 3]);
   });

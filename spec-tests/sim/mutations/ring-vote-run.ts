@@ -12,7 +12,8 @@ import type { ServiceRunResult } from './cluster-run.js';
 
 const SPLITS = 3;
 /** Longer than the parts of a ring need to form, to get a device's vote, and to lose a lease. */
-const SETTLE_MS = 20_000;
+const SETTLE_MS = 8000;
+const DEVICE_SETTLE_MS = 20_000;
 
 /** One ring under any quorum rule. It hears no other ring, so each of its parts is a side. */
 export class VotingRing extends RuleCluster {
@@ -28,13 +29,23 @@ export class VotingRing extends RuleCluster {
     });
   }
 
+  async form(): Promise<void> {
+    this.start(...this.nodeIds);
+    await this.simulated.formed(...this.nodeIds);
+    // The voters follow the members, and the devices register.
+    await this.simulated.run(4000);
+  }
+
+  /** The vote must not depend on a program that uses the durable services. */
+  protected override work(): void {}
+
   status(node: number): WideEngine['status'] {
     return (this.simulated.node(node).host.service('wide')!.engine as WideEngine).status;
   }
 
   /** The nodes that count the ring's vote for their side, once the last fault has had its effect. */
   async counting(): Promise<number[]> {
-    await this.simulated.run(SETTLE_MS);
+    await this.simulated.run(this.device === undefined ? SETTLE_MS : DEVICE_SETTLE_MS);
     return this.running.filter((node) => this.status(node).rings[0]!.quorate);
   }
 }
@@ -45,7 +56,7 @@ export async function runRingVote(seed: number): Promise<ServiceRunResult> {
   const random = new Random(seed, 'ring vote');
   const texts: string[] = [];
   try {
-    await ring.recover();
+    await ring.form();
     for (let split = 0; split < SPLITS; split++) {
       const side = random.shuffled(ring.nodeIds).slice(0, Math.min(split + 1, ring.nodeIds.length >> 1));
       ring.split(side, random.chance(0.5) ? side : []);
