@@ -30,7 +30,8 @@ class Member {
   constructor(daemon: Daemon, mode: 'read' | 'flood' | 'answer', pauseUs: number, bytes = 8000) {
     const command = [daemon.lab.file('paced-member'), 'news', `${pauseUs}`, `${bytes}`, mode];
     this.child = spawn('nsenter', ['-t', `${daemon.pid}`, '-m', '-n', ...command]);
-    this.child.stderr.on('data', (chunk: Buffer) => (this.errors += chunk.toString()));
+    // libcpg reports there each retry of a fragment.
+    createInterface(this.child.stderr).on('line', (line) => (this.errors += line.startsWith('sleep.') ? '' : line));
     createInterface(this.child.stdout).on('line', (line) => {
       const [sent = 0, received = 0, refused = 0] = line.split(' ').map(Number);
       this.counts = { sent, received, refused };
