@@ -51,7 +51,7 @@ export interface BacklogOwner {
   overflowed(why: string): void;
 }
 
-/** What waits for one client. It decides when the client slows down its group, and when it is disconnected. */
+/** The queued responses and events of one client. The backlog decides when the client slows down its group, and when it is disconnected. */
 export class ClientBacklog {
   readonly responses: MessageQueue;
   readonly events: EventQueue;
