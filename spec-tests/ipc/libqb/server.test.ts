@@ -167,6 +167,35 @@ describe("libqb's server", function () {
     });
   });
 
+  it('queues shared events once, in order with the others, and reports the level of each backlog', async () => {
+    fixture.server.close();
+    fixture = new Fixture({ queueBytes: 1024 * 1024 });
+    const levels: number[] = [];
+    Object.assign(fixture.cpg, { clientBacklog: (_client: unknown, level: number) => levels.push(level) });
+    const readers = [await connect(), await connect(), await connect()];
+    const shared = { serial: 0 };
+    for (; shared.serial < 300; shared.serial++) {
+      const parts = [u32s(shared.serial), new Uint8Array(10_000)];
+      for (const client of fixture.hub.clients) client.event(parts, false, shared.serial === 200 ? undefined : shared);
+    }
+    expect(fixture.server.pool.budget.bytes).to.be.within(1.9e6, 2.1e6);
+    await readers[0]!.until('the levels', () => levels.length === 3);
+    for (const reader of readers) for (let i = 0; i < 300; i++) expect(u32(await reader.event(), 0)).to.equal(i);
+    expect(levels).to.deep.equal([1, 1, 1, 0, 0, 0]);
+    expect(fixture.server.pool.budget.bytes).to.equal(0);
+  });
+
+  it("lets a service stop one client's multicasts, and still handles its requests", async () => {
+    const [held, other] = [await connect(), await connect()];
+    const [session] = fixture.hub.clients;
+    session!.refuseMulticasts(true);
+    held.send(Request.ECHO);
+    await held.response();
+    expect([held.requests.flowControl, other.requests.flowControl]).to.deep.equal([2, 0]);
+    session!.refuseMulticasts(false);
+    expect(held.requests.flowControl).to.equal(0);
+  });
+
   it('cuts off the client with most waiting when all together have too much', async () => {
     fixture.server.close();
     fixture = new Fixture({ allQueuesBytes: 4 * 1024 * 1024 });
