@@ -41,7 +41,7 @@ class Member {
 
 /** Each multicast is awaited in the loop that reads, so the reader does not dispatch while it waits. */
 async function floodOwnClients(sender: CpgClient, reader: CpgClient): Promise<void> {
-  const [count, data] = [4000, new Uint8Array(50_000)];
+  const [count, data] = [2500, new Uint8Array(50_000)];
   const events = reader.events();
   await reader.join('news');
   await sender.join('news');
@@ -50,6 +50,7 @@ async function floodOwnClients(sender: CpgClient, reader: CpgClient): Promise<vo
     for (; sent < count; sent++) await sender.multicast(data.fill(sent));
   };
   const read = async (): Promise<void> => {
+    await eventually('a backlog', () => sent * data.length > 22e6, PATIENCE_MS);
     for await (const event of events) {
       if (event.kind !== 'message' || event.data.length < data.length) continue;
       expect(event.data[0]).to.equal(received % 256);
@@ -61,7 +62,7 @@ async function floodOwnClients(sender: CpgClient, reader: CpgClient): Promise<vo
   };
   await Promise.all([send(), read()]).finally(() => [sender, reader].forEach((client) => client.close()));
   expect(received).to.equal(count);
-  expect(lead * data.length).to.be.within(16e6, 64e6);
+  expect(lead * data.length).to.be.below(64e6);
 }
 
 describe('slow readers under a flood', function () {
