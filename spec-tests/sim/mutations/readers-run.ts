@@ -115,6 +115,7 @@ class ReadersRun extends Satellites {
   private async manyReaders(): Promise<void> {
     const readers = await this.slowReaders(20);
     const sender = await this.flooder();
+    await this.rings.run(300);
     await this.watchOtherGroup(2000);
     this.checkNamed(readers);
     for (const reader of readers) reader.readRate = Infinity;
