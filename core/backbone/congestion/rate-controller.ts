@@ -7,7 +7,9 @@ const ROUND_PACKETS = 16;
 /** The path is congested if every packet of an interval has queued this long. A busy receiver delays packets for shorter intervals. */
 const MAX_QUEUE_MS = 40;
 const QUEUE_INTERVAL_MS = 100;
-/** It is also congested if more than this share and number of a round's packets are lost. */
+/** A queue changes slowly. Delay that jumps comes from busy hosts or a radio link, and raises the threshold by this many times its jitter. */
+const JITTER_FACTOR = 3;
+/** The path is also congested if more than this share and number of a round's packets are lost. */
 const MAX_LOSS = 0.1;
 const MAX_RANDOM_LOSSES = 2;
 const DECREASE = 0.85;
@@ -56,6 +58,8 @@ export class RateController {
   congestedAt = -Infinity;
   private readonly baseRoundTrip = new RecentMinimum();
   private baseDelay = new RecentMinimum();
+  private lastQueueMs = 0;
+  private jitterMs = 0;
   private increase = 1;
   private lastDeliveryRate = 0;
   private wasLossy = false;
@@ -100,7 +104,10 @@ export class RateController {
     this.roundTripMs += weight * (now - sentAt - this.roundTripMs);
     this.baseRoundTrip.add(now - sentAt, now);
     this.baseDelay.add(arrivedAt - sentAt, now);
-    const hasQueued = arrivedAt - sentAt - this.baseDelay.value > MAX_QUEUE_MS;
+    const queueMs = arrivedAt - sentAt - this.baseDelay.value;
+    this.jitterMs += SMOOTHING * (Math.abs(queueMs - this.lastQueueMs) - this.jitterMs);
+    this.lastQueueMs = queueMs;
+    const hasQueued = queueMs > MAX_QUEUE_MS + JITTER_FACTOR * this.jitterMs;
     this.queuedSince = hasQueued ? Math.min(this.queuedSince, now) : Infinity;
     const elapsedMs = now - this.roundStartedAt;
     if (this.samples >= ROUND_PACKETS && elapsedMs >= Math.max(ROUND_MS, this.roundTripMs))

@@ -7,7 +7,7 @@ const HISTORY = 8192;
 const NONE = -1;
 /** An idle stream may send this time's worth of packets at once, and a busy one catches up on a timer that is this late. */
 const BURST_MS = 2;
-const CATCH_UP_MS = 20;
+const CATCH_UP_MS = 50;
 const MIN_BURST = 2;
 /** A packet is lost if a later one has arrived, and it is this many round trips old. */
 const LOSS_ROUND_TRIPS = 9 / 8;

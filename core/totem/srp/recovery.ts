@@ -78,9 +78,8 @@ export class Recovery {
     const best = peers.reduce((a, b) => (before(a.entry.aru, b.entry.aru) ? b : a));
     for (let seq = this.originated; seq !== this.originateTo;) {
       seq = next(seq);
-      if (!order.queue.has(seq)) continue;
       if (this.isLeftToOther(seq, best.node, best.entry.aru)) this.restored.add(seq);
-      else this.waitingCount++;
+      else if (order.queue.has(seq)) this.waitingCount++;
     }
     ring.logger.log(
       'debug',
@@ -208,7 +207,7 @@ export class Recovery {
   /** An old message is retransmitted by its originator, or else by the member with the highest aru if that covers it, or else by all. */
   private isLeftToOther(seq: number, best: number, bestAru: number): boolean {
     const { parameters, owed, order, view, deliverMembers, nodeId } = this.ring;
-    if (parameters.sharesRecovery !== true || owed.has(seq)) return false;
+    if (parameters.sharesRecovery !== true || owed.has(seq) || !order.queue.has(seq)) return false;
     const offset = order.queue.offsetAt(seq);
     const originator = mcastOriginator(view, offset, byteOrderOf(view, offset, MCAST_HEADER_BYTES)!);
     return deliverMembers.has(originator) ? originator !== nodeId : best !== nodeId && notAfter(seq, bestAru);

@@ -68,7 +68,7 @@ export const recoveryMutations: readonly Mutation[] = [
     id: 'originate-nothing',
     breaks: 'members give each other what some of them lack',
     file: RECOVERY,
-    find: 'if (order.queue.has(seq)) this.waitingCount++;',
+    find: 'else if (order.queue.has(seq)) this.waitingCount++;',
     replace: '',
     properties: DELIVERED_ALIKE,
   },
