@@ -26,9 +26,9 @@ export interface Finished {
 
 export type Running = ChildProcessByStdio<Writable, Readable, Readable>;
 
-/** Starts one of the two commands. */
+/** Starts one of the two commands, or the built daemon of a release. */
 export function start(program: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Running {
-  return spawn(process.execPath, [...programFile(program), ...args], {
+  return spawn(process.execPath, [...(program.endsWith('.js') ? [program] : programFile(program)), ...args], {
     cwd: CHECKOUT,
     env: { ...process.env, NO_COLOR: '1', ...env },
     stdio: ['pipe', 'pipe', 'pipe'],

@@ -85,6 +85,11 @@ esac
     writeFileSync(fileOf('resource.d/test/agent'), agent, { mode: 0o755 });
   });
 
+  afterEach(function () {
+    if (this.currentTest?.state !== 'failed') return;
+    for (const [id, { log }] of daemons) console.log(`n${id}:\n${log.all.slice(-20).join('\n')}`);
+  });
+
   after(() => cluster.close());
 
   it('adopts a frozen service and that of a killed daemon, and then stops by its records', async () => {

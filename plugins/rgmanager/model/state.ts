@@ -120,7 +120,7 @@ export interface Presence {
   readonly configurations: Readonly<Record<string, readonly string[]>>;
   /** By reason: the services that it cannot run although they are valid. Release 9951e65b ignores it, so no decision may depend on it. */
   readonly ineligible?: Readonly<Record<string, readonly string[]>>;
-  /** What may run on it although the configuration no longer has it. Likewise only for display. */
+  /** The resources that may run on it although the configuration no longer has them. Likewise only for display. */
   readonly unmanaged?: readonly (readonly [what: string, reason: string])[];
 }
 
