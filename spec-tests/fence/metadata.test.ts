@@ -38,7 +38,7 @@ describe("fence: calls follow the agent's metadata", () => {
   it('monitors, checks and lists only with actions that exist', async () => {
     const world = await FenceCluster.started({ actions: ['off'] });
     await world.cluster.run(5000);
-    expect(await statusOf(world, 'n3')).to.include({ status: 'unknown' });
+    expect(await statusOf(world, 'n3')).to.equal(undefined);
     const listing = (await world.client(1)).ports('power').catch((error: Error) => error.message);
     expect(await world.cluster.settled(listing)).to.contain('has no action "list"');
     expect(world.runs).to.have.length(0);

@@ -51,8 +51,7 @@ export interface PortStatus {
   readonly node: string;
   readonly method: string;
   readonly device: string;
-  /** `unknown`: the agent has no action `status`. */
-  readonly status: 'on' | 'off' | 'unknown' | 'error';
+  readonly status: 'on' | 'off' | 'error';
   readonly error?: string;
 }
 
@@ -66,18 +65,19 @@ export function* checkNode(
   for (const method of node.methods) {
     for (const use of method.uses.filter(switchesOff)) {
       const state = yield* checkPort(use, node, nodes, inventory);
-      found.push({ node: node.name, method: method.name, device: use.device.name, ...state });
+      if (state !== undefined) found.push({ node: node.name, method: method.name, device: use.device.name, ...state });
     }
   }
   return found;
 }
 
+/** Undefined if the agent has no action `status`, and nothing is wrong. */
 function* checkPort(
   use: DeviceUse,
   node: ConfiguredNode,
   nodes: readonly ConfiguredNode[],
   inventory: Inventory,
-): AgentWork<Pick<PortStatus, 'status' | 'error'>> {
+): AgentWork<Pick<PortStatus, 'status' | 'error'> | undefined> {
   yield* inventory.ensureMetadata(use.device);
   const metadata = yield* inventory.metadataOf(use.device);
   const result = hasAction(metadata, 'status') ? yield { use, nodeName: node.name, action: 'status' } : undefined;
@@ -86,7 +86,7 @@ function* checkPort(
   const ports = inventory.portsOf(use);
   const error = unlistedPlug(use, ports) ?? sharedPlug(use, node, nodes, metadata, ports);
   if (error !== undefined) return { status: 'error', error };
-  return { status: result === undefined ? 'unknown' : result.exitCode === OFF ? 'off' : 'on' };
+  return result && { status: result.exitCode === OFF ? 'off' : 'on' };
 }
 
 /** The ports of a device, or the error. */
