@@ -90,7 +90,11 @@ describe('a rolling upgrade of two rings from release 9951e65b, under traffic', 
 
   async function listIs(wide: string): Promise<void> {
     for (const daemon of lab.daemons)
-      await eventually(`"${wide}" at ${daemon.name}`, async () => (await viewOf(daemon))?.wide.join(' ') === wide);
+      await eventually(
+        `"${wide}" at ${daemon.name}`,
+        async () => (await viewOf(daemon))?.wide.join(' ') === wide,
+        PATIENCE_MS,
+      );
   }
 
   afterEach(() => {

@@ -18,6 +18,7 @@ import { WideList } from './list.js';
 import type { ListHost } from './list.js';
 import { Members } from './members.js';
 import { Admission, Hello, Report } from './messages.proto.js';
+import type { WideNames } from './names.js';
 import { WidePrograms } from './programs.js';
 import { Receiver } from './receiver.js';
 import { Replica } from './replica.js';
@@ -95,9 +96,10 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     const members = (this.members = new Members(options.ring, log));
     // Deferred, because the ring is in the middle of a delivery.
     const reform = clock.timer(() => listHost.reform());
-    const { names } = (this.list = new WideList(listHost, members, context, (before) => {
+    const namesChanged = (before: WideNames): void => {
       if (this.programs.namesChanged(before, this.replica.state.whole.nodes)) reform.start(0);
-    }));
+    };
+    const { names } = (this.list = new WideList(listHost, members, context, namesChanged, () => this.report()));
     this.vote = new RingVote(context, members, (isCarried) => this.programs.tellQuorum(isCarried));
     this.outbox = new Outbox(ring, true);
     const channel = (this.channel = new Channel({
@@ -326,6 +328,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
       ringSeq: this.members.ringId.seq,
       ...this.candidate!.report,
       wide: this.list.configured,
+      holdsList: this.list.isHeld,
       isGateway: real !== undefined,
       ...(backbone && { backbone }),
     };

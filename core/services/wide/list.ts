@@ -1,4 +1,4 @@
-import type { Clock } from '../../base/clock.js';
+import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { Members } from './members.js';
 import type { Hello } from './messages.proto.js';
@@ -6,6 +6,9 @@ import { WideNames } from './names.js';
 
 /** The capability under which the node provides `ListHost`. */
 export const WIDE_LIST = 'wide list';
+
+/** Discovery refuses rings with different lists until it has forgotten the last node of release 9951e65b, which takes less than this. */
+const HOLD_MS = 30_000;
 
 /** The node's side of `rings.wide`. */
 export interface ListHost {
@@ -22,14 +25,22 @@ export interface ListHost {
 /** The list of wide groups in force on this ring. It follows from the ordered hellos and reports, so all members change it at one point. */
 export class WideList {
   readonly names: WideNames;
+  /** For this node's report. */
+  isHeld = false;
   private since: number;
+  private readonly holdTimer: Timer;
 
   constructor(
     private readonly host: ListHost,
     private readonly members: Members,
     private readonly context: { readonly clock: Clock; readonly log: Logger },
     private readonly changed: (before: WideNames) => void,
+    holdEnded: () => void,
   ) {
+    this.holdTimer = context.clock.timer(() => {
+      this.isHeld = false;
+      holdEnded();
+    });
     this.names = new WideNames(host.configured());
     this.since = context.clock.now();
   }
@@ -47,7 +58,7 @@ export class WideList {
   get obstacle(): string | undefined {
     const { configured } = this;
     if (sameList(configured, this.names.patterns)) return undefined;
-    if (this.isFixed) return 'upgrade the nodes of release 9951e65b, in all rings';
+    if (this.isFixed) return `upgrade the nodes of release 9951e65b in all rings, and wait ${HOLD_MS / 1000} s`;
     const others = [...this.members.reports].flatMap(([nodeId, { wide }]) =>
       sameList(wide, configured) ? [] : nodeId,
     );
@@ -68,11 +79,18 @@ export class WideList {
   }
 
   reported(): void {
+    this.isHeld ||= this.seesOldRelease;
+    if (this.seesOldRelease) this.holdTimer.stop();
+    else if (this.isHeld && !this.holdTimer.running) this.holdTimer.start(HOLD_MS);
     this.use(this.agreed ?? this.names.patterns);
   }
 
   /** Release 9951e65b would deliver the messages of a further wide group to its local group of that name. */
   private get isFixed(): boolean {
+    return this.seesOldRelease || [...this.members.reports.values()].some(({ holdsList }) => holdsList);
+  }
+
+  private get seesOldRelease(): boolean {
     const { hasOldRelease, reports } = this.members;
     return hasOldRelease || [...reports.values()].some(({ backbone }) => backbone?.hasOldRelease === true);
   }

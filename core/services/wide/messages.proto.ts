@@ -569,6 +569,8 @@ export interface Report {
   backbone?: BackboneReport;
   /** rings.wide in its configuration, sorted. */
   wide: string[];
+  /** It has recently seen a node of release 9951e65b, so the list in force must stay. */
+  holdsList: boolean;
 }
 
 export const Report = codec('Report', writeReport, readReport, false);
@@ -581,6 +583,7 @@ function writeReport(writer: protobuf.Writer, message: Report): void {
   if (message.isGateway !== false) writer.uint32(40).bool(message.isGateway);
   if (message.backbone !== undefined) nested(writer.uint32(50), message.backbone, writeBackboneReport);
   for (const one of message.wide) writer.uint32(58).string(one);
+  if (message.holdsList !== false) writer.uint32(64).bool(message.holdsList);
 }
 
 function readReport(reader: protobuf.Reader, length: number): Report {
@@ -592,6 +595,7 @@ function readReport(reader: protobuf.Reader, length: number): Report {
     roundTripMs: 0,
     isGateway: false,
     wide: [],
+    holdsList: false,
   };
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -616,6 +620,9 @@ function readReport(reader: protobuf.Reader, length: number): Report {
         break;
       case 58:
         message.wide.push(reader.string());
+        break;
+      case 64:
+        message.holdsList = reader.bool();
         break;
       default:
         reader.skipType(tag & 7, 0, tag >>> 3);
