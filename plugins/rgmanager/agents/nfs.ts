@@ -18,8 +18,10 @@ listed() { awk -F '[\\t(]' -v name="$1" 'index(tolower($2 "/"), tolower(name)) =
 echo "target=$(listed "$target/" || getent ahosts "$target" | awk 'NR == 1 { print $3 } END { exit !NR }' || listed "$target." || echo "$target")"`;
 
 // On Debian the agent uses the init script, and leaves these units running with files open in /var/lib/nfs, which it mounts over.
-const RELEASE_STATE = `
+// It also starts rpc.statd without the rpcbind that this needs.
+const PREPARE_UNITS = `
 [ -d /run/systemd/system ] || exit 0
+[ $action != start ] || systemctl start rpcbind || exit 1
 [ $action = start ] && mountpoint -q /var/lib/nfs || systemctl stop nfs-server nfs-mountd nfsdcld rpc-statd || [ $? = 5 ]`;
 
 export function nfsExport(values: Values, { resource }: AgentCall): Translation {
@@ -50,7 +52,7 @@ export function nfsServer({ name, path, nfspath }: Values): Translation {
 }
 
 export function prepareServer(_values: Values, { action }: AgentCall): Preparation | undefined {
-  return action === 'start' || action === 'stop' ? { script: RELEASE_STATE, variables: { action } } : undefined;
+  return action === 'start' || action === 'stop' ? { script: PREPARE_UNITS, variables: { action } } : undefined;
 }
 
 /** The fsid that the configuration gives an export. */
