@@ -12,7 +12,10 @@ export function fileOf(resource: string, { application = 'app', commands = false
     ? { instantiate: '/a start', terminate: '/a stop', cleanup: '/a stop', environment: { OCF_RESKEY_name: resource } }
     : { agent: 'ocf:test:Address', parameters: { name: resource }, monitorInterval: 1000 };
   const components = { a: { ...settings, commandTimeout: 2000 } };
-  return JSON.stringify({ applications: { [application]: { nodes: ['1', '2', '3'], components } } });
+  return JSON.stringify({
+    startupTimeout: 1000,
+    applications: { [application]: { nodes: ['1', '2', '3'], components } },
+  });
 }
 
 /** Three nodes with AMF and the fence service, which leaves a restarted daemon the time to rejoin. */

@@ -33,7 +33,7 @@ class ApplicationRun extends ClusterRun {
   /** No more faults are injected. */
   private isCalm = false;
 
-  constructor(seed: number) {
+  constructor(private readonly seed: number) {
     super();
     const random = (this.random = new Random(seed, 'applications'));
     this.nodeIds = Array.from({ length: random.pick([3, 3, 4, 5]) }, (_, at) => at + 1);
@@ -60,6 +60,7 @@ class ApplicationRun extends ClusterRun {
     cluster.start();
     await cluster.formed(...nodeIds);
     await cluster.run(500);
+    if (this.seed % 10 === 3) await this.moveQuorum();
     for (let step = 0; step < STEPS; step++) {
       this.disturb();
       await cluster.run(random.logUniform(1, 8000));
@@ -71,6 +72,19 @@ class ApplicationRun extends ClusterRun {
     await cluster.run(CALM_MS);
     await this.repair();
     this.checkEnd();
+  }
+
+  /** A restarted node makes the minority quorate before the majority has missed it. Random faults seldom do that. */
+  private async moveQuorum(): Promise<void> {
+    const { cluster, nodeIds } = this;
+    const majority = nodeIds.slice(0, Math.floor(nodeIds.length / 2) + 1);
+    this.part(majority);
+    await cluster.run(8000);
+    const last = majority.at(-1)!;
+    cluster.crash(last);
+    this.part(majority.slice(0, -1));
+    cluster.start(last);
+    await cluster.run(4000);
   }
 
   private configuration(): string {
