@@ -1,6 +1,8 @@
-import type { Clock } from '../../base/clock.js';
+import type { Clock, Timer } from '../../base/clock.js';
 import { Fifo } from '../../base/fifo.js';
 import type { Batch } from './wire.js';
+
+const TICK_MS = 250;
 
 interface Sender {
   readonly run: number;
@@ -18,18 +20,25 @@ export class Backlog {
   bytes = 0;
   private senders = new Map<number, Sender>();
   private serial = 0;
-  private movedAt = 0;
+  private waitedMs = 0;
+  /** The daemon reads the status where a replay does not, so the status must not read the recorded clock. */
+  private readonly tick: Timer;
 
-  constructor(private readonly clock: Clock) {}
+  constructor(clock: Clock) {
+    this.tick = clock.timer(() => {
+      this.waitedMs += TICK_MS;
+      if (this.bytes > 0) this.tick.start(TICK_MS);
+    });
+  }
 
   /** The time for which batches have waited while the wide order has not advanced. */
   get stalledMs(): number {
-    return this.bytes === 0 ? 0 : this.clock.now() - this.movedAt;
+    return this.bytes === 0 ? 0 : this.waitedMs;
   }
 
   /** The ring has delivered a batch of any ring. */
   moved(): void {
-    if (this.bytes > 0) this.movedAt = this.clock.now();
+    this.waitedMs = 0;
   }
 
   /**
@@ -54,7 +63,8 @@ export class Backlog {
   add(batch: Batch): boolean {
     const sender = this.senders.get(batch.nodeId);
     if (sender?.run !== batch.run || batch.number !== sender.taken + sender.batches.length + 1) return false;
-    if (this.bytes === 0) this.movedAt = this.clock.now();
+    if (this.bytes === 0) this.waitedMs = 0;
+    if (!this.tick.running) this.tick.start(TICK_MS);
     sender.batches.push({ batch, serial: ++this.serial });
     this.bytes += batch.bytes.length;
     return true;
