@@ -148,6 +148,11 @@ function warningsOf(
       `ring ${names} replies but is not on the backbone: if that lasts, open the port after rings.port, and check rings.mtu`,
   );
   warn(
+    absentGateways(wide).map(String),
+    (nodes) =>
+      `gateway ${nodes} of this ring is not on the backbone: if that lasts, check its network in rings.listen and its firewall`,
+  );
+  warn(
     where(({ slow }) => slow),
     (names) => `ring ${names} is slow, and holds back the senders of wide messages: see its status`,
   );
@@ -164,6 +169,13 @@ function warningsOf(
     ...(wide?.warnings ?? []),
     ...(wide?.excluded ?? []).map(({ nodeId, reason }) => `node ${nodeId} takes no part in wide groups: ${reason}`),
   ];
+}
+
+/** A ring that reaches no other has a warning for that already. */
+function absentGateways(wide: WideStatus | undefined): number[] {
+  if (wide?.state !== 'connected' || wide.rings.length < 2) return [];
+  const own = byName(wide.rings, wide.ring);
+  return own === undefined ? [] : wide.gateways.filter((nodeId) => !own.gateways.includes(nodeId));
 }
 
 function grouped(refused: readonly RefusedPeer[]): RefusedPeer[][] {

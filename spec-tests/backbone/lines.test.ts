@@ -34,6 +34,19 @@ describe('the lines between sites', () => {
     expect([at(0, [2], [1, 3], [1, 2]), at(7000, [2], [1, 3]), at(14_000, [2], [1])].flat()).to.deep.equal([]);
   });
 
+  it('cause a warning on the ring of a gateway that has lost them all', () => {
+    wan = new Wan({ seed: 1, sites: 2, nodesEach: 2, oneWayMs: 25, localMs: 4 });
+    wan.connect();
+    const warnings = () => wan.views.map((view) => view.warnings.map((text) => text.split(':')[0]));
+    const repair = wan.cut([4]);
+    wan.run(20, 4);
+    const warning = 'gateway 4 of this ring is not on the backbone';
+    expect(warnings()).to.deep.equal([[], [], [warning], [warning]]);
+    repair();
+    wan.run(12, 4);
+    expect(warnings().flat()).to.deep.equal([]);
+  });
+
   it('carry light traffic around a broken path that the token does not take', () => {
     wan = new Wan({ seed: 1, sites: 3, nodesEach: 2, oneWayMs: 25, localMs: 4 });
     wan.connect();
