@@ -4,7 +4,7 @@ import type { GatewayPeer } from '../findings.js';
 export interface Routes {
   /** All other members. */
   readonly members: readonly number[];
-  /** Those of the own site. */
+  /** The other members of the own site. */
   readonly partners: readonly number[];
   /** The lowest member of each other site, in the token's order from this site. It passes frames on to its partners. */
   readonly relays: readonly number[];
