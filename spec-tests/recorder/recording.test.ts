@@ -18,6 +18,9 @@ import { echo } from './echo.js';
 import type { EchoTraits } from './echo.js';
 import { RecordedCluster, replayed, stateOf } from './recorded-cluster.js';
 
+const ignore = (): void => undefined;
+const SILENT_CHANNEL = { respond: ignore, event: ignore, resume: ignore, end: ignore };
+
 /** A recording of a node of two, with its kinds of inputs. */
 async function record(): Promise<{ bytes: Buffer; state: unknown; kinds: Set<number> }> {
   const cluster = new RecordedCluster([1, 2], () => [echo()]);
@@ -46,6 +49,10 @@ async function record(): Promise<{ bytes: Buffer; state: unknown; kinds: Set<num
   cluster.witnesses.get(1)!.ended(2);
   await cluster.clock.advance(1200);
   connection.close();
+  const port = cluster.node(1).clients.open('echo', { pid: 1, uid: 0, gid: 0 }, SILENT_CHANNEL);
+  port.backlog!(1);
+  port.exiting!();
+  port.close();
   cluster.node(1).reconfigure(
     cluster.node(1).members.map((nodeId) => ({ nodeId, address: `10.0.0.${nodeId}` })),
     {
@@ -79,9 +86,7 @@ describe('a recorded node', () => {
     try {
       cluster.startAll();
       await cluster.formed(1);
-      const ignore = (): void => undefined;
-      const channel = { respond: ignore, event: ignore, resume: ignore, end: ignore };
-      const port = cluster.node(1).clients.open('cpg', { pid: 1, uid: 0, gid: 0 }, channel);
+      const port = cluster.node(1).clients.open('cpg', { pid: 1, uid: 0, gid: 0 }, SILENT_CHANNEL);
       expect(port.merging).to.have.property('listId');
       expect(port.hasBulk).to.equal(true);
     } finally {

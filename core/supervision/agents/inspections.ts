@@ -63,7 +63,7 @@ const MACHINE = `
 pid=$(cat "/run/libvirt/qemu/$domain.pid" 2>/dev/null)
 [ -z "$pid" ] || [ ! -d "/proc/$pid" ] || found "the machine $domain running as process $pid"`;
 
-/** By the end of the agent's path: Debian's resource-agents, and those of rgmanager's own whose resources are never shared. */
+/** By the end of the agent's path: Debian's resource-agents, and the Red Hat cluster suite's agents whose resources are never shared. */
 const INSPECTIONS: Readonly<Record<string, (values: Values) => Inspection | undefined>> = {
   '/heartbeat/IPaddr2': (values) => address(values['ip'], values),
   '/heartbeat/IPaddr': (values) => address(values['ip'], values),
