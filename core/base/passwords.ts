@@ -77,8 +77,12 @@ export function maskedSetting(key: string, text: string): string {
   return isHarmless ? text : maskedValue(name, text);
 }
 
-/** An attribute of cluster.conf, and a line of corosync.conf. */
-const ASSIGNMENTS = [/\s([\w-]+)\s*=\s*(?:"([^"]*)"|'([^']*)')/g, /^[ \t#]*([\w.-]+)[ \t]*:(.*)/gm];
+/** An attribute of cluster.conf, a line of corosync.conf, and a member of a JSON object. */
+const ASSIGNMENTS = [
+  /\s([\w-]+)\s*=\s*(?:"([^"]*)"|'([^']*)')/g,
+  /^[ \t#]*([\w.-]+)[ \t]*:(.*)/gm,
+  /"([\w-]+)"\s*:\s*"([^"]*)"/g,
+];
 /** The minimum length of `totem.key`. */
 export const MIN_KEY_BYTES = 128;
 

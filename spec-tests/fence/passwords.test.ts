@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { hasPasswords, maskedValue, secretsIn, shownText } from '../../core/base/passwords.js';
 import { ConfigFile } from '../../core/daemon/management/config-file.js';
+import { checkConfiguration } from '../../core/daemon/process/check.js';
+import { reservePort } from '../../core/platform/free-port.js';
 
 describe('passwords', () => {
   for (const [masked, password = 'Plum7'] of [
@@ -46,6 +48,30 @@ describe('passwords', () => {
       expect(maskedValue('options', value)).to.equal(value);
     for (const text of ['token: 3000', '<totem token="3000"/>', 'password_script: /x', 'keyfile: /x', 'bypass: yes'])
       expect(hasPasswords(text), text).to.equal(false);
+  });
+
+  it('are reported by choraled -t in each file that every user can read', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'chorale-modes-'));
+    const [own, amf] = [join(directory, 'corosync.conf'), join(directory, 'amf.json')];
+    const sections = [
+      `totem {\nversion: 2\ntransport: udpu\ninterface {\nmcastport: ${reservePort()}\n}\n}`,
+      'nodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\n}\n}',
+      `system {\nstate_dir: ${directory}\n}\nservice {\nname: chorale/amf\n}\n# password: x\n`,
+    ];
+    async function reportedWith(mode: number): Promise<string[]> {
+      for (const file of [own, amf]) chmodSync(file, mode);
+      const { lines } = await checkConfiguration(own, undefined);
+      return lines.flatMap((line) => /^warning: (.+) has passwords/.exec(line)?.[1] ?? []);
+    }
+    try {
+      writeFileSync(own, sections.join('\n'));
+      const components = { db: { command: 'db --password Plum7' } };
+      writeFileSync(amf, JSON.stringify({ applications: { shop: { components } } }));
+      expect(await reportedWith(0o644)).to.deep.equal([own, amf]);
+      expect(await reportedWith(0o600)).to.deep.equal([]);
+    } finally {
+      rmSync(directory, { recursive: true });
+    }
   });
 
   it('make a managed file and its previous version private', async () => {

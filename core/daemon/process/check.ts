@@ -1,4 +1,5 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import type { Disk } from '../../base/disk.js';
 import { silentLogger } from '../../base/logger.js';
 import { hasPasswords } from '../../base/passwords.js';
@@ -57,7 +58,7 @@ async function checkNode(file: string, instance: string | undefined): Promise<Ch
     const onHost = hasAddon && hasAddress ? hostWarnings(config, { instance }) : [];
     const plugins = await checkPlugins(config);
     missing.push(...plugins.errors.map((text) => new StartError(DaemonExit.CONFIGURATION, text)));
-    const notes = [...warnings, ...onHost, ...passwordWarnings(config), ...plugins.warnings].map(
+    const notes = [...warnings, ...onHost, ...plugins.paths.flatMap(passwordWarnings), ...plugins.warnings].map(
       (warning) => `warning: ${warning}`,
     );
     const [first] = missing;
@@ -71,10 +72,21 @@ async function checkNode(file: string, instance: string | undefined): Promise<Ch
   }
 }
 
+/** Remembers which files the plugins read. */
+class TrackedFiles extends StoredFiles {
+  readonly paths = new Set([resolve(this.configuration)]);
+
+  override read(path: string): string | undefined {
+    const text = super.read(path);
+    this.paths.add(resolve(dirname(this.configuration), path));
+    return text;
+  }
+}
+
 /** The results of the plugins' own checks. A problem in a plugin's files leaves it idle, and is only a warning. */
-async function checkPlugins(config: ClusterConfig): Promise<{ errors: string[]; warnings: string[] }> {
+async function checkPlugins(config: ClusterConfig): Promise<{ errors: string[]; warnings: string[]; paths: string[] }> {
   const nothing = { load: () => undefined, save: () => undefined };
-  const files = new StoredFiles(new MachineStore(nothing, new LocalMachine(), undefined, config.file));
+  const files = new TrackedFiles(new MachineStore(nothing, new LocalMachine(), undefined, config.file));
   const values = new Map(config.entries.map(({ path, value }) => [path, value]));
   const keys = (prefix: string): string[] => [...values.keys()].filter((key) => key.startsWith(prefix));
   const result = { errors: [] as string[], warnings: [] as string[] };
@@ -89,7 +101,7 @@ async function checkPlugins(config: ClusterConfig): Promise<{ errors: string[]; 
     result.errors.push(...errors.map((text) => `${config.file}: ${named(text)}`));
     result.warnings.push(...warnings.map(named));
   }
-  return result;
+  return { ...result, paths: [...files.paths] };
 }
 
 /** `missingOnHost` reports a directory that is missing or inaccessible. */
@@ -100,7 +112,7 @@ function checkOwnership(config: ClusterConfig): Promise<StartError[]> {
   );
 }
 
-function passwordWarnings({ file }: ClusterConfig): string[] {
+function passwordWarnings(file: string): string[] {
   const stats = existsSync(file) ? statSync(file) : undefined;
   const isPublic = stats?.isFile() === true && (stats.mode & 0o004) !== 0 && hasPasswords(readFileSync(file, 'latin1'));
   return isPublic ? [`${file} has passwords, and every user can read it: run "chmod o-r" on it`] : [];
