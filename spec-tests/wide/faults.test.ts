@@ -13,8 +13,8 @@ describe('wide groups under random faults', function () {
     });
   }
 
-  // With seed 127 the parts of a ring merge at one position, with batches that another ring has delivered.
-  for (const seed of [127, ...Array.from({ length: times(16) }, (_, at) => at + 1)]) {
+  // With seeds 2 and 4 a ring is admitted with batches that another ring has delivered, with seed 4 after a merge of its parts.
+  for (const seed of new Set([2, 4, 127, ...Array.from({ length: times(16) }, (_, at) => at + 1)])) {
     it(`keep them when several gateways fail under load, with seed ${seed}`, async () => {
       expect((await runBusyRings(seed)).violations).to.deep.equal([]);
     });

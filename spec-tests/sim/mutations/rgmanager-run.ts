@@ -42,7 +42,7 @@ class ManagerRun extends ClusterRun {
   private extra = 'service:x';
   private readonly hasFence: boolean;
 
-  constructor(seed: number) {
+  constructor(private readonly seed: number) {
     super();
     this.random = new Random(seed, 'rgmanager');
     this.hasFence = seed % 5 !== 0;
@@ -87,6 +87,7 @@ class ManagerRun extends ClusterRun {
     const { world, random } = this;
     world.start(...this.nodeIds);
     await this.repair();
+    if (this.seed % 8 === 7) await this.moveWhileDown();
     for (const scene of [this.updateCalmly, this.failStop, this.holdOverRestart, this.loseQuorum, this.killOwner]) {
       if (random.chance(0.4)) continue;
       await scene.call(this);
@@ -162,6 +163,25 @@ class ManagerRun extends ClusterRun {
     world.start(...down);
     await world.settle();
     world.configure(this.rm);
+  }
+
+  /** A resource moves to a service on another node. Its old copy stops slowly, and no probe sees it: only the start record has it. */
+  private async moveWhileDown(): Promise<void> {
+    const { world, nodeIds } = this;
+    const { behaviour } = world;
+    await world.request('relocate', 'web', 1);
+    world.canFence = false;
+    for (const node of nodeIds) world.killDaemon(node);
+    this.isMoved = true;
+    world.configure(this.rm, [...nodeIds]);
+    world.behaviour = ({ action, node, id }) => {
+      if (node !== 1 || id !== 'script:moved') return 'works';
+      return action === 'probe' ? 7 : { afterMs: 1500 };
+    };
+    world.start(...nodeIds);
+    await world.settle();
+    world.behaviour = behaviour;
+    await this.repair();
   }
 
   private edit(): void {

@@ -1,8 +1,10 @@
+import { partition } from '../../../core/sim/conditions.js';
 import type { NetworkFault } from '../../../core/sim/conditions.js';
 import { Random } from '../../../core/sim/random.js';
 import { SimulatedRings } from '../../../core/sim/rings.js';
 import type { SimulatedRingsOptions } from '../../../core/sim/rings.js';
 import type { SimSegment } from '../../../core/sim/sim-segment.js';
+import { FrameType } from '../../../core/totem/wire/header.js';
 import { W2, W5, W6, W7, checkWideGroups } from '../../wide/checker.js';
 import { Member } from '../../wide/member.js';
 import { QUICK_RING } from './cluster-run.js';
@@ -14,6 +16,8 @@ const LOCAL = 'local';
 const LOCAL_MS = 50;
 /** Longer than a ring needs to notice a fault and form again. */
 const REFORM_MS = 4000;
+/** A gateway that receives no messages stays on this backbone for longer than its ring needs to split and merge. */
+const SLOW_BACKBONE = { ...QUICK_RING, consensusMs: 2 * REFORM_MS };
 
 /** A pause of a gateway as the only fault, until the rings have recovered. */
 interface Pause {
@@ -37,11 +41,21 @@ export function runRings(seed: number): Promise<ServiceRunResult> {
   });
 }
 
-/** One fault of several gateways at once, while many batches are on their way. With odd seeds the backbone loses packets too. */
+/**
+ * One fault of several gateways at once, while many batches are on their way. With odd seeds the backbone loses packets too. Two seeds
+ * in eight have a sequence of faults that chance rarely produces.
+ */
 export function runBusyRings(seed: number): Promise<ServiceRunResult> {
-  const run = new RingsRun(seed, [3, 3, 3], { backboneLatencyMs: 3, candidates: [1, 2, 101, 102, 201, 202] });
+  const merges = seed % 8 === 4;
+  const run = new RingsRun(seed, [3, 3, 3], {
+    backboneParameters: merges ? SLOW_BACKBONE : QUICK_RING,
+    backboneLatencyMs: 3,
+    candidates: [1, 2, 101, 102, 201, 202],
+  });
   run.groups = ['wide-a'];
   run.intervalMs = 300;
+  if (seed % 8 === 2) return run.play(() => run.loseAllWhoDelivered());
+  if (merges) return run.play(() => run.mergeBeforeAdmission());
   return run.play(() => run.faultUnderLoad(seed % 2 === 1));
 }
 
@@ -199,10 +213,7 @@ export class RingsRun implements ServiceRunResult {
   async faultUnderLoad(hasLoss: boolean): Promise<void> {
     const { rings, random } = this;
     if (hasLoss) this.begin(rings.backbone, { kind: 'loss', probability: 0.08 });
-    for (let round = 0; round < 20; round++) {
-      this.burst();
-      await rings.run(random.uniform(1, 4));
-    }
+    await this.load();
     const side = this.up.filter(() => random.chance(0.5));
     const kind = random.pick(['cutAny', 'cutAll', 'kill']);
     if (kind !== 'kill') this.cut(side, kind === 'cutAll');
@@ -214,13 +225,65 @@ export class RingsRun implements ServiceRunResult {
     await rings.run(random.uniform(1000, 5000));
   }
 
+  /** A ring loses its forwarder and the only ring that has delivered its backlog. It is admitted beside the third ring. */
+  async loseAllWhoDelivered(): Promise<void> {
+    const { rings, random } = this;
+    const [own, third] = random.shuffled([...rings.rings.values()]).map((ring) => this.gatewaysOf(ring));
+    const { active } = rings.status(own![0]!);
+    await this.loadWithoutDelivery([...own!, ...third!]);
+    this.heal();
+    rings.backbone.partition([active, ...third!]);
+    this.kill(own!.find((gateway) => gateway !== active)!);
+    await rings.run(REFORM_MS);
+  }
+
+  /** A ring splits and merges at one position, with a backlog that the other rings have delivered. Then both gateways lose their logs. */
+  async mergeBeforeAdmission(): Promise<void> {
+    const { rings, random } = this;
+    const { backbone } = rings;
+    const ring = random.pick([...rings.rings.values()]);
+    const gateways = this.gatewaysOf(ring);
+    await this.loadWithoutDelivery(gateways);
+    this.disturbed.add(ring);
+    ring.partition([random.pick(gateways)]);
+    await rings.run(REFORM_MS);
+    ring.partition([]);
+    await rings.run(REFORM_MS / 2);
+    for (const position of backbone.positionsOf(gateways))
+      this.begin(backbone, partition([position], backbone.nodes.size));
+    await rings.run(SLOW_BACKBONE.consensusMs + REFORM_MS);
+  }
+
+  /** These gateways get the backbone's token but none of its messages, so the batches that they forward do not come back. */
+  private async loadWithoutDelivery(gateways: readonly number[]): Promise<void> {
+    const { backbone } = this.rings;
+    this.begin(backbone, {
+      kind: 'loss',
+      probability: 1,
+      types: [FrameType.MCAST],
+      to: backbone.positionsOf(gateways),
+    });
+    await this.load();
+  }
+
+  private async load(): Promise<void> {
+    for (let round = 0; round < 20; round++) {
+      this.burst();
+      await this.rings.run(this.random.uniform(1, 4));
+    }
+  }
+
+  private gatewaysOf({ nodes }: SimSegment): number[] {
+    return this.gateways.filter((nodeId) => nodes.has(nodeId));
+  }
+
   /** A gateway returns with an old state, just as the one that has served its ring meanwhile is lost. */
   async resumeWhilePartnerFails(gateway: number): Promise<void> {
     const { rings, random } = this;
     const ring = rings.ringOf(gateway);
     this.pause(gateway);
     await rings.run(random.uniform(REFORM_MS / 2, 1.5 * REFORM_MS));
-    const partners = this.gateways.filter((nodeId) => ring.nodes.has(nodeId));
+    const partners = this.gatewaysOf(ring);
     if (random.chance(0.3)) {
       this.resume(gateway);
       await rings.run(random.logUniform(1, 500));
