@@ -65,8 +65,16 @@ const struct proto_type amf_serving_type = {sizeof(struct amf_serving), amf_serv
 
 static const struct proto_field amf_reports_fields[] = {
     {1, PROTO_MESSAGE, true, offsetof(struct amf_reports, reports), PROTO_ALWAYS, &amf_report_type},
+    {2, PROTO_MESSAGE, false, offsetof(struct amf_reports, leftovers), PROTO_ALWAYS, &amf_leftover_report_type},
 };
-const struct proto_type amf_reports_type = {sizeof(struct amf_reports), amf_reports_fields, 1};
+const struct proto_type amf_reports_type = {sizeof(struct amf_reports), amf_reports_fields, 2};
+
+static const struct proto_field amf_leftover_report_fields[] = {
+    {1, PROTO_BYTES, true, offsetof(struct amf_leftover_report, groups), PROTO_ALWAYS, NULL},
+    {2, PROTO_BYTES, true, offsetof(struct amf_leftover_report, failed), PROTO_ALWAYS, NULL},
+    {3, PROTO_BOOL, false, offsetof(struct amf_leftover_report, is_partial), PROTO_ALWAYS, NULL},
+};
+const struct proto_type amf_leftover_report_type = {sizeof(struct amf_leftover_report), amf_leftover_report_fields, 3};
 
 static const struct proto_field amf_report_fields[] = {
     {1, PROTO_BYTES, false, offsetof(struct amf_report, component), PROTO_ALWAYS, NULL},
@@ -74,8 +82,9 @@ static const struct proto_field amf_report_fields[] = {
     {3, PROTO_BOOL, false, offsetof(struct amf_report, ok), PROTO_ALWAYS, NULL},
     {4, PROTO_BYTES, false, offsetof(struct amf_report, cause), PROTO_ALWAYS, NULL},
     {5, PROTO_BOOL, false, offsetof(struct amf_report, cancelled), PROTO_ALWAYS, NULL},
+    {6, PROTO_BOOL, false, offsetof(struct amf_report, ineligible), PROTO_ALWAYS, NULL},
 };
-const struct proto_type amf_report_type = {sizeof(struct amf_report), amf_report_fields, 5};
+const struct proto_type amf_report_type = {sizeof(struct amf_report), amf_report_fields, 6};
 
 static const struct proto_field amf_health_check_fields[] = {
     {1, PROTO_BYTES, false, offsetof(struct amf_health_check, component), PROTO_ALWAYS, NULL},
@@ -161,5 +170,6 @@ const struct proto_type amf_change_type = {sizeof(struct amf_change), amf_change
 static const struct proto_field amf_fenced_fields[] = {
     {1, PROTO_UINT32, false, offsetof(struct amf_fenced, node), PROTO_ALWAYS, NULL},
     {2, PROTO_BYTES, false, offsetof(struct amf_fenced, ring), PROTO_ALWAYS, NULL},
+    {3, PROTO_BOOL, false, offsetof(struct amf_fenced, has_left), PROTO_ALWAYS, NULL},
 };
-const struct proto_type amf_fenced_type = {sizeof(struct amf_fenced), amf_fenced_fields, 2};
+const struct proto_type amf_fenced_type = {sizeof(struct amf_fenced), amf_fenced_fields, 3};

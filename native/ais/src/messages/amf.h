@@ -86,8 +86,21 @@ extern const struct proto_type amf_serving_type;
 /* A node's results since its previous report. */
 struct amf_reports {
     struct { const struct amf_report *items; size_t count; } reports;
+    /* Earlier releases ignore it. */
+    const struct amf_leftover_report *leftovers;
 };
 extern const struct proto_type amf_reports_type;
+
+/* The components that a node may have active outside its assignments. */
+struct amf_leftover_report {
+    /* The SGs that have to wait. */
+    struct { const struct proto_bytes *items; size_t count; } groups;
+    /* The components whose stop has failed. */
+    struct { const struct proto_bytes *items; size_t count; } failed;
+    /* The SGs are not known yet. */
+    bool is_partial;
+};
+extern const struct proto_type amf_leftover_report_type;
 
 /* The result of an order. */
 struct amf_report {
@@ -97,6 +110,8 @@ struct amf_report {
     struct proto_bytes cause;
     /* A start that was backing off never began, and is no longer wanted. */
     bool cancelled;
+    /* A cleanup has failed, but the node has neither started nor found the component. */
+    bool ineligible;
 };
 extern const struct proto_type amf_report_type;
 
@@ -205,6 +220,8 @@ struct amf_fenced {
     uint32_t node;
     /* It is void on another ring, where the node may have been back. */
     struct proto_bytes ring;
+    /* It was not fenced: it has left gracefully before its first report. */
+    bool has_left;
 };
 extern const struct proto_type amf_fenced_type;
 
