@@ -23,7 +23,15 @@ export const withRoundTrip = (roundTripMs: number): Overview => {
   ];
   return withFailover({ hostTimeoutMs: 300, leaseMs: 300, members });
 };
-const healthy = { name: 'shop', instances: 1, assignedInstances: 1, failures: 0, crashLooping: [], failed: [] };
+const healthy = {
+  name: 'shop',
+  instances: 1,
+  assignedInstances: 1,
+  failures: 0,
+  crashLooping: [],
+  failed: [],
+  withoutProxy: [],
+};
 const withApplication = (changes: object): Overview => {
   const { warnings = [] } = amfMonitoring.status!({ health: () => [{ ...healthy, ...changes }] } as never);
   return overview({ plugins: [{ service: 'amf', fields: [], warnings: [...warnings], commands: [] }] });
