@@ -7,7 +7,7 @@ import { nodeClock } from '../platform/node-clock.js';
 import { messageOf } from '../base/errors.js';
 import { FlightRecorder } from '../recorder/flight-recorder.js';
 import { CONTROL_SERVICE } from '../protocol/control.js';
-import { RINGS_SERVICE } from '../protocol/rings.js';
+import { RINGS_SERVICE } from '../rings/protocol/rings.js';
 import type { NodeOptions } from '../node/node-options.js';
 import type { OutsideEvent } from './capabilities/event-ports.js';
 import type { KeyId } from '../services/cfg/index.js';

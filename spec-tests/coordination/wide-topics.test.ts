@@ -8,8 +8,8 @@ import { SimulatedRings } from '../../core/sim/rings.js';
 import { VirtualClock } from '../../core/sim/virtual-clock.js';
 import { coordinationPlugin } from '../../core/services/coordination/index.js';
 import { cpgPlugin } from '../../core/services/cpg/index.js';
-import { widePlugin } from '../../core/services/wide/index.js';
-import type { WideTopicListener, WideTopics } from '../../core/services/wide/topics.js';
+import { widePlugin } from '../../core/rings/wide/index.js';
+import type { WideTopicListener, WideTopics } from '../../core/rings/wide/topics.js';
 import { failure, scenario } from './scenario.js';
 
 /** Stands for the service for wide groups. It orders the topics that begin with "wide" when the test says so. */

@@ -11,8 +11,8 @@ const HEADINGS = [...PAGE.matchAll(/^### `(.*)`$/gm)].map(([, heading]) => headi
 /** The files with warning texts; the last has those that the ring reports. */
 const SOURCES = [
   'core/protocol/node-warnings.ts',
-  'core/backbone/view.ts',
-  'core/services/wide/status.ts',
+  'core/rings/backbone/view.ts',
+  'core/rings/wide/status.ts',
   'plugins/amf/warnings.ts',
   'plugins/fence/warnings.ts',
   'plugins/rgmanager/warnings.ts',

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ControlClient } from '../../core/client/control-client.js';
-import type { RingsView } from '../../core/client/rings/index.js';
+import type { RingsView } from '../../core/rings/client/index.js';
 import type { Daemon } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
 

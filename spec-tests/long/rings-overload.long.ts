@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { generatePlan } from '../../core/sim/generate.js';
 import type { Plan } from '../../core/sim/plan.js';
 import { runPlan } from '../../core/sim/run.js';
-import { runOverload, violationsOf } from '../backbone/overload.js';
-import type { Overload } from '../backbone/overload.js';
+import { runOverload, violationsOf } from '../rings/backbone/overload.js';
+import type { Overload } from '../rings/backbone/overload.js';
 import { sharedRecovery } from '../sim/mutations/changes.js';
 
 const RECOVERY_SEEDS = 100;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { LOSSES, RATE, expectAllDelivered, fourSites } from '../backbone/wan-checks.js';
+import { LOSSES, RATE, expectAllDelivered, fourSites } from '../rings/backbone/wan-checks.js';
 
 const MINUTES = Number(process.env['WAN_MINUTES'] ?? 60);
 

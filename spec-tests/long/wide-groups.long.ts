@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import { LOG_BYTES, SLOW_BYTES } from '../../core/services/wide/limits.js';
+import { LOG_BYTES, SLOW_BYTES } from '../../core/rings/wide/limits.js';
 import { SimulatedRings } from '../../core/sim/rings.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
 import { runRingVote } from '../sim/mutations/ring-vote-run.js';
 import { RingsRun, runBusyRings, runRings } from '../sim/mutations/rings-run.js';
 import { runWideList } from '../sim/mutations/wide-list-run.js';
-import { checkWideGroups } from '../wide/checker.js';
-import { Member } from '../wide/member.js';
+import { checkWideGroups } from '../rings/wide/checker.js';
+import { Member } from '../rings/wide/member.js';
 
 const SEEDS = Number(process.env['RINGS_SEEDS'] ?? 200);
 const ROUNDS = Number(process.env['RINGS_ROUNDS'] ?? 12);

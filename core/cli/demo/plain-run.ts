@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeStatus } from '../../protocol/node-status.js';
 import { ringNameOf, ringOf } from '../../platform/loopback-layout.js';
-import { ringsText } from '../commands/status/rings-text.js';
+import { ringsText } from '../../rings/cli/rings-text.js';
 import { styleFor } from '../commands/style.js';
 import type { DemoCluster, Verdict } from './demo-cluster.js';
 import type { DemoNode } from './demo-node.js';

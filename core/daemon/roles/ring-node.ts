@@ -26,7 +26,7 @@ import type { Composition, Part } from '../parts/part.js';
 import { peerStatesPart } from '../parts/peer-states.js';
 import { recorderPart } from '../parts/recorder.js';
 import { pluginsPart, reloadPart } from '../parts/reload.js';
-import { ringsPart } from '../parts/rings.js';
+import { ringsPart } from '../../rings/daemon/part.js';
 import { satelliteServerPart } from '../parts/satellite-server.js';
 import { cmapPart } from '../parts/cmap.js';
 import { effectsPart, nodePart } from '../parts/services.js';

@@ -1,7 +1,7 @@
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { Place } from '../../relay/place.js';
-import { Writer } from './writer.js';
+import { Writer } from '../../base/writer.js';
 
 export const PLACE_BYTES = 16;
 

@@ -2,7 +2,7 @@ import { TAG_BYTES } from '../../base/cipher.js';
 import type { Cipher } from '../../base/cipher.js';
 import { MessageView } from '../../base/message-view.js';
 import type { ByteQueue } from './byte-queue.js';
-import { Writer } from './writer.js';
+import { Writer } from '../../base/writer.js';
 
 /*
  * A frame is a u32 followed by the encrypted body. Bits 0 to 23 hold the body's length, and bit 31 marks a frame of the feed. The

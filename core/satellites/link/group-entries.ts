@@ -1,7 +1,7 @@
 import type { MessageView } from '../../base/message-view.js';
 import type { RingId } from '../../base/ring.js';
 import { numbersFrom } from './entries.js';
-import type { Writer } from './writer.js';
+import type { Writer } from '../../base/writer.js';
 
 /*
  * Entries about process groups. A satellite receives those of its groups in the ring's total order. Each starts with the group's name:

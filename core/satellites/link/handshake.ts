@@ -5,7 +5,7 @@ import { PLACE_BYTES, readPlace, writePlace } from './entries.js';
 import type { Place } from '../../relay/place.js';
 import type { ByteQueue } from './byte-queue.js';
 import { frameKey, helloKey, welcomeKey } from './keys.js';
-import { Writer } from './writer.js';
+import { Writer } from '../../base/writer.js';
 
 /*
  * The handshake follows Noise's NNpsk0 pattern: each side proves that it has the satellite's key, and an ephemeral key exchange yields

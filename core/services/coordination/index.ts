@@ -3,7 +3,7 @@ import type { Plugin } from '../../host/plugin.js';
 import { COORDINATION_SERVICE } from '../../protocol/coordination/service.js';
 import type { PartFactory } from '../../replication/sessions/part.js';
 import { SessionEngine } from '../../replication/sessions/session-engine.js';
-import type { WideTopics } from '../wide/topics.js';
+import type { WideTopics } from '../../rings/wide/topics.js';
 import { lockList } from './locks/list.js';
 import { LockPart } from './locks/lock-part.js';
 import { mapList } from './map/list.js';

@@ -2,7 +2,7 @@ import { MAX_TOPICS, MAX_UNREAD_BYTES, TopicNotices, Topics } from '../../protoc
 import type { TopicMessage } from '../../protocol/coordination/topics.proto.js';
 import { ClusterError } from '../../protocol/sessions.js';
 import type { Connection, LocalPart, PartHost } from '../../replication/sessions/part.js';
-import type { WideTopics } from '../wide/topics.js';
+import type { WideTopics } from '../../rings/wide/topics.js';
 import { WidePublisher } from './wide-publisher.js';
 
 /** Passes published messages, in the ring's order, to the subscribers on this node. Nothing is stored or replicated. */

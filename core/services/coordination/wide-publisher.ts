@@ -4,7 +4,7 @@ import type { TopicMessage } from '../../protocol/coordination/topics.proto.js';
 import type { Nothing } from '../../protocol/operations.js';
 import { ClusterError } from '../../protocol/sessions.js';
 import type { Connection, OpenCall } from '../../replication/sessions/part.js';
-import type { WideTopics } from '../wide/topics.js';
+import type { WideTopics } from '../../rings/wide/topics.js';
 
 /** The most that one client's unsent messages may take of the node's memory. The client library stays below it. */
 const MAX_WAITING_BYTES = 16 * 1024 * 1024;

@@ -19,7 +19,7 @@ import {
   writeProcesses,
 } from '../../satellites/link/group-entries.js';
 import { isNewer } from '../../satellites/server/messages.js';
-import { Writer } from '../../satellites/link/writer.js';
+import { Writer } from '../../base/writer.js';
 import type { LinkName, SentMessage } from '../../satellites/server/messages.js';
 import type { OrderChunk } from '../../relay/order-log.js';
 import type { CpgEngine } from '../cpg/engine.js';

@@ -3,7 +3,7 @@ import { CsError } from '../../base/errors.js';
 import { MessageView } from '../../base/message-view.js';
 import type { ClientService } from '../../host/client-hub.js';
 import type { Client, RequestRoom } from '../../host/service-engine.js';
-import { Writer } from '../../satellites/link/writer.js';
+import { Writer } from '../../base/writer.js';
 import { TunnelOp } from '../../satellites/link/tunnel-entries.js';
 import type { TunnelEntry } from '../../satellites/link/tunnel-entries.js';
 

@@ -1,6 +1,6 @@
-import { runBrokenLine } from '../../backbone/broken-line.js';
-import { runOverload, violationsOf } from '../../backbone/overload.js';
-import type { Overload } from '../../backbone/overload.js';
+import { runBrokenLine } from '../../rings/backbone/broken-line.js';
+import { runOverload, violationsOf } from '../../rings/backbone/overload.js';
+import type { Overload } from '../../rings/backbone/overload.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
 /** Slow lines, because a run's cost grows with their rate. */

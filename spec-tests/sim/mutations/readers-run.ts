@@ -3,7 +3,7 @@ import type { ClientGate } from '../../../core/host/client-hub.js';
 import { BacklogPool } from '../../../core/host/queues/client-backlog.js';
 import { cpgPlugin } from '../../../core/services/cpg/index.js';
 import type { CpgEngine } from '../../../core/services/cpg/index.js';
-import { widePlugin } from '../../../core/services/wide/index.js';
+import { widePlugin } from '../../../core/rings/wide/index.js';
 import { PacedMember } from '../../../core/sim/paced-member.js';
 import { Random } from '../../../core/sim/random.js';
 import { SimulatedRings } from '../../../core/sim/rings.js';

@@ -5,8 +5,8 @@ import { SimulatedRings } from '../../../core/sim/rings.js';
 import type { SimulatedRingsOptions } from '../../../core/sim/rings.js';
 import type { SimSegment } from '../../../core/sim/sim-segment.js';
 import { FrameType } from '../../../core/totem/wire/header.js';
-import { W2, W5, W6, W7, checkWideGroups } from '../../wide/checker.js';
-import { Member } from '../../wide/member.js';
+import { W2, W5, W6, W7, checkWideGroups } from '../../rings/wide/checker.js';
+import { Member } from '../../rings/wide/member.js';
 import { QUICK_RING } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 

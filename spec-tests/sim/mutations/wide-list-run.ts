@@ -1,5 +1,5 @@
-import { W9 } from '../../wide/checker.js';
-import { Member } from '../../wide/member.js';
+import { W9 } from '../../rings/wide/checker.js';
+import { Member } from '../../rings/wide/member.js';
 import type { ServiceRunResult } from './cluster-run.js';
 import { RingsRun } from './rings-run.js';
 

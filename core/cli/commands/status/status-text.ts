@@ -10,7 +10,7 @@ import type { Style } from '../style.js';
 import { fieldLines, tableLines } from '../table.js';
 import { failoverField } from './failover-text.js';
 import { linkTable } from './link-table.js';
-import { ringsField } from './rings-text.js';
+import { ringsField } from '../../../rings/cli/rings-text.js';
 import { warningsOf } from '../../../protocol/node-warnings.js';
 
 const MEANING: Readonly<Record<NodeState, string>> = {

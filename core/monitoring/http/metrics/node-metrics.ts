@@ -2,7 +2,7 @@ import type { NodeState } from '../../../protocol/node-status.js';
 import type { Overview } from '../../../protocol/overview.js';
 import type { NodeSnapshot } from '../queries.js';
 import type { Metric, Sample } from './exposition.js';
-import { RINGS_METRICS } from './rings-metrics.js';
+import { RINGS_METRICS } from '../../../rings/daemon/metrics.js';
 
 const STATES: readonly NodeState[] = [
   'waiting',

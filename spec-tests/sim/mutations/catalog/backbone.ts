@@ -3,9 +3,9 @@ import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('backbone', 'core', 'lines');
-const DISTRIBUTOR = 'backbone/congestion/distributor.ts';
+const DISTRIBUTOR = 'rings/backbone/congestion/distributor.ts';
 
-/** Bugs in the backbone's congestion control, and in its status (docs/internals/wide-groups.md). */
+/** Bugs in the backbone's congestion control, and in its status (core/rings/README.md). */
 export const backboneMutations: readonly Mutation[] = [
   mutation(
     'copy-for-each-gateway',
@@ -34,7 +34,7 @@ export const backboneMutations: readonly Mutation[] = [
   mutation(
     'fixed-send-window',
     'the queue before the backbone is bounded in time',
-    'services/wide/uplink.ts',
+    'rings/wide/uplink.ts',
     'this.window.bytes',
     '2 << 20',
     ['B2'],
@@ -42,7 +42,7 @@ export const backboneMutations: readonly Mutation[] = [
   mutation(
     'ignores-loss',
     'the rate falls when a short queue overflows',
-    'backbone/congestion/rate-controller.ts',
+    'rings/backbone/congestion/rate-controller.ts',
     'if (isLossy || hasQueue)',
     'if (hasQueue)',
     ['B3'],
@@ -50,7 +50,7 @@ export const backboneMutations: readonly Mutation[] = [
   mutation(
     'hides-the-limit',
     'the status names the line that limits the rate',
-    'backbone/backbone-node.ts',
+    'rings/backbone/backbone-node.ts',
     'stream.isLimiting(now)',
     'false',
     ['B4'],
@@ -58,7 +58,7 @@ export const backboneMutations: readonly Mutation[] = [
   mutation(
     'hides-a-stall',
     'a ring that sends nothing also warns of a stall',
-    'backbone/view.ts',
+    'rings/backbone/view.ts',
     'Math.min(...own)',
     '0',
     ['B4'],

@@ -19,7 +19,7 @@ export const readerMutations: readonly Mutation[] = [
   mutation(
     'hold-no-wide-group',
     'a hold reaches other rings',
-    'services/wide/programs.ts',
+    'rings/wide/programs.ts',
     'if (group?.isWide === true) this.cpg.held(',
     'if (false) this.cpg.held(',
   ),

@@ -1,11 +1,11 @@
 import type { Mutation } from '../mutation.js';
 
-/** Bugs in wide groups (docs/internals/wide-groups.md). */
+/** Bugs in wide groups (core/rings/README.md). */
 export const wideMutations: readonly Mutation[] = [
   {
     id: 'own-ring-delivers-on-the-way-up',
     breaks: 'a ring delivers its own batches in the order of the backbone, not in its own',
-    file: 'core/services/wide/engine.ts',
+    file: 'core/rings/wide/engine.ts',
     find: 'gateways.serving?.forward(batch);',
     replace: 'gateways.serving?.forward(batch); if (this.replica.state.isNext(batch)) this.replica.take(batch);',
     properties: ['W1'],
@@ -14,7 +14,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'backlog-forgotten-at-takeover',
     breaks: 'a new forwarder sends the batches that have not come back',
-    file: 'core/services/wide/gateway.ts',
+    file: 'core/rings/wide/gateway.ts',
     find: 'for (const batch of this.ring.backlog.all)',
     replace: 'for (const batch of this.ring.backlog.all.slice(1))',
     properties: ['W2'],
@@ -23,7 +23,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'admitted-nodes-deliver-ahead',
     breaks: 'at an admission, nodes deliver only those of their batches that the backbone has ordered',
-    file: 'core/services/wide/replica.ts',
+    file: 'core/rings/wide/replica.ts',
     find: 'if (batch.number <= (along.get(batch.nodeId)?.taken ?? 0) && state.isNext(batch))',
     replace: 'if (along.has(batch.nodeId) && state.isNext(batch))',
     properties: ['W1', 'W2', 'W3', 'W4'],
@@ -32,7 +32,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'gateway-continues-at-the-end-of-its-log',
     breaks: 'a gateway that takes over continues from the position of the ring',
-    file: 'core/services/wide/gateway.ts',
+    file: 'core/rings/wide/gateway.ts',
     find: 'const { kind, from, to, bytes } = chunks.at(this.cursor++);',
     replace:
       'const { from } = chunks.at(this.cursor); if (chunks.at(chunks.end - 1).isStep && this.cursor < chunks.end - 1 && chunks.at(this.cursor).kind === Kind.DOWN_BATCH) this.cursor = chunks.end - 1; const { kind, to, bytes } = chunks.at(this.cursor++);',
@@ -42,7 +42,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'lost-nodes-stay-members',
     breaks: 'the processes of a node leave with the chunk that replaces its record',
-    file: 'core/services/wide/replica.ts',
+    file: 'core/rings/wide/replica.ts',
     find: 'this.changed(before, update.nodes);',
     replace: 'this.changed([], update.nodes);',
     properties: ['W4'],
@@ -51,7 +51,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'every-group-is-wide',
     breaks: 'a group that rings.wide does not name stays on its ring',
-    file: 'core/services/wide/names.ts',
+    file: 'core/rings/wide/names.ts',
     find: 'key.startsWith(prefix)',
     replace: 'key.startsWith(prefix.slice(0, 0))',
     properties: ['W5'],
@@ -60,7 +60,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'standby-claims-nobody',
     breaks: 'both gateways claim the members of their ring',
-    file: 'core/services/wide/gateways.ts',
+    file: 'core/rings/wide/gateways.ts',
     find: 'roles.followed.includes(nodeId)',
     replace: 'roles.active === nodeId',
     properties: ['W6'],
@@ -69,7 +69,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'follows-the-first-report',
     breaks: 'a ring waits for both gateways before it follows a changed backbone',
-    file: 'core/services/wide/election.ts',
+    file: 'core/rings/wide/election.ts',
     find: 'a.members.includes(b.nodeId) && !sameRing(a, b)))) return roles;',
     replace: 'a.members.includes(b.nodeId) && !sameRing(a, b)))) connected.sort((a, b) => b.seq - a.seq).splice(1);',
     properties: ['W6'],
@@ -78,7 +78,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'elects-itself-by-what-it-hears',
     breaks: 'gateways are chosen by the ordered reports',
-    file: 'core/services/wide/gateways.ts',
+    file: 'core/rings/wide/gateways.ts',
     find: 'if (roles.elected.includes(nodeId))',
     replace: 'if (own.ringsHeard > 0)',
     properties: ['W7'],
@@ -87,7 +87,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'backlog-ordered-again-after-admission',
     breaks: 'the backlog of admitted nodes gets no position',
-    file: 'core/services/wide/admissions.ts',
+    file: 'core/rings/wide/admissions.ts',
     find: 'if (state.isNext(batch)) state.take(batch);',
     replace: 'void batch;',
     properties: ['W1', 'W3'],
@@ -96,7 +96,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'gateway-keeps-a-stale-log',
     breaks: 'a gateway that has lost its partner and another ring discards its log',
-    file: 'core/services/wide/sequencer.ts',
+    file: 'core/rings/wide/sequencer.ts',
     find: 'if (isReturning || this.mayBeStale) {',
     replace: 'if (isReturning && !this.mayBeStale) {',
     properties: ['W1', 'W3', 'W6'],
@@ -105,7 +105,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'forwards-before-the-admission',
     breaks: 'a batch is forwarded only when its sender is in the order of this backbone ring',
-    file: 'core/services/wide/gateway.ts',
+    file: 'core/rings/wide/gateway.ts',
     find: 'if (cohort !== undefined && this.isAwaited(cohort)) break;',
     replace: '',
     properties: ['W1', 'W3'],
@@ -114,7 +114,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'merge-reorders-the-backlog',
     breaks: "the backlog of a ring's part keeps its order in a merge",
-    file: 'core/services/wide/resend.ts',
+    file: 'core/rings/wide/resend.ts',
     find: 'batches: this.backlog.all }',
     replace: 'batches: [] }',
     properties: ['W1'],
@@ -123,7 +123,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'admission-delivers-the-backlog-of-other-parts',
     breaks: 'admitted nodes deliver only the batches whose order they know',
-    file: 'core/services/wide/receiver.ts',
+    file: 'core/rings/wide/receiver.ts',
     find: '...resend.inKnownOrder',
     replace: '...this.parts.backlog.all',
     properties: ['W1'],
@@ -132,7 +132,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'quorum-carries-the-vote',
     breaks: 'only a majority of the nodelist, or the half with the tie breaker, has the vote under two_node',
-    file: 'core/services/wide/vote.ts',
+    file: 'core/rings/wide/vote.ts',
     find: 'lead === 0 && nodeIds.includes(first)',
     replace: 'lead === 0',
     properties: ['W8'],
@@ -141,7 +141,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'vote-without-the-lease',
     breaks: 'the vote needs the lease where two parts can be quorate',
-    file: 'core/services/wide/vote.ts',
+    file: 'core/rings/wide/vote.ts',
     find: 'isLeased && !this.leased.quorate',
     replace: 'false',
     properties: ['W8'],
@@ -150,7 +150,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'list-changes-with-the-first-node',
     breaks: 'the list changes when all members have it',
-    file: 'core/services/wide/list.ts',
+    file: 'core/rings/wide/list.ts',
     find: 'lists.every((list)',
     replace: 'lists.some((list)',
     properties: ['W9'],
@@ -159,7 +159,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'restarted-node-imposes-its-list',
     breaks: 'the older of two lists stays in force',
-    file: 'core/services/wide/list.ts',
+    file: 'core/rings/wide/list.ts',
     find: 'b.namesAgeMs - a.namesAgeMs',
     replace: 'a.namesAgeMs - b.namesAgeMs',
     properties: ['W9'],
@@ -168,7 +168,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'local-group-gets-wide-messages',
     breaks: "a local group gets nothing from another ring's wide group",
-    file: 'core/services/wide/programs.ts',
+    file: 'core/rings/wide/programs.ts',
     find: 'if (group?.isWide !== true) return;',
     replace: 'if (group === undefined) return;',
     properties: ['W9'],
@@ -177,7 +177,7 @@ export const wideMutations: readonly Mutation[] = [
   {
     id: 'no-synchronization-for-a-local-group',
     breaks: 'a node learns the members of a group that has become local',
-    file: 'core/services/wide/engine.ts',
+    file: 'core/rings/wide/engine.ts',
     find: 'reform.start(0);',
     replace: 'reform.stop();',
     properties: ['W9'],

@@ -1,0 +1,116 @@
+import { RateLimit } from '../../base/log-limits.js';
+import type { BackboneEvent, Heard, RingLinks } from '../wide/links.js';
+import { BackboneNode } from './backbone-node.js';
+import type { BackboneBindings } from './backbone-node.js';
+import { Discovery } from './discovery.js';
+import type { DiscoveryBindings, DiscoverySettings } from './discovery.js';
+import { NO_FINDINGS } from './findings.js';
+import type { Findings } from './findings.js';
+import { refusalText } from './refused-peers.js';
+import { RotationEstimate, backboneParameters } from './timeouts.js';
+import type { BackboneEnd } from './timeouts.js';
+
+const REFUSALS_LOGGED = 8;
+
+export interface ConnectorSettings extends DiscoverySettings {
+  readonly minTokenMs: number;
+}
+
+export interface ConnectorBindings extends BackboneBindings, Omit<DiscoveryBindings, 'found'> {
+  /** Whether this node's ring reaches another through the backbone. */
+  isConnected(): boolean;
+}
+
+/** Connects a node's wide service to other rings: it runs discovery and, while the node is a gateway, the backbone node. */
+export class Connector implements RingLinks {
+  readonly discovery: Discovery;
+  backbone: BackboneNode | undefined;
+  findings = NO_FINDINGS;
+  private listeners: { heard(heard: Heard): void; backbone(event: BackboneEvent): void } | undefined;
+  private reportedRings = 0;
+  private readonly rotation = new RotationEstimate();
+  private leaving: Promise<void> = Promise.resolve();
+  private readonly refusalLines = new RateLimit(REFUSALS_LOGGED);
+
+  constructor(
+    private readonly end: BackboneEnd,
+    private settings: ConnectorSettings,
+    private readonly bindings: ConnectorBindings,
+  ) {
+    this.discovery = new Discovery(settings, { ...bindings, found: (findings) => this.found(findings) });
+  }
+
+  configure(settings: ConnectorSettings): void {
+    this.settings = settings;
+    this.discovery.configure(settings);
+  }
+
+  listen(heard: (heard: Heard) => void, backbone: (event: BackboneEvent) => void): void {
+    this.listeners = { heard, backbone };
+    this.reportedRings = 0;
+  }
+
+  startBackbone(): void {
+    this.backbone ??= new BackboneNode(this.end, this.findings.gateways, this.parameters, this.bindings, (event) => {
+      if (event.kind === 'regular')
+        this.bindings.log.log('notice', `The backbone has the gateways ${event.members.join(' ')}`);
+      this.listeners?.backbone(event);
+    });
+    this.announceRole();
+  }
+
+  stopBackbone(): void {
+    this.leaving = this.backbone?.stop() ?? this.leaving;
+    this.backbone = undefined;
+    this.announceRole();
+  }
+
+  send(bytes: Uint8Array, isSafe: boolean): void {
+    this.backbone!.send(bytes, isSafe);
+  }
+
+  /** Resolves when the node has left the backbone. */
+  stop(): Promise<void> {
+    this.stopBackbone();
+    this.discovery.stop();
+    return this.leaving;
+  }
+
+  private get parameters() {
+    return backboneParameters(Math.max(this.rotation.ms, this.findings.rotationMs), this.settings.minTokenMs);
+  }
+
+  private found(findings: Findings): void {
+    const now = this.bindings.clock.now();
+    this.logRefusals(findings, now);
+    this.findings = findings;
+    this.rotation.sample(this.backbone?.view.rotationMs ?? 0, findings, now);
+    this.announceRole();
+    this.backbone?.configure(findings.gateways, this.parameters);
+    this.report(findings);
+  }
+
+  private announceRole(): void {
+    const isGateway = this.backbone !== undefined;
+    const isConnected = this.bindings.isConnected();
+    this.discovery.setRole({
+      isGateway,
+      isConnected,
+      rotationMs: isGateway ? this.rotation.ms : 0,
+      paths: this.backbone?.samplePaths(),
+    });
+  }
+
+  private report({ rings }: Findings): void {
+    if (rings.length === this.reportedRings) return;
+    this.reportedRings = rings.length;
+    this.listeners?.heard({ rings: rings.length, roundTripMs: Math.max(0, ...rings.map((ring) => ring.roundTripMs)) });
+  }
+
+  private logRefusals({ refused }: Findings, now: number): void {
+    const known = new Set(this.findings.refused.map(({ address, cause }) => `${address} ${cause}`));
+    for (const peer of refused.filter(({ address, cause }) => !known.has(`${address} ${cause}`))) {
+      if (this.refusalLines.admits('', now)) this.bindings.log.log('warning', refusalText([peer]));
+    }
+  }
+}

@@ -1,0 +1,21 @@
+import { openRings } from '../client/index.js';
+import type { CommandFamily } from '../../cli/commands/command-io.js';
+import { withService } from '../../cli/commands/context.js';
+import { show, withJson } from '../../cli/commands/options.js';
+import type { JsonOption } from '../../cli/commands/options.js';
+import { ringsText } from './rings-text.js';
+
+export const ringsFamily: CommandFamily = (program, { io, daemon }) => {
+  withJson(
+    program
+      .command('rings')
+      .summary('show the rings of a cluster that has several')
+      .description(
+        'Shows the rings of the cluster with their nodes, gateways and round trips, the backlog of wide messages, refused peers, and ' +
+          'whether this side has the majority of all rings.',
+      ),
+  ).action(async (json: JsonOption) => {
+    const view = await withService(daemon(), openRings, (client) => client.status());
+    show(io, json, view, () => ringsText(view, io.style));
+  });
+};

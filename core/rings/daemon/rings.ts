@@ -1,0 +1,214 @@
+import { isIPv4 } from 'node:net';
+import { Connector } from '../backbone/connector.js';
+import type { ConnectorSettings } from '../backbone/connector.js';
+import { NO_FINDINGS } from '../backbone/findings.js';
+import { identityOf } from '../backbone/identity.js';
+import type { RingDescription } from '../backbone/identity.js';
+import { ringsViewOf } from '../backbone/view.js';
+import { CsError, messageOf } from '../../base/errors.js';
+import type { ClusterConfig } from '../../config/model.js';
+import type { CapabilityUser } from '../../host/capabilities.js';
+import type { ClientService } from '../../host/client-hub.js';
+import { LocalService } from '../../host/local-service.js';
+import { nodeClock } from '../../platform/node-clock.js';
+import { NodeEntropy } from '../../platform/node-entropy.js';
+import { systemCipher } from '../../platform/system-cipher.js';
+import { responseMessage } from '../../protocol/client-message.js';
+import { RingsView } from '../../protocol/control.proto.js';
+import { RINGS_SERVICE, RingsRequest } from '../protocol/rings.js';
+import type { WideStatus } from '../protocol/wide.js';
+import { widePlugin } from '../wide/index.js';
+import type { WideEngine } from '../wide/index.js';
+import { RING_LINKS } from '../wide/links.js';
+import type { RingLinks } from '../wide/links.js';
+import { WIDE_LIST } from '../wide/list.js';
+import type { ListHost } from '../wide/list.js';
+import { requireKey } from '../../daemon/node-transport.js';
+import { machinePart, portsPart } from '../../daemon/parts/machine.js';
+import type { Composition, Part } from '../../daemon/parts/part.js';
+import { effectsPart } from '../../daemon/parts/services.js';
+import { AnnouncementSocket, isWildcard } from './announcement-socket.js';
+import { openBackboneLink } from './backbone-link.js';
+import { BackboneKeys, readRingsKeys } from './keys.js';
+import type { RingsKey } from './keys.js';
+import { Seeds } from './seeds.js';
+
+/** A ring that no `ring` section names is shown as unreachable for this long. */
+const REMEMBER_MS = 3_600_000;
+
+type ListInForce = Pick<RingDescription, 'wide' | 'acceptsOtherLists'>;
+
+export function ringsOf(daemon: Composition): Part<RingsKey[]> {
+  const rings = new Rings(daemon);
+  return {
+    ...serviceOf(daemon, rings),
+    status: { rings: () => rings.view },
+    start: () => rings.start(),
+    checkReload: async (next) => readRingsKeys(next),
+    prepareReload: readRingsKeys,
+    commitReload: (_next, keys) => rings.reload(keys),
+    stop: () => rings.stop(),
+  };
+}
+
+/** A recording has the events of discovery and of the backbone, so its replay needs neither. */
+export function replayedRingsOf(daemon: Composition): Part {
+  return serviceOf(daemon);
+}
+
+/** The wide service, and its links to other rings. Their events enter the node through ports, where they are recorded. */
+function serviceOf(daemon: Composition, rings?: Rings): Pick<Part, 'services' | 'capabilities' | 'configChanged'> {
+  const { ports } = daemon.get(portsPart);
+  const connector = (): Connector | undefined => rings?.connector;
+  let reloaded: (() => void) | undefined;
+  const listOf = (user: CapabilityUser): ListHost => ({
+    configured: () => daemon.config.rings!.wide,
+    follow: (listener) => {
+      reloaded = () => user.run('a reload', listener);
+      user.onEnd(() => (reloaded = undefined));
+    },
+    announce: (wide, acceptsOtherLists) => rings?.announce({ wide, acceptsOtherLists }),
+    reform: () => daemon.get(effectsPart).effects.reform(),
+  });
+  const linksOf = (user: CapabilityUser): RingLinks => ({
+    listen: (heard, backbone) => {
+      const opened = [
+        ports.open(user, 'a report of other rings', heard),
+        ports.open(user, 'an event of the backbone', backbone),
+      ] as const;
+      connector()?.listen(opened[0].emit, opened[1].emit);
+      user.onEnd(() => {
+        for (const port of opened) port.close();
+        connector()?.stopBackbone();
+      });
+    },
+    startBackbone: () => connector()?.startBackbone(),
+    stopBackbone: () => connector()?.stopBackbone(),
+    send: (bytes, isSafe) => connector()?.send(bytes, isSafe),
+  });
+  return {
+    services: [widePlugin({ ring: daemon.config.rings!.name })],
+    capabilities: { [RING_LINKS]: linksOf, [WIDE_LIST]: listOf },
+    configChanged: () => reloaded?.(),
+  };
+}
+
+/** Discovery and the backbone on this host's sockets. */
+class Rings {
+  /** Undefined before the start, and on a node that has no address on the backbone. */
+  connector: Connector | undefined;
+  private keys: readonly RingsKey[];
+  private backboneKeys: BackboneKeys | undefined;
+  private socket: AnnouncementSocket | undefined;
+  private seeds: Seeds | undefined;
+  /** The list of wide groups that is in force; undefined before the first ring. */
+  private list: ListInForce | undefined;
+  private readonly connectedAt = new Map<string, number>();
+
+  constructor(private readonly daemon: Composition) {
+    this.keys = requireKey(() => readRingsKeys(daemon.config));
+  }
+
+  get view(): RingsView {
+    const { config } = this.daemon;
+    const { findings = NO_FINDINGS, backbone } = this.connector ?? {};
+    const problems = [...(this.seeds?.problems ?? [])];
+    if (backbone?.problem !== undefined) problems.push(`this gateway cannot join the backbone: ${backbone.problem}`);
+    return ringsViewOf({
+      ...{ nodeId: config.localNode.nodeId, config: config.rings!, wide: this.readWide(), findings, problems },
+      hasAddress: config.rings!.address !== undefined,
+      backbone: backbone?.view,
+      remembered: [...this.connectedAt.keys()],
+    });
+  }
+
+  async start(): Promise<void> {
+    const { node, config, loggerOf } = this.daemon;
+    const { address, port, mtu, multicast, seeds } = config.rings!;
+    const log = loggerOf('RINGS');
+    node.hub.register(new RingsService(() => this.view));
+    if (address === undefined)
+      return log.log('notice', 'This node has no address in rings.listen, so it is never a gateway');
+    const socket = (this.socket = new AnnouncementSocket(address, port, multicast));
+    const keys = (this.backboneKeys = new BackboneKeys(this.keys, log));
+    await socket.open((bytes, from) => this.connector?.discovery.receive(bytes, from));
+    this.connector = new Connector({ nodeId: node.nodeId, address, port: port + 1, mtu }, this.settingsOf(config), {
+      ...{ clock: nodeClock, entropy: new NodeEntropy(), cipher: systemCipher(), log },
+      store: this.daemon.get(machinePart).bindings!.store!,
+      multicast: (bytes) => socket.multicast(bytes),
+      unicast: (bytes, to) => socket.unicast(bytes, to),
+      isConnected: () => (this.readWide()?.rings.length ?? 0) > 1,
+      openLink: (options, linkLog, done) =>
+        void openBackboneLink(options, keys.ring.cryptor, config.totem.ipDscp, linkLog).then(done, (error) =>
+          done(messageOf(error)),
+        ),
+    });
+    this.seeds = new Seeds(isIPv4(address) ? 4 : 6, () =>
+      this.connector!.configure(this.settingsOf(this.daemon.config)),
+    );
+    this.seeds.use(seeds);
+  }
+
+  reload(keys: readonly RingsKey[]): void {
+    const { config } = this.daemon;
+    this.keys = keys;
+    this.backboneKeys?.use(keys);
+    this.seeds?.use(config.rings!.seeds);
+    this.connector?.configure(this.settingsOf(config));
+  }
+
+  announce(list: ListInForce): void {
+    this.list = list;
+    this.connector?.configure(this.settingsOf(this.daemon.config));
+  }
+
+  async stop(): Promise<void> {
+    this.seeds?.use([]);
+    this.socket?.close();
+    await this.connector?.stop();
+  }
+
+  private settingsOf({ rings, totem, nodes, localNode, satellites }: ClusterConfig): ConnectorSettings {
+    const { address, tokenMs } = rings!;
+    const reachesMembers =
+      address === localNode.address || (isWildcard(address!) && isIPv4(address!) === isIPv4(localNode.address));
+    return {
+      nodeId: localNode.nodeId,
+      ring: identityOf(systemCipher(), {
+        ...rings!,
+        ...this.list,
+        clusterName: totem.clusterName,
+        nodes,
+        satelliteIds: satellites?.nodeIds ?? [],
+      }),
+      keys: this.keys.map(({ announcements }) => announcements),
+      seeds: this.seeds?.addresses ?? [],
+      members: reachesMembers
+        ? nodes.filter((node) => node.nodeId !== localNode.nodeId).flatMap((node) => node.address || [])
+        : [],
+      minTokenMs: tokenMs,
+    };
+  }
+
+  /** Also notes which rings are connected. */
+  private readWide(): WideStatus | undefined {
+    const status = (this.daemon.node.host.service('wide')?.engine as WideEngine | undefined)?.status;
+    const now = nodeClock.now();
+    for (const { name } of status?.rings ?? []) this.connectedAt.set(name, now);
+    for (const [name, at] of this.connectedAt) if (now - at > REMEMBER_MS) this.connectedAt.delete(name);
+    return status;
+  }
+}
+
+/** Answers `chorale/rings`, also for users who may not use the control service. */
+class RingsService extends LocalService {
+  constructor(private readonly view: () => RingsView) {
+    super(RINGS_SERVICE);
+  }
+
+  override readonly request: ClientService['request'] = (id, client) => {
+    if (id !== RingsRequest.STATUS)
+      throw new CsError('ERR_INVALID_PARAM', `the rings service has no request ${id}: upgrade the daemon`);
+    client.respond([responseMessage(id, RingsView.encode(this.view()))]);
+  };
+}

@@ -1,0 +1,32 @@
+import { SERVICE_IDS } from '../../base/service-table.js';
+import { definePlugin } from '../../host/plugin.js';
+import type { Plugin } from '../../host/plugin.js';
+import type { CpgEngine } from '../../services/cpg/engine.js';
+import { WideEngine } from './engine.js';
+import type { WideOptions } from './engine.js';
+import { RING_LINKS } from './links.js';
+import type { RingLinks } from './links.js';
+import { WIDE_LIST } from './list.js';
+import type { ListHost } from './list.js';
+
+export { WideEngine } from './engine.js';
+export type { WideOptions } from './engine.js';
+
+/** The plugin for nodes with a `rings` section. It must be loaded at the node's start. */
+export function widePlugin(options: WideOptions): Plugin {
+  return definePlugin({
+    name: 'wide',
+    version: '1.0.0',
+    sdk: 1,
+    service: { id: SERVICE_IDS.wideGroups, name: 'wide' },
+    requires: ['cpg', RING_LINKS, WIDE_LIST],
+    create: (context) =>
+      new WideEngine(
+        context,
+        options,
+        context.capability<CpgEngine>('cpg'),
+        context.capability<RingLinks>(RING_LINKS),
+        context.capability<ListHost>(WIDE_LIST),
+      ),
+  });
+}

@@ -1,0 +1,27 @@
+import type { ServiceRunResult } from '../../sim/mutations/cluster-run.js';
+import { Wan } from './wan.js';
+
+const STALLED = 'wide messages have not moved';
+const BROKEN = 'the line between ring site0 and ring site1 is broken (gateways 1-3, 1-4, 2-3, 2-4)';
+
+/** Two sites lose each other while both reach a third, which sends nothing. */
+export function runBrokenLine(seed: number): ServiceRunResult['violations'] {
+  const wan = new Wan({ seed, sites: 3, nodesEach: 2, oneWayMs: 25, localMs: 4 });
+  const violations: { property: string; text: string }[] = [];
+  const expectAfter = (seconds: number, expected: readonly string[]): void => {
+    wan.run(seconds, 4, 100, wan.nodes.slice(0, 4));
+    for (const { nodeId, warnings } of wan.views) {
+      if (warnings.length !== expected.length || expected.some((text, at) => !warnings[at]!.startsWith(text)))
+        violations.push({ property: 'B4', text: `node ${nodeId} warns [${warnings}] instead of [${expected}]` });
+    }
+  };
+  wan.connect();
+  expectAfter(1, []);
+  const repair = wan.cut([1, 2], [3, 4]);
+  expectAfter(6, [STALLED]);
+  expectAfter(14, [BROKEN]);
+  repair();
+  expectAfter(12, []);
+  wan.close();
+  return violations;
+}

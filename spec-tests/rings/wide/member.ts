@@ -1,0 +1,136 @@
+import { concat } from '../../../core/base/bytes.js';
+import { CsErrorCode } from '../../../core/base/errors.js';
+import { MessageView } from '../../../core/base/message-view.js';
+import { readEvent } from '../../../core/client/cpg/events.js';
+import type { CpgMember, CpgMembershipEvent } from '../../../core/client/cpg/events.js';
+import type { ClientPort } from '../../../core/host/client-hub.js';
+import { CpgGuarantee, RequestId, Size, nameField } from '../../../core/protocol/cpg.js';
+import { request } from '../../../core/protocol/packet.js';
+import type { SimulatedRings } from '../../../core/sim/rings.js';
+
+export interface Sent {
+  readonly sender: Member;
+  /** From 1. */
+  readonly number: number;
+  readonly at: number;
+}
+
+export type Seen = { readonly at: number } & (
+  CpgMembershipEvent | { readonly kind: 'message'; readonly message: Sent }
+);
+
+/** A program in one group. It sends libcpg's bytes straight to the node, without promises, so that hundreds of them are cheap. */
+export class Member {
+  readonly sent: Sent[] = [];
+  readonly seen: Seen[] = [];
+  /** Events that were not what anybody sent. */
+  readonly damage: string[] = [];
+  /** Its own messages that it has received. */
+  returned = 0;
+  /** It has neither ended nor asked to leave. */
+  isAlive = true;
+  /** The last answer to its join. */
+  joinError: number = CsErrorCode.ERR_TRY_AGAIN;
+  readonly pid: number;
+  private readonly port: ClientPort;
+  private held: Uint8Array | undefined;
+  private answer = 0;
+
+  /** `all` has the members by pid; this one is added. */
+  constructor(
+    private readonly rings: SimulatedRings,
+    private readonly all: Member[],
+    readonly nodeId: number,
+    readonly group: string,
+  ) {
+    this.pid = all.length;
+    this.port = rings.node(nodeId).clients.open(
+      'cpg',
+      { pid: this.pid, uid: 0, gid: 0 },
+      {
+        respond: (parts) => (this.answer = MessageView.over(concat(parts)).i32(16)),
+        event: (parts) => this.told(concat(parts)),
+        resume: () => this.submit(this.held!),
+        end: () => (this.isAlive = false),
+      },
+    );
+    all.push(this);
+    this.join();
+  }
+
+  get name(): string {
+    return `process ${this.pid} of node ${this.nodeId}`;
+  }
+
+  get messages(): Sent[] {
+    return this.seen.flatMap((event) => (event.kind === 'message' ? [event.message] : []));
+  }
+
+  get changes(): CpgMembershipEvent[] {
+    return this.seen.filter((event) => event.kind === 'membership');
+  }
+
+  get members(): readonly CpgMember[] {
+    return this.seen.findLast((event) => event.kind === 'membership')?.members ?? [];
+  }
+
+  /** Returns false while the node holds it back. */
+  send(bytes = 8, isSafe = false): boolean {
+    if (!this.isAlive || this.held !== undefined || !this.join()) return false;
+    const number = this.sent.push({ sender: this, number: this.sent.length + 1, at: this.rings.now });
+    const message = request(RequestId.MCAST, Size.REQUEST_MCAST + bytes);
+    message.u32(24, isSafe ? CpgGuarantee.SAFE : CpgGuarantee.AGREED).u32(32, bytes);
+    this.submit(message.u32(Size.REQUEST_MCAST, number).u32(Size.REQUEST_MCAST + bytes - 4, bytes).bytes);
+    return true;
+  }
+
+  /** Does nothing while the node is busy. */
+  leave(): void {
+    if (!this.isAlive || this.held !== undefined) return;
+    this.submit(request(RequestId.LEAVE, 160).bytes);
+    if (this.answer === CsErrorCode.OK) this.isAlive = false;
+  }
+
+  exit(): void {
+    if (this.held !== undefined) this.sent.pop();
+    this.held = undefined;
+    this.isAlive = false;
+    this.port.close();
+  }
+
+  /** Repeats the join if the node was busy. */
+  join(): boolean {
+    if (this.joinError === CsErrorCode.ERR_TRY_AGAIN) {
+      this.submit(
+        request(RequestId.JOIN, 168)
+          .put(16, nameField(new TextEncoder().encode(this.group)))
+          .u32(152, this.pid).bytes,
+      );
+      this.joinError = this.answer;
+    }
+    return this.joinError === CsErrorCode.OK;
+  }
+
+  private submit(bytes: Uint8Array): void {
+    const isDone = this.port.request(
+      bytes,
+      new DataView(bytes.buffer, bytes.byteOffset, bytes.length),
+      0,
+      bytes.length,
+    );
+    this.held = isDone ? undefined : bytes;
+  }
+
+  private told(bytes: Uint8Array): void {
+    const event = readEvent(bytes);
+    const at = this.rings.now;
+    if (event?.kind === 'membership') this.seen.push({ ...event, at });
+    if (event?.kind !== 'message') return;
+    const data = MessageView.over(event.data);
+    const message = this.all[event.sender.pid]?.sent[data.u32(0) - 1];
+    if (message?.sender.nodeId !== event.sender.nodeId || data.u32(data.length - 4) !== data.length) {
+      this.damage.push(`a message of ${data.length} bytes from node ${event.sender.nodeId}`);
+    } else this.seen.push({ kind: 'message', message, at });
+    if (message?.sender === this) this.returned++;
+  }
+}

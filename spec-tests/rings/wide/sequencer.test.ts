@@ -1,0 +1,73 @@
+import { expect } from 'chai';
+import { Admission, Claim } from '../../../core/rings/wide/messages.proto.js';
+import type { LastBatch } from '../../../core/rings/wide/messages.proto.js';
+import { Sequencer } from '../../../core/rings/wide/sequencer.js';
+import { Kind } from '../../../core/rings/wide/wire.js';
+import { Random } from '../../../core/sim/random.js';
+
+/** Ring `a` has the node ids below 10. */
+const ringOf = (nodeId: number): string => (nodeId < 10 ? 'a' : 'b');
+
+describe('the merge of the states of gateways', () => {
+  let gateways: Map<number, Sequencer>;
+  let seq: number;
+
+  /** Installs a backbone ring. `claims` has the members that each of its gateways claims. */
+  function install(claims: Readonly<Record<number, readonly number[]>>, delivered: LastBatch[] = []): void {
+    const members = Object.keys(claims).map(Number);
+    const backbone = { ringId: { representative: members[0]!, seq: (seq += 4) }, members };
+    const states = members.map((member) => {
+      const nodes = claims[member]!.map((nodeId) => ({ nodeId, run: 1 }));
+      const claim = { ...Claim.decode(new Uint8Array(0)), ring: ringOf(member), nodes };
+      return gateways.get(member)!.begin(backbone, claim, delivered);
+    });
+    for (const member of members)
+      states.forEach((state, at) => gateways.get(member)!.receive(Kind.STATE, state, members[at]!, false));
+  }
+
+  function record(gateway: number, nodeId: number) {
+    return gateways.get(gateway)!.state.nodes.get(nodeId)!;
+  }
+
+  beforeEach(() => {
+    seq = 0;
+    const listener = { merged: () => undefined, admitted: () => undefined };
+    gateways = new Map(
+      [1, 2, 11].map((nodeId) => [nodeId, new Sequencer(ringOf(nodeId), new Random(nodeId), listener)]),
+    );
+    install({ 1: [1, 2, 3], 2: [1, 2, 3], 11: [11] });
+    const fresh = { run: 1, taken: 0, isPresent: true, isQuorate: true, processes: [] };
+    const nodes = [1, 2, 3, 11].map((nodeId) => ({ ...fresh, nodeId, ring: ringOf(nodeId) }));
+    const admission = Admission.encode({ position: new Uint8Array(0), nodes });
+    for (const gateway of gateways.values()) gateway.receive(Kind.ADMIT, admission, 1, false);
+  });
+
+  it('ignores the old state of a paused gateway, which has seen nobody leave', () => {
+    install({ 2: [2, 3], 11: [11] });
+    for (const gateway of [2, 11]) for (const nodeId of [3, 11]) record(gateway, nodeId).taken = 7;
+    install({ 1: [1, 2, 3], 2: [2, 3], 11: [11] });
+    for (const gateway of gateways.keys())
+      expect([3, 11].map((nodeId) => record(gateway, nodeId).taken)).to.deep.equal([7, 7]);
+  });
+
+  it('takes from a paused ring only the records of its own nodes, even if it is the larger side', () => {
+    install({ 11: [11] });
+    record(11, 11).taken = 7;
+    install({ 1: [1, 2, 3], 2: [1, 2, 3], 11: [11] });
+    expect([record(1, 11).taken, record(11, 3).isPresent]).to.deep.equal([7, true]);
+  });
+
+  it('ends the log of a ring whose batch another has delivered, if no gateway has that batch', () => {
+    const { head } = gateways.get(2)!.log;
+    install({ 2: [2, 3], 11: [11] }, [{ nodeId: 3, run: 1, taken: 1 }]);
+    expect([2, 11].map((gateway) => gateways.get(gateway)!.log.find(head) !== undefined)).to.deep.equal([false, true]);
+  });
+
+  it('ignores what a gateway has ordered while it was cut off', () => {
+    install({ 2: [1, 2, 3], 11: [11] });
+    install({ 1: [1, 2, 3] });
+    record(1, 3).taken = 7;
+    install({ 1: [1, 2, 3], 2: [1, 2, 3], 11: [11] });
+    expect(record(1, 3).taken).to.equal(0);
+  });
+});
