@@ -16,7 +16,7 @@ const ROOT = resolve(import.meta.dirname, '../..');
 describe('codecs from .proto files', () => {
   for (const file of [
     'core/protocol/control.proto',
-    'core/protocol/satellites.proto',
+    'core/satellites/protocol/satellites.proto',
     'core/protocol/sessions.proto',
     'core/protocol/coordination/map.proto',
     'core/protocol/coordination/members.proto',

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { OrderChunk } from '../../core/relay/order-log.js';
 import { EntryType } from '../../core/satellites/link/entries.js';
-import { OrderTap } from '../../core/services/satellites/order-tap.js';
+import { OrderTap } from '../../core/satellites/engine/order-tap.js';
 import { Scheduler } from '../../core/sim/scheduler.js';
 import { VirtualClock } from '../../core/sim/virtual-clock.js';
 

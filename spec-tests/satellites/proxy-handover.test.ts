@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import type { LinkName } from '../../core/satellites/server/messages.js';
-import type { SatelliteGroups } from '../../core/services/satellites/groups.js';
-import { ProxyHandover } from '../../core/services/satellites/proxy-handover.js';
-import type { ProxyHandoverOptions } from '../../core/services/satellites/proxy-handover.js';
-import { SatelliteTable } from '../../core/services/satellites/table.js';
+import type { SatelliteGroups } from '../../core/satellites/engine/groups.js';
+import { ProxyHandover } from '../../core/satellites/engine/proxy-handover.js';
+import type { ProxyHandoverOptions } from '../../core/satellites/engine/proxy-handover.js';
+import { SatelliteTable } from '../../core/satellites/engine/table.js';
 
 const OLD: LinkName = { nodeId: 1001, run: 7, link: 1 };
 const NEW: LinkName = { ...OLD, link: 2 };

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { CsError } from '../../core/base/errors.js';
 import type { ClientChannel, ClientGate } from '../../core/host/client-hub.js';
 import type { Client } from '../../core/host/service-engine.js';
-import { TunnelEnds } from '../../core/services/satellites/tunnel-ends.js';
-import { Tunnel } from '../../core/services/satellites/tunnel.js';
+import { TunnelEnds } from '../../core/satellites/engine/tunnel-ends.js';
+import { Tunnel } from '../../core/satellites/engine/tunnel.js';
 
 const LINK = { nodeId: 1001, run: 1, link: 1 };
 const REQUEST = new Uint8Array(100_000);

@@ -27,7 +27,7 @@ import { peerStatesPart } from '../parts/peer-states.js';
 import { recorderPart } from '../parts/recorder.js';
 import { pluginsPart, reloadPart } from '../parts/reload.js';
 import { ringsPart } from '../../rings/daemon/part.js';
-import { satelliteServerPart } from '../parts/satellite-server.js';
+import { satelliteServerPart } from '../../satellites/daemon/server-part.js';
 import { cmapPart } from '../parts/cmap.js';
 import { effectsPart, nodePart } from '../parts/services.js';
 import type { Role } from './role.js';

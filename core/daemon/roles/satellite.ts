@@ -6,7 +6,7 @@ import { cfgPlugin } from '../../services/cfg/index.js';
 import { SATELLITE_PREFIXES, replaceEntries } from '../../services/cmap/index.js';
 import { monPlugin } from '../../services/mon/index.js';
 import { quorumPlugin } from '../../services/quorum/index.js';
-import { Tunnel, satelliteCpgPlugin, satellitePlugin } from '../../services/satellites/index.js';
+import { Tunnel, satelliteCpgPlugin, satellitePlugin } from '../../satellites/engine/index.js';
 import { votequorumObserverPlugin } from '../../services/votequorum/index.js';
 import { wdPlugin } from '../../services/wd/index.js';
 import { openAloneTransport, requireKey } from '../node-transport.js';
@@ -19,7 +19,7 @@ import { recorderPart } from '../parts/recorder.js';
 import { pluginsPart, reloadPart } from '../parts/reload.js';
 import { cmapPart } from '../parts/cmap.js';
 import { effectsPart, nodePart } from '../parts/services.js';
-import { ParentNetwork } from '../satellites/parent-network.js';
+import { ParentNetwork } from '../../satellites/daemon/parent-network.js';
 import type { Role } from './role.js';
 
 export const isSatellite = (config: ClusterConfig): boolean => config.satellite !== undefined;

@@ -21,7 +21,7 @@ import { LinkHistory } from './link-history.js';
 import { linkViews } from './link-views.js';
 import { pluginViews } from './plugin-views.js';
 import { quorumView, votesOf } from './quorum-view.js';
-import { withSatellites } from './satellite-view.js';
+import { withSatellites } from '../../satellites/daemon/satellite-view.js';
 import { RingHistory } from './ring-history.js';
 import type { RingChange } from './ring-history.js';
 

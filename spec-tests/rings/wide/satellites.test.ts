@@ -7,7 +7,7 @@ import { writeChange } from '../../../core/satellites/link/group-entries.js';
 import { Writer } from '../../../core/base/writer.js';
 import type { Satellite } from '../../../core/satellites/satellite/satellite.js';
 import { cpgPlugin } from '../../../core/services/cpg/index.js';
-import type { SatelliteCpgEngine } from '../../../core/services/satellites/cpg-engine.js';
+import type { SatelliteCpgEngine } from '../../../core/satellites/engine/cpg-engine.js';
 import { widePlugin } from '../../../core/rings/wide/index.js';
 import { SimulatedRings } from '../../../core/sim/rings.js';
 import { VirtualClock } from '../../../core/sim/virtual-clock.js';

@@ -1,6 +1,6 @@
 import { formatRingId } from '../../../core/base/ring.js';
 import { CpgClient } from '../../../core/client/cpg/client.js';
-import { SatellitesClient } from '../../../core/client/satellites/client.js';
+import { SatellitesClient } from '../../../core/satellites/client/client.js';
 import { checkCalmGroup, checkGroup } from '../../satellites/group-checks.js';
 import { TIMES } from '../../satellites/cluster.js';
 import { GroupProgram } from '../../satellites/group-program.js';

@@ -26,7 +26,7 @@ export const readerMutations: readonly Mutation[] = [
   mutation(
     'hold-no-satellite',
     'a hold reaches senders on satellites',
-    'services/satellites/cpg-engine.ts',
+    'satellites/engine/cpg-engine.ts',
     'return this.held(group, readHold(body));',
     'return;',
   ),

@@ -5,7 +5,7 @@ export const satelliteGroupMutations: readonly Mutation[] = [
   {
     id: 'nobody-speaks-for-orphans',
     breaks: 'in synchronization somebody names the processes of satellites whose parent is gone',
-    file: 'core/services/satellites/engine.ts',
+    file: 'core/satellites/engine/engine.ts',
     find: '(here.includes(parent) ? parent : here[0]) === this.nodeId',
     replace: 'parent === this.nodeId',
     properties: ['T5'],
@@ -14,7 +14,7 @@ export const satelliteGroupMutations: readonly Mutation[] = [
   {
     id: 'missed-messages-without-a-leave',
     breaks: 'members that have missed messages of a satellite in a partition see their sender leave',
-    file: 'core/services/satellites/groups.ts',
+    file: 'core/satellites/engine/groups.ts',
     find: 'new Set(merged ? unheard : [])',
     replace: 'new Set(merged ? [] : [])',
     properties: ['T9'],
@@ -41,7 +41,7 @@ export const satelliteGroupMutations: readonly Mutation[] = [
   {
     id: 'satellites-hear-what-not-all-have',
     breaks: 'satellites are told what every member of the ring has',
-    file: 'core/services/satellites/order-tap.ts',
+    file: 'core/satellites/engine/order-tap.ts',
     find: 'return isAfter(safeThrough, highDelivered) ? highDelivered : safeThrough;',
     replace: 'return highDelivered;',
     properties: ['T4'],
@@ -77,7 +77,7 @@ export const satelliteGroupMutations: readonly Mutation[] = [
   {
     id: 'what-is-said-is-not-counted',
     breaks: 'ring nodes count what a satellite has said, so that the next parent does not say it again',
-    file: 'core/services/satellites/proxy-records.ts',
+    file: 'core/satellites/engine/proxy-records.ts',
     find: 'known.taken = number;',
     replace: '',
     properties: ['T2', 'T3'],
@@ -86,7 +86,7 @@ export const satelliteGroupMutations: readonly Mutation[] = [
   {
     id: 'two-speak-for-a-satellite',
     breaks: 'the next parent speaks for a satellite when the one before has said all that it will say',
-    file: 'core/services/satellites/proxy-records.ts',
+    file: 'core/satellites/engine/proxy-records.ts',
     find: 'if (known !== undefined && known.proxyNode !== 0) return false;',
     replace: '',
     properties: ['T2'],

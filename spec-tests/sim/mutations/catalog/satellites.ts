@@ -17,7 +17,7 @@ export const satelliteMutations: readonly Mutation[] = [
   {
     id: 'promise-without-quorum',
     breaks: 'a parent renews leases only while its ring is quorate',
-    file: 'core/services/satellites/ring-news.ts',
+    file: 'core/satellites/engine/ring-news.ts',
     find: 'this.works && quorum().quorate',
     replace: 'this.works',
     properties: KNOWS,
@@ -35,7 +35,7 @@ export const satelliteMutations: readonly Mutation[] = [
   {
     id: 'satellite-given-up-too-early',
     breaks: 'the cluster waits for a lost satellite until its lease is over by any clock',
-    file: 'core/services/satellites/engine.ts',
+    file: 'core/satellites/engine/engine.ts',
     find: 'Math.max(0, goneMs - silentMs)',
     replace: 'Math.max(0, goneMs / 2 - silentMs)',
     properties: KNOWS,

@@ -1,6 +1,6 @@
-import type { Icmap } from '../cmap/icmap.js';
-import { CONFIGURED_VALUE_LIMIT } from '../cmap/configuration.js';
-import type { KeyChange } from '../../satellites/link/entries.js';
+import type { Icmap } from '../../services/cmap/icmap.js';
+import { CONFIGURED_VALUE_LIMIT } from '../../services/cmap/configuration.js';
+import type { KeyChange } from '../link/entries.js';
 import type { ValueType } from '../../protocol/cmap.js';
 
 /** Key prefixes that are read-only on a satellite, in addition to the default ones. */

@@ -12,16 +12,16 @@
  * @packageDocumentation
  */
 import { nodeClock } from '../../platform/node-clock.js';
-import { SATELLITES_SERVICE } from '../../protocol/satellites.js';
-import { connect } from '../connect.js';
-import type { ConnectOptions } from '../connect.js';
+import { SATELLITES_SERVICE } from '../protocol/satellites.js';
+import { connect } from '../../client/connect.js';
+import type { ConnectOptions } from '../../client/connect.js';
 import { SatellitesClient } from './client.js';
 
 export { CsError } from '../../base/errors.js';
 export { SatellitesClient } from './client.js';
 export type * from './client.js';
-export type { EventStream } from '../event-stream.js';
-export type { CallOptions } from '../service-client.js';
+export type { EventStream } from '../../client/event-stream.js';
+export type { CallOptions } from '../../client/service-client.js';
 
 /** Connects to the daemon on this host. Rejects with a CsError as `connect` does. */
 export async function openSatellites(options: ConnectOptions = {}): Promise<SatellitesClient> {

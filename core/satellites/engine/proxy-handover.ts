@@ -1,5 +1,5 @@
 import type { Logger } from '../../base/logger.js';
-import type { LinkName, ServerOrder } from '../../satellites/server/messages.js';
+import type { LinkName, ServerOrder } from '../server/messages.js';
 import type { Participant } from '../../replication/state-transfer.js';
 import type { SatelliteGroups } from './groups.js';
 import type { ProxyId } from './proxy-records.js';

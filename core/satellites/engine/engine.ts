@@ -1,5 +1,5 @@
 import { Nothing, ordered } from '../../protocol/operations.js';
-import { SATELLITES_SERVICE } from '../../protocol/satellites.js';
+import { SATELLITES_SERVICE } from '../protocol/satellites.js';
 import {
   AttachOrder,
   DetachOrder,
@@ -7,8 +7,8 @@ import {
   ParentAnnouncement,
   SatelliteRecords,
   ProxyLostOrder,
-} from '../../protocol/satellites.proto.js';
-import type { SatelliteRecord } from '../../protocol/satellites.proto.js';
+} from '../protocol/satellites.proto.js';
+import type { SatelliteRecord } from '../protocol/satellites.proto.js';
 import { CsErrorCode } from '../../base/errors.js';
 import { first } from '../../base/first.js';
 import { MessageView } from '../../base/message-view.js';
@@ -18,9 +18,9 @@ import type { PluginContext } from '../../host/plugin.js';
 import type { Client } from '../../host/service-engine.js';
 import { sameRing } from '../../base/ring.js';
 import type { Configuration, RingId } from '../../base/ring.js';
-import { Question } from '../../satellites/link/entries.js';
-import type { QuorumState } from '../../satellites/link/entries.js';
-import { isNewer } from '../../satellites/server/messages.js';
+import { Question } from '../link/entries.js';
+import type { QuorumState } from '../link/entries.js';
+import { isNewer } from '../server/messages.js';
 import type {
   LinkName,
   LinkTimes,
@@ -28,14 +28,14 @@ import type {
   SatelliteLinksPort,
   ServerOrder,
   ServerReport,
-} from '../../satellites/server/messages.js';
+} from '../server/messages.js';
 import { ReplicatedEngine } from '../../replication/replicated-engine.js';
 import type { Activation } from '../../replication/replicated-engine.js';
 import type { Branch } from '../../replication/state-transfer.js';
-import type { Icmap } from '../cmap/icmap.js';
-import type { CpgEngine } from '../cpg/engine.js';
+import type { Icmap } from '../../services/cmap/icmap.js';
+import type { CpgEngine } from '../../services/cpg/engine.js';
 import { ValueType } from '../../protocol/cmap.js';
-import type { QuorumEngine } from '../quorum/engine.js';
+import type { QuorumEngine } from '../../services/quorum/engine.js';
 import { SatelliteGroups } from './groups.js';
 import { movesOf } from './moves.js';
 import type { Move } from './moves.js';

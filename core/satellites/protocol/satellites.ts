@@ -1,4 +1,4 @@
-import { SERVICE_IDS } from '../base/service-table.js';
+import { SERVICE_IDS } from '../../base/service-table.js';
 
 /** The service that knows the satellites, on ring nodes and on satellites. */
 export const SATELLITES_SERVICE = { id: SERVICE_IDS.satellites, name: 'satellites' } as const;

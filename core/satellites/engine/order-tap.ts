@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.js';
 import type { Position, RingId } from '../../base/ring.js';
-import type { EntryType } from '../../satellites/link/entries.js';
+import type { EntryType } from '../link/entries.js';
 import { Writer } from '../../base/writer.js';
 import { isAfter } from '../../relay/place.js';
 import type { Place } from '../../relay/place.js';

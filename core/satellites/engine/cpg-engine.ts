@@ -5,8 +5,8 @@ import { MessageView } from '../../base/message-view.js';
 import { Guarantee } from '../../base/ring.js';
 import type { Client, ServiceRing } from '../../host/service-engine.js';
 import { Reason, RingFn, processBody } from '../../protocol/cpg.js';
-import { EntryType, Question } from '../../satellites/link/entries.js';
-import type { Entry } from '../../satellites/link/entries.js';
+import { EntryType, Question } from '../link/entries.js';
+import type { Entry } from '../link/entries.js';
 import {
   readChange,
   readCohort,
@@ -16,14 +16,14 @@ import {
   readMessage,
   readName,
   readProcesses,
-} from '../../satellites/link/group-entries.js';
-import type { ChangedProcess, GroupProcess } from '../../satellites/link/group-entries.js';
-import { Outgoing } from '../../satellites/satellite/outgoing.js';
-import { CpgEngine } from '../cpg/engine.js';
-import { ProcessTable } from '../cpg/processes.js';
-import type { Group } from '../cpg/processes.js';
-import type { FindProcesses } from '../cpg/requests.js';
-import type { Session } from '../cpg/sessions.js';
+} from '../link/group-entries.js';
+import type { ChangedProcess, GroupProcess } from '../link/group-entries.js';
+import { Outgoing } from '../satellite/outgoing.js';
+import { CpgEngine } from '../../services/cpg/engine.js';
+import { ProcessTable } from '../../services/cpg/processes.js';
+import type { Group } from '../../services/cpg/processes.js';
+import type { FindProcesses } from '../../services/cpg/requests.js';
+import type { Session } from '../../services/cpg/sessions.js';
 import { subjectOf } from './group-limit.js';
 
 /** Queries the parent. The answer is a cs_error and data. */

@@ -1,11 +1,11 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { RingId } from '../../base/ring.js';
-import type { KeyChange, QuorumState } from '../../satellites/link/entries.js';
+import type { KeyChange, QuorumState } from '../link/entries.js';
 import type { Place } from '../../relay/place.js';
-import type { LinkTimes, ServerOrder } from '../../satellites/server/messages.js';
+import type { LinkTimes, ServerOrder } from '../server/messages.js';
 import { TrackEvent } from '../../protocol/cmap.js';
-import type { Icmap } from '../cmap/icmap.js';
-import type { Tracker } from '../cmap/key-trackers.js';
+import type { Icmap } from '../../services/cmap/icmap.js';
+import type { Tracker } from '../../services/cmap/key-trackers.js';
 
 /** Prefixes of the keys that are copied to satellites. */
 const COPIED = ['totem.', 'nodelist.', 'quorum.', 'runtime.members.', 'runtime.votequorum.'];

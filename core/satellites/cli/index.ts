@@ -1,15 +1,15 @@
 import { printable } from '../../base/printable.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { ConnectOptions } from '../../client/connect.js';
-import { openSatellites } from '../../client/satellites/index.js';
-import type { SatelliteInfo, SatellitesClient } from '../../client/satellites/index.js';
+import { openSatellites } from '../client/index.js';
+import type { SatelliteInfo, SatellitesClient } from '../client/index.js';
 import { formatTime } from '../../log/line.js';
-import { withService } from './context.js';
-import { positive, show, withJson } from './options.js';
-import type { JsonOption } from './options.js';
-import type { Style } from './style.js';
-import type { CommandFamily } from './command-io.js';
-import { tableLines } from './table.js';
+import { withService } from '../../cli/commands/context.js';
+import { positive, show, withJson } from '../../cli/commands/options.js';
+import type { JsonOption } from '../../cli/commands/options.js';
+import type { Style } from '../../cli/commands/style.js';
+import type { CommandFamily } from '../../cli/commands/command-io.js';
+import { tableLines } from '../../cli/commands/table.js';
 
 export const satellitesFamily: CommandFamily = (program, { io, daemon }) => {
   const satellites = program

@@ -13,8 +13,8 @@ import type {
   ServerOrder,
   ServerReport,
   ServerRules,
-} from '../../satellites/server/messages.js';
-import type { EventPort, EventPorts } from '../capabilities/event-ports.js';
+} from '../server/messages.js';
+import type { EventPort, EventPorts } from '../../daemon/capabilities/event-ports.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './thread/main.ts' : './thread/main.js', import.meta.url);
 const MEMORY = { maxOldGenerationSizeMb: 256, maxYoungGenerationSizeMb: 16 };

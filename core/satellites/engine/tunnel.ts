@@ -4,8 +4,8 @@ import { MessageView } from '../../base/message-view.js';
 import type { ClientService } from '../../host/client-hub.js';
 import type { Client, RequestRoom } from '../../host/service-engine.js';
 import { Writer } from '../../base/writer.js';
-import { TunnelOp } from '../../satellites/link/tunnel-entries.js';
-import type { TunnelEntry } from '../../satellites/link/tunnel-entries.js';
+import { TunnelOp } from '../link/tunnel-entries.js';
+import type { TunnelEntry } from '../link/tunnel-entries.js';
 
 /** The parent's services that programs on satellites may use. Services that act on the client's machine are excluded. */
 export const TUNNELLED = ['clm', 'ckpt', 'evt', 'msg', 'lck', 'tmr', 'coordination'] as const;

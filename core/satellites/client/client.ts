@@ -1,7 +1,7 @@
 import type { MessageView } from '../../base/message-view.js';
 import { requestMessage } from '../../protocol/client-message.js';
 import { RESPONSE_HEADER } from '../../protocol/packet.js';
-import { SatelliteEvent, SatelliteRequest } from '../../protocol/satellites.js';
+import { SatelliteEvent, SatelliteRequest } from '../protocol/satellites.js';
 import {
   FollowRequest,
   ListReply,
@@ -9,11 +9,11 @@ import {
   MoveOrder,
   MoveReply,
   SatelliteChange,
-} from '../../protocol/satellites.proto.js';
-import type { SatelliteRecord } from '../../protocol/satellites.proto.js';
-import type { EventStream } from '../event-stream.js';
-import { ServiceClient } from '../service-client.js';
-import type { CallOptions } from '../service-client.js';
+} from '../protocol/satellites.proto.js';
+import type { SatelliteRecord } from '../protocol/satellites.proto.js';
+import type { EventStream } from '../../client/event-stream.js';
+import { ServiceClient } from '../../client/service-client.js';
+import type { CallOptions } from '../../client/service-client.js';
 
 /**
  * - `attached`: connected to its parent;

@@ -1,8 +1,8 @@
 import { MessageView } from '../../base/message-view.js';
 import { EVENT_MEMBERS_LIMIT, RingFn } from '../../protocol/cpg.js';
 import type { Address } from '../../protocol/cpg.js';
-import { keyOf } from '../cpg/processes.js';
-import type { Group, ProcessTable } from '../cpg/processes.js';
+import { keyOf } from '../../services/cpg/processes.js';
+import type { Group, ProcessTable } from '../../services/cpg/processes.js';
 
 /** Offset of the pid in a message body. */
 const PID_AT: Readonly<Record<number, number>> = {

@@ -2,9 +2,9 @@ import { concat, u32Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
 import { MessageView } from '../../base/message-view.js';
 import type { ClientChannel, ClientGate, ClientPort } from '../../host/client-hub.js';
-import { TunnelOp } from '../../satellites/link/tunnel-entries.js';
-import type { TunnelEntry } from '../../satellites/link/tunnel-entries.js';
-import type { LinkName } from '../../satellites/server/messages.js';
+import { TunnelOp } from '../link/tunnel-entries.js';
+import type { TunnelEntry } from '../link/tunnel-entries.js';
+import type { LinkName } from '../server/messages.js';
 import { TUNNELLED, endOf } from './tunnel.js';
 
 /** Handled requests are acknowledged to the satellite after this many bytes. */

@@ -1,6 +1,6 @@
-import { isNewer } from '../../satellites/server/messages.js';
-import type { LinkName } from '../../satellites/server/messages.js';
-import type { SatelliteRecord, ProxyRecord } from '../../protocol/satellites.proto.js';
+import { isNewer } from '../server/messages.js';
+import type { LinkName } from '../server/messages.js';
+import type { SatelliteRecord, ProxyRecord } from '../protocol/satellites.proto.js';
 import { isAfter } from '../../relay/place.js';
 import { ProxyRecords } from './proxy-records.js';
 

@@ -3,14 +3,14 @@ import { rulesOf } from '../../config/satellite-keys.js';
 import { loadNative } from '../../platform/native.js';
 import { systemCipher } from '../../platform/system-cipher.js';
 import type { Plugin } from '../../host/plugin.js';
-import type { LinkTimes, SatelliteLinks, ServerRules } from '../../satellites/server/messages.js';
-import { SATELLITE_LINKS, satellitesPlugin } from '../../services/satellites/index.js';
+import type { LinkTimes, SatelliteLinks, ServerRules } from '../server/messages.js';
+import { SATELLITE_LINKS, satellitesPlugin } from '../engine/index.js';
 import { isChorale } from '../../services/tuning/index.js';
-import { requireKey } from '../node-transport.js';
-import { ServerThread } from '../satellites/server-thread.js';
-import { portsPart } from './machine.js';
-import { definePart } from './part.js';
-import type { Composition, Part } from './part.js';
+import { requireKey } from '../../daemon/node-transport.js';
+import { ServerThread } from './server-thread.js';
+import { portsPart } from '../../daemon/parts/machine.js';
+import { definePart } from '../../daemon/parts/part.js';
+import type { Composition, Part } from '../../daemon/parts/part.js';
 
 /** Serves satellites, if the configuration has a `satellites` section. */
 export const satelliteServerPart = definePart(

@@ -1,4 +1,4 @@
-import type { MoveOrder, SatelliteRecord } from '../../protocol/satellites.proto.js';
+import type { MoveOrder, SatelliteRecord } from '../protocol/satellites.proto.js';
 
 /** A satellite and its new parent. */
 export interface Move {

@@ -2,7 +2,7 @@ import { CsErrorCode } from '../../base/errors.js';
 import type { Client, RequestHandler } from '../../host/service-engine.js';
 import { responseMessage } from '../../protocol/client-message.js';
 import { bodyOf } from '../../protocol/packet.js';
-import { SatelliteEvent, SatelliteRequest } from '../../protocol/satellites.js';
+import { SatelliteEvent, SatelliteRequest } from '../protocol/satellites.js';
 import {
   FollowRequest,
   ListReply,
@@ -10,8 +10,8 @@ import {
   MoveOrder,
   MoveReply,
   SatelliteChange,
-} from '../../protocol/satellites.proto.js';
-import type { SatelliteRecord } from '../../protocol/satellites.proto.js';
+} from '../protocol/satellites.proto.js';
+import type { SatelliteRecord } from '../protocol/satellites.proto.js';
 
 /** Satellites per reply. */
 const PAGE = 1000;

@@ -5,8 +5,8 @@ import { isPowerOfTwo } from '../../base/log-limits.js';
 import { ringExtension } from '../../host/service-engine.js';
 import { Reason, RingFn, processBody } from '../../protocol/cpg.js';
 import type { Address } from '../../protocol/cpg.js';
-import { SATELLITES_SERVICE } from '../../protocol/satellites.js';
-import { EntryType } from '../../satellites/link/entries.js';
+import { SATELLITES_SERVICE } from '../protocol/satellites.js';
+import { EntryType } from '../link/entries.js';
 import {
   functionOf,
   writeChange,
@@ -17,17 +17,17 @@ import {
   writeHold,
   writeMessage,
   writeProcesses,
-} from '../../satellites/link/group-entries.js';
-import { isNewer } from '../../satellites/server/messages.js';
+} from '../link/group-entries.js';
+import { isNewer } from '../server/messages.js';
 import { Writer } from '../../base/writer.js';
-import type { LinkName, SentMessage } from '../../satellites/server/messages.js';
+import type { LinkName, SentMessage } from '../server/messages.js';
 import type { OrderChunk } from '../../relay/order-log.js';
-import type { CpgEngine } from '../cpg/engine.js';
-import { SATELLITE_HOLD_FN } from '../cpg/hold-message.js';
-import type { Hold } from '../cpg/hold-message.js';
-import { setMark } from '../cpg/outside.js';
-import type { DeliveredMessage, OutsideMark, OutsideNodes, ProxyAccess } from '../cpg/outside.js';
-import type { Group, Process } from '../cpg/processes.js';
+import type { CpgEngine } from '../../services/cpg/engine.js';
+import { SATELLITE_HOLD_FN } from '../../services/cpg/hold-message.js';
+import type { Hold } from '../../services/cpg/hold-message.js';
+import { setMark } from '../../services/cpg/outside.js';
+import type { DeliveredMessage, OutsideMark, OutsideNodes, ProxyAccess } from '../../services/cpg/outside.js';
+import type { Group, Process } from '../../services/cpg/processes.js';
 import { GroupLimit } from './group-limit.js';
 import { OrderTap } from './order-tap.js';
 import type { ProxyRecords } from './proxy-records.js';

@@ -1,5 +1,5 @@
-import type { ProxyRecord } from '../../protocol/satellites.proto.js';
-import type { LinkName } from '../../satellites/server/messages.js';
+import type { ProxyRecord } from '../protocol/satellites.proto.js';
+import type { LinkName } from '../server/messages.js';
 import { isAfter } from '../../relay/place.js';
 
 /** A ring node that multicasts for satellites: its node id and the run of its engine. The field names are those on the wire. */
