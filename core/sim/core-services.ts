@@ -4,7 +4,7 @@ import type { Plugin } from '../host/plugin.js';
 import { clusterMapPlugin } from '../services/clustermap/index.js';
 import { Icmap, StatisticsMap, cmapPlugin } from '../services/cmap/index.js';
 import type { ConfigurationEntry } from '../services/cmap/index.js';
-import { coordinationPlugin } from '../services/coordination/index.js';
+import { coordinationPlugin } from '../coordination/engine/index.js';
 import { cpgPlugin } from '../services/cpg/index.js';
 import { quorumPlugin } from '../services/quorum/index.js';
 import { votequorumPlugin } from '../services/votequorum/index.js';

@@ -1,9 +1,9 @@
-import { connect } from '../../core/client/cluster/index.js';
-import type { Cluster, Hold } from '../../core/client/cluster/index.js';
+import { connect } from '../../core/coordination/client/index.js';
+import type { Cluster, Hold } from '../../core/coordination/client/index.js';
 import type { Capabilities } from '../../core/host/capabilities.js';
 import type { Durability } from '../../core/host/durability.js';
 import type { Plugin } from '../../core/host/plugin.js';
-import { coordinationPlugin } from '../../core/services/coordination/index.js';
+import { coordinationPlugin } from '../../core/coordination/engine/index.js';
 import { quorumPlugin } from '../../core/services/quorum/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import type { SimulatedProgram } from '../../core/sim/program.js';

@@ -1,5 +1,5 @@
 import type { Entropy } from '../../core/base/entropy.js';
-import type { SessionBindings } from '../../core/client/cluster/index.js';
+import type { SessionBindings } from '../../core/coordination/client/index.js';
 import type { ServiceConnection } from '../../core/protocol/service-connection.js';
 import { VirtualClock } from '../../core/sim/virtual-clock.js';
 

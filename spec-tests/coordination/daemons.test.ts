@@ -8,7 +8,7 @@ import type { Cluster, ConnectOptions } from 'chorale';
 import { expect } from 'chai';
 import { sessionBindings } from '../../core/client/session/daemon-bindings.js';
 import { SessionClient } from '../../core/client/session/session-client.js';
-import { LockOperations } from '../../core/protocol/coordination/locks.js';
+import { LockOperations } from '../../core/coordination/protocol/locks.js';
 import { Lines } from '../cli/lines.js';
 import { CHORALE, TestCluster } from '../cli/processes.js';
 import type { TestDaemon } from '../cli/processes.js';

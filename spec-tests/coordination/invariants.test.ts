@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { LockPart } from '../../core/services/coordination/locks/lock-part.js';
-import { Entry } from '../../core/services/coordination/map/entry.js';
-import { MapPart } from '../../core/services/coordination/map/part.js';
-import { JobState } from '../../core/services/coordination/queues/job-table.js';
-import { QueuePart } from '../../core/services/coordination/queues/queue-part.js';
+import { LockPart } from '../../core/coordination/engine/locks/lock-part.js';
+import { Entry } from '../../core/coordination/engine/map/entry.js';
+import { MapPart } from '../../core/coordination/engine/map/part.js';
+import { JobState } from '../../core/coordination/engine/queues/job-table.js';
+import { QueuePart } from '../../core/coordination/engine/queues/queue-part.js';
 import { failure, runScenario } from './scenario.js';
 import type { Scenario } from './scenario.js';
 

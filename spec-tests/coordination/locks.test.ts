@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { connect } from '../../core/client/cluster/index.js';
-import type { Hold, Leader } from '../../core/client/cluster/index.js';
+import { connect } from '../../core/coordination/client/index.js';
+import type { Hold, Leader } from '../../core/coordination/client/index.js';
 import type { VirtualClock } from '../../core/sim/virtual-clock.js';
-import { LockTable } from '../../core/services/coordination/locks/lock-table.js';
-import { LockPart } from '../../core/services/coordination/locks/lock-part.js';
+import { LockTable } from '../../core/coordination/engine/locks/lock-table.js';
+import { LockPart } from '../../core/coordination/engine/locks/lock-part.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { runLocks } from '../sim/mutations/lock-run.js';
 import { times } from '../support/effort.js';

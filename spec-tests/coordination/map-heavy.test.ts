@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { CsError } from '../../core/base/errors.js';
-import type { MapEntry } from '../../core/client/cluster/index.js';
+import type { MapEntry } from '../../core/coordination/client/index.js';
 import { cmapOf } from '../services/cluster-map-plugins.js';
 import { runClusterMap } from '../sim/mutations/cluster-map-run.js';
 import { runMap } from '../sim/mutations/map-run.js';

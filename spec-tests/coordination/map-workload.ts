@@ -1,4 +1,4 @@
-import type { ClusterError, DurableMap, MapEntry } from '../../core/client/cluster/index.js';
+import type { ClusterError, DurableMap, MapEntry } from '../../core/coordination/client/index.js';
 import type { MapCall, MapWrite, Observed } from './map-history.js';
 
 export const PREFIX = 'history/';

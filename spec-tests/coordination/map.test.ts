@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import type { MapEntry } from '../../core/client/cluster/index.js';
-import { Action } from '../../core/protocol/coordination/map.proto.js';
-import { encodeValue } from '../../core/protocol/coordination/values.js';
-import { Entry } from '../../core/services/coordination/map/entry.js';
-import { SortedKeys } from '../../core/services/coordination/map/sorted-keys.js';
-import { MapState } from '../../core/services/coordination/map/state.js';
-import { checkTransaction } from '../../core/services/coordination/map/transaction.js';
+import type { MapEntry } from '../../core/coordination/client/index.js';
+import { Action } from '../../core/coordination/protocol/map.proto.js';
+import { encodeValue } from '../../core/coordination/protocol/values.js';
+import { Entry } from '../../core/coordination/engine/map/entry.js';
+import { SortedKeys } from '../../core/coordination/engine/map/sorted-keys.js';
+import { MapState } from '../../core/coordination/engine/map/state.js';
+import { checkTransaction } from '../../core/coordination/engine/map/transaction.js';
 import { seededRandom } from '../support/ring-fake.js';
 import { failure, scenario } from './scenario.js';
 

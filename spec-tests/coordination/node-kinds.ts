@@ -8,7 +8,7 @@ import { TestCluster } from '../cli/processes.js';
 import { SATELLITE, configureSatellite, socketIn, startSatellite } from './satellite-daemon.js';
 
 // From the build, whose threads load the bundle.
-const BUILT = new URL('../../dist/core/client/cluster/index.js', import.meta.url);
+const BUILT = new URL('../../dist/core/coordination/client/index.js', import.meta.url);
 const { connect, startNode } = (await import(BUILT.href)) as typeof Chorale;
 
 /** These hold on a busy machine. */

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { connect } from '../../core/client/cluster/index.js';
-import type { Cluster, Job } from '../../core/client/cluster/index.js';
-import { JobRecord } from '../../core/protocol/coordination/queues.proto.js';
+import { connect } from '../../core/coordination/client/index.js';
+import type { Cluster, Job } from '../../core/coordination/client/index.js';
+import { JobRecord } from '../../core/coordination/protocol/queues.proto.js';
 import { Expiries } from '../../core/replication/expiries.js';
-import { JobTable } from '../../core/services/coordination/queues/job-table.js';
+import { JobTable } from '../../core/coordination/engine/queues/job-table.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { OUTAGES, SUBJECTS, runPrograms } from '../sim/mutations/program-run.js';
 import { times } from '../support/effort.js';

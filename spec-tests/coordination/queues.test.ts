@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import { connect } from '../../core/client/cluster/index.js';
-import type { Job, Queue } from '../../core/client/cluster/index.js';
-import { MAX_JOBS, MAX_JOBS_PER_CHANGE, MAX_QUEUED_BYTES } from '../../core/protocol/coordination/queues.js';
-import { encodeValue } from '../../core/protocol/coordination/values.js';
+import { connect } from '../../core/coordination/client/index.js';
+import type { Job, Queue } from '../../core/coordination/client/index.js';
+import { MAX_JOBS, MAX_JOBS_PER_CHANGE, MAX_QUEUED_BYTES } from '../../core/coordination/protocol/queues.js';
+import { encodeValue } from '../../core/coordination/protocol/values.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
-import { IdHeap } from '../../core/services/coordination/queues/id-heap.js';
-import { JobTable } from '../../core/services/coordination/queues/job-table.js';
-import { QueuePart } from '../../core/services/coordination/queues/queue-part.js';
+import { IdHeap } from '../../core/coordination/engine/queues/id-heap.js';
+import { JobTable } from '../../core/coordination/engine/queues/job-table.js';
+import { QueuePart } from '../../core/coordination/engine/queues/queue-part.js';
 import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { aborted, failure, scenario } from './scenario.js';
 

@@ -1,5 +1,5 @@
-import { connect } from '../../core/client/cluster/index.js';
-import type { Cluster, ClusterError, SessionOptions } from '../../core/client/cluster/index.js';
+import { connect } from '../../core/coordination/client/index.js';
+import type { Cluster, ClusterError, SessionOptions } from '../../core/coordination/client/index.js';
 import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';

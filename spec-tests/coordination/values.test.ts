@@ -3,7 +3,7 @@ import { connect } from 'chorale';
 import type { ClusterError } from 'chorale';
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { decodeValue, encodeValue } from '../../core/protocol/coordination/values.js';
+import { decodeValue, encodeValue } from '../../core/coordination/protocol/values.js';
 
 const again = (value: unknown): unknown => decodeValue(encodeValue(value));
 

@@ -6,7 +6,7 @@ import { SimulatedProgram } from '../../core/sim/program.js';
 import { Random } from '../../core/sim/random.js';
 import { SimulatedRings } from '../../core/sim/rings.js';
 import { VirtualClock } from '../../core/sim/virtual-clock.js';
-import { coordinationPlugin } from '../../core/services/coordination/index.js';
+import { coordinationPlugin } from '../../core/coordination/engine/index.js';
 import { cpgPlugin } from '../../core/services/cpg/index.js';
 import { widePlugin } from '../../core/rings/wide/index.js';
 import type { WideTopicListener, WideTopics } from '../../core/rings/wide/topics.js';

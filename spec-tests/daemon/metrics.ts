@@ -3,7 +3,7 @@ import { NODE_METRICS } from '../../core/monitoring/http/metrics/node-metrics.js
 import { PROCESS_METRICS } from '../../core/monitoring/http/metrics/process-metrics.js';
 import { DURABLE_METRICS } from '../../core/monitoring/overview/durable-views.js';
 import type { PluginMetric } from '../../core/host/plugin-monitoring.js';
-import { jobsMetric } from '../../core/services/coordination/queues/monitoring.js';
+import { jobsMetric } from '../../core/coordination/engine/queues/monitoring.js';
 import { monitoring as amf } from '../../plugins/amf/monitoring.js';
 import { monitoring as fence } from '../../plugins/fence/monitoring.js';
 import { monitoring as rgmanager } from '../../plugins/rgmanager/monitoring.js';

@@ -2,7 +2,7 @@ import { connect } from 'chorale';
 import type { Cluster } from 'chorale';
 import { expect } from 'chai';
 import { VotequorumClient } from '../../core/client/votequorum/client.js';
-import { coordinationPlugin } from '../../core/services/coordination/index.js';
+import { coordinationPlugin } from '../../core/coordination/engine/index.js';
 import type { VotequorumEngine } from '../../core/services/votequorum/engine.js';
 import { CmanCluster } from '../cman/cluster.js';
 import { failure } from '../coordination/scenario.js';

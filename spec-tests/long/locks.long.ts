@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { connect } from '../../core/client/cluster/index.js';
-import type { Cluster, Hold, Lock } from '../../core/client/cluster/index.js';
+import { connect } from '../../core/coordination/client/index.js';
+import type { Cluster, Hold, Lock } from '../../core/coordination/client/index.js';
 import { aborted } from '../coordination/scenario.js';
 import { needsLab } from '../interop/lab.js';
 import type { Daemon } from '../interop/lab.js';

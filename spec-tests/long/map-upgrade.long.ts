@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { connect } from '../../core/client/cluster/index.js';
-import type { DurableMap } from '../../core/client/cluster/index.js';
+import { connect } from '../../core/coordination/client/index.js';
+import type { DurableMap } from '../../core/coordination/client/index.js';
 import { openCmap } from '../../core/client/cmap/index.js';
 import type { CmapClient } from '../../core/client/cmap/index.js';
 import type { CsError } from '../../core/base/errors.js';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { connect } from '../../core/client/cluster/index.js';
-import type { DurableMap } from '../../core/client/cluster/index.js';
+import { connect } from '../../core/coordination/client/index.js';
+import type { DurableMap } from '../../core/coordination/client/index.js';
 import { VotequorumClient } from '../../core/client/votequorum/client.js';
 import { Bench, NODES, WRITTEN_MS } from './cluster-map-bench.js';
 

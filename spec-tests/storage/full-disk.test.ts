@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { connect } from '../../core/client/cluster/index.js';
+import { connect } from '../../core/coordination/client/index.js';
 import { durabilityOf } from '../../core/host/durability.js';
-import { Transaction } from '../../core/protocol/coordination/map.proto.js';
-import { AddJob } from '../../core/protocol/coordination/queues.proto.js';
+import { Transaction } from '../../core/coordination/protocol/map.proto.js';
+import { AddJob } from '../../core/coordination/protocol/queues.proto.js';
 import { FRAGMENT_BYTES } from '../../core/protocol/sessions.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { failure } from '../coordination/scenario.js';

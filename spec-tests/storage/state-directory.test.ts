@@ -180,7 +180,7 @@ describe('a state directory', () => {
     /** From the build, whose thread loads the bundle. */
     async function start(options: StartNodeOptions): Promise<EmbeddedCluster> {
       const { startNode } = (await import(
-        new URL('../../dist/core/client/cluster/index.js', import.meta.url).href
+        new URL('../../dist/core/coordination/client/index.js', import.meta.url).href
       )) as typeof Chorale;
       const cluster = await startNode({ log: (line) => lines.push(line), stateDir: directory, ...options });
       started.push(cluster);

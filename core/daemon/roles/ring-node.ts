@@ -4,7 +4,7 @@ import { loadNative } from '../../platform/native.js';
 import { cfgPlugin } from '../../services/cfg/index.js';
 import { CLUSTER_MAP_SERVICE_ID, clusterMapPlugin } from '../../services/clustermap/index.js';
 import { replaceEntries } from '../../services/cmap/index.js';
-import { coordinationPlugin } from '../../services/coordination/index.js';
+import { coordinationPlugin } from '../../coordination/engine/index.js';
 import { cpgPlugin } from '../../services/cpg/index.js';
 import type { ZeroCopyMemory } from '../../services/cpg/index.js';
 import { evsPlugin } from '../../services/evs/index.js';

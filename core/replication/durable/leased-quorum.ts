@@ -1,7 +1,7 @@
 import { durabilityOf, hasDisjointQuorums } from '../../host/durability.js';
 import type { AuthorityLease, Durability } from '../../host/durability.js';
 import type { PluginContext, QuorumView } from '../../host/plugin.js';
-import { COORDINATION_SERVICE } from '../../protocol/coordination/service.js';
+import { COORDINATION_SERVICE } from '../../coordination/protocol/service.js';
 
 const UNPROTECTED =
   'two partitions can be active at once under this quorum rule: run service coordination on all nodes, or configure fencing';

@@ -1,8 +1,8 @@
 import type { Timer } from '../../base/clock.js';
 import { CsErrorCode } from '../../base/errors.js';
 import type { CsErrorNumber } from '../../base/errors.js';
-import type { CmapChange } from '../../protocol/coordination/map.proto.js';
-import type { DurableKeys } from '../coordination/map/cluster-keys.js';
+import type { CmapChange } from '../../coordination/protocol/map.proto.js';
+import type { DurableKeys } from '../../coordination/engine/map/cluster-keys.js';
 import { Refusals } from '../handlers.js';
 import type { Copy } from './bridge.js';
 import { CONFIRMATION } from './client-changes.js';

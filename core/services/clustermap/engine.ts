@@ -12,7 +12,7 @@ import { bodyOf } from '../../protocol/packet.js';
 import type { SyncParticipant } from '../../sync/participant.js';
 import type { Icmap } from '../cmap/icmap.js';
 import type { KeyUpdate, SharedKeys } from '../cmap/shared-keys.js';
-import type { DurableKeys } from '../coordination/map/cluster-keys.js';
+import type { DurableKeys } from '../../coordination/engine/map/cluster-keys.js';
 import { Bridge } from './bridge.js';
 import { ClientChanges, refusalOf, toMapUpdate } from './client-changes.js';
 import { Exchange } from './exchange.js';

@@ -1,5 +1,5 @@
-import { connect } from '../../../core/client/cluster/index.js';
-import type { Cluster, ClusterError } from '../../../core/client/cluster/index.js';
+import { connect } from '../../../core/coordination/client/index.js';
+import type { Cluster, ClusterError } from '../../../core/coordination/client/index.js';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import type { ServiceRunResult } from './cluster-run.js';

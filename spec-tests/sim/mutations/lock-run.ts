@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
-import { connect } from '../../../core/client/cluster/index.js';
-import type { Cluster, Hold, Job, SessionBindings } from '../../../core/client/cluster/index.js';
+import { connect } from '../../../core/coordination/client/index.js';
+import type { Cluster, Hold, Job, SessionBindings } from '../../../core/coordination/client/index.js';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import type { SimulatedProgram } from '../../../core/sim/program.js';
 import { Random } from '../../../core/sim/random.js';

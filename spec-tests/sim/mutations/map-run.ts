@@ -1,5 +1,5 @@
-import { connect } from '../../../core/client/cluster/index.js';
-import type { Cluster } from '../../../core/client/cluster/index.js';
+import { connect } from '../../../core/coordination/client/index.js';
+import type { Cluster } from '../../../core/coordination/client/index.js';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import { DISK_TROUBLES } from '../../../core/sim/sim-disk.js';

@@ -1,4 +1,4 @@
-import { connect } from '../../../core/client/cluster/index.js';
+import { connect } from '../../../core/coordination/client/index.js';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';

@@ -1,7 +1,7 @@
 import type { Mutation } from '../mutation.js';
 
-const LOCKS = 'core/services/coordination/locks';
-const QUEUES = 'core/services/coordination/queues';
+const LOCKS = 'core/coordination/engine/locks';
+const QUEUES = 'core/coordination/engine/queues';
 const ONE_HOLDER = { properties: ['locks: one live holder'], runs: 'locks' } as const;
 
 /** Bugs in locks and work queues (docs/programming/locks.md, queues.md). */
@@ -17,7 +17,7 @@ export const lockMutations: readonly Mutation[] = [
   {
     id: 'lock-holder-ignores-the-end-of-its-lease',
     breaks: 'a holder whose daemon is silent aborts its signal by itself',
-    file: 'core/client/cluster/holder-lease.ts',
+    file: 'core/coordination/client/holder-lease.ts',
     find: 'if (this.remainingMs <= 0) this.listener.expired();',
     replace: '',
     ...ONE_HOLDER,
@@ -25,7 +25,7 @@ export const lockMutations: readonly Mutation[] = [
   {
     id: 'lock-lease-runs-from-the-answer',
     breaks: 'a lease runs from the time at which the node was last sure of its ring',
-    file: 'core/client/cluster/holder-lease.ts',
+    file: 'core/coordination/client/holder-lease.ts',
     find: 'sentAt - ageMs',
     replace: 'sentAt',
     ...ONE_HOLDER,
@@ -33,7 +33,7 @@ export const lockMutations: readonly Mutation[] = [
   {
     id: 'lock-holder-survives-its-detachment',
     breaks: 'a holder aborts its signal when it loses its daemon, or its node loses quorum',
-    file: 'core/client/cluster/claims.ts',
+    file: 'core/coordination/client/claims.ts',
     find: 'for (const claim of [...this.held]) this.lose(claim, reason);',
     replace: '',
     ...ONE_HOLDER,

@@ -7,7 +7,7 @@ export const mapMutations: readonly Mutation[] = [
   {
     id: 'map-ignores-a-condition',
     breaks: 'a conditional write takes effect only at the given revision',
-    file: 'core/services/coordination/map/transaction.ts',
+    file: 'core/coordination/engine/map/transaction.ts',
     find: 'ifRevision !== (old?.revision ?? 0)',
     replace: 'ifRevision > (old?.revision ?? 0)',
     properties: ['durable map: linearizable'],
@@ -16,7 +16,7 @@ export const mapMutations: readonly Mutation[] = [
   {
     id: 'map-reads-the-local-copy',
     breaks: 'a read sees every write that was acknowledged before it',
-    file: 'core/client/cluster/map.ts',
+    file: 'core/coordination/client/map.ts',
     find: 'options.stale === true ? MapOperations.readStale : MapOperations.read;',
     replace: 'MapOperations.readStale;',
     properties: ['durable map: linearizable'],
@@ -25,7 +25,7 @@ export const mapMutations: readonly Mutation[] = [
   {
     id: 'map-watch-skips-changes-between-polls',
     breaks: 'a watch has every change',
-    file: 'core/services/coordination/map/reads.ts',
+    file: 'core/coordination/engine/map/reads.ts',
     find: 'this.changesAfter(poll, poll.after);',
     replace: 'this.changesAfter(poll, this.host.revision);',
     properties: ['durable map: '],
@@ -43,7 +43,7 @@ export const mapMutations: readonly Mutation[] = [
   {
     id: 'cluster-map-imports-a-stale-copy',
     breaks: 'the durable map overrides a copy that lacks its changes',
-    file: 'core/services/coordination/map/cluster-keys.ts',
+    file: 'core/coordination/engine/map/cluster-keys.ts',
     find: 'return last?.imported === false || marker < this.confirmed;',
     replace: 'return false;',
     properties: CLUSTER_MAP,
@@ -52,7 +52,7 @@ export const mapMutations: readonly Mutation[] = [
   {
     id: 'cluster-map-overrides-later-writes-of-old-nodes',
     breaks: 'an imported value does not override the copy that it came from',
-    file: 'core/services/coordination/map/cluster-keys.ts',
+    file: 'core/coordination/engine/map/cluster-keys.ts',
     find: 'return last?.imported === false || marker < this.confirmed;',
     replace: 'return last !== undefined;',
     properties: CLUSTER_MAP,

@@ -1,9 +1,9 @@
 import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
 
-const busy = mutationsOf('busy-holder', 'core/client/cluster', 'programs', ['busy holder: ']);
-const close = mutationsOf('close', 'core/client/cluster', 'programs', ['close: ']);
-const poison = mutationsOf('poison-job', 'core/client/cluster', 'programs', ['poison job: ']);
+const busy = mutationsOf('busy-holder', 'core/coordination/client', 'programs', ['busy holder: ']);
+const close = mutationsOf('close', 'core/coordination/client', 'programs', ['close: ']);
+const poison = mutationsOf('poison-job', 'core/coordination/client', 'programs', ['poison job: ']);
 const deadline = mutationsOf('deadline', 'core', 'programs', ['deadlines: ']);
 
 /** Bugs that show when programs compute, close or crash, and when deadlines meet an outage. */
@@ -43,7 +43,7 @@ export const programMutations: readonly Mutation[] = [
   deadline(
     'of-a-job-runs-in-an-outage',
     'a worker cannot acknowledge in an outage',
-    'services/coordination/queues/queue-part.ts',
+    'coordination/engine/queues/queue-part.ts',
     ', host.serviceClock',
     '',
   ),

@@ -59,7 +59,7 @@ export const storageMutations: readonly Mutation[] = [
   {
     id: 'storage-keeps-the-whole-history',
     breaks: 'deleted values do not keep a small disk full',
-    file: 'core/services/coordination/map/part.ts',
+    file: 'core/coordination/engine/map/part.ts',
     find: 'state.snapshot(spareBytes)',
     replace: 'state.snapshot()',
     properties: ['storage: a full disk can be emptied'],

@@ -1,0 +1,31 @@
+import { ClusterError, connect } from '../client/index.js';
+import type { Cluster } from '../client/index.js';
+import { CommandError, explained, socketOf, timeoutOf } from '../../cli/commands/context.js';
+import type { DaemonChoice } from '../../cli/commands/context.js';
+import { CommandExit } from '../../cli/commands/exit-codes.js';
+
+/** Runs `work` with a client of the cluster, whose calls have the command's timeout. Rejects with a CommandError. */
+export async function withCluster<T>(
+  choice: DaemonChoice,
+  work: (cluster: Cluster) => Promise<T>,
+  name?: string,
+): Promise<T> {
+  let cluster: Cluster | undefined;
+  try {
+    cluster = await connect({ path: socketOf(choice), timeoutMs: timeoutOf(choice), name });
+    return await work(cluster);
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    if (cluster !== undefined) {
+      throw new CommandError(
+        error.code === 'INVALID_ARGUMENT' ? CommandExit.USAGE : CommandExit.FAILED,
+        error.message,
+        error.code,
+      );
+    }
+    const cause = explained(error.cause, choice, false);
+    throw cause instanceof CommandError ? cause : new CommandError(CommandExit.NO_DAEMON, error.message, error.code);
+  } finally {
+    await cluster?.close();
+  }
+}

@@ -1,0 +1,91 @@
+import type { SessionClient } from '../../client/session/session-client.js';
+import { callersOf } from './callers.js';
+
+/** Work of the program that `close` waits for. */
+interface Task {
+  readonly kind: 'job' | 'holder';
+  /** The function that runs or awaits the work, as `callersOf` names it. */
+  readonly runner: string | undefined;
+}
+
+/**
+ * - `jobs`: the client takes no job and stands in no election. Jobs that are running may still use locks.
+ * - `holders`: it takes no lock either, and waits for the holders to end.
+ */
+export type ShutdownPhase = 'open' | 'jobs' | 'holders';
+
+/** Closes a client after the work that the program has in progress. */
+export class Shutdown {
+  phase: ShutdownPhase = 'open';
+  private readonly tasks = new Set<Task>();
+  /** The functions that await `close`. Their tasks cannot end before it. */
+  private readonly blocked: string[] = [];
+  /** Functions that have left a loop over jobs. One that awaits `close` may be past its loop, while the jobs run elsewhere. */
+  private readonly pastLoop = new Set<string>();
+  private readonly listeners: (() => void)[] = [];
+
+  constructor(private readonly link: SessionClient) {}
+
+  get hasBegun(): boolean {
+    return this.phase !== 'open' || this.link.isClosed;
+  }
+
+  onPhase(listener: () => void): void {
+    this.listeners.push(listener);
+  }
+
+  /** Returns the function that ends the task. */
+  begin(kind: Task['kind'], runner: Task['runner']): () => void {
+    const task = { kind, runner };
+    this.tasks.add(task);
+    return () => {
+      if (this.tasks.delete(task) && this.phase !== 'open') this.advance();
+    };
+  }
+
+  loopEnded(runner: string): void {
+    this.pastLoop.add(runner);
+  }
+
+  async close(timeoutMs: number): Promise<void> {
+    const { link } = this;
+    if (!this.hasBegun) this.enter('jobs');
+    if (link.isClosed || timeoutMs === 0 || this.tasks.size === 0) return link.close();
+    const pastLoop = new Set(this.pastLoop);
+    const release = link.keepAlive();
+    const closed = new Promise((resolve) => link.on('closed', resolve));
+    const limit = link.clock.timer(() => void link.close());
+    if (timeoutMs < Infinity) limit.start(timeoutMs);
+    this.advance();
+    // In a later turn the stack has only the functions that await this call.
+    await new Promise<void>((resolve) => link.clock.timer(resolve).start(0));
+    this.blocked.push(...callersOf(callersOf).filter((caller) => !pastLoop.has(caller)));
+    this.advance();
+    await closed;
+    limit.stop();
+    release();
+    return link.close();
+  }
+
+  private enter(phase: ShutdownPhase): void {
+    this.phase = phase;
+    for (const listener of this.listeners) listener();
+  }
+
+  private advance(): void {
+    if (this.waitsFor('job')) return;
+    if (this.phase === 'jobs') this.enter('holders');
+    if (!this.waitsFor('holder')) void this.link.close();
+  }
+
+  private waitsFor(kind: Task['kind']): boolean {
+    const blocked: Task['runner'][] = [...this.blocked];
+    for (const task of this.tasks) {
+      if (task.kind !== kind) continue;
+      const at = blocked.indexOf(task.runner);
+      if (at < 0) return true;
+      blocked.splice(at, 1);
+    }
+    return false;
+  }
+}

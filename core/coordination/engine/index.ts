@@ -1,0 +1,42 @@
+import { definePlugin } from '../../host/plugin.js';
+import type { Plugin } from '../../host/plugin.js';
+import { COORDINATION_SERVICE } from '../protocol/service.js';
+import type { PartFactory } from '../../replication/sessions/part.js';
+import { SessionEngine } from '../../replication/sessions/session-engine.js';
+import type { WideTopics } from '../../rings/wide/topics.js';
+import { lockList } from './locks/list.js';
+import { LockPart } from './locks/lock-part.js';
+import { mapList } from './map/list.js';
+import { MapPart } from './map/part.js';
+import { MembersPart } from './members.js';
+import type { NodeLookup } from './members.js';
+import { TopicsPart } from './topics.js';
+import { jobsMetric, queueList } from './queues/monitoring.js';
+import { QueuePart } from './queues/queue-part.js';
+
+class CoordinationEngine extends SessionEngine {
+  /** The service for wide groups calls it when it starts, and with undefined when it stops. */
+  serveWide(topics: WideTopics | undefined): void {
+    this.part(TopicsPart).serveWide(topics);
+  }
+}
+
+/** The plugin that serves `connect()`. */
+export function coordinationPlugin(nodes: NodeLookup = () => undefined): Plugin {
+  const parts: PartFactory[] = [
+    (host) => new MapPart(host),
+    (host) => new LockPart(host),
+    (host) => new QueuePart(host),
+    (host) => new MembersPart(host, nodes),
+    (host) => new TopicsPart(host),
+  ];
+  return definePlugin({
+    name: COORDINATION_SERVICE.name,
+    version: '1.0.0',
+    sdk: 1,
+    service: COORDINATION_SERVICE,
+    ringExtensions: ['contact'],
+    create: (context) => new CoordinationEngine(context, COORDINATION_SERVICE, parts),
+    monitoring: { lists: [lockList, queueList, mapList], metrics: [jobsMetric] },
+  });
+}

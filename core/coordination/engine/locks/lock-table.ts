@@ -1,0 +1,79 @@
+import { invariant } from '../../../base/invariant.js';
+import type { ClaimRecord } from '../../protocol/locks.proto.js';
+
+/** The evidence that a lost holder has stopped. The weaker it is, the longer the next holder waits. */
+export const Loss = {
+  NONE: 0,
+  /** The holder may not know. */
+  UNREACHABLE: 1,
+  /** Its daemon has told it. */
+  NOTIFIED: 2,
+  /** It has exited, or has aborted its signal. */
+  ACKNOWLEDGED: 3,
+} as const;
+
+/** One request for a lock: the holder if it has a token, otherwise a waiter. */
+export type Claim = { -readonly [Field in keyof ClaimRecord]: ClaimRecord[Field] };
+
+export interface Lock {
+  holder: Claim;
+  /** In order of arrival. */
+  readonly waiters: Set<Claim>;
+}
+
+/** The replicated state of all locks. A lock exists only while it has a holder. */
+export class LockTable {
+  readonly locks = new Map<string, Lock>();
+  /** By session, and by the client's id. */
+  private readonly sessions = new Map<string, Map<number, Claim>>();
+  /** The number of claims. */
+  size = 0;
+
+  claim(session: string, id: number): Claim | undefined {
+    return this.sessions.get(session)?.get(id);
+  }
+
+  /** Sorted, because a snapshot does not keep the order across locks. */
+  claimsOf(session: string): Claim[] {
+    return [...(this.sessions.get(session)?.values() ?? [])].sort((a, b) => a.id - b.id);
+  }
+
+  /** The claim becomes the holder of a free lock, or else the last waiter. */
+  add(claim: Claim): void {
+    const lock = this.locks.get(claim.name);
+    if (lock === undefined) this.locks.set(claim.name, { holder: claim, waiters: new Set() });
+    else lock.waiters.add(claim);
+    let claims = this.sessions.get(claim.session);
+    if (claims === undefined) this.sessions.set(claim.session, (claims = new Map()));
+    claims.set(claim.id, claim);
+    this.size++;
+  }
+
+  /** Returns the waiter that has become the holder, if there is one. */
+  remove(claim: Claim): Claim | undefined {
+    const claims = this.sessions.get(claim.session);
+    invariant(claims?.get(claim.id) === claim, 'a claim is removed once', claim.id);
+    claims.delete(claim.id);
+    if (claims.size === 0) this.sessions.delete(claim.session);
+    this.size--;
+    const lock = this.locks.get(claim.name)!;
+    if (lock.waiters.delete(claim)) return undefined;
+    invariant(lock.holder === claim, 'only its holder passes a lock on', claim.token, lock.holder.token);
+    invariant(claim.token > 0, 'a holder has a fencing token');
+    const [next] = lock.waiters;
+    if (next === undefined) {
+      this.locks.delete(claim.name);
+      return undefined;
+    }
+    invariant(next.token === 0, 'a lock has one holder', claim.token, next.token);
+    lock.waiters.delete(next);
+    return (lock.holder = next);
+  }
+
+  /** Copies of all claims, in an order from which `add` rebuilds the table. */
+  copy(): Claim[] {
+    return [...this.locks.values()].flatMap(({ holder, waiters }) =>
+      [holder, ...waiters].map((claim) => ({ ...claim })),
+    );
+  }
+}

@@ -1,0 +1,44 @@
+/* eslint-disable no-restricted-globals -- the conversions of Buffer are pure functions */
+import type { Item } from '../../protocol/map.proto.js';
+
+/** A value up to this size is kept as a string. An array of its own would take 400 bytes more, and slow down the garbage collector. */
+const SHORT_BYTES = 256;
+
+/** The rest of an entry's records in a snapshot. */
+export const RECORD_BYTES = 64;
+
+/** The size in a snapshot, which has the key a second time if it expires. It is rounded, so that a counter can gain a digit on a full disk. */
+export function storedSize(key: string, valueBytes: number): number {
+  return valueBytes === 0 ? 0 : RECORD_BYTES + 2 * Buffer.byteLength(key) + 32 * Math.ceil(valueBytes / 32);
+}
+
+/** A key's value, or its deletion if that is empty. It is never modified, so the history and a snapshot in progress can share it. */
+export class Entry implements Item {
+  private readonly stored: string | Uint8Array;
+
+  /**
+   * @param value is copied
+   * @param session the session with which the key ends; empty if there is none
+   */
+  constructor(
+    readonly key: string,
+    value: Uint8Array,
+    readonly revision: number,
+    readonly session = '',
+  ) {
+    const { length } = value;
+    this.stored =
+      length > SHORT_BYTES
+        ? new Uint8Array(value)
+        : Buffer.from(value.buffer, value.byteOffset, length).toString('latin1');
+  }
+
+  get value(): Uint8Array {
+    return typeof this.stored === 'string' ? Buffer.from(this.stored, 'latin1') : this.stored;
+  }
+
+  /** The length of `value`. */
+  get length(): number {
+    return this.stored.length;
+  }
+}

@@ -1,0 +1,131 @@
+import { invariant } from '../../../base/invariant.js';
+import type { CmapValue } from '../../../protocol/cmap.js';
+import { MapOperations } from '../../protocol/map.js';
+import { Action } from '../../protocol/map.proto.js';
+import type { Outcome, Step } from '../../protocol/map.proto.js';
+import { FOOTPRINT } from '../../../replication/sessions/footprint.js';
+import type { Footprint } from '../../../replication/sessions/footprint.js';
+import type { Part, PartHost, Session } from '../../../replication/sessions/part.js';
+import { isClusterKey } from './cmap-values.js';
+import { CmapWrites } from './cmap-writes.js';
+import { Entry } from './entry.js';
+import { mapFootprint } from './footprint.js';
+import { MapReads } from './reads.js';
+import { MapState } from './state.js';
+import { checkTransaction } from './transaction.js';
+
+const NO_VALUE = new Uint8Array(0);
+
+/** The map of the coordination service. */
+export class MapPart implements Part<MapState> {
+  readonly id = 1;
+  readonly name = 'map';
+  /** For the cluster map's engine. */
+  readonly clusterKeys: CmapWrites;
+  readonly [FOOTPRINT]: Footprint;
+  private readonly reads: MapReads;
+
+  constructor(readonly host: PartHost<MapState>) {
+    this.clusterKeys = new CmapWrites(host, (entry, cmap, imported) => this.write(entry, cmap, imported));
+    this[FOOTPRINT] = mapFootprint(host);
+    this.reads = new MapReads(host, this.clusterKeys);
+    host.serveChange(MapOperations.transact, ({ steps }, { session }) => this.transact(steps, session));
+  }
+
+  stage(): MapState {
+    return new MapState();
+  }
+
+  snapshot(state: MapState, spareBytes?: number): Iterable<Uint8Array> {
+    return state.snapshot(spareBytes);
+  }
+
+  load(stage: MapState, record: Uint8Array): void {
+    stage.load(record);
+  }
+
+  sessionEnded({ id }: Session): void {
+    const keys = this.host.state.sessionKeys.get(id);
+    // Sorted, because the order of the set depends on whether a snapshot has built it.
+    for (const key of [...(keys ?? [])].sort()) this.remove(key);
+    invariant(!this.host.state.sessionKeys.has(id), 'no key outlives its session');
+  }
+
+  expired(key: string): void {
+    this.remove(key);
+  }
+
+  revisionsSkipped(last: number): void {
+    this.host.state.history.gaps.push({ after: last, before: this.host.revision });
+    this.reads.replaced();
+  }
+
+  replaced(): void {
+    this.reads.replaced();
+    this.clusterKeys.listener?.replaced();
+  }
+
+  statusChanged(): void {
+    this.clusterKeys.listener?.statusChanged();
+  }
+
+  stop(): void {
+    this.clusterKeys.isStopped = true;
+    this.statusChanged();
+  }
+
+  dump(): unknown {
+    const { entries, bytes, history, cluster } = this.host.state;
+    return {
+      keys: entries.size,
+      bytes,
+      clusterKeys: cluster.size,
+      compacted: history.compacted,
+      watches: this.reads.watches,
+    };
+  }
+
+  private transact(steps: readonly Step[], session: Session): Outcome {
+    const { host } = this;
+    const cmapValues = checkTransaction(host.state, steps);
+    let revision = 0;
+    let deleted = 0;
+    for (const step of steps) {
+      const { action, key, ttlMs } = step;
+      const isSet = action === Action.SET;
+      if (!isSet && (action === Action.CHECK || !host.state.entries.has(key))) continue;
+      revision ||= host.nextRevision();
+      if (!isSet) deleted++;
+      const entry = new Entry(key, isSet ? step.value : NO_VALUE, revision, isSet && step.session ? session.id : '');
+      this.write(entry, cmapValues?.get(key), false);
+      if (isSet && ttlMs > 0) host.startTimer(key, ttlMs);
+    }
+    return { revision: revision || host.revision, deleted };
+  }
+
+  private remove(key: string): void {
+    if (!this.host.state.entries.has(key)) return;
+    this.write(new Entry(key, NO_VALUE, this.host.nextRevision()), undefined, false);
+  }
+
+  private write(entry: Entry, cmap: CmapValue | undefined, imported: boolean): void {
+    const { state } = this.host;
+    const { key, revision } = entry;
+    const last = state.entries.get(key)?.revision ?? 0;
+    invariant(revision > last, "a key's revisions rise", revision, last);
+    invariant(
+      revision >= state.history.latest,
+      'the history is in the order of revisions',
+      revision,
+      state.history.latest,
+    );
+    this.host.stopTimer(key);
+    state.put(entry);
+    invariant(state.entries.size > 0 || state.bytes === 0, 'only keys count towards the size of the map', state.bytes);
+    state.history.add(entry);
+    this.reads.changed(entry);
+    if (!isClusterKey(key)) return;
+    state.cluster.set(key, cmap, imported);
+    this.clusterKeys.listener?.keyChanged(key);
+  }
+}

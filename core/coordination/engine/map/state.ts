@@ -1,0 +1,78 @@
+import { valueSize } from '../../protocol/map.js';
+import { MapRecord } from '../../protocol/map.proto.js';
+import type { CmapKey, Item } from '../../protocol/map.proto.js';
+import { ClusterKeys } from './cluster-keys.js';
+import { Entry, RECORD_BYTES, storedSize } from './entry.js';
+import { History, sizeOf } from './history.js';
+import { SortedKeys } from './sorted-keys.js';
+
+/** The replicated state of the map. */
+export class MapState {
+  readonly entries = new Map<string, Entry>();
+  readonly sorted = new SortedKeys();
+  readonly history = new History();
+  readonly cluster = new ClusterKeys();
+  /** The keys that end with each session. */
+  readonly sessionKeys = new Map<string, Set<string>>();
+  /** The size of all values. */
+  bytes = 0;
+  /** The size of all entries in a snapshot. */
+  storedBytes = 0;
+
+  /** Sets the key, or deletes it if the value is empty. */
+  put(entry: Entry): void {
+    const { key, session } = entry;
+    const old = this.entries.get(key);
+    this.bytes += valueSize(entry) - valueSize(old);
+    this.storedBytes += storedSize(key, entry.length) - storedSize(key, old?.length ?? 0);
+    if (old !== undefined && old.session !== '') {
+      const keys = this.sessionKeys.get(old.session)!;
+      keys.delete(key);
+      if (keys.size === 0) this.sessionKeys.delete(old.session);
+    }
+    if (entry.length === 0) {
+      if (this.entries.delete(key)) this.sorted.delete(key);
+      return;
+    }
+    if (old === undefined) this.sorted.add(key);
+    this.entries.set(key, entry);
+    if (session !== '') this.sessionKeys.set(session, (this.sessionKeys.get(session) ?? new Set<string>()).add(key));
+  }
+
+  /** The state as it is now, with at most `historyBytes` of the latest changes. It may change while the result is read. */
+  snapshot(historyBytes = Infinity): Iterable<Uint8Array> {
+    const changes = this.history.all();
+    const lastOmitted = changes.findLastIndex((change) => (historyBytes -= RECORD_BYTES + sizeOf(change)) < 0);
+    const compacted = changes[lastOmitted]?.revision ?? this.history.compacted;
+    const { count, confirmed, forgotten, lastImport, shared } = this.cluster;
+    const head = { compacted, counters: { count, confirmed, forgotten, lastImport, shared } };
+    return records(
+      { ...head, session: '', gaps: [...this.history.gaps] },
+      [...this.entries.values()],
+      changes.slice(lastOmitted + 1),
+      this.cluster.records(),
+    );
+  }
+
+  load(bytes: Uint8Array): void {
+    const { entry, session, change, compacted, counters, gaps, cmapKey } = MapRecord.view(bytes);
+    if (entry !== undefined) this.put(new Entry(entry.key, entry.value, entry.revision, session));
+    if (change !== undefined) {
+      const present = this.entries.get(change.key);
+      this.history.add(
+        present?.revision === change.revision ? present : new Entry(change.key, change.value, change.revision),
+      );
+    }
+    if (compacted !== undefined) this.history.compacted = compacted;
+    this.history.gaps.push(...gaps);
+    if (counters !== undefined) Object.assign(this.cluster, counters);
+    if (cmapKey !== undefined) this.cluster.load(cmapKey);
+  }
+}
+
+function* records(head: MapRecord, entries: Entry[], changes: Item[], cmapKeys: CmapKey[]): Iterable<Uint8Array> {
+  yield MapRecord.encode(head);
+  for (const entry of entries) yield MapRecord.encode({ entry, session: entry.session, gaps: [] });
+  for (const change of changes) yield MapRecord.encode({ change, session: '', gaps: [] });
+  for (const cmapKey of cmapKeys) yield MapRecord.encode({ cmapKey, session: '', gaps: [] });
+}

@@ -1,0 +1,289 @@
+import { invariant } from '../../../base/invariant.js';
+import {
+  MAX_BACKOFF_MS,
+  MAX_ERROR_LENGTH,
+  MAX_IDLE_WORKERS,
+  MAX_JOBS,
+  MAX_JOBS_PER_CHANGE,
+  MAX_QUEUED_BYTES,
+  QueueNotices,
+  QueueOperations,
+} from '../../protocol/queues.js';
+import { JobRecord } from '../../protocol/queues.proto.js';
+import type {
+  AddJob,
+  FailedEntry,
+  JobCount,
+  JobId,
+  ListFailed,
+  QueueEntry,
+  SelectJobs,
+  Take,
+} from '../../protocol/queues.proto.js';
+import { MAX_VALUE_BYTES } from '../../protocol/values.js';
+import { ClusterError } from '../../../protocol/sessions.js';
+import { FOOTPRINT } from '../../../replication/sessions/footprint.js';
+import type { Footprint } from '../../../replication/sessions/footprint.js';
+import type { ChangeContext, DetachCause, Part, PartHost, Session } from '../../../replication/sessions/part.js';
+import { DueTimers } from '../due-timers.js';
+import { checkName } from '../names.js';
+import { JobState, JobTable, RECORD_BYTES } from './job-table.js';
+import type { Job, Worker } from './job-table.js';
+
+const MIB = 1024 * 1024;
+/** A page of failed jobs ends at either limit. */
+const PAGE_JOBS = 5000;
+const PAGE_BYTES = MIB;
+/** Notices are not paced, so many large jobs at once would overflow a client's backlog. The answers to its queries are. */
+const MAX_INLINE_BYTES = 4096;
+const BLANK = JobRecord.decode(new Uint8Array(0));
+const REMEDY = 'add workers, or remove jobs with "chorale queue drop" or "chorale queue clear"';
+/** The errors of attempts that ended without a word from the worker. The text is the only record of that which all releases keep. */
+const WORKER_FAILED = /^the worker (\(|did not finish)/;
+
+/** Work queues. A job that a worker has taken belongs to one attachment of its session, and stays in the state until it is done. */
+export class QueuePart implements Part<JobTable> {
+  readonly id = 3;
+  readonly name = 'queues';
+  readonly [FOOTPRINT]: Footprint = {
+    size: () => this.host.state.storedBytes,
+    growth: (operation, request) => (operation === QueueOperations.add.id ? RECORD_BYTES + request.length : 0),
+  };
+  private readonly delays: DueTimers;
+  /** A worker cannot acknowledge during an outage, so these do not run then. */
+  private readonly ackTimeouts: DueTimers;
+
+  constructor(readonly host: PartHost<JobTable>) {
+    const announce = (due: readonly [id: string, version: number][]): void =>
+      host.command(QueueOperations.due, { jobs: due.map(([id, version]) => ({ id: Number(id), version })) });
+    this.delays = new DueTimers(host, announce);
+    this.ackTimeouts = new DueTimers(host, announce, host.serviceClock);
+    host.serveChange(QueueOperations.add, (request, context) => this.add(request, context));
+    host.serveChange(QueueOperations.take, (request, { session }) => this.take(request, session));
+    // The work has been done, even if the job has meanwhile gone to another worker or has been set aside.
+    host.serveChange(QueueOperations.done, ({ id }) => {
+      const job = host.state.jobs.get(id);
+      if (job !== undefined) this.delete(job);
+      return {};
+    });
+    host.serveChange(QueueOperations.giveBack, ({ take, error }, { session, time }) => {
+      const worker = host.state.worker(session.id, take);
+      if (worker !== undefined) this.dismiss(worker, error, time);
+      return {};
+    });
+    host.serveCommand(QueueOperations.due, ({ jobs }, { time }) => {
+      for (const { id, version } of jobs) {
+        const job = host.state.jobs.get(id);
+        if (job?.version !== version) continue;
+        if (job.state === JobState.DELAYED) this.move(job, { state: JobState.READY });
+        else this.fail(job, `the worker did not finish within ${job.ackTimeoutMs} ms`, time);
+      }
+    });
+    host.serveChange(QueueOperations.retry, (request) =>
+      each(this.failed(request), (job) => this.move(job, { state: JobState.READY, attempts: 0 })),
+    );
+    host.serveChange(QueueOperations.drop, (request) => each(this.failed(request), (job) => this.delete(job)));
+    host.serveChange(QueueOperations.clear, ({ queue }) => {
+      const ids = host.state.queues.get(queue)?.jobs.flatMap((some) => [...some]) ?? [];
+      return each(ids.sort(ascending), (id) => this.delete(host.state.jobs.get(id)!));
+    });
+    host.serveQuery(QueueOperations.data, ({ id }) => ({ data: (host.state.jobs.get(id) ?? BLANK).data }));
+    host.serveRead(QueueOperations.list, ({ queue }) => ({
+      queues: (queue === undefined ? [...host.state.queues.keys()] : [queue]).map((name) => this.entry(name)),
+    }));
+    host.serveRead(QueueOperations.failed, (request) => ({ jobs: this.pageOfFailed(request) }));
+  }
+
+  stage(): JobTable {
+    return new JobTable();
+  }
+
+  snapshot(state: JobTable): Iterable<Uint8Array> {
+    const workers = [...state.queues.values()].flatMap(({ idle }) => [...idle]);
+    return encodeEach([...state.jobs.values()], workers);
+  }
+
+  load(stage: JobTable, record: Uint8Array): void {
+    const job = JobRecord.decode(record);
+    if (job.id === 0) stage.addIdle(job.queue, job.session, job.take);
+    else stage.put(job);
+  }
+
+  detached(session: Session, cause: DetachCause): void {
+    const what = cause === 'exited' ? 'exited' : 'lost its connection to the cluster';
+    const error = `the worker (${session.program}, pid ${session.pid} on node ${session.satellite || session.node}) ${what}`;
+    // The idle workers go first, so that none of them gets a job of the others.
+    const workers = this.host.state.workersOf(session.id).sort((a, b) => a.job - b.job);
+    for (const worker of workers) this.dismiss(worker, error, undefined);
+  }
+
+  replaced(): void {
+    this.delays.clear();
+    this.ackTimeouts.clear();
+    for (const job of this.host.state.jobs.values()) this.schedule(job, false);
+  }
+
+  dump(maxEntries: number): unknown {
+    const { jobs, bytes, queues } = this.host.state;
+    return { jobs: jobs.size, bytes, entries: [...queues.keys()].slice(0, maxEntries).map((name) => this.entry(name)) };
+  }
+
+  private add(request: AddJob, { time }: ChangeContext): JobId {
+    const { jobs, bytes } = this.host.state;
+    const { length } = request.data;
+    checkName(request.queue, 'a queue');
+    if (length - 1 > MAX_VALUE_BYTES) throw limit(`a job may have ${MAX_VALUE_BYTES / MIB} MiB`);
+    if (jobs.size >= MAX_JOBS) throw limit(`all queues together have reached the limit of ${MAX_JOBS} jobs: ${REMEDY}`);
+    if (bytes + length > MAX_QUEUED_BYTES) {
+      throw limit(`all queues together have reached the limit of ${MAX_QUEUED_BYTES / MIB} MiB: ${REMEDY}`);
+    }
+    const job = { ...BLANK, ...request, id: this.host.nextRevision(), data: request.data.slice() };
+    invariant(!jobs.has(job.id), 'the id of a job is new', job.id);
+    this.move(job, after(request.delayMs, time));
+    return { id: job.id };
+  }
+
+  private take({ queue, take }: Take, session: Session): Record<string, never> {
+    const { state } = this.host;
+    checkName(queue, 'a queue');
+    if (state.worker(session.id, take) !== undefined) {
+      throw new ClusterError('INVALID_ARGUMENT', `this client already has a request for a job with the number ${take}`);
+    }
+    if (state.idleWorkers >= MAX_IDLE_WORKERS) {
+      throw limit(`all queues together have reached the limit of ${MAX_IDLE_WORKERS} idle workers`);
+    }
+    state.addIdle(queue, session.id, take);
+    this.deliver(queue);
+    return {};
+  }
+
+  /** Without an error, the worker has not seen its job, so the attempt does not count. */
+  private dismiss(worker: Worker, error: string | undefined, time: bigint | undefined): void {
+    const { state } = this.host;
+    const job = state.jobs.get(worker.job);
+    if (job === undefined) state.removeIdle(worker);
+    else if (error === undefined) this.move(job, { state: JobState.READY, attempts: job.attempts - 1 });
+    else this.fail(job, error, time);
+  }
+
+  private fail(job: Job, reason: string, time: bigint | undefined): void {
+    const { attempts, maxAttempts, backoffMs } = job;
+    const error = shortened(reason);
+    if (attempts >= maxAttempts) return this.move(job, { state: JobState.FAILED, error });
+    const delayMs = Math.min(backoffMs * 2 ** Math.min(attempts - 1, 32), Math.max(backoffMs, MAX_BACKOFF_MS));
+    this.move(job, { ...after(delayMs, time), error });
+  }
+
+  private move(old: Job, change: Partial<Job>): void {
+    const job = { ...old, session: '', take: 0, ...change, version: old.version + 1 };
+    this.host.state.put(job);
+    if (waits(old)) this.timersOf(old).stop(`${job.id}`);
+    this.schedule(job, this.host.status.state === 'serving');
+    if (job.state === JobState.READY) this.deliver(job.queue);
+  }
+
+  /** Jobs become ready and workers arrive one at a time, so there is at most one match. */
+  private deliver(queue: string): void {
+    const { host } = this;
+    const match = host.state.match(queue);
+    if (match === undefined) return;
+    const [job, { session, take }] = match;
+    const { id, ackTimeoutMs } = job;
+    const { data } = job.data.length > MAX_INLINE_BYTES ? BLANK : job;
+    const attempt = job.attempts + 1;
+    invariant(job.state === JobState.READY, 'only a ready job is delivered', id, job.state);
+    this.move(job, { state: JobState.ACTIVE, attempts: attempt, session, take });
+    const owner = host.session(session);
+    invariant(owner?.isAttached === true, 'a job goes to an attached session', id);
+    host.notify(owner, QueueNotices.delivery, { take, id, attempt, ackTimeoutMs, data, alone: isSuspect(job) });
+  }
+
+  private delete(job: Job): void {
+    this.host.state.delete(job);
+    if (waits(job)) this.timersOf(job).stop(`${job.id}`);
+  }
+
+  /** A change that has just been made is timed on the monotonic clock. For one from the past only the wall clock can tell what is left. */
+  private schedule(job: Job, isRecent: boolean): void {
+    if (!waits(job)) return;
+    let delayMs = job.state === JobState.ACTIVE ? job.ackTimeoutMs : job.delayMs;
+    if (job.state === JobState.DELAYED && !isRecent && job.dueAt > 0) {
+      delayMs = Math.min(delayMs, job.dueAt - milliseconds(this.host.context.machine.epochNs()));
+    }
+    this.timersOf(job).start(`${job.id}`, delayMs, job.version);
+  }
+
+  private timersOf({ state }: Job): DueTimers {
+    return state === JobState.ACTIVE ? this.ackTimeouts : this.delays;
+  }
+
+  /** In the order of their ids. */
+  private failed({ queue, id }: SelectJobs): Job[] {
+    const { queues, jobs } = this.host.state;
+    const failed = queues.get(queue)?.in(JobState.FAILED) ?? new Set<number>();
+    const ids = id === undefined ? [...failed].sort(ascending) : [id].filter(() => failed.has(id));
+    return ids.map((one) => jobs.get(one)!);
+  }
+
+  private pageOfFailed({ queue, after: lastId }: ListFailed): FailedEntry[] {
+    const page: FailedEntry[] = [];
+    let bytes = 0;
+    for (const { id, attempts, error, data } of this.failed({ queue })) {
+      if (id <= lastId) continue;
+      bytes += data.length;
+      if (page.push({ id, attempts, error, data }) === PAGE_JOBS || bytes >= PAGE_BYTES) break;
+    }
+    return page;
+  }
+
+  private entry(name: string): QueueEntry {
+    const queue = this.host.state.queues.get(name);
+    const count = (state: number): number => queue?.in(state).size ?? 0;
+    const { READY, DELAYED, ACTIVE, FAILED } = JobState;
+    const jobs = { ready: count(READY), delayed: count(DELAYED), active: count(ACTIVE), failed: count(FAILED) };
+    return { name, ...jobs, idleWorkers: queue?.idle.size ?? 0 };
+  }
+}
+
+/** Whether the job may be what kills or hangs its workers. One ordinary crash must not serialize all jobs, unless few attempts are left. */
+function isSuspect({ attempts, maxAttempts, error }: Job): boolean {
+  return attempts >= Math.min(2, maxAttempts - 2) && WORKER_FAILED.test(error);
+}
+
+/** Whether the job has a deadline. */
+function waits({ state, ackTimeoutMs }: Job): boolean {
+  return state === JobState.DELAYED || (state === JobState.ACTIVE && ackTimeoutMs > 0);
+}
+
+function after(delayMs: number, time: bigint | undefined): Partial<Job> {
+  if (delayMs === 0) return { state: JobState.READY };
+  return { state: JobState.DELAYED, delayMs, dueAt: time === undefined ? 0 : milliseconds(time) + 1 + delayMs };
+}
+
+function milliseconds(nanoseconds: bigint): number {
+  return Number(nanoseconds / 1_000_000n);
+}
+
+/** Never splits a surrogate pair, which a snapshot could not store. */
+function shortened(text: string): string {
+  return text.slice(0, MAX_ERROR_LENGTH).replace(/[\ud800-\udbff]$/, '');
+}
+
+function limit(text: string): ClusterError {
+  return new ClusterError('LIMIT_EXCEEDED', text);
+}
+
+function each<T>(items: readonly T[], change: (item: T) => void): JobCount {
+  const some = items.slice(0, MAX_JOBS_PER_CHANGE);
+  for (const item of some) change(item);
+  return { count: some.length };
+}
+
+function ascending(a: number, b: number): number {
+  return a - b;
+}
+
+function* encodeEach(jobs: readonly Job[], workers: readonly Worker[]): Iterable<Uint8Array> {
+  for (const job of jobs) yield JobRecord.encode(job);
+  for (const { queue, session, take } of workers) yield JobRecord.encode({ ...BLANK, queue, session, take });
+}
