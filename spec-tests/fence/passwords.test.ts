@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { hasPasswords, maskedValue, secretsIn, shownText } from '../../core/base/passwords.js';
-import { ConfigFile } from '../../core/daemon/management/config-file.js';
+import { ConfigFile } from '../../core/management/daemon/config-file.js';
 import { checkConfiguration } from '../../core/daemon/process/check.js';
 import { reservePort } from '../../core/platform/free-port.js';
 

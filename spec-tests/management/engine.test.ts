@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import type { Outcome } from '../../core/services/management/contract.js';
-import { JOIN_TIMEOUT_MS } from '../../core/services/management/coordinator.js';
-import type { Send } from '../../core/services/management/coordinator.js';
-import { Step } from '../../core/services/management/messages.proto.js';
+import type { Outcome } from '../../core/management/engine/contract.js';
+import { JOIN_TIMEOUT_MS } from '../../core/management/engine/coordinator.js';
+import type { Send } from '../../core/management/engine/coordinator.js';
+import { Step } from '../../core/management/engine/messages.proto.js';
 import { runManagement } from '../sim/mutations/management-run.js';
 import { times } from '../support/effort.js';
 import { ManagedCluster, activeNode } from './managed-cluster.js';

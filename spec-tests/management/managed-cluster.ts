@@ -1,11 +1,11 @@
 import type { Timer } from '../../core/base/clock.js';
 import type { Plugin, PluginContext } from '../../core/host/plugin.js';
 import { Icmap, StatisticsMap, ValueType, cmapPlugin } from '../../core/services/cmap/index.js';
-import { MANAGED_CONFIG } from '../../core/services/management/contract.js';
-import type { ConfigEvent, ManagedConfig, Outcome, Request } from '../../core/services/management/contract.js';
-import { managementPlugin } from '../../core/services/management/index.js';
-import { ChangeKind, NodeState } from '../../core/services/management/messages.proto.js';
-import type { Change, ListedNode, Summary } from '../../core/services/management/messages.proto.js';
+import { MANAGED_CONFIG } from '../../core/management/engine/contract.js';
+import type { ConfigEvent, ManagedConfig, Outcome, Request } from '../../core/management/engine/contract.js';
+import { managementPlugin } from '../../core/management/engine/index.js';
+import { ChangeKind, NodeState } from '../../core/management/engine/messages.proto.js';
+import type { Change, ListedNode, Summary } from '../../core/management/engine/messages.proto.js';
 import { quorumPlugin } from '../../core/services/quorum/index.js';
 import type { QuorumEngine } from '../../core/services/quorum/index.js';
 import { votequorumPlugin } from '../../core/services/votequorum/index.js';

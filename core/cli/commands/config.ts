@@ -37,7 +37,7 @@ export const configFamily: CommandFamily = (program, context) => {
       .argument('[file]', "the edited file (default: the daemon's own)")
       .option('--allow-down', 'push although nodes are down; they take over the file when they return'),
   ).action(async (file: string | undefined, _options, command: Command) =>
-    (await import('./setup/manage.js')).pushConfig(file, command.optsWithGlobals(), context),
+    (await import('../../management/cli/manage.js')).pushConfig(file, command.optsWithGlobals(), context),
   );
   config
     .command('convert')

@@ -28,7 +28,7 @@ const family = (heading: string, commands: string, load: Family['load']): Family
 
 /** In the order of the help text. */
 const FAMILIES: readonly Family[] = [
-  family(CLUSTER, 'init join node', async () => (await import('./setup.js')).setupFamily),
+  family(CLUSTER, 'init join node', async () => (await import('../../management/cli/index.js')).setupFamily),
   family(NODE, 'status top dump reload leave', async () => (await import('./node.js')).nodeFamily),
   family(NODE, 'list', async () => (await import('./list.js')).listFamily),
   family(NODE, 'doctor', async () => (await import('./doctor.js')).doctorFamily),

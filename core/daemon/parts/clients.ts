@@ -16,7 +16,7 @@ import { currentIndices } from '../durable-state.js';
 import { openLibqbServer } from '../libqb-server.js';
 import { LocalMachine } from '../machine/local-machine.js';
 import { dependencies } from './dependencies.js';
-import { NOT_MANAGED, managementPart } from './management.js';
+import { NOT_MANAGED, managementPart } from '../../management/daemon/part.js';
 import { definePart } from './part.js';
 import type { Part } from './part.js';
 import { recorderPart } from './recorder.js';

@@ -19,7 +19,7 @@ import { openNodeTransport } from '../node-transport.js';
 import { controlPart, httpPart, ipcPart } from '../parts/clients.js';
 import { hostNamesPart } from '../parts/host-names.js';
 import { capabilitiesPart, loggingPart, machinePart, portsPart } from '../parts/machine.js';
-import { managementPart } from '../parts/management.js';
+import { managementPart } from '../../management/daemon/part.js';
 import { failureDetectorPart, networkPart, peersPart } from '../parts/network.js';
 import { definePart } from '../parts/part.js';
 import type { Composition, Part } from '../parts/part.js';

@@ -1,6 +1,6 @@
-import { JOIN_TIMEOUT_MS } from '../../../core/services/management/coordinator.js';
-import type { Outcome } from '../../../core/services/management/contract.js';
-import { NodeState } from '../../../core/services/management/messages.proto.js';
+import { JOIN_TIMEOUT_MS } from '../../../core/management/engine/coordinator.js';
+import type { Outcome } from '../../../core/management/engine/contract.js';
+import { NodeState } from '../../../core/management/engine/messages.proto.js';
 import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import { HOSTS, ManagedCluster } from '../../management/managed-cluster.js';

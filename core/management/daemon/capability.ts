@@ -1,7 +1,7 @@
 import type { CapabilityUser } from '../../host/capabilities.js';
-import type { ConfigEvent, ManagedConfig, Outcome, Prepared } from '../../services/management/contract.js';
-import type { Change } from '../../services/management/messages.proto.js';
-import type { EventPort, EventPorts } from '../capabilities/event-ports.js';
+import type { ConfigEvent, ManagedConfig, Outcome, Prepared } from '../engine/contract.js';
+import type { Change } from '../engine/messages.proto.js';
+import type { EventPort, EventPorts } from '../../daemon/capabilities/event-ports.js';
 
 /** `ManagedConfig` with promises, none of which rejects. */
 export interface ConfigWork {

@@ -5,8 +5,8 @@ import { createServer } from 'node:tls';
 import type { Server, TLSSocket } from 'node:tls';
 import { messageOf } from '../../../base/errors.js';
 import { isPowerOfTwo } from '../../../base/log-limits.js';
-import { TLS_OPTIONS, readLines, sendLine } from '../../../protocol/join-channel.js';
-import type { JoinToken } from '../../../protocol/join-channel.js';
+import { TLS_OPTIONS, readLines, sendLine } from '../../protocol/join-channel.js';
+import type { JoinToken } from '../../protocol/join-channel.js';
 import type { ListenerOrder, ListenerReport } from './messages.js';
 
 const HANDSHAKE_MS = 5000;

@@ -1,11 +1,11 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { familyOf, scopeOf, withoutZone } from '../../../config/addresses.js';
-import { thisHost } from '../../../config/host.js';
-import { isLocalAddress } from '../../../config/node-addresses.js';
-import { NameResolver } from '../../../config/resolve.js';
-import { CommandError } from '../context.js';
-import { CommandExit } from '../exit-codes.js';
+import { familyOf, scopeOf, withoutZone } from '../../config/addresses.js';
+import { thisHost } from '../../config/host.js';
+import { isLocalAddress } from '../../config/node-addresses.js';
+import { NameResolver } from '../../config/resolve.js';
+import { CommandError } from '../../cli/commands/context.js';
+import { CommandExit } from '../../cli/commands/exit-codes.js';
 
 const usage = (text: string): CommandError => new CommandError(CommandExit.USAGE, text);
 

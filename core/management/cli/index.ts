@@ -1,19 +1,19 @@
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
-import { DEFAULT_JOIN_PORT } from '../../protocol/join-channel.js';
-import { MAX_TOKENS } from '../../protocol/management.js';
-import type { CommandFamily } from './command-io.js';
-import { seconds, withExamples, withJson } from './options.js';
-import type { JsonOption } from './options.js';
-import type { InitOptions } from './setup/init.js';
-import type { JoinOptions } from './setup/join.js';
-import type { TokenOptions } from './setup/manage.js';
+import { DEFAULT_JOIN_PORT } from '../protocol/join-channel.js';
+import { MAX_TOKENS } from '../protocol/management.js';
+import type { CommandFamily } from '../../cli/commands/command-io.js';
+import { seconds, withExamples, withJson } from '../../cli/commands/options.js';
+import type { JsonOption } from '../../cli/commands/options.js';
+import type { InitOptions } from './init.js';
+import type { JoinOptions } from './join.js';
+import type { TokenOptions } from './manage.js';
 
 const TOKEN_LIFETIME_S = 900;
 
 const collect = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
-const manage = () => import('./setup/manage.js');
+const manage = () => import('./manage.js');
 
 /** `chorale init`, `chorale join` and `chorale node`. */
 export const setupFamily: CommandFamily = (program, context) => {
@@ -33,7 +33,7 @@ export const setupFamily: CommandFamily = (program, context) => {
   withHostOptions(init)
     .option('--no-start', 'only write the files')
     .action(async (name: string, options: InitOptions) =>
-      (await import('./setup/init.js')).init(name, options, context),
+      (await import('./init.js')).init(name, options, context),
     );
   withExamples(init, [
     ['Create a cluster with two links:', ['chorale init shop --link 192.0.2.1 --link 198.51.100.1']],
@@ -60,7 +60,7 @@ export const setupFamily: CommandFamily = (program, context) => {
   withHostOptions(join)
     .option('--no-start', 'leave it to a supervisor to start the daemon within that time')
     .action(async (host: string, options: JoinOptions) =>
-      (await import('./setup/join.js')).join(host, options, context),
+      (await import('./join.js')).join(host, options, context),
     );
   withExamples(join, [['Keep the token out of the process list:', ['chorale join 192.0.2.1 --token - <token.txt']]]);
 

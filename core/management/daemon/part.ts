@@ -1,6 +1,6 @@
-import type { ManageRequest } from '../../protocol/management.js';
-import { definePart } from './part.js';
-import type { Part } from './part.js';
+import type { ManageRequest } from '../protocol/management.js';
+import { definePart } from '../../daemon/parts/part.js';
+import type { Part } from '../../daemon/parts/part.js';
 
 export interface ManagementPart extends Part {
   /** Resolves to the reply, or rejects with the reason. */
@@ -11,7 +11,7 @@ export const NOT_MANAGED =
   'this node does not manage its configuration: add "system { manage_config: yes }" to the file of every ring node and restart ' +
   'them one at a time, or edit the files by hand (docs/operating/changing-a-cluster.md)';
 
-const load = () => import('../management/management.js');
+const load = () => import('./management.js');
 
 /** Joins, removals and pushed files. The code is loaded only with `system.manage_config`. */
 export const managementPart = definePart<ManagementPart>(

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { attempt } from '../base/errors.js';
+import { attempt } from '../../base/errors.js';
 
 /*
  * The channel between a joining host and a node: TLS 1.3 with an external pre-shared key (RFC 8446, psk_dhe_ke), then lines of JSON.

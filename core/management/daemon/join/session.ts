@@ -3,9 +3,9 @@ import { messageOf } from '../../../base/errors.js';
 import type { Logger } from '../../../base/logger.js';
 import { isPlainName } from '../../../config/managed.js';
 import type { ClusterConfig } from '../../../config/model.js';
-import type { JoinerMessage, SponsorMessage } from '../../../protocol/join-channel.js';
-import type { Outcome, Request } from '../../../services/management/contract.js';
-import { NodeState } from '../../../services/management/messages.proto.js';
+import type { JoinerMessage, SponsorMessage } from '../../protocol/join-channel.js';
+import type { Outcome, Request } from '../../engine/contract.js';
+import { NodeState } from '../../engine/messages.proto.js';
 import { summaryOf } from '../edits.js';
 
 /** The node through which a host joins. */

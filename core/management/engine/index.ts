@@ -1,8 +1,8 @@
 import { SERVICE_IDS } from '../../base/service-table.js';
 import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
-import type { QuorumEngine } from '../quorum/index.js';
-import type { VotequorumEngine } from '../votequorum/index.js';
+import type { QuorumEngine } from '../../services/quorum/index.js';
+import type { VotequorumEngine } from '../../services/votequorum/index.js';
 import { MANAGED_CONFIG } from './contract.js';
 import type { ManagedConfig } from './contract.js';
 import { ManagementEngine } from './engine.js';

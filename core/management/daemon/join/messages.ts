@@ -1,4 +1,4 @@
-import type { JoinToken, SponsorMessage } from '../../../protocol/join-channel.js';
+import type { JoinToken, SponsorMessage } from '../../protocol/join-channel.js';
 
 /** From the daemon to the listener's thread. */
 export type ListenerOrder =

@@ -1,7 +1,7 @@
 import { closeSync, existsSync, fchmodSync, fsyncSync, lstatSync, mkdirSync, openSync } from 'node:fs';
 import { renameSync, rmSync, rmdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { syncParentOf } from '../../../platform/create-directory.js';
+import { syncParentOf } from '../../platform/create-directory.js';
 
 /** The files that a command writes and replaces, so that a failure can restore what was there. */
 export class NewFiles {

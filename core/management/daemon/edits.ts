@@ -1,7 +1,7 @@
 import type { ConfigText } from '../../config/config-text.js';
 import type { ClusterConfig } from '../../config/model.js';
-import { ChangeKind, NodeState } from '../../services/management/messages.proto.js';
-import type { Change, Summary } from '../../services/management/messages.proto.js';
+import { ChangeKind, NodeState } from '../engine/messages.proto.js';
+import type { Change, Summary } from '../engine/messages.proto.js';
 
 const STATES: Readonly<Record<string, NodeState>> = { joining: NodeState.JOINING, leaving: NodeState.LEAVING };
 
