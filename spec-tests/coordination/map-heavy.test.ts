@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { CsError } from '../../core/base/errors.js';
 import type { MapEntry } from '../../core/coordination/client/index.js';
-import { cmapOf } from '../services/cluster-map-plugins.js';
+import { cmapOf } from '../compat/cluster-map-plugins.js';
 import { runClusterMap } from '../sim/mutations/cluster-map-run.js';
 import { runMap } from '../sim/mutations/map-run.js';
 import { times } from '../support/effort.js';

@@ -23,7 +23,7 @@ describe('codecs from .proto files', () => {
     'core/coordination/protocol/topics.proto',
     'core/replication/messages.proto',
     'core/replication/sessions/messages.proto',
-    'core/services/clustermap/messages.proto',
+    'core/compat/clustermap/messages.proto',
     'examples/counter/messages.proto',
     ...['amf', 'ckpt', 'clm', 'evt', 'lck', 'msg'].map((plugin) => `plugins/${plugin}/messages.proto`),
     'spec-tests/ipc/fixtures/everything.proto',

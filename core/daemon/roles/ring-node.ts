@@ -2,7 +2,7 @@ import type { ClusterConfig } from '../../config/model.js';
 import type { Plugin } from '../../host/plugin.js';
 import { loadNative } from '../../platform/native.js';
 import { cfgPlugin } from '../../services/cfg/index.js';
-import { CLUSTER_MAP_SERVICE_ID, clusterMapPlugin } from '../../services/clustermap/index.js';
+import { CLUSTER_MAP_SERVICE_ID, clusterMapPlugin } from '../../compat/clustermap/index.js';
 import { replaceEntries } from '../../services/cmap/index.js';
 import { coordinationPlugin } from '../../coordination/engine/index.js';
 import { cpgPlugin } from '../../services/cpg/index.js';

@@ -42,7 +42,7 @@ export interface DurableListener {
 
 /**
  * The `cluster.` keys in cmap's form, with their changes numbered. The numbers tell whether the durable map or the in-memory copy has
- * the later value of a key: see core/services/clustermap/README.md.
+ * the later value of a key: see core/compat/README.md.
  */
 export class ClusterKeys implements CmapCounters {
   /** The number of the last change. */

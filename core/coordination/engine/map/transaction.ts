@@ -10,7 +10,7 @@ import {
 import { Action } from '../../protocol/map.proto.js';
 import type { Step } from '../../protocol/map.proto.js';
 import { ClusterError } from '../../../protocol/sessions.js';
-import { MAX_BYTES as MAX_CMAP_BYTES, MAX_KEYS as MAX_CMAP_KEYS } from '../../../services/clustermap/shared-map.js';
+import { MAX_BYTES as MAX_CMAP_BYTES, MAX_KEYS as MAX_CMAP_KEYS } from '../../../compat/clustermap/shared-map.js';
 import { cmapSize } from './cluster-keys.js';
 import { isClusterKey, toCmap } from './cmap-values.js';
 import type { MapState } from './state.js';

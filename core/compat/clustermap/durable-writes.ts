@@ -3,7 +3,7 @@ import { CsErrorCode } from '../../base/errors.js';
 import type { CsErrorNumber } from '../../base/errors.js';
 import type { CmapChange } from '../../coordination/protocol/map.proto.js';
 import type { DurableKeys } from '../../coordination/engine/map/cluster-keys.js';
-import { Refusals } from '../handlers.js';
+import { Refusals } from '../../services/handlers.js';
 import type { Copy } from './bridge.js';
 import { CONFIRMATION } from './client-changes.js';
 import type { ClusterMapDependencies } from './engine.js';

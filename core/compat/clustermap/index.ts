@@ -2,9 +2,9 @@ import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import { COORDINATION_SERVICE } from '../../coordination/protocol/service.js';
 import type { SessionEngine } from '../../replication/sessions/session-engine.js';
-import type { CmapEngine } from '../cmap/index.js';
+import type { CmapEngine } from '../../services/cmap/index.js';
 import { MapPart } from '../../coordination/engine/map/part.js';
-import type { QuorumEngine } from '../quorum/index.js';
+import type { QuorumEngine } from '../../services/quorum/index.js';
 import { CLUSTER_MAP_SERVICE_ID, ClusterMapEngine } from './engine.js';
 import type { ClusterMapDependencies } from './engine.js';
 

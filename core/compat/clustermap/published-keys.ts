@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { sameValue, ValueType } from '../../protocol/cmap.js';
 import type { CmapValue } from '../../protocol/cmap.js';
-import type { Icmap } from '../cmap/icmap.js';
+import type { Icmap } from '../../services/cmap/icmap.js';
 
 const STATE = 'runtime.cluster_map.';
 const CURRENT = `${STATE}current`;

@@ -6,8 +6,8 @@ import { Guarantee } from '../../base/ring.js';
 import type { RingId } from '../../base/ring.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import { checkValue, VALUE_LIMIT } from '../../protocol/cmap.js';
-import type { KeyUpdate } from '../cmap/shared-keys.js';
-import { Refusals } from '../handlers.js';
+import type { KeyUpdate } from '../../services/cmap/shared-keys.js';
+import { Refusals } from '../../services/handlers.js';
 import { Change, Order } from './messages.proto.js';
 import type { MapUpdate } from './shared-map.js';
 

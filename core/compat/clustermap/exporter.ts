@@ -5,7 +5,7 @@ import { Guarantee } from '../../base/ring.js';
 import type { RingId } from '../../base/ring.js';
 import { numberValue, ValueType } from '../../protocol/cmap.js';
 import type { CmapValue } from '../../protocol/cmap.js';
-import { Refusals } from '../handlers.js';
+import { Refusals } from '../../services/handlers.js';
 import { CONFIRMATION, ORDER } from './client-changes.js';
 import type { ClusterMapDependencies } from './engine.js';
 import { Change, Order } from './messages.proto.js';
