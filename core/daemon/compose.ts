@@ -15,8 +15,8 @@ import type { DaemonOptions } from './parts/dependencies.js';
 import { Composition } from './parts/part.js';
 import { NO_RECORDER, recorderPart } from './parts/recorder.js';
 import { reloadPart } from './parts/reload.js';
-import { roleOf } from './roles/index.js';
-import type { Role } from './roles/role.js';
+import { roleOf } from '../roles/index.js';
+import type { Role } from './parts/role.js';
 
 /** The wait for the engines' `prepareStop`, unless one asks for more. The whole shutdown may take 5 s. */
 const PREPARE_STOP_MS = 3000;

@@ -6,7 +6,7 @@ import type { Part } from '../../core/daemon/parts/part.js';
 import { NO_RECORDER, recorderPart } from '../../core/daemon/parts/recorder.js';
 import { reloadParts } from '../../core/daemon/parts/reload.js';
 import { effectsPart } from '../../core/daemon/parts/services.js';
-import { ringNode } from '../../core/daemon/roles/ring-node.js';
+import { ringNode } from '../../core/roles/ring-node.js';
 import type { Plugin } from '../../core/host/plugin.js';
 import { silentLogger } from '../../core/base/logger.js';
 import { conf, load } from '../config/host.js';

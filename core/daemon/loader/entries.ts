@@ -1,3 +1,3 @@
 /** The root of the daemon's bundle. The modules of an entry are evaluated when it is first called. */
-export const daemon = () => import('../process/main.js');
-export const embedded = () => import('../embedded/main.js');
+export const daemon = () => import('../../roles/daemon-main.js');
+export const embedded = () => import('../../roles/embedded-main.js');

@@ -7,7 +7,7 @@ import type { CfgEffects } from '../../services/cfg/index.js';
 import type { StateLock } from '../../state/lock.js';
 import type { Triggers } from '../cmap/trigger-keys.js';
 import type { TransportExtras, openNodeTransport } from '../node-transport.js';
-import type { Role } from '../roles/role.js';
+import type { Role } from './role.js';
 import { defineKey } from './part.js';
 
 export interface DaemonOptions {

@@ -20,7 +20,7 @@ import { tryDaemonNode } from '../compose.js';
 import { LocalMachine } from '../machine/local-machine.js';
 import { MachineStore, StoredFiles } from '../machine/machine-store.js';
 import { importServices } from '../node-plugins.js';
-import { roleOf } from '../roles/index.js';
+import { roleOf } from '../../roles/index.js';
 import { DaemonExit } from './exit-codes.js';
 import { hostWarnings, missingOnHost, pidFilePath, stateDirectoryError } from './requirements.js';
 

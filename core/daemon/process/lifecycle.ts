@@ -5,7 +5,7 @@ import { messageOf } from '../../base/errors.js';
 import type { Logging } from '../../log/logging.js';
 import { formatRingId } from '../../base/ring.js';
 import type { Daemon, DaemonEnd } from '../compose.js';
-import { roleOf } from '../roles/index.js';
+import { roleOf } from '../../roles/index.js';
 import { DaemonExit } from './exit-codes.js';
 import { stateLines } from './state-dump.js';
 import type { Systemd } from './systemd.js';

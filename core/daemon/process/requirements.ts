@@ -12,7 +12,7 @@ import { corosyncIsRunning, runningCorosync } from '../../platform/running-coros
 import { checkHttpFiles } from '../../monitoring/http/secrets.js';
 import { StateDirectoryInUse } from '../../state/lock.js';
 import { ForeignState } from '../../state/ownership.js';
-import { roleOf } from '../roles/index.js';
+import { roleOf } from '../../roles/index.js';
 import { DaemonExit } from './exit-codes.js';
 import { partitionWarning } from './infiniband-partition.js';
 import { pidFileError } from './pid-file.js';

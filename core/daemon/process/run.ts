@@ -20,7 +20,7 @@ import { claimStateDirectory } from '../../state/claim.js';
 import type { StateLock } from '../../state/lock.js';
 import { claimantOf } from '../claimant.js';
 import { createDaemonNode } from '../compose.js';
-import { roleOf } from '../roles/index.js';
+import { roleOf } from '../../roles/index.js';
 import { builtInFeatures, packageVersion } from '../../platform/version.js';
 import { BLACKBOX_FILE, writeRecords } from '../../log/record-file.js';
 import { DaemonExit } from './exit-codes.js';

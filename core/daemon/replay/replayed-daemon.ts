@@ -22,7 +22,7 @@ import { Composition } from '../parts/part.js';
 import { peerStatesPart } from '../parts/peer-states.js';
 import { NO_RECORDER, recorderPart } from '../parts/recorder.js';
 import { effectsPart } from '../parts/services.js';
-import { roleOf } from '../roles/index.js';
+import { roleOf } from '../../roles/index.js';
 
 export interface ReplayedDaemonOptions {
   /** Stop at the first difference from the recording's outputs. */

@@ -1,6 +1,6 @@
-import type { ClusterConfig } from '../../config/model.js';
+import type { ClusterConfig } from '../config/model.js';
 import { ringNode } from './ring-node.js';
-import type { Role } from './role.js';
+import type { Role } from '../daemon/parts/role.js';
 import { isSatellite, satellite } from './satellite.js';
 
 export function roleOf(config: ClusterConfig): Role {

@@ -1,13 +1,13 @@
-import type { ClusterConfig } from '../../config/model.js';
-import { expectedVotesPart } from '../embedded/expected-votes.js';
-import { openAloneTransport } from '../node-transport.js';
-import { ipcPart } from '../parts/clients.js';
-import { failureDetectorPart } from '../parts/network.js';
-import { definePart } from '../parts/part.js';
-import type { PartDefinition } from '../parts/part.js';
-import { peerStatesPart } from '../parts/peer-states.js';
+import type { ClusterConfig } from '../config/model.js';
+import { expectedVotesPart } from '../daemon/embedded/expected-votes.js';
+import { openAloneTransport } from '../daemon/node-transport.js';
+import { ipcPart } from '../daemon/parts/clients.js';
+import { failureDetectorPart } from '../daemon/parts/network.js';
+import { definePart } from '../daemon/parts/part.js';
+import type { PartDefinition } from '../daemon/parts/part.js';
+import { peerStatesPart } from '../daemon/parts/peer-states.js';
 import { encryptionNoticePart, ringNode, ringServices, ringServicesPart } from './ring-node.js';
-import type { Role } from './role.js';
+import type { Role } from '../daemon/parts/role.js';
 
 /** The zero-copy files of C clients belong to the host's daemon, which also removes the stale ones. */
 const servicesPart: PartDefinition = {

@@ -1,5 +1,5 @@
-import { startInBackground } from './background.js';
-import { readDaemonArguments } from './options.js';
+import { startInBackground } from '../daemon/process/background.js';
+import { readDaemonArguments } from '../daemon/process/options.js';
 
 /** Runs `choraled` and resolves to its exit code. Each mode imports lazily, so that the parent of a background daemon loads little. */
 export async function main(args: readonly string[]): Promise<number> {
@@ -9,11 +9,11 @@ export async function main(args: readonly string[]): Promise<number> {
     case 'text':
       return print(call.exitCode === 0 ? process.stdout : process.stderr, call.text, call.exitCode);
     case 'version': {
-      const { versionText } = await import('../../platform/version.js');
+      const { versionText } = await import('../platform/version.js');
       return print(process.stdout, `${versionText()}\n`, 0);
     }
     case 'check': {
-      const { checkConfiguration } = await import('./check.js');
+      const { checkConfiguration } = await import('../daemon/process/check.js');
       const { exitCode, lines } = await checkConfiguration(call.config, call.instance);
       return print(
         exitCode === 0 ? process.stdout : process.stderr,
@@ -23,7 +23,7 @@ export async function main(args: readonly string[]): Promise<number> {
     }
     case 'run': {
       if (!call.options.foreground) return startInBackground(args);
-      const { runDaemon } = await import('./run.js');
+      const { runDaemon } = await import('../daemon/process/run.js');
       return runDaemon(call.options);
     }
   }

@@ -1,6 +1,6 @@
 import type { ClusterConfig } from '../../config/model.js';
 import type { openNodeTransport } from '../node-transport.js';
-import type { PartDefinition } from '../parts/part.js';
+import type { PartDefinition } from './part.js';
 
 /** A kind of daemon. Code outside a role asks the role, and never tests the configuration for it. */
 export interface Role {
