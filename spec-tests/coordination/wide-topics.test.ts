@@ -4,7 +4,7 @@ import type { SimulatedCluster } from 'chorale/testing';
 import { IDLE_DISK } from '../../core/base/service-disk.js';
 import { SimulatedProgram } from '../../core/sim/program.js';
 import { Random } from '../../core/sim/random.js';
-import { SimulatedRings } from '../../core/sim/rings.js';
+import { SimulatedRings } from '../sim/harness/rings.js';
 import { VirtualClock } from '../../core/sim/virtual-clock.js';
 import { coordinationPlugin } from '../../core/coordination/engine/index.js';
 import { cpgPlugin } from '../../core/services/cpg/index.js';

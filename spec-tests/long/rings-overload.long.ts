@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { generatePlan } from '../../core/sim/generate.js';
-import type { Plan } from '../../core/sim/plan.js';
-import { runPlan } from '../../core/sim/run.js';
+import { generatePlan } from '../sim/harness/generate.js';
+import type { Plan } from '../sim/harness/plan.js';
+import { runPlan } from '../sim/harness/run.js';
 import { runOverload, violationsOf } from '../rings/backbone/overload.js';
 import type { Overload } from '../rings/backbone/overload.js';
 import { sharedRecovery } from '../sim/mutations/changes.js';

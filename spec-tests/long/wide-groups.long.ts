@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { LOG_BYTES, SLOW_BYTES } from '../../core/rings/wide/limits.js';
-import { SimulatedRings } from '../../core/sim/rings.js';
+import { SimulatedRings } from '../sim/harness/rings.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
 import { runRingVote } from '../sim/mutations/ring-vote-run.js';
 import { RingsRun, runBusyRings, runRings } from '../sim/mutations/rings-run.js';

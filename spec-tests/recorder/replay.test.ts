@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { cpgPlugin } from '../../core/services/cpg/index.js';
 import { CpgClient } from '../../core/client/cpg/client.js';
 import { BacklogPool } from '../../core/host/queues/client-backlog.js';
-import { PacedMember } from '../../core/sim/paced-member.js';
+import { PacedMember } from '../sim/harness/paced-member.js';
 import { RecordedCluster, replayed, stateOf } from './recorded-cluster.js';
 
 const plugins = [{ plugin: cpgPlugin() }];

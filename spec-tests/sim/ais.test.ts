@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { checkHistory } from '../../core/sim/checker/check.js';
+import { checkHistory } from './harness/checker/check.js';
 import type { Ending } from '../../core/sim/checker/history.js';
-import { generatePlan } from '../../core/sim/generate.js';
-import { runPlan } from '../../core/sim/run.js';
-import { aisProperties } from '../../core/sim/services/ais-properties.js';
-import type { AisEnd } from '../../core/sim/services/ais-properties.js';
-import type { AisWaiting } from '../../core/sim/services/ais-client.js';
+import { generatePlan } from './harness/generate.js';
+import { runPlan } from './harness/run.js';
+import { aisProperties } from './harness/services/ais-properties.js';
+import type { AisEnd } from './harness/services/ais-properties.js';
+import type { AisWaiting } from './harness/services/ais-client.js';
 import { Story } from './story.js';
 
 const together: Ending = { components: [[1, 2, 3]], quietSince: 5, boundMs: 100 };

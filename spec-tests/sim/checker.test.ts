@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { checkHistory, ENDINGS, PROPERTIES } from '../../core/sim/checker/check.js';
+import { checkHistory, ENDINGS, PROPERTIES } from './harness/checker/check.js';
 import type { Ending } from '../../core/sim/checker/history.js';
 import type { Property } from '../../core/sim/checker/violation.js';
 import { Story } from './story.js';

@@ -4,12 +4,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { generatePlan } from '../../core/sim/generate.js';
-import { readPlan, writePlan } from '../../core/sim/plan-file.js';
+import { generatePlan } from './harness/generate.js';
+import { readPlan, writePlan } from './harness/plan-file.js';
 import { programFile } from '../support/program-file.js';
 import { spawnSync } from '../support/commands.js';
 
-const MAIN = new URL('../../core/sim/command/main.ts', import.meta.url).pathname;
+const MAIN = new URL('./harness/command/main.ts', import.meta.url).pathname;
 
 function sim(...args: string[]): Promise<{ code: number; out: string; err: string }> {
   return new Promise((resolve) => {

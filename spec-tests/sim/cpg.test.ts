@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import type { Ending } from '../../core/sim/checker/history.js';
-import { checkHistory } from '../../core/sim/checker/check.js';
-import { generatePlan } from '../../core/sim/generate.js';
-import { runPlan } from '../../core/sim/run.js';
-import { CpgLog } from '../../core/sim/services/cpg-log.js';
-import type { GroupSession } from '../../core/sim/services/cpg-log.js';
-import { cpgProperties } from '../../core/sim/services/cpg-properties.js';
+import { checkHistory } from './harness/checker/check.js';
+import { generatePlan } from './harness/generate.js';
+import { runPlan } from './harness/run.js';
+import { CpgLog } from './harness/services/cpg-log.js';
+import type { GroupSession } from './harness/services/cpg-log.js';
+import { cpgProperties } from './harness/services/cpg-properties.js';
 import { Story } from './story.js';
 
 const ending: Ending = { components: [[1, 2, 3]], quietSince: 5, boundMs: 100 };

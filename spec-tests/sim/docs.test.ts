@@ -3,7 +3,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { execFile } from 'node:child_process';
 import { expect } from 'chai';
 
-const TEXT = readFileSync(new URL('../../docs/internals/simulator.md', import.meta.url), 'utf8');
+const TEXT = readFileSync(new URL('./README.md', import.meta.url), 'utf8');
 
 const ROOT = new URL('../../', import.meta.url).pathname;
 /** The example itself takes milliseconds; how long a loaded machine takes for them is not its subject. */
@@ -22,7 +22,7 @@ function mocha(file: string): Promise<{ code: number; out: string }> {
   });
 }
 
-describe('docs/internals/simulator.md', function () {
+describe('spec-tests/sim/README.md', function () {
   this.timeout(2 * EXAMPLE_MS);
   const file = new URL(`./.from-docs-${process.pid}.ts`, import.meta.url);
   afterEach(() => rm(file, { force: true }));
@@ -44,7 +44,7 @@ describe('docs/internals/simulator.md', function () {
     );
     expect(new Set(options).size).to.be.above(6);
     const help = await new Promise<string>((resolve) => {
-      const main = new URL('../../core/sim/command/main.ts', import.meta.url).pathname;
+      const main = new URL('./harness/command/main.ts', import.meta.url).pathname;
       execFile(process.execPath, ['--import', 'tsx', main, '--help'], (_, stdout) => resolve(stdout));
     });
     for (const option of options) expect(help).to.contain(`${option} `);

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { FAILOVER_KINDS } from '../../core/sim/failover.js';
-import { generatePlan } from '../../core/sim/generate.js';
-import { without } from '../../core/sim/plan.js';
-import type { Episode, Plan } from '../../core/sim/plan.js';
-import { runPlan, runSeed } from '../../core/sim/run.js';
+import { FAILOVER_KINDS } from './harness/failover.js';
+import { generatePlan } from './harness/generate.js';
+import { without } from './harness/plan.js';
+import type { Episode, Plan } from './harness/plan.js';
+import { runPlan, runSeed } from './harness/run.js';
 import { times } from '../support/effort.js';
 
 const SEEDS = times(32);

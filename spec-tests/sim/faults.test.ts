@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { FAULT_KINDS } from '../../core/sim/generate-episodes.js';
-import { generatePlan } from '../../core/sim/generate.js';
-import type { Episode, Plan } from '../../core/sim/plan.js';
-import { runPlan } from '../../core/sim/run.js';
+import { FAULT_KINDS } from './harness/generate-episodes.js';
+import { generatePlan } from './harness/generate.js';
+import type { Episode, Plan } from './harness/plan.js';
+import { runPlan } from './harness/run.js';
 import { oneDirectionCut } from './mutations/changes.js';
 
 /** Four nodes that talk, and these faults. */

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { generatePlan } from '../../core/sim/generate.js';
-import type { Plan } from '../../core/sim/plan.js';
-import { runPlan } from '../../core/sim/run.js';
+import { generatePlan } from './harness/generate.js';
+import type { Plan } from './harness/plan.js';
+import { runPlan } from './harness/run.js';
 import { queueFrames } from '../../core/totem/srp/ring-state.js';
 
 const plans = Array.from({ length: 3000 }, (_, i) => generatePlan(i + 1));

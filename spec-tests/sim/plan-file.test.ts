@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { generatePlan } from '../../core/sim/generate.js';
-import { PlanFileError, readPlan, writePlan } from '../../core/sim/plan-file.js';
-import type { Plan } from '../../core/sim/plan.js';
+import { generatePlan } from './harness/generate.js';
+import { PlanFileError, readPlan, writePlan } from './harness/plan-file.js';
+import type { Plan } from './harness/plan.js';
 
 describe('sim: plan files', () => {
   it('a plan is read as it was written, also one with faults that do not end', () => {

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { checkHistory } from '../../core/sim/checker/check.js';
+import { checkHistory } from './harness/checker/check.js';
 import type { QuorumEvent } from '../../core/sim/checker/history.js';
-import { oneQuorateSide } from '../../core/sim/checker/quorum-property.js';
-import { generatePlan } from '../../core/sim/generate.js';
-import type { Episode, PlannedNode } from '../../core/sim/plan.js';
-import { runPlan } from '../../core/sim/run.js';
+import { oneQuorateSide } from './harness/checker/quorum-property.js';
+import { generatePlan } from './harness/generate.js';
+import type { Episode, PlannedNode } from './harness/plan.js';
+import { runPlan } from './harness/run.js';
 import { FrameType } from '../../core/totem/wire/header.js';
 import { followedQuorum } from './mutations/changes.js';
 import { QUICK_RING } from './mutations/cluster-run.js';

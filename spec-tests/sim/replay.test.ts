@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { generatePlan } from '../../core/sim/generate.js';
-import { readPlan, writePlan } from '../../core/sim/plan-file.js';
-import { runPlan, runSeed } from '../../core/sim/run.js';
+import { generatePlan } from './harness/generate.js';
+import { readPlan, writePlan } from './harness/plan-file.js';
+import { runPlan, runSeed } from './harness/run.js';
 
 describe('sim: one seed, one run', () => {
   const seeds = [1, 5, 8, 10];

@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { hunt } from '../../core/sim/command/lanes.js';
-import type { SeedReport } from '../../core/sim/command/worker.js';
-import { readPlan } from '../../core/sim/plan-file.js';
-import { runPlan } from '../../core/sim/run.js';
+import { hunt } from './harness/command/lanes.js';
+import type { SeedReport } from './harness/command/worker.js';
+import { readPlan } from './harness/plan-file.js';
+import { runPlan } from './harness/run.js';
 import { times } from '../support/effort.js';
 
 const SEEDS = times(125);

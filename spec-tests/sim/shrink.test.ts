@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import type { Violation } from '../../core/sim/checker/violation.js';
-import { generatePlan } from '../../core/sim/generate.js';
-import type { Plan } from '../../core/sim/plan.js';
-import { readPlan, writePlan } from '../../core/sim/plan-file.js';
-import { runPlan } from '../../core/sim/run.js';
-import { shrinkPlan } from '../../core/sim/shrink.js';
+import { generatePlan } from './harness/generate.js';
+import type { Plan } from './harness/plan.js';
+import { readPlan, writePlan } from './harness/plan-file.js';
+import { runPlan } from './harness/run.js';
+import { shrinkPlan } from './harness/shrink.js';
 
 const broken: readonly Violation[] = [{ property: 'bad', text: '', at: 0 }];
 

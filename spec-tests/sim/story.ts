@@ -1,4 +1,4 @@
-import { checkHistory } from '../../core/sim/checker/check.js';
+import { checkHistory } from './harness/checker/check.js';
 import type { Ending, HistoryEvent, InstallEvent, MessageInfo, ProcessInfo } from '../../core/sim/checker/history.js';
 
 /** An event without its time. */

@@ -36,7 +36,7 @@ function assumedContact(clock: Clock): RingContact {
   return { ...unknown, leaseMs: 0, timeoutMs: CHECK_MS, confirmedAt: () => clock.now() };
 }
 
-/** One node's part in durable replication. docs/internals/durable-replication.md describes the protocol. */
+/** One node's part in durable replication. core/replication/durable/README.md describes the protocol. */
 export class Replica<S> implements Durability {
   /** The handlers of the ring functions, from `Fn.REPORT` on. */
   readonly messages: readonly MessageReceiver[];

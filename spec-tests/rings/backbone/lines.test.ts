@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { BrokenLines } from '../../../core/rings/backbone/broken-lines.js';
 import { BacklogPool } from '../../../core/host/queues/client-backlog.js';
-import { PacedMember } from '../../../core/sim/paced-member.js';
+import { PacedMember } from '../../sim/harness/paced-member.js';
 import { VirtualClock } from '../../../core/sim/virtual-clock.js';
 import { OVERLOADS } from '../../sim/mutations/lines-run.js';
 import { runBrokenLine } from './broken-line.js';

@@ -6,7 +6,7 @@ import type { CpgMember, CpgMembershipEvent } from '../../../core/client/cpg/eve
 import type { ClientPort } from '../../../core/host/client-hub.js';
 import { CpgGuarantee, RequestId, Size, nameField } from '../../../core/protocol/cpg.js';
 import { request } from '../../../core/protocol/packet.js';
-import type { SimulatedRings } from '../../../core/sim/rings.js';
+import type { SimulatedRings } from '../../sim/harness/rings.js';
 
 export interface Sent {
   readonly sender: Member;

@@ -9,7 +9,7 @@ import type { Satellite } from '../../../core/satellites/satellite/satellite.js'
 import { cpgPlugin } from '../../../core/services/cpg/index.js';
 import type { SatelliteCpgEngine } from '../../../core/satellites/engine/cpg-engine.js';
 import { widePlugin } from '../../../core/rings/wide/index.js';
-import { SimulatedRings } from '../../../core/sim/rings.js';
+import { SimulatedRings } from '../../sim/harness/rings.js';
 import { VirtualClock } from '../../../core/sim/virtual-clock.js';
 import { VirtualStreams } from '../../../core/sim/virtual-streams.js';
 import { Satellites, TIMES } from '../../satellites/cluster.js';

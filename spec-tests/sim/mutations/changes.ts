@@ -1,4 +1,4 @@
-import type { Plan } from '../../../core/sim/plan.js';
+import type { Plan } from '../harness/plan.js';
 import type { DiskTrouble } from '../../../core/sim/sim-disk.js';
 
 /** Every message is safe. */

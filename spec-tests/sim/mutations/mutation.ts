@@ -1,5 +1,5 @@
-import type { PlanOptions } from '../../../core/sim/generate.js';
-import type { Plan } from '../../../core/sim/plan.js';
+import type { PlanOptions } from '../harness/generate.js';
+import type { Plan } from '../harness/plan.js';
 
 /** Reported for a run in which an assertion stopped a node. That catches any mutation, whatever property it would have broken later. */
 export const ASSERTION = 'an assertion';

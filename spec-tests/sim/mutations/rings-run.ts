@@ -1,8 +1,8 @@
 import { partition } from '../../../core/sim/conditions.js';
 import type { NetworkFault } from '../../../core/sim/conditions.js';
 import { Random } from '../../../core/sim/random.js';
-import { SimulatedRings } from '../../../core/sim/rings.js';
-import type { SimulatedRingsOptions } from '../../../core/sim/rings.js';
+import { SimulatedRings } from '../harness/rings.js';
+import type { SimulatedRingsOptions } from '../harness/rings.js';
 import type { SimSegment } from '../../../core/sim/sim-segment.js';
 import { FrameType } from '../../../core/totem/wire/header.js';
 import { W2, W5, W6, W7, checkWideGroups } from '../../rings/wide/checker.js';

@@ -2,7 +2,7 @@ import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { limitCpu } from '../../../core/sim/command/cpu-limit.js';
+import { limitCpu } from '../harness/command/cpu-limit.js';
 import { programFile } from '../../support/program-file.js';
 import { knownSeeds } from './known-seeds.js';
 import { ASSERTION } from './mutation.js';

@@ -64,8 +64,8 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
 };
 
 async function runRing({ options, change }: Mutation, seed: number): Promise<ServiceRunResult> {
-  const { runPlan } = await import('../../../core/sim/run.js');
-  const { generatePlan } = await import('../../../core/sim/generate.js');
+  const { runPlan } = await import('../harness/run.js');
+  const { generatePlan } = await import('../harness/generate.js');
   const plan = generatePlan(seed, options);
   return runPlan(change === undefined ? plan : change(plan), { maxSteps: MAX_STEPS });
 }

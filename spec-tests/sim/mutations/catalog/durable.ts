@@ -14,7 +14,7 @@ const DIVERGENCE = [...SAFETY, ...LIVENESS];
 
 const mutation = mutationsOf('durable', 'core/replication/durable', 'durable', SAFETY);
 
-/** Bugs in durable replication (docs/internals/durable-replication.md). */
+/** Bugs in durable replication (core/replication/durable/README.md). */
 export const durableMutations: readonly Mutation[] = [
   mutation(
     'commits-on-one-disk',

@@ -1,6 +1,6 @@
 import { PacketType, partition } from '../../../../core/sim/conditions.js';
-import { without } from '../../../../core/sim/plan.js';
-import type { Episode, Plan } from '../../../../core/sim/plan.js';
+import { without } from '../../harness/plan.js';
+import type { Episode, Plan } from '../../harness/plan.js';
 import { FrameType } from '../../../../core/totem/wire/header.js';
 import type { Mutation } from '../mutation.js';
 
