@@ -29,7 +29,9 @@ describe('embedded nodes', () => {
 
   /** From the build, whose thread loads the bundle. */
   async function start(options: StartNodeOptions): Promise<EmbeddedCluster> {
-    const { startNode } = (await import(new URL('dist/core/coordination/client/index.js', CHECKOUT).href)) as typeof Chorale;
+    const { startNode } = (await import(
+      new URL('dist/core/coordination/client/index.js', CHECKOUT).href
+    )) as typeof Chorale;
     const cluster = await startNode({ log: (line) => log.push(line), ...options });
     started.push(cluster);
     return cluster;

@@ -32,9 +32,7 @@ export const setupFamily: CommandFamily = (program, context) => {
     .option('--set <key=value>', 'a further directive, such as totem.token=5000; may be repeated', collect);
   withHostOptions(init)
     .option('--no-start', 'only write the files')
-    .action(async (name: string, options: InitOptions) =>
-      (await import('./init.js')).init(name, options, context),
-    );
+    .action(async (name: string, options: InitOptions) => (await import('./init.js')).init(name, options, context));
   withExamples(init, [
     ['Create a cluster with two links:', ['chorale init shop --link 192.0.2.1 --link 198.51.100.1']],
   ]);
@@ -59,9 +57,7 @@ export const setupFamily: CommandFamily = (program, context) => {
     );
   withHostOptions(join)
     .option('--no-start', 'leave it to a supervisor to start the daemon within that time')
-    .action(async (host: string, options: JoinOptions) =>
-      (await import('./join.js')).join(host, options, context),
-    );
+    .action(async (host: string, options: JoinOptions) => (await import('./join.js')).join(host, options, context));
   withExamples(join, [['Keep the token out of the process list:', ['chorale join 192.0.2.1 --token - <token.txt']]]);
 
   const node = program

@@ -7,13 +7,7 @@ import type { CapabilityUser } from '../../host/capabilities.js';
 import type { NativeAddon } from '../../platform/native.js';
 import { atOrdinaryPriority } from '../../platform/ordinary-priority.js';
 import { systemCipher } from '../../platform/system-cipher.js';
-import type {
-  SatelliteLinks,
-  SatelliteLinksPort,
-  ServerOrder,
-  ServerReport,
-  ServerRules,
-} from '../server/messages.js';
+import type { SatelliteLinks, SatelliteLinksPort, ServerOrder, ServerReport, ServerRules } from '../server/messages.js';
 import type { EventPort, EventPorts } from '../../daemon/capabilities/event-ports.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './thread/main.ts' : './thread/main.js', import.meta.url);

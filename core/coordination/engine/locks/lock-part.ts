@@ -1,12 +1,7 @@
 import { invariant } from '../../../base/invariant.js';
 import type { RingContact } from '../../../base/ring.js';
 import { ringExtension } from '../../../host/service-engine.js';
-import {
-  LockNotices,
-  LockOperations,
-  MAX_CLAIMS,
-  MAX_LEADER_VALUE_BYTES,
-} from '../../protocol/locks.js';
+import { LockNotices, LockOperations, MAX_CLAIMS, MAX_LEADER_VALUE_BYTES } from '../../protocol/locks.js';
 import { ClaimRecord } from '../../protocol/locks.proto.js';
 import type {
   Acquire,

@@ -1,12 +1,5 @@
 import type { CmapValue } from '../../../protocol/cmap.js';
-import {
-  checkSizes,
-  MAX_KEYS,
-  MAX_STEPS,
-  MAX_TOTAL_BYTES,
-  quoted,
-  valueSize,
-} from '../../protocol/map.js';
+import { checkSizes, MAX_KEYS, MAX_STEPS, MAX_TOTAL_BYTES, quoted, valueSize } from '../../protocol/map.js';
 import { Action } from '../../protocol/map.proto.js';
 import type { Step } from '../../protocol/map.proto.js';
 import { ClusterError } from '../../../protocol/sessions.js';
