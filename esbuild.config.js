@@ -5,7 +5,6 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, normalize, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
-import { inlineConstants } from './dist/packaging/bundle/inline-constants.js';
 
 /** Each of these wrappers is bundled with its library. */
 const LIBRARIES = [
@@ -117,7 +116,6 @@ async function bundleDaemon(shared) {
     footer: { js: 'return entries;\n})' },
     plugins: [{ name: 'daemon', setup }],
   });
-  inlineConstantsOf(`${BUNDLE}/daemon.js`);
   // Copied into plain objects, whose properties V8 reads faster than those of a module namespace.
   const files = [...used].sort();
   const imports = files.map((file, index) => `import * as module${index} from '${file}';\n`);
@@ -141,9 +139,4 @@ async function bundleBenchmarkNode(shared) {
     outdir: BENCHMARK,
     plugins: [{ name: 'benchmark', setup }],
   });
-  inlineConstantsOf(`${BENCHMARK}/chorale-node.bundle.js`);
-}
-
-function inlineConstantsOf(file) {
-  writeFileSync(file, inlineConstants(readFileSync(file, 'utf8')));
 }

@@ -48,6 +48,10 @@ own = $(wildcard src/$1.c src/$1/*.c src/messages/$1.c)
 common = $(filter-out $(foreach one,$(NUMBERS),src/$(call service,$(one).).c),$(wildcard src/*.c))
 objects = $(patsubst src/%.c,$(OUT)/%.o,$(common) $(call own,$(call service,$1)))
 
+ifeq ($(wildcard src/messages),)
+$(error src/messages is missing: run "npm ci" in the checkout, which generates it)
+endif
+
 all: $(LIBRARIES)
 
 .SECONDEXPANSION:

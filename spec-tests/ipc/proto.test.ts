@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import { readFileSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
-import prettier from 'prettier';
+import { resolve } from 'node:path';
 import protobuf from 'protobufjs';
 import { generateCodec } from '../../core/cli/proto.js';
 import { ProtoError } from '../../core/cli/proto-source.js';
@@ -11,32 +10,8 @@ import { Everything, Load } from './fixtures/everything.proto.js';
 import { anything, bytes, uint32 } from './fixtures/arbitrary.js';
 
 const FIXTURE = resolve(import.meta.dirname, 'fixtures/everything.proto');
-const ROOT = resolve(import.meta.dirname, '../..');
 
 describe('codecs from .proto files', () => {
-  for (const file of [
-    'core/protocol/control.proto',
-    'core/satellites/protocol/satellites.proto',
-    'core/protocol/sessions.proto',
-    'core/coordination/protocol/map.proto',
-    'core/coordination/protocol/members.proto',
-    'core/coordination/protocol/topics.proto',
-    'core/replication/messages.proto',
-    'core/replication/sessions/messages.proto',
-    'core/compat/clustermap/messages.proto',
-    'examples/counter/messages.proto',
-    ...['amf', 'ckpt', 'clm', 'evt', 'lck', 'msg'].map((plugin) => `plugins/${plugin}/messages.proto`),
-    'spec-tests/ipc/fixtures/everything.proto',
-  ]) {
-    it(`${file} and its codec say the same`, async () => {
-      const path = resolve(ROOT, file);
-      const code = generateCodec(readFileSync(path, 'utf8'), basename(path));
-      const options = await prettier.resolveConfig(path);
-      const formatted = await prettier.format(code, { ...options, parser: 'typescript' });
-      expect(readFileSync(`${path}.ts`, 'utf8'), `run: npx chorale proto ${file}`).to.equal(formatted);
-    });
-  }
-
   describe('what they take as bytes', () => {
     const text = new TextEncoder().encode('hi 42é!');
     const padded = Uint8Array.of(9, 9, ...text, 9, 9).buffer;

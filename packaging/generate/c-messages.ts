@@ -1,22 +1,13 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { generateC, snakeCase } from '../../core/cli/proto-c.js';
 import { Nothing } from 'chorale/sdk/library';
 
-/*
- * Generates each service's message and operation tables for the C libraries of native/ais, from the plugin's own definitions.
- *
- *     npx tsx spec-tests/ais/c-messages.ts
- *
- * writes the files; c-messages.test.ts finds those that are not up to date.
- */
-
 const ROOT = resolve(import.meta.dirname, '../..');
-export const MESSAGES = 'native/ais/src/messages';
 export const SERVICES = ['amf', 'ckpt', 'clm', 'evt', 'lck', 'msg'];
 
-/** The files of a service, by name. */
+/** The message and operation tables of a service's C library, by file name, from the plugin's own definitions. */
 export async function filesOf(service: string): Promise<ReadonlyMap<string, string>> {
   const folder = `plugins/${service}`;
   const proto = readFileSync(resolve(ROOT, folder, 'messages.proto'), 'utf8');
@@ -49,7 +40,7 @@ function operationsOf(service: string, declared: object, messages: object): stri
     .sort(([, a], [, b]) => a.id - b.id);
   const guard = `${service.toUpperCase()}_OPERATIONS_H`;
   return [
-    `/* Generated from plugins/${service}/operations.ts by spec-tests/ais/c-messages.ts. Do not edit. */`,
+    `/* Generated from plugins/${service}/operations.ts by "npm run generate". Do not edit. */`,
     `#ifndef ${guard}`,
     `#define ${guard}`,
     '',
@@ -67,11 +58,4 @@ function operationsOf(service: string, declared: object, messages: object): stri
     '#endif',
     '',
   ].join('\n');
-}
-
-if (process.argv[1] === import.meta.filename) {
-  mkdirSync(resolve(ROOT, MESSAGES), { recursive: true });
-  for (const service of SERVICES) {
-    for (const [name, text] of await filesOf(service)) writeFileSync(resolve(ROOT, MESSAGES, name), text);
-  }
 }

@@ -1,0 +1,30 @@
+/** `npm run generate`: writes the codec of each .proto file, and the messages of the C libraries. The build and the linter run it first. */
+import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { generateCodec } from '../../core/cli/proto.js';
+
+const ROOT = resolve(import.meta.dirname, '../..');
+const FOLDERS = ['core', 'plugins', 'examples', 'spec-tests/ipc', 'spec-tests/sdk'];
+
+/** An unchanged file keeps its modification time, which make and the tests' loader compare with their output. */
+function update(path: string, text: string): void {
+  if (existsSync(path) && readFileSync(path, 'utf8') === text) return;
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, text);
+}
+
+for (const folder of FOLDERS) {
+  for (const file of readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })) {
+    if (file.includes('node_modules/')) continue;
+    const path = join(ROOT, folder, file);
+    if (file.endsWith('.proto')) update(`${path}.ts`, generateCodec(readFileSync(path, 'utf8'), basename(file)));
+    // Git leaves an ignored codec behind when its source moves, and stale imports would still compile.
+    else if (file.endsWith('.proto.ts') && !existsSync(path.slice(0, -'.ts'.length))) rmSync(path);
+  }
+}
+
+// This module imports the codecs.
+const { SERVICES, filesOf } = await import('./c-messages.js');
+for (const service of SERVICES) {
+  for (const [name, text] of await filesOf(service)) update(join(ROOT, 'native/ais/src/messages', name), text);
+}
