@@ -197,13 +197,7 @@ function layer(name) {
 
 export default tseslint.config(
   {
-    ignores: [
-      'dist/**',
-      'node_modules/**',
-      'native/build/**',
-      '**/*.proto.ts',
-      'spec-tests/*/.*/**',
-    ],
+    ignores: ['dist/**', 'node_modules/**', 'native/build/**', '**/*.proto.ts', 'spec-tests/*/.*/**'],
   },
   ...tseslint.configs.strict,
   {
@@ -238,8 +232,8 @@ export default tseslint.config(
     },
   },
   {
-    // These files start, replay or document the daemon.
-    files: ['core/cli/choraled.ts', 'core/cli/commands/replay.ts', 'core/cli/manual/daemon-page.ts'],
+    // These files start or replay the daemon.
+    files: ['core/cli/choraled.ts', 'core/cli/commands/replay.ts'],
     rules: { 'no-restricted-imports': 'off' },
   },
   { files: ['core/sdk/engine/**'], rules: pure },

@@ -6,6 +6,7 @@ import type { MessageView } from '../../base/message-view.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { Packet, request } from '../../protocol/packet.js';
 import { reasonOf } from '../event-stream.js';
+import { SendQueue, sendUnlessBusy } from '../send-queue.js';
 import { abortable, ServiceClient } from '../service-client.js';
 import type { Awaited, CallOptions, ServiceClientOptions } from '../service-client.js';
 import { MessageReader, readEvent } from './events.js';
@@ -67,8 +68,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
   protected readonly hints = hints;
   private readonly reassembly = new Reassembly();
   private readonly messages = new MessageReader();
-  /** The tail of the queue of waiting multicasts, which preserves call order. */
-  private sending: Promise<void> | undefined;
+  private readonly waiting = new SendQueue();
   private scratch = new Packet(4096);
   /** The view of `scratch` for the last multicast, reused because the next probably has the same length. */
   private request = this.scratch.bytes;
@@ -125,7 +125,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
 
   /** Leaves the group. Resolves when the leave has been delivered, which is after all messages that this client sent before. */
   async leave(options?: CallOptions): Promise<void> {
-    await this.sending;
+    await this.waiting.tail;
     const leaving = this.await<CpgMembershipEvent>();
     this.leaving = leaving;
     leaving.promise.catch(() => undefined);
@@ -155,23 +155,16 @@ export class CpgClient extends ServiceClient<CpgEvent> {
     let data: Uint8Array;
     try {
       data = toBytes(message, 'a message');
-      const goes = !this.sending && data.length <= FRAGMENT_LIMIT && this.connection.goesOut?.() === undefined;
+      const goes = !this.waiting.tail && data.length <= FRAGMENT_LIMIT && this.connection.goesOut?.() === undefined;
       if (goes && this.trySend(data, guarantee)) return ACCEPTED;
     } catch (thrown) {
       return Promise.reject(thrown as Error);
     }
-    const sent = (this.sending ?? Promise.resolve()).then(() => {
+    return this.waiting.add(() => {
       if (options.signal?.aborted) throw reasonOf(options.signal);
       if (data.length <= FRAGMENT_LIMIT) return this.sendWhenWritable(data, guarantee, options.signal);
       return this.sendFragments(data, guarantee, options);
     });
-    const settled = sent
-      .catch(() => undefined)
-      .then(() => {
-        if (this.sending === settled) this.sending = undefined;
-      });
-    this.sending = settled;
-    return sent;
   }
 
   /** The current members of any group. */
@@ -225,13 +218,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
     if (this.request.length !== size || this.request.buffer !== message.bytes.buffer) {
       this.request = message.bytes.subarray(0, size);
     }
-    try {
-      this.connection.send(this.request);
-      return true;
-    } catch (thrown) {
-      if (thrown instanceof CsError && thrown.code === CsErrorCode.ERR_TRY_AGAIN) return false;
-      throw thrown;
-    }
+    return sendUnlessBusy(this.connection, this.request);
   }
 
   private async sendWhenWritable(data: Uint8Array, guarantee: number, signal?: AbortSignal): Promise<void> {

@@ -1,9 +1,10 @@
 import { toBytes } from '../../base/bytes.js';
 import type { Bytes } from '../../base/bytes.js';
-import { CsError, CsErrorCode } from '../../base/errors.js';
+import { CsErrorCode } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { RingId } from '../../base/ring.js';
 import { Packet, request, ringIdAt, u32sAt } from '../../protocol/packet.js';
+import { SendQueue, sendUnlessBusy } from '../send-queue.js';
 import { abortable, ServiceClient } from '../service-client.js';
 import type { CallOptions } from '../service-client.js';
 import {
@@ -70,8 +71,7 @@ export interface EvsMulticastOptions extends CallOptions {
 export class EvsClient extends ServiceClient<EvsEvent> {
   protected readonly hints = hints;
   private readonly joined = new Map<string, Uint8Array>();
-  /** The tail of the queue of waiting multicasts, which preserves call order. */
-  private sending: Promise<void> | undefined;
+  private readonly waiting = new SendQueue();
   private scratch = new Packet(4096);
 
   /** Subscribes to these groups. Rejects with ERR_TOO_MANY_GROUPS for more than 50 in one call. */
@@ -148,21 +148,14 @@ export class EvsClient extends ServiceClient<EvsEvent> {
     try {
       data = toBytes(message, 'a message');
       if (data.length > DATA_LIMIT) throw this.refusal(CsErrorCode.ERR_TOO_BIG, 'multicast');
-      if (!this.sending && this.trySend(keys, data, options)) return Promise.resolve();
+      if (!this.waiting.tail && this.trySend(keys, data, options)) return Promise.resolve();
     } catch (thrown) {
       return Promise.reject(thrown as Error);
     }
-    const sent = (this.sending ?? Promise.resolve()).then(async () => {
+    return this.waiting.add(async () => {
       options.signal?.throwIfAborted();
       while (!this.trySend(keys, data, options)) await abortable(this.connection.writable(), options.signal);
     });
-    const settled = sent
-      .catch(() => undefined)
-      .then(() => {
-        if (this.sending === settled) this.sending = undefined;
-      });
-    this.sending = settled;
-    return sent;
   }
 
   private trySend(keys: readonly Uint8Array[], data: Uint8Array, { safe }: EvsMulticastOptions): boolean {
@@ -177,13 +170,7 @@ export class EvsClient extends ServiceClient<EvsEvent> {
       .u32(28, data.length)
       .put(dataAt, data);
     keys.forEach((key, i) => message.put(GroupsAt.REQUEST_MCAST + GROUP_BYTES * i, key));
-    try {
-      this.connection.send(message.bytes.subarray(0, size));
-      return true;
-    } catch (thrown) {
-      if (thrown instanceof CsError && thrown.code === CsErrorCode.ERR_TRY_AGAIN) return false;
-      throw thrown;
-    }
+    return sendUnlessBusy(this.connection, message.bytes.subarray(0, size));
   }
 }
 

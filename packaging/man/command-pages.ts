@@ -1,5 +1,5 @@
-import { EXIT_MEANINGS } from '../commands/exit-codes.js';
-import type { CommandNode, OptionNode } from '../completion/tree.js';
+import { EXIT_MEANINGS } from '../../core/cli/commands/exit-codes.js';
+import type { CommandNode, OptionNode } from '../../core/cli/completion/tree.js';
 import { EXAMPLES } from './examples.js';
 import { ManualPage } from './roff.js';
 import { tableRows } from './tables.js';

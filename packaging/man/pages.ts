@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
-import { loadFamilies } from '../commands/families.js';
-import { choraleProgram } from '../commands/program.js';
-import { plainStyle } from '../commands/style.js';
-import { commandTree } from '../completion/tree.js';
-import { packageVersion } from '../../platform/version.js';
+import { loadFamilies } from '../../core/cli/commands/families.js';
+import { choraleProgram } from '../../core/cli/commands/program.js';
+import { plainStyle } from '../../core/cli/commands/style.js';
+import { commandTree } from '../../core/cli/completion/tree.js';
+import { packageVersion } from '../../core/platform/version.js';
 import { commandPages } from './command-pages.js';
 import { configurationPage } from './configuration-page.js';
 import { daemonPage } from './daemon-page.js';

@@ -1,7 +1,7 @@
-import { commandTree } from '../completion/tree.js';
-import { DaemonExit } from '../../daemon/process/exit-codes.js';
-import { daemonProgram } from '../../daemon/process/options.js';
-import { KILLED } from '../../services/cfg/engine.js';
+import { commandTree } from '../../core/cli/completion/tree.js';
+import { DaemonExit } from '../../core/daemon/process/exit-codes.js';
+import { daemonProgram } from '../../core/daemon/process/options.js';
+import { KILLED } from '../../core/services/cfg/engine.js';
 import { ManualPage } from './roff.js';
 
 const SIGNALS: readonly (readonly [names: string, text: string])[] = [

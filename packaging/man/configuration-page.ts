@@ -1,6 +1,6 @@
-import { defaultOf } from '../../config/directives/fields.js';
-import { DIRECTIVES } from '../../config/directives/index.js';
-import type { Directive } from '../../config/directives/index.js';
+import { defaultOf } from '../../core/config/directives/fields.js';
+import { DIRECTIVES } from '../../core/config/directives/index.js';
+import type { Directive } from '../../core/config/directives/index.js';
 import { ManualPage } from './roff.js';
 
 /** choraled.conf(5), generated from the table that validates the directives. */
