@@ -33,7 +33,7 @@ import { effectsPart, nodePart } from '../daemon/parts/services.js';
 import type { Role } from '../daemon/parts/role.js';
 
 /** Corosync's exit code after a pload run. */
-const PLOAD_DONE = 99;
+export const PLOAD_DONE = 99;
 
 const UNENCRYPTED_NOTICE =
   'The ring is not encrypted: anyone on its network can read and forge messages. Set "secauth: on" with "transport: knet", and install a key ' +

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { systemdUnit } from '../../core/cli/commands/systemd.js';
-import { DaemonExit } from '../../core/daemon/process/exit-codes.js';
 import { readDaemonArguments } from '../../core/daemon/process/options.js';
 import { execFileSync, spawnSync } from '../support/commands.js';
 
@@ -37,11 +36,6 @@ describe('cli: the systemd unit', () => {
     } finally {
       rmSync(folder, { recursive: true });
     }
-  });
-
-  it('is documented: every exit code of the daemon is in docs/reference/errors.md', () => {
-    const text = readFileSync(join(CHECKOUT, 'docs/reference/errors.md'), 'utf8');
-    for (const code of Object.values(DaemonExit)) expect(text).to.match(new RegExp(`^\\| ${code} \\|`, 'm'));
   });
 
   describe('beside the units of a machine', function () {

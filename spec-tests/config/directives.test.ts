@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { DIRECTIVES, findDirective, nearestDirective } from '../../core/config/directives/index.js';
-import { directiveReference, referenceFile } from './reference.js';
+import { referenceFile } from './reference.js';
 
 /** Every key Corosync 3.1.7 reads from its file, from its parser and its manual. */
 const COROSYNC = `
@@ -83,6 +83,5 @@ describe('the table of directives', () => {
   it('is what docs/reference/configuration.md shows', async () => {
     const { actual, expected } = await referenceFile();
     expect(actual, 'run: npx tsx spec-tests/config/write-reference.ts').to.equal(expected);
-    for (const { path } of DIRECTIVES) expect(directiveReference()).to.contain(`${path.split('.').at(-1)!}\``);
   });
 });

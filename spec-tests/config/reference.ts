@@ -6,6 +6,7 @@ import type { Directive } from '../../core/config/directives/index.js';
 const FILE = new URL('../../docs/reference/configuration.md', import.meta.url);
 const START = '<!-- Written from the table of directives by spec-tests/config/write-reference.ts; do not edit. -->\n';
 const END = '<!-- End of what is written from the table. -->\n';
+const INHERITED = 'as in `logging`';
 
 /** The sections of the reference: how each is written, and the path of its directives. */
 const SECTIONS: readonly (readonly [heading: string, path: RegExp])[] = [
@@ -30,7 +31,7 @@ const SECTIONS: readonly (readonly [heading: string, path: RegExp])[] = [
 ];
 
 /** The reference of every directive, in Markdown. */
-export function directiveReference(): string {
+function directiveReference(): string {
   return SECTIONS.map(([heading, path]) =>
     sectionReference(
       heading,
@@ -56,15 +57,32 @@ export async function writeReference(): Promise<void> {
 }
 
 function sectionReference(heading: string, directives: readonly Directive[]): string {
-  const rows = directives.map((directive) => `| ${cells(directive).map(escape).join(' | ')} |\n`);
-  return `### ${heading}\n\n| Key | Type | Default | Status | Meaning |\n| --- | --- | --- | --- | --- |\n${rows.join('')}`;
+  const isOwn = directives.every(({ own }) => own === true);
+  const ignored = directives.filter(({ status }) => status === 'ignored');
+  const inherited = directives.filter((directive) => defaultOf(directive) === INHERITED);
+  // Directives that differ only in their names share a row.
+  const rows = new Map<string, string[]>();
+  for (const directive of directives) {
+    if (ignored.includes(directive) || inherited.includes(directive)) continue;
+    const cells = [typeOf(directive), defaultOf(directive), meaningOf(directive)].map(escape).join(' | ');
+    const mark = directive.own === true && !isOwn ? ' (Chorale)' : '';
+    rows.set(cells, [...(rows.get(cells) ?? []), keyOf(directive) + mark]);
+  }
+  const table = [...rows].map(([cells, keys]) => `| ${keys.join(', ')} | ${cells} |`);
+  const paragraphs = [
+    `### ${heading}`,
+    isOwn && 'Corosync 3 does not have this section.',
+    table.length > 0 && ['| Key | Type | Default | Meaning |', '| --- | --- | --- | --- |', ...table].join('\n'),
+    inherited.length > 0 && `These keys override those of the outer section: ${inherited.map(keyOf).join(', ')}.`,
+    ignored.length > 0 && `Chorale ignores ${ignored.map(keyOf).join(', ')}.`,
+  ];
+  return `${paragraphs.filter(Boolean).join('\n\n')}\n`;
 }
 
-function cells(directive: Directive): string[] {
-  const key = directive.path.split('.').at(-1)!;
-  const wildcard = directive.path.includes('*') ? directive.path.split('.').slice(1).join('.') : key;
-  const own = directive.own === true ? ' (Chorale)' : '';
-  return [`\`${wildcard}\`${own}`, typeOf(directive), defaultOf(directive), statusOf(directive), meaningOf(directive)];
+/** The path below its section. */
+function keyOf({ path }: Directive): string {
+  const [heading] = SECTIONS.find(([, pattern]) => pattern.test(path))!;
+  return `\`${path.split('.').slice(heading.match(/\w+/g)!.length).join('.')}\``;
 }
 
 function typeOf({ type, values, min, max, zeroIsDefault }: Directive): string {
@@ -74,17 +92,11 @@ function typeOf({ type, values, min, max, zeroIsDefault }: Directive): string {
   return `${type}: ${range}${zeroIsDefault === true && (min ?? 0) > 0 ? ', 0 = default' : ''}`;
 }
 
-function statusOf({ status, harmless, refusedValues }: Directive): string {
-  const refused = Object.keys(refusedValues ?? {});
-  if (refused.length > 0) return `${status}; ${refused.join(', ')} refused`;
-  const words = harmless?.filter((word) => word !== '') ?? [];
-  return status === 'refused' && words.length > 0
-    ? `refused, except ${words.map((word) => `\`${word}\``).join(', ')}`
-    : status;
-}
-
-function meaningOf({ meaning, note }: Directive): string {
-  return note === undefined ? meaning : `${meaning} ${note}`;
+function meaningOf({ meaning, note, status, harmless = [], refusedValues = {} }: Directive): string {
+  const refused = Object.keys(refusedValues).map((value) => `\`${value}\` is refused.`);
+  const exceptions = harmless.filter((word) => word !== '').map((word) => `, except \`${word}\``);
+  if (status === 'refused') refused.push(`Any value is refused${exceptions.join('')}.`);
+  return [meaning, ...refused, ...(note === undefined ? [] : [note])].join(' ');
 }
 
 function escape(text: string): string {

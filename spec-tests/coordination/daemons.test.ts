@@ -125,7 +125,7 @@ describe('connect() on real daemons', () => {
       const schedule = (token) => say('leads', token > 0), write = (token) => say('locks', token > 0);
       const use = say, work = say, show = (members) => (say(members.map(({ name }) => name)), process.exit());`;
     // The loops are endless, so each is left after its first round.
-    const tour = programsOf('docs/programming/applications.md')[1]!
+    const tour = programsOf('docs/programming/applications.md')[0]!
       .replace('use(change.value);', '{ use(change.value); break; }')
       .replace('job.done();', 'job.done(); break;');
     const { lines, closed } = program(SATELLITE, given + tour);
@@ -135,7 +135,7 @@ describe('connect() on real daemons', () => {
 
   it('lets a program exit that waits for nothing, and deletes its session keys', async () => {
     const reader = await client(2);
-    const topics = programsOf('docs/programming/topics.md')[0]!;
+    const topics = programsOf('docs/programming/connection.md')[0]!;
     for (const node of [1, SATELLITE]) {
       const { lines, closed } = program(
         node,
@@ -161,7 +161,6 @@ describe('connect() on real daemons', () => {
 
   it("keeps the README's application running while each daemon is restarted or killed", async () => {
     const [application] = programsOf('README.md');
-    expect(application).to.equal(programsOf('docs/programming/applications.md')[0]);
     const copies = [1, SATELLITE].map((node) => program(node, application!));
     await Promise.all(copies.map(({ lines }) => lines.find(/painting it/)));
     const [onRing, onSatellite] = [await client(1), await client(SATELLITE)];

@@ -33,7 +33,7 @@ const SEARCHES: readonly (readonly [words: string, page: string])[] = [
   ['SNMP', 'operating/notifications.md'],
   ['corosync-cfgtool', 'reference/commands.md'],
   ['exit code', 'reference/errors.md'],
-  ['back-pressure', 'internals/flow-control.md'],
+  ['back-pressure', 'internals/performance-mechanisms.md'],
 ];
 
 const PAGES = readdirSync(DOCS, { recursive: true, encoding: 'utf8' })

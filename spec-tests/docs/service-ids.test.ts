@@ -11,7 +11,7 @@ describe('docs/reference/service-ids.md', () => {
       // This released name marks the start of a range, whose first id has been assigned since.
       if (name === 'durableFirst') continue;
       if (reserved.some(([, first, last]) => Number(first) <= id && id <= Number(last))) continue;
-      expect(PAGE).to.include(`| ${id} | ${name} |`);
+      expect(PAGE).to.include(`| ${id} | ${name === 'wideGroups' ? 'wide' : name} |`);
     }
     expect(PAGE).to.include(`| ${USER_SERVICE_IDS_TEXT} | free for plugins |`);
   });

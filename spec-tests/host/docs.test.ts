@@ -12,7 +12,7 @@ import { importPlugin } from '../../core/host/import-plugin.js';
 import { onlyWhereAllIsRun } from '../support/effort.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const TEXT = ['plugin-tutorial', 'plugins', 'plugin-testing']
+const TEXT = ['plugin-tutorial', 'plugins']
   .map((page) => readFileSync(join(ROOT, `docs/programming/${page}.md`), 'utf8'))
   .join('\n');
 
@@ -34,7 +34,7 @@ function writeBlocks(directory: string): void {
 
 /** Writes the programs of other pages that show how the package is used. */
 function writePrograms(directory: string): void {
-  const services = ['clm', 'ckpt', 'evt', 'lck', 'msg', 'tmr', 'amf'].map((name) => `docs/programming/${name}.md`);
+  const services = ['ais', 'ckpt', 'evt', 'lck', 'msg', 'amf'].map((name) => `docs/programming/${name}.md`);
   for (const page of ['docs/programming/clients.md', ...services]) {
     const programs = [...readFileSync(join(ROOT, page), 'utf8').matchAll(/```ts\n([^]*?)```/g)];
     expect(programs, page).to.not.have.length(0);
@@ -107,7 +107,7 @@ describe('the plugin tutorial and reference', () => {
       const [, settings] = /^npx tsc (--init .*)$/m.exec(TEXT)!;
       expect(await typescript(folder, ...settings!.split(' '))).to.match(/Created a new tsconfig/);
       expect(await typescript(folder, '--skipLibCheck', 'false')).to.equal('');
-      for (const name of ['greeter/index.js', 'greeter/greeter.test.js']) {
+      for (const name of ['baton/index.js', 'baton/baton.test.js']) {
         expect(existsSync(join(folder, 'dist', name)), name).to.equal(true);
       }
     } finally {
@@ -132,12 +132,6 @@ describe('the plugin tutorial and reference', () => {
     const boards = [1, 2].map((nodeId) => (cluster.node(nodeId).dump()['services'] as { board: string[] }).board);
     expect([...boards[0]!].sort()).to.deep.equal(['1: lost: one token', '2: found']);
     expect(boards[1]).to.deep.equal(boards[0]);
-  });
-
-  it('has a greeter whose test works', async () => {
-    const file = pathToFileURL(join(directory, 'greeter/greeter.test.ts')).href;
-    const { test } = (await import(file)) as { test(): Promise<unknown[]> };
-    expect(await test()).to.deep.equal(Array(3).fill('0: good morning'));
   });
 
   it('has a baton whose test works', async () => {

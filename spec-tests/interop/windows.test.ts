@@ -3,7 +3,7 @@ import { ControlClient } from '../../core/client/control-client.js';
 import { Lab, needsLab } from './lab.js';
 import type { Daemon } from './lab.js';
 
-/** docs/internals/flow-control.md, with real daemons. */
+/** docs/internals/performance-mechanisms.md, with real daemons. */
 describe('the windows of a ring', function () {
   this.timeout(180_000);
   needsLab(this);

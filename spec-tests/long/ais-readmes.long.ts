@@ -7,6 +7,9 @@ import { TestCluster, start } from '../cli/processes.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const SERVICES = ['clm', 'ckpt', 'evt', 'lck', 'msg', 'tmr'];
+const EXAMPLES = ['ais', 'ckpt', 'evt', 'lck', 'msg']
+  .map((page) => readFileSync(join(ROOT, `docs/programming/${page}.md`), 'utf8'))
+  .flatMap((page) => [...page.matchAll(/```ts\n([^]*?)```/g)].map(([, code]) => code!));
 
 /** Runs all examples at once when it is told to, and says of each how it ended. */
 const RUNNER = `
@@ -32,8 +35,7 @@ describe('the examples of the AIS services’ reference pages', () => {
     directory = mkdtempSync(join(ROOT, 'spec-tests/long/.readmes-'));
     writeFileSync(join(directory, 'runner.ts'), RUNNER);
     for (const name of SERVICES) {
-      const page = readFileSync(join(ROOT, `docs/programming/${name}.md`), 'utf8');
-      const [, example] = /```ts\n([^]*?)```/.exec(page)!;
+      const example = EXAMPLES.find((code) => code.includes(`'chorale/${name}'`));
       const library = /new \w+Library\(\)/;
       expect(example).to.match(library);
       writeFileSync(
