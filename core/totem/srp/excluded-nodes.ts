@@ -57,7 +57,7 @@ export class ExcludedNodes {
   private probes = 0;
   private readonly known = new Map<number, ExcludedNode>();
   /** The number of consecutive exclusions of each node, and the time of the last. */
-  private readonly failures = new Map<number, { count: number; at: number }>();
+  private readonly failures = new Map<number, { count: number; at: number; hasReceiveFailure: boolean }>();
   /** The nodes whose frames have started or widened this GATHER. */
   private readonly announced = new Set<number>();
   /** Nodes that announced themselves and then sent no JOIN: how often in a row, and until when their frames start no merge. */
@@ -79,11 +79,22 @@ export class ExcludedNodes {
 
   /** The ring is left; GATHER begins. */
   ringLeft(): void {
+    this.resetBackoff();
     this.joinSenders.clear();
     this.failedLists.clear();
     this.failed.clear();
     this.receiveFailures.clear();
     this.accuser = 0;
+  }
+
+  /**
+   * A ring that worked until a fault ended it, and not an attempt to merge, shows that its members can merge. Otherwise the JOINs that
+   * cross after each of several pauses would add up to a long backoff on both sides. A receive failure appears only on such a ring.
+   */
+  private resetBackoff(): void {
+    const { installedEverywhere, procList, members } = this.ring;
+    if (!installedEverywhere || procList.size > members.length) return;
+    for (const node of members) if (this.failures.get(node)?.hasReceiveFailure === false) this.failures.delete(node);
   }
 
   joinReceived({ from, sender, failedList }: Join): void {
@@ -192,7 +203,7 @@ export class ExcludedNodes {
     const isLasting = before !== undefined && now - before.at < backoffMs(before.count) + BACKOFF_RESET * detectionMs;
     const first = this.hasReceiveFailure ? FIRST_BACKOFF_AFTER_RECEIVE_FAILURE : 0;
     const count = isLasting ? Math.min(before.count + 1, BACKOFF.length - 1) : first;
-    failures.set(node, { count, at: now });
+    failures.set(node, { count, at: now, hasReceiveFailure: hasReceiveFailure || this.hasReceiveFailure });
     if (count === 0 && !hasReceiveFailure) return;
     known.set(node, { accuses: this.joinSenders.get(node) === true, until: now + backoffMs(count) });
   }
