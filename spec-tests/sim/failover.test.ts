@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { PacketType } from '../../core/sim/conditions.js';
 import { FAILOVER_KINDS } from './harness/failover.js';
 import { generatePlan } from './harness/generate.js';
 import { without } from './harness/plan.js';
@@ -78,6 +79,19 @@ describe('sim: failover', function () {
     it(`a killed process, ${mode}: the others go on within 50 ms`, async () => {
       const seen = await happens({ kind: 'crash', node: 2, loseStore: false }, 6000, change);
       expect(within(seen, 0, 50)).to.deep.equal(['1 in 1 2', '2 in 1 2']);
+    });
+  }
+
+  for (const [role, late] of [
+    ['the representative', 0],
+    ['another member', 1],
+  ] as const) {
+    it(`a killed process, whose exit ${role} sees late: the others do not wait for its lease`, async () => {
+      const seen = await happens([
+        { kind: 'delay', leastMs: 80, types: [PacketType.TCP], to: [late] },
+        { kind: 'crash', node: 2, loseStore: false },
+      ]);
+      expect(within(seen, 80, 110)).to.deep.equal(['1 in 1 2', '2 in 1 2']);
     });
   }
 

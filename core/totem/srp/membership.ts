@@ -131,7 +131,7 @@ export class Membership {
     const concerned = ring.phase === 'operational' ? ring.members.includes(node) : ring.procList.has(node);
     if (ring.stopped || !concerned || node === ring.nodeId) return;
     if (ring.failedList.has(node)) {
-      // Another member has already verified the report.
+      // Another member has already verified the report. The next ring may be waiting for this node's grant to expire.
       this.releaseEnded([node]);
       return;
     }
@@ -164,6 +164,7 @@ export class Membership {
       this.leases?.release(node);
       this.listener.processEnded(node);
     }
+    if (this.formTimer?.running === true) this.formTimer.start(0);
   }
 
   /** Puts these nodes on the failed list. `why` completes "Node 3 is gone: ...". */

@@ -96,7 +96,10 @@ export class SingleRing implements RingPort, FrameReceiver {
         this.enterCommit(createCommitToken(ring, members, ringSeq)),
       awaitCommitToken: () => this.timers.awaitToken(),
       callToken: () => this.wantToken(),
-      processEnded: (node: number) => this.contact.processEnded(node),
+      processEnded: (node: number) => {
+        this.contact.processEnded(node);
+        if (this.commitTimer?.running === true) this.commitTimer.start(0);
+      },
     };
     this.membership = new Membership(ring, this.sequences, this.excluded, forming, this.leases);
     this.stall = new ReceiveStall(ring);
