@@ -131,7 +131,7 @@ export class Membership {
     const concerned = ring.phase === 'operational' ? ring.members.includes(node) : ring.procList.has(node);
     if (ring.stopped || !concerned || node === ring.nodeId) return;
     if (ring.failedList.has(node)) {
-      // Another member has already verified the report. The next ring may be waiting for this node's grant to expire.
+      // Another member has already verified the report.
       this.releaseEnded([node]);
       return;
     }
@@ -164,7 +164,6 @@ export class Membership {
       this.leases?.release(node);
       this.listener.processEnded(node);
     }
-    if (this.formTimer?.running === true) this.formTimer.start(0);
   }
 
   /** Puts these nodes on the failed list. `why` completes "Node 3 is gone: ...". */
@@ -229,7 +228,7 @@ export class Membership {
           ring.statistics.stale++;
           return;
         }
-        // See SingleRing.foreign: a merge waits until all members have installed this ring.
+        // See FrameDispatcher.foreign: a merge waits until all members have installed this ring.
         if (!ring.installedEverywhere && !ring.members.includes(join.from)) return;
         if (ring.members.includes(join.from) && join.ringSeq < ring.ringId.seq) {
           ring.statistics.stale++;

@@ -53,7 +53,7 @@ export const failoverMutations: readonly Mutation[] = [
   {
     id: 'leases-without-every-member',
     breaks: 'a ring has leases only if every member offers them',
-    file: 'core/totem/srp/single-ring.ts',
+    file: 'core/totem/srp/phases.ts',
     find: 'this.leases?.offer(token.leases);',
     replace: 'this.leases?.offer(token.leases ?? { timeoutMs: 0, allBound: true });',
     ...shortOutage,

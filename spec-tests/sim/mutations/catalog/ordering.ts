@@ -5,7 +5,6 @@ const VISIT = 'core/totem/srp/token-visit.ts';
 const RETRANSMISSION = 'core/totem/srp/retransmission.ts';
 const NEW_MESSAGES = 'core/totem/srp/new-messages.ts';
 const DELIVERY = 'core/totem/srp/delivery.ts';
-const RING = 'core/totem/srp/single-ring.ts';
 const SEQUENCE = 'core/totem/srp/sequence.ts';
 
 const LIVENESS = ['2.2', '3.1'];
@@ -86,7 +85,7 @@ export const orderingMutations: readonly Mutation[] = [
   {
     id: 'accept-message-of-old-ring',
     breaks: 'a message of another ring has no place in this one (evs 1.3)',
-    file: RING,
+    file: 'core/totem/srp/frame-dispatcher.ts',
     find: 'if (!mcastIsOf(ring.view, offset, ring.ringId, littleEndian)) {',
     replace:
       'if (!mcastIsOf(ring.view, offset, ring.ringId, littleEndian) && !ring.members.includes(mcastOriginator(ring.view, offset, littleEndian))) {',
