@@ -62,6 +62,13 @@ export function concat(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   return whole;
 }
 
+/** Whether `expected` equals the `length` bytes at `start` of `bytes`. */
+export function sameBytes(expected: Uint8Array, bytes: Uint8Array, start = 0, length = bytes.length): boolean {
+  if (expected.length !== length) return false;
+  for (let i = 0; i < length; i++) if (expected[i] !== bytes[start + i]) return false;
+  return true;
+}
+
 /** A u32 in little-endian byte order, as the hosts of a cluster store and send it. */
 export function u32Bytes(value: number): Uint8Array {
   const bytes = new Uint8Array(4);

@@ -1,4 +1,6 @@
 import type { Client } from '../host/service-engine.js';
+import { SaErrorCode } from '../protocol/ais/error.js';
+import type { SaErrorName } from '../protocol/ais/error.js';
 import { EventWriter, partsOf } from '../protocol/operations.js';
 import type { Codec, Notice } from '../protocol/operations.js';
 import type { Refusal, ReplyTo } from './engine-types.js';
@@ -42,6 +44,10 @@ export class LocalClients {
 
   fail({ owner, call }: ReplyTo, { code, cause }: Refusal): void {
     if (call !== NO_CALL) this.byOwner.get(owner)?.event(this.events.completion(call, [encoder.encode(cause)], code));
+  }
+
+  refuse(to: ReplyTo, error: SaErrorName, cause: string): void {
+    this.fail(to, { code: SaErrorCode[error], cause });
   }
 
   notify<B>(owner: OwnerId, what: Notice<B>, body: B): void {

@@ -1,38 +1,44 @@
-import type { RingId } from '../base/ring.js';
+import { sameBytes, u32At } from '../base/bytes.js';
+import { MalformedMessage } from '../base/message-view.js';
+import { Guarantee } from '../base/ring.js';
+import type { MessageReceiver, RingId } from '../base/ring.js';
+import { Outbox } from '../host/outbox.js';
 import type { PluginContext } from '../host/plugin.js';
+import type { ServiceRing } from '../host/service-engine.js';
+import { bodyOf } from '../protocol/packet.js';
 import { CatchUp } from './catch-up.js';
-import { Fn } from './engine-wire.js';
+import { Fn, OPERATION_BYTES, OperationField, operationOf } from './engine-wire.js';
+import { Expiries } from './expiries.js';
+import { Expired, Gone } from './messages.proto.js';
+import type { EnginePort, ReplicationMode } from './mode.js';
+import type { OwnerId } from './owner.js';
 import { encoded } from './snapshot-blocks.js';
-import type { SnapshotRecord } from './snapshot-blocks.js';
 import { StateTransfer } from './state-transfer.js';
-import type { Participant, TransferResult, TransferSource } from './state-transfer.js';
 
 /** Interval between log lines about a catch-up that is still running. */
 const PROGRESS_INTERVAL_MS = 5000;
-const NS_IN_MS = 1_000_000n;
 
-/** A `ReplicatedEngine` as its in-memory mode sees it. */
-export interface MemoryPort<S> extends Pick<
-  TransferSource<S>,
-  'run' | 'generation' | 'expiries' | 'mayCatchUp' | 'announcement' | 'stage' | 'load' | 'mergeInSteps'
-> {
-  readonly id: number;
-  readonly name: string;
-  state(): S;
-  sequence(): number;
-  participants(): ReadonlyMap<number, Participant>;
-  snapshot(state: S): Iterable<SnapshotRecord<S>>;
-  /** The transfer is complete. Its participants are those whose engines still run. */
-  activate(result: TransferResult<S>): void;
-}
-
-/** Brings the members of a service without the option `durable` to the same state after each membership change. */
-export class MemoryMode<S> {
-  readonly transfer: StateTransfer<S>;
-  readonly catchUp: CatchUp;
-  /** Runs of engines that have stopped since the last synchronization began, by node. */
-  readonly stopped = new Map<number, number>();
+/** The mode without the option `durable`: messages are applied as they are delivered, and states are merged after a membership change. */
+export class MemoryMode<S> implements ReplicationMode {
+  readonly ring: ServiceRing;
+  readonly expiries: Expiries;
+  readonly messages: readonly MessageReceiver[] = [
+    (message, sender) => this.onOperation(bodyOf(message), sender),
+    (message, sender) => this.onGone(bodyOf(message), sender),
+    (message) => this.onExpired(Expired.decode(bodyOf(message))),
+    (message, sender) => this.transfer.hello(bodyOf(message), sender),
+    (message, sender) => this.onChunk(bodyOf(message), sender),
+  ];
+  readonly takesChanges = true;
+  readonly dropsMalformed = true;
   isTransferring = false;
+  /** The number of the last ordered message. */
+  sequence = 0;
+  private readonly outbox: Outbox;
+  private readonly transfer: StateTransfer<S>;
+  private readonly catchUp: CatchUp;
+  /** Runs of engines that have stopped since the last synchronization began, by node. */
+  private readonly stopped = new Map<number, number>();
   private catchUpBegan = 0;
   private progressLogged = 0;
   /** The state may have changed since the engine started empty. */
@@ -40,16 +46,54 @@ export class MemoryMode<S> {
 
   constructor(
     private readonly context: PluginContext,
-    private readonly engine: MemoryPort<S>,
+    private readonly engine: EnginePort<S>,
+    readonly mayCatchUp: boolean,
   ) {
-    this.transfer = new StateTransfer(this.transferSource());
-    this.catchUp = new CatchUp(context.ring, context.clock, this.transfer);
+    const { ring, clock } = context;
+    // For the service, synchronization lasts until it has caught up.
+    const synchronizing = { get: () => ring.synchronizing || this.catchUp.blocks };
+    this.ring = Object.create(ring, { synchronizing }) as ServiceRing;
+    this.outbox = new Outbox(this.ring, true);
+    this.expiries = new Expiries({ ...engine, clock });
+    this.transfer = new StateTransfer(context, engine, this);
+    this.catchUp = new CatchUp(ring, clock, this.transfer);
+  }
+
+  get postponesRequests(): boolean {
+    return this.catchUp.blocks;
+  }
+
+  get resends(): boolean {
+    return this.catchUp.hasSkipped;
+  }
+
+  get isUntouched(): boolean {
+    const { snapshot, state, stage } = this.engine;
+    return !this.touched && sameRecords(encoded(snapshot(state())), encoded(snapshot(stage())));
+  }
+
+  submit(parts: readonly Uint8Array[], guarantee: Guarantee, owner: OwnerId): boolean {
+    this.engine.clients.known.add(owner);
+    return this.ring.multicast(Fn.OPERATION, parts, guarantee);
+  }
+
+  originate(kind: keyof typeof Fn, body: Uint8Array, guarantee?: Guarantee): void {
+    this.outbox.send(Fn[kind], body, guarantee);
+  }
+
+  stop(gone: Uint8Array): void {
+    this.outbox.close();
+    this.ring.multicast(Fn.GONE, [gone]);
   }
 
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     this.stopped.clear();
     this.isTransferring = true;
     this.transfer.init(transitional, members, ringId);
+  }
+
+  syncProcess(): boolean {
+    return this.transfer.process();
   }
 
   syncActivate(): void {
@@ -62,7 +106,41 @@ export class MemoryMode<S> {
     this.catchUp.begin();
   }
 
-  chunkCame(message: Uint8Array, sender: number): void {
+  syncAbort(): void {
+    this.transfer.abort();
+  }
+
+  private onOperation(message: Uint8Array, sender: number): void {
+    const { engine, catchUp } = this;
+    if (message.length < OPERATION_BYTES) throw new MalformedMessage('an operation without its header');
+    const guarantee = engine.guaranteeOf(operationOf(message));
+    if (guarantee === undefined) throw new MalformedMessage(`there is no operation ${operationOf(message)}`);
+    if (catchUp.frozen) {
+      if (sender === this.context.nodeId) catchUp.skip(Fn.OPERATION, message, guarantee);
+      return;
+    }
+    // An engine that has stopped may have had messages in flight.
+    if (engine.participants().get(sender)?.run !== u32At(message, OperationField.RUN)) return;
+    this.touched = true;
+    this.transfer.noteQuorum();
+    engine.onOperation(message, sender, ++this.sequence);
+  }
+
+  private onGone(message: Uint8Array, sender: number): void {
+    const { engine, catchUp } = this;
+    const gone = Gone.decode(message);
+    if (gone.connection === undefined) this.stopped.set(sender, gone.run);
+    if (catchUp.frozen) {
+      if (sender === this.context.nodeId && gone.run === engine.run) catchUp.skip(Fn.GONE, message, Guarantee.AGREED);
+    } else if (engine.onGone(gone, sender)) this.sequence++;
+  }
+
+  /** An expiry is announced again until it has been handled. */
+  private onExpired(expired: Expired): void {
+    if (!this.catchUp.frozen) this.engine.onExpired(expired, ++this.sequence);
+  }
+
+  private onChunk(message: Uint8Array, sender: number): void {
     const { ring, clock, log } = this.context;
     this.transfer.chunk(message, sender);
     // After a transitional configuration, the next ring's transfer takes over.
@@ -77,12 +155,6 @@ export class MemoryMode<S> {
     }
     if (isCaughtUp) this.activate();
     else this.catchUp.schedule();
-  }
-
-  /** An operation is about to be applied. */
-  changing(): void {
-    this.touched = true;
-    this.transfer.noteQuorum();
   }
 
   private activate(): void {
@@ -102,41 +174,17 @@ export class MemoryMode<S> {
     }
     // An engine that stopped during the transfer had already sent its hello.
     const participants = new Map([...result.participants].filter(([node, { run }]) => this.stopped.get(node) !== run));
-    this.engine.activate({ ...result, participants });
-  }
-
-  private transferSource(): TransferSource<S> {
-    // eslint-disable-next-line @typescript-eslint/no-this-alias -- its getters have to see the present state
-    const mode = this;
     const { engine } = this;
-    const { nodeId, ring, machine, quorum } = this.context;
-    const { run, generation, expiries, mayCatchUp, announcement, stage, load, mergeInSteps } = engine;
-    const recordsOf = (state: S): Iterable<Uint8Array> => encoded(engine.snapshot(state));
-    return {
-      ...{ nodeId, run, generation, expiries, mayCatchUp, announcement, stage, load, mergeInSteps },
-      get resends() {
-        return mode.catchUp.hasSkipped;
-      },
-      get isUntouched() {
-        return !mode.touched && sameRecords(recordsOf(engine.state()), recordsOf(engine.stage()));
-      },
-      get epochMs() {
-        return Number(machine.epochNs() / NS_IN_MS);
-      },
-      get sequence() {
-        return engine.sequence();
-      },
-      get state() {
-        return engine.state();
-      },
-      get quorate() {
-        return quorum.wasQuorate ?? quorum.quorate;
-      },
-      hasService: (node) => ring.servicesOf?.(node)?.has(engine.id) ?? true,
-      snapshot: () => engine.snapshot(engine.state()),
-      multicastHello: (body) => ring.multicast(Fn.HELLO, [body]),
-      multicastChunk: (body) => ring.multicast(Fn.CHUNK, [body]),
-    };
+    const { ringId, branches, generation } = result;
+    const merged = branches.length > 1;
+    const replaced = merged || (branches.length === 1 && result.own === undefined);
+    engine.assign({ generation });
+    if (replaced) {
+      engine.assign({ state: merged ? (result.merged ?? engine.merge(branches)) : branches[0]!.state });
+      this.expiries.merge(result.deadlines);
+    }
+    this.sequence = result.sequence + 1;
+    engine.activate({ ringId, participants, merged, replaced });
   }
 }
 
@@ -144,8 +192,7 @@ function sameRecords(one: Iterable<Uint8Array>, other: Iterable<Uint8Array>): bo
   const others = other[Symbol.iterator]();
   for (const record of one) {
     const { done, value } = others.next();
-    if (done === true || value.length !== record.length || !record.every((byte, at) => byte === value[at]))
-      return false;
+    if (done === true || !sameBytes(record, value)) return false;
   }
   return others.next().done === true;
 }

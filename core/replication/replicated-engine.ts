@@ -1,7 +1,6 @@
-import { concat, u32At } from '../base/bytes.js';
+import { concat } from '../base/bytes.js';
 import type { Clock } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
-import { MalformedMessage } from '../base/message-view.js';
 import type { Logger } from '../base/logger.js';
 import { DURABILITY } from '../host/durability.js';
 import type { Durability } from '../host/durability.js';
@@ -9,29 +8,24 @@ import type { PluginContext } from '../host/plugin.js';
 import type { PluginMachine } from '../host/plugin-machine.js';
 import { RequestPostponed } from '../host/service-engine.js';
 import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../host/service-engine.js';
-import { Outbox } from '../host/outbox.js';
 import type { SyncParticipant } from '../sync/participant.js';
 import { Guarantee } from '../base/ring.js';
 import type { MessageReceiver, RingId } from '../base/ring.js';
-import { SaError, SaErrorCode } from '../protocol/ais/error.js';
+import { SaError } from '../protocol/ais/error.js';
 import type { SaErrorName } from '../protocol/ais/error.js';
 import { callOf, requestBody, viewed } from '../protocol/operations.js';
 import type { Notice, Operation } from '../protocol/operations.js';
-import { bodyOf } from '../protocol/packet.js';
-import { DURABLE, DurableMode, participantsOf } from './durable/mode.js';
-import type { EnginePort } from './durable/mode.js';
-import { EntryKind } from './durable/wire.js';
+import { DURABLE, DurableMode } from './durable/mode.js';
 import { refusalOf } from './engine-types.js';
 import type { Activation, EngineIdentity, OrderedContext, ReplyTo } from './engine-types.js';
-import { Fn, OPERATION_BYTES, OperationField, operationOf } from './engine-wire.js';
+import { OPERATION_BYTES, OperationField } from './engine-wire.js';
 import { Expiries } from './expiries.js';
 import { LocalClients, NO_CALL } from './local-clients.js';
 import { MemoryMode } from './memory-mode.js';
-import type { MemoryPort } from './memory-mode.js';
 import { Expired, Gone } from './messages.proto.js';
+import type { EnginePort, ReplicationMode } from './mode.js';
 import { OwnerNames, nodeOfOwner, ownerId, runOfOwner } from './owner.js';
 import type { OwnerId } from './owner.js';
-import { ServiceClock } from './service-clock.js';
 import type { SnapshotRecord } from './snapshot-blocks.js';
 import type { Branch, Participant } from './state-transfer.js';
 
@@ -41,7 +35,10 @@ export type { Activation, EngineIdentity, OrderedContext, ReplyTo };
 /** Returned by a handler that will answer later with `reply` or `refuse`. */
 export const LATER = Symbol.for('chorale.later');
 
-type OrderedHandler = (request: Uint8Array, context: OrderedContext) => void;
+interface OrderedHandler {
+  readonly guarantee: Guarantee;
+  apply(request: Uint8Array, context: OrderedContext): void;
+}
 
 /**
  * Base class for the engine of a service with replicated state `S`. It provides:
@@ -85,17 +82,13 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected generation = 0;
 
   // Members with # cannot collide with those of subclasses that were written before they existed.
-  readonly #memory: MemoryMode<S>;
+  readonly #mode: ReplicationMode;
   readonly #clients: LocalClients;
   private readonly run: number;
-  private readonly outbox: Outbox;
   private readonly ordered: (OrderedHandler | undefined)[] = [];
-  /** Ids of the operations that are delivered safe. */
-  readonly #safe = new Set<number>();
   private readonly ownerNames = new OwnerNames();
   private readonly header = new Uint8Array(OPERATION_BYTES);
   private readonly headerData = new DataView(this.header.buffer);
-  private sequence = 0;
 
   constructor(context: PluginContext, identity: EngineIdentity, initial: S) {
     const { id, name, priority = 10, version = 0, generation = 0, catchUp = true } = identity;
@@ -103,39 +96,21 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.name = name;
     this.priority = priority;
     this.version = version;
-    // For the service, synchronization lasts until it has caught up.
-    const synchronizing = (): boolean => context.ring.synchronizing || this.#memory.catchUp.blocks;
-    this.ring = withSynchronizing(context.ring, synchronizing);
     this.clock = context.clock;
     this.log = context.log;
     this.machine = context.machine;
     this.nodeId = context.nodeId;
     this.run = newRun(context.entropy);
     this.#clients = new LocalClients(this.nodeId, this.run);
-    this.outbox = new Outbox(this.ring, true);
-    this.expiries = new Expiries({
-      clock: identity.durable === true ? new ServiceClock(this.clock, () => this[DURABLE]!.replica) : this.clock,
-      rank: () => [...this.participants.keys()].indexOf(this.nodeId),
-      announce: (key, stamp) => this.#originate('EXPIRED', Expired.encode({ key, stamp })),
-    });
-    const memory = (this.#memory = new MemoryMode(context, this.#memoryPort(generation, catchUp)));
-    this.messages = [
-      (message, sender) => this.operationCame(bodyOf(message), sender),
-      (message, sender) => this.gone(bodyOf(message), sender),
-      (message) => this.expiredCame(Expired.decode(bodyOf(message))),
-      (message, sender) => memory.transfer.hello(bodyOf(message), sender),
-      (message, sender) => memory.chunkCame(bodyOf(message), sender),
-    ];
     this.state = initial;
-    if (identity.durable !== true) return;
-    const mode = new DurableMode(context, this.#durablePort(generation), identity.logLimits);
-    this[DURABLE] = mode;
-    this[DURABILITY] = mode.replica;
-    const volatile: MessageReceiver = (message, sender) => {
-      const body = bodyOf(message);
-      if (body.length >= OPERATION_BYTES && mode.volatile.has(operationOf(body))) this.#execute(body, sender);
-    };
-    this.messages = [volatile, ...this.messages.slice(1).map(() => () => undefined), ...mode.replica.messages];
+    const port = this.#port(generation);
+    const durable = identity.durable === true ? new DurableMode(context, port, identity.logLimits) : undefined;
+    this[DURABLE] = durable;
+    this[DURABILITY] = durable?.replica;
+    this.#mode = durable ?? new MemoryMode(context, port, catchUp);
+    this.ring = this.#mode.ring;
+    this.expiries = this.#mode.expiries;
+    this.messages = this.#mode.messages;
   }
 
   // Methods that a service implements
@@ -211,11 +186,13 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   ): void {
     if (operation.kind !== 'ordered') throw new Error(`operation ${operation.id} is local: use serveLocal`);
     this.flowControlled.add(operation.id);
-    if (operation.safe === true) this.#safe.add(operation.id);
     const { request } = operation;
-    this.ordered[operation.id] = (body, context) => {
-      const reply = handle(operation.inPlace === true ? viewed(request, body) : request.decode(body), context);
-      if (reply !== LATER) this.reply(context, operation, reply);
+    this.ordered[operation.id] = {
+      guarantee: guaranteeOf(operation),
+      apply: (body, context) => {
+        const reply = handle(operation.inPlace === true ? viewed(request, body) : request.decode(body), context);
+        if (reply !== LATER) this.reply(context, operation, reply);
+      },
     };
     this.answer(operation.id, (owner, call, body) => {
       // A malformed request is refused here, so that it is never multicast.
@@ -244,7 +221,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
   /** Answers a call with an error and a readable cause, if its client is connected to this node. */
   protected refuse(to: ReplyTo, error: SaErrorName, cause = ''): void {
-    this.#clients.fail(to, { code: SaErrorCode[error], cause });
+    this.#clients.refuse(to, error, cause);
   }
 
   /** Sends a notice to a client, if it is connected to this node. */
@@ -255,12 +232,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   /** Multicasts an ordered operation on this node's own behalf, as soon as possible. No reply is sent. */
   protected command<Q>(operation: Operation<Q, unknown>, request: Q): void {
     const body = operation.request.encode(request);
-    const message = new Uint8Array(OPERATION_BYTES + body.length);
     this.writeHeader(operation.id, 0, 0);
-    message.set(this.header);
-    message.set(body, OPERATION_BYTES);
-    if (this[DURABLE]?.volatile.has(operation.id) === true) this.outbox.send(Fn.OPERATION, message);
-    else this.#originate('OPERATION', message, operation.safe === true ? Guarantee.SAFE : undefined);
+    this.#mode.originate('OPERATION', concat([this.header, body]), guaranteeOf(operation));
   }
 
   /**
@@ -268,8 +241,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
    * if nothing can be sent now, and the caller must retry later.
    */
   protected askFor<Q>(operation: Operation<Q, unknown>, request: Q, owner: OwnerId, call = NO_CALL): boolean {
-    if (!this.#clients.byOwner.has(owner) || this.ring.synchronizing) return false;
-    if (this[DURABLE]?.replica.requests.takesChanges === false) return false;
+    if (!this.#clients.byOwner.has(owner) || this.ring.synchronizing || !this.#mode.takesChanges) return false;
     return this.send(operation, call, owner, operation.request.encode(request));
   }
 
@@ -294,41 +266,31 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     if (owner === undefined) return;
     this.clientGone?.(owner);
     if (this.#clients.known.delete(owner))
-      this.#originate('GONE', Gone.encode({ run: this.run, connection: client.id }));
+      this.#mode.originate('GONE', Gone.encode({ run: this.run, connection: client.id }));
   }
 
   stop(): void {
-    this.outbox.close();
-    const gone = Gone.encode({ run: this.run });
-    if (this[DURABLE] === undefined) this.ring.multicast(Fn.GONE, [gone]);
-    else this.#originate('GONE', gone);
+    this.#mode.stop(Gone.encode({ run: this.run }));
   }
 
   get isTransferring(): boolean {
-    return this[DURABLE]?.replica.isRecovering ?? this.#memory.isTransferring;
+    return this.#mode.isTransferring;
   }
 
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
-    if (this[DURABLE] === undefined) this.#memory.syncInit(transitional, members, ringId);
-    else this[DURABLE].replica.syncInit(members, ringId);
+    this.#mode.syncInit(transitional, members, ringId);
   }
 
   syncProcess(): boolean {
-    return this[DURABLE]?.replica.syncProcess() ?? this.#memory.transfer.process();
+    return this.#mode.syncProcess();
   }
 
   syncActivate(): void {
-    (this[DURABLE]?.replica ?? this.#memory).syncActivate();
+    this.#mode.syncActivate();
   }
 
   syncAbort(): void {
-    if (this[DURABLE] === undefined) this.#memory.transfer.abort();
-  }
-
-  /** Sends a message of the node itself, as soon as possible. */
-  #originate(kind: 'OPERATION' | 'GONE' | 'EXPIRED', body: Uint8Array, guarantee?: Guarantee): void {
-    if (this[DURABLE] === undefined) this.outbox.send(Fn[kind], body, guarantee);
-    else this[DURABLE].propose(EntryKind[kind], body);
+    this.#mode.syncAbort?.();
   }
 
   #admit(activation: Activation): void {
@@ -350,7 +312,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       const call = callOf(request);
       const owner = this.#clients.owners.get(client);
       if (owner === undefined) return;
-      if (this.#memory.catchUp.blocks) throw new RequestPostponed();
+      if (this.#mode.postponesRequests) throw new RequestPostponed();
       try {
         this.allow?.(client, id);
         handle(owner, call, requestBody(request));
@@ -361,23 +323,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     };
   }
 
-  private operationCame(message: Uint8Array, sender: number): void {
-    if (message.length < OPERATION_BYTES) throw new MalformedMessage('an operation without its header');
-    const id = operationOf(message);
-    if (this.ordered[id] === undefined) throw new MalformedMessage(`there is no operation ${id}`);
-    if (this.#memory.catchUp.frozen) {
-      const guarantee = this.#safe.has(id) ? Guarantee.SAFE : Guarantee.AGREED;
-      if (sender === this.nodeId) this.#memory.catchUp.skip(Fn.OPERATION, message, guarantee);
-      return;
-    }
-    // An engine that has stopped may have had messages in flight.
-    if (this.participants.get(sender)?.run !== u32At(message, OperationField.RUN)) return;
-    this.#memory.changing();
-    this.sequence++;
-    this.#execute(message, sender);
-  }
-
-  #execute(message: Uint8Array, sender: number): void {
+  #execute(message: Uint8Array, sender: number, sequence: number): void {
     const data = new DataView(message.buffer, message.byteOffset, message.byteLength);
     const handler = this.ordered[data.getUint32(OperationField.ID, true)]!;
     const call = data.getUint32(OperationField.CALL, true);
@@ -386,7 +332,6 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       data.getUint32(OperationField.RUN, true),
       data.getUint32(OperationField.CONNECTION, true),
     );
-    const { sequence } = this;
     const context = {
       owner,
       call,
@@ -396,55 +341,35 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       revision: sequence,
     };
     try {
-      handler(message.subarray(OPERATION_BYTES), context);
+      handler.apply(message.subarray(OPERATION_BYTES), context);
     } catch (thrown) {
-      // A committed entry cannot be dropped as malformed: it is refused, on all nodes alike.
-      if (!(thrown instanceof SaError) && this[DURABLE] === undefined) throw thrown;
+      if (!(thrown instanceof SaError) && this.#mode.dropsMalformed) throw thrown;
       this.#clients.fail(context, refusalOf(thrown));
     }
   }
 
-  private gone(message: Uint8Array, sender: number): void {
-    const { run, connection } = Gone.decode(message);
-    if (connection === undefined) this.#memory.stopped.set(sender, run);
-    if (this.#memory.catchUp.frozen) {
-      if (sender === this.nodeId && run === this.run) this.#memory.catchUp.skip(Fn.GONE, message, Guarantee.AGREED);
-      return;
-    }
-    if (this.participants.get(sender)?.run !== run) return;
-    this.sequence++;
+  private gone({ run, connection }: Gone, sender: number): boolean {
+    if (this.participants.get(sender)?.run !== run) return false;
     if (connection !== undefined) {
       const gone = ownerId(sender, run, connection);
       this.ownerNames.forget(sender, connection);
       this.ownersGone((owner) => owner === gone, false);
-      return;
+      return true;
     }
     this.participants = new Map([...this.participants].filter(([node]) => node !== sender));
     this.ownersGone((owner) => nodeOfOwner(owner) === sender, false);
     this.nodeStopped?.(sender);
-  }
-
-  private expiredCame({ key, stamp }: Expired): void {
-    // The expiry is announced again until it has been handled.
-    if (this.#memory.catchUp.frozen) return;
-    this.sequence++;
-    if (this.expiries.take(key, stamp)) this.expired?.(key, this.sequence);
+    return true;
   }
 
   private send(
-    { id, safe = false }: { readonly id: number; readonly safe?: boolean | undefined },
+    operation: Pick<Operation<unknown, unknown>, 'id' | 'safe'>,
     call: number,
     owner: OwnerId,
     body: Uint8Array,
   ): boolean {
-    this.writeHeader(id, call, this.#clients.byOwner.get(owner)!.id);
-    if (this[DURABLE]?.volatile.has(id) === false) {
-      this[DURABLE].replica.requests.change([this.header, body], { owner, call });
-      this.#clients.known.add(owner);
-      return true;
-    }
-    if (this[DURABLE] === undefined) this.#clients.known.add(owner);
-    return this.ring.multicast(Fn.OPERATION, [this.header, body], safe ? Guarantee.SAFE : Guarantee.AGREED);
+    this.writeHeader(operation.id, call, this.#clients.byOwner.get(owner)!.id);
+    return this.#mode.submit([this.header, body], guaranteeOf(operation), owner, call);
   }
 
   private writeHeader(operation: number, call: number, connection: number): void {
@@ -456,59 +381,26 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     data.setBigInt64(OperationField.TIME, this.machine.epochNs(), true);
   }
 
-  #durablePort(generation: number): EnginePort<S> {
+  #port(generation: number): EnginePort<S> {
     return {
-      ...{ name: this.name, run: this.run, generation, expiries: this.expiries },
-      announcement: () => this.announcement(),
-      stage: () => this.stage(),
-      load: (stage, record) => this.load(stage, record),
-      snapshot: () => this.snapshot(this.state),
-      isParticipant: (node) => this.participants.has(node),
-      fail: (to, refusal) => this.#clients.fail(to, refusal),
-      replace: (state, start) => {
-        this.state = state;
-        this.generation = start?.generation ?? 0;
-        this.participants = participantsOf(start);
-      },
-      begin: (start, revision, replaced) => {
-        const ringId = { representative: start.representative, seq: start.seq };
-        this.generation = start.generation;
-        this.sequence = revision;
-        const { minRevision } = start;
-        this.#admit({ ringId, participants: participantsOf(start), merged: false, replaced, revision, minRevision });
-      },
-      apply: (kind, node, body, revision) => {
-        this.sequence = revision - 1;
-        if (kind === EntryKind.GONE) return this.gone(body, node);
-        if (kind === EntryKind.EXPIRED) return this.expiredCame(Expired.decode(body));
-        // Skipping it would make this node's state differ from the others' for good.
-        if (kind !== EntryKind.OPERATION || this.ordered[operationOf(body)] === undefined)
-          throw new Error(`revision ${revision} has an operation that this version does not know; upgrade this node`);
-        this.sequence++;
-        this.#execute(body, node);
-      },
-    };
-  }
-
-  #memoryPort(generation: number, mayCatchUp: boolean): MemoryPort<S> {
-    return {
-      ...{ id: this.id, name: this.name, run: this.run, generation, mayCatchUp, expiries: this.expiries },
+      ...{ id: this.id, name: this.name, run: this.run, generation, clients: this.#clients },
       state: () => this.state,
-      sequence: () => this.sequence,
       participants: () => this.participants,
+      assign: (members) => void Object.assign(this, members),
+      guaranteeOf: (operation) => this.ordered[operation]?.guarantee,
+      rank: () => [...this.participants.keys()].indexOf(this.nodeId),
+      announce: (key, stamp) => this.#mode.originate('EXPIRED', Expired.encode({ key, stamp })),
       announcement: () => this.announcement(),
-      snapshot: (state) => this.snapshot(state),
       stage: () => this.stage(),
       load: (stage, record) => this.load(stage, record),
+      snapshot: (state) => this.snapshot(state),
+      merge: (branches) => this.merge(branches),
       mergeInSteps: (branches) => this.mergeInSteps?.(branches),
-      activate: ({ ringId, participants, branches, deadlines, own, sequence, generation, merged }) => {
-        const replaced = branches.length > 1 || (branches.length === 1 && own === undefined);
-        this.generation = generation;
-        if (branches.length > 1) this.state = merged ?? this.merge(branches);
-        else if (replaced) this.state = branches[0]!.state;
-        if (replaced) this.expiries.merge(deadlines);
-        this.sequence = sequence + 1;
-        this.#admit({ ringId, participants, merged: branches.length > 1, replaced });
+      activate: (activation) => this.#admit(activation),
+      onOperation: (message, sender, sequence) => this.#execute(message, sender, sequence),
+      onGone: (gone, sender) => this.gone(gone, sender),
+      onExpired: ({ key, stamp }, sequence) => {
+        if (this.expiries.take(key, stamp)) this.expired?.(key, sequence);
       },
     };
   }
@@ -516,8 +408,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
 const nothing = new Uint8Array(0);
 
-function withSynchronizing(ring: ServiceRing, get: () => boolean): ServiceRing {
-  return Object.create(ring, { synchronizing: { get } }) as ServiceRing;
+function guaranteeOf({ safe }: Pick<Operation<unknown, unknown>, 'safe'>): Guarantee {
+  return safe === true ? Guarantee.SAFE : Guarantee.AGREED;
 }
 
 /** Services call `isGone` for every object that an owner holds, so the answers are cached. */

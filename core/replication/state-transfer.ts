@@ -3,10 +3,13 @@ import { concat } from '../base/bytes.js';
 import { invariant, rethrowViolation } from '../base/invariant.js';
 import { formatRingId } from '../base/ring.js';
 import type { RingId } from '../base/ring.js';
+import type { PluginContext } from '../host/plugin.js';
 import { inMergeOrder, latestRing } from './branch-order.js';
 import type { QuorateRing } from './branch-order.js';
+import { Fn } from './engine-wire.js';
 import type { Deadline, Expiries } from './expiries.js';
 import { Chunk, Hello } from './messages.proto.js';
+import type { EnginePort } from './mode.js';
 import { blocksOf, costOf, encoded } from './snapshot-blocks.js';
 import type { Block, SnapshotRecord } from './snapshot-blocks.js';
 import { chunksOf } from './snapshot-chunks.js';
@@ -59,38 +62,19 @@ export interface TransferResult<S> {
   readonly generation: number;
 }
 
-/** The engine, as the transfer needs it. */
-export interface TransferSource<S> {
-  readonly nodeId: number;
-  readonly run: number;
+/** The in-memory mode, as the transfer needs it. */
+interface TransferSource {
   readonly sequence: number;
-  readonly state: S;
   readonly expiries: Expiries;
-  /** Whether the last ring that was synchronized was quorate at its end. */
-  readonly quorate: boolean;
-  readonly generation: number;
   /** The state is empty and has not changed since the engine started. */
   readonly isUntouched: boolean;
-  /** Milliseconds since 1970. */
-  readonly epochMs: number;
   /** The transfer may be finished after synchronization. */
   readonly mayCatchUp: boolean;
   /** See `Hello`. */
   readonly resends: boolean;
-  /** Whether a member of the ring may have the service. */
-  hasService(node: number): boolean;
-  announcement(): Uint8Array;
-  /** The state as records of any length. They are read incrementally, and the state does not change meanwhile. */
-  snapshot(): Iterable<SnapshotRecord<S>>;
-  /** An empty state to load another branch into. */
-  stage(): S;
-  /** Adds one record of a snapshot to a stage. */
-  load(stage: S, record: Uint8Array): void;
-  /** See `ReplicatedEngine`. Undefined if the service merges in a single call. */
-  mergeInSteps(branches: readonly Branch<S>[]): Iterator<void, S> | undefined;
-  multicastHello(body: Uint8Array): boolean;
-  multicastChunk(body: Uint8Array): boolean;
 }
+
+const NS_IN_MS = 1_000_000n;
 
 /** Chunks per batch. The ring does other work between batches, and synchronization waits for one batch only. */
 const BATCH_CHUNKS = 4;
@@ -158,11 +142,15 @@ export class StateTransfer<S> {
   /** Bytes of all members' messages in this transfer so far. */
   bytes = 0;
 
-  constructor(private readonly source: TransferSource<S>) {}
+  constructor(
+    private readonly context: PluginContext,
+    private readonly engine: EnginePort<S>,
+    private readonly source: TransferSource,
+  ) {}
 
   init(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     // Quorum is recalculated before the services synchronize, so after an interrupted synchronization it describes the new ring.
-    if (this.settled) this.quorate = this.source.quorate;
+    if (this.settled) this.quorate = this.wasQuorate;
     this.noteQuorum();
     this.activeRing = undefined;
     this.settled = false;
@@ -183,7 +171,7 @@ export class StateTransfer<S> {
 
   /** Records the current ring if it is quorate now, because quorum may be lost before the ring ends. */
   noteQuorum(): void {
-    if (this.activeRing === undefined || !this.source.quorate) return;
+    if (this.activeRing === undefined || !this.wasQuorate) return;
     this.lastQuorate = this.activeRing;
     this.activeRing = undefined;
   }
@@ -191,16 +179,17 @@ export class StateTransfer<S> {
   /** Runs the service's turn in synchronization. Returns false while there is more to send in it. */
   process(): boolean {
     if (!this.helloSent) this.sendHello();
-    if (!this.hellos.has(this.source.nodeId)) return false;
+    if (!this.hellos.has(this.context.nodeId)) return false;
     if (!this.hasToSend) return true;
-    const allKnown = this.members.every((node) => this.hellos.has(node) || !this.source.hasService(node));
+    const lacksService = (node: number): boolean => this.context.ring.servicesOf?.(node)?.has(this.engine.id) === false;
+    const allKnown = this.members.every((node) => this.hellos.has(node) || lacksService(node));
     if (allKnown && [...this.hellos.values()].every(({ lineage }) => lineage === this.lineage)) {
       return this.send({ ...NO_CONTENT, last: true });
     }
     if (allKnown && this.chunks === undefined && this.mayCompare && !this.fitsInBatch) {
       return this.multicast({ blocks: { digests: new Uint8Array(0), counts: [], last: false } });
     }
-    this.chunks ??= this.chunksWith(this.source.snapshot());
+    this.chunks ??= this.chunksWith(this.snapshot());
     this.sendBatch(this.chunks);
     return this.allSent || (allKnown && this.allCatchUp);
   }
@@ -236,7 +225,7 @@ export class StateTransfer<S> {
     this.hellos.set(sender, hello);
     const { lineage } = hello;
     if (lineage === '' || this.staged.has(lineage)) return;
-    const state = lineage === this.lineage ? undefined : this.source.stage();
+    const state = lineage === this.lineage ? undefined : this.engine.stage();
     this.staged.set(lineage, { sender, state, deadlines: [], cut: [], complete: false });
   }
 
@@ -258,7 +247,7 @@ export class StateTransfer<S> {
       staged.delta ??= new SnapshotDelta(new Set(others.map(([node]) => node)));
       return staged.delta.list(chunk.blocks);
     }
-    if (sender === this.source.nodeId) this.inFlight--;
+    if (sender === this.context.nodeId) this.inFlight--;
     if (chunk.last) staged.complete = true;
     if (staged.state === undefined) return;
     chunk.records.forEach((record, index) => {
@@ -289,7 +278,7 @@ export class StateTransfer<S> {
     }
     const sequence = Math.max(...hellos.map((hello) => hello.sequence));
     const generation = Math.min(...hellos.map((hello) => hello.generation));
-    const begins = this.source.quorate ? smallest(hellos.map(({ now }) => now || undefined)) : undefined;
+    const begins = this.wasQuorate ? smallest(hellos.map(({ now }) => now || undefined)) : undefined;
     const since = smallest(hellos.map((hello) => hello.since)) ?? begins;
     const { members, merged } = this;
     this.lastQuorate = latestRing(hellos.map(quorateRingOf));
@@ -323,7 +312,7 @@ export class StateTransfer<S> {
     const allTrack = [...this.hellos.values()].every(({ catchesUp }) => catchesUp);
     const complete = [...this.staged].filter(([, staged]) => staged.complete);
     return inMergeOrder(
-      complete.map(([lineage, { sender, state = this.source.state, deadlines }]) => {
+      complete.map(([lineage, { sender, state = this.engine.state(), deadlines }]) => {
         invariant(this.hellos.get(sender)?.lineage === lineage, 'a state comes from a member of its lineage', sender);
         const members = [...this.hellos].filter(([, hello]) => hello.lineage === lineage).sort(([a], [b]) => a - b);
         const hellos = members.map(([, hello]) => hello);
@@ -362,7 +351,7 @@ export class StateTransfer<S> {
       }
     }
     while (!this.allComplete) yield 'wait';
-    const merge = this.staged.size > 1 ? this.source.mergeInSteps(this.branches()) : undefined;
+    const merge = this.staged.size > 1 ? this.engine.mergeInSteps(this.branches()) : undefined;
     if (merge !== undefined) {
       let step = merge.next();
       for (; step.done !== true; step = merge.next()) yield 'more';
@@ -378,7 +367,7 @@ export class StateTransfer<S> {
     if (own === undefined && others.length === 0) return [];
     const blocks: Block<S>[] = [];
     let cost = 0;
-    for (const block of blocksOf(this.source.snapshot())) {
+    for (const block of blocksOf(this.snapshot())) {
       blocks.push(block);
       for (const record of block.records) cost += costOf(record);
       if (cost < STEP_COST) continue;
@@ -396,6 +385,16 @@ export class StateTransfer<S> {
     return others.map((staged) => [staged, staged.delta!.records(index)]);
   }
 
+  /** Whether the last ring that was synchronized was quorate at its end. */
+  private get wasQuorate(): boolean {
+    return this.context.quorum.wasQuorate ?? this.context.quorum.quorate;
+  }
+
+  /** The records are read incrementally, and the state does not change meanwhile. */
+  private snapshot(): Iterable<SnapshotRecord<S>> {
+    return this.engine.snapshot(this.engine.state());
+  }
+
   private chunksWith(records: Iterable<SnapshotRecord<S>>): Generator<ChunkContent, void> {
     return chunksOf(encoded(records), this.source.expiries.records());
   }
@@ -403,7 +402,7 @@ export class StateTransfer<S> {
   private load(staged: Staged<S>, record: Uint8Array, isDeadline: boolean): void {
     try {
       if (isDeadline) staged.deadlines.push(this.source.expiries.read(record));
-      else this.source.load(staged.state!, record);
+      else this.engine.load(staged.state!, record);
     } catch (error) {
       rethrowViolation(error);
       throw new Error(`node ${staged.sender} sent state that cannot be loaded: ${messageOf(error)}`, { cause: error });
@@ -418,7 +417,7 @@ export class StateTransfer<S> {
   /** Such a small state is quicker to send than to compare. */
   private get fitsInBatch(): boolean {
     let [chunks, records] = [0, 0];
-    for (const chunk of this.chunksWith(this.source.snapshot())) {
+    for (const chunk of this.chunksWith(this.snapshot())) {
       records += chunk.records.length;
       if (!chunk.last && (++chunks >= BATCH_CHUNKS || records >= BATCH_RECORDS)) return false;
     }
@@ -426,7 +425,7 @@ export class StateTransfer<S> {
   }
 
   private get hasToSend(): boolean {
-    return !this.allSent && this.staged.get(this.lineage)?.sender === this.source.nodeId;
+    return !this.allSent && this.staged.get(this.lineage)?.sender === this.context.nodeId;
   }
 
   private get allCatchUp(): boolean {
@@ -438,17 +437,19 @@ export class StateTransfer<S> {
   }
 
   private sendHello(): void {
-    const { source, lineage, quorate, since, lastQuorate } = this;
-    const { run, sequence, generation, epochMs: now, resends } = source;
+    const { context, engine, lineage, quorate, since, lastQuorate } = this;
+    const { run, generation } = engine;
+    const { sequence, resends } = this.source;
+    const now = Number(context.machine.epochNs() / NS_IN_MS);
     const hello = Hello.encode({
       ...this.ring(),
-      ...{ run, lineage, sequence, quorate, announcement: source.announcement(), generation, now, resends },
+      ...{ run, lineage, sequence, quorate, announcement: engine.announcement(), generation, now, resends },
       ...(since !== undefined && { since }),
       catchesUp: true,
       quorateSeq: lastQuorate?.seq ?? 0,
       quorateMembers: [...(lastQuorate?.members ?? [])],
     });
-    this.helloSent = source.multicastHello(hello);
+    this.helloSent = context.ring.multicast(Fn.HELLO, [hello]);
   }
 
   /** Returns false if the ring's queue is full. */
@@ -471,7 +472,8 @@ export class StateTransfer<S> {
   }
 
   private multicast(content: Partial<Chunk>): boolean {
-    return this.source.multicastChunk(Chunk.encode({ ...this.ring(), ...NO_CONTENT, ready: false, ...content }));
+    const chunk = Chunk.encode({ ...this.ring(), ...NO_CONTENT, ready: false, ...content });
+    return this.context.ring.multicast(Fn.CHUNK, [chunk]);
   }
 
   private ring(): { representative: number; seq: number } {

@@ -1,12 +1,13 @@
 import { expect } from 'chai';
 import { InvariantViolation, invariant } from '../../core/base/invariant.js';
 import { Guarantee } from '../../core/base/ring.js';
+import type { PluginContext } from '../../core/host/plugin.js';
 import type { ServiceRing } from '../../core/host/service-engine.js';
 import { CatchUp } from '../../core/replication/catch-up.js';
 import { Expiries } from '../../core/replication/expiries.js';
 import { Chunk, Hello } from '../../core/replication/messages.proto.js';
+import type { EnginePort } from '../../core/replication/mode.js';
 import { StateTransfer } from '../../core/replication/state-transfer.js';
-import type { TransferSource } from '../../core/replication/state-transfer.js';
 import { ManualClock } from '../sync/nodes.js';
 
 const RING = { representative: 1, seq: 4 };
@@ -14,14 +15,17 @@ const EMPTY = new Uint8Array(0);
 
 /** The transfer of node 1, which has no state and has received the hello of node 2, which has. */
 function receiver(load: () => void = () => undefined): StateTransfer<object> {
-  const source: Partial<TransferSource<object>> = {
-    ...{ nodeId: 1, run: 1, sequence: 0, generation: 0, epochMs: 1, isUntouched: true, resends: false },
+  const context = { nodeId: 1, machine: { epochNs: () => 1_000_000n }, ring: { multicast: () => true } };
+  const engine: Partial<EnginePort<object>> = {
+    run: 1,
+    generation: 0,
     announcement: () => EMPTY,
     stage: () => ({}),
     load,
-    multicastHello: () => true,
   };
-  const transfer = new StateTransfer(source as TransferSource<object>);
+  const expiries = new Expiries({ clock: new ManualClock(), rank: () => 0, announce: () => undefined });
+  const source = { sequence: 0, isUntouched: true, resends: false, mayCatchUp: false, expiries };
+  const transfer = new StateTransfer(context as unknown as PluginContext, engine as EnginePort<object>, source);
   transfer.init([1], [1, 2], RING);
   transfer.hello(Hello.encode({ ...Hello.decode(EMPTY), ...RING, lineage: 'a' }), 2);
   return transfer;

@@ -115,7 +115,7 @@ export class Epoch<S> {
     this.source.close();
   }
 
-  promiseCame(sender: number): void {
+  onPromise(sender: number): void {
     this.promised.add(sender);
     if (this.isElected || !this.agree((node) => this.promised.has(node))) return;
     this.isElected = true;
@@ -126,12 +126,12 @@ export class Epoch<S> {
     if (this.target === undefined) this.join();
   }
 
-  entryCame(message: Uint8Array): void {
+  onEntry(message: Uint8Array): void {
     if (message.length < EPOCH_BYTES + ENTRY_HEADER_BYTES) throw new MalformedMessage('an entry without its header');
     this.append(message, EPOCH_BYTES);
   }
 
-  acknowledgementCame(message: Uint8Array, sender: number): void {
+  onAcknowledgement(message: Uint8Array, sender: number): void {
     const index = doubleAt(message, EPOCH_BYTES);
     if (message[PAIR_BYTES] === 1) this.failing.add(sender);
     else this.failing.delete(sender);
@@ -144,11 +144,11 @@ export class Epoch<S> {
     this.applyCommitted();
   }
 
-  fetchCame(fetch: Fetch, sender: number): void {
+  onFetch(fetch: Fetch, sender: number): void {
     this.source.fetch(sender, fetch);
   }
 
-  partCame(message: Uint8Array, sender: number): void {
+  onPart(message: Uint8Array, sender: number): void {
     const receiver = doubleAt(message, EPOCH_BYTES);
     if (sender === this.context.nodeId) this.source.proceed(receiver);
     if (receiver !== this.context.nodeId || this.target === undefined) return;

@@ -1,10 +1,19 @@
+import type { Guarantee, MessageReceiver, RingId } from '../../base/ring.js';
+import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
+import type { ServiceRing } from '../../host/service-engine.js';
+import { bodyOf } from '../../protocol/packet.js';
 import { refusalOf } from '../engine-types.js';
-import type { Refusal, ReplyTo } from '../engine-types.js';
+import type { ReplyTo } from '../engine-types.js';
+import { Fn, OPERATION_BYTES, operationOf } from '../engine-wire.js';
+import { Expiries } from '../expiries.js';
+import { Expired, Gone } from '../messages.proto.js';
+import type { EnginePort, ReplicationMode } from '../mode.js';
+import type { OwnerId } from '../owner.js';
+import { ServiceClock } from '../service-clock.js';
 import type { SnapshotRecord } from '../snapshot-blocks.js';
 import type { Participant } from '../state-transfer.js';
 import type { LogLimits } from '../storage/durable-log.js';
-import { SaErrorCode } from '../../protocol/ais/error.js';
 import { Replica } from './replica.js';
 import type { DurableService } from './service.js';
 import { EntryKind } from './wire.js';
@@ -13,25 +22,6 @@ import type { EpochStart } from './wire.js';
 /** The key of an engine's `DurableMode`. A symbol cannot collide with a member of a subclass. */
 export const DURABLE = Symbol.for('chorale.durable');
 
-/** A `ReplicatedEngine` as its durable mode sees it. */
-export interface EnginePort<S> extends Pick<
-  DurableService<S>,
-  | 'name'
-  | 'run'
-  | 'generation'
-  | 'expiries'
-  | 'announcement'
-  | 'isParticipant'
-  | 'stage'
-  | 'load'
-  | 'begin'
-  | 'apply'
-  | 'replace'
-> {
-  snapshot(): Iterable<SnapshotRecord<S>>;
-  fail(to: ReplyTo, refusal: Refusal): void;
-}
-
 /** The methods of a `DurableEngine`. */
 export interface DurableHooks<S> {
   stableSnapshot(): Iterable<SnapshotRecord<S>> | undefined;
@@ -39,36 +29,76 @@ export interface DurableHooks<S> {
   availabilityChanged(): void;
 }
 
-export function participantsOf(start: EpochStart | undefined): Map<number, Participant> {
+function participantsOf(start: EpochStart | undefined): Map<number, Participant> {
   return new Map(start?.members.map(({ node, run, announcement }) => [node, { run, announcement }]));
 }
 
-/** Connects an engine with its replica. */
-export class DurableMode<S> {
+/** The mode with the option `durable`: messages are applied when the replica has committed them. */
+export class DurableMode<S> implements ReplicationMode {
   readonly replica: Replica<S>;
+  readonly ring: ServiceRing;
+  readonly expiries: Expiries;
+  readonly messages: readonly MessageReceiver[];
+  readonly postponesRequests = false;
+  /** A committed entry cannot be dropped: it is refused, on all nodes alike. */
+  readonly dropsMalformed = false;
   /** Ids of the ordered operations that are not logged. */
   readonly volatile = new Set<number>();
   hooks: DurableHooks<S> | undefined;
+  private readonly outbox: Outbox;
 
   constructor(
     context: PluginContext,
     private readonly engine: EnginePort<S>,
     limits: Partial<LogLimits> = {},
   ) {
-    const service: DurableService<S> = {
-      ...engine,
-      snapshot: () => {
-        const stable = this.hooks?.stableSnapshot();
-        return { records: stable ?? engine.snapshot(), stable: stable !== undefined };
-      },
-      replace: (state, start) => {
-        engine.replace(state, start);
-        this.hooks?.stateReplaced();
-      },
-      refuse: (to, error, cause) => engine.fail(to, { code: SaErrorCode[error], cause }),
-      availabilityChanged: () => this.hooks?.availabilityChanged(),
+    this.ring = context.ring;
+    this.outbox = new Outbox(this.ring, true);
+    this.expiries = new Expiries({ ...engine, clock: new ServiceClock(context.clock, () => this.replica) });
+    this.replica = new Replica(context, this.service(), limits);
+    const onVolatile: MessageReceiver = (message, sender) => {
+      const body = bodyOf(message);
+      if (body.length >= OPERATION_BYTES && this.volatile.has(operationOf(body))) engine.onOperation(body, sender, 0);
     };
-    this.replica = new Replica(context, service, limits);
+    const common = Object.values(Fn).map((fn) => (fn === Fn.OPERATION ? onVolatile : () => undefined));
+    this.messages = [...common, ...this.replica.messages];
+  }
+
+  get isTransferring(): boolean {
+    return this.replica.isRecovering;
+  }
+
+  get takesChanges(): boolean {
+    return this.replica.requests.takesChanges;
+  }
+
+  submit(parts: readonly Uint8Array[], guarantee: Guarantee, owner: OwnerId, call: number): boolean {
+    if (this.volatile.has(operationOf(parts[0]!))) return this.ring.multicast(Fn.OPERATION, parts, guarantee);
+    this.replica.requests.change(parts, { owner, call });
+    this.engine.clients.known.add(owner);
+    return true;
+  }
+
+  originate(kind: keyof typeof EntryKind, body: Uint8Array): void {
+    if (kind === 'OPERATION' && this.volatile.has(operationOf(body))) this.outbox.send(Fn.OPERATION, body);
+    else this.propose(EntryKind[kind], body);
+  }
+
+  stop(gone: Uint8Array): void {
+    this.outbox.close();
+    this.propose(EntryKind.GONE, gone);
+  }
+
+  syncInit(_transitional: readonly number[], members: readonly number[], ringId: RingId): void {
+    this.replica.syncInit(members, ringId);
+  }
+
+  syncProcess(): boolean {
+    return this.replica.syncProcess();
+  }
+
+  syncActivate(): void {
+    this.replica.syncActivate();
   }
 
   read(to: ReplyTo, run: () => void): void {
@@ -76,10 +106,10 @@ export class DurableMode<S> {
       try {
         run();
       } catch (thrown) {
-        this.engine.fail(to, refusalOf(thrown));
+        this.engine.clients.fail(to, refusalOf(thrown));
       }
     };
-    this.replica.requests.read(guarded, (error, cause) => this.engine.fail(to, { code: SaErrorCode[error], cause }));
+    this.replica.requests.read(guarded, (error, cause) => this.engine.clients.refuse(to, error, cause));
   }
 
   /** Proposes a change that no client waits for. What a handler proposed before a restart is not proposed again in the replay. */
@@ -88,5 +118,44 @@ export class DurableMode<S> {
     // An expiry is announced again until it has been applied.
     if (isReplaying || (kind === EntryKind.EXPIRED && !(requests.mayServe && requests.takesChanges))) return;
     requests.proposals.add(kind, [body]);
+  }
+
+  private service(): DurableService<S> {
+    const { engine, expiries } = this;
+    return {
+      ...engine,
+      expiries,
+      snapshot: () => {
+        const stable = this.hooks?.stableSnapshot();
+        return { records: stable ?? engine.snapshot(engine.state()), stable: stable !== undefined };
+      },
+      replace: (state, start) => {
+        engine.assign({ state, generation: start?.generation ?? 0, participants: participantsOf(start) });
+        this.hooks?.stateReplaced();
+      },
+      begin: (start, revision, replaced) => {
+        const { representative, seq, generation, minRevision } = start;
+        const ringId = { representative, seq };
+        engine.assign({ generation });
+        engine.activate({
+          ringId,
+          participants: participantsOf(start),
+          merged: false,
+          replaced,
+          revision,
+          minRevision,
+        });
+      },
+      apply: (kind, node, body, revision) => {
+        if (kind === EntryKind.GONE) return void engine.onGone(Gone.decode(body), node);
+        if (kind === EntryKind.EXPIRED) return engine.onExpired(Expired.decode(body), revision);
+        // Skipping it would make this node's state differ from the others' for good.
+        if (kind !== EntryKind.OPERATION || engine.guaranteeOf(operationOf(body)) === undefined)
+          throw new Error(`revision ${revision} has an operation that this version does not know; upgrade this node`);
+        engine.onOperation(body, node, revision);
+      },
+      refuse: (to, error, cause) => engine.clients.refuse(to, error, cause),
+      availabilityChanged: () => this.hooks?.availabilityChanged(),
+    };
   }
 }

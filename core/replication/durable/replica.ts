@@ -104,22 +104,22 @@ export class Replica<S> implements Durability {
       (message, sender) => {
         if (this.rounds.add(decodeReport(bodyOf(message)), sender)) this.decide();
       },
-      (message) => this.restartCame(Round.decode(bodyOf(message))),
+      (message) => this.onRestart(Round.decode(bodyOf(message))),
       (message, sender) => {
-        if (this.epoch?.plan.epoch === Promised.decode(bodyOf(message)).epoch) this.epoch.promiseCame(sender);
+        if (this.epoch?.plan.epoch === Promised.decode(bodyOf(message)).epoch) this.epoch.onPromise(sender);
         this.update();
       },
-      inEpoch((epoch, body) => epoch.entryCame(body)),
-      inEpoch((epoch, body, sender) => this.acknowledgementCame(epoch, body, sender)),
+      inEpoch((epoch, body) => epoch.onEntry(body)),
+      inEpoch((epoch, body, sender) => this.onAcknowledgement(epoch, body, sender)),
       inEpoch((epoch, body, sender) => {
         if (sender === nodeId) this.requests.reads.delivered(doubleAt(body, EPOCH_BYTES), epoch.committed);
         this.requests.reads.proceed(this.applied);
       }),
       (message, sender) => {
         const fetch = decodeFetch(bodyOf(message));
-        if (this.epoch?.plan.epoch === fetch.epoch) this.epoch.fetchCame(fetch, sender);
+        if (this.epoch?.plan.epoch === fetch.epoch) this.epoch.onFetch(fetch, sender);
       },
-      inEpoch((epoch, body, sender) => epoch.partCame(body, sender)),
+      inEpoch((epoch, body, sender) => epoch.onPart(body, sender)),
     ];
   }
 
@@ -307,7 +307,7 @@ export class Replica<S> implements Durability {
     this.outbox.send(Fn.RESTART, Round.encode(this.rounds.current));
   }
 
-  private restartCame(round: Round): void {
+  private onRestart(round: Round): void {
     if (!this.rounds.isCurrent(round)) return;
     this.endRound();
     this.rounds.next();
@@ -385,10 +385,10 @@ export class Replica<S> implements Durability {
     this.requestRound();
   }
 
-  private acknowledgementCame(epoch: Epoch<S>, message: Uint8Array, sender: number): void {
+  private onAcknowledgement(epoch: Epoch<S>, message: Uint8Array, sender: number): void {
     const isFirst = !epoch.durable.has(sender);
     const failing = epoch.failing.size;
-    epoch.acknowledgementCame(message, sender);
+    epoch.onAcknowledgement(message, sender);
     if (failing !== epoch.failing.size) this.update();
     if (!isFirst || !epoch.durable.has(sender)) return;
     this.transfers.forget(sender);

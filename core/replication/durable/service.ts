@@ -1,22 +1,16 @@
 import type { SaErrorName } from '../../protocol/ais/error.js';
 import type { ReplyTo } from '../engine-types.js';
 import type { Expiries } from '../expiries.js';
+import type { EnginePort } from '../mode.js';
 import type { SnapshotRecord } from '../snapshot-blocks.js';
 import type { EntryKind, EpochStart } from './wire.js';
 
 /** An engine as its replica sees it. */
-export interface DurableService<S> {
-  readonly name: string;
-  /** The incarnation of the engine. */
-  readonly run: number;
-  /** The newest generation of its rules. */
-  readonly generation: number;
+export interface DurableService<S> extends Pick<
+  EnginePort<S>,
+  'name' | 'run' | 'generation' | 'announcement' | 'participants' | 'stage' | 'load'
+> {
   readonly expiries: Expiries;
-  announcement(): Uint8Array;
-  /** False for a member of the epoch whose engine has stopped since. */
-  isParticipant(node: number): boolean;
-  stage(): S;
-  load(stage: S, record: Uint8Array): void;
   /** The records of the state. Unless they are `stable`, the state must not change while they are read. */
   snapshot(): { readonly records: Iterable<SnapshotRecord<S>>; readonly stable: boolean };
   /** Replaces the state with a snapshot, which was taken in the epoch of `start`. */

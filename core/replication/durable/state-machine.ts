@@ -135,9 +135,10 @@ export class StateMachine<S> {
     if (this.copying !== undefined) return void this.copying.waiting.push(done);
     const { service, start } = this;
     const { expiries } = service;
+    const participants = service.participants();
     const header = SnapshotHeader.encode({
       ...this.header,
-      ...(start && { start: { ...start, members: start.members.filter(({ node }) => service.isParticipant(node)) } }),
+      ...(start && { start: { ...start, members: start.members.filter(({ node }) => participants.has(node)) } }),
       deadlines: expiries.size,
     });
     const { records, stable } = this.service.snapshot();

@@ -29,9 +29,9 @@ export const programMutations: readonly Mutation[] = [
   deadline(
     'runs-in-an-outage',
     'time without service does not count',
-    'replication/replicated-engine.ts',
-    'identity.durable === true ?',
-    'false ?',
+    'replication/durable/mode.ts',
+    'new ServiceClock(context.clock, () => this.replica)',
+    'context.clock',
   ),
   deadline(
     'runs-while-disks-hang',

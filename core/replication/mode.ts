@@ -1,0 +1,64 @@
+import type { Guarantee, MessageReceiver, RingId } from '../base/ring.js';
+import type { ServiceRing } from '../host/service-engine.js';
+import type { Activation } from './engine-types.js';
+import type { Expiries, ExpiriesOptions } from './expiries.js';
+import type { LocalClients } from './local-clients.js';
+import type { Expired, Gone } from './messages.proto.js';
+import type { OwnerId } from './owner.js';
+import type { SnapshotRecord } from './snapshot-blocks.js';
+import type { Branch, Participant } from './state-transfer.js';
+
+/** Orders the messages of a `ReplicatedEngine`, and keeps the members' states equal: in memory, or with a write-ahead log. */
+export interface ReplicationMode {
+  /** The ring as the service sees it. */
+  readonly ring: ServiceRing;
+  readonly expiries: Expiries;
+  readonly messages: readonly MessageReceiver[];
+  readonly isTransferring: boolean;
+  /** All requests of clients have to wait, also local ones. */
+  readonly postponesRequests: boolean;
+  /** `submit` would not throw. */
+  readonly takesChanges: boolean;
+  /** An operation that cannot be decoded is left to the host, which drops it. Otherwise it is refused. */
+  readonly dropsMalformed: boolean;
+  /** Sends a client's operation, as its header and its body. Returns false if the ring is busy. */
+  submit(parts: readonly Uint8Array[], guarantee: Guarantee, owner: OwnerId, call: number): boolean;
+  /** Sends a message of the node itself, as soon as possible. */
+  originate(kind: 'OPERATION' | 'GONE' | 'EXPIRED', body: Uint8Array, guarantee?: Guarantee): void;
+  /** Sends the engine's last message. */
+  stop(gone: Uint8Array): void;
+  syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void;
+  syncProcess(): boolean;
+  syncActivate(): void;
+  syncAbort?(): void;
+}
+
+/** A `ReplicatedEngine` as its mode sees it. The engine documents the methods of the service. */
+export interface EnginePort<S> extends Omit<ExpiriesOptions, 'clock'> {
+  readonly id: number;
+  readonly name: string;
+  /** The incarnation of the engine. */
+  readonly run: number;
+  /** The newest generation of its rules. */
+  readonly generation: number;
+  readonly clients: LocalClients;
+  state(): S;
+  participants(): ReadonlyMap<number, Participant>;
+  /** Replaces these members of the engine. */
+  assign(members: { state?: S; generation?: number; participants?: ReadonlyMap<number, Participant> }): void;
+  /** Undefined if the service has no ordered operation with this id. */
+  guaranteeOf(operation: number): Guarantee | undefined;
+  announcement(): Uint8Array;
+  stage(): S;
+  load(stage: S, record: Uint8Array): void;
+  snapshot(state: S): Iterable<SnapshotRecord<S>>;
+  merge(branches: readonly Branch<S>[]): S;
+  /** Undefined if the service merges in a single call. */
+  mergeInSteps(branches: readonly Branch<S>[]): Iterator<void, S> | undefined;
+  /** The participants have the same state. */
+  activate(activation: Activation): void;
+  onOperation(message: Uint8Array, sender: number, sequence: number): void;
+  /** Returns false if the sender's engine is not a participant. */
+  onGone(gone: Gone, sender: number): boolean;
+  onExpired(expired: Expired, sequence: number): void;
+}
