@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../base/clock.js';
+import { Heap } from '../base/heap.js';
 import { invariant } from '../base/invariant.js';
 import { DeadlineRecord } from './messages.proto.js';
 
@@ -38,8 +39,8 @@ const HEAP_SLACK = 64;
  */
 export class Expiries {
   private readonly deadlines = new Map<string, Deadline>();
-  /** Min-heap by `at`. Entries that are no longer in `deadlines` are skipped. */
-  private heap: Deadline[] = [];
+  /** Entries that are no longer in `deadlines` are skipped. */
+  private readonly heap = new Heap<Deadline>(({ at }) => at);
   private readonly timer: Timer;
 
   constructor(private readonly options: ExpiriesOptions) {
@@ -81,7 +82,7 @@ export class Expiries {
 
   clear(): void {
     this.deadlines.clear();
-    this.heap.length = 0;
+    this.heap.replace([]);
     this.timer.stop();
   }
 
@@ -137,7 +138,7 @@ export class Expiries {
 
   private add(deadline: Deadline): void {
     this.deadlines.set(deadline.key, deadline);
-    this.push(deadline);
+    this.heap.push(deadline);
   }
 
   private check(): void {
@@ -145,7 +146,7 @@ export class Expiries {
     const waitMs = Math.max(0, this.options.rank()) * RANK_DELAY_MS;
     const passed: Deadline[] = [];
     for (let first = this.first(); first !== undefined && first.at <= now; first = this.first()) {
-      this.pop();
+      this.heap.pop();
       passed.push(first);
     }
     for (const deadline of passed) {
@@ -161,9 +162,7 @@ export class Expiries {
 
   /** Obsolete entries leave the heap only at its top, so they would pile up behind an earlier deadline. */
   private compact(): void {
-    if (this.heap.length <= 2 * this.deadlines.size + HEAP_SLACK) return;
-    this.heap = [];
-    for (const deadline of this.deadlines.values()) this.push(deadline);
+    if (this.heap.length > 2 * this.deadlines.size + HEAP_SLACK) this.heap.replace(this.deadlines.values());
   }
 
   private arm(): void {
@@ -176,35 +175,8 @@ export class Expiries {
 
   /** The earliest deadline that is still current. */
   private first(): Deadline | undefined {
-    while (this.heap.length > 0 && this.deadlines.get(this.heap[0]!.key) !== this.heap[0]) this.pop();
-    return this.heap[0];
-  }
-
-  private push(deadline: Deadline): void {
     const { heap } = this;
-    let at = heap.push(deadline) - 1;
-    while (at > 0) {
-      const parent = (at - 1) >> 1;
-      if (heap[parent]!.at <= deadline.at) break;
-      heap[at] = heap[parent]!;
-      at = parent;
-    }
-    heap[at] = deadline;
-  }
-
-  private pop(): void {
-    const { heap } = this;
-    const last = heap.pop();
-    if (last === undefined || heap.length === 0) return;
-    let at = 0;
-    for (;;) {
-      let child = 2 * at + 1;
-      if (child >= heap.length) break;
-      if (child + 1 < heap.length && heap[child + 1]!.at < heap[child]!.at) child++;
-      if (heap[child]!.at >= last.at) break;
-      heap[at] = heap[child]!;
-      at = child;
-    }
-    heap[at] = last;
+    while (heap.first !== undefined && this.deadlines.get(heap.first.key) !== heap.first) heap.pop();
+    return heap.first;
   }
 }

@@ -164,7 +164,7 @@ describe('obsolete entries do not pile up', () => {
       table.put(job);
       if (id !== 1) table.delete(job);
     }
-    expect(table.queues.get('q')!.order.size).to.be.below(100);
+    expect(table.queues.get('q')!.order.length).to.be.below(100);
     table.addIdle('q', 'session', 1);
     expect(table.match('q')![0].id).to.equal(1);
   });

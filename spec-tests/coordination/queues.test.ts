@@ -4,7 +4,7 @@ import type { Job, Queue } from '../../core/coordination/client/index.js';
 import { MAX_JOBS, MAX_JOBS_PER_CHANGE, MAX_QUEUED_BYTES } from '../../core/coordination/protocol/queues.js';
 import { encodeValue } from '../../core/coordination/protocol/values.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
-import { IdHeap } from '../../core/coordination/engine/queues/id-heap.js';
+import { Heap } from '../../core/base/heap.js';
 import { JobTable } from '../../core/coordination/engine/queues/job-table.js';
 import { QueuePart } from '../../core/coordination/engine/queues/queue-part.js';
 import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
@@ -185,7 +185,7 @@ describe('work queues', () => {
   });
 
   it('take the lowest id first', () => {
-    const heap = new IdHeap();
+    const heap = new Heap<number>((id) => id);
     const ids = Array.from({ length: 100 }, (_, at) => (at * 37) % 50);
     for (const id of ids) heap.push(id);
     expect([...ids.map(() => heap.pop()), heap.pop()]).to.deep.equal([...ids.sort((a, b) => a - b), undefined]);

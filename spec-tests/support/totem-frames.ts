@@ -1,11 +1,9 @@
 import type { RingId } from '../../core/base/ring.js';
 import { byteOrderOf, Encapsulation, FrameType, frameTypeOf } from '../../core/totem/wire/header.js';
 import {
-  decodeMcastHeader,
   MCAST_HEADER_BYTES,
   setMcastGuarantee,
   writeMcastHeader,
-  type McastHeader,
 } from '../../core/totem/wire/mcast.js';
 import {
   commitTokenBytes,
@@ -26,6 +24,7 @@ import {
   type MergeDetect,
 } from '../../core/totem/wire/membership.js';
 import { MAX_ORF_TOKEN_BYTES, OrfToken } from '../../core/totem/wire/orf-token.js';
+import { decodeMcastHeader, type McastHeader } from '../totem-wire/mcast-header.js';
 
 /** An ORF token as plain values. */
 export interface Token {

@@ -1,3 +1,4 @@
+import { sameBytes } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
 import { printableName } from '../../base/printable.js';
@@ -184,10 +185,4 @@ function hash(bytes: Uint8Array, start: number, length: number): number {
   let value = length;
   for (let i = start; i < start + length; i++) value = (Math.imul(value, 31) + bytes[i]!) | 0;
   return value;
-}
-
-function sameBytes(name: Uint8Array, bytes: Uint8Array, start: number, length: number): boolean {
-  if (name.length !== length) return false;
-  for (let i = 0; i < length; i++) if (name[i] !== bytes[start + i]) return false;
-  return true;
 }

@@ -1,3 +1,4 @@
+import { sameBytes } from '../../base/bytes.js';
 import { MalformedMessage, MessageView } from '../../base/message-view.js';
 import type { Logger } from '../../base/logger.js';
 import { isPowerOfTwo } from '../../base/log-limits.js';
@@ -36,7 +37,7 @@ export class GroupTable {
     if (bytes.length === 0 || bytes.length > 255 || bytes.some((byte, i) => byte !== name.charCodeAt(i))) {
       throw new RangeError(`"${name}" is not a valid group name: use 1 to 255 ASCII characters`);
     }
-    if (this.groups.some((group) => group.name.length === bytes.length && sameBytes(group.name, bytes, 0))) {
+    if (this.groups.some((group) => sameBytes(group.name, bytes))) {
       throw new Error(`group "${name}" is already joined: a group has one receiver per node, so use another name`);
     }
     this.groups.push({ name: bytes, receive });
@@ -99,7 +100,7 @@ export class GroupTable {
       let at = offset + 2 + 2 * names;
       for (let i = 0; i < names; i++) {
         const nameLength = data.getUint16(offset + 2 + 2 * i, littleEndian);
-        if (nameLength === group.name.length && sameBytes(group.name, bytes, at)) {
+        if (sameBytes(group.name, bytes, at, nameLength)) {
           known = true;
           this.message.set(bytes, data, offset + body, length - body, littleEndian);
           this.deliver(group, sender);
@@ -130,7 +131,3 @@ export class GroupTable {
 }
 
 /** Whether `bytes` holds all of `name` from `at` on. */
-function sameBytes(name: Uint8Array, bytes: Uint8Array, at: number): boolean {
-  for (let i = 0; i < name.length; i++) if (name[i] !== bytes[at + i]) return false;
-  return true;
-}

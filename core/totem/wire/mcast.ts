@@ -1,5 +1,5 @@
 import type { RingId } from '../../base/ring.js';
-import { Encapsulation, FrameType, HEADER_BYTES, readU64, senderOf, writeHeader, writeU64 } from './header.js';
+import { Encapsulation, FrameType, HEADER_BYTES, readU64, writeHeader, writeU64 } from './header.js';
 
 /**
  * MCAST, type 1: a 45-byte header, then a packet of the packing layer or, in recovery, a whole MCAST of the old ring.
@@ -74,34 +74,4 @@ export function writeMcastHeader(
   view.setUint32(offset + 25, ringId.representative, littleEndian);
   writeU64(view, offset + 29, ringId.seq, littleEndian);
   view.setUint32(offset + 37, 0, littleEndian);
-}
-
-/** The header's fields, for tools and tests. */
-export interface McastHeader {
-  readonly sender: number;
-  readonly target: number;
-  readonly encapsulated: number;
-  readonly originator: number;
-  readonly seq: number;
-  readonly counter: number;
-  readonly ringId: RingId;
-  readonly nodeId: number;
-  readonly guarantee: number;
-}
-
-export function decodeMcastHeader(view: DataView, offset: number, littleEndian: boolean): McastHeader {
-  return {
-    sender: senderOf(view, offset, littleEndian),
-    target: view.getUint32(offset + 9, littleEndian),
-    encapsulated: view.getUint8(offset + 4),
-    originator: mcastOriginator(view, offset, littleEndian),
-    seq: mcastSeq(view, offset, littleEndian),
-    counter: view.getInt32(offset + 21, littleEndian),
-    ringId: {
-      representative: view.getUint32(offset + 25, littleEndian),
-      seq: readU64(view, offset + 29, littleEndian),
-    },
-    nodeId: view.getUint32(offset + 37, littleEndian),
-    guarantee: mcastGuarantee(view, offset, littleEndian),
-  };
 }

@@ -1,5 +1,6 @@
 import { Encapsulation, FrameType, byteOrderOf } from '../../../core/totem/wire/header.js';
-import { decodeMcastHeader, MCAST_HEADER_BYTES } from '../../../core/totem/wire/mcast.js';
+import { MCAST_HEADER_BYTES } from '../../../core/totem/wire/mcast.js';
+import { decodeMcastHeader } from '../../totem-wire/mcast-header.js';
 import { decodeCommitToken, decodeJoin, decodeMergeDetect } from '../../../core/totem/wire/membership.js';
 import { OrfToken } from '../../../core/totem/wire/orf-token.js';
 import { formatRingId } from '../../../core/base/ring.js';

@@ -1,6 +1,6 @@
+import { Heap } from '../../../base/heap.js';
 import { invariant } from '../../../base/invariant.js';
 import type { JobRecord } from '../../protocol/queues.proto.js';
-import { IdHeap } from './id-heap.js';
 
 export const JobState = { READY: 0, DELAYED: 1, ACTIVE: 2, FAILED: 3 } as const;
 
@@ -25,7 +25,7 @@ export class Queue {
   /** In order of arrival. */
   readonly idle = new Set<Worker>();
   /** Has every ready job, and may have jobs that are ready no more. */
-  readonly order = new IdHeap();
+  readonly order = new Heap<number>((id) => id);
 
   in(state: number): Set<number> {
     return this.jobs[state]!;
@@ -131,7 +131,7 @@ export class JobTable {
     for (const ids of queue.jobs) if (ids.delete(job.id)) states++;
     invariant(states === 1, 'a job has one state', job.id, states);
     const ready = queue.in(JobState.READY);
-    if (queue.order.size > 2 * ready.size + HEAP_SLACK) queue.order.replace(ready);
+    if (queue.order.length > 2 * ready.size + HEAP_SLACK) queue.order.replace(ready);
     this.bytes -= job.data.length;
     this.storedBytes -= storedSize(job);
     if (job.state === JobState.ACTIVE) this.unindex(job);
