@@ -59,7 +59,7 @@ export function satellitesOf(
     report.problem('totem', place('lease'), text);
   }
   if (goneMs < GONE_FACTOR * leaseMs) {
-    const text = `has to be 1.5 times the lease (${leaseMs} ms) or more: ${Math.ceil(GONE_FACTOR * leaseMs)}`;
+    const text = `has to be 1.5 times the satellite lease (${leaseMs} ms) or more: ${Math.ceil(GONE_FACTOR * leaseMs)}`;
     report.problem('totem', place('gone'), text);
   }
   return {

@@ -96,7 +96,7 @@ export class RingPort {
   private receive(ciphertext: Buffer, address: string): void {
     const heard = this.heard.get(canonicalAddress(address));
     if (heard === undefined || ciphertext.length === 0) return;
-    // Chorale's own ciphers begin a session with a challenge, which proves the key too.
+    // Chorale's own ciphers begin a cipher session with a challenge, which proves the key too.
     const reply = (answer: Uint8Array): void => {
       heard.readable++;
       this.send(answer, address);

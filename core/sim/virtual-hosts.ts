@@ -42,11 +42,11 @@ export class VirtualHosts {
   }
 
   /** A node's new life. `clock` is that of its event loop, and `threadClock` that of its lease thread, which is paused separately. */
-  begin(node: number, session: number, clock: Clock, threadClock: VirtualClock): HostProcess {
+  begin(node: number, incarnation: number, clock: Clock, threadClock: VirtualClock): HostProcess {
     const cells = plainCells();
     cells.store(Cell.STARTED_AT, Math.ceil(clock.now()));
     const send = (message: LeaseMessage): void => this.sendLease(node, message);
-    const agent = new LeaseAgent(new LeaseTable(cells), this.nodeIds[node]!, session, threadClock, send);
+    const agent = new LeaseAgent(new LeaseTable(cells), this.nodeIds[node]!, incarnation, threadClock, send);
     const inbox: LeaseMessage[] = [];
     const thread = threadClock.timer(() => {
       for (const grant of inbox.splice(0).map((message) => agent.receive(message))) if (grant) send(grant);

@@ -9,7 +9,7 @@ const REQUEST: LeaseMessage = {
   from: 0xfffffffe,
   to: 2,
   durationMs: 400,
-  session: 2 ** 47 + 1,
+  incarnation: 2 ** 47 + 1,
   sentAt: 1234.5,
 };
 

@@ -25,6 +25,7 @@ const AVOID: readonly (readonly [RegExp, string])[] = [
   [/\bstrangers?\b/i, 'unlisted node'],
   // One released signature has a parameter of this name.
   [/\bcompanions?\b(?!: readonly)/i, 'surviving member'],
+  [/[a-z]Came\(/, 'onX for the handler of X'],
   [/directory server/i, 'LDAP server'],
 ];
 const AVOID_IN_PRODUCT: typeof AVOID = [

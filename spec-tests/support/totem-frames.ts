@@ -1,10 +1,6 @@
 import type { RingId } from '../../core/base/ring.js';
 import { byteOrderOf, Encapsulation, FrameType, frameTypeOf } from '../../core/totem/wire/header.js';
-import {
-  MCAST_HEADER_BYTES,
-  setMcastGuarantee,
-  writeMcastHeader,
-} from '../../core/totem/wire/mcast.js';
+import { MCAST_HEADER_BYTES, setMcastGuarantee, writeMcastHeader } from '../../core/totem/wire/mcast.js';
 import {
   commitTokenBytes,
   decodeCommitToken,

@@ -75,7 +75,7 @@ export class SessionClient {
     this.id = [0, 1, 2].map(() => bindings.entropy.below(2 ** 32).toString(16)).join('-');
     this.pending = new PendingCalls(clock, this.timeoutMs, (call, afterMs) => this.timedOut(call, afterMs));
     this.connector = new Connector(service, bindings, {
-      entries: (entries) => this.entriesCame(entries),
+      entries: (entries) => this.onEntries(entries),
       refused: (reason) => {
         this.trouble = reason;
         this.retryLater();
@@ -89,8 +89,8 @@ export class SessionClient {
       this.isAvailable = false;
       void this.close();
     });
-    this.onNotice(Notices.state, (state) => this.stateCame(state));
-    this.onNotice(Notices.attached, (attached) => this.attachedCame(attached));
+    this.onNotice(Notices.state, (state) => this.onState(state));
+    this.onNotice(Notices.attached, (attached) => this.onAttached(attached));
     this.onNotice(Notices.detached, ({ attachment }) => {
       if (attachment === this.attachment) this.detach('the cluster has counted this client as lost');
     });
@@ -306,7 +306,7 @@ export class SessionClient {
     this.emit('disconnected', reason);
   }
 
-  private entriesCame(entries: readonly OutputEntry[]): void {
+  private onEntries(entries: readonly OutputEntry[]): void {
     const { read, query, broadcast } = this.calls;
     for (const entry of entries) {
       if (entry.kind === EntryKind.NOTICE) this.notices.get(entry.id)?.(entry.body);
@@ -318,7 +318,7 @@ export class SessionClient {
     this.flushSoon();
   }
 
-  private stateCame({ available, reason, resend, nodeId, satellite, unsupported }: NodeState): void {
+  private onState({ available, reason, resend, nodeId, satellite, unsupported }: NodeState): void {
     const [wasConnected, wasAvailable] = [this.isConnected, this.isAvailable];
     this.nodeId = nodeId;
     this.isConnected = true;
@@ -336,7 +336,7 @@ export class SessionClient {
     if (resend || !wasAvailable) this.resend();
   }
 
-  private attachedCame({ attachment, incarnation, forgotten }: Attached): void {
+  private onAttached({ attachment, incarnation, forgotten }: Attached): void {
     if (attachment !== this.attachment || this.attaching !== 'sent') return;
     const hasExpired = this.incarnation !== undefined && this.incarnation !== incarnation;
     this.incarnation = incarnation;

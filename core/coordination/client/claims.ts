@@ -62,7 +62,7 @@ export class Claims {
         for (const claim of [...this.unsent]) this.fail(claim, error);
       },
     });
-    link.onNotice(LockNotices.granted, (grant) => this.grantCame(grant));
+    link.onNotice(LockNotices.granted, (grant) => this.onGrant(grant));
     link.on('detached', (reason) => this.detached(reason));
     link.on('closed', () => {
       for (const claim of [...this.all]) this.fail(claim, closedError());
@@ -146,7 +146,7 @@ export class Claims {
     const request = { name, id, wait: timeoutMs > 0, leaseMs: this.lease.requestedMs, lockDelayMs, value };
     const arrived = (grant: Grant): void => {
       claim.isAnswered = true;
-      if (grant.token !== 0) this.grantCame(grant);
+      if (grant.token !== 0) this.onGrant(grant);
       else if (!request.wait && this.sent.delete(id)) this.timedOut(claim, 0);
     };
     this.link
@@ -156,7 +156,7 @@ export class Claims {
       });
   }
 
-  private grantCame({ id, token }: Grant): void {
+  private onGrant({ id, token }: Grant): void {
     const claim = this.sent.get(id);
     if (claim === undefined || claim.token !== 0) return;
     claim.token = token;

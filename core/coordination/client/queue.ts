@@ -85,8 +85,8 @@ export class Queue<T = Value> {
     checkRetry('add', options, { ...RETRY_OPTIONS, ...WAIT_OPTIONS, delayMs: 'milliseconds' });
     const { delayMs = 0, signal, timeoutMs } = options ?? {};
     if (delayMs > MAX_DELAY_MS) throw invalid(`the option delayMs of add may be ${MAX_DELAY_MS} (ten years) at most`);
-    const setting = (name: keyof RetryOptions, usual: number): number =>
-      Math.ceil(options?.[name] ?? this.#defaults[name] ?? usual);
+    const setting = (name: keyof RetryOptions, fallback: number): number =>
+      Math.ceil(options?.[name] ?? this.#defaults[name] ?? fallback);
     const ackTimeoutMs = setting('ackTimeoutMs', Infinity);
     const request = {
       queue: this.name,

@@ -34,7 +34,7 @@ export class WidePublisher {
     private readonly deliver: (message: TopicMessage) => void,
   ) {
     this.lastNumber = context.entropy.below(2 ** 24) * 2 ** 24;
-    topics.listen({ message: (data, sender) => this.messageCame(data, sender) });
+    topics.listen({ message: (data, sender) => this.onMessage(data, sender) });
   }
 
   /** Returns false if the topic stays within the ring. */
@@ -91,7 +91,7 @@ export class WidePublisher {
     this.waitingBytes.set(connection, before + sign * (bytes.length + MESSAGE_BYTES));
   }
 
-  private messageCame(data: Uint8Array, sender: number): void {
+  private onMessage(data: Uint8Array, sender: number): void {
     let wide: WideTopicMessage;
     try {
       wide = WideTopicMessage.view(data);

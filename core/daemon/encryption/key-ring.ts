@@ -157,7 +157,7 @@ export function decryptsAny(encryption: Encryption, packets: readonly Uint8Array
   cryptor.acceptClear(false);
   let isAuthentic = false;
   for (const packet of packets) {
-    // Chorale's own ciphers answer the first packet of a session with a challenge.
+    // Chorale's own ciphers answer the first packet of a cipher session with a challenge.
     if (cryptor.decrypt(packet, () => (isAuthentic = true)) !== null) isAuthentic = true;
   }
   cryptor.forget(0);

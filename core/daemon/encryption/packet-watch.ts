@@ -7,7 +7,7 @@ import type { KeyRing } from './key-ring.js';
 import { MissedKey } from './missed-key.js';
 import { RejectedPackets } from './rejected-packets.js';
 
-/** A new session costs a few packets, so only a gap that has broken the ring anyway starts one. */
+/** A new cipher session costs a few packets, so only a gap that has broken the ring anyway starts one. */
 const MIN_GAP_MS = 10_000;
 
 export interface PacketWatchOptions {
@@ -47,7 +47,7 @@ export class PacketWatch {
     if (keys.cryptor.takeRenewals() > 0) {
       log.log(
         'notice',
-        'Started a new encryption session to avoid reusing nonces: this node was paused or restored from a snapshot, or its clock was set',
+        'Started a new cipher session to avoid reusing nonces: this node was paused or restored from a snapshot, or its clock was set',
       );
     }
   }

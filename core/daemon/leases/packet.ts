@@ -10,7 +10,7 @@ import type { LeaseMessage } from '../../totem/failure/lease-agent.js';
  * | 8      | u32      | 1: request, 2: grant                                           |
  * | 12     | u32, u32 | sender and receiver                                            |
  * | 20     | u32      | duration in milliseconds                                       |
- * | 24     | f64, f64 | the requester's session, and its clock when it sent the request |
+ * | 24     | f64, f64 | the requester's incarnation, and its clock when it sent the request |
  * | 40     | 16 bytes | HMAC-SHA-256 of the above, truncated; zeros without a key       |
  */
 export const PACKET_BYTES = 56;
@@ -29,7 +29,7 @@ export function encodePacket(message: LeaseMessage, key: LeaseKey): Buffer {
   packet.writeUInt32BE(message.from, 12);
   packet.writeUInt32BE(message.to, 16);
   packet.writeUInt32BE(message.durationMs, 20);
-  packet.writeDoubleBE(message.session, 24);
+  packet.writeDoubleBE(message.incarnation, 24);
   packet.writeDoubleBE(message.sentAt, 32);
   macOf(packet, key).copy(packet, MAC_OFFSET);
   return packet;
@@ -47,7 +47,7 @@ export function decodePacket(packet: Buffer, keys: readonly LeaseKey[]): LeaseMe
     from: packet.readUInt32BE(12),
     to: packet.readUInt32BE(16),
     durationMs: packet.readUInt32BE(20),
-    session: packet.readDoubleBE(24),
+    incarnation: packet.readDoubleBE(24),
     sentAt,
   };
 }

@@ -40,8 +40,8 @@ export class WriteQueue {
     const size = RECORD_HEADER_BYTES + length;
     if (this.end + size > this.slab.bytes.length) {
       this.closePart();
-      const usual = Math.min(Math.max(2 * this.slab.bytes.length, MIN_SLAB_BYTES), MAX_SLAB_BYTES);
-      this.slab = slabOf(new Uint8Array(8 * size > MAX_SLAB_BYTES ? size : Math.max(size, usual)));
+      const doubled = Math.min(Math.max(2 * this.slab.bytes.length, MIN_SLAB_BYTES), MAX_SLAB_BYTES);
+      this.slab = slabOf(new Uint8Array(8 * size > MAX_SLAB_BYTES ? size : Math.max(size, doubled)));
       this.start = this.end = 0;
     }
     const at = this.end;

@@ -61,7 +61,7 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
     this.isStopped = true;
     const reason = new CsError('ERR_LIBRARY', 'the service for wide groups has stopped; see the log of the daemon');
     const { membership } = this.cpg;
-    for (const { group, client } of membership.sessions) if (group?.isWide === true) client.end?.(reason);
+    for (const { group, client } of membership.connections) if (group?.isWide === true) client.end?.(reason);
     const wide = membership.table.all.filter(({ group }) => group.isWide);
     membership.removeAll(wide, Reason.NODE_DOWN);
   }
@@ -74,7 +74,7 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
     const { membership } = this.cpg;
     const { table } = membership;
     const hasChanged = ({ name, isWide }: Group): boolean => isWide !== this.isWide(name);
-    for (const { group, client, pid } of membership.sessions) {
+    for (const { group, client, pid } of membership.connections) {
       if (group === undefined || !hasChanged(group)) continue;
       const text = `rings.wide has made group ${group.text} ${group.isWide ? 'local' : 'wide'}; connect and join again`;
       this.log.log('warning', `process ${pid} is disconnected: ${text}`);

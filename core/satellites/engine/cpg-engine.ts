@@ -23,7 +23,7 @@ import { CpgEngine } from '../../services/cpg/engine.js';
 import { ProcessTable } from '../../services/cpg/processes.js';
 import type { Group } from '../../services/cpg/processes.js';
 import type { FindProcesses } from '../../services/cpg/requests.js';
-import type { Session } from '../../services/cpg/sessions.js';
+import type { CpgConnection } from '../../services/cpg/connection.js';
 import { subjectOf } from './group-limit.js';
 
 /** Queries the parent. The answer is a cs_error and data. */
@@ -73,10 +73,10 @@ export class SatelliteCpgEngine extends CpgEngine {
   private readonly followed = new Set<Group>();
   /** Local processes that have ended and whose leave has not been delivered yet. */
   private readonly ended = new Set<string>();
-  /** Connections whose process has left its group. They stay in the group's session list until they close. */
-  private readonly left = new WeakSet<Session>();
+  /** Connections whose process has left its group. They stay in the group's connection list until they close. */
+  private readonly left = new WeakSet<CpgConnection>();
   /** Connections that have asked to join a wide group. */
-  private readonly wide = new WeakSet<Session>();
+  private readonly wide = new WeakSet<CpgConnection>();
   /** The ring nodes that deliver the same messages of wide groups as the parent. */
   private cohort: readonly number[] = [];
   private readonly nodeId: number;
@@ -95,8 +95,8 @@ export class SatelliteCpgEngine extends CpgEngine {
   }
 
   mayResumeAt(parent: number): boolean {
-    const isWide = (session: Session): boolean => this.wide.has(session) && !this.left.has(session);
-    return this.cohort.includes(parent) || !this.membership.sessions.some(isWide);
+    const isWide = (connection: CpgConnection): boolean => this.wide.has(connection) && !this.left.has(connection);
+    return this.cohort.includes(parent) || !this.membership.connections.some(isWide);
   }
 
   apply({ type, fn, body }: Entry): void {
@@ -104,7 +104,7 @@ export class SatelliteCpgEngine extends CpgEngine {
     if (type === EntryType.CONFIRM) return this.outgoing.cameBack(body.u32(5), body.u32(9));
     if (type === EntryType.COHORT) {
       this.cohort = readCohort(body);
-      return membership.table.named(readName(body))?.sessions.forEach((session) => this.wide.add(session));
+      return membership.table.named(readName(body))?.connections.forEach((connection) => this.wide.add(connection));
     }
     if (type === EntryType.COMPLETED) {
       membership.completed = readCompleted(body);
@@ -113,12 +113,12 @@ export class SatelliteCpgEngine extends CpgEngine {
     const group = membership.table.open(readName(body));
     switch (type) {
       case EntryType.MESSAGE:
-        return this.messageCame(group, body, fn);
+        return this.onMessage(group, body, fn);
       case EntryType.HOLD:
         return this.held(group, readHold(body));
       case EntryType.CHANGE: {
         const { joined, left } = readChange(body);
-        for (const { nodeId, pid } of left) if (nodeId === this.nodeId) this.leaveCame(group, pid);
+        for (const { nodeId, pid } of left) if (nodeId === this.nodeId) this.onLeave(group, pid);
         membership.change(group, joined, left);
         this.leaveStaleProcesses(group, joined);
         return this.endSkippedJoins(group, joined);
@@ -142,11 +142,11 @@ export class SatelliteCpgEngine extends CpgEngine {
     if (message?.fn !== RingFn.PROCJOIN) return;
     const joining = subjectOf(message.fn, message.body);
     const group = this.membership.table.named(joining.name);
-    const session = group?.sessions.find(({ pid, state }) => pid === joining.pid && state === 'join started');
-    if (session === undefined) return;
-    const text = `process ${session.pid} cannot join group ${group!.text}: ${why}`;
+    const connection = group?.connections.find(({ pid, state }) => pid === joining.pid && state === 'join started');
+    if (connection === undefined) return;
+    const text = `process ${connection.pid} cannot join group ${group!.text}: ${why}`;
     this.log.log('warning', text);
-    session.client.end?.(new CsError('ERR_LIBRARY', text));
+    connection.client.end?.(new CsError('ERR_LIBRARY', text));
   }
 
   /** Forgets all groups and disconnects the programs that are in any. */
@@ -159,17 +159,17 @@ export class SatelliteCpgEngine extends CpgEngine {
     this.followed.clear();
     this.ended.clear();
     this.forgetUnsent();
-    for (const session of membership.sessions) {
-      if (session.group === undefined) continue;
+    for (const connection of membership.connections) {
+      if (connection.group === undefined) continue;
       // The other members have seen the process leave, or will.
-      membership.disconnect(session);
-      session.client.end?.(new CsError('ERR_LIBRARY', why));
+      membership.disconnect(connection);
+      connection.client.end?.(new CsError('ERR_LIBRARY', why));
     }
   }
 
   override clientDisconnected(client: Client): void {
-    const session = this.membership.session(client);
-    if (session?.group !== undefined) this.ended.add(nameOf(session.group, session.pid));
+    const connection = this.membership.connection(client);
+    if (connection?.group !== undefined) this.ended.add(nameOf(connection.group, connection.pid));
     super.clientDisconnected(client);
   }
 
@@ -188,45 +188,45 @@ export class SatelliteCpgEngine extends CpgEngine {
     });
   }
 
-  private messageCame(group: Group, body: MessageView, fn: number): void {
+  private onMessage(group: Group, body: MessageView, fn: number): void {
     const message = readMessage(body, fn);
     if (message.nodeId === this.nodeId) this.outgoing.cameBack(message.run, message.number);
     this.deliverMessage(group, message.nodeId, message.pid, message.data, message.part);
   }
 
-  private leaveCame(group: Group, pid: number): void {
+  private onLeave(group: Group, pid: number): void {
     this.ended.delete(nameOf(group, pid));
-    for (const session of group.sessions) {
-      if (session.pid !== pid) continue;
-      if (session.state === 'leave started') this.left.add(session);
-      else if (session.state === 'join completed') this.expel(session, group);
+    for (const connection of group.connections) {
+      if (connection.pid !== pid) continue;
+      if (connection.state === 'leave started') this.left.add(connection);
+      else if (connection.state === 'join completed') this.expel(connection, group);
     }
   }
 
   /** The ring has removed a process that did not ask to leave. Libraries treat their own leave as final and would wait forever. */
-  private expel(session: Session, group: Group): void {
-    const text = `process ${session.pid} was removed from group ${group.text}, as the cluster had declared this satellite gone, or has lost the node that sent for it to a wide group; connect and join again`;
+  private expel(connection: CpgConnection, group: Group): void {
+    const text = `process ${connection.pid} was removed from group ${group.text}, as the cluster had declared this satellite gone, or has lost the node that sent for it to a wide group; connect and join again`;
     this.log.log('warning', text);
-    this.membership.disconnect(session);
-    session.client.end?.(new CsError('ERR_LIBRARY', text));
+    this.membership.disconnect(connection);
+    connection.client.end?.(new CsError('ERR_LIBRARY', text));
   }
 
   /** A parent that is admitted to the wide order after a join never delivers that join, and the program would wait forever. */
   private endSkippedJoins(group: Group, joined: readonly ChangedProcess[]): void {
     for (const { nodeId, pid, reason } of joined) {
       if (nodeId !== this.nodeId || reason !== Reason.NODE_UP) continue;
-      const session = group.sessions.find((one) => one.pid === pid && one.state === 'join started');
-      if (session === undefined || !this.wide.has(session)) continue;
+      const connection = group.connections.find((one) => one.pid === pid && one.state === 'join started');
+      if (connection === undefined || !this.wide.has(connection)) continue;
       const text = `the parent has missed the join of process ${pid} to group ${group.text}; connect and join again`;
       this.log.log('warning', text);
-      session.client.end?.(new CsError('ERR_LIBRARY', text));
+      connection.client.end?.(new CsError('ERR_LIBRARY', text));
     }
   }
 
   /** Sends leaves for processes of this satellite that no longer exist, but that a node with stale state still lists. */
   private leaveStaleProcesses(group: Group, processes: readonly GroupProcess[]): void {
     for (const { nodeId, pid } of processes) {
-      const isHere = group.sessions.some((session) => session.pid === pid && !this.left.has(session));
+      const isHere = group.connections.some((connection) => connection.pid === pid && !this.left.has(connection));
       const isKnown = isHere || this.ended.has(nameOf(group, pid));
       if (nodeId !== this.nodeId || isKnown) continue;
       this.ended.add(nameOf(group, pid));

@@ -211,7 +211,7 @@ export class Satellite implements LinkOwner {
       } else this.take(entry);
       hasNews ||= entry.type === EntryType.QUORUM || entry.type === EntryType.RING;
     }
-    if (keys.length > 0 || isFull) this.keysCame(keys, isFull);
+    if (keys.length > 0 || isFull) this.onKeys(keys, isFull);
     if (hasNews) this.reportCluster();
   }
 
@@ -267,7 +267,7 @@ export class Satellite implements LinkOwner {
     // Unknown entry types come from a newer parent and are ignored.
   }
 
-  private keysCame(keys: readonly KeyChange[], isFull: boolean): void {
+  private onKeys(keys: readonly KeyChange[], isFull: boolean): void {
     for (const { key, value } of keys) {
       if (value?.length !== 4) continue;
       const number = new DataView(value.buffer, value.byteOffset).getUint32(0, true);

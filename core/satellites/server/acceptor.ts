@@ -11,7 +11,7 @@ import { satelliteKey } from '../link/keys.js';
 import { Admission } from './admission.js';
 import { isAmong } from './messages.js';
 import type { ServerRules } from './messages.js';
-import { Session } from './session.js';
+import { SatelliteLink } from './satellite-link.js';
 
 /** Timeout from the connection to the satellite's first frame. */
 const HANDSHAKE_MS = 2000;
@@ -22,8 +22,8 @@ export interface AcceptorOptions {
   rules(): ServerRules;
   /** Decides the reply to an authenticated satellite. */
   answer(nodeId: number, hello: Hello): Welcome;
-  /** The link starts with this frame. Later bytes are in the session's queue. */
-  begun(session: Session, frame: MessageView): StreamListener;
+  /** The link starts with this frame. Later bytes are in the link's queue. */
+  begun(link: SatelliteLink, frame: MessageView): StreamListener;
   warn(text: string): void;
 }
 
@@ -58,7 +58,7 @@ export class Acceptor {
 class Handshake implements StreamListener {
   private readonly queue = new ByteQueue();
   private readonly limit: Timer;
-  private session: Session | undefined;
+  private link: SatelliteLink | undefined;
   private next: StreamListener | undefined;
   private over = false;
 
@@ -67,7 +67,7 @@ class Handshake implements StreamListener {
     private readonly options: AcceptorOptions,
     private readonly done: (why?: string) => void,
   ) {
-    this.limit = options.clock.timer(() => this.fail(this.session ? undefined : 'it sent no handshake'));
+    this.limit = options.clock.timer(() => this.fail(this.link ? undefined : 'it sent no handshake'));
     this.limit.start(HANDSHAKE_MS);
   }
 
@@ -75,8 +75,8 @@ class Handshake implements StreamListener {
     if (this.next !== undefined) return this.next.received(bytes);
     if (this.over) return;
     this.queue.push(bytes);
-    if (this.session === undefined) this.readHello();
-    if (this.session !== undefined && !this.over) this.firstFrame(this.session);
+    if (this.link === undefined) this.readHello();
+    if (this.link !== undefined && !this.over) this.firstFrame(this.link);
   }
 
   drained(): void {
@@ -107,17 +107,17 @@ class Handshake implements StreamListener {
     this.stream.write(welcome.bytes);
     if (!isTaken(answer.answer)) return this.fail(undefined);
     const resumes = answer.answer === Answer.RESUMED;
-    const link = { nodeId, run: hello.run, link: hello.link };
-    this.session = new Session(cipher, link, resumes, printable(hello.name), this.stream, this.queue, welcome.keys);
+    const id = { nodeId, run: hello.run, link: hello.link };
+    this.link = new SatelliteLink(cipher, id, resumes, printable(hello.name), this.stream, this.queue, welcome.keys);
   }
 
   /** Only a peer that has decrypted the WELCOME can produce a valid frame. */
-  private firstFrame(session: Session): void {
-    const frame = session.reader.next();
+  private firstFrame(link: SatelliteLink): void {
+    const frame = link.reader.next();
     if (frame === undefined) return;
     if (typeof frame === 'string') return this.fail(frame);
     this.finish();
-    this.next = this.options.begun(session, frame);
+    this.next = this.options.begun(link, frame);
   }
 
   private fail(why: string | undefined): void {

@@ -1,6 +1,6 @@
 import type { Feed, EncryptedFrames } from './feed.js';
 import type { OrderReader, Reading } from './order-reader.js';
-import type { Session } from './session.js';
+import type { SatelliteLink } from './satellite-link.js';
 
 /** Smaller units are cheaper to encrypt per satellite than to announce on the feed. */
 const MIN_SHARED_BYTES = 2048;
@@ -14,23 +14,23 @@ export class Batches {
   constructor(private readonly feed: Feed) {}
 
   /** Sends a satellite its next unit. Returns false if there is none. */
-  sendNext(session: Session, order: OrderReader): boolean {
+  sendNext(link: SatelliteLink, order: OrderReader): boolean {
     if (order.isAtEnd) return false;
     const { start } = order;
-    const { nodeId } = session.link;
+    const { nodeId } = link.id;
     const batch = this.byStart.get(start);
     if (batch === undefined || batch.reading.named.has(nodeId)) {
       const reading = order.read();
       if (!reading.named.has(nodeId) && this.byStart.size < MAX_CACHED) this.byStart.set(start, { reading });
-      session.send(reading);
+      link.send(reading);
       return reading.bodies.length > 0;
     }
     const { reading } = batch;
     const { bodies } = reading;
     order.skip(reading);
     if (bodies.length === 0) return false;
-    if (bodies[0]!.length < MIN_SHARED_BYTES) session.send(reading);
-    else this.feed.sendBatch(session, (batch.encrypted ??= this.feed.encryptBatch(bodies)));
+    if (bodies[0]!.length < MIN_SHARED_BYTES) link.send(reading);
+    else this.feed.sendBatch(link, (batch.encrypted ??= this.feed.encryptBatch(bodies)));
     return true;
   }
 }

@@ -1,7 +1,7 @@
 import type { Cipher } from '../../base/cipher.js';
 import { KEY_BYTES } from '../../base/cipher.js';
 import { FrameEncryptor } from '../link/frames.js';
-import type { Session } from './session.js';
+import type { SatelliteLink } from './satellite-link.js';
 import type { Unit } from './news.js';
 
 /** Frames encrypted with the feed's current key, and the number of the first. */
@@ -15,11 +15,11 @@ export interface EncryptedFrames {
  * so that nothing is queued for it beyond its socket buffer, and gets a full snapshot once that buffer has drained.
  */
 export class Feed {
-  readonly readers = new Set<Session>();
+  readonly readers = new Set<SatelliteLink>();
   private number = 0;
   private encryptor: FrameEncryptor;
   /** The number of the frame that each satellite expects next under the current key. */
-  private expected = new WeakMap<Session, number>();
+  private expected = new WeakMap<SatelliteLink, number>();
 
   constructor(
     private readonly cipher: Cipher,
@@ -38,9 +38,9 @@ export class Feed {
   }
 
   /** Sends a full snapshot and subscribes the satellite to updates. */
-  admit(session: Session, status: Unit): void {
-    this.announce(session, status, this.encryptor.count);
-    this.readers.add(session);
+  admit(link: SatelliteLink, status: Unit): void {
+    this.announce(link, status, this.encryptor.count);
+    this.readers.add(link);
   }
 
   send(news: Unit): void {
@@ -57,9 +57,9 @@ export class Feed {
     return this.encrypt(bodies, true);
   }
 
-  sendBatch(session: Session, batch: EncryptedFrames): void {
-    this.write(session, batch);
-    session.countAsOwn(batch.frames.length);
+  sendBatch(link: SatelliteLink, batch: EncryptedFrames): void {
+    this.write(link, batch);
+    link.countAsOwn(batch.frames.length);
   }
 
   private encrypt(bodies: readonly Uint8Array[], isBatch: boolean): EncryptedFrames {
@@ -67,17 +67,17 @@ export class Feed {
     return { first, frames: bodies.map((body) => this.encryptor.encrypt(body, isBatch)) };
   }
 
-  private write(session: Session, { frames, first }: EncryptedFrames): void {
+  private write(link: SatelliteLink, { frames, first }: EncryptedFrames): void {
     // The frames in between went to other satellites.
-    if (this.expected.get(session) !== first) this.announce(session, this.emptyUnit(), first);
-    for (const frame of frames) session.stream.write(frame);
-    this.expected.set(session, first + frames.length);
+    if (this.expected.get(link) !== first) this.announce(link, this.emptyUnit(), first);
+    for (const frame of frames) link.stream.write(frame);
+    this.expected.set(link, first + frames.length);
   }
 
   /** Sends a unit with the key and the next frame number of the feed. */
-  private announce(session: Session, unit: Unit, next: number): void {
-    session.send(unit.feed(this.number, this.encryptor.key, next));
-    this.expected.set(session, next);
+  private announce(link: SatelliteLink, unit: Unit, next: number): void {
+    link.send(unit.feed(this.number, this.encryptor.key, next));
+    this.expected.set(link, next);
   }
 
   private newEncryptor(): FrameEncryptor {

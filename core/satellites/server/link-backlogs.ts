@@ -1,6 +1,6 @@
 import { STALL_TIMEOUT_MS, backlogLevel } from '../../base/backlog-level.js';
 import type { Clock, Timer } from '../../base/clock.js';
-import type { Session } from './session.js';
+import type { SatelliteLink } from './satellite-link.js';
 
 /** The fraction of the retained order from which a satellite slows down its groups. */
 const FIRST_LEVEL = 1 / 4;
@@ -14,7 +14,7 @@ interface Backlog {
 
 /** Finds the satellites whose links fall behind their groups, so that the senders slow down before the parent discards messages. */
 export class LinkBacklogs {
-  private readonly behind = new Map<Session, Backlog>();
+  private readonly behind = new Map<SatelliteLink, Backlog>();
   private readonly timer: Timer;
 
   constructor(
@@ -22,28 +22,28 @@ export class LinkBacklogs {
     private readonly tailBytes: number,
     private readonly levelChanged: (satellite: number, level: number) => void,
   ) {
-    this.timer = clock.timer(() => [...this.behind.keys()].forEach((session) => this.check(session)));
+    this.timer = clock.timer(() => [...this.behind.keys()].forEach((link) => this.check(link)));
   }
 
   /** Call it after sending to the satellite. */
-  check(session: Session): void {
-    const { order } = session;
+  check(link: SatelliteLink): void {
+    const { order } = link;
     if (order === undefined) return;
     const { position, backlogBytes } = order;
-    let backlog = this.behind.get(session);
+    let backlog = this.behind.get(link);
     const level = backlogLevel(backlogBytes, backlog?.level ?? 0, this.tailBytes * FIRST_LEVEL, this.tailBytes);
-    if (level === 0) return this.forget(session);
+    if (level === 0) return this.forget(link);
     const now = this.clock.now();
-    if (backlog === undefined) this.behind.set(session, (backlog = { level: 0, position, progressAt: now }));
+    if (backlog === undefined) this.behind.set(link, (backlog = { level: 0, position, progressAt: now }));
     if (position !== backlog.position) backlog.progressAt = now;
     backlog.position = position;
     const held = now - backlog.progressAt < STALL_TIMEOUT_MS ? level : 0;
-    if (held !== backlog.level) this.levelChanged(session.link.nodeId, (backlog.level = held));
+    if (held !== backlog.level) this.levelChanged(link.id.nodeId, (backlog.level = held));
     if (!this.timer.running) this.timer.start(CHECK_MS);
   }
 
-  forget(session: Session): void {
-    if (this.behind.delete(session)) this.levelChanged(session.link.nodeId, 0);
+  forget(link: SatelliteLink): void {
+    if (this.behind.delete(link)) this.levelChanged(link.id.nodeId, 0);
   }
 
   stop(): void {

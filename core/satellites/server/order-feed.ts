@@ -9,7 +9,7 @@ import { OrderLog } from '../../relay/order-log.js';
 import type { OrderChunk } from '../../relay/order-log.js';
 import { OrderReader, indexed } from './order-reader.js';
 import type { LoggedChunk } from './order-reader.js';
-import type { Session } from './session.js';
+import type { SatelliteLink } from './satellite-link.js';
 
 /** Sends each satellite the entries of its groups at its own pace. Nothing is queued for a satellite beyond its socket buffer. */
 export class OrderFeed {
@@ -43,7 +43,7 @@ export class OrderFeed {
   }
 
   /** Handles a FOLLOW entry. Returns false if the satellite cannot resume from its position. */
-  follow(session: Session, body: MessageView): boolean {
+  follow(link: SatelliteLink, body: MessageView): boolean {
     const { log } = this;
     const asked = readPlace(body, 0);
     const groups = new Set<string>();
@@ -51,33 +51,33 @@ export class OrderFeed {
       groups.add(nameText(body.subarray(at + 1, body.u8(at))));
     }
     const place = isNowhere(asked) ? (log.place ?? asked) : asked;
-    const next = isNowhere(asked) ? log.end : log.find(asked, session.link.nodeId);
+    const next = isNowhere(asked) ? log.end : log.find(asked, link.id.nodeId);
     if (next === undefined) return false;
-    session.order = new OrderReader(log, session.link.nodeId, next, place, groups);
-    this.send(session);
+    link.order = new OrderReader(log, link.id.nodeId, next, place, groups);
+    this.send(link);
     // Sent at once: without a position, the satellite could not resume anywhere if this link were lost.
-    this.sendPlace(session);
+    this.sendPlace(link);
     return true;
   }
 
   /** Sends as much as the satellite can take. Returns false if the log lacks entries that it needs. */
-  send(session: Session, batches = new Batches(this.feed)): boolean {
-    const { order } = session;
+  send(link: SatelliteLink, batches = new Batches(this.feed)): boolean {
+    const { order } = link;
     if (order === undefined || this.isHeld) return true;
-    while (session.keepsUp) {
+    while (link.keepsUp) {
       if (order.isLost) return false;
-      if (!batches.sendNext(session, order)) return true;
+      if (!batches.sendNext(link, order)) return true;
     }
     return true;
   }
 
   /** Keeps a satellite's position current while its groups are idle. */
-  sendPosition(session: Session): void {
-    if (session.stream.unsent === 0) this.sendPlace(session);
+  sendPosition(link: SatelliteLink): void {
+    if (link.stream.unsent === 0) this.sendPlace(link);
   }
 
-  private sendPlace(session: Session): void {
-    const place = this.isHeld ? undefined : session.order?.positionUnit();
-    if (place !== undefined) session.sendBody(place);
+  private sendPlace(link: SatelliteLink): void {
+    const place = this.isHeld ? undefined : link.order?.positionUnit();
+    if (place !== undefined) link.sendBody(place);
   }
 }

@@ -19,7 +19,7 @@ import { OrderFeed } from './order-feed.js';
 import { isAmong, isNewer } from './messages.js';
 import type { ClusterStatus, LinkName, LinkTimes, ServerOrder, ServerReport, ServerRules } from './messages.js';
 import { Unit, timeKeys, writeMove } from './news.js';
-import type { Session } from './session.js';
+import type { SatelliteLink } from './satellite-link.js';
 
 /** Retry interval when the address cannot be bound. */
 const LISTEN_RETRY_MS = 5000;
@@ -58,8 +58,8 @@ export interface ServerOptions {
  * through `order`, so it can run on its own thread.
  */
 export class SatelliteServer {
-  private readonly sessions = new Map<number, Session>();
-  private readonly questions = new Map<Session, number>();
+  private readonly links = new Map<number, SatelliteLink>();
+  private readonly questions = new Map<SatelliteLink, number>();
   private readonly acceptor: Acceptor;
   private readonly feed: Feed;
   private readonly groups: OrderFeed;
@@ -101,7 +101,7 @@ export class SatelliteServer {
       cipher,
       rules: () => this.rules,
       answer: (nodeId, hello) => this.answer(nodeId, hello),
-      begun: (session, frame) => this.begun(session, frame),
+      begun: (link, frame) => this.begun(link, frame),
       warn: (text) => this.log('warning', text),
     });
     this.round = clock.timer(() => this.sendRound());
@@ -122,22 +122,22 @@ export class SatelliteServer {
   close(): void {
     for (const timer of [this.round, this.heartbeatTimer, this.moving, this.rekey, this.listenTimer]) timer.stop();
     this.server?.close();
-    for (const { stream } of this.sessions.values()) stream.close();
-    this.sessions.clear();
+    for (const { stream } of this.links.values()) stream.close();
+    this.links.clear();
     this.backlogs.stop();
     this.options.closed?.();
   }
 
   /** The number of satellites linked to this parent. */
   get count(): number {
-    return this.sessions.size;
+    return this.links.size;
   }
 
   /** The new rules also apply to satellites that are already linked. */
   setRules(rules: ServerRules): void {
     this.rules = rules;
-    const refused = [...this.sessions.values()].filter(({ link }) => !this.isAllowed(link.nodeId));
-    for (const session of refused) this.end(session, 'it is refused now');
+    const refused = [...this.links.values()].filter(({ id }) => !this.isAllowed(id.nodeId));
+    for (const link of refused) this.end(link, 'it is refused now');
     // Satellites that are refused now, connected or not, may know the old key.
     this.changeKey();
   }
@@ -176,14 +176,14 @@ export class SatelliteServer {
       case 'givenUp':
         return this.send(this.find(order.link), (unit) => unit.add(EntryType.GIVEN_UP, () => undefined));
       case 'attached': {
-        const session = this.find(order.link);
-        if (session !== undefined) session.attached = true;
+        const link = this.find(order.link);
+        if (link !== undefined) link.attached = true;
         return;
       }
       case 'move':
         for (const { satellite, to } of order.moves) {
           const address = this.parents.find(({ nodeId }) => nodeId === to)?.address;
-          this.send(this.sessions.get(satellite), (unit) => writeMove(unit, MoveReason.ASKED, to, address));
+          this.send(this.links.get(satellite), (unit) => writeMove(unit, MoveReason.ASKED, to, address));
         }
         return;
       case 'superseded':
@@ -200,7 +200,7 @@ export class SatelliteServer {
         this.leaving = true;
         this.server?.close();
         this.move(MoveReason.LEAVING);
-        this.moving.start(this.sessions.size > 0 ? MOVING_MS : 0);
+        this.moving.start(this.links.size > 0 ? MOVING_MS : 0);
     }
   }
 
@@ -227,16 +227,16 @@ export class SatelliteServer {
   }
 
   private decide(nodeId: number, { run, link, wish, place, resumes }: Hello): Answer {
-    const here = this.sessions.get(nodeId);
-    const newestRun = Math.max(here?.link.run ?? 0, this.newest.get(nodeId) ?? 0);
+    const here = this.links.get(nodeId);
+    const newestRun = Math.max(here?.id.run ?? 0, this.newest.get(nodeId) ?? 0);
     if (!this.isAllowed(nodeId)) return Answer.REFUSED;
-    if (run < newestRun || (here !== undefined && !isNewer({ run, link }, here.link))) return Answer.IN_USE;
+    if (run < newestRun || (here !== undefined && !isNewer({ run, link }, here.id))) return Answer.IN_USE;
     if (this.status === undefined || this.leaving) return Answer.NOT_QUORATE;
     if (wish !== Wish.ANY && !this.serves) return Answer.NOT_QUORATE;
     if (resumes && !this.groups.hasBegun) return Answer.NOT_QUORATE;
     if (resumes && !this.groups.knows(place, nodeId)) return Answer.UNKNOWN_PLACE;
     const room = this.rules.limit * (isNowhere(place) ? 1 : FAILOVER_FACTOR);
-    if (here === undefined && this.sessions.size >= room) return Answer.FULL;
+    if (here === undefined && this.links.size >= room) return Answer.FULL;
     if (wish !== Wish.ANY && isNowhere(place) && this.isOverloaded) return Answer.FULL;
     return resumes ? Answer.RESUMED : Answer.FRESH;
   }
@@ -245,7 +245,7 @@ export class SatelliteServer {
   private get isOverloaded(): boolean {
     const { parents } = this;
     const mean = parents.reduce((sum, { satellites }) => sum + satellites, 0) / Math.max(1, parents.length);
-    return this.sessions.size > Math.max(OVERLOAD_FACTOR * mean, mean + MIN_OVERLOAD_COUNT);
+    return this.links.size > Math.max(OVERLOAD_FACTOR * mean, mean + MIN_OVERLOAD_COUNT);
   }
 
   /** A recent pulse reported the ring as operational and quorate. */
@@ -253,28 +253,28 @@ export class SatelliteServer {
     return this.options.clock.now() < this.servesUntil;
   }
 
-  private begun(session: Session, frame: MessageView): StreamListener {
-    const { link, name, stream, queue } = session;
+  private begun(link: SatelliteLink, frame: MessageView): StreamListener {
+    const { id, name, stream, queue } = link;
     // The older of two links is obsolete, and its end need not be reported.
-    const before = this.sessions.get(link.nodeId);
-    if (before !== undefined && isNewer(before.link, link)) {
+    const before = this.links.get(id.nodeId);
+    if (before !== undefined && isNewer(before.id, id)) {
       stream.close();
       return { received: () => undefined, ended: () => undefined };
     }
     if (before !== undefined) this.forget(before);
-    this.sessions.set(link.nodeId, session);
-    session.receivedAt = this.options.clock.now();
+    this.links.set(id.nodeId, link);
+    link.receivedAt = this.options.clock.now();
     // A restored snapshot breaks all links but keeps the feed's key, whose next nonces have been used already.
-    if (session.receivedAt - this.keyChangedAt >= this.times.beatMs) this.changeKey();
-    this.options.report({ kind: 'attach', link, name, address: stream.address, resumes: session.resumes });
-    this.sendSnapshot(session);
-    this.read(session, frame);
+    if (link.receivedAt - this.keyChangedAt >= this.times.beatMs) this.changeKey();
+    this.options.report({ kind: 'attach', link: id, name, address: stream.address, resumes: link.resumes });
+    this.sendSnapshot(link);
+    this.read(link, frame);
     const read = (): void => {
-      while (this.sessions.get(link.nodeId) === session) {
-        const next = session.reader.next();
+      while (this.links.get(id.nodeId) === link) {
+        const next = link.reader.next();
         if (next === undefined) return;
-        if (typeof next === 'string') return this.end(session, next);
-        this.read(session, next);
+        if (typeof next === 'string') return this.end(link, next);
+        this.read(link, next);
       }
     };
     read();
@@ -284,111 +284,110 @@ export class SatelliteServer {
         read();
       },
       drained: () => {
-        if (this.sessions.get(link.nodeId) !== session) return;
-        if (!this.feed.readers.has(session)) this.sendSnapshot(session);
-        this.sendOrdered(session);
+        if (this.links.get(id.nodeId) !== link) return;
+        if (!this.feed.readers.has(link)) this.sendSnapshot(link);
+        this.sendOrdered(link);
       },
-      ended: (why) => this.end(session, why),
+      ended: (why) => this.end(link, why),
     };
   }
 
   /** Sends a full snapshot. Later changes arrive through the feed. */
-  private sendSnapshot(session: Session): void {
+  private sendSnapshot(link: SatelliteLink): void {
     // Pending updates go out first, because the snapshot already contains them.
     this.sendUpdates();
     const unit = new Unit(this.status!).cluster().keys(this.keys.values(), true);
-    this.feed.admit(session, unit);
+    this.feed.admit(link, unit);
   }
 
-  private sendOrdered(session: Session, batches?: Batches): void {
-    if (this.groups.send(session, batches)) return this.backlogs.check(session);
+  private sendOrdered(link: SatelliteLink, batches?: Batches): void {
+    if (this.groups.send(link, batches)) return this.backlogs.check(link);
     this.end(
-      session,
+      link,
       'the group messages that it needs are not available here: it reads too slowly, or sent messages in another partition',
     );
   }
 
-  private read(session: Session, frame: MessageView): void {
-    session.receivedAt = this.options.clock.now();
+  private read(link: SatelliteLink, frame: MessageView): void {
+    link.receivedAt = this.options.clock.now();
     try {
-      for (const entry of entriesOf(frame, 0)) this.take(session, entry);
+      for (const entry of entriesOf(frame, 0)) this.take(link, entry);
     } catch (error) {
       if (!(error instanceof MalformedMessage)) throw error;
-      this.end(session, `it sent a malformed message: ${error.message}`);
+      this.end(link, `it sent a malformed message: ${error.message}`);
     }
   }
 
-  private take(session: Session, { type, fn, body }: Entry): void {
+  private take(link: SatelliteLink, { type, fn, body }: Entry): void {
     if (type === EntryType.BEAT) {
-      const renews = session.attached && this.serves;
+      const renews = link.attached && this.serves;
       const clock = body.subarray(UNIT_HEAD, 8);
-      this.reply(session, 0, renews ? CsErrorCode.OK : CsErrorCode.ERR_TRY_AGAIN, clock);
-      this.groups.sendPosition(session);
+      this.reply(link, 0, renews ? CsErrorCode.OK : CsErrorCode.ERR_TRY_AGAIN, clock);
+      this.groups.sendPosition(link);
     } else if (type === EntryType.SEND) {
       const [number, opening, isSafe] = [body.u32(0), body.u32(4), body.u32(8) !== 0];
       const message = body.copy(12, body.length - 12);
-      this.options.report({ kind: 'send', link: session.link, number, opening, fn, isSafe, body: message });
+      this.options.report({ kind: 'send', link: link.id, number, opening, fn, isSafe, body: message });
     } else if (type === EntryType.TUNNEL_UP) {
-      this.options.report({ kind: 'tunnel', link: session.link, entry: readTunnel(body) });
+      this.options.report({ kind: 'tunnel', link: link.id, entry: readTunnel(body) });
     } else if (type === EntryType.FOLLOW) {
-      if (!this.groups.follow(session, body))
-        this.end(session, 'the group messages that it missed are no longer available');
+      if (!this.groups.follow(link, body)) this.end(link, 'the group messages that it missed are no longer available');
     } else if (type === EntryType.ASK) {
       const call = body.u32(0);
-      const open = this.questions.get(session) ?? 0;
-      if (open >= MAX_QUESTIONS) return this.reply(session, call, CsErrorCode.ERR_TRY_AGAIN, NOTHING);
-      this.questions.set(session, open + 1);
+      const open = this.questions.get(link) ?? 0;
+      if (open >= MAX_QUESTIONS) return this.reply(link, call, CsErrorCode.ERR_TRY_AGAIN, NOTHING);
+      this.questions.set(link, open + 1);
       const rest = body.copy(5, body.length - 5);
-      this.options.report({ kind: 'ask', link: session.link, call, question: body.u8(4), body: rest });
+      this.options.report({ kind: 'ask', link: link.id, call, question: body.u8(4), body: rest });
     } else if (type === EntryType.BYE) {
-      this.end(session, 'it leaves the cluster', true);
+      this.end(link, 'it leaves the cluster', true);
     }
     // Unknown entry types come from a newer satellite and are ignored.
   }
 
-  private reply(session: Session, call: number, error: number, data: Uint8Array): void {
-    this.send(session, (unit) => unit.add(EntryType.ANSWER, (body) => body.u32(call).u32(error).put(data)));
+  private reply(link: SatelliteLink, call: number, error: number, data: Uint8Array): void {
+    this.send(link, (unit) => unit.add(EntryType.ANSWER, (body) => body.u32(call).u32(error).put(data)));
   }
 
   /** Sends to a program that uses a service of this node. A satellite that stops reading is disconnected, as a local client would be. */
-  private sendToProgram(link: LinkName, entry: TunnelEntry): void {
-    const session = this.find(link);
-    if (session !== undefined && session.stream.unsent > MAX_TUNNEL_BYTES) {
-      return this.end(session, `its programs have not read ${MAX_TUNNEL_BYTES >> 20} MiB of responses and events`);
+  private sendToProgram(id: LinkName, entry: TunnelEntry): void {
+    const link = this.find(id);
+    if (link !== undefined && link.stream.unsent > MAX_TUNNEL_BYTES) {
+      return this.end(link, `its programs have not read ${MAX_TUNNEL_BYTES >> 20} MiB of responses and events`);
     }
-    this.send(session, (unit) => writeTunnel(unit, EntryType.TUNNEL_DOWN, entry));
+    this.send(link, (unit) => writeTunnel(unit, EntryType.TUNNEL_DOWN, entry));
   }
 
-  private answerQuestion({ link, call, error, data }: ServerOrder & { readonly kind: 'answer' }): void {
-    const session = this.find(link);
-    if (session === undefined) return;
-    this.questions.set(session, this.questions.get(session)! - 1);
-    this.reply(session, call, error, data);
+  private answerQuestion({ link: id, call, error, data }: ServerOrder & { readonly kind: 'answer' }): void {
+    const link = this.find(id);
+    if (link === undefined) return;
+    this.questions.set(link, this.questions.get(link)! - 1);
+    this.reply(link, call, error, data);
   }
 
   /** Sends a unit to one satellite, if it is still linked. */
-  private send(session: Session | undefined, write: (unit: EntryWriter) => void): void {
-    if (session === undefined || this.status === undefined) return;
+  private send(link: SatelliteLink | undefined, write: (unit: EntryWriter) => void): void {
+    if (link === undefined || this.status === undefined) return;
     const unit = new EntryWriter(beginOf(this.status.ringId));
     write(unit);
-    session.sendBody(unit.bytes);
+    link.sendBody(unit.bytes);
   }
 
-  private find({ nodeId, run, link }: LinkName): Session | undefined {
-    const session = this.sessions.get(nodeId);
-    return session?.link.run === run && session.link.link === link ? session : undefined;
+  private find({ nodeId, run, link: number }: LinkName): SatelliteLink | undefined {
+    const link = this.links.get(nodeId);
+    return link?.id.run === run && link.id.link === number ? link : undefined;
   }
 
   private superseded(nodeId: number, by: Omit<LinkName, 'nodeId'>): void {
     this.newest.set(nodeId, by.run);
-    const session = this.sessions.get(nodeId);
-    if (session !== undefined && isNewer(by, session.link)) this.forget(session);
+    const link = this.links.get(nodeId);
+    if (link !== undefined && isNewer(by, link.id)) this.forget(link);
   }
 
   private statusChanged(status: ClusterStatus): void {
     if (!status.quorum.quorate) this.servesUntil = -Infinity;
     const loses = this.status?.quorum.quorate === true && !status.quorum.quorate;
-    if (loses && this.sessions.size > 0) {
+    if (loses && this.links.size > 0) {
       this.groups.isHeld = true;
       if (this.held === undefined) {
         this.move(MoveReason.QUORUM_LOST);
@@ -459,7 +458,7 @@ export class SatelliteServer {
 
   private sendGroups(): void {
     const batches = new Batches(this.feed);
-    for (const session of [...this.sessions.values()]) this.sendOrdered(session, batches);
+    for (const link of [...this.links.values()]) this.sendOrdered(link, batches);
   }
 
   private sendUpdates(): void {
@@ -482,29 +481,29 @@ export class SatelliteServer {
     const { beatMs } = this.times;
     this.heartbeatTimer.start(beatMs);
     const now = this.options.clock.now();
-    for (const session of [...this.sessions.values()]) {
-      const silentMs = now - session.receivedAt;
-      if (silentMs > MAX_MISSED_BEATS * beatMs) this.end(session, `it has been silent for ${Math.round(silentMs)} ms`);
+    for (const link of [...this.links.values()]) {
+      const silentMs = now - link.receivedAt;
+      if (silentMs > MAX_MISSED_BEATS * beatMs) this.end(link, `it has been silent for ${Math.round(silentMs)} ms`);
     }
   }
 
   /** Closes a link and reports that to the cluster. */
-  private end(session: Session, why: string, graceful = false): void {
-    const { link, receivedAt, name } = session;
-    if (this.sessions.get(link.nodeId) !== session) return;
-    this.forget(session);
+  private end(link: SatelliteLink, why: string, graceful = false): void {
+    const { id, receivedAt, name } = link;
+    if (this.links.get(id.nodeId) !== link) return;
+    this.forget(link);
     const silentMs = Math.max(0, this.options.clock.now() - receivedAt);
-    this.options.report({ kind: 'detach', link, silentMs, graceful });
-    this.log('info', `satellite ${link.nodeId} (${name}) disconnected from this node: ${why}`);
-    if (this.leaving && this.sessions.size === 0) this.close();
+    this.options.report({ kind: 'detach', link: id, silentMs, graceful });
+    this.log('info', `satellite ${id.nodeId} (${name}) disconnected from this node: ${why}`);
+    if (this.leaving && this.links.size === 0) this.close();
   }
 
-  private forget(session: Session): void {
-    this.sessions.delete(session.link.nodeId);
-    this.questions.delete(session);
-    this.backlogs.forget(session);
-    this.feed.readers.delete(session);
-    session.stream.close();
+  private forget(link: SatelliteLink): void {
+    this.links.delete(link.id.nodeId);
+    this.questions.delete(link);
+    this.backlogs.forget(link);
+    this.feed.readers.delete(link);
+    link.stream.close();
   }
 
   private log(severity: 'info' | 'warning' | 'error', text: string): void {

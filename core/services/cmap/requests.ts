@@ -25,7 +25,7 @@ interface KeyIterator {
   ended: boolean;
 }
 
-interface Session {
+interface CmapConnection {
   map: KeyMap;
   readonly iterators: Map<bigint, KeyIterator>;
   readonly trackers: Map<bigint, { readonly tracker: Tracker; readonly instance: bigint }>;
@@ -33,7 +33,7 @@ interface Session {
 
 export class CmapRequests {
   readonly handlers: readonly RequestHandler[];
-  private readonly sessions = new Map<Client, Session>();
+  private readonly connections = new Map<Client, CmapConnection>();
   private handle = 0n;
   /** Handles changes of replicated keys. */
   shared: SharedKeys | undefined;
@@ -44,12 +44,12 @@ export class CmapRequests {
     private readonly refusals: Refusals,
   ) {
     // A handler that returns undefined responds later.
-    type Handle = (session: Session, request: MessageView, client: Client) => Uint8Array | undefined;
+    type Handle = (connection: CmapConnection, request: MessageView, client: Client) => Uint8Array | undefined;
     const answer =
       (handle: Handle): RequestHandler =>
       (client, request) => {
-        const session = this.sessions.get(client);
-        const response = session && handle(session, request, client);
+        const connection = this.connections.get(client);
+        const response = connection && handle(connection, request, client);
         if (response) client.respond([response]);
       };
     this.handlers = requestHandlers(refusals, [
@@ -59,7 +59,7 @@ export class CmapRequests {
         ResponseId.DELETE,
         answer((...asked) => this.change(ResponseId.DELETE, { kind: 'delete', key: keyAt(asked[1]) }, ...asked)),
       ],
-      [288, ResponseId.GET, answer((session, request) => get(session.map, request))],
+      [288, ResponseId.GET, answer((connection, request) => get(connection.map, request))],
       [
         288,
         ResponseId.ADJUST,
@@ -68,38 +68,38 @@ export class CmapRequests {
           return this.change(ResponseId.ADJUST, { kind: 'adjust', key: keyAt(asked[1]), step }, ...asked);
         }),
       ],
-      [280, ResponseId.ITERATOR_INIT, answer((session, request) => this.iterate(session, request))],
-      [24, ResponseId.ITERATOR_NEXT, answer((session, request) => next(session, request))],
+      [280, ResponseId.ITERATOR_INIT, answer((connection, request) => this.iterate(connection, request))],
+      [24, ResponseId.ITERATOR_NEXT, answer((connection, request) => next(connection, request))],
       [
         24,
         ResponseId.ITERATOR_FINALIZE,
-        answer((session, request) => {
-          const known = session.iterators.delete(request.u64(16));
+        answer((connection, request) => {
+          const known = connection.iterators.delete(request.u64(16));
           return status(ResponseId.ITERATOR_FINALIZE, known ? OK : ERR_BAD_HANDLE);
         }),
       ],
-      [296, ResponseId.TRACK_ADD, answer((session, request, client) => this.track(session, request, client))],
-      [24, ResponseId.TRACK_DELETE, answer((session, request) => untrack(session, request))],
-      [24, ResponseId.SET_MAP, answer((session, request) => this.setMap(session, request))],
+      [296, ResponseId.TRACK_ADD, answer((connection, request, client) => this.track(connection, request, client))],
+      [24, ResponseId.TRACK_DELETE, answer((connection, request) => untrack(connection, request))],
+      [24, ResponseId.SET_MAP, answer((connection, request) => this.setMap(connection, request))],
     ]);
   }
 
   connect(client: Client): void {
-    this.sessions.set(client, { map: this.icmap, iterators: new Map(), trackers: new Map() });
+    this.connections.set(client, { map: this.icmap, iterators: new Map(), trackers: new Map() });
   }
 
   disconnect(client: Client): void {
-    const session = this.sessions.get(client);
-    if (!session) return;
-    for (const { tracker } of session.trackers.values()) session.map.untrack(tracker);
-    this.sessions.delete(client);
+    const connection = this.connections.get(client);
+    if (!connection) return;
+    for (const { tracker } of connection.trackers.values()) connection.map.untrack(tracker);
+    this.connections.delete(client);
   }
 
   /** Responds at once for a local key, and for a replicated one when all nodes have the change. */
   private change(
     id: number,
     update: KeyUpdate,
-    { map }: Session,
+    { map }: CmapConnection,
     _request: MessageView,
     client: Client,
   ): Uint8Array | undefined {
@@ -126,23 +126,23 @@ export class CmapRequests {
     return false;
   }
 
-  private iterate(session: Session, request: MessageView): Uint8Array {
+  private iterate(connection: CmapConnection, request: MessageView): Uint8Array {
     const prefix = request.u16(16) === 0 ? '' : keyAt(request);
     const handle = ++this.handle;
-    session.iterators.set(handle, { prefix, last: undefined, ended: false });
+    connection.iterators.set(handle, { prefix, last: undefined, ended: false });
     return response(ResponseId.ITERATOR_INIT, OK, 32).u64(24, handle).bytes;
   }
 
-  private track(session: Session, request: MessageView, client: Client): Uint8Array {
+  private track(connection: CmapConnection, request: MessageView, client: Client): Uint8Array {
     const key = request.u16(16) === 0 ? '' : keyAt(request);
     const instance = request.u64(288);
     try {
-      const tracker = session.map.track(key, request.u32(280), (change) => {
+      const tracker = connection.map.track(key, request.u32(280), (change) => {
         const shown = shownChange(change);
         if (shown !== undefined) client.event([notification(shown, instance)]);
       });
       const handle = ++this.handle;
-      session.trackers.set(handle, { tracker, instance });
+      connection.trackers.set(handle, { tracker, instance });
       return response(ResponseId.TRACK_ADD, OK, 32).u64(24, handle).bytes;
     } catch (thrown) {
       if (!(thrown instanceof CsError)) throw thrown;
@@ -150,11 +150,11 @@ export class CmapRequests {
     }
   }
 
-  private setMap(session: Session, request: MessageView): Uint8Array {
+  private setMap(connection: CmapConnection, request: MessageView): Uint8Array {
     const map = request.u32(16);
-    if (session.iterators.size > 0 || session.trackers.size > 0) return status(ResponseId.SET_MAP, ERR_BUSY);
+    if (connection.iterators.size > 0 || connection.trackers.size > 0) return status(ResponseId.SET_MAP, ERR_BUSY);
     if (map > 1) return status(ResponseId.SET_MAP, ERR_NOT_EXIST);
-    session.map = map === 0 ? this.icmap : this.statistics;
+    connection.map = map === 0 ? this.icmap : this.statistics;
     return status(ResponseId.SET_MAP, OK);
   }
 }
@@ -212,12 +212,12 @@ function get(map: KeyMap, request: MessageView): Uint8Array {
   return answer.bytes;
 }
 
-function next(session: Session, request: MessageView): Uint8Array {
-  const iterator = session.iterators.get(request.u64(16));
+function next(connection: CmapConnection, request: MessageView): Uint8Array {
+  const iterator = connection.iterators.get(request.u64(16));
   const size = RESPONSE_HEADER + KEY + 16;
   if (!iterator) return response(ResponseId.ITERATOR_NEXT, ERR_BAD_HANDLE, size).bytes;
-  const key = iterator.ended ? undefined : session.map.nextKey(iterator.prefix, iterator.last);
-  const value = key === undefined ? undefined : shownValue(key, session.map.get(key));
+  const key = iterator.ended ? undefined : connection.map.nextKey(iterator.prefix, iterator.last);
+  const value = key === undefined ? undefined : shownValue(key, connection.map.get(key));
   if (key === undefined || !value) {
     iterator.ended = true;
     return response(ResponseId.ITERATOR_NEXT, ERR_NO_SECTIONS, size).bytes;
@@ -230,12 +230,12 @@ function next(session: Session, request: MessageView): Uint8Array {
     .u8(296, value.type).bytes;
 }
 
-function untrack(session: Session, request: MessageView): Uint8Array {
+function untrack(connection: CmapConnection, request: MessageView): Uint8Array {
   const handle = request.u64(16);
-  const found = session.trackers.get(handle);
+  const found = connection.trackers.get(handle);
   if (!found) return response(ResponseId.TRACK_DELETE, ERR_BAD_HANDLE, 32).bytes;
-  session.map.untrack(found.tracker);
-  session.trackers.delete(handle);
+  connection.map.untrack(found.tracker);
+  connection.trackers.delete(handle);
   return response(ResponseId.TRACK_DELETE, OK, 32).u64(24, found.instance).bytes;
 }
 

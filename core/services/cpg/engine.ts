@@ -179,32 +179,32 @@ export class CpgEngine implements ServiceEngine {
   }
 
   clientBacklog(client: Client, level: number): void {
-    const session = this.membership.session(client);
-    if (session) this.slowReaders.readerIs(session, level);
+    const connection = this.membership.connection(client);
+    if (connection) this.slowReaders.readerIs(connection, level);
   }
 
   clientExiting(client: Client): void {
-    const session = this.membership.session(client);
-    if (!session) return;
-    session.isExiting = true;
-    session.resumeWide();
+    const connection = this.membership.connection(client);
+    if (!connection) return;
+    connection.isExiting = true;
+    connection.resumeWide();
   }
 
   /** A process that disconnects without leaving is announced as down, as soon as the ring accepts the message. */
   clientDisconnected(client: Client): void {
     this.buffers?.disconnect(client);
-    const session = this.membership.session(client);
-    if (!session) return;
-    this.slowReaders.readerIs(session, 0);
-    const { group, state, pid } = session;
+    const connection = this.membership.connection(client);
+    if (!connection) return;
+    this.slowReaders.readerIs(connection, 0);
+    const { group, state, pid } = connection;
     if (group?.isWide === true) {
       if (state !== 'leave started') this.membership.wide!.leave(group, pid, Reason.PROCESS_DOWN);
     } else if (group && state !== 'leave started') {
       const leave = processBody(group.field, pid, Reason.PROCESS_DOWN);
-      this.lists.behind(session, () => this.outbox.send(RingFn.PROCLEAVE, leave));
+      this.lists.behind(connection, () => this.outbox.send(RingFn.PROCLEAVE, leave));
     }
-    this.lists.gone(session);
-    this.membership.disconnect(session);
+    this.lists.gone(connection);
+    this.membership.disconnect(connection);
   }
 
   stop(): void {
@@ -227,7 +227,7 @@ export class CpgEngine implements ServiceEngine {
     return {
       ring: membership.completed,
       processes: membership.table.all.map(({ nodeId, pid, group }) => ({ nodeId, pid, group: group.text })),
-      connections: membership.sessions.map(({ client, state, group, pid }) => ({
+      connections: membership.connections.map(({ client, state, group, pid }) => ({
         client: client.id,
         state,
         group: group?.text,
@@ -314,10 +314,11 @@ export class CpgEngine implements ServiceEngine {
     group.nextEvent();
     let event: readonly Uint8Array[] | undefined;
     let entry: readonly Uint8Array[] | undefined;
-    for (const session of group.sessions) {
-      if (!session.receives) continue;
-      if (session.readsLists) session.client.event((entry ??= this.entry.of(nodeId, pid, data)), true, group.listEvent);
-      else session.client.event((event ??= this.deliveryEvent(group, nodeId, pid, data)), false, group.plainEvent);
+    for (const connection of group.connections) {
+      if (!connection.receives) continue;
+      if (connection.readsLists)
+        connection.client.event((entry ??= this.entry.of(nodeId, pid, data)), true, group.listEvent);
+      else connection.client.event((event ??= this.deliveryEvent(group, nodeId, pid, data)), false, group.plainEvent);
     }
   }
 
@@ -347,14 +348,16 @@ export class CpgEngine implements ServiceEngine {
     const pid = message.u32(160);
     group.nextEvent();
     let list: Uint8Array | undefined;
-    for (const session of group.sessions) {
-      if (!session.receives) continue;
-      if (session.readsLists) {
+    for (const connection of group.connections) {
+      if (!connection.receives) continue;
+      if (connection.readsLists) {
         list ??= message.subarray(Size.MCAST, message.length - Size.MCAST);
-        session.client.event(this.entry.ofList(sender, pid, list), true, group.listEvent);
+        connection.client.event(this.entry.ofList(sender, pid, list), true, group.listEvent);
       } else {
         const head = deliveryHead(group, sender, pid);
-        this.events.set(head, DELIVERED_LENGTH_AT, message, Size.MCAST, count, group.plainEvent).sendTo(session.client);
+        this.events
+          .set(head, DELIVERED_LENGTH_AT, message, Size.MCAST, count, group.plainEvent)
+          .sendTo(connection.client);
       }
     }
   }
@@ -434,9 +437,9 @@ export class CpgEngine implements ServiceEngine {
   /** The group of a multicast, if it has local connections and a member on the sending node. */
   private receivingGroup(message: MessageView, sender: number): Group | undefined {
     const group = this.membership.table.find(message, 16);
-    if (!group || group.sessions.length === 0) return undefined;
+    if (!group || group.connections.length === 0) return undefined;
     if (group.hasNode(sender)) return group;
-    if (group.sessions.some((session) => session.receives)) {
+    if (group.connections.some((connection) => connection.receives)) {
       this.unknownSenders.note(`node ${sender} multicast to group ${group.text}, in which it has no process`);
     }
     return undefined;
@@ -446,8 +449,8 @@ export class CpgEngine implements ServiceEngine {
     this.parts[0] = head;
     this.parts[1] = data;
     group.nextEvent();
-    for (const session of group.sessions)
-      if (session.receives) session.client.event(this.parts, false, group.plainEvent);
+    for (const connection of group.connections)
+      if (connection.receives) connection.client.event(this.parts, false, group.plainEvent);
   }
 }
 

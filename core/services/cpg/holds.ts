@@ -6,7 +6,7 @@ import { NO_PROCESS, holdKey } from './hold-message.js';
 import type { Hold } from './hold-message.js';
 import type { Group } from './processes.js';
 import { SendQuota } from './send-quota.js';
-import type { Session } from './sessions.js';
+import type { CpgConnection } from './connection.js';
 
 /** The bytes per second that each sender may multicast, by the group's level. */
 const RATES = [Infinity, 128 * 1024, 8 * 1024, 512, 0];
@@ -26,7 +26,7 @@ export class Holds {
   private readonly holds = new Map<string, KnownHold>();
   /** The highest level of each group that is held. */
   private readonly levels = new Map<Group, number>();
-  private readonly limited = new Set<Session>();
+  private readonly limited = new Set<CpgConnection>();
   private readonly logLimit = new RateLimit(1);
   /** Created on first use, because recordings identify timers by the order of their creation. */
   private timer: Timer | undefined;
@@ -50,7 +50,7 @@ export class Holds {
     this.holds.set(key, hold);
     if (level > (this.levels.get(group) ?? 0)) {
       this.levels.set(group, hold.level);
-      for (const session of group.sessions) this.limit(session);
+      for (const connection of group.connections) this.limit(connection);
     }
     // Postponed requests must not run in the middle of a delivery.
     (this.timer ??= this.clock.timer(() => this.update())).start(0);
@@ -64,15 +64,15 @@ export class Holds {
   }
 
   /** Applies the group's current level to a connection, unless that would lift its quota. */
-  limit(session: Session, elapsedMs = 0): void {
-    const rate = this.rateOf(session);
+  limit(connection: CpgConnection, elapsedMs = 0): void {
+    const rate = this.rateOf(connection);
     if (rate === Infinity) return;
-    this.limited.add(session);
-    (session.quota ??= new SendQuota(rate)).refill(elapsedMs, rate);
-    if (session.quota.isExhausted) session.signalQuota();
+    this.limited.add(connection);
+    (connection.quota ??= new SendQuota(rate)).refill(elapsedMs, rate);
+    if (connection.quota.isExhausted) connection.signalQuota();
   }
 
-  private rateOf({ group, backlogLevel, isExiting }: Session): number {
+  private rateOf({ group, backlogLevel, isExiting }: CpgConnection): number {
     const level = group === undefined ? 0 : (this.levels.get(group) ?? 0);
     // The library has reported the last multicasts of a program that has exited as sent.
     if (level === 0 || isExiting) return Infinity;
@@ -90,17 +90,17 @@ export class Holds {
       if (now >= expiresAt) holds.delete(key);
       else if (level > (levels.get(group) ?? 0)) levels.set(group, level);
     }
-    for (const group of levels.keys()) for (const session of group.sessions) limited.add(session);
-    for (const session of [...limited]) {
-      this.limit(session, elapsedMs);
-      const { quota } = session;
-      if (this.rateOf(session) === Infinity) {
-        limited.delete(session);
-        session.quota = undefined;
+    for (const group of levels.keys()) for (const connection of group.connections) limited.add(connection);
+    for (const connection of [...limited]) {
+      this.limit(connection, elapsedMs);
+      const { quota } = connection;
+      if (this.rateOf(connection) === Infinity) {
+        limited.delete(connection);
+        connection.quota = undefined;
       }
       // The requests that the library has accepted go first, and may use up the quota again.
-      if (session.quota?.isExhausted !== true) quota?.resume();
-      session.signalQuota();
+      if (connection.quota?.isExhausted !== true) quota?.resume();
+      connection.signalQuota();
     }
     if (holds.size + limited.size > 0) this.timer!.start(REFILL_MS);
   }

@@ -5,14 +5,14 @@ import type { ServiceRing } from '../../host/service-engine.js';
 import { RingFn, Size } from '../../protocol/cpg.js';
 import { aligned, entryData, nextEntry } from '../../protocol/list.js';
 import type { Outbox } from '../../host/outbox.js';
-import type { Session } from './sessions.js';
+import type { CpgConnection } from './connection.js';
 
 const nothing = new Uint8Array(0);
 /** The padding between entries, indexed by length. */
 const PADDINGS = Array.from({ length: aligned(1) }, (_, length) => new Uint8Array(length));
 
 /** Sends a single message. Returns false if the send queue is full. */
-export type Multicast = (session: Session, data: Uint8Array, guarantee: Guarantee) => boolean;
+export type Multicast = (connection: CpgConnection, data: Uint8Array, guarantee: Guarantee) => boolean;
 
 /**
  * Batches client multicasts while every member supports lists: all messages of one client that leave in one frame become one ring
@@ -21,10 +21,10 @@ export type Multicast = (session: Session, data: Uint8Array, guarantee: Guarante
  * them.
  */
 export class Lists {
-  /** Sessions that have sent lists, by connection. */
-  private readonly senders = new Map<number, Session>();
-  /** The last list sent, which may still be appended to: its session, guarantee, message number and length. */
-  private last: Session | undefined;
+  /** Connections that have sent lists, by id. */
+  private readonly senders = new Map<number, CpgConnection>();
+  /** The last list sent, which may still be appended to: its connection, guarantee, message number and length. */
+  private last: CpgConnection | undefined;
   private lastGuarantee: Guarantee = 0;
   private lastMessage = 0;
   private lastLength = 0;
@@ -41,32 +41,32 @@ export class Lists {
   ) {}
 
   /** Returns false if the message must be retried. */
-  sendOne(session: Session, data: Uint8Array, guarantee: Guarantee): boolean {
-    if (!this.mayGo(session)) return false;
-    if (!this.sync.allReadLists) return this.multicast(session, data, guarantee);
+  sendOne(connection: CpgConnection, data: Uint8Array, guarantee: Guarantee): boolean {
+    if (!this.mayGo(connection)) return false;
+    if (!this.sync.allReadLists) return this.multicast(connection, data, guarantee);
     this.entry[0] = data.length;
     this.one[2] = data;
-    return this.send(session, this.one, Size.ENTRY + data.length, guarantee);
+    return this.send(connection, this.one, Size.ENTRY + data.length, guarantee);
   }
 
   /**
    * Sends the list in a request. Returns false if the request must be dispatched again for the rest. A malformed list throws
    * MalformedMessage before anything is sent.
    */
-  sendAll(session: Session, request: MessageView, guarantee: Guarantee): boolean {
-    if (!this.mayGo(session)) return false;
-    let at = session.listDone || Size.MULTICASTS;
-    session.listDone = 0;
+  sendAll(connection: CpgConnection, request: MessageView, guarantee: Guarantee): boolean {
+    if (!this.mayGo(connection)) return false;
+    let at = connection.listDone || Size.MULTICASTS;
+    connection.listDone = 0;
     checkList(request, at);
     if (at >= request.length) return true;
     if (this.sync.allReadLists) {
       const length = request.length - at;
       this.all[1] = request.subarray(at, length);
-      return this.send(session, this.all, length, guarantee);
+      return this.send(connection, this.all, length, guarantee);
     }
     for (; at < request.length; at = nextEntry(request, at)) {
-      if (this.multicast(session, entryData(request, at), guarantee)) continue;
-      session.listDone = at;
+      if (this.multicast(connection, entryData(request, at), guarantee)) continue;
+      connection.listDone = at;
       return false;
     }
     return true;
@@ -75,34 +75,34 @@ export class Lists {
   /** Called when one of this node's lists is delivered. */
   returned(message: MessageView): void {
     // Connection ids fit in the low 32 bits.
-    const session = this.senders.get(message.u32(176));
-    if (session === undefined) return;
-    session.listsInFlight--;
-    if (!this.sync.allReadLists) this.sendAgain(session, message);
-    if (session.listsInFlight > 0) return;
-    session.afterDelivery?.();
-    session.afterDelivery = undefined;
-    if (session.isGone) this.senders.delete(session.client.id);
+    const connection = this.senders.get(message.u32(176));
+    if (connection === undefined) return;
+    connection.listsInFlight--;
+    if (!this.sync.allReadLists) this.sendAgain(connection, message);
+    if (connection.listsInFlight > 0) return;
+    connection.afterDelivery?.();
+    connection.afterDelivery = undefined;
+    if (connection.isGone) this.senders.delete(connection.client.id);
   }
 
   /** The client has disconnected. */
-  gone(session: Session): void {
-    session.isGone = true;
-    if (session.listsInFlight === 0) this.senders.delete(session.client.id);
+  gone(connection: CpgConnection): void {
+    connection.isGone = true;
+    if (connection.listsInFlight === 0) this.senders.delete(connection.client.id);
   }
 
-  /** Calls `then` once all lists of the session have been delivered, so that nothing overtakes them. */
-  behind(session: Session, then: () => void): void {
-    if (session.listsInFlight === 0) then();
-    else session.afterDelivery = then;
+  /** Calls `then` once all lists of the connection have been delivered, so that nothing overtakes them. */
+  behind(connection: CpgConnection, then: () => void): void {
+    if (connection.listsInFlight === 0) then();
+    else connection.afterDelivery = then;
   }
 
   /** Sends the messages of a list one by one. */
-  private sendAgain(session: Session, list: MessageView): void {
+  private sendAgain(connection: CpgConnection, list: MessageView): void {
     const guarantee = list.u32(156) as Guarantee;
     for (let at: number = Size.MCAST; at < list.length; at = nextEntry(list, at)) {
       const data = entryData(list, at);
-      const head = session.multicastHead(data.length);
+      const head = connection.multicastHead(data.length);
       const body = new Uint8Array(head.length + data.length);
       body.set(head);
       body.set(data, head.length);
@@ -110,15 +110,15 @@ export class Lists {
     }
   }
 
-  private mayGo(session: Session): boolean {
-    return this.outbox.clear && (this.sync.allReadLists || session.listsInFlight === 0);
+  private mayGo(connection: CpgConnection): boolean {
+    return this.outbox.clear && (this.sync.allReadLists || connection.listsInFlight === 0);
   }
 
-  /** Sends `length` bytes of entries. They are appended to the last list if it has the same session and guarantee and is still queued. */
-  private send(session: Session, parts: Uint8Array[], length: number, guarantee: Guarantee): boolean {
+  /** Sends `length` bytes of entries. They are appended to the last list if it has the same connection and guarantee and is still queued. */
+  private send(connection: CpgConnection, parts: Uint8Array[], length: number, guarantee: Guarantee): boolean {
     const { ring } = this;
     const appender = ring.extensions?.appendInPlace;
-    if (session === this.last && guarantee === this.lastGuarantee) {
+    if (connection === this.last && guarantee === this.lastGuarantee) {
       const start = aligned(this.lastLength);
       parts[0] = PADDINGS[start - this.lastLength]!;
       if (appender?.lengthen(this.lastMessage, parts) === true) {
@@ -126,14 +126,14 @@ export class Lists {
         return true;
       }
     }
-    parts[0] = session.multicastHead(0, guarantee);
+    parts[0] = connection.multicastHead(0, guarantee);
     if (!ring.multicast(RingFn.MULTICASTS, parts, guarantee)) return false;
-    this.last = session;
+    this.last = connection;
     this.lastGuarantee = guarantee;
     this.lastMessage = appender?.lastMessage ?? 0;
     this.lastLength = Size.MCAST + length;
-    session.listsInFlight++;
-    this.senders.set(session.client.id, session);
+    connection.listsInFlight++;
+    this.senders.set(connection.client.id, connection);
     return true;
   }
 }

@@ -6,7 +6,7 @@ import type { OutsideNodes } from './outside.js';
 import { ProcessTable } from './processes.js';
 import type { Group, Process } from './processes.js';
 import type { WideGroups } from './wide.js';
-import { Session } from './sessions.js';
+import { CpgConnection } from './connection.js';
 
 /** A ring configuration on which CPG completed synchronization. */
 export interface CompletedConfiguration {
@@ -18,14 +18,14 @@ export interface CompletedConfiguration {
 export class Membership {
   readonly table = new ProcessTable();
   /** Connections that have not finalized, newest first. Replaced, never changed. */
-  sessions: readonly Session[] = [];
+  connections: readonly CpgConnection[] = [];
   /** The last ring that completed synchronization; empty before the first. */
   completed: CompletedConfiguration = { ringId: { representative: 0, seq: 0 }, members: [] };
   /** Called for every change of a group, before its connections are notified. */
   changed: OutsideNodes['changed'] | undefined;
   /** Undefined without a `rings` section. */
   wide: WideGroups | undefined;
-  private readonly byClient = new Map<Client, Session>();
+  private readonly byClient = new Map<Client, CpgConnection>();
   private serial = 0;
 
   constructor(
@@ -34,27 +34,27 @@ export class Membership {
   ) {}
 
   connect(client: Client): void {
-    const session = new Session(client, ++this.serial);
-    this.byClient.set(client, session);
-    this.sessions = [session, ...this.sessions];
+    const connection = new CpgConnection(client, ++this.serial);
+    this.byClient.set(client, connection);
+    this.connections = [connection, ...this.connections];
   }
 
-  session(client: Client): Session | undefined {
+  connection(client: Client): CpgConnection | undefined {
     return this.byClient.get(client);
   }
 
   /** The connection gets no more events (it has finalized); its process stays in its group until the connection ends. */
-  unlist(session: Session): void {
-    session.listed = false;
-    this.sessions = this.sessions.filter((other) => other !== session);
-    const { group } = session;
-    if (group) group.sessions = group.sessions.filter((other) => other !== session);
+  unlist(connection: CpgConnection): void {
+    connection.listed = false;
+    this.connections = this.connections.filter((other) => other !== connection);
+    const { group } = connection;
+    if (group) group.connections = group.connections.filter((other) => other !== connection);
   }
 
-  disconnect(session: Session): void {
-    this.unlist(session);
-    this.byClient.delete(session.client);
-    this.reset(session);
+  disconnect(connection: CpgConnection): void {
+    this.unlist(connection);
+    this.byClient.delete(connection.client);
+    this.reset(connection);
   }
 
   /** Handles a join message. A duplicate is ignored. */
@@ -113,7 +113,7 @@ export class Membership {
   /** Sends the completed ring configuration to every connection, whatever its group. */
   announceRing(): void {
     const event = this.ringEvent();
-    for (const { client } of this.sessions) client.event([event]);
+    for (const { client } of this.connections) client.event([event]);
   }
 
   /** Replaces the group's members without any notification. */
@@ -140,15 +140,15 @@ export class Membership {
     for (const { nodeId, pid, reason } of joined) {
       // On a satellite, what comes with a merge may be an earlier process with the same pid.
       if (nodeId !== this.nodeId || reason === Reason.NODE_UP) continue;
-      for (const session of group.sessions) if (session.pid === pid) session.state = 'join completed';
+      for (const connection of group.connections) if (connection.pid === pid) connection.state = 'join completed';
     }
-    const listeners = group.sessions.filter((session) => session.receives);
+    const listeners = group.connections.filter((connection) => connection.receives);
     if (listeners.length > 0) {
       const members = group.processes.map(({ nodeId, pid }) => ({ nodeId, pid, reason: Reason.UNDEFINED }));
       for (const event of confchgEvents(group.field, members, joined, left)) {
-        for (const session of listeners) {
-          session.transitions++;
-          session.client.event([event]);
+        for (const connection of listeners) {
+          connection.transitions++;
+          connection.client.event([event]);
         }
       }
     }
@@ -157,10 +157,10 @@ export class Membership {
 
   /** Connections that asked for the initial ring configuration get it after the next change of any group. */
   private sendInitialRing(): void {
-    for (const session of this.sessions) {
-      if ((session.flags & DELIVER_INITIAL_TOTEM_CONFIGURATION) === 0 || session.initialTotemSent) continue;
-      session.initialTotemSent = true;
-      session.client.event([this.ringEvent()]);
+    for (const connection of this.connections) {
+      if ((connection.flags & DELIVER_INITIAL_TOTEM_CONFIGURATION) === 0 || connection.initialTotemSent) continue;
+      connection.initialTotemSent = true;
+      connection.client.event([this.ringEvent()]);
     }
   }
 
@@ -169,9 +169,9 @@ export class Membership {
     return totemConfchgEvent(ringId.representative, ringId.seq, members);
   }
 
-  private reset(session: Session): void {
-    const { group } = session;
-    session.reset();
+  private reset(connection: CpgConnection): void {
+    const { group } = connection;
+    connection.reset();
     if (group) this.table.close(group);
   }
 }

@@ -5,7 +5,7 @@ import { printableName } from '../../base/printable.js';
 import { event } from '../../protocol/packet.js';
 import { NAME_BYTES, NAME_LIMIT, nameField, ResponseId, Size } from '../../protocol/cpg.js';
 import type { SharedEvent } from '../../protocol/list.js';
-import type { Session } from './sessions.js';
+import type { CpgConnection } from './connection.js';
 
 /** A name's bytes as characters 0 to 255. */
 export function keyOf(name: Uint8Array): string {
@@ -28,7 +28,7 @@ export class Group {
   /** Its processes, ordered by node id, then pid. */
   readonly processes: Process[] = [];
   /** Connections of this node that name this group, newest first. Replaced, never changed. */
-  sessions: readonly Session[] = [];
+  connections: readonly CpgConnection[] = [];
   /** The current delivery, in libcpg's format and in that for clients which read lists. */
   readonly plainEvent: SharedEvent = { serial: 0 };
   readonly listEvent: SharedEvent = { serial: 0 };
@@ -154,7 +154,7 @@ export class ProcessTable {
 
   /** Forgets a group that has neither processes nor connections. */
   close(group: Group): void {
-    if (group.processes.length > 0 || group.sessions.length > 0) return;
+    if (group.processes.length > 0 || group.connections.length > 0) return;
     const key = hash(group.name, 0, group.name.length);
     const rest = this.buckets.get(key)?.filter((other) => other !== group) ?? [];
     if (rest.length > 0) this.buckets.set(key, rest);

@@ -34,7 +34,7 @@ import type { Membership } from './membership.js';
 import type { DeliveredMessage } from './outside.js';
 import { keyOf } from './processes.js';
 import type { Group, ProcessTable } from './processes.js';
-import type { Session } from './sessions.js';
+import type { CpgConnection } from './connection.js';
 import type { WideGroups } from './wide.js';
 import type { ZeroCopyBuffers } from './zero-copy.js';
 
@@ -77,21 +77,21 @@ export class CpgRequests {
   ) {
     this.lists = new Lists(sync, ring, outbox, (...message) => this.multicastData(...message));
     const answer =
-      (id: number, handle: (session: Session, request: MessageView) => number): RequestHandler =>
+      (id: number, handle: (connection: CpgConnection, request: MessageView) => number): RequestHandler =>
       (client, request) => {
-        const session = this.membership.session(client);
-        if (session) client.respond([response(id, handle(session, request)).bytes]);
+        const connection = this.membership.connection(client);
+        if (connection) client.respond([response(id, handle(connection, request)).bytes]);
       };
     const withBuffers = (
       id: number,
-      handle: (buffers: ZeroCopyBuffers, session: Session, request: MessageView) => number,
+      handle: (buffers: ZeroCopyBuffers, connection: CpgConnection, request: MessageView) => number,
     ): RequestHandler =>
-      answer(id, (session, request) =>
-        this.buffers?.supported ? handle(this.buffers, session, request) : ERR_NOT_SUPPORTED,
+      answer(id, (connection, request) =>
+        this.buffers?.supported ? handle(this.buffers, connection, request) : ERR_NOT_SUPPORTED,
       );
     const handlers = requestHandlers(this.refusals, [
-      [168, ResponseId.JOIN, answer(ResponseId.JOIN, (session, request) => this.join(session, request))],
-      [160, ResponseId.LEAVE, answer(ResponseId.LEAVE, (session) => this.leave(session))],
+      [168, ResponseId.JOIN, answer(ResponseId.JOIN, (connection, request) => this.join(connection, request))],
+      [160, ResponseId.LEAVE, answer(ResponseId.LEAVE, (connection) => this.leave(connection))],
       [Size.REQUEST_MCAST, undefined, (client, request) => this.multicast(client, request)],
       [152, ResponseId.MEMBERSHIP, (client, request) => this.members(client, request)],
       [16, ResponseId.LOCAL_GET, (client, request) => this.localNode(client, request)],
@@ -100,18 +100,18 @@ export class CpgRequests {
       [
         24,
         ResponseId.ITERATION_FINALIZE,
-        answer(ResponseId.ITERATION_FINALIZE, (session, request) =>
-          session.iterations.delete(request.u64(16)) ? OK : CsErrorCode.ERR_LIBRARY,
+        answer(ResponseId.ITERATION_FINALIZE, (connection, request) =>
+          connection.iterations.delete(request.u64(16)) ? OK : CsErrorCode.ERR_LIBRARY,
         ),
       ],
-      [16, ResponseId.FINALIZE, answer(ResponseId.FINALIZE, (session) => this.finalize(session))],
+      [16, ResponseId.FINALIZE, answer(ResponseId.FINALIZE, (connection) => this.finalize(connection))],
       [152, 0, answer(0, ({ client }, request) => this.buffers?.allocate(client, request) ?? ERR_NOT_SUPPORTED)],
       [32, 0, withBuffers(0, (buffers, { client }, request) => buffers.free(client, request))],
       [24, ResponseId.MCAST, withBuffers(ResponseId.MCAST, (...execute) => this.multicastBuffer(...execute))],
       [
         Size.REQUEST_PARTIAL_MCAST,
         ResponseId.PARTIAL_SEND,
-        answer(ResponseId.PARTIAL_SEND, (session, request) => this.multicastFragment(session, request)),
+        answer(ResponseId.PARTIAL_SEND, (connection, request) => this.multicastFragment(connection, request)),
       ],
     ]);
     const [multicasts] = requestHandlers(this.refusals, [
@@ -121,27 +121,27 @@ export class CpgRequests {
     this.handlers = handlers;
   }
 
-  private join(session: Session, request: MessageView): number {
-    const { table, sessions, nodeId } = this.membership;
+  private join(connection: CpgConnection, request: MessageView): number {
+    const { table, connections, nodeId } = this.membership;
     if (request.u32(16) > NAME_LIMIT) return ERR_NAME_TOO_LONG;
     const name = nameAt(request, 16);
     if (isCarrierGroup(name)) return ERR_INVALID_PARAM;
     const key = keyOf(name);
     const pid = request.u32(152);
     const flags = request.u32(160);
-    if (sessions.some((other) => other.group?.key === key && other.pid === pid)) return ERR_EXIST;
+    if (connections.some((other) => other.group?.key === key && other.pid === pid)) return ERR_EXIST;
     const known = table.find(request, 16);
     if (known && table.lookup(known, nodeId, pid)) return ERR_TRY_AGAIN;
-    if (session.state === 'leave started') return ERR_BUSY;
-    if (session.state !== 'unjoined') return ERR_EXIST;
+    if (connection.state === 'leave started') return ERR_BUSY;
+    if (connection.state !== 'unjoined') return ERR_EXIST;
     const group = table.open(name);
     const error = this.sendJoin(group, pid);
     if (error !== OK) {
       table.close(group);
       return error;
     }
-    session.enter(group, pid, flags, nodeId);
-    this.holds.limit(session);
+    connection.enter(group, pid, flags, nodeId);
+    this.holds.limit(connection);
     return OK;
   }
 
@@ -156,122 +156,124 @@ export class CpgRequests {
   }
 
   /** Leaves the group the connection is in; the name in the request, which could be another's, is not used. */
-  private leave(session: Session): number {
-    const { state, group, pid } = session;
+  private leave(connection: CpgConnection): number {
+    const { state, group, pid } = connection;
     if (state === 'join started') return ERR_BUSY;
     if (state !== 'join completed' || !group) return ERR_NOT_EXIST;
     const body = processBody(group.field, pid, Reason.LEAVE);
     if (group.isWide) this.wide.leave(group, pid, Reason.LEAVE);
-    else if (session.listsInFlight > 0) this.lists.behind(session, () => this.outbox.send(RingFn.PROCLEAVE, body));
+    else if (connection.listsInFlight > 0)
+      this.lists.behind(connection, () => this.outbox.send(RingFn.PROCLEAVE, body));
     else if (!this.send(RingFn.PROCLEAVE, body)) return ERR_TRY_AGAIN;
-    session.state = 'leave started';
+    connection.state = 'leave started';
     return OK;
   }
 
   /** The client may overwrite the request meanwhile, so each field is read once. */
   private multicast(client: Client, request: MessageView): void {
-    const session = this.membership.session(client);
-    if (!session) return;
+    const connection = this.membership.connection(client);
+    if (!connection) return;
     const length = request.u32(32);
     const guarantee = request.u32(24);
     if (length > FRAGMENT_LIMIT || length > request.length - Size.REQUEST_MCAST) {
       this.refusals.note(`process ${client.pid} multicast ${length} bytes in a request of ${request.length}`);
       return;
     }
-    if (!session.mayMulticast) {
+    if (!connection.mayMulticast) {
       this.refusals.note(`process ${client.pid} multicast without being in a group`);
       return;
     }
-    session.awaitQuota();
+    connection.awaitQuota();
     const data = request.piece(Size.REQUEST_MCAST, length);
-    if (session.group!.isWide) {
-      if (!this.multicastData(session, data, ringGuarantee(guarantee))) throw session.postponeWide(this.wide.full);
-    } else if (!this.lists.sendOne(session, data, ringGuarantee(guarantee))) throw LATER;
-    session.charge(length);
+    if (connection.group!.isWide) {
+      if (!this.multicastData(connection, data, ringGuarantee(guarantee)))
+        throw connection.postponeWide(this.wide.full);
+    } else if (!this.lists.sendOne(connection, data, ringGuarantee(guarantee))) throw LATER;
+    connection.charge(length);
   }
 
   private multicasts(client: Client, request: MessageView): void {
-    const session = this.membership.session(client);
-    if (!session) return;
-    if (!session.mayMulticast) {
+    const connection = this.membership.connection(client);
+    if (!connection) return;
+    if (!connection.mayMulticast) {
       this.refusals.note(`process ${client.pid} multicast without being in a group`);
       return;
     }
-    session.awaitQuota();
+    connection.awaitQuota();
     const guarantee = ringGuarantee(request.u32(16));
-    if (session.group!.isWide) this.multicastWideList(session, request, guarantee);
-    else if (!this.lists.sendAll(session, request, guarantee)) throw LATER;
-    session.charge(request.length);
+    if (connection.group!.isWide) this.multicastWideList(connection, request, guarantee);
+    else if (!this.lists.sendAll(connection, request, guarantee)) throw LATER;
+    connection.charge(request.length);
   }
 
-  private multicastWideList(session: Session, list: MessageView, guarantee: Guarantee): void {
+  private multicastWideList(connection: CpgConnection, list: MessageView, guarantee: Guarantee): void {
     const { wide } = this;
-    const { group, pid } = session;
-    if (!this.hasWideRoom(session)) throw session.postponeWide(wide.full);
+    const { group, pid } = connection;
+    if (!this.hasWideRoom(connection)) throw connection.postponeWide(wide.full);
     checkList(list, Size.MULTICASTS);
     for (let at: number = Size.MULTICASTS; at < list.length; at = nextEntry(list, at)) {
       wide.multicast(group!, pid, entryData(list, at), guarantee);
     }
   }
 
-  private hasWideRoom({ isExiting }: Session): boolean {
+  private hasWideRoom({ isExiting }: CpgConnection): boolean {
     return isExiting ? this.wide.hasReserve : this.wide.hasRoom;
   }
 
   private multicastWide(
-    session: Session,
+    connection: CpgConnection,
     data: Uint8Array,
     guarantee: Guarantee,
     part?: DeliveredMessage['part'],
   ): boolean {
-    if (!this.hasWideRoom(session)) return false;
-    this.wide.multicast(session.group!, session.pid, data, guarantee, part);
+    if (!this.hasWideRoom(connection)) return false;
+    this.wide.multicast(connection.group!, connection.pid, data, guarantee, part);
     return true;
   }
 
-  private multicastData(session: Session, data: Uint8Array, guarantee: Guarantee): boolean {
-    if (session.group!.isWide) return this.multicastWide(session, data, guarantee);
-    this.mcastParts[0] = session.multicastHead(data.length);
+  private multicastData(connection: CpgConnection, data: Uint8Array, guarantee: Guarantee): boolean {
+    if (connection.group!.isWide) return this.multicastWide(connection, data, guarantee);
+    this.mcastParts[0] = connection.multicastHead(data.length);
     this.mcastParts[1] = data;
     return this.ring.multicast(RingFn.MCAST, this.mcastParts, guarantee);
   }
 
-  private multicastBuffer(buffers: ZeroCopyBuffers, session: Session, request: MessageView): number {
-    if (!session.mayMulticast) return ERR_NOT_EXIST;
-    const message = buffers.message(session.client, request);
+  private multicastBuffer(buffers: ZeroCopyBuffers, connection: CpgConnection, request: MessageView): number {
+    if (!connection.mayMulticast) return ERR_NOT_EXIST;
+    const message = buffers.message(connection.client, request);
     if (typeof message === 'number') return message;
-    if (session.listsInFlight > 0) throw LATER;
-    if (session.quota?.isExhausted === true) return ERR_TRY_AGAIN;
-    if (!this.multicastData(session, message.data, ringGuarantee(message.guarantee))) return ERR_TRY_AGAIN;
-    session.charge(message.data.length);
+    if (connection.listsInFlight > 0) throw LATER;
+    if (connection.quota?.isExhausted === true) return ERR_TRY_AGAIN;
+    if (!this.multicastData(connection, message.data, ringGuarantee(message.guarantee))) return ERR_TRY_AGAIN;
+    connection.charge(message.data.length);
     return OK;
   }
 
   /** As `multicast`: each field is read once. */
-  private multicastFragment(session: Session, request: MessageView): number {
+  private multicastFragment(connection: CpgConnection, request: MessageView): number {
     const type = request.u32(48);
     const fragment = { messageLength: request.u32(32), length: request.u32(40), type };
     if (fragment.length > FRAGMENT_LIMIT) return ERR_INVALID_PARAM;
     const data = request.subarray(Size.REQUEST_PARTIAL_MCAST, fragment.length);
-    if (session.listsInFlight > 0) throw LATER;
-    session.awaitQuota();
-    if (type === FragmentType.FIRST) session.transitionsAtFirstFragment = session.transitions;
+    if (connection.listsInFlight > 0) throw LATER;
+    connection.awaitQuota();
+    if (type === FragmentType.FIRST) connection.transitionsAtFirstFragment = connection.transitions;
     // Members that joined meanwhile missed the first fragments, so the client must start over.
-    if (session.transitions !== session.transitionsAtFirstFragment) return CsErrorCode.ERR_INTERRUPT;
-    const { group } = session;
-    if (!session.mayMulticast || !group) return ERR_NOT_EXIST;
+    if (connection.transitions !== connection.transitionsAtFirstFragment) return CsErrorCode.ERR_INTERRUPT;
+    const { group } = connection;
+    if (!connection.mayMulticast || !group) return ERR_NOT_EXIST;
     const guarantee = ringGuarantee(request.u32(24));
     if (group.isWide) {
       // libcpg would give up the message before a slow line has carried the previous fragment.
-      if (type !== FragmentType.FIRST && !this.hasWideRoom(session)) throw session.postponeWide(this.wide.full);
-      if (!this.multicastWide(session, data, guarantee, fragment)) return ERR_TRY_AGAIN;
+      if (type !== FragmentType.FIRST && !this.hasWideRoom(connection)) throw connection.postponeWide(this.wide.full);
+      if (!this.multicastWide(connection, data, guarantee, fragment)) return ERR_TRY_AGAIN;
     } else {
-      const head = partialHead(group.field, session.pid, this.membership.nodeId, session.client.id, fragment);
+      const head = partialHead(group.field, connection.pid, this.membership.nodeId, connection.client.id, fragment);
       if (this.ring.synchronizing || !this.ring.multicast(RingFn.PARTIAL_MCAST, [head, data], guarantee))
         return ERR_TRY_AGAIN;
     }
-    session.isInMessage = type !== FragmentType.LAST;
-    session.charge(data.length);
+    connection.isInMessage = type !== FragmentType.LAST;
+    connection.charge(data.length);
     return OK;
   }
 
@@ -295,14 +297,14 @@ export class CpgRequests {
     const answer = response(ResponseId.LOCAL_GET, OK, lists ? Size.LOCAL_WITH_LISTS : 32);
     answer.u32(24, this.membership.nodeId);
     if (lists) answer.u32(32, LISTS);
-    const session = this.membership.session(client);
-    if (session) session.readsLists = lists;
+    const connection = this.membership.connection(client);
+    if (connection) connection.readsLists = lists;
     client.respond([answer.bytes]);
   }
 
   private iterate(client: Client, request: MessageView): void {
-    const session = this.membership.session(client);
-    if (!session) return;
+    const connection = this.membership.connection(client);
+    if (!connection) return;
     const type = request.u32(152);
     const known = type === IterationType.NAMES || type === IterationType.ONE_GROUP || type === IterationType.ALL;
     const answer = (error: number, handle = 0n): void =>
@@ -312,13 +314,13 @@ export class CpgRequests {
     this.find(name, (error, table) => {
       if (error !== OK) return answer(error);
       const handle = ++this.iterations;
-      session.iterations.set(handle, Iteration.over(table.all, type, name && table.named(name)));
+      connection.iterations.set(handle, Iteration.over(table.all, type, name && table.named(name)));
       answer(OK, handle);
     });
   }
 
   private next(client: Client, request: MessageView): void {
-    const iteration = this.membership.session(client)?.iterations.get(request.u64(16));
+    const iteration = this.membership.connection(client)?.iterations.get(request.u64(16));
     const entry = iteration?.next();
     const error = !iteration ? CsErrorCode.ERR_LIBRARY : !entry ? CsErrorCode.ERR_NO_SECTIONS : OK;
     const answer = response(ResponseId.ITERATION_NEXT, error, RESPONSE_HEADER + NAME_BYTES + 8);
@@ -326,8 +328,8 @@ export class CpgRequests {
     client.respond([answer.bytes]);
   }
 
-  private finalize(session: Session): number {
-    this.membership.unlist(session);
+  private finalize(connection: CpgConnection): number {
+    this.membership.unlist(connection);
     return OK;
   }
 

@@ -3,7 +3,7 @@ import { NO_PROCESS, holdKey } from './hold-message.js';
 import type { Hold } from './hold-message.js';
 import type { Membership } from './membership.js';
 import type { Group } from './processes.js';
-import type { Session } from './sessions.js';
+import type { CpgConnection } from './connection.js';
 
 /** Holds are repeated at this interval, because they expire. */
 const REFRESH_MS = 1000;
@@ -18,7 +18,7 @@ type OwnHolds = Map<string, Hold & { readonly group: Group }>;
 
 /** Announces the holds of this node: one for each group that has a slow reader here, and those for slow links to its satellites. */
 export class SlowReaders {
-  private readonly sessions = new Set<Session>();
+  private readonly connections = new Set<CpgConnection>();
   /** Levels by satellite. */
   private readonly links = new Map<number, number>();
   private announced: OwnHolds = new Map();
@@ -31,11 +31,11 @@ export class SlowReaders {
     private readonly sender: HoldSender,
   ) {}
 
-  readerIs(session: Session, level: number): void {
-    if (level === session.backlogLevel) return;
-    session.backlogLevel = level;
-    if (level > 0) this.sessions.add(session);
-    else this.sessions.delete(session);
+  readerIs(connection: CpgConnection, level: number): void {
+    if (level === connection.backlogLevel) return;
+    connection.backlogLevel = level;
+    if (level > 0) this.connections.add(connection);
+    else this.connections.delete(connection);
     this.announce(false);
   }
 
@@ -56,15 +56,15 @@ export class SlowReaders {
 
   private announce(isRefresh: boolean): void {
     const { announced, sender } = this;
-    // A satellite removes the sessions of expelled programs before their connections close.
-    for (const session of this.sessions) if (!session.listed) this.sessions.delete(session);
+    // A satellite removes the connections of expelled programs before they close.
+    for (const connection of this.connections) if (!connection.listed) this.connections.delete(connection);
     const current = (this.announced = this.currentHolds());
     for (const [key, hold] of announced) if (!current.has(key)) sender.send(hold.group, { ...hold, level: 0 });
     for (const [key, hold] of current) {
       if (isRefresh || announced.get(key)?.level !== hold.level) sender.send(hold.group, hold);
     }
     this.timer ??= this.clock.timer(() => this.announce(!sender.isBusy()));
-    if (this.sessions.size + this.links.size > 0 && !this.timer.running) this.timer.start(REFRESH_MS);
+    if (this.connections.size + this.links.size > 0 && !this.timer.running) this.timer.start(REFRESH_MS);
   }
 
   private currentHolds(): OwnHolds {
@@ -74,7 +74,7 @@ export class SlowReaders {
       if (hold.level > (holds.get(key)?.level ?? 0)) holds.set(key, { ...hold, group });
     };
     const { nodeId, table } = this.membership;
-    for (const { group, pid, backlogLevel } of this.sessions) {
+    for (const { group, pid, backlogLevel } of this.connections) {
       if (group?.find(nodeId, pid) !== undefined) add(group, { nodeId, pid, level: backlogLevel });
     }
     for (const { group, nodeId: satellite } of this.links.size > 0 ? table.all : []) {

@@ -27,7 +27,7 @@ export interface EvsDependencies {
   readonly logger: Logger;
 }
 
-interface Session {
+interface EvsConnection {
   readonly client: Client;
   readonly groups: Set<Group>;
   /** The number of the last message delivered to this client. */
@@ -41,7 +41,7 @@ interface Group {
   readonly key: Uint8Array;
   /** The key as u32s, to be compared with a message in place. */
   readonly words: readonly number[];
-  readonly sessions: Session[];
+  readonly connections: EvsConnection[];
 }
 
 const KEY_WORDS = GROUP_BYTES / 4;
@@ -63,7 +63,7 @@ export class EvsEngine implements ServiceEngine {
   readonly bulk = this.unanswered;
   private readonly ring: ServiceRing;
   private readonly refusals: Refusals;
-  private readonly sessions = new Map<Client, Session>();
+  private readonly connections = new Map<Client, EvsConnection>();
   private readonly groups: Group[] = [];
   /** The last regular one; undefined before the first. */
   private configuration: Configuration | undefined;
@@ -87,20 +87,20 @@ export class EvsEngine implements ServiceEngine {
   }
 
   clientConnected(client: Client): void {
-    this.sessions.set(client, { client, groups: new Set(), lastDelivered: 0, hasConfiguration: false });
+    this.connections.set(client, { client, groups: new Set(), lastDelivered: 0, hasConfiguration: false });
   }
 
   clientDisconnected(client: Client): void {
-    const session = this.sessions.get(client);
-    if (!session) return;
-    for (const group of session.groups) this.remove(session, group);
-    this.sessions.delete(client);
+    const connection = this.connections.get(client);
+    if (!connection) return;
+    for (const group of connection.groups) this.remove(connection, group);
+    this.connections.delete(client);
   }
 
   configurationChanged(configuration: Configuration): void {
     if (configuration.kind === 'regular') this.configuration = configuration;
     const message = configurationEvent(configuration);
-    for (const client of this.sessions.keys()) client.event([message]);
+    for (const client of this.connections.keys()) client.event([message]);
   }
 
   get refused(): number {
@@ -109,19 +109,19 @@ export class EvsEngine implements ServiceEngine {
 
   dump(): unknown {
     return {
-      groups: this.groups.map(({ key, sessions }) => ({
+      groups: this.groups.map(({ key, connections }) => ({
         group: printableName(key.subarray(0, key.includes(0) ? key.indexOf(0) : undefined)),
-        clients: sessions.length,
+        clients: connections.length,
       })),
-      clients: this.sessions.size,
+      clients: this.connections.size,
       delivered: this.delivered,
       refused: this.refusals.count,
     };
   }
 
   private join(client: Client, request: MessageView): void {
-    const session = this.sessions.get(client);
-    if (!session) return;
+    const connection = this.connections.get(client);
+    if (!connection) return;
     const count = request.u32(16);
     if (count > GROUP_LIMIT) {
       client.respond([response(ResponseId.JOIN, CsErrorCode.ERR_TOO_MANY_GROUPS).bytes]);
@@ -129,22 +129,22 @@ export class EvsEngine implements ServiceEngine {
     }
     for (const key of groupsAt(request, GroupsAt.JOIN, count)) {
       const group = this.find(key) ?? this.open(key);
-      if (session.groups.has(group)) continue;
-      session.groups.add(group);
-      group.sessions.push(session);
+      if (connection.groups.has(group)) continue;
+      connection.groups.add(group);
+      group.connections.push(connection);
     }
-    if (!session.hasConfiguration && this.configuration) client.event([configurationEvent(this.configuration)]);
-    session.hasConfiguration = true;
+    if (!connection.hasConfiguration && this.configuration) client.event([configurationEvent(this.configuration)]);
+    connection.hasConfiguration = true;
     client.respond([response(ResponseId.JOIN).bytes]);
   }
 
   /** Leaves all the groups, or none if the client is not in one of them. */
   private leave(client: Client, request: MessageView): void {
-    const session = this.sessions.get(client);
-    if (!session) return;
+    const connection = this.connections.get(client);
+    if (!connection) return;
     const left = groupsAt(request, GroupsAt.JOIN, request.u32(16)).map((key) => this.find(key));
-    const joined = left.every((group) => group !== undefined && session.groups.has(group));
-    if (joined) for (const group of new Set(left)) this.remove(session, group!);
+    const joined = left.every((group) => group !== undefined && connection.groups.has(group));
+    if (joined) for (const group of new Set(left)) this.remove(connection, group!);
     client.respond([response(ResponseId.LEAVE, joined ? CsErrorCode.OK : CsErrorCode.ERR_NOT_EXIST).bytes]);
   }
 
@@ -186,10 +186,10 @@ export class EvsEngine implements ServiceEngine {
   private deliver(message: MessageView, at: number): void {
     for (const group of this.groups) {
       if (!isAt(message, at, group.words)) continue;
-      for (const session of group.sessions) {
-        if (session.lastDelivered === this.delivered) continue;
-        session.lastDelivered = this.delivered;
-        session.client.event(this.parts);
+      for (const connection of group.connections) {
+        if (connection.lastDelivered === this.delivered) continue;
+        connection.lastDelivered = this.delivered;
+        connection.client.event(this.parts);
       }
       return;
     }
@@ -202,15 +202,15 @@ export class EvsEngine implements ServiceEngine {
   private open(key: Uint8Array): Group {
     const view = new DataView(key.buffer, key.byteOffset, key.byteLength);
     const words = Array.from({ length: KEY_WORDS }, (_, i) => view.getUint32(4 * i, true));
-    const group: Group = { key, words, sessions: [] };
+    const group: Group = { key, words, connections: [] };
     this.groups.push(group);
     return group;
   }
 
-  private remove(session: Session, group: Group): void {
-    session.groups.delete(group);
-    group.sessions.splice(group.sessions.indexOf(session), 1);
-    if (group.sessions.length === 0) this.groups.splice(this.groups.indexOf(group), 1);
+  private remove(connection: EvsConnection, group: Group): void {
+    connection.groups.delete(group);
+    group.connections.splice(group.connections.indexOf(connection), 1);
+    if (group.connections.length === 0) this.groups.splice(this.groups.indexOf(group), 1);
   }
 }
 

@@ -42,7 +42,7 @@ const ResponseId = {
   V1_NODE_LIST_EVENT: 7,
 } as const;
 
-interface Session {
+interface QuorumConnection {
   model: 0 | 1;
 }
 
@@ -59,7 +59,7 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
   readonly sync?: SyncParticipant;
   private readonly logger: Logger;
   private readonly refusals: Refusals;
-  private readonly sessions = new Map<Client, Session>();
+  private readonly connections = new Map<Client, QuorumConnection>();
   /** Newest first. */
   private trackers: readonly Client[] = [];
   private readonly listeners: ((report: QuorumReport) => void)[] = [];
@@ -135,11 +135,11 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
   }
 
   clientConnected(client: Client): void {
-    this.sessions.set(client, { model: 0 });
+    this.connections.set(client, { model: 0 });
   }
 
   clientDisconnected(client: Client): void {
-    this.sessions.delete(client);
+    this.connections.delete(client);
     this.trackers = this.trackers.filter((tracker) => tracker !== client);
   }
 
@@ -192,13 +192,13 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
 
   private modelGetType(client: Client, request: MessageView, kind: number): void {
     const model = request.u32(16);
-    const session = this.sessions.get(client);
-    if (!session) return;
+    const connection = this.connections.get(client);
+    if (!connection) return;
     if (model !== 0 && model !== 1) {
       client.respond([response(ResponseId.MODEL_GET_TYPE, CsErrorCode.ERR_INVALID_PARAM, 32).bytes]);
       return;
     }
-    session.model = model;
+    connection.model = model;
     client.respond([number(ResponseId.MODEL_GET_TYPE, kind)]);
   }
 
@@ -206,7 +206,7 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
     const { quorate, members, ringId } = this.last;
     const size = 4 * members.length;
     const message =
-      this.sessions.get(client)?.model === 1
+      this.connections.get(client)?.model === 1
         ? event(ResponseId.V1_QUORUM_EVENT, 56 + size)
             .u32(32, ringId.representative)
             .u64(40, ringId.seq)
@@ -226,7 +226,7 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
     joined: readonly number[],
     left: readonly number[],
   ): void {
-    if (this.sessions.get(client)?.model !== 1) return;
+    if (this.connections.get(client)?.model !== 1) return;
     const nodes = [...members, ...joined, ...left];
     const message = event(ResponseId.V1_NODE_LIST_EVENT, 64 + 4 * nodes.length)
       .u32(24, this.syncRing.representative)

@@ -8,7 +8,7 @@ export interface LeaseMessage {
   readonly to: number;
   readonly durationMs: number;
   /** The requester's random number for this process, and its clock when it sent the request. A grant repeats both. */
-  readonly session: number;
+  readonly incarnation: number;
   readonly sentAt: number;
 }
 
@@ -34,7 +34,7 @@ export class LeaseAgent {
   constructor(
     private readonly table: LeaseTable,
     private readonly nodeId: number,
-    private readonly session: number,
+    private readonly incarnation: number,
     private readonly clock: Clock,
     private readonly send: (request: LeaseMessage) => void,
   ) {
@@ -57,7 +57,7 @@ export class LeaseAgent {
     const row = this.table.rowOf(message.from);
     if (row === undefined || message.to !== this.nodeId) return undefined;
     if (message.kind === 'request') return this.grant(row, message);
-    if (message.session === this.session) this.hold(row, message);
+    if (message.incarnation === this.incarnation) this.hold(row, message);
     return undefined;
   }
 
@@ -72,7 +72,7 @@ export class LeaseAgent {
     if (dueAt > now) return dueAt;
     const durationMs = Math.ceil(Math.min(MAX_STRETCH * leaseMs, Math.max(leaseMs, MIN_ROUND_TRIPS * roundTripMs)));
     this.requestedAt.set(to, now);
-    this.send({ kind: 'request', from: this.nodeId, to, durationMs, session: this.session, sentAt: now });
+    this.send({ kind: 'request', from: this.nodeId, to, durationMs, incarnation: this.incarnation, sentAt: now });
     return now + RETRY_SHARE * leaseMs;
   }
 

@@ -35,7 +35,7 @@ export interface LeaseStatus {
 }
 
 /**
- * The ring's side of `totem.host_timeout` (docs/concepts/failure-detection.md).
+ * Ring leases: the ring's side of `totem.host_timeout` (docs/concepts/failure-detection.md).
  *
  * A grant promises that its sender forms no ring without the holder for a time. A node stays on a quorate ring only while it holds grants
  * from a quorum. Any two quorums share a node, so a node has left its ring before a quorum can go on without it.

@@ -9,8 +9,8 @@ import type { JoinToken } from '../../protocol/join-channel.js';
 import { MAX_TOKENS } from '../../protocol/management.js';
 import type { ManageReplies } from '../../protocol/management.js';
 import type { ListenerOrder, ListenerReport } from './messages.js';
-import { JoinSession, addressesOf } from './session.js';
-import type { Sponsor } from './session.js';
+import { JoinExchange, addressesOf } from './exchange.js';
+import type { Sponsor } from './exchange.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './main.js', import.meta.url);
 const MEMORY = { maxOldGenerationSizeMb: 64, maxYoungGenerationSizeMb: 4 };
@@ -25,7 +25,7 @@ interface Invitation {
 /** The outstanding join tokens, which exist in memory only. The listener's thread runs while there is a token or a connection. */
 export class Invitations {
   private readonly invitations = new Map<string, Invitation>();
-  private readonly sessions = new Map<number, JoinSession>();
+  private readonly exchanges = new Map<number, JoinExchange>();
   /** Waiting for the thread's `listening` reports, in order. */
   private readonly listening: ((problem: string | undefined) => void)[] = [];
   private thread: Worker | undefined;
@@ -66,7 +66,7 @@ export class Invitations {
   close(): void {
     for (const { expiry } of this.invitations.values()) clearTimeout(expiry);
     this.invitations.clear();
-    this.sessions.clear();
+    this.exchanges.clear();
     void this.thread?.terminate();
     this.thread = undefined;
     for (const done of this.listening.splice(0)) done('its thread has ended');
@@ -104,16 +104,16 @@ export class Invitations {
   private reported(report: ListenerReport): void {
     if (report.kind === 'listening') this.listening.shift()?.(report.problem);
     else if (report.kind === 'opened') this.opened(report);
-    else if (report.kind === 'message') this.sessions.get(report.connection)?.received(report.message);
+    else if (report.kind === 'message') this.exchanges.get(report.connection)?.received(report.message);
     else if (report.kind === 'closed') this.closed(report.connection);
     else
       this.log.log('warning', `${report.peer} tried to join without a valid token (${report.count} attempts so far)`);
-    if (this.invitations.size + this.sessions.size + this.listening.length === 0) this.close();
+    if (this.invitations.size + this.exchanges.size + this.listening.length === 0) this.close();
   }
 
   private opened({ connection, identity, peer }: ListenerReport & { kind: 'opened' }): void {
     const { thread } = this;
-    const send: JoinSession['send'] = (message) =>
+    const send: JoinExchange['send'] = (message) =>
       thread === this.thread && this.order({ kind: 'send', connection, message });
     const invitation = this.invitations.get(identity);
     if (invitation === undefined || invitation.connection !== undefined) {
@@ -125,13 +125,13 @@ export class Invitations {
       this.withdraw([identity]);
       return isValid;
     };
-    this.sessions.set(connection, new JoinSession(this.sponsor, this.log, peer, send, spend));
+    this.exchanges.set(connection, new JoinExchange(this.sponsor, this.log, peer, send, spend));
   }
 
   /** A token that has not been exchanged for the key can be used again. */
   private closed(connection: number): void {
-    this.sessions.get(connection)?.closed();
-    this.sessions.delete(connection);
+    this.exchanges.get(connection)?.closed();
+    this.exchanges.delete(connection);
     for (const one of this.invitations.values()) if (one.connection === connection) one.connection = undefined;
   }
 }

@@ -34,7 +34,7 @@ export const readerMutations: readonly Mutation[] = [
     'slow-link-holds-nobody',
     'a slow link to a satellite slows down its senders',
     'satellites/server/server.ts',
-    'return this.backlogs.check(session);',
+    'return this.backlogs.check(link);',
     'return;',
   ),
   mutation(

@@ -27,7 +27,7 @@ export const satelliteMutations: readonly Mutation[] = [
     id: 'promise-before-all-know',
     breaks: 'a parent renews leases only when all ring nodes know that the satellite is there',
     file: 'core/satellites/server/server.ts',
-    find: 'const renews = session.attached && this.serves;',
+    find: 'const renews = link.attached && this.serves;',
     replace: 'const renews = this.serves;',
     properties: KNOWS,
     runs: 'satellites',

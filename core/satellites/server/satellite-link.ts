@@ -10,7 +10,7 @@ import type { OrderReader } from './order-reader.js';
 const MAX_UNSENT_BYTES = 256 << 10;
 
 /** The link of a satellite that has completed the handshake. */
-export class Session {
+export class SatelliteLink {
   readonly reader: FrameReader;
   /** All ring nodes know that the satellite is attached here. */
   attached = false;
@@ -22,7 +22,7 @@ export class Session {
 
   constructor(
     cipher: Cipher,
-    readonly link: LinkName,
+    readonly id: LinkName,
     /** The satellite resumes where an earlier link ended. */
     readonly resumes: boolean,
     readonly name: string,

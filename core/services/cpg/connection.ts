@@ -6,11 +6,11 @@ import { REQUEST_HEADER } from '../../protocol/packet.js';
 import type { Group } from './processes.js';
 import type { SendQuota } from './send-quota.js';
 
-export type SessionState = 'unjoined' | 'join started' | 'join completed' | 'leave started';
+export type ConnectionState = 'unjoined' | 'join started' | 'join completed' | 'leave started';
 
 /** The state of one client connection. A connection is in at most one group. */
-export class Session {
-  state: SessionState = 'unjoined';
+export class CpgConnection {
+  state: ConnectionState = 'unjoined';
   /** Set from the join on. */
   group: Group | undefined;
   /** The process id the client joined with. */
@@ -111,13 +111,13 @@ export class Session {
     this.flags = flags;
     this.headBytes = multicastHead(group.field, pid, nodeId, this.client.id);
     this.head = new Int32Array(this.headBytes.buffer, this.headBytes.byteOffset, this.headBytes.length / 4);
-    group.sessions = [...group.sessions, this].sort((a, b) => b.serial - a.serial);
+    group.connections = [...group.connections, this].sort((a, b) => b.serial - a.serial);
   }
 
   /** Leaves the group and returns to the initial state. */
   reset(): void {
     const { group } = this;
-    if (group) group.sessions = group.sessions.filter((session) => session !== this);
+    if (group) group.connections = group.connections.filter((connection) => connection !== this);
     this.state = 'unjoined';
     this.group = undefined;
     this.pid = 0;

@@ -24,7 +24,7 @@ export function addressesOf({ localNode: { address, addresses = [address] } }: C
 }
 
 /** The exchange with one host that has proved to have a token. */
-export class JoinSession {
+export class JoinExchange {
   /** Resolves to the host's node id if it may have been listed. */
   private admission: Promise<number | undefined> | undefined;
   private hasEnded = false;
