@@ -95,7 +95,7 @@ function typeOf({ type, values, min, max, zeroIsDefault }: Directive): string {
 function meaningOf({ meaning, note, status, harmless = [], refusedValues = {} }: Directive): string {
   const refused = Object.keys(refusedValues).map((value) => `\`${value}\` is refused.`);
   const exceptions = harmless.filter((word) => word !== '').map((word) => `, except \`${word}\``);
-  if (status === 'refused') refused.push(`Any value is refused${exceptions.join('')}.`);
+  if (status === 'refused') refused.push(`In the file, any value is refused${exceptions.join('')}.`);
   return [meaning, ...refused, ...(note === undefined ? [] : [note])].join(' ');
 }
 

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { tableRows } from '../../core/cli/manual/tables.js';
+import { tableRows } from '../../packaging/man/tables.js';
 
 /** The text below a second-level heading of a page of the manual. */
 export function sectionOf(page: string, heading: string): string {
