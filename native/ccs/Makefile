@@ -1,4 +1,4 @@
-# The library through which programs of the old cluster suite read their configuration: docs/operating/cman/ccs.md.
+# The library through which programs of the old cluster suite read their configuration: native/ccs/README.md.
 #   make                  builds it
 #   make install          installs the library; then run ldconfig
 PREFIX ?= /usr/local

@@ -1,6 +1,6 @@
 /*
  * The API through which programs of the Red Hat Cluster Suite read cluster.conf. Functions that fail return -1 and set errno:
- * docs/operating/cman/ccs.md.
+ * native/ccs/README.md.
  */
 #ifndef CCS_H
 #define CCS_H

@@ -49,11 +49,9 @@ function checkLine(text: string): void {
 }
 
 const HOW_TOS = [
-  'by-hand',
   'changing-a-cluster',
   'first-cluster',
   'installing',
-  'lost-quorum',
   'migrating',
   'monitoring',
   'rolling-upgrade',

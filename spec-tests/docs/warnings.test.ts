@@ -7,7 +7,7 @@ import { WARNED } from '../cli/warnings.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const PAGE = readFileSync(join(ROOT, 'docs/operating/warnings.md'), 'utf8');
-const HEADINGS = [...PAGE.matchAll(/^### `(.*)`$/gm)].map(([, heading]) => heading!);
+const ROWS = [...PAGE.matchAll(/^\| `(.*?)` \|/gm)].map(([, row]) => row!);
 /** The files with warning texts; the last has those that the ring reports. */
 const SOURCES = [
   'core/protocol/node-warnings.ts',
@@ -48,11 +48,11 @@ describe('docs/operating/warnings.md', () => {
 
   it('has every warning of the sources', () => {
     expect(texts).to.have.length.above(30);
-    for (const text of texts) expect(PAGE).to.include(text);
+    expect(texts.filter((text) => !PAGE.includes(text))).to.deep.equal([]);
   });
 
   it('has no other ones', () => {
-    for (const part of HEADINGS.flatMap(partsOf)) {
+    for (const part of ROWS.flatMap(partsOf)) {
       expect(
         texts.some((text) => part.includes(text)),
         part,
@@ -63,8 +63,8 @@ describe('docs/operating/warnings.md', () => {
   for (const [what, seen] of WARNED) {
     it(`explains ${what} in one place`, () => {
       const [warning] = warningsOf(seen);
-      const fitting = HEADINGS.filter((heading) => {
-        const pattern = heading.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replaceAll('…', '.+');
+      const fitting = ROWS.filter((row) => {
+        const pattern = row.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replaceAll('…', '.+');
         return new RegExp(`^${pattern}$`).test(warning!);
       });
       // The fixture's ring trouble is an arbitrary text.

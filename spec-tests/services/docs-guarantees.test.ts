@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createDaemonNode } from '../../core/daemon/compose.js';
@@ -12,12 +12,11 @@ import { createLogging } from '../../core/log/logging.js';
 import { reservePort } from '../../core/platform/free-port.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const DOCS = readFileSync(join(ROOT, 'docs/concepts/guarantees.md'), 'utf8');
 
-/** Two nodes of which each needs the other, and the program of docs/concepts/guarantees.md on the first. */
+/** Two nodes of which each needs the other, and the example that the page links to on the first. */
 describe('the leader of docs/concepts/guarantees.md', () => {
   const port = reservePort();
-  const source = join(ROOT, `.docs-${process.pid}-leader.mts`);
+  const source = join(ROOT, 'dist/examples/lck-leader/quorate.js');
   const nodes: Daemon[] = [];
   let directory: string;
   let program: ChildProcess;
@@ -46,9 +45,8 @@ describe('the leader of docs/concepts/guarantees.md', () => {
 
   before(async () => {
     directory = mkdtempSync(join(tmpdir(), 'chorale-docs-'));
-    writeFileSync(source, /```ts\n([^]*?)```/.exec(DOCS)![1]!);
     nodes.push(await start(1));
-    program = spawn(process.execPath, ['--import', 'tsx', source], {
+    program = spawn(process.execPath, [source], {
       cwd: ROOT,
       env: { ...process.env, CHORALE_RUN_DIR: join(directory, '1') },
       stdio: ['ignore', 'pipe', 'inherit'],
@@ -58,7 +56,6 @@ describe('the leader of docs/concepts/guarantees.md', () => {
   after(async () => {
     program.kill('SIGKILL');
     await Promise.all(nodes.map((node) => node.leave()));
-    rmSync(source);
     rmSync(directory, { recursive: true });
   });
 

@@ -56,7 +56,7 @@ function obstacleOf({ view, quorate, isChorale }: Situation): string | undefined
       : `${name} runs Corosync, which cannot take part: move it to Chorale, or edit the files by hand`;
   }
   if (quorate) return undefined;
-  return `this node is not quorate: start ${view.names(idsOf(view.absent)) || 'the other nodes'}, or see docs/operating/lost-quorum.md`;
+  return `this node is not quorate: start ${view.names(idsOf(view.absent)) || 'the other nodes'}, or see "Recovering from lost quorum" in docs/operating/troubleshooting.md`;
 }
 
 function stepOf(request: Request, view: RingView): Plan {

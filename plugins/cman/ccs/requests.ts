@@ -50,7 +50,7 @@ function found(value: string | undefined, ...more: readonly string[]): readonly 
 function queried(root: ClusterElement, [language, query = '']: readonly string[], mode: Mode): readonly string[] {
   if (!isLanguage(language)) throw new Error(`"${language}" is not a query language: use simple or xpath`);
   const values = valuesOf(root, query, { language, mode });
-  if (values === undefined) throw new Error(`the query ${query} is not understood: see docs/operating/cman/ccs.md`);
+  if (values === undefined) throw new Error(`the query ${query} is not understood: see native/ccs/README.md`);
   return values;
 }
 
