@@ -15,7 +15,7 @@ const node = (id: number): string => `<clusternode name="n${id}" nodeid="${id}" 
 const patient = (type: string): string =>
   `<${type}><action name="status" interval="${type === 'nfsclient' ? '1m' : '5m'}" timeout="10m"/></${type}>`;
 
-const clusterConf = (inside: string, beside: string): string => `<cluster name="san" config_version="1">
+const clusterConf = (inside: string, beside: string, options = ''): string => `<cluster name="san" config_version="1">
   <cman transport="udpu"/>
   <totem token="20000" host_timeout="0"/>
   <clusternodes>${SERVERS.map(node).join('\n')}</clusternodes>
@@ -27,7 +27,7 @@ const clusterConf = (inside: string, beside: string): string => `<cluster name="
   <system sched_rr="no" rehearsal="no"/>
   <rm>
     <resource-defaults>${['lvm', 'fs', 'ip', 'nfsclient', 'nfsserver'].map(patient).join('')}</resource-defaults>
-    <resources><nfsclient name="client" target="desk" options="rw,no_root_squash"/></resources>
+    <resources><nfsclient name="client" target="desk" options="rw,no_root_squash${options}"/></resources>
     <service name="files" autostart="0">
       <lvm name="volume" vg_name="san-vg" lv_name="data"/>
       <fs name="data" device="/dev/san-vg/data" mountpoint="/srv/data" force_unmount="1">${inside}</fs>
@@ -36,7 +36,7 @@ const clusterConf = (inside: string, beside: string): string => `<cluster name="
   </rm>
 </cluster>`;
 
-/** What the packages' installation would do, and a client whose name is not its canonical one. */
+/** This script configures the unpacked packages, and gives the client a name that is not its canonical one. */
 const PREPARE = `printf '%s\\n' '${WITHOUT_UDEV.replace('activation {', 'activation { volume_list = []')}' > /etc/lvm/lvm.conf
   printf '%s\\n' statd:x:990:65534::/:/bin/false _rpc:x:991:65534::/:/bin/false >> /etc/passwd
   printf '%s\\n' '[nfsd]' grace-time=45 lease-time=20 > /etc/nfs.conf
@@ -45,12 +45,23 @@ const PREPARE = `printf '%s\\n' '${WITHOUT_UDEV.replace('activation {', 'activat
 
 const IP = `<ip address="${ADDRESS}/24"/>`;
 const LAYOUTS = [
-  ['nfsexport', 'vers=3,nolock', clusterConf('<nfsexport name="e"><nfsclient ref="client"/></nfsexport>', IP)],
-  ['nfsserver', 'vers=4.2', clusterConf(`<nfsserver name="s"><nfsclient ref="client"/>${IP}</nfsserver>`, '')],
+  [
+    'nfsexport',
+    'vers=3,nolock',
+    '/srv/data',
+    clusterConf('<nfsexport name="e"><nfsclient ref="client"/></nfsexport>', IP),
+  ],
+  // The machines' root is an overlay, which cannot be exported as the pseudo root of NFSv4.
+  [
+    'nfsserver',
+    'vers=4.2',
+    '/',
+    clusterConf(`<nfsserver name="s"><nfsclient ref="client"/>${IP}</nfsserver>`, '', ',fsid=0'),
+  ],
 ] as const;
 
 // Each test continues with the cluster that the previous one has left.
-for (const [type, options, conf] of LAYOUTS)
+for (const [type, options, path, conf] of LAYOUTS)
   describe(`a service of lvm, fs, ${type} and ip on Debian's agents, under systemd`, function () {
     this.bail(true).timeout(1_800_000);
     let machines: Machines;
@@ -92,7 +103,7 @@ for (const [type, options, conf] of LAYOUTS)
       await machines.on(1, manage('enable files n1'));
       await machines.on(
         CLIENT,
-        `mount -t nfs -o ${options},timeo=50 ${ADDRESS}:/srv/data /srv/data; mkfifo /run/lines /run/results
+        `mount -t nfs -o ${options},timeo=50 ${ADDRESS}:${path} /srv/data; mkfifo /run/lines /run/results
         exec 4> /srv/data/file; flock 4
         while true; do dd if=/run/lines conv=fsync >&4 && echo 0 > /run/results || echo 1 > /run/results; done &> /mnt/share/client &`,
       );
