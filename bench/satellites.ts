@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { silentLogger } from '../core/base/logger.js';
+import { satelliteKey, masterKey } from '../core/base/satellite-keys.js';
 import { openCpg } from '../core/client/cpg/index.js';
 import type { CpgClient } from '../core/client/cpg/index.js';
 import { freePort } from '../core/platform/free-port.js';
@@ -18,7 +19,6 @@ import { nodeClock } from '../core/platform/node-clock.js';
 import { NodeStreams } from '../core/platform/node-streams.js';
 import { systemCipher } from '../core/platform/system-cipher.js';
 import { Reason, RingFn, processBody } from '../core/protocol/cpg.js';
-import { masterKey, satelliteKey } from '../core/satellites/link/keys.js';
 import { Satellite } from '../core/satellites/satellite/satellite.js';
 import { GROUP, Receiver } from './satellites/receiver.js';
 

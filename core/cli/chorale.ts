@@ -1,12 +1,12 @@
 #!/usr/bin/env node
 import { basename } from 'node:path';
 import { CommanderError } from 'commander';
-import type { CommandIo } from './commands/command-io.js';
-import { CommandError } from './commands/context.js';
-import { CommandExit } from './commands/exit-codes.js';
+import type { CommandIo } from '../command/command-io.js';
+import { CommandError } from '../command/context.js';
+import { CommandExit } from '../command/exit-codes.js';
 import { loadFamilies } from './commands/families.js';
 import { choraleProgram } from './commands/program.js';
-import { styleFor } from './commands/style.js';
+import { styleFor } from '../command/style.js';
 import { messageOf } from '../base/errors.js';
 
 const { stdout, stderr, stdin, argv } = process;

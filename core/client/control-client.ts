@@ -20,7 +20,7 @@ import {
   TextReply,
 } from '../protocol/control.proto.js';
 import type { ListQuery, ListView } from '../protocol/lists.js';
-import type { ManageReplies, ManageRequest } from '../management/protocol/management.js';
+import type { ManageReplies, ManageRequest } from '../protocol/management.js';
 import type { LogPage, Overview } from '../protocol/overview.js';
 
 /**

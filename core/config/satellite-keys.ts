@@ -1,9 +1,8 @@
 import { readFileSync } from 'node:fs';
 import type { Cipher } from '../base/cipher.js';
 import { messageOf } from '../base/errors.js';
-import { masterKey } from '../satellites/link/keys.js';
-import type { ServerRules } from '../satellites/server/messages.js';
-import type { SatelliteConfig, SatellitesConfig } from './model.js';
+import { masterKey } from '../base/satellite-keys.js';
+import type { SatelliteConfig } from './model.js';
 
 /** The default file of the master key, from which satellite keys are derived. */
 export const MASTER_FILE = '/etc/corosync/satellites.key';
@@ -11,14 +10,6 @@ export const MASTER_FILE = '/etc/corosync/satellites.key';
 const MIN_MASTER_BYTES = 128;
 const MAX_MASTER_BYTES = 4096;
 const SATELLITE_KEY_BYTES = 32;
-const MIB = 1 << 20;
-
-/** The admission rules for the satellite server. Throws if the master key is unusable. */
-export function rulesOf(cipher: Cipher, { keyFile, tailMiB, ...config }: SatellitesConfig): ServerRules {
-  const { nodeIds, refused, limit } = config;
-  const master = readMaster(cipher, keyFile, 'satellites.keyfile');
-  return { master, nodeIds, refused, limit, tail: tailMiB * MIB };
-}
 
 /** Reads the master key. Throws if it is missing or too short. */
 export function readMaster(cipher: Cipher, file: string, directive: string): Uint8Array {

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
-import { isAmong, parseNodeIds } from '../satellites/server/messages.js';
-import type { NodeIds } from '../satellites/server/messages.js';
+import { parseNodeIds, isAmong } from '../base/node-ids.js';
+import type { NodeIds } from '../base/node-ids.js';
 import { readFields } from './directives/fields.js';
 import { SATELLITES_DIRECTIVES } from './directives/satellites.js';
 import type { Environment } from './environment.js';

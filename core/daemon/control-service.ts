@@ -22,7 +22,7 @@ import {
   TextReply,
 } from '../protocol/control.proto.js';
 import type { ListQuery, ListView } from '../protocol/lists.js';
-import type { ManageRequest } from '../management/protocol/management.js';
+import type { ManageRequest } from '../protocol/management.js';
 import type { LogPage, Overview } from '../protocol/overview.js';
 
 /** Operator commands. The asynchronous ones resolve to a message for the operator, or reject with the reason. */

@@ -14,11 +14,12 @@ import { SOURCE_NAME as EMBEDDED } from '../daemon/embedded/config.js';
 import type { KeyRing } from '../daemon/encryption/key-ring.js';
 import { decodeReport, diskSpace } from '../daemon/node-report.js';
 import { readKeys } from '../daemon/node-transport.js';
-import { checkConfiguration } from '../daemon/process/check.js';
+import { checkConfiguration } from '../roles/check.js';
 import { hostWarnings } from '../daemon/process/requirements.js';
 import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync.js';
 import { warningsOf } from '../protocol/node-warnings.js';
 import { socketPath } from '../protocol/socket-path.js';
+import { roleOf } from '../roles/index.js';
 import { ok, problem, unchecked, warning } from './finding.js';
 import type { Check, Finding } from './finding.js';
 import { diskFinding, fileFindings } from './node-findings.js';
@@ -147,7 +148,9 @@ async function hostFindings(
     !line.startsWith(`${config.file}: good`) && !line.startsWith('the key file ');
   const lines = isStopped
     ? (await checkConfiguration(config.file, instance)).lines.filter(isFault)
-    : [...warnings, ...(overview ? hostWarnings(config, { instance }) : [])].map((text) => `warning: ${text}`);
+    : [...warnings, ...(overview ? hostWarnings(config, { instance, role: roleOf(config) }) : [])].map(
+        (text) => `warning: ${text}`,
+      );
   const findings = lines.map((line) =>
     configurationFinding(line.startsWith('warning: ') ? warning : problem, line.replace(/^warning: /, '')),
   );

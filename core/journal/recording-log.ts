@@ -1,7 +1,7 @@
 import { SEVERITIES } from '../base/logger.js';
 import type { Logger, Severity } from '../base/logger.js';
 import { formatRingId } from '../base/ring.js';
-import { ReplayedDaemon } from '../daemon/replay/replayed-daemon.js';
+import { ReplayedDaemon } from '../roles/replay/replayed-daemon.js';
 import type { OrderedNode } from '../log/recent-lines.js';
 import { recordedInputs } from '../recorder/recorded-inputs.js';
 import { RecordingError, readRecording } from '../recorder/recording.js';

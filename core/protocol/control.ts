@@ -1,5 +1,7 @@
 /** The name clients connect to. */
 export const CONTROL_SERVICE = 'control';
+/** Serves the overview's `RingsView`, also to users who may not use the control service. */
+export const RINGS_SERVICE = 'rings';
 
 /** Request ids; a response has the id of its request. Bodies are in control.proto. */
 export const ControlRequest = {

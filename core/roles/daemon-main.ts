@@ -13,7 +13,7 @@ export async function main(args: readonly string[]): Promise<number> {
       return print(process.stdout, `${versionText()}\n`, 0);
     }
     case 'check': {
-      const { checkConfiguration } = await import('../daemon/process/check.js');
+      const { checkConfiguration } = await import('./check.js');
       const { exitCode, lines } = await checkConfiguration(call.config, call.instance);
       return print(
         exitCode === 0 ? process.stdout : process.stderr,
@@ -23,7 +23,7 @@ export async function main(args: readonly string[]): Promise<number> {
     }
     case 'run': {
       if (!call.options.foreground) return startInBackground(args);
-      const { runDaemon } = await import('../daemon/process/run.js');
+      const { runDaemon } = await import('./run.js');
       return runDaemon(call.options);
     }
   }

@@ -18,8 +18,8 @@ import type { EmbeddedSettings, FromNode, StartFailure, ToNode } from '../protoc
 import { claimStateDirectory } from '../state/claim.js';
 import { StateDirectoryInUse } from '../state/lock.js';
 import { claimantOf } from '../daemon/claimant.js';
-import { createDaemonNode } from '../daemon/compose.js';
-import type { Daemon } from '../daemon/compose.js';
+import { createDaemonNode } from './compose.js';
+import type { Daemon } from './compose.js';
 import { embeddedNode } from './embedded.js';
 import { embeddedConfig } from '../daemon/embedded/config.js';
 import { BacklogPool } from '../host/queues/client-backlog.js';

@@ -10,10 +10,7 @@ import { encryptionNoticePart, ringNode, ringServices, ringServicesPart } from '
 import type { Role } from '../daemon/parts/role.js';
 
 /** The zero-copy files of C clients belong to the host's daemon, which also removes the stale ones. */
-const servicesPart: PartDefinition = {
-  ...definePart('', (daemon) => ringServices(daemon)),
-  token: ringServicesPart.token,
-};
+const servicesPart = definePart(ringServicesPart, (daemon) => ringServices(daemon));
 
 /**
  * A ring node on a thread of a program. It has sockets for other programs only under an instance name. The only node needs no

@@ -1,10 +1,8 @@
-import type { ClusterConfig } from '../config/model.js';
-import type { Plugin } from '../host/plugin.js';
+import { clusterMapServices } from '../compat/daemon/services.js';
+import { coordinationServices } from '../coordination/daemon/services.js';
 import { loadNative } from '../platform/native.js';
 import { cfgPlugin } from '../services/cfg/index.js';
-import { CLUSTER_MAP_SERVICE_ID, clusterMapPlugin } from '../compat/clustermap/index.js';
 import { replaceEntries } from '../services/cmap/index.js';
-import { coordinationPlugin } from '../coordination/engine/index.js';
 import { cpgPlugin } from '../services/cpg/index.js';
 import type { ZeroCopyMemory } from '../services/cpg/index.js';
 import { evsPlugin } from '../services/evs/index.js';
@@ -85,7 +83,7 @@ export function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Pa
   const { publishRing, network, service } = daemon.get(cmapPart);
   const { effects } = daemon.get(effectsPart);
   const { provider } = daemon.config.quorum;
-  const coordinating = coordination(daemon);
+  const coordinating = coordinationServices(daemon);
   publishRing(daemon.config);
   return {
     services: [
@@ -103,53 +101,11 @@ export function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Pa
       evsPlugin(),
       tuningPlugin(() => daemon.node),
       ...coordinating,
-      ...clusterMap(daemon, coordinating.length > 0),
+      ...clusterMapServices(daemon, coordinating.length > 0),
     ],
     configChanged: (config) => {
       replaceEntries(daemon.map, config.entries);
       publishRing(config);
     },
   };
-}
-
-/** Recordings of nodes from before this service do not have the setting. */
-function coordination(daemon: Composition): Plugin[] {
-  if (!daemon.config.system.coordination) return [];
-  const plugin = coordinationPlugin((id) => daemon.config.nodes.find(({ nodeId }) => nodeId === id));
-  const { id, name } = plugin.service;
-  const others = daemon.configured.map(({ request }) => request.plugin.service);
-  const other = others.find((service) => service.id === id || service.name === name);
-  if (other === undefined) return [plugin];
-  daemon.log.log(
-    'warning',
-    `service ${other.name} (id ${other.id}) takes the place of service ${name} (id ${id}), so connect() fails on this node. ` +
-      'Give it another id and name, or set system.coordination: no',
-  );
-  return [];
-}
-
-/** Recordings of nodes from before the cluster map do not have the setting. */
-function clusterMap(daemon: Composition, isDurable: boolean): Plugin[] {
-  const { system, quorum, totem } = daemon.config;
-  if (!system.clusterMap) return [];
-  const others = daemon.configured.map(({ request }) => request.plugin.service);
-  const other = others.find(({ id }) => id === CLUSTER_MAP_SERVICE_ID);
-  if (other !== undefined) {
-    const text = `service ${other.name} has id ${other.id}, which the cluster map needs to share the cmap keys under "cluster."`;
-    daemon.log.log(
-      'warning',
-      `${text}: these keys are now local to this node. Give it another id, or set system.cluster_map: no`,
-    );
-    return [];
-  }
-  const listedNodes = (): number => (quorum.provider === 'none' ? daemon.config.nodes.length : 0);
-  let read: ClusterConfig['entries'] = [];
-  let own = new Set<string>();
-  const isConfigured = (key: string): boolean => {
-    const { entries } = daemon.config;
-    if (entries !== read) own = new Set(entries.map(({ path }) => path).filter((path) => path.startsWith('cluster.')));
-    read = entries;
-    return own.has(key);
-  };
-  return [clusterMapPlugin({ clusterName: totem.clusterName, listedNodes, isConfigured, isDurable })];
 }

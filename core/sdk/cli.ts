@@ -6,26 +6,26 @@
  */
 
 // Context and exit codes
-export type { CommandContext, CommandFamily, CommandIo, Finish } from '../cli/commands/command-io.js';
-export { CommandError, callerOf, followService, socketOf, withControl, withService } from '../cli/commands/context.js';
-export type { DaemonChoice } from '../cli/commands/context.js';
-export { CommandExit } from '../cli/commands/exit-codes.js';
+export type { CommandContext, CommandFamily, CommandIo, Finish } from '../command/command-io.js';
+export { CommandError, callerOf, followService, socketOf, withControl, withService } from '../command/context.js';
+export type { DaemonChoice } from '../command/context.js';
+export { CommandExit } from '../command/exit-codes.js';
 export type { HostCheck } from '../host/plugin.js';
 export { messageOf } from '../base/errors.js';
 
 // Options
 export { Argument, InvalidArgumentError, Option } from 'commander';
 export type { Command } from 'commander';
-export { countOption, done, positive, seconds, show, votes, withExamples, withJson } from '../cli/commands/options.js';
-export type { CountOption, JsonOption } from '../cli/commands/options.js';
+export { countOption, done, positive, seconds, show, votes, withExamples, withJson } from '../command/options.js';
+export type { CountOption, JsonOption } from '../command/options.js';
 
 // Output
 export { plainJson } from '../base/plain-json.js';
 export { duration } from '../base/duration.js';
 export { printable } from '../base/printable.js';
-export { Screen } from '../cli/commands/screen.js';
-export type { Style } from '../cli/commands/style.js';
-export { fieldLines, tableLines } from '../cli/commands/table.js';
+export { Screen } from '../command/screen.js';
+export type { Style } from '../command/style.js';
+export { fieldLines, tableLines } from '../command/table.js';
 export { addressText } from '../client/cfg/address-text.js';
 
 // The machine, for commands that run beside the daemon

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { ansiStyle, plainStyle, styleFor } from '../../core/cli/commands/style.js';
+import { ansiStyle, plainStyle, styleFor } from '../../core/command/style.js';
 import { pluginTable } from '../../core/cli/commands/status/plugin-table.js';
 import type { NodeStatus } from '../../core/protocol/node-status.js';
 import { CHORALE, run } from './processes.js';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import type { CommandError } from '../../core/cli/commands/context.js';
+import type { CommandError } from '../../core/command/context.js';
 import { testProgram } from './program.js';
 import type { TestProgram } from './program.js';
 

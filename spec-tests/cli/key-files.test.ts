@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { entryJson, entryLine } from '../../core/cli/commands/cmap/entries.js';
 import { inputOf, plainInput } from '../../core/cli/commands/cmap/input.js';
 import { loadKeys, readKeyFile } from '../../core/cli/commands/cmap/load.js';
-import { CommandError } from '../../core/cli/commands/context.js';
+import { CommandError } from '../../core/command/context.js';
 import type { CmapClient } from '../../core/client/cmap/index.js';
 
 const failure = (act: () => unknown): string => {

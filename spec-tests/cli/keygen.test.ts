@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { CommandError } from '../../core/cli/commands/context.js';
+import { CommandError } from '../../core/command/context.js';
 import { testProgram } from './program.js';
 
 describe('cli: chorale keygen', () => {

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { loadFamilies } from '../../core/cli/commands/families.js';
 import type { LoadedFamily } from '../../core/cli/commands/families.js';
 import { choraleProgram } from '../../core/cli/commands/program.js';
-import { plainStyle } from '../../core/cli/commands/style.js';
+import { plainStyle } from '../../core/command/style.js';
 
 const all = await loadFamilies();
 

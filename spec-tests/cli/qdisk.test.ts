@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { CommandError } from '../../core/cli/commands/context.js';
+import { CommandError } from '../../core/command/context.js';
 import { deviceWith } from '../../plugins/cman/qdisk/cli/find.js';
 import qdiskFamily from '../../plugins/cman/qdisk/cli/index.js';
 import { SectorDevice } from '../../core/platform/sector-device.js';

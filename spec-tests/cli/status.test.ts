@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { statusData, statusText } from '../../core/cli/commands/status/status-text.js';
 import { warningsOf } from '../../core/protocol/node-warnings.js';
 import type { Overview } from '../../core/protocol/overview.js';
-import { ansiStyle, plainStyle } from '../../core/cli/commands/style.js';
-import { clip } from '../../core/cli/commands/screen.js';
+import { ansiStyle, plainStyle } from '../../core/command/style.js';
+import { clip } from '../../core/command/screen.js';
 import { client, overview, without } from './overviews.js';
 import { WARNED, withFailover, withQuorum, withRoundTrip, withStatus, withTotals } from './warnings.js';
 

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { CommandError } from '../../core/cli/commands/context.js';
+import { CommandError } from '../../core/command/context.js';
 import { openCpg } from '../../core/client/cpg/index.js';
 import { eventually } from '../support/wait.js';
 import { Lines } from './lines.js';

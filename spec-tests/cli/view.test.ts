@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { ansiStyle, plainStyle } from '../../core/cli/commands/style.js';
+import { ansiStyle, plainStyle } from '../../core/command/style.js';
 import { EventLog } from '../../core/cli/demo/event-log.js';
 import { readLogLine, isClusterEvent } from '../../core/cli/demo/log-line.js';
-import { Screen, clip } from '../../core/cli/commands/screen.js';
+import { Screen, clip } from '../../core/command/screen.js';
 import { view } from '../../core/cli/demo/view.js';
 import type { DemoModel, NodeView } from '../../core/cli/demo/view.js';
 

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import { MessageView } from '../../core/base/message-view.js';
 import type { CsError } from '../../core/base/errors.js';
+import { MAX_CMAP_BYTES } from '../../core/coordination/protocol/map.js';
 import { stringValue, ValueType } from '../../core/protocol/cmap.js';
-import { MAX_BYTES } from '../../core/compat/clustermap/index.js';
 import { Change, Chunk, Entry, Hello, Order, Stored } from '../../core/compat/clustermap/messages.proto.js';
 import { SharedMap } from '../../core/compat/clustermap/shared-map.js';
 import { StoredMap } from '../../core/compat/clustermap/stored-map.js';
@@ -43,7 +43,7 @@ describe('cmap: keys of the cluster, at their limits', () => {
       }
     };
     const count = await cluster.settled(fill());
-    expect(count).to.equal(Math.floor(MAX_BYTES / (16_384 + 'cluster.full.100'.length)));
+    expect(count).to.equal(Math.floor(MAX_CMAP_BYTES / (16_384 + 'cluster.full.100'.length)));
     cluster.start(3);
     await cluster.formed(...NODES);
     const [key, entry] = [`cluster.full.${count - 1}`, { type: 'binary', value }];

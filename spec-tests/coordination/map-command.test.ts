@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { CommandError } from '../../core/cli/commands/context.js';
+import { CommandError } from '../../core/command/context.js';
 import { Lines } from '../cli/lines.js';
 import { CHORALE, TestCluster, run, start } from '../cli/processes.js';
 import { testProgram } from '../cli/program.js';

@@ -4,6 +4,7 @@ import { PROCESS_METRICS } from '../../core/monitoring/http/metrics/process-metr
 import { DURABLE_METRICS } from '../../core/monitoring/overview/durable-views.js';
 import type { PluginMetric } from '../../core/host/plugin-monitoring.js';
 import { jobsMetric } from '../../core/coordination/engine/queues/monitoring.js';
+import { RINGS_METRICS } from '../../core/rings/daemon/metrics.js';
 import { monitoring as amf } from '../../plugins/amf/monitoring.js';
 import { monitoring as fence } from '../../plugins/fence/monitoring.js';
 import { monitoring as rgmanager } from '../../plugins/rgmanager/monitoring.js';
@@ -13,6 +14,7 @@ const ofService = (service: string, metrics: readonly PluginMetric<never>[]) =>
 
 export const ALL_METRICS = [
   ...NODE_METRICS,
+  ...RINGS_METRICS,
   ...DURABLE_METRICS.map((one) => ({ ...one, samples: () => [] })),
   ...ofService('coordination', [jobsMetric]),
   ...ofService('fence', fence.metrics!),

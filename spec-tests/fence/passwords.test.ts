@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { hasPasswords, maskedValue, secretsIn, shownText } from '../../core/base/passwords.js';
 import { ConfigFile } from '../../core/management/daemon/config-file.js';
-import { checkConfiguration } from '../../core/daemon/process/check.js';
+import { checkConfiguration } from '../../core/roles/check.js';
 import { reservePort } from '../../core/platform/free-port.js';
 
 describe('passwords', () => {

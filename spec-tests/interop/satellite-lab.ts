@@ -1,7 +1,7 @@
 import { copyFileSync, writeFileSync } from 'node:fs';
+import { satelliteKey } from '../../core/base/satellite-keys.js';
 import { readMaster } from '../../core/config/satellite-keys.js';
 import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
-import { satelliteKey } from '../../core/satellites/link/keys.js';
 import type { ClusterSettings } from './lab-configuration.js';
 import { Lab } from './lab.js';
 import type { Daemon } from './lab.js';

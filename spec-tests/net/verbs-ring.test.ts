@@ -5,8 +5,8 @@ import { connect } from '../../core/client/connect.js';
 import { CpgClient } from '../../core/client/cpg/client.js';
 import { thisHost } from '../../core/config/host.js';
 import { loadConfig } from '../../core/config/load.js';
-import { createDaemonNode } from '../../core/daemon/compose.js';
-import type { Daemon } from '../../core/daemon/compose.js';
+import { createDaemonNode } from '../../core/roles/compose.js';
+import type { Daemon } from '../../core/roles/compose.js';
 import { createLogging } from '../../core/log/logging.js';
 import {
   configFile,

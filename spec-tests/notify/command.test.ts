@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { CommandError } from '../../core/cli/commands/context.js';
+import { CommandError } from '../../core/command/context.js';
 import { testProgram } from '../cli/program.js';
 import { spawnSync } from '../support/commands.js';
 import { programFile } from '../support/program-file.js';

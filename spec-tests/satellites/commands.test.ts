@@ -6,7 +6,7 @@ import { openCpg } from '../../core/client/cpg/index.js';
 import { openQuorum } from '../../core/client/quorum/index.js';
 import { openSatellites } from '../../core/satellites/client/index.js';
 import type { SatelliteInfo } from '../../core/satellites/client/index.js';
-import { checkConfiguration } from '../../core/daemon/process/check.js';
+import { checkConfiguration } from '../../core/roles/check.js';
 import { freePort } from '../../core/platform/free-port.js';
 import { CHORALE, CHORALED, TestCluster, TestDaemon, run, start } from '../cli/processes.js';
 import type { Finished } from '../cli/processes.js';

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
+import { satelliteKey, masterKey } from '../../core/base/satellite-keys.js';
 import { sodiumCipher as cipher } from '../../core/platform/sodium-cipher.js';
 import { ByteQueue } from '../../core/satellites/link/byte-queue.js';
 import { FrameReader, FrameEncryptor } from '../../core/satellites/link/frames.js';
@@ -13,7 +14,7 @@ import {
   takeWelcome,
 } from '../../core/satellites/link/handshake.js';
 import type { EncryptedHello } from '../../core/satellites/link/handshake.js';
-import { frameKey, helloKey, masterKey, satelliteKey, welcomeKey } from '../../core/satellites/link/keys.js';
+import { frameKey, helloKey, welcomeKey } from '../../core/satellites/link/keys.js';
 
 const begin = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex', 0, 8);
 const queueOf = (...parts: Uint8Array[]): ByteQueue => {

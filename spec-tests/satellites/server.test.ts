@@ -1,10 +1,10 @@
 import { expect } from 'chai';
+import { satelliteKey } from '../../core/base/satellite-keys.js';
 import type { Stream } from '../../core/base/streams.js';
 import { CsErrorCode } from '../../core/base/errors.js';
 import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
 import { EntryWriter } from '../../core/satellites/link/entries.js';
 import { Wish, encryptHello } from '../../core/satellites/link/handshake.js';
-import { satelliteKey } from '../../core/satellites/link/keys.js';
 import { NOWHERE } from '../../core/relay/place.js';
 import { MASTER, PORT, World, hostOf, word } from './world.js';
 import type { TestParent } from './world.js';

@@ -1,5 +1,5 @@
+import { satelliteKey, masterKey } from '../../core/base/satellite-keys.js';
 import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
-import { masterKey, satelliteKey } from '../../core/satellites/link/keys.js';
 import type { QuorumState } from '../../core/satellites/link/entries.js';
 import { Satellite } from '../../core/satellites/satellite/satellite.js';
 import type { SatelliteOptions } from '../../core/satellites/satellite/satellite.js';

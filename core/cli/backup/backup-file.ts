@@ -9,8 +9,8 @@ import {
 } from '../../replication/storage/blocks.js';
 import type { Position } from '../../replication/storage/format.js';
 import { bodiesOf, recordsOf } from '../../replication/storage/snapshot-file.js';
-import { CommandError } from '../commands/context.js';
-import { CommandExit } from '../commands/exit-codes.js';
+import { CommandError } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
 
 // The format is described in docs/internals/durable-storage.md.
 

@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { nodeIdOf } from '../../state/owner.js';
-import { CommandError } from '../commands/context.js';
-import { CommandExit } from '../commands/exit-codes.js';
+import { CommandError } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
 
 export function failed(text: string): CommandError {
   return new CommandError(CommandExit.FAILED, text);

@@ -6,12 +6,12 @@ import { identityOf } from '../../platform/directory-disk.js';
 import type { DurableState } from '../../protocol/control.js';
 import { StateDirectoryInUse, StateLock } from '../../state/lock.js';
 import { explainedAs, failed, namesIn, onlyNodeOf, progressOf } from '../backup/files.js';
-import type { CommandFamily } from './command-io.js';
-import { CommandError, explained, socketOf, timeoutOf, withControl } from './context.js';
-import type { DaemonChoice } from './context.js';
-import { CommandExit } from './exit-codes.js';
-import { done, positive, withExamples, withJson } from './options.js';
-import type { JsonOption } from './options.js';
+import type { CommandFamily } from '../../command/command-io.js';
+import { CommandError, explained, socketOf, timeoutOf, withControl } from '../../command/context.js';
+import type { DaemonChoice } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
+import { done, positive, withExamples, withJson } from '../../command/options.js';
+import type { JsonOption } from '../../command/options.js';
 
 interface BackupFlags extends JsonOption {
   readonly stateDir?: string;

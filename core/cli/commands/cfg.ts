@@ -1,15 +1,15 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import { openCfg } from '../../client/cfg/index.js';
 import type { CfgClient, NodeState } from '../../client/cfg/index.js';
-import { nodeIdOf, readNodes } from './cluster-nodes.js';
-import { CommandError, withService } from './context.js';
-import type { DaemonChoice } from './context.js';
-import { CommandExit } from './exit-codes.js';
-import { done, show, withJson } from './options.js';
-import type { JsonOption } from './options.js';
-import type { Style } from './style.js';
-import type { CommandContext, CommandFamily } from './command-io.js';
-import { tableLines } from './table.js';
+import { nodeIdOf, readNodes } from '../../command/cluster-nodes.js';
+import { CommandError, withService } from '../../command/context.js';
+import type { DaemonChoice } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
+import { done, show, withJson } from '../../command/options.js';
+import type { JsonOption } from '../../command/options.js';
+import type { Style } from '../../command/style.js';
+import type { CommandContext, CommandFamily } from '../../command/command-io.js';
+import { tableLines } from '../../command/table.js';
 import type { Command } from 'commander';
 
 /** `chorale cfg`, the equivalent of corosync-cfgtool. */

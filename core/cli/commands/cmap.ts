@@ -9,11 +9,11 @@ import { removeKeys } from './cmap/remove.js';
 import { checkKeyType, inputOf, KEY_TYPES } from './cmap/input.js';
 import { watchKeys } from './cmap/watch.js';
 import type { WatchOptions } from './cmap/watch.js';
-import { CommandError, withService } from './context.js';
-import { CommandExit } from './exit-codes.js';
-import { countOption, done, show, withJson } from './options.js';
-import type { JsonOption } from './options.js';
-import type { CommandContext, CommandFamily } from './command-io.js';
+import { CommandError, withService } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
+import { countOption, done, show, withJson } from '../../command/options.js';
+import type { JsonOption } from '../../command/options.js';
+import type { CommandContext, CommandFamily } from '../../command/command-io.js';
 
 interface MapOption {
   readonly map: 'icmap' | 'stats';

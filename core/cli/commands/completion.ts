@@ -7,10 +7,10 @@ import { fishCompletion } from '../completion/fish.js';
 import { commandTree, LIVE_NAMES } from '../completion/tree.js';
 import type { CommandNode, LiveName } from '../completion/tree.js';
 import { zshCompletion } from '../completion/zsh.js';
-import { readNodes } from './cluster-nodes.js';
-import { withControl, withService } from './context.js';
-import type { DaemonChoice } from './context.js';
-import type { CommandFamily } from './command-io.js';
+import { readNodes } from '../../command/cluster-nodes.js';
+import { withControl, withService } from '../../command/context.js';
+import type { DaemonChoice } from '../../command/context.js';
+import type { CommandFamily } from '../../command/command-io.js';
 
 const SHELLS = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion } as const;
 type Shell = keyof typeof SHELLS;

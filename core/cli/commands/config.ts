@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
-import { CommandError } from './context.js';
-import { CommandExit } from './exit-codes.js';
-import { withJson } from './options.js';
-import type { JsonOption } from './options.js';
-import type { CommandFamily } from './command-io.js';
+import { CommandError } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
+import { withJson } from '../../command/options.js';
+import type { JsonOption } from '../../command/options.js';
+import type { CommandContext, CommandFamily } from '../../command/command-io.js';
 
 /** `chorale config` needs no daemon except to push, and the file may belong to another host. */
-export const configFamily: CommandFamily = (program, context) => {
+export function addConfigCommand(program: Command, context: CommandContext, pushFamily: CommandFamily): void {
   const config = withJson(
     program
       .command('config')
@@ -26,19 +26,7 @@ export const configFamily: CommandFamily = (program, context) => {
     if (other === undefined) await printSettings(file, options, context);
     else await compareSettings(file, other, options, context);
   });
-  withJson(
-    config
-      .command('push')
-      .summary('check a file on all nodes, and apply it on all or none')
-      .description(
-        'Sends an edited corosync.conf to the running daemon. Every node checks it and writes it beside its own; only if all ' +
-          'succeed do they replace their files and reload. The cluster must have "system.manage_config: yes".',
-      )
-      .argument('[file]', "the edited file (default: the daemon's own)")
-      .option('--allow-down', 'push although nodes are down; they take over the file when they return'),
-  ).action(async (file: string | undefined, _options, command: Command) =>
-    (await import('../../management/cli/manage.js')).pushConfig(file, command.optsWithGlobals(), context),
-  );
+  pushFamily(config, context);
   config
     .command('convert')
     .summary('convert between cluster.conf and corosync.conf')
@@ -48,4 +36,4 @@ export const configFamily: CommandFamily = (program, context) => {
     )
     .argument('<file>', 'the file to convert; its format is detected')
     .action(async (file: string) => (await import('./config/convert.js')).printConverted(file, context));
-};
+}

@@ -1,9 +1,9 @@
 import { showGroups } from './cpg/groups.js';
 import type { GroupsOptions } from './cpg/groups.js';
 import { linesOf, listen, send } from './cpg/messages.js';
-import { countOption, show, withJson } from './options.js';
-import type { CountOption, JsonOption } from './options.js';
-import type { CommandFamily } from './command-io.js';
+import { countOption, show, withJson } from '../../command/options.js';
+import type { CountOption, JsonOption } from '../../command/options.js';
+import type { CommandFamily } from '../../command/command-io.js';
 
 /** `chorale cpg`, a superset of corosync-cpgtool. */
 export const cpgFamily: CommandFamily = (program, { io, daemon }) => {

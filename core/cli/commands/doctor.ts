@@ -1,11 +1,11 @@
 import { printable } from '../../base/printable.js';
 import type { Diagnosis, Finding, Status } from '../../doctor/index.js';
-import type { CommandFamily } from './command-io.js';
-import { socketOf, timeoutOf } from './context.js';
-import { CommandExit } from './exit-codes.js';
-import { show, withJson } from './options.js';
-import type { JsonOption } from './options.js';
-import type { Style } from './style.js';
+import type { CommandFamily } from '../../command/command-io.js';
+import { socketOf, timeoutOf } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
+import { show, withJson } from '../../command/options.js';
+import type { JsonOption } from '../../command/options.js';
+import type { Style } from '../../command/style.js';
 
 const LABELS: Readonly<Record<Status, readonly [text: string, color: keyof Style]>> = {
   ok: ['ok', 'green'],

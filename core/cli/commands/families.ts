@@ -1,6 +1,6 @@
 import { BUNDLED_COMMANDS } from '../../base/service-table.js';
 import type { Plugin } from '../../host/plugin.js';
-import type { CommandFamily } from './command-io.js';
+import type { CommandFamily } from '../../command/command-io.js';
 
 /** A family of commands and its heading in the help text. */
 export interface LoadedFamily {
@@ -49,7 +49,11 @@ const FAMILIES: readonly Family[] = [
   family(TOOLS, 'keygen', async () => (await import('./keygen.js')).keygenFamily),
   family(TOOLS, 'notify', async () => (await import('./notify.js')).notifyFamily),
   family(TOOLS, 'blackbox', async () => (await import('./log.js')).blackboxFamily),
-  family(OFFLINE, 'config', async () => (await import('./config.js')).configFamily),
+  family(OFFLINE, 'config', async () => {
+    const { addConfigCommand } = await import('./config.js');
+    const { pushFamily } = await import('../../management/cli/index.js');
+    return (program, context) => addConfigCommand(program, context, pushFamily);
+  }),
   family(OFFLINE, 'demo replay proto', async () => (await import('./offline.js')).offlineFamily),
   family(OFFLINE, 'systemd', async () => (await import('./systemd.js')).systemdFamily),
   family(OFFLINE, 'completion complete', async () => (await import('./completion.js')).completionFamily),

@@ -2,16 +2,16 @@ import { closeSync, existsSync, fchmodSync, mkdirSync, openSync, renameSync, rmS
 import { dirname, join, resolve } from 'node:path';
 import { InvalidArgumentError, Option } from 'commander';
 import { messageOf } from '../../base/errors.js';
+import { parseNodeIds } from '../../base/node-ids.js';
+import type { NodeIds } from '../../base/node-ids.js';
+import { satelliteKey } from '../../base/satellite-keys.js';
 import { MASTER_FILE, readMaster } from '../../config/satellite-keys.js';
 import { systemCipher } from '../../platform/system-cipher.js';
-import { satelliteKey } from '../../satellites/link/keys.js';
-import { parseNodeIds } from '../../satellites/server/messages.js';
-import type { NodeIds } from '../../satellites/server/messages.js';
-import { CommandError } from './context.js';
-import { CommandExit } from './exit-codes.js';
-import { done, withJson } from './options.js';
-import type { JsonOption } from './options.js';
-import type { CommandFamily } from './command-io.js';
+import { CommandError } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
+import { done, withJson } from '../../command/options.js';
+import type { JsonOption } from '../../command/options.js';
+import type { CommandFamily } from '../../command/command-io.js';
 
 /** Corosync's default key file. */
 const DEFAULT_KEY_FILE = '/etc/corosync/authkey';

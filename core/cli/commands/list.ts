@@ -1,13 +1,13 @@
 import type { ControlClient } from '../../client/control-client.js';
 import type { ListView, ShownCell } from '../../protocol/lists.js';
 import type { NodeView } from '../../protocol/overview.js';
-import type { CommandFamily } from './command-io.js';
-import { CommandError, withControl } from './context.js';
-import { CommandExit } from './exit-codes.js';
-import { positive, show, withExamples, withJson } from './options.js';
-import type { JsonOption } from './options.js';
-import type { Style } from './style.js';
-import { tableLines } from './table.js';
+import type { CommandFamily } from '../../command/command-io.js';
+import { CommandError, withControl } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
+import { positive, show, withExamples, withJson } from '../../command/options.js';
+import type { JsonOption } from '../../command/options.js';
+import type { Style } from '../../command/style.js';
+import { tableLines } from '../../command/table.js';
 
 const DEFAULT_LIMIT = 1000;
 /** Rows of each list when all lists are shown. */

@@ -9,12 +9,12 @@ import { plainJson } from '../../base/plain-json.js';
 import { LogError, readLog } from '../../journal/index.js';
 import type { LogEntry, ReadLogOptions } from '../../journal/index.js';
 import { formatLine, rankOf } from '../../log/line.js';
-import { CommandError, explained, socketOf, timeoutOf } from './context.js';
-import type { DaemonChoice } from './context.js';
-import { CommandExit } from './exit-codes.js';
-import { positive, withJson } from './options.js';
-import type { JsonOption } from './options.js';
-import type { CommandFamily, CommandIo } from './command-io.js';
+import { CommandError, explained, socketOf, timeoutOf } from '../../command/context.js';
+import type { DaemonChoice } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
+import { positive, withJson } from '../../command/options.js';
+import type { JsonOption } from '../../command/options.js';
+import type { CommandFamily, CommandIo } from '../../command/command-io.js';
 import { timeOf } from './times.js';
 
 /** Options shared by `log` and `blackbox`. */

@@ -1,13 +1,13 @@
 import { Option } from 'commander';
 import { plainJson } from '../../base/plain-json.js';
-import { withControl } from './context.js';
-import { CommandExit } from './exit-codes.js';
-import { countOption, done, seconds, show, withJson } from './options.js';
-import type { CountOption, JsonOption } from './options.js';
+import { withControl } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
+import { countOption, done, seconds, show, withJson } from '../../command/options.js';
+import type { CountOption, JsonOption } from '../../command/options.js';
 import { statusData, statusText } from './status/status-text.js';
 import type { StatusOptions } from './status/status-text.js';
 import { warningsOf } from '../../protocol/node-warnings.js';
-import type { CommandFamily } from './command-io.js';
+import type { CommandFamily } from '../../command/command-io.js';
 import { top } from './top/top.js';
 
 interface StatusFlags extends JsonOption, StatusOptions {

@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process';
 import { messageOf } from '../../base/errors.js';
 import { Notifier } from '../../notify/index.js';
 import { SyslogTarget } from '../../notify/line-target.js';
-import { CommandError, socketOf, timeoutOf } from './context.js';
-import { CommandExit } from './exit-codes.js';
-import type { CommandFamily, CommandIo } from './command-io.js';
+import { CommandError, socketOf, timeoutOf } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
+import type { CommandFamily, CommandIo } from '../../command/command-io.js';
 
 interface NotifyFlags {
   readonly foreground?: true;

@@ -1,9 +1,9 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { MAX_LOOPBACK_RINGS } from '../../platform/loopback-layout.js';
-import { CommandExit } from './exit-codes.js';
-import { positive } from './options.js';
+import { CommandExit } from '../../command/exit-codes.js';
+import { positive } from '../../command/options.js';
 import type { ReplayOptions } from './replay.js';
-import type { CommandFamily } from './command-io.js';
+import type { CommandFamily } from '../../command/command-io.js';
 
 /** Commands that need no daemon: `demo`, `replay` and `proto`. */
 export const offlineFamily: CommandFamily = (program, { io, finish }) => {

@@ -4,10 +4,10 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { Command } from 'commander';
 import { messageOf } from '../../base/errors.js';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
-import type { CommandFamily } from './command-io.js';
-import { CommandError, withControl } from './context.js';
-import type { DaemonChoice } from './context.js';
-import { CommandExit } from './exit-codes.js';
+import type { CommandFamily } from '../../command/command-io.js';
+import { CommandError, withControl } from '../../command/context.js';
+import type { DaemonChoice } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
 import { daemonOptions } from './program.js';
 
 /**

@@ -1,8 +1,8 @@
-import { withControl } from './context.js';
-import { done, show, withJson } from './options.js';
-import type { JsonOption } from './options.js';
+import { withControl } from '../../command/context.js';
+import { done, show, withJson } from '../../command/options.js';
+import type { JsonOption } from '../../command/options.js';
 import { pluginTable } from './status/plugin-table.js';
-import type { CommandFamily } from './command-io.js';
+import type { CommandFamily } from '../../command/command-io.js';
 
 export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
   const plugin = program

@@ -1,10 +1,10 @@
 import { Command, Option } from 'commander';
 import { packageVersion } from '../../platform/version.js';
-import type { DaemonChoice } from './context.js';
-import { EXIT_MEANINGS } from './exit-codes.js';
+import type { DaemonChoice } from '../../command/context.js';
+import { EXIT_MEANINGS } from '../../command/exit-codes.js';
 import type { LoadedFamily } from './families.js';
-import { seconds } from './options.js';
-import type { CommandContext, Finish, CommandIo } from './command-io.js';
+import { seconds } from '../../command/options.js';
+import type { CommandContext, Finish, CommandIo } from '../../command/command-io.js';
 
 /** Builds the `chorale` command line from `families`. A command rejects with an error to show to the user. */
 export function choraleProgram(io: CommandIo, finish: Finish, families: readonly LoadedFamily[]): Command {

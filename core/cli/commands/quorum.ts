@@ -1,17 +1,17 @@
 import { Option } from 'commander';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { VotequorumClient } from '../../client/votequorum/index.js';
-import { nodeIdOf } from './cluster-nodes.js';
-import { CommandError, withService } from './context.js';
-import { CommandExit } from './exit-codes.js';
-import { countOption, done, show, votes, withJson } from './options.js';
-import type { CountOption, JsonOption } from './options.js';
+import { nodeIdOf } from '../../command/cluster-nodes.js';
+import { CommandError, withService } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
+import { countOption, done, show, votes, withJson } from '../../command/options.js';
+import type { CountOption, JsonOption } from '../../command/options.js';
 import { NODE_ORDERS, nodeRows, readQuorum, statusLines } from './quorum/status.js';
 import type { QuorumStatusOptions } from './quorum/status.js';
 import { removeQdevice } from './quorum/qdevice.js';
 import { openVotes } from './quorum/votes.js';
 import { watchQuorum } from './quorum/watch.js';
-import type { CommandFamily } from './command-io.js';
+import type { CommandFamily } from '../../command/command-io.js';
 import type { Command } from 'commander';
 
 /** `chorale quorum`, the equivalent of corosync-quorumtool. */

@@ -7,12 +7,12 @@ import type { Recording } from '../../recorder/recording.js';
 import type { ReplayOutcome } from '../../recorder/replay.js';
 import { formatLine, formatTime } from '../../log/line.js';
 import { plainJson } from '../../base/plain-json.js';
-import { recordedLog } from '../../daemon/replay/recorded-log.js';
-import { ReplayedDaemon } from '../../daemon/replay/replayed-daemon.js';
+import { recordedLog } from '../../roles/replay/recorded-log.js';
+import { ReplayedDaemon } from '../../roles/replay/replayed-daemon.js';
 import { packageVersion } from '../../platform/version.js';
-import { CommandError } from './context.js';
-import type { Output } from './context.js';
-import { CommandExit } from './exit-codes.js';
+import { CommandError } from '../../command/context.js';
+import type { Output } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
 
 export interface ReplayOptions {
   readonly json?: true;

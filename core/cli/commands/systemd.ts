@@ -1,11 +1,11 @@
 import { Argument } from 'commander';
 import type { Command } from 'commander';
 import { packageFolder } from '../../platform/package-folder.js';
-import { EngineSwitch } from '../systemd/switch-engine.js';
-import { UnitFiles } from '../systemd/unit-files.js';
-import { UNITS, systemdUnit } from '../systemd/unit-text.js';
-import type { UnitName } from '../systemd/unit-text.js';
-import type { CommandFamily } from './command-io.js';
+import { EngineSwitch } from '../../command/systemd/switch-engine.js';
+import { UnitFiles } from '../../command/systemd/unit-files.js';
+import { UNITS, systemdUnit } from '../../command/systemd/unit-text.js';
+import type { UnitName } from '../../command/systemd/unit-text.js';
+import type { CommandFamily } from '../../command/command-io.js';
 
 export { systemdUnit };
 

@@ -1,6 +1,6 @@
 import type { Argument, Command, Option } from 'commander';
-import { examplesOf } from '../commands/options.js';
-import type { Example } from '../commands/options.js';
+import { examplesOf } from '../../command/options.js';
+import type { Example } from '../../command/options.js';
 
 /** The kind of value that an argument or option takes. */
 export type ValueKind =

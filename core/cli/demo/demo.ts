@@ -1,5 +1,5 @@
 import { rm } from 'node:fs/promises';
-import { styleFor } from '../commands/style.js';
+import { styleFor } from '../../command/style.js';
 import { makeLayout, temporaryDirectory } from '../../platform/loopback-layout.js';
 import type { LoopbackLayout } from '../../platform/loopback-layout.js';
 import { CleanupProcess } from './cleanup-process.js';
@@ -8,7 +8,7 @@ import type { Verdict } from './demo-cluster.js';
 import type { DemoEvent } from './event-log.js';
 import { EventLog } from './event-log.js';
 import { runLive } from './live-run.js';
-import type { DemoOptions } from './options.js';
+import type { DemoOptions } from '../../command/demo-options.js';
 import { eventLine, runPlain } from './plain-run.js';
 
 /**

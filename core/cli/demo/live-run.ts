@@ -1,10 +1,10 @@
-import type { Style } from '../commands/style.js';
+import type { Style } from '../../command/style.js';
 import { addressOf, ringNameOf } from '../../platform/loopback-layout.js';
 import type { DemoCluster, Verdict } from './demo-cluster.js';
 import type { EventLog } from './event-log.js';
 import { InteractiveScreen } from '../commands/interactive.js';
 import type { InteractiveView } from '../commands/interactive.js';
-import type { Screen } from '../commands/screen.js';
+import type { Screen } from '../../command/screen.js';
 import { view } from './view.js';
 
 const FRAME_MS = 200;

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeStatus } from '../../protocol/node-status.js';
 import { ringNameOf, ringOf } from '../../platform/loopback-layout.js';
 import { ringsText } from '../../rings/cli/rings-text.js';
-import { styleFor } from '../commands/style.js';
+import { styleFor } from '../../command/style.js';
 import type { DemoCluster, Verdict } from './demo-cluster.js';
 import type { DemoNode } from './demo-node.js';
 import type { DemoEvent } from './event-log.js';

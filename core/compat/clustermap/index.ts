@@ -9,7 +9,6 @@ import { CLUSTER_MAP_SERVICE_ID, ClusterMapEngine } from './engine.js';
 import type { ClusterMapDependencies } from './engine.js';
 
 export { CLUSTER_MAP_SERVICE_ID, ClusterMapEngine } from './engine.js';
-export { MAX_BYTES, MAX_KEYS } from './shared-map.js';
 
 export interface ClusterMapOptions extends Pick<
   ClusterMapDependencies,

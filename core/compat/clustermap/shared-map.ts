@@ -2,6 +2,7 @@ import { isCmapKey } from '../../base/cmap-key.js';
 import { CsErrorCode } from '../../base/errors.js';
 import type { CsErrorNumber } from '../../base/errors.js';
 import { MalformedMessage } from '../../base/message-view.js';
+import { MAX_CMAP_BYTES, MAX_CMAP_KEYS } from '../../coordination/protocol/map.js';
 import { adjustedValue, checkValue, readNumber, sameValue, VALUE_LIMIT, ValueType } from '../../protocol/cmap.js';
 import type { CmapValue } from '../../protocol/cmap.js';
 import { digestOf } from './digest.js';
@@ -9,10 +10,6 @@ import { Change, Entry } from './messages.proto.js';
 import type { Order, Version } from './messages.proto.js';
 
 const { OK, ERR_NOT_EXIST, ERR_INVALID_PARAM, ERR_NAME_TOO_LONG, ERR_NO_SPACE } = CsErrorCode;
-
-/** These limits bound the transfer to a joining node. The byte limit covers all keys and values together. */
-export const MAX_KEYS = 5000;
-export const MAX_BYTES = 4 * 1024 * 1024;
 
 /**
  * The map has all changes of the durable map up to the number in this key. It is an entry, because that is the only data that nodes of
@@ -98,8 +95,8 @@ export class SharedMap {
     if (old !== undefined && sameValue(old.value, value)) return OK;
     const more = value.bytes.length - (old === undefined ? -key.length : old.value.bytes.length);
     const spare = Number(isMarkerFree && (key === MARKER || this.entries.has(MARKER)));
-    if (this.bytes + more > MAX_BYTES + spare * MARKER_BYTES) return ERR_NO_SPACE;
-    if (old === undefined && this.entries.size >= MAX_KEYS + spare) return ERR_NO_SPACE;
+    if (this.bytes + more > MAX_CMAP_BYTES + spare * MARKER_BYTES) return ERR_NO_SPACE;
+    if (old === undefined && this.entries.size >= MAX_CMAP_KEYS + spare) return ERR_NO_SPACE;
     this.bytes += more;
     const record = Entry.encode({ key, type: value.type, value: value.bytes, ring });
     this.entries.set(key, { value, ring, record });

@@ -7,8 +7,8 @@ import { getSystemErrorName } from 'node:util';
 import type { Command } from 'commander';
 import { attempt } from '../../base/errors.js';
 import { subreaperPath, subreaperRequest } from '../../platform/subreaper.js';
-import { CommandError } from '../../cli/commands/context.js';
-import { CommandExit } from '../../cli/commands/exit-codes.js';
+import { CommandError } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
 
 /** The exit codes of a shell. */
 const NOT_EXECUTABLE = 126;

@@ -3,11 +3,11 @@ import type { Command } from 'commander';
 import { plainJson } from '../../base/plain-json.js';
 import type { MapEntry, Value } from '../client/index.js';
 import { MAX_VALUE_BYTES } from '../protocol/values.js';
-import type { CommandContext, CommandFamily, CommandIo } from '../../cli/commands/command-io.js';
-import { CommandError } from '../../cli/commands/context.js';
-import { CommandExit } from '../../cli/commands/exit-codes.js';
-import { countOption, done, show, withExamples, withJson } from '../../cli/commands/options.js';
-import type { CountOption, JsonOption } from '../../cli/commands/options.js';
+import type { CommandContext, CommandFamily, CommandIo } from '../../command/command-io.js';
+import { CommandError } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
+import { countOption, done, show, withExamples, withJson } from '../../command/options.js';
+import type { CountOption, JsonOption } from '../../command/options.js';
 import { withCluster } from './with-cluster.js';
 
 type ReadOptions = JsonOption & { readonly stale?: true };

@@ -5,13 +5,13 @@ import type { Command } from 'commander';
 import { plainJson } from '../../base/plain-json.js';
 import { printable } from '../../base/printable.js';
 import type { Job, QueueStats, Value } from '../client/index.js';
-import type { CommandContext, CommandFamily, CommandIo } from '../../cli/commands/command-io.js';
-import { CommandError } from '../../cli/commands/context.js';
-import { CommandExit } from '../../cli/commands/exit-codes.js';
+import type { CommandContext, CommandFamily, CommandIo } from '../../command/command-io.js';
+import { CommandError } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
 import { checkSeparator, runGuarded } from './guarded-command.js';
-import { countOption, done, positive, show, withExamples, withJson } from '../../cli/commands/options.js';
-import type { CountOption, JsonOption } from '../../cli/commands/options.js';
-import { tableLines } from '../../cli/commands/table.js';
+import { countOption, done, positive, show, withExamples, withJson } from '../../command/options.js';
+import type { CountOption, JsonOption } from '../../command/options.js';
+import { tableLines } from '../../command/table.js';
 import { withCluster } from './with-cluster.js';
 
 /** The jobs that `add` has in flight. */

@@ -1,8 +1,8 @@
 import { ClusterError, connect } from '../client/index.js';
 import type { Cluster } from '../client/index.js';
-import { CommandError, explained, socketOf, timeoutOf } from '../../cli/commands/context.js';
-import type { DaemonChoice } from '../../cli/commands/context.js';
-import { CommandExit } from '../../cli/commands/exit-codes.js';
+import { CommandError, explained, socketOf, timeoutOf } from '../../command/context.js';
+import type { DaemonChoice } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
 
 /** Runs `work` with a client of the cluster, whose calls have the command's timeout. Rejects with a CommandError. */
 export async function withCluster<T>(

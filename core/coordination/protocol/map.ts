@@ -47,3 +47,10 @@ export function checkSizes(key: string, value?: Uint8Array): void {
   const text = `the value of ${quoted(key)} has ${valueSize(value)} bytes, and the limit is 1 MiB: split it over several keys`;
   throw new ClusterError('LIMIT_EXCEEDED', text);
 }
+
+/** The limits of the `cluster.` keys, which bound their transfer to a joining node. The byte limit covers all keys and values together. */
+export const MAX_CMAP_KEYS = 5000;
+export const MAX_CMAP_BYTES = 4 * 1024 * 1024;
+
+/** The values of `CmapChange.change`. */
+export const CmapChangeKind = { SET: 0, DELETE: 1, ADJUST: 2, CONFIRM: 3 } as const;

@@ -35,6 +35,15 @@ export class EventPorts {
     };
   }
 
+  /** Opens a port for a single event. */
+  once<Event>(user: CapabilityUser, what: string, listener: (event: Event) => void): EventPort<Event> {
+    const port = this.open<Event>(user, what, (event) => {
+      port.close();
+      listener(event);
+    });
+    return port;
+  }
+
   dispatch({ port, event }: OutsideEvent): void {
     this.listeners.get(port)?.(event);
   }

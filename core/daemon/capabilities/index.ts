@@ -1,5 +1,6 @@
 import type { Power } from '../../base/power.js';
 import type { Processes } from '../../base/processes.js';
+import type { ServiceDisk } from '../../base/service-disk.js';
 import type { Sockets } from '../../base/sockets.js';
 import { runTask } from '../../base/workers.js';
 import type { Workers } from '../../base/workers.js';
@@ -16,7 +17,6 @@ import { LocalWorkers } from './local-workers.js';
 import type { TaskEnd } from './local-workers.js';
 import { MapConfiguration } from './map-configuration.js';
 import { recordDiskOf } from './record-disks.js';
-import { replayedDisk } from './service-disks.js';
 
 export function daemonCapabilities(
   map: Icmap,
@@ -45,7 +45,7 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
   };
   return {
     ...internalCapabilities(map),
-    disk: (user) => replayedDisk(user, ports),
+    disk: (user): ServiceDisk => ({ submit: (_request, done) => void ports.once(user, 'a disk request', done) }),
     recordDisk: (user) => recordDiskOf(user, ports),
     power: (user): Power => ({
       ...power,

@@ -24,10 +24,7 @@ export function localRecordDisks(
 export function recordDiskOf(user: CapabilityUser, ports: EventPorts, directory?: RecordDisk): RecordDisk {
   return {
     submit: (request, done) => {
-      const port = ports.open<RecordResult>(user, 'a start record', (result) => {
-        port.close();
-        done(result);
-      });
+      const port = ports.once(user, 'a start record', done);
       directory?.submit(request, (result) => port.emit(result, masked(result)));
     },
   };

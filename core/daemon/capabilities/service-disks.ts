@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { diskDirectoryOf } from '../../base/service-disk.js';
-import type { DiskResult, ServiceDisk } from '../../base/service-disk.js';
+import type { ServiceDisk } from '../../base/service-disk.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
 import { DirectoryDisk } from '../../platform/directory-disk.js';
 import type { EventPorts } from './event-ports.js';
@@ -36,17 +36,5 @@ export function localDisks(
         });
       },
     };
-  };
-}
-
-/** The capability `disk` of a replayed node: the recording has each result, with the bytes that were read. */
-export function replayedDisk(user: CapabilityUser, ports: EventPorts): ServiceDisk {
-  return {
-    submit: (_request, done) => {
-      const port = ports.open<DiskResult>(user, 'a disk request', (result) => {
-        port.close();
-        done(result);
-      });
-    },
   };
 }

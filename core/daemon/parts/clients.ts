@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import type { LibqbServer } from '../../ipc/server.js';
 import { logPage } from '../../log/log-page.js';
+import { NOT_MANAGED } from '../../protocol/management.js';
 import type { HttpService } from '../../monitoring/http/http-service.js';
 import { NodeOverview } from '../../monitoring/overview/node-overview.js';
 import type { OverviewDependencies } from '../../monitoring/overview/node-overview.js';
@@ -9,21 +10,21 @@ import type { RateHistory } from '../../monitoring/overview/rate-history.js';
 import { identityOf } from '../../platform/directory-disk.js';
 import { loadNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
+import type { Overview } from '../../protocol/overview.js';
 import { acceptLoss } from '../accept-loss.js';
 import type { DurableState } from '../../protocol/control.js';
 import { ControlService } from '../control-service.js';
 import { currentIndices } from '../durable-state.js';
 import { openLibqbServer } from '../libqb-server.js';
 import { LocalMachine } from '../machine/local-machine.js';
-import { dependencies } from './dependencies.js';
-import { NOT_MANAGED, managementPart } from '../../management/daemon/part.js';
+import { ipcKey, dependencies } from './dependencies.js';
 import { definePart } from './part.js';
 import type { Part } from './part.js';
 import { recorderPart } from './recorder.js';
 import { pluginsPart, reloadPart } from './reload.js';
 
 /** The libqb server. */
-export const ipcPart = definePart('ipc', (daemon): Part & { readonly serveEarly: () => void } => {
+export const ipcPart = definePart(ipcKey, (daemon): Part & { readonly serveEarly: () => void } => {
   const { socketPath: path } = daemon.get(dependencies.options);
   let server: LibqbServer | undefined;
   return {
@@ -44,7 +45,8 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
     overview: () => overview,
     attach: (node) => {
       const own = { node, machine: new LocalMachine(), config: () => daemon.config, now: () => nodeClock.now() };
-      overview = new NodeOverview({ ...own, ...daemon.merged('status') } as OverviewDependencies);
+      const extend = (base: Overview) => daemon.parts.reduce((all, part) => part.extendOverview?.(all) ?? all, base);
+      overview = new NodeOverview({ ...own, extend, ...daemon.merged('status') } as OverviewDependencies);
     },
     start: () => {
       const { node } = daemon;
@@ -65,7 +67,7 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
               .get(recorderPart)
               .command('acceptLoss', { service, keep }, () => settle(acceptLoss(node.host, service, keep))),
           ),
-        manage: (request) => daemon.find(managementPart)?.manage(request) ?? Promise.reject(new Error(NOT_MANAGED)),
+        manage: () => Promise.reject(new Error(NOT_MANAGED)),
         stateDirIdentity: () => identityOf(daemon.config.system.stateDir),
         durableState: async () => {
           const services = await new Promise<DurableState['services']>((settle) =>
@@ -79,6 +81,7 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
           setTimeout(() => daemon.get(dependencies.shutdown)(0, 'requested'), 50);
           return `node ${node.nodeId} leaves the ring`;
         },
+        ...daemon.merged('control'),
       });
       node.hub.register(service);
     },
@@ -96,7 +99,8 @@ export const httpPart = definePart('http', (daemon): Part => {
       const { HttpService, RateHistory, httpAnswers } = await import('../../monitoring/http/index.js');
       const overview = daemon.get(controlPart).overview();
       rates = new RateHistory(node, new LocalMachine(), nodeClock);
-      const answers = httpAnswers({ node, overview, rates, log, quorumConfig: () => daemon.config.quorum });
+      const metrics = daemon.parts.flatMap((part) => part.metrics ?? []);
+      const answers = httpAnswers({ node, overview, rates, metrics, log, quorumConfig: () => daemon.config.quorum });
       service = new HttpService(config.system.http, answers, loadNative(), log);
       service.start();
     },

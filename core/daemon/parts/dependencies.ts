@@ -7,6 +7,7 @@ import type { CfgEffects } from '../../services/cfg/index.js';
 import type { StateLock } from '../../state/lock.js';
 import type { Triggers } from '../cmap/trigger-keys.js';
 import type { TransportExtras, openNodeTransport } from '../node-transport.js';
+import type { NodeAccess } from './part.js';
 import type { Role } from './role.js';
 import { defineKey } from './part.js';
 
@@ -43,3 +44,7 @@ export const dependencies = {
   /** Ends the daemon: gracefully with exit code 0, otherwise at once. */
   shutdown: defineKey<(exitCode: number, reason: string) => void>('shutdown'),
 };
+
+/** The keys of the parts that the network calls, and that are themselves built on the network. */
+export const ipcKey = defineKey<{ readonly serveEarly: () => void }>('ipc');
+export const recorderKey = defineKey<NodeAccess>('recorder');

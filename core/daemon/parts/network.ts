@@ -9,11 +9,9 @@ import { LeaseThread } from '../leases/lease-thread.js';
 import { nodeOptionsOf, ringParametersOf, failureDetectorOptionsOf } from '../node-options.js';
 import { UnlistedNodes } from '../unlisted-nodes/unlisted-nodes.js';
 import { tuningLimitsOf } from '../tuning-limits.js';
-import { ipcPart } from './clients.js';
-import { dependencies } from './dependencies.js';
+import { ipcKey, recorderKey, dependencies } from './dependencies.js';
 import { definePart } from './part.js';
 import type { Composition } from './part.js';
-import { recorderPart } from './recorder.js';
 
 const REPORT_REUSE_MS = 250;
 
@@ -30,7 +28,7 @@ export const networkPart = definePart('network', async (daemon) => {
     config,
     {
       ...daemon.get(dependencies.options).transport,
-      beforeFrames: daemon.find(ipcPart)?.serveEarly ?? (() => undefined),
+      beforeFrames: daemon.find(ipcKey)?.serveEarly ?? (() => undefined),
       onSuspects: (suspects) => packets.poll(suspects),
     },
     loggerOf,
@@ -41,7 +39,7 @@ export const networkPart = definePart('network', async (daemon) => {
   const keysSeen = (seen: readonly KeyId[]): void => {
     const cfg = cfgOf(daemon);
     if (cfg === undefined) return;
-    daemon.get(recorderPart).command('keysSeen', { wanted: keys.wanted, seen }, () => cfg.keyRotation.seen(seen));
+    daemon.get(recorderKey).command('keysSeen', { wanted: keys.wanted, seen }, () => cfg.keyRotation.seen(seen));
   };
   const [totem, now] = [() => daemon.config.totem, () => nodeClock.now()];
   const packets: PacketWatch = new PacketWatch({ keys, totem, readEncryption, keysSeen, now, log: loggerOf('KNET') });
@@ -95,7 +93,7 @@ export const peersPart = definePart('peers', (daemon) => {
     bindings: { transport: unlisted.wrap(bindings.transport, daemon.config), leases },
     status: { peers },
     commitReload: reconfigureRing,
-    retune: () => daemon.get(recorderPart).out(reconfigureRing),
+    retune: () => daemon.get(recorderKey).out(reconfigureRing),
   };
 });
 

@@ -5,9 +5,12 @@ import type { Capabilities } from '../../host/capabilities.js';
 import { Container } from '../../host/container.js';
 import type { ServiceIdentifier } from '../../host/container.js';
 import type { Plugin } from '../../host/plugin.js';
+import type { OverviewMetric } from '../../monitoring/http/metrics/overview-metric.js';
 import type { OverviewDependencies } from '../../monitoring/overview/node-overview.js';
 import type { ChoraleNode, NodeBindings } from '../../node/node.js';
+import type { Overview } from '../../protocol/overview.js';
 import { Icmap } from '../../services/cmap/index.js';
+import type { ControlActions } from '../control-service.js';
 import type { DaemonCommands } from '../flight-recorder.js';
 import type { ImportedServices } from '../node-plugins.js';
 
@@ -19,6 +22,11 @@ export interface Part<Prepared = unknown> {
   readonly capabilities?: Capabilities;
   /** The part's sources for `chorale status` and the metrics. */
   readonly status?: Partial<OverviewDependencies>;
+  /** Adds the part's section to the node's status. */
+  extendOverview?(overview: Overview): Overview;
+  readonly metrics?: readonly OverviewMetric[];
+  /** The requests of `chorale` that the part answers. */
+  readonly control?: Partial<ControlActions>;
   /** The node is built and not started. */
   attach?(node: ChoraleNode): void;
   start?(): void | Promise<void>;
@@ -54,12 +62,13 @@ export function defineKey<T>(name: string): Key<T> {
   return { token: Symbol(name) };
 }
 
+/** @param key a name, or a key that is declared apart, so that other parts need not import this one */
 export function definePart<P extends Part>(
-  name: string,
+  key: string | Key<unknown>,
   create: Factory<P>,
   replay?: Factory<Part>,
 ): PartDefinition<P> {
-  return { ...defineKey<P>(name), create, replay };
+  return { ...(typeof key === 'string' ? defineKey<P>(key) : (key as Key<P>)), create, replay };
 }
 
 /** A part that does no I/O, so that a replay builds it as it is. */
@@ -123,7 +132,7 @@ export class Composition {
     };
   }
 
-  merged<Name extends 'bindings' | 'capabilities' | 'status'>(name: Name): NonNullable<Part[Name]> {
+  merged<Name extends 'bindings' | 'capabilities' | 'status' | 'control'>(name: Name): NonNullable<Part[Name]> {
     return Object.assign({}, ...this.parts.map((part) => part[name]));
   }
 

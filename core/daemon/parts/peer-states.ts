@@ -45,9 +45,5 @@ export const peerStatesPart = definePart(
 );
 
 function answerPort(daemon: Composition, user: CapabilityUser, done: (state: PeerState | 'failed') => void) {
-  const port = daemon.get(portsPart).ports.open<PeerState | 'failed'>(user, "another node's answer", (state) => {
-    port.close();
-    done(state);
-  });
-  return port;
+  return daemon.get(portsPart).ports.once(user, "another node's answer", done);
 }

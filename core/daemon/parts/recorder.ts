@@ -3,9 +3,10 @@ import type { NodeBindings } from '../../node/node.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { RecordedNode } from '../../recorder/recorded-node.js';
 import { openFlightRecorder } from '../flight-recorder.js';
+import { recorderKey } from './dependencies.js';
 import { networkPart } from './network.js';
 import { definePart } from './part.js';
-import type { NodeAccess, Part, PartDefinition } from './part.js';
+import type { NodeAccess, Part } from './part.js';
 
 export interface RecorderPart extends NodeAccess, Part {
   /** Whether the node's inputs are recorded or replayed, which excludes inputs in shared memory. */
@@ -22,7 +23,7 @@ export const NO_RECORDER: RecorderPart = {
 };
 
 /** The flight recorder, if one is configured. It wraps the node's bindings. */
-export const recorderPart: PartDefinition<RecorderPart> = definePart<RecorderPart>('recorder', (daemon) => {
+export const recorderPart = definePart<RecorderPart>(recorderKey, (daemon) => {
   const { keys, bindings } = daemon.get(networkPart);
   const { options, transport } = bindings;
   const recorder = openFlightRecorder(daemon.config, keys.wanted, options, transport.frames, daemon.log);

@@ -12,7 +12,7 @@ import { corosyncIsRunning, runningCorosync } from '../../platform/running-coros
 import { checkHttpFiles } from '../../monitoring/http/secrets.js';
 import { StateDirectoryInUse } from '../../state/lock.js';
 import { ForeignState } from '../../state/ownership.js';
-import { roleOf } from '../../roles/index.js';
+import type { Role } from '../parts/role.js';
 import { DaemonExit } from './exit-codes.js';
 import { partitionWarning } from './infiniband-partition.js';
 import { pidFileError } from './pid-file.js';
@@ -21,20 +21,21 @@ const { W_OK, X_OK } = constants;
 const CAP_IPC_LOCK = 14n;
 const CAP_SYS_NICE = 23n;
 
-/** Command line options that affect the checks. */
+/** How the daemon is started. */
 export interface Call {
+  readonly role: Role;
   /** `-i NAME`. */
   readonly instance?: string | undefined;
 }
 
 /** Throws a StartError with one line per problem. Creates nothing. */
-type Requirement = (config: ClusterConfig, call: Call) => void;
+type Requirement = (config: ClusterConfig, call?: Call) => void;
 
 /** The host's prerequisites, checked before the node creates anything, and by `choraled -t`. */
 const REQUIREMENTS: readonly Requirement[] = [instanceName, logFiles, addon, runDirectory, stateDirectory, httpFiles];
 
-/** One error for each unmet prerequisite. */
-export function missingOnHost(config: ClusterConfig, call: Call): StartError[] {
+/** One error for each unmet prerequisite. A running daemon has no `call` to check. */
+export function missingOnHost(config: ClusterConfig, call?: Call): StartError[] {
   return REQUIREMENTS.flatMap((requirement) => {
     try {
       requirement(config, call);
@@ -71,7 +72,7 @@ export function hostWarnings(config: ClusterConfig, call: Call): string[] {
         'write "secauth: on" or "secauth: off" before such a node joins',
     );
   }
-  if (system.schedRr && roleOf(config).isLatencyCritical && !mayHaveRealTimePriority()) {
+  if (system.schedRr && call.role.isLatencyCritical && !mayHaveRealTimePriority()) {
     warnings.push(
       'this user gets no real-time priority, and a busy machine can delay the token past its timeout: run the daemon as root, or ' +
         'with CAP_SYS_NICE or LimitRTPRIO=99; or set "system { sched_rr: no }"',
@@ -109,12 +110,7 @@ export function hostWarnings(config: ClusterConfig, call: Call): string[] {
 export function instanceNameWarnings(config: ClusterConfig, call: Call): string[] {
   const { file, nodes, localNode, system } = config;
   const { instance } = system;
-  if (
-    !roleOf(config).isInNodelist ||
-    call.instance !== undefined ||
-    instance === undefined ||
-    localNode.name === instance
-  )
+  if (!call.role.isInNodelist || call.instance !== undefined || instance === undefined || localNode.name === instance)
     return [];
   return [
     `${file}: system.instance: no node of the nodelist has the name "${instance}" (${namesOf(nodes)}), so this is node ` +
@@ -168,9 +164,9 @@ export function stateDirectoryError(stateDir: string, cause: unknown): StartErro
   );
 }
 
-function instanceName(config: ClusterConfig, { instance }: Call): void {
-  const { nodes, file } = config;
-  if (instance === undefined || !roleOf(config).isInNodelist || nodes.some(({ name }) => name === instance)) return;
+function instanceName({ nodes, file }: ClusterConfig, call?: Call): void {
+  const instance = call?.instance;
+  if (instance === undefined || !call?.role.isInNodelist || nodes.some(({ name }) => name === instance)) return;
   throw new StartError(
     DaemonExit.CONFIGURATION,
     `${file}: no node of the nodelist has the name "${instance}" that -i gives (${namesOf(nodes)}): correct it, or write "name: ${instance}" ` +

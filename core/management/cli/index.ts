@@ -2,10 +2,10 @@ import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import { DEFAULT_JOIN_PORT } from '../protocol/join-channel.js';
-import { MAX_TOKENS } from '../protocol/management.js';
-import type { CommandFamily } from '../../cli/commands/command-io.js';
-import { seconds, withExamples, withJson } from '../../cli/commands/options.js';
-import type { JsonOption } from '../../cli/commands/options.js';
+import { MAX_TOKENS } from '../../protocol/management.js';
+import type { CommandFamily } from '../../command/command-io.js';
+import { seconds, withExamples, withJson } from '../../command/options.js';
+import type { JsonOption } from '../../command/options.js';
 import type { InitOptions } from './init.js';
 import type { JoinOptions } from './join.js';
 import type { TokenOptions } from './manage.js';
@@ -116,3 +116,20 @@ function count(min: number): (text: string) => number {
     throw new InvalidArgumentError(`It must be a number from ${min} to ${MAX_TOKENS}.`);
   };
 }
+
+/** `chorale config push`. */
+export const pushFamily: CommandFamily = (config, context) => {
+  withJson(
+    config
+      .command('push')
+      .summary('check a file on all nodes, and apply it on all or none')
+      .description(
+        'Sends an edited corosync.conf to the running daemon. Every node checks it and writes it beside its own; only if all ' +
+          'succeed do they replace their files and reload. The cluster must have "system.manage_config: yes".',
+      )
+      .argument('[file]', "the edited file (default: the daemon's own)")
+      .option('--allow-down', 'push although nodes are down; they take over the file when they return'),
+  ).action(async (file: string | undefined, _options, command) =>
+    (await manage()).pushConfig(file, command.optsWithGlobals(), context),
+  );
+};

@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import { ControlClient } from '../../client/control-client.js';
-import { isSystemdRunning } from '../../cli/systemd/node-unit.js';
-import { socketOf } from '../../cli/commands/context.js';
-import type { DaemonChoice } from '../../cli/commands/context.js';
+import { isSystemdRunning } from '../../command/systemd/node-unit.js';
+import { socketOf } from '../../command/context.js';
+import type { DaemonChoice } from '../../command/context.js';
 
 const STOP_MS = 15_000;
 export const POLL_MS = 100;

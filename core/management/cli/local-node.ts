@@ -17,12 +17,12 @@ import { runningCorosync } from '../../platform/running-corosync.js';
 import { socketPath } from '../../protocol/socket-path.js';
 import { StateDirectoryInUse, StateLock, isLocked, unlessMissing } from '../../state/lock.js';
 import { nodeIdOf } from '../../state/owner.js';
-import { disableAndStopNode, enableAndStartNode } from '../../cli/systemd/node-unit.js';
-import type { CommandContext } from '../../cli/commands/command-io.js';
-import { CommandError } from '../../cli/commands/context.js';
-import type { DaemonChoice } from '../../cli/commands/context.js';
-import { CommandExit } from '../../cli/commands/exit-codes.js';
-import type { JsonOption } from '../../cli/commands/options.js';
+import { disableAndStopNode, enableAndStartNode } from '../../command/systemd/node-unit.js';
+import type { CommandContext } from '../../command/command-io.js';
+import { CommandError } from '../../command/context.js';
+import type { DaemonChoice } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
+import type { JsonOption } from '../../command/options.js';
 import { askDaemon, isRunning, isUnitOf, untilStopped } from './local-daemon.js';
 import { NewFiles } from './new-files.js';
 

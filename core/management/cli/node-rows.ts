@@ -1,8 +1,8 @@
 import { openCmap } from '../../client/cmap/index.js';
 import type { CmapClient } from '../../client/cmap/index.js';
-import { nodesOf } from '../../cli/commands/cluster-nodes.js';
-import { withService } from '../../cli/commands/context.js';
-import type { DaemonChoice } from '../../cli/commands/context.js';
+import { nodesOf } from '../../command/cluster-nodes.js';
+import { withService } from '../../command/context.js';
+import type { DaemonChoice } from '../../command/context.js';
 
 export interface NodeRow {
   readonly nodeId: number;

@@ -6,8 +6,8 @@ import { messageOf } from '../../base/errors.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
 import { DEFAULT_JOIN_PORT, TLS_OPTIONS, readLines, sendLine } from '../protocol/join-channel.js';
 import type { JoinToken, JoinerMessage, SponsorMessage } from '../protocol/join-channel.js';
-import { CommandError } from '../../cli/commands/context.js';
-import { CommandExit } from '../../cli/commands/exit-codes.js';
+import { CommandError } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
 import { failed } from './local-node.js';
 
 const NEW_TOKEN = 'run "chorale node token" on a node of the cluster, and use the command that it prints';

@@ -5,7 +5,7 @@ import { thisHost } from '../../config/host.js';
 import { loadConfig } from '../../config/load.js';
 import { runningHost } from '../../config/running-host.js';
 import { parseInteger } from '../../config/values.js';
-import type { ManageReplies, ManageRequest } from '../protocol/management.js';
+import type { ManageReplies, ManageRequest } from '../../protocol/management.js';
 import { MANAGED_CONFIG } from '../engine/contract.js';
 import type { Outcome, Request } from '../engine/contract.js';
 import { managementPlugin } from '../engine/index.js';
@@ -13,7 +13,6 @@ import { isChorale } from '../../services/tuning/index.js';
 import { keyIdOf, withSecret } from '../../daemon/encryption/secret.js';
 import { dependencies } from '../../daemon/parts/dependencies.js';
 import { portsPart } from '../../daemon/parts/machine.js';
-import type { ManagementPart } from './part.js';
 import { cfgOf, networkPart } from '../../daemon/parts/network.js';
 import type { Composition, Part } from '../../daemon/parts/part.js';
 import { reloadPart } from '../../daemon/parts/reload.js';
@@ -36,13 +35,13 @@ export function serviceOf(daemon: Composition, work?: ConfigWork): Part {
   };
 }
 
-export function managementOf(daemon: Composition): ManagementPart {
+export function managementOf(daemon: Composition): Part {
   const management = new Management(daemon);
   return {
     ...serviceOf(daemon, management.config),
     configChanged: () => management.config.reloaded(),
     stop: () => management.invitations.close(),
-    manage: (request) => management.manage(request),
+    control: { manage: (request) => management.manage(request) },
   };
 }
 

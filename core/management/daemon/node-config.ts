@@ -167,7 +167,7 @@ export class NodeConfig implements ConfigWork {
     const next = await load(path);
     const { config, notApplied } = reloadConfig(running(), next);
     await checkReload(config);
-    const [missing] = missingOnHost(next, {});
+    const [missing] = missingOnHost(next);
     if (missing !== undefined) throw missing;
     const { keySource, cryptoCipher } = next.totem;
     if (keySource !== undefined) withSecret(keySource, cryptoCipher, () => undefined);

@@ -7,6 +7,7 @@ import { quorumView } from '../overview/quorum-view.js';
 import type { RateHistory } from '../overview/rate-history.js';
 import type { QuorumConfig } from '../../config/model.js';
 import type { HttpAnswers } from './http-service.js';
+import type { OverviewMetric } from './metrics/overview-metric.js';
 import { durableMetrics, operate, pageStates, pluginMetrics, pluginRoutes } from './plugin-answers.js';
 import type { ClusterSnapshot, Part } from './queries.js';
 
@@ -20,22 +21,18 @@ export interface AnswerSources {
   readonly node: ChoraleNode;
   readonly overview: NodeOverview;
   readonly rates: RateHistory;
+  /** Those that the daemon's parts contribute. */
+  readonly metrics: readonly OverviewMetric[];
   readonly log: Logger;
   quorumConfig(): QuorumConfig;
 }
 
 /** Answers the HTTP thread's queries from local state. None of them uses the ring. */
-export function httpAnswers({ node, overview, rates, log, quorumConfig }: AnswerSources): HttpAnswers {
+export function httpAnswers({ node, overview, rates, metrics, log, quorumConfig }: AnswerSources): HttpAnswers {
   return {
     alive: () => null,
     ready: () => notReady(node, quorumConfig()),
-    node: () =>
-      timed(() => ({
-        overview: overview.snapshot(0),
-        durations: overview.history.durations,
-        linkFailures: overview.linkHistory.failures,
-        pluginMetrics: [...durableMetrics(node.host.services), ...pluginMetrics(node.host.services)],
-      })),
+    node: () => timed(() => nodeSnapshot(node, overview, metrics)),
     cluster: () => timed(() => ({ ...clusterSnapshot(node, overview), rates: rates.samples })),
     lists: (search) => searchLists(node.host.services, { search, skip: 0, limit: MAX_SHOWN }),
     plugins: () => pluginRoutes(node.host.services),
@@ -51,6 +48,17 @@ function notReady(node: ChoraleNode, config: QuorumConfig): string | undefined {
   const { quorate, provider, totalVotes, needed } = quorumView(node, config);
   if (quorate) return undefined;
   return provider === 'corosync_votequorum' ? `not quorate: ${totalVotes} of ${needed} votes needed` : 'not quorate';
+}
+
+function nodeSnapshot({ host }: ChoraleNode, source: NodeOverview, metrics: readonly OverviewMetric[]) {
+  const overview = source.snapshot(0);
+  const ofParts = metrics.map((metric) => ({ ...metric, samples: metric.samples({ overview }) }));
+  return {
+    overview,
+    durations: source.history.durations,
+    linkFailures: source.linkHistory.failures,
+    pluginMetrics: [...ofParts, ...durableMetrics(host.services), ...pluginMetrics(host.services)],
+  };
 }
 
 function clusterSnapshot(node: ChoraleNode, overview: NodeOverview): Omit<ClusterSnapshot, 'costMs' | 'rates'> {

@@ -3,14 +3,12 @@ import type { Logger } from '../../base/logger.js';
 import { messageOf } from '../../base/errors.js';
 import type { HttpConfig } from '../../config/model.js';
 import type { NativeAddon } from '../../platform/native.js';
-import { atOrdinaryPriority } from '../../platform/ordinary-priority.js';
+import { RESTART_SECONDS, RestartingThread } from '../../platform/restarting-thread.js';
 import type { AnswerMessage, QueryMessage, Queries, QueryName } from './queries.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './thread/main.ts' : './thread/main.js', import.meta.url);
 /** The thread holds only responses of a few hundred kilobytes. */
 const MEMORY = { maxOldGenerationSizeMb: 64, maxYoungGenerationSizeMb: 4 };
-/** Delay before a dead thread is restarted. */
-const PAUSE_MS = 5000;
 
 export type HttpAnswers = {
   readonly [Name in QueryName]: (
@@ -29,9 +27,7 @@ export interface ThreadLogLine {
  * the ring's event loop only takes a few snapshots per second.
  */
 export class HttpService {
-  private thread: Worker | undefined;
-  private restart: NodeJS.Timeout | undefined;
-  private closed = false;
+  private thread: RestartingThread | undefined;
 
   constructor(
     private readonly config: HttpConfig,
@@ -42,42 +38,24 @@ export class HttpService {
 
   /** Never throws: on failure the node runs without HTTP and retries. */
   start(): void {
-    try {
-      this.begin();
-    } catch (error) {
-      this.failed(error);
-      this.ended();
-    }
+    this.thread = new RestartingThread(this.native, this.createWorker, (error) =>
+      this.log.log('error', `The HTTP server failed and restarts in ${RESTART_SECONDS} s: ${messageOf(error)}`),
+    );
   }
 
   close(): void {
-    this.closed = true;
-    clearTimeout(this.restart);
-    void this.thread?.terminate();
+    this.thread?.release();
+    void this.thread?.worker?.terminate();
   }
 
-  private begin(): void {
-    atOrdinaryPriority(this.native, () => {
-      const thread = new Worker(MAIN, { workerData: this.config, resourceLimits: MEMORY, name: 'http' });
-      this.thread = thread;
-      thread.unref();
-      thread.on('message', (message: QueryMessage | ThreadLogLine) => {
-        if ('severity' in message) this.log.log(message.severity, message.text);
-        else void this.answer(thread, message);
-      });
-      thread.on('error', (error) => this.failed(error));
-      thread.on('exit', () => this.ended());
+  private readonly createWorker = (): Worker => {
+    const worker = new Worker(MAIN, { workerData: this.config, resourceLimits: MEMORY, name: 'http' });
+    worker.unref();
+    return worker.on('message', (message: QueryMessage | ThreadLogLine) => {
+      if ('severity' in message) this.log.log(message.severity, message.text);
+      else void this.answer(worker, message);
     });
-  }
-
-  private failed(error: unknown): void {
-    this.log.log('error', `The HTTP server failed and restarts in ${PAUSE_MS / 1000} s: ${messageOf(error)}`);
-  }
-
-  private ended(): void {
-    if (this.closed) return;
-    this.restart = setTimeout(() => this.start(), PAUSE_MS).unref();
-  }
+  };
 
   private async answer(thread: Worker, { id, name, query }: QueryMessage): Promise<void> {
     const respond = (answered: AnswerMessage): void => thread.postMessage(answered);

@@ -12,7 +12,6 @@ import type {
   KeysView,
   NodeView,
   RejectedView,
-  RingsView,
   TotalsView,
 } from '../../protocol/control.proto.js';
 import type { Overview } from '../../protocol/overview.js';
@@ -21,7 +20,6 @@ import { LinkHistory } from './link-history.js';
 import { linkViews } from './link-views.js';
 import { pluginViews } from './plugin-views.js';
 import { quorumView, votesOf } from './quorum-view.js';
-import { withSatellites } from '../../satellites/daemon/satellite-view.js';
 import { RingHistory } from './ring-history.js';
 import type { RingChange } from './ring-history.js';
 
@@ -46,8 +44,8 @@ export interface OverviewDependencies {
   onLinkChange(listener: (change: LinkChange) => void): void;
   /** Missing on a satellite. */
   readonly failureDetector?: Pick<TcpFailureDetector, 'hasLivenessConnection'>;
-  /** Missing without a `rings` section. */
-  rings?(): RingsView;
+  /** Adds the sections of the features. */
+  extend(overview: Overview): Overview;
   /** The clock of the ring's statistics. */
   now(): number;
 }
@@ -94,7 +92,7 @@ export class NodeOverview {
     const { ring, waiting } = node.ringCounters;
     const cpg = this.cpg();
     const { last, count } = this.history;
-    return withSatellites(node, {
+    return this.dependencies.extend({
       status: node.status,
       version: this.version,
       clusterName: config.totem.clusterName,
@@ -119,7 +117,6 @@ export class NodeOverview {
       ...(log.failure === undefined ? {} : { logFailure: log.failure }),
       ...(storeFailure === undefined ? {} : { storeFailure }),
       failover: this.failover(config),
-      ...(this.dependencies.rings && { rings: this.dependencies.rings() }),
       ...(node.failover.changeTookMs === undefined ? {} : { changeTookMs: node.failover.changeTookMs }),
     });
   }

@@ -1,7 +1,6 @@
 import { durabilityOf, hasDisjointQuorums } from '../../host/durability.js';
 import type { AuthorityLease, Durability } from '../../host/durability.js';
 import type { PluginContext, QuorumView } from '../../host/plugin.js';
-import { COORDINATION_SERVICE } from '../../coordination/protocol/service.js';
 
 const UNPROTECTED =
   'two partitions can be active at once under this quorum rule: run service coordination on all nodes, or configure fencing';
@@ -53,7 +52,7 @@ export class LeasedQuorum implements QuorumView {
   }
 
   private get durability(): Durability | undefined {
-    return durabilityOf(this.context.service?.<object>(COORDINATION_SERVICE.name) ?? {});
+    return durabilityOf(this.context.service?.<object>('coordination') ?? {});
   }
 
   private get lease(): AuthorityLease | undefined {

@@ -1,8 +1,8 @@
 import { openRings } from '../client/index.js';
-import type { CommandFamily } from '../../cli/commands/command-io.js';
-import { withService } from '../../cli/commands/context.js';
-import { show, withJson } from '../../cli/commands/options.js';
-import type { JsonOption } from '../../cli/commands/options.js';
+import type { CommandFamily } from '../../command/command-io.js';
+import { withService } from '../../command/context.js';
+import { show, withJson } from '../../command/options.js';
+import type { JsonOption } from '../../command/options.js';
 import { ringsText } from './rings-text.js';
 
 export const ringsFamily: CommandFamily = (program, { io, daemon }) => {

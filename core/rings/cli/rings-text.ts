@@ -1,13 +1,8 @@
+import { ROLES } from '../../command/rings-field.js';
 import type { RingView, RingsView } from '../../protocol/control.proto.js';
-import { shortBytes, short } from '../../cli/commands/short-number.js';
-import type { Style } from '../../cli/commands/style.js';
-import { fieldLines, tableLines } from '../../cli/commands/table.js';
-
-const ROLES: Readonly<Record<string, string>> = {
-  member: 'not a gateway',
-  standby: 'a standby gateway',
-  active: 'the active gateway',
-};
+import { shortBytes, short } from '../../command/short-number.js';
+import type { Style } from '../../command/style.js';
+import { fieldLines, tableLines } from '../../command/table.js';
 
 /** The output of `chorale rings`. */
 export function ringsText(view: RingsView, style: Style): string {
@@ -41,20 +36,6 @@ export function ringsText(view: RingsView, style: Style): string {
     .filter((block) => block.length > 0)
     .map((block) => block.join('\n'))
     .join('\n\n');
-}
-
-/** The line of `chorale status`. */
-export function ringsField(view: RingsView | undefined, style: Style): [string, string][] {
-  if (view === undefined) return [];
-  const there = view.rings.filter(({ state }) => state === 'local' || state === 'connected').length;
-  const majority =
-    view.majority === undefined ? '' : `, ${view.majority.hasMajority ? 'majority' : style.red('no majority')}`;
-  return [
-    [
-      'rings',
-      `${view.ring}, ${ROLES[view.role] ?? view.role}; ${there} of ${view.rings.length} rings connected${majority}`,
-    ],
-  ];
 }
 
 function stateText({ state }: RingsView, style: Style): string {

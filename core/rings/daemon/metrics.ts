@@ -1,72 +1,58 @@
-import type { RingView, RingsView } from '../../protocol/control.proto.js';
-import type { NodeSnapshot } from '../../monitoring/http/queries.js';
-import type { Metric, Sample } from '../../monitoring/http/metrics/exposition.js';
+import { counter, gauge, seconds } from '../../monitoring/http/metrics/overview-metric.js';
+import type { OverviewMetric } from '../../monitoring/http/metrics/overview-metric.js';
+import type { RingView } from '../../protocol/control.proto.js';
 
-type Of<Source> = (source: Source) => number | undefined;
-
-function each(
-  type: 'counter' | 'gauge',
-  name: string,
-  help: string,
-  of: (rings: RingsView) => readonly Sample[],
-): Metric<NodeSnapshot> {
-  return { name: `chorale_rings_${name}`, type, help, samples: ({ overview: { rings } }) => (rings ? of(rings) : []) };
-}
-
-function one(type: 'counter' | 'gauge', name: string, help: string, of: Of<RingsView>): Metric<NodeSnapshot> {
-  return each(type, name, help, (rings) => [of(rings) ?? []].flat());
-}
-
-function byRing(name: string, help: string, of: Of<RingView>): Metric<NodeSnapshot> {
-  return each('gauge', name, help, ({ rings }) =>
-    rings.flatMap((ring) => {
+function byRing(name: string, help: string, of: (ring: RingView) => number | undefined): OverviewMetric {
+  return gauge(name, help, ({ rings }) =>
+    rings?.rings.flatMap((ring) => {
       const value = of(ring);
       return value === undefined ? [] : [[{ ring: ring.name }, value] as const];
     }),
   );
 }
 
-const seconds = (ms: number | undefined): number | undefined => (ms === undefined ? undefined : ms / 1000);
-
-/** Present only with a `rings` section. */
-export const RINGS_METRICS: readonly Metric<NodeSnapshot>[] = [
-  byRing('connected', 'Whether a ring is on this side of the backbone', ({ state }) =>
+export const RINGS_METRICS: readonly OverviewMetric[] = [
+  byRing('rings_connected', 'Whether a ring is on this side of the backbone', ({ state }) =>
     Number(state === 'local' || state === 'connected'),
   ),
-  byRing('nodes', 'Nodes of a ring that take part in wide groups', ({ nodes }) => nodes.length),
-  byRing('gateways', 'Gateways of a ring', ({ gateways }) => gateways.length),
-  byRing('round_trip_seconds', 'Round-trip time to another ring', ({ roundTripMs }) => seconds(roundTripMs)),
-  one(
-    'gauge',
-    'majority',
+  byRing('rings_nodes', 'Nodes of a ring that take part in wide groups', ({ nodes }) => nodes.length),
+  byRing('rings_gateways', 'Gateways of a ring', ({ gateways }) => gateways.length),
+  byRing('rings_round_trip_seconds', 'Round-trip time to another ring', ({ roundTripMs }) => seconds(roundTripMs)),
+  gauge(
+    'rings_majority',
     'Whether this side has the majority of all rings',
-    ({ majority }) => majority && Number(majority.hasMajority),
+    ({ rings }) => rings?.majority && Number(rings.majority.hasMajority),
   ),
-  each('gauge', 'role', "1 for this node's role", (it) =>
-    ['member', 'standby', 'active'].map((role) => [{ role }, Number(it.role === role)]),
+  gauge(
+    'rings_role',
+    "1 for this node's role",
+    ({ rings }) => rings && ['member', 'standby', 'active'].map((role) => [{ role }, Number(rings.role === role)]),
   ),
-  one(
-    'gauge',
-    'refused_peers',
+  gauge(
+    'rings_refused_peers',
     'Nodes that are kept off the backbone, or that refuse this one',
-    ({ refused }) => refused.length,
+    ({ rings }) => rings?.refused.length,
   ),
-  each('gauge', 'backlog_bytes', 'Wide messages in transit from or to this ring', ({ backlog }) => [
-    [{ direction: 'outgoing' }, backlog?.outgoingBytes ?? 0],
-    [{ direction: 'incoming' }, backlog?.incomingBytes ?? 0],
-  ]),
-  one('counter', 'messages_sent_total', 'Wide messages sent by this node', ({ sent }) => sent),
-  one('counter', 'messages_delivered_total', 'Wide messages delivered to this node', ({ delivered }) => delivered),
-  one('gauge', 'backbone_rotation_seconds', 'Token rotation time of the backbone (gateways)', (it) =>
-    seconds(it.backbone?.rotationMs),
+  gauge(
+    'rings_backlog_bytes',
+    'Wide messages in transit from or to this ring',
+    ({ rings }) =>
+      rings && [
+        [{ direction: 'outgoing' }, rings.backlog?.outgoingBytes ?? 0],
+        [{ direction: 'incoming' }, rings.backlog?.incomingBytes ?? 0],
+      ],
   ),
-  one('gauge', 'backbone_token_timeout_seconds', 'Token timeout of the backbone (gateways)', (it) =>
-    seconds(it.backbone?.tokenTimeoutMs),
+  counter('rings_messages_sent_total', 'Wide messages sent by this node', ({ rings }) => rings?.sent),
+  counter('rings_messages_delivered_total', 'Wide messages delivered to this node', ({ rings }) => rings?.delivered),
+  gauge('rings_backbone_rotation_seconds', 'Token rotation time of the backbone (gateways)', ({ rings }) =>
+    seconds(rings?.backbone?.rotationMs),
   ),
-  one(
-    'counter',
-    'backbone_retransmitted_total',
+  gauge('rings_backbone_token_timeout_seconds', 'Token timeout of the backbone (gateways)', ({ rings }) =>
+    seconds(rings?.backbone?.tokenTimeoutMs),
+  ),
+  counter(
+    'rings_backbone_retransmitted_total',
     'Frames retransmitted on the backbone (gateways)',
-    (it) => it.backbone?.retransmitted,
+    ({ rings }) => rings?.backbone?.retransmitted,
   ),
 ];

@@ -7,5 +7,5 @@ const load = () => import('./rings.js');
 export const ringsPart = definePart<Part>(
   'rings',
   async (daemon) => (daemon.config.rings ? (await load()).ringsOf(daemon) : {}),
-  async (daemon) => (daemon.config.rings ? (await load()).replayedRingsOf(daemon) : {}),
+  async (daemon) => (daemon.config.rings ? (await load()).serviceOf(daemon) : {}),
 );

@@ -31,6 +31,7 @@ import { AnnouncementSocket, isWildcard } from './announcement-socket.js';
 import { openBackboneLink } from './backbone-link.js';
 import { BackboneKeys, readRingsKeys } from './keys.js';
 import type { RingsKey } from './keys.js';
+import { RINGS_METRICS } from './metrics.js';
 import { Seeds } from './seeds.js';
 
 /** A ring that no `ring` section names is shown as unreachable for this long. */
@@ -42,7 +43,8 @@ export function ringsOf(daemon: Composition): Part<RingsKey[]> {
   const rings = new Rings(daemon);
   return {
     ...serviceOf(daemon, rings),
-    status: { rings: () => rings.view },
+    extendOverview: (overview) => ({ ...overview, rings: rings.view }),
+    metrics: RINGS_METRICS,
     start: () => rings.start(),
     checkReload: async (next) => readRingsKeys(next),
     prepareReload: readRingsKeys,
@@ -51,13 +53,11 @@ export function ringsOf(daemon: Composition): Part<RingsKey[]> {
   };
 }
 
-/** A recording has the events of discovery and of the backbone, so its replay needs neither. */
-export function replayedRingsOf(daemon: Composition): Part {
-  return serviceOf(daemon);
-}
-
-/** The wide service, and its links to other rings. Their events enter the node through ports, where they are recorded. */
-function serviceOf(daemon: Composition, rings?: Rings): Pick<Part, 'services' | 'capabilities' | 'configChanged'> {
+/** The wide service, and its links to other rings. Their events are recorded at the ports, so a replay has no `rings`. */
+export function serviceOf(
+  daemon: Composition,
+  rings?: Rings,
+): Pick<Part, 'services' | 'capabilities' | 'configChanged'> {
   const { ports } = daemon.get(portsPart);
   const connector = (): Connector | undefined => rings?.connector;
   let reloaded: (() => void) | undefined;

@@ -1,5 +1,4 @@
-/** The name clients connect to. */
-export const RINGS_SERVICE = 'rings';
+export { RINGS_SERVICE } from '../../protocol/control.js';
 
 /** Request ids; a response has the id of its request. */
 export const RingsRequest = {

@@ -4,12 +4,12 @@ import type { ConnectOptions } from '../../client/connect.js';
 import { openSatellites } from '../client/index.js';
 import type { SatelliteInfo, SatellitesClient } from '../client/index.js';
 import { formatTime } from '../../log/line.js';
-import { withService } from '../../cli/commands/context.js';
-import { positive, show, withJson } from '../../cli/commands/options.js';
-import type { JsonOption } from '../../cli/commands/options.js';
-import type { Style } from '../../cli/commands/style.js';
-import type { CommandFamily } from '../../cli/commands/command-io.js';
-import { tableLines } from '../../cli/commands/table.js';
+import { withService } from '../../command/context.js';
+import { positive, show, withJson } from '../../command/options.js';
+import type { JsonOption } from '../../command/options.js';
+import type { Style } from '../../command/style.js';
+import type { CommandFamily } from '../../command/command-io.js';
+import { tableLines } from '../../command/table.js';
 
 export const satellitesFamily: CommandFamily = (program, { io, daemon }) => {
   const satellites = program

@@ -1,13 +1,12 @@
 import type { ClusterConfig } from '../../config/model.js';
-import { rulesOf } from '../../config/satellite-keys.js';
 import { loadNative } from '../../platform/native.js';
-import { systemCipher } from '../../platform/system-cipher.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { LinkTimes, SatelliteLinks, ServerRules } from '../server/messages.js';
 import { SATELLITE_LINKS, satellitesPlugin } from '../engine/index.js';
 import { isChorale } from '../../services/tuning/index.js';
 import { requireKey } from '../../daemon/node-transport.js';
-import { ServerThread } from './server-thread.js';
+import { withSatellites } from './satellite-view.js';
+import { rulesOf, ServerThread } from './server-thread.js';
 import { portsPart } from '../../daemon/parts/machine.js';
 import { definePart } from '../../daemon/parts/part.js';
 import type { Composition, Part } from '../../daemon/parts/part.js';
@@ -22,8 +21,11 @@ export const satelliteServerPart = definePart(
     const server = requireKey(() => new ServerThread(localNode.nodeId, satellites, ports, loadNative(), daemon.log));
     return {
       services: servicesOf(daemon),
-      capabilities: { [SATELLITE_LINKS]: (user) => server.linksOf(user) },
-      prepareReload: (next) => next.satellites && rulesOf(systemCipher(), next.satellites),
+      capabilities: {
+        [SATELLITE_LINKS]: (user): SatelliteLinks => ({ open: (listener) => server.open(user, listener) }),
+      },
+      extendOverview: (overview) => withSatellites(daemon.node, overview),
+      prepareReload: (next) => next.satellites && rulesOf(next.satellites),
       commitReload: (_next, rules) => rules && server.setRules(rules),
     };
   },

@@ -1,15 +1,15 @@
 import type { Cipher } from '../../base/cipher.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import type { MessageView } from '../../base/message-view.js';
+import { isAmong } from '../../base/node-ids.js';
 import { printable } from '../../base/printable.js';
 import { isPowerOfTwo } from '../../base/log-limits.js';
+import { satelliteKey } from '../../base/satellite-keys.js';
 import type { Stream, StreamListener } from '../../base/streams.js';
 import { ByteQueue } from '../link/byte-queue.js';
 import { Answer, isTaken, decryptHello, encryptWelcome, takeHello } from '../link/handshake.js';
 import type { Hello, EncryptedHello, Welcome } from '../link/handshake.js';
-import { satelliteKey } from '../link/keys.js';
 import { Admission } from './admission.js';
-import { isAmong } from './messages.js';
 import type { ServerRules } from './messages.js';
 import { SatelliteLink } from './satellite-link.js';
 

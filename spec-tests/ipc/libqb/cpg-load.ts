@@ -5,7 +5,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { reservePort } from '../../../core/platform/free-port.js';
 import { flushAndExit } from '../../../core/platform/process-end.js';
 import { requestMessage } from '../../../core/protocol/client-message.js';
-import { createDaemonNode } from '../../../core/daemon/compose.js';
+import { createDaemonNode } from '../../../core/roles/compose.js';
 import { thisHost } from '../../../core/config/host.js';
 import { loadConfig } from '../../../core/config/load.js';
 import { socketName } from '../../../core/protocol/libqb/names.js';

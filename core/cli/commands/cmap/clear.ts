@@ -1,7 +1,7 @@
 import { openCmap } from '../../../client/cmap/index.js';
-import { CommandError, withService } from '../context.js';
-import type { DaemonChoice } from '../context.js';
-import { CommandExit } from '../exit-codes.js';
+import { CommandError, withService } from '../../../command/context.js';
+import type { DaemonChoice } from '../../../command/context.js';
+import { CommandExit } from '../../../command/exit-codes.js';
 
 /** Groups of counters that can be reset separately. */
 export const CLEARABLE = ['knet', 'ipc', 'totem', 'schedmiss', 'all'] as const;

@@ -2,8 +2,8 @@ import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import type { CmapInput, CmapTypeName } from '../../../client/cmap/index.js';
 import { typeOfKey } from '../../../config/cmap-keys.js';
-import { CommandError } from '../context.js';
-import { CommandExit } from '../exit-codes.js';
+import { CommandError } from '../../../command/context.js';
+import { CommandExit } from '../../../command/exit-codes.js';
 
 /** Type names accepted on the command line. */
 export const KEY_TYPES = ['i8', 'u8', 'i16', 'u16', 'i32', 'u32', 'i64', 'u64', 'flt', 'dbl', 'str', 'bin'] as const;

@@ -1,8 +1,8 @@
 import type { CmapChange, CmapClient, openCmap } from '../../../client/cmap/index.js';
-import { followService } from '../context.js';
-import type { DaemonChoice, Output } from '../context.js';
-import { show } from '../options.js';
-import type { CountOption, JsonOption } from '../options.js';
+import { followService } from '../../../command/context.js';
+import type { DaemonChoice, Output } from '../../../command/context.js';
+import { show } from '../../../command/options.js';
+import type { CountOption, JsonOption } from '../../../command/options.js';
 import { entryLine, typeText, valueJson } from './entries.js';
 
 export interface WatchOptions extends JsonOption, CountOption {

@@ -3,7 +3,7 @@ import { attempt } from '../../../base/errors.js';
 import { convertConfig } from '../../../config/convert/convert.js';
 import { modeFor } from '../../../config/file-mode.js';
 import { thisHost } from '../../../config/host.js';
-import type { CommandContext } from '../command-io.js';
+import type { CommandContext } from '../../../command/command-io.js';
 import { usable } from './usable.js';
 
 /** Prints a configuration in the other format. */

@@ -4,10 +4,10 @@ import type { SettingValue } from '../../../config/directives/fields.js';
 import { thisHost } from '../../../config/host.js';
 import { loadConfig } from '../../../config/load.js';
 import type { LoadedConfig } from '../../../config/load.js';
-import { CommandExit } from '../exit-codes.js';
-import { show } from '../options.js';
-import type { JsonOption } from '../options.js';
-import type { CommandContext } from '../command-io.js';
+import { CommandExit } from '../../../command/exit-codes.js';
+import { show } from '../../../command/options.js';
+import type { JsonOption } from '../../../command/options.js';
+import type { CommandContext } from '../../../command/command-io.js';
 import { usable } from './usable.js';
 
 /** Prints the effective settings of a file. */

@@ -1,6 +1,6 @@
 import { ConfigError } from '../../../config/errors.js';
-import { CommandError } from '../context.js';
-import { CommandExit } from '../exit-codes.js';
+import { CommandError } from '../../../command/context.js';
+import { CommandExit } from '../../../command/exit-codes.js';
 
 /** Converts a ConfigError into a CommandError. */
 export async function usable<T>(made: Promise<T>, exitCode: number = CommandExit.FAILED): Promise<T> {

@@ -1,14 +1,14 @@
 import { openCpg } from '../../../client/cpg/index.js';
 import type { CpgGroup } from '../../../client/cpg/index.js';
-import { readNodes } from '../cluster-nodes.js';
-import type { ClusterNode } from '../cluster-nodes.js';
-import { withService } from '../context.js';
-import type { DaemonChoice } from '../context.js';
-import { show } from '../options.js';
-import type { JsonOption } from '../options.js';
+import { readNodes } from '../../../command/cluster-nodes.js';
+import type { ClusterNode } from '../../../command/cluster-nodes.js';
+import { withService } from '../../../command/context.js';
+import type { DaemonChoice } from '../../../command/context.js';
+import { show } from '../../../command/options.js';
+import type { JsonOption } from '../../../command/options.js';
 import { printableName } from '../../../base/printable.js';
-import type { CommandIo } from '../command-io.js';
-import { tableLines } from '../table.js';
+import type { CommandIo } from '../../../command/command-io.js';
+import { tableLines } from '../../../command/table.js';
 
 export interface GroupsOptions extends JsonOption {
   /** Print only the names, one per line. */

@@ -3,8 +3,8 @@ import { Readable } from 'node:stream';
 import { printable } from '../../../base/printable.js';
 import { openCpg } from '../../../client/cpg/index.js';
 import type { CpgEvent, CpgMember, CpgMemberChange } from '../../../client/cpg/index.js';
-import { followService } from '../context.js';
-import type { DaemonChoice, Output } from '../context.js';
+import { followService } from '../../../command/context.js';
+import type { DaemonChoice, Output } from '../../../command/context.js';
 import { plainJson } from '../../../base/plain-json.js';
 
 export interface SendOptions {

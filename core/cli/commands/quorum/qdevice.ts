@@ -1,9 +1,9 @@
 import { requestMessage, responseBody } from '../../../protocol/client-message.js';
 import { connect } from '../../../client/connect.js';
 import { openVotes } from './votes.js';
-import { CommandError, withService } from '../context.js';
-import type { DaemonChoice } from '../context.js';
-import { CommandExit } from '../exit-codes.js';
+import { CommandError, withService } from '../../../command/context.js';
+import type { DaemonChoice } from '../../../command/context.js';
+import { CommandExit } from '../../../command/exit-codes.js';
 
 const QDEVICE_UNREGISTER = 6;
 const NAME_BYTES = 256;

@@ -5,12 +5,12 @@ import { openCfg } from '../../../client/cfg/index.js';
 import { openVotes } from './votes.js';
 import { decisions } from './decisions.js';
 import type { QuorumDecision } from './decisions.js';
-import { readNodes } from '../cluster-nodes.js';
-import type { ClusterNode } from '../cluster-nodes.js';
-import { CommandError, withService } from '../context.js';
-import type { DaemonChoice } from '../context.js';
-import type { Style } from '../style.js';
-import { fieldLines, tableLines } from '../table.js';
+import { readNodes } from '../../../command/cluster-nodes.js';
+import type { ClusterNode } from '../../../command/cluster-nodes.js';
+import { CommandError, withService } from '../../../command/context.js';
+import type { DaemonChoice } from '../../../command/context.js';
+import type { Style } from '../../../command/style.js';
+import { fieldLines, tableLines } from '../../../command/table.js';
 
 export const NODE_ORDERS = ['id', 'name', 'address'] as const;
 

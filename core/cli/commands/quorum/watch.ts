@@ -1,10 +1,10 @@
 import { openQuorum } from '../../../client/quorum/index.js';
 import { formatTime } from '../../../log/line.js';
-import { followService } from '../context.js';
-import type { DaemonChoice } from '../context.js';
-import { show } from '../options.js';
-import type { CountOption, JsonOption } from '../options.js';
-import type { CommandIo } from '../command-io.js';
+import { followService } from '../../../command/context.js';
+import type { DaemonChoice } from '../../../command/context.js';
+import { show } from '../../../command/options.js';
+import type { CountOption, JsonOption } from '../../../command/options.js';
+import type { CommandIo } from '../../../command/command-io.js';
 import { decisions } from './decisions.js';
 import { statusOf, statusLines } from './status.js';
 import type { QuorumStatusOptions } from './status.js';

@@ -1,6 +1,6 @@
 import type { FailoverView } from '../../../protocol/control.proto.js';
 import type { Overview } from '../../../protocol/overview.js';
-import type { Style } from '../style.js';
+import type { Style } from '../../../command/style.js';
 
 /** With leases, forming the new ring takes about this fraction of the timeout. */
 const FORMING_SHARE = 0.25;

@@ -1,7 +1,7 @@
 import type { LinkHostView } from '../../../protocol/control.proto.js';
 import type { Overview } from '../../../protocol/overview.js';
-import type { Style } from '../style.js';
-import { tableLines } from '../table.js';
+import type { Style } from '../../../command/style.js';
+import { tableLines } from '../../../command/table.js';
 
 /** The state of each link to each other node. Empty for transports without per-node link state. */
 export function linkTable({ links, nodes }: Overview, style: Style): string[] {

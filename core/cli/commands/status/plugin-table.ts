@@ -1,6 +1,6 @@
 import type { PluginStatus } from '../../../protocol/node-status.js';
-import type { Style } from '../style.js';
-import { tableLines } from '../table.js';
+import type { Style } from '../../../command/style.js';
+import { tableLines } from '../../../command/table.js';
 
 const COLUMNS = [
   { title: 'service' },

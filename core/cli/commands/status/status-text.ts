@@ -5,12 +5,12 @@ import type { NodeState } from '../../../protocol/node-status.js';
 import { quorumPluginOf } from '../../../protocol/overview.js';
 import type { Overview } from '../../../protocol/overview.js';
 import { formatTime } from '../../../log/line.js';
-import { short, shortBytes } from '../short-number.js';
-import type { Style } from '../style.js';
-import { fieldLines, tableLines } from '../table.js';
+import { ringsField } from '../../../command/rings-field.js';
+import { short, shortBytes } from '../../../command/short-number.js';
+import type { Style } from '../../../command/style.js';
+import { fieldLines, tableLines } from '../../../command/table.js';
 import { failoverField } from './failover-text.js';
 import { linkTable } from './link-table.js';
-import { ringsField } from '../../../rings/cli/rings-text.js';
 import { warningsOf } from '../../../protocol/node-warnings.js';
 
 const MEANING: Readonly<Record<NodeState, string>> = {

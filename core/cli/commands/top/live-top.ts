@@ -1,7 +1,7 @@
 import type { Overview } from '../../../protocol/overview.js';
 import { InteractiveScreen } from '../interactive.js';
-import type { CountOption, JsonOption } from '../options.js';
-import type { DrawingTerminal, CommandIo } from '../command-io.js';
+import type { CountOption, JsonOption } from '../../../command/options.js';
+import type { DrawingTerminal, CommandIo } from '../../../command/command-io.js';
 import { ratesBetween } from './rates.js';
 import type { Rates } from './rates.js';
 import { problemOf } from './overview-source.js';

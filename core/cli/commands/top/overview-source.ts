@@ -1,8 +1,8 @@
 import { messageOf } from '../../../base/errors.js';
 import { ControlClient } from '../../../client/control-client.js';
 import type { Overview } from '../../../protocol/overview.js';
-import { CommandError, explained, socketOf } from '../context.js';
-import type { DaemonChoice } from '../context.js';
+import { CommandError, explained, socketOf } from '../../../command/context.js';
+import type { DaemonChoice } from '../../../command/context.js';
 
 /** Fetches overviews over one connection, and reconnects after a failure. */
 export class OverviewSource {

@@ -2,12 +2,12 @@ import { printable } from '../../../base/printable.js';
 import { duration } from '../../../base/duration.js';
 import type { Overview } from '../../../protocol/overview.js';
 import { formatTime } from '../../../log/line.js';
-import { short } from '../short-number.js';
+import { short } from '../../../command/short-number.js';
 import { linkTable } from '../status/link-table.js';
 import { quorumText, stateText } from '../status/status-text.js';
 import { warningsOf } from '../../../protocol/node-warnings.js';
-import type { Style } from '../style.js';
-import { tableLines } from '../table.js';
+import type { Style } from '../../../command/style.js';
+import { tableLines } from '../../../command/table.js';
 import type { Rates } from './rates.js';
 
 /** Sort keys of clients and groups. */

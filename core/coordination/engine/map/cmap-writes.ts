@@ -3,13 +3,19 @@ import type { CsErrorNumber } from '../../../base/errors.js';
 import { hasDisjointQuorums } from '../../../host/durability.js';
 import { adjustedValue, checkValue, sameValue, VALUE_LIMIT } from '../../../protocol/cmap.js';
 import type { CmapValue, ValueType } from '../../../protocol/cmap.js';
-import { MapOperations, MAX_KEYS, MAX_TOTAL_BYTES, valueSize } from '../../protocol/map.js';
+import {
+  MAX_CMAP_BYTES,
+  MAX_CMAP_KEYS,
+  CmapChangeKind,
+  MapOperations,
+  MAX_KEYS,
+  MAX_TOTAL_BYTES,
+  valueSize,
+} from '../../protocol/map.js';
 import type { CmapChange, Import } from '../../protocol/map.proto.js';
 import { unavailable } from '../../../replication/durable/availability.js';
 import type { Availability } from '../../../replication/durable/availability.js';
 import type { PartHost } from '../../../replication/sessions/part.js';
-import { Change } from '../../../compat/clustermap/messages.proto.js';
-import { MAX_BYTES as MAX_CMAP_BYTES, MAX_KEYS as MAX_CMAP_KEYS } from '../../../compat/clustermap/shared-map.js';
 import { cmapSize, cmapValue } from './cluster-keys.js';
 import type { ClusterKeys, DurableKeys, DurableListener } from './cluster-keys.js';
 import { fromCmap } from './cmap-values.js';
@@ -68,13 +74,13 @@ export class CmapWrites implements DurableKeys {
   }
 
   private apply({ change, key, type, value: bytes, step }: CmapChange): CsErrorNumber {
-    if (change === Change.CONFIRM) return OK;
+    if (change === CmapChangeKind.CONFIRM) return OK;
     const old = this.keys.get(key);
     let value: CmapValue | undefined;
-    if (change === Change.SET) value = checkValue({ type: type as ValueType, bytes }, VALUE_LIMIT);
+    if (change === CmapChangeKind.SET) value = checkValue({ type: type as ValueType, bytes }, VALUE_LIMIT);
     else if (old === undefined) return ERR_NOT_EXIST;
-    else if (change === Change.ADJUST) value = adjustedValue(old, step);
-    if (value === undefined && change !== Change.DELETE) return ERR_INVALID_PARAM;
+    else if (change === CmapChangeKind.ADJUST) value = adjustedValue(old, step);
+    if (value === undefined && change !== CmapChangeKind.DELETE) return ERR_INVALID_PARAM;
     if (value !== undefined && old !== undefined && sameValue(value, old) && this.isPermanent(key)) return OK;
     if (value !== undefined && !this.hasRoom(key, value, old)) return ERR_NO_SPACE;
     this.put(key, value, this.host.nextRevision(), false);

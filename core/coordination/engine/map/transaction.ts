@@ -1,9 +1,17 @@
 import type { CmapValue } from '../../../protocol/cmap.js';
-import { checkSizes, MAX_KEYS, MAX_STEPS, MAX_TOTAL_BYTES, quoted, valueSize } from '../../protocol/map.js';
+import {
+  MAX_CMAP_BYTES,
+  MAX_CMAP_KEYS,
+  checkSizes,
+  MAX_KEYS,
+  MAX_STEPS,
+  MAX_TOTAL_BYTES,
+  quoted,
+  valueSize,
+} from '../../protocol/map.js';
 import { Action } from '../../protocol/map.proto.js';
 import type { Step } from '../../protocol/map.proto.js';
 import { ClusterError } from '../../../protocol/sessions.js';
-import { MAX_BYTES as MAX_CMAP_BYTES, MAX_KEYS as MAX_CMAP_KEYS } from '../../../compat/clustermap/shared-map.js';
 import { cmapSize } from './cluster-keys.js';
 import { isClusterKey, toCmap } from './cmap-values.js';
 import type { MapState } from './state.js';

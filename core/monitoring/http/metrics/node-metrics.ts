@@ -1,8 +1,8 @@
 import type { NodeState } from '../../../protocol/node-status.js';
 import type { Overview } from '../../../protocol/overview.js';
 import type { NodeSnapshot } from '../queries.js';
-import type { Metric, Sample } from './exposition.js';
-import { RINGS_METRICS } from '../../../rings/daemon/metrics.js';
+import type { Metric } from './exposition.js';
+import { counter, gauge, seconds } from './overview-metric.js';
 
 const STATES: readonly NodeState[] = [
   'waiting',
@@ -14,44 +14,21 @@ const STATES: readonly NodeState[] = [
   'left',
 ];
 
-/** Defines a metric with a single sample from the overview. */
-function one(
-  type: 'counter' | 'gauge',
-  name: string,
-  help: string,
-  of: (overview: Overview) => number | undefined,
-): Metric<NodeSnapshot> {
-  const samples = ({ overview }: NodeSnapshot): readonly Sample[] => {
-    const value = of(overview);
-    return value === undefined ? [] : [value];
-  };
-  return { name: `chorale_${name}`, type, help, samples };
-}
-
-function each(
-  type: 'counter' | 'gauge',
-  name: string,
-  help: string,
-  samples: (overview: Overview) => readonly Sample[],
-): Metric<NodeSnapshot> {
-  return { name: `chorale_${name}`, type, help, samples: ({ overview }) => samples(overview) };
-}
-
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, number) => all + number, 0);
 
 const RING: readonly Metric<NodeSnapshot>[] = [
-  each('gauge', 'build_info', 'Version, cluster name and node id as labels; always 1', (it) => [
+  gauge('build_info', 'Version, cluster name and node id as labels; always 1', (it) => [
     [{ version: it.version, cluster: it.clusterName, node_id: it.status.nodeId }, 1],
   ]),
-  one('gauge', 'start_time_seconds', 'Start time of the daemon as a Unix timestamp', (it) => it.startedMs / 1000),
-  each('gauge', 'node_state', '1 for the current state; only operational serves clients', ({ status }) =>
+  gauge('start_time_seconds', 'Start time of the daemon as a Unix timestamp', (it) => it.startedMs / 1000),
+  gauge('node_state', '1 for the current state; only operational serves clients', ({ status }) =>
     STATES.map((state) => [{ state }, Number(status.state === state)]),
   ),
-  each('gauge', 'node_member', 'Whether a node is a member of the local ring', ({ nodes }) =>
+  gauge('node_member', 'Whether a node is a member of the local ring', ({ nodes }) =>
     nodes.map(({ nodeId, name, member }) => [{ node_id: nodeId, node: name ?? '' }, Number(member)]),
   ),
-  one('gauge', 'ring_members', 'Nodes on the ring', ({ status }) => status.members.length),
-  one('counter', 'ring_changes_total', 'Membership changes on this node', ({ lastChange }) => lastChange?.count ?? 0),
+  gauge('ring_members', 'Nodes on the ring', ({ status }) => status.members.length),
+  counter('ring_changes_total', 'Membership changes on this node', ({ lastChange }) => lastChange?.count ?? 0),
   {
     name: 'chorale_ring_change_duration_seconds',
     type: 'histogram',
@@ -63,30 +40,26 @@ const RING: readonly Metric<NodeSnapshot>[] = [
       [{ part: '_count' }, count],
     ],
   },
-  one('gauge', 'ring_rotation_seconds', 'Smoothed token rotation time', (it) => it.status.rotationMs / 1000),
-  one('gauge', 'ring_token_age_seconds', 'Time since the token was last received', ({ tokenAgeMs }) =>
-    tokenAgeMs === undefined ? undefined : tokenAgeMs / 1000,
-  ),
-  one('gauge', 'ring_token_timeout_seconds', 'Token timeout', (it) => it.tokenTimeoutMs / 1000),
-  one('counter', 'ring_tokens_total', 'Tokens received', ({ totals }) => totals.tokens),
-  one('counter', 'ring_tokens_lost_total', 'Token timeouts', ({ totals }) => totals.tokensLost),
-  one('gauge', 'ring_window_frames', 'Maximum frames per token rotation', ({ status }) => status.tuning?.windowSize),
+  gauge('ring_rotation_seconds', 'Smoothed token rotation time', (it) => it.status.rotationMs / 1000),
+  gauge('ring_token_age_seconds', 'Time since the token was last received', ({ tokenAgeMs }) => seconds(tokenAgeMs)),
+  gauge('ring_token_timeout_seconds', 'Token timeout', (it) => it.tokenTimeoutMs / 1000),
+  counter('ring_tokens_total', 'Tokens received', ({ totals }) => totals.tokens),
+  counter('ring_tokens_lost_total', 'Token timeouts', ({ totals }) => totals.tokensLost),
+  gauge('ring_window_frames', 'Maximum frames per token rotation', ({ status }) => status.tuning?.windowSize),
 ];
 
 const TRAFFIC: readonly Metric<NodeSnapshot>[] = [
-  one('counter', 'messages_sent_total', 'Messages multicast by this node', ({ totals }) => totals.sent),
-  one('counter', 'messages_delivered_total', 'Messages delivered to this node', ({ totals }) => totals.delivered),
-  one('gauge', 'frames_waiting', 'Frames queued for the token', (it) => it.messagesWaiting),
-  one('counter', 'frames_retransmitted_total', 'Frames retransmitted', ({ totals }) => totals.retransmitted),
-  one(
-    'counter',
+  counter('messages_sent_total', 'Messages multicast by this node', ({ totals }) => totals.sent),
+  counter('messages_delivered_total', 'Messages delivered to this node', ({ totals }) => totals.delivered),
+  gauge('frames_waiting', 'Frames queued for the token', (it) => it.messagesWaiting),
+  counter('frames_retransmitted_total', 'Frames retransmitted', ({ totals }) => totals.retransmitted),
+  counter(
     'frames_missed_total',
     'Frames whose retransmission this node requested',
     ({ totals }) => totals.retransmitRequests,
   ),
-  one('counter', 'frames_dropped_total', 'Received datagrams that were dropped', ({ totals }) => totals.dropped),
-  each(
-    'counter',
+  counter('frames_dropped_total', 'Received datagrams that were dropped', ({ totals }) => totals.dropped),
+  counter(
     'packets_rejected_total',
     'Packets that no key decrypts (undecryptable), or from an address outside the nodelist (unlisted)',
     ({ rejected }) => [
@@ -94,16 +67,16 @@ const TRAFFIC: readonly Metric<NodeSnapshot>[] = [
       [{ reason: 'unlisted' }, rejected?.unlistedPackets ?? 0],
     ],
   ),
-  one('gauge', 'key_rotation_in_progress', 'Whether the node accepts more than one key', ({ keys }) =>
+  gauge('key_rotation_in_progress', 'Whether the node accepts more than one key', ({ keys }) =>
     Number((keys?.accepted.length ?? 1) > 1),
   ),
-  one('counter', 'send_errors_total', 'Datagrams that could not be sent', ({ totals }) => totals.sendErrors),
-  one('counter', 'sent_bytes_total', 'Bytes sent to other nodes', ({ totals }) => totals.bytesSent),
-  one('counter', 'received_bytes_total', 'Bytes received from other nodes', ({ totals }) => totals.bytesReceived),
-  each('gauge', 'link_nodes_reached', 'Other nodes reachable over a link', ({ links }) =>
+  counter('send_errors_total', 'Datagrams that could not be sent', ({ totals }) => totals.sendErrors),
+  counter('sent_bytes_total', 'Bytes sent to other nodes', ({ totals }) => totals.bytesSent),
+  counter('received_bytes_total', 'Bytes received from other nodes', ({ totals }) => totals.bytesReceived),
+  gauge('link_nodes_reached', 'Other nodes reachable over a link', ({ links }) =>
     links.map(({ link, address, reached }) => [{ link, address }, reached]),
   ),
-  each('gauge', 'link_up', 'Whether a node is reachable over a link (knet)', ({ links }) =>
+  gauge('link_up', 'Whether a node is reachable over a link (knet)', ({ links }) =>
     links.flatMap(({ link, hosts }) => hosts.map(({ nodeId, up }) => [{ link, node_id: nodeId }, Number(up)] as const)),
   ),
   {
@@ -112,7 +85,7 @@ const TRAFFIC: readonly Metric<NodeSnapshot>[] = [
     help: 'Times that a link to a node went down (knet)',
     samples: ({ linkFailures }) => linkFailures.map(({ link, nodeId, count }) => [{ link, node_id: nodeId }, count]),
   },
-  each('gauge', 'link_latency_seconds', 'Round-trip time to a node over a link (knet)', ({ links }) =>
+  gauge('link_latency_seconds', 'Round-trip time to a node over a link (knet)', ({ links }) =>
     links.flatMap(({ link, hosts }) =>
       hosts
         .filter(({ up }) => up)
@@ -122,37 +95,35 @@ const TRAFFIC: readonly Metric<NodeSnapshot>[] = [
 ];
 
 const SERVICES: readonly Metric<NodeSnapshot>[] = [
-  one('gauge', 'quorate', 'Whether this node is quorate', ({ quorum }) => Number(quorum.quorate)),
-  one('gauge', 'quorum_votes', 'Total votes present', ({ quorum }) => votes(quorum, quorum.totalVotes)),
-  one('gauge', 'quorum_votes_needed', 'Votes needed for quorum', ({ quorum }) => votes(quorum, quorum.needed)),
-  one('gauge', 'quorum_votes_expected', 'Expected votes', ({ quorum }) => votes(quorum, quorum.expectedVotes)),
-  one('gauge', 'quorum_device_up', 'Whether the quorum device is alive', ({ quorum: { qdevice } }) =>
+  gauge('quorate', 'Whether this node is quorate', ({ quorum }) => Number(quorum.quorate)),
+  gauge('quorum_votes', 'Total votes present', ({ quorum }) => votes(quorum, quorum.totalVotes)),
+  gauge('quorum_votes_needed', 'Votes needed for quorum', ({ quorum }) => votes(quorum, quorum.needed)),
+  gauge('quorum_votes_expected', 'Expected votes', ({ quorum }) => votes(quorum, quorum.expectedVotes)),
+  gauge('quorum_device_up', 'Whether the quorum device is alive', ({ quorum: { qdevice } }) =>
     qdevice === undefined ? undefined : Number(qdevice.alive),
   ),
-  each('gauge', 'service_up', 'Whether a service is running', ({ status }) =>
+  gauge('service_up', 'Whether a service is running', ({ status }) =>
     status.services.map(({ service, state }) => [{ service }, Number(state === 'running')]),
   ),
-  each('gauge', 'service_clients', 'Client connections to a service', ({ status }) =>
+  gauge('service_clients', 'Client connections to a service', ({ status }) =>
     status.services.map(({ service, clients }) => [{ service }, clients]),
   ),
-  each('counter', 'service_bugs_total', 'Unexpected exceptions in a service', ({ status }) =>
+  counter('service_bugs_total', 'Unexpected exceptions in a service', ({ status }) =>
     status.services.map(({ service, bugs }) => [{ service }, bugs]),
   ),
-  each('counter', 'service_messages_received_total', 'Ring messages delivered to a service', ({ status }) =>
+  counter('service_messages_received_total', 'Ring messages delivered to a service', ({ status }) =>
     status.services.map(({ service, rx }) => [{ service }, sum(rx)]),
   ),
-  each('counter', 'service_messages_sent_total', 'Ring messages sent by a service', ({ status }) =>
+  counter('service_messages_sent_total', 'Ring messages sent by a service', ({ status }) =>
     status.services.map(({ service, tx }) => [{ service }, sum(tx)]),
   ),
-  one('gauge', 'client_events_waiting', 'Events queued for clients', ({ clients }) =>
+  gauge('client_events_waiting', 'Events queued for clients', ({ clients }) =>
     sum(clients.map(({ queued }) => queued)),
   ),
-  one('gauge', 'cpg_groups', 'CPG groups in the cluster', ({ groups }) => groups.length),
-  one('gauge', 'cpg_processes', 'Members of all CPG groups', ({ groups }) =>
-    sum(groups.map(({ processes }) => processes)),
-  ),
-  one('counter', 'log_lines_lost_total', 'Log lines that could not be written', ({ logLinesLost }) => logLinesLost),
-  one('gauge', 'state_directory_up', 'Whether the state directory is writable', ({ storeFailure }) =>
+  gauge('cpg_groups', 'CPG groups in the cluster', ({ groups }) => groups.length),
+  gauge('cpg_processes', 'Members of all CPG groups', ({ groups }) => sum(groups.map(({ processes }) => processes))),
+  counter('log_lines_lost_total', 'Log lines that could not be written', ({ logLinesLost }) => logLinesLost),
+  gauge('state_directory_up', 'Whether the state directory is writable', ({ storeFailure }) =>
     Number(storeFailure === undefined),
   ),
 ];
@@ -161,4 +132,4 @@ function votes({ provider }: Overview['quorum'], count: number): number | undefi
   return provider === 'none' ? undefined : count;
 }
 
-export const NODE_METRICS: readonly Metric<NodeSnapshot>[] = [...RING, ...TRAFFIC, ...SERVICES, ...RINGS_METRICS];
+export const NODE_METRICS: readonly Metric<NodeSnapshot>[] = [...RING, ...TRAFFIC, ...SERVICES];

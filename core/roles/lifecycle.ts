@@ -1,14 +1,14 @@
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Logger } from '../../base/logger.js';
-import { messageOf } from '../../base/errors.js';
-import type { Logging } from '../../log/logging.js';
-import { formatRingId } from '../../base/ring.js';
-import type { Daemon, DaemonEnd } from '../compose.js';
-import { roleOf } from '../../roles/index.js';
-import { DaemonExit } from './exit-codes.js';
-import { stateLines } from './state-dump.js';
-import type { Systemd } from './systemd.js';
+import type { Logger } from '../base/logger.js';
+import { messageOf } from '../base/errors.js';
+import type { Logging } from '../log/logging.js';
+import { formatRingId } from '../base/ring.js';
+import type { Daemon, DaemonEnd } from './compose.js';
+import { roleOf } from './index.js';
+import { DaemonExit } from '../daemon/process/exit-codes.js';
+import { stateLines } from '../daemon/process/state-dump.js';
+import type { Systemd } from '../daemon/process/systemd.js';
 
 /** Time limit for a graceful shutdown. After it the process exits, and the other nodes detect that by timeout. */
 const LEAVE_DEADLINE_MS = 5000;

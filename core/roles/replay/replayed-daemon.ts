@@ -10,19 +10,19 @@ import type { Recording } from '../../recorder/recording.js';
 import { Replay } from '../../recorder/replay.js';
 import { KeyIds } from '../../services/cfg/index.js';
 import type { CfgEffects, ReloadProgress } from '../../services/cfg/index.js';
-import { acceptLoss } from '../accept-loss.js';
+import { acceptLoss } from '../../daemon/accept-loss.js';
 import type { Configuration } from '../../base/ring.js';
-import { currentIndices } from '../durable-state.js';
-import type { DaemonCommands, DaemonComposition } from '../flight-recorder.js';
-import { importServices, sameService } from '../node-plugins.js';
-import type { ImportedServices } from '../node-plugins.js';
-import { portsPart } from '../parts/machine.js';
-import { cfgOf } from '../parts/network.js';
-import { Composition } from '../parts/part.js';
-import { peerStatesPart } from '../parts/peer-states.js';
-import { NO_RECORDER, recorderPart } from '../parts/recorder.js';
-import { effectsPart } from '../parts/services.js';
-import { roleOf } from '../../roles/index.js';
+import { currentIndices } from '../../daemon/durable-state.js';
+import type { DaemonCommands, DaemonComposition } from '../../daemon/flight-recorder.js';
+import { importServices, sameService } from '../../daemon/node-plugins.js';
+import type { ImportedServices } from '../../daemon/node-plugins.js';
+import { portsPart } from '../../daemon/parts/machine.js';
+import { cfgOf } from '../../daemon/parts/network.js';
+import { Composition } from '../../daemon/parts/part.js';
+import { peerStatesPart } from '../../daemon/parts/peer-states.js';
+import { NO_RECORDER, recorderPart } from '../../daemon/parts/recorder.js';
+import { effectsPart } from '../../daemon/parts/services.js';
+import { roleOf } from '../index.js';
 
 export interface ReplayedDaemonOptions {
   /** Stop at the first difference from the recording's outputs. */

@@ -1,10 +1,10 @@
 import { userInfo } from 'node:os';
-import { CsError, CsErrorCode } from '../../base/errors.js';
-import type { ConnectOptions } from '../../client/connect.js';
-import { ControlClient } from '../../client/control-client.js';
-import { corosyncIsRunning, runningCorosync } from '../../platform/running-corosync.js';
-import { SaError } from '../../protocol/ais/error.js';
-import { instancePath } from '../../protocol/socket-path.js';
+import { CsError, CsErrorCode } from '../base/errors.js';
+import type { ConnectOptions } from '../client/connect.js';
+import { ControlClient } from '../client/control-client.js';
+import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync.js';
+import { SaError } from '../protocol/ais/error.js';
+import { instancePath } from '../protocol/socket-path.js';
 import { CommandExit } from './exit-codes.js';
 
 /** Selects the daemon that a command connects to. */

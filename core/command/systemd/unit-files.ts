@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { CommandError } from '../commands/context.js';
-import { CommandExit } from '../commands/exit-codes.js';
+import { CommandError } from '../context.js';
+import { CommandExit } from '../exit-codes.js';
 import { corosyncDropIn, settingsOf } from './unit-text.js';
 
 export type Say = (line: string) => void;

@@ -1,7 +1,7 @@
 import { messageOf } from '../../base/errors.js';
 import { corosyncIsRunning, runningCorosync } from '../../platform/running-corosync.js';
-import { CommandError } from '../commands/context.js';
-import { CommandExit } from '../commands/exit-codes.js';
+import { CommandError } from '../context.js';
+import { CommandExit } from '../exit-codes.js';
 import { EngineSwitch } from './switch-engine.js';
 import { journalSince, systemctl } from './systemctl.js';
 import { CHORALED, COROSYNC, UnitFiles } from './unit-files.js';

@@ -1,6 +1,6 @@
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
-import { plainJson } from '../../base/plain-json.js';
+import { plainJson } from '../base/plain-json.js';
 import type { Output } from './context.js';
 
 export interface JsonOption {

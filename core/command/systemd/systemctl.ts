@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync, statSync } from 'node:fs';
-import { CommandError } from '../commands/context.js';
-import { CommandExit } from '../commands/exit-codes.js';
+import { CommandError } from '../context.js';
+import { CommandExit } from '../exit-codes.js';
 
 /** Whether systemd manages this system. In a chroot it does not, even if /run is mounted there. */
 export function isSystemdRunning(): boolean {

@@ -1,28 +1,28 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import type { Disk } from '../../base/disk.js';
-import { silentLogger } from '../../base/logger.js';
-import { hasPasswords } from '../../base/passwords.js';
-import { printable } from '../../base/printable.js';
-import { ConfigError } from '../../config/errors.js';
-import { thisHost } from '../../config/host.js';
-import { loadConfig } from '../../config/load.js';
-import type { ClusterConfig } from '../../config/model.js';
-import { isLocalAddress } from '../../config/node-addresses.js';
-import { FileDisk } from '../../platform/file-disk.js';
-import { corosyncIsRunning, runningCorosync } from '../../platform/running-corosync.js';
-import { StartError } from '../../host/errors.js';
-import type { HostCheck } from '../../host/plugin.js';
-import type { Logging } from '../../log/logging.js';
-import { ForeignState, ownershipOf } from '../../state/ownership.js';
-import { claimantOf } from '../claimant.js';
-import { tryDaemonNode } from '../compose.js';
-import { LocalMachine } from '../machine/local-machine.js';
-import { MachineStore, StoredFiles } from '../machine/machine-store.js';
-import { importServices } from '../node-plugins.js';
-import { roleOf } from '../../roles/index.js';
-import { DaemonExit } from './exit-codes.js';
-import { hostWarnings, missingOnHost, pidFilePath, stateDirectoryError } from './requirements.js';
+import type { Disk } from '../base/disk.js';
+import { silentLogger } from '../base/logger.js';
+import { hasPasswords } from '../base/passwords.js';
+import { printable } from '../base/printable.js';
+import { ConfigError } from '../config/errors.js';
+import { thisHost } from '../config/host.js';
+import { loadConfig } from '../config/load.js';
+import type { ClusterConfig } from '../config/model.js';
+import { isLocalAddress } from '../config/node-addresses.js';
+import { FileDisk } from '../platform/file-disk.js';
+import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync.js';
+import { StartError } from '../host/errors.js';
+import type { HostCheck } from '../host/plugin.js';
+import type { Logging } from '../log/logging.js';
+import { ForeignState, ownershipOf } from '../state/ownership.js';
+import { claimantOf } from '../daemon/claimant.js';
+import { tryDaemonNode } from './compose.js';
+import { LocalMachine } from '../daemon/machine/local-machine.js';
+import { MachineStore, StoredFiles } from '../daemon/machine/machine-store.js';
+import { importServices } from '../daemon/node-plugins.js';
+import { roleOf } from './index.js';
+import { DaemonExit } from '../daemon/process/exit-codes.js';
+import { hostWarnings, missingOnHost, pidFilePath, stateDirectoryError } from '../daemon/process/requirements.js';
 
 /** The output and exit code of `choraled -t`. */
 export interface CheckResult {
@@ -45,7 +45,8 @@ async function checkNode(file: string, instance: string | undefined): Promise<Ch
     const host = thisHost(instance);
     const { config, warnings } = await loadConfig(file, host);
     const { localNode } = config;
-    const missing = missingOnHost(config, { instance });
+    const role = roleOf(config);
+    const missing = missingOnHost(config, { instance, role });
     const hasAddon = !missing.some(({ exitCode }) => exitCode === DaemonExit.TRANSPORT);
     const hasAddress = isLocalAddress(localNode.address, host);
     if (!hasAddress) {
@@ -55,7 +56,7 @@ async function checkNode(file: string, instance: string | undefined): Promise<Ch
     const running = pidOfRunning(config);
     if (hasAddon) missing.push(...(await tryNode(config, running === undefined && hasAddress)));
     if (hasAddon) missing.push(...(await checkOwnership(config)));
-    const onHost = hasAddon && hasAddress ? hostWarnings(config, { instance }) : [];
+    const onHost = hasAddon && hasAddress ? hostWarnings(config, { instance, role }) : [];
     const plugins = await checkPlugins(config);
     missing.push(...plugins.errors.map((text) => new StartError(DaemonExit.CONFIGURATION, text)));
     const notes = [...warnings, ...onHost, ...plugins.paths.flatMap(passwordWarnings), ...plugins.warnings].map(
@@ -64,7 +65,7 @@ async function checkNode(file: string, instance: string | undefined): Promise<Ch
     const [first] = missing;
     if (first !== undefined)
       return { exitCode: first.exitCode, lines: [...notes, ...missing.flatMap(({ message }) => message.split('\n'))] };
-    const good = `${config.file}: good: ${roleOf(config).describe(config)}`;
+    const good = `${config.file}: good: ${role.describe(config)}`;
     return { exitCode: 0, lines: [...notes, running === undefined ? good : `${good}, which runs with pid ${running}`] };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;

@@ -1,5 +1,5 @@
-import { openCmap } from '../../client/cmap/index.js';
-import type { CmapClient } from '../../client/cmap/index.js';
+import { openCmap } from '../client/cmap/index.js';
+import type { CmapClient } from '../client/cmap/index.js';
 import { CommandError, withService } from './context.js';
 import type { DaemonChoice } from './context.js';
 import { CommandExit } from './exit-codes.js';

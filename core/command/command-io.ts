@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { DemoOptions } from '../demo/options.js';
+import type { DemoOptions } from './demo-options.js';
 import type { DaemonChoice, Output } from './context.js';
 import type { Terminal } from './screen.js';
 import type { Style } from './style.js';

@@ -1,35 +1,35 @@
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
-import type { Logger } from '../../base/logger.js';
-import { ConfigError } from '../../config/errors.js';
-import { thisHost } from '../../config/host.js';
-import { loadConfig } from '../../config/load.js';
-import type { ClusterConfig } from '../../config/model.js';
-import { runningHost } from '../../config/running-host.js';
-import { sourceOf } from '../../config/sources/choose.js';
-import { StartError } from '../../host/errors.js';
-import { messageOf } from '../../base/errors.js';
-import { socketPath } from '../../protocol/socket-path.js';
-import { createLogging } from '../../log/logging.js';
-import type { Logging } from '../../log/logging.js';
-import { RecentLines } from '../../log/recent-lines.js';
-import { loadNative } from '../../platform/native.js';
-import { nodeClock } from '../../platform/node-clock.js';
-import { createDirectory } from '../../platform/create-directory.js';
-import { claimStateDirectory } from '../../state/claim.js';
-import type { StateLock } from '../../state/lock.js';
-import { claimantOf } from '../claimant.js';
-import { createDaemonNode } from '../compose.js';
-import { roleOf } from '../../roles/index.js';
-import { builtInFeatures, packageVersion } from '../../platform/version.js';
-import { BLACKBOX_FILE, writeRecords } from '../../log/record-file.js';
-import { DaemonExit } from './exit-codes.js';
-import { watchForLargeMemory } from './large-memory.js';
+import type { Logger } from '../base/logger.js';
+import { ConfigError } from '../config/errors.js';
+import { thisHost } from '../config/host.js';
+import { loadConfig } from '../config/load.js';
+import type { ClusterConfig } from '../config/model.js';
+import { runningHost } from '../config/running-host.js';
+import { sourceOf } from '../config/sources/choose.js';
+import { StartError } from '../host/errors.js';
+import { messageOf } from '../base/errors.js';
+import { socketPath } from '../protocol/socket-path.js';
+import { createLogging } from '../log/logging.js';
+import type { Logging } from '../log/logging.js';
+import { RecentLines } from '../log/recent-lines.js';
+import { loadNative } from '../platform/native.js';
+import { nodeClock } from '../platform/node-clock.js';
+import { createDirectory } from '../platform/create-directory.js';
+import { claimStateDirectory } from '../state/claim.js';
+import type { StateLock } from '../state/lock.js';
+import { claimantOf } from '../daemon/claimant.js';
+import { createDaemonNode } from './compose.js';
+import { roleOf } from './index.js';
+import { builtInFeatures, packageVersion } from '../platform/version.js';
+import { BLACKBOX_FILE, writeRecords } from '../log/record-file.js';
+import { DaemonExit } from '../daemon/process/exit-codes.js';
+import { watchForLargeMemory } from '../daemon/process/large-memory.js';
 import { DaemonLifecycle } from './lifecycle.js';
-import type { RunOptions } from './options.js';
-import { PidFile } from './pid-file.js';
-import { raisePriority } from './priority.js';
-import { takeProcessName } from './process-name.js';
+import type { RunOptions } from '../daemon/process/options.js';
+import { PidFile } from '../daemon/process/pid-file.js';
+import { raisePriority } from '../daemon/process/priority.js';
+import { takeProcessName } from '../daemon/process/process-name.js';
 import {
   corosyncConflict,
   instanceNameWarnings,
@@ -38,9 +38,9 @@ import {
   pidFilePath,
   stateDirectoryError,
   throwMissing,
-} from './requirements.js';
-import { releaseStandardError, reportToStderr, startReport } from './start-report.js';
-import { Systemd, notifyEnvironment } from './systemd.js';
+} from '../daemon/process/requirements.js';
+import { releaseStandardError, reportToStderr, startReport } from '../daemon/process/start-report.js';
+import { Systemd, notifyEnvironment } from '../daemon/process/systemd.js';
 
 /** Maximum wait at exit for a blocked log target. */
 const LOG_DEADLINE_MS = 3000;
@@ -91,8 +91,9 @@ class DaemonProcess {
     for (const warning of warnings) log.log('warning', warning);
     takeProcessName(process.env, log);
 
-    throwMissing(missingOnHost(config, this.options));
-    for (const warning of instanceNameWarnings(config, this.options)) log.log('warning', warning);
+    const call = { instance: this.options.instance, role: roleOf(config) };
+    throwMissing(missingOnHost(config, call));
+    for (const warning of instanceNameWarnings(config, call)) log.log('warning', warning);
     const native = loadNative();
     const socket = resolve(socketPath(config.system.runName));
     this.pidFile = PidFile.lock(pidFilePath(config), native);
@@ -102,7 +103,7 @@ class DaemonProcess {
     this.stateLock = await enterStateDirectory(config, log);
     // Half of the pages touched during startup are never needed again.
     native.releaseMemory();
-    const { isLatencyCritical } = roleOf(config);
+    const { isLatencyCritical } = call.role;
     const { plainPriority } = this.options;
     if (isLatencyCritical) raisePriority({ ...config.system, ...(plainPriority && { schedRr: false }) }, native, log);
     const daemon = await createDaemonNode({

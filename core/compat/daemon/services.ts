@@ -1,0 +1,30 @@
+import type { ClusterConfig } from '../../config/model.js';
+import type { Plugin } from '../../host/plugin.js';
+import { CLUSTER_MAP_SERVICE_ID, clusterMapPlugin } from '../clustermap/index.js';
+import type { Composition } from '../../daemon/parts/part.js';
+
+/** Recordings of nodes from before the cluster map do not have the setting. */
+export function clusterMapServices(daemon: Composition, isDurable: boolean): Plugin[] {
+  const { system, quorum, totem } = daemon.config;
+  if (!system.clusterMap) return [];
+  const others = daemon.configured.map(({ request }) => request.plugin.service);
+  const other = others.find(({ id }) => id === CLUSTER_MAP_SERVICE_ID);
+  if (other !== undefined) {
+    const text = `service ${other.name} has id ${other.id}, which the cluster map needs to share the cmap keys under "cluster."`;
+    daemon.log.log(
+      'warning',
+      `${text}: these keys are now local to this node. Give it another id, or set system.cluster_map: no`,
+    );
+    return [];
+  }
+  const listedNodes = (): number => (quorum.provider === 'none' ? daemon.config.nodes.length : 0);
+  let read: ClusterConfig['entries'] = [];
+  let own = new Set<string>();
+  const isConfigured = (key: string): boolean => {
+    const { entries } = daemon.config;
+    if (entries !== read) own = new Set(entries.map(({ path }) => path).filter((path) => path.startsWith('cluster.')));
+    read = entries;
+    return own.has(key);
+  };
+  return [clusterMapPlugin({ clusterName: totem.clusterName, listedNodes, isConfigured, isDurable })];
+}

@@ -1,0 +1,48 @@
+import type { ClusterConfig } from '../../config/model.js';
+import { readOwnKey } from '../../config/satellite-keys.js';
+import { NodeStreams } from '../../platform/node-streams.js';
+import { systemCipher } from '../../platform/system-cipher.js';
+import { cfgPlugin } from '../../services/cfg/index.js';
+import { SATELLITE_PREFIXES, replaceEntries } from '../../services/cmap/index.js';
+import { monPlugin } from '../../services/mon/index.js';
+import { quorumPlugin } from '../../services/quorum/index.js';
+import { Tunnel, satelliteCpgPlugin, satellitePlugin } from '../engine/index.js';
+import { votequorumObserverPlugin } from '../../services/votequorum/index.js';
+import { wdPlugin } from '../../services/wd/index.js';
+import { requireKey } from '../../daemon/node-transport.js';
+import { definePurePart } from '../../daemon/parts/part.js';
+import type { Part } from '../../daemon/parts/part.js';
+import { cmapPart } from '../../daemon/parts/cmap.js';
+import { effectsPart } from '../../daemon/parts/services.js';
+import { ParentNetwork } from './parent-network.js';
+import { withSatellites } from './satellite-view.js';
+
+export const sectionOf = (config: ClusterConfig) => config.satellite!;
+
+/** These services show the parent's ring, or the local machine. */
+export const satellitePart = definePurePart('satellite services', (daemon): Part => {
+  const tunnel = new Tunnel();
+  const link = {
+    streams: new NodeStreams(),
+    cipher: systemCipher(),
+    key: requireKey(() => readOwnKey(sectionOf(daemon.config))),
+    name: sectionOf(daemon.config).name,
+    parents: () => sectionOf(daemon.config).parents,
+    prefers: () => sectionOf(daemon.config).prefers,
+  };
+  return {
+    services: [
+      daemon.get(cmapPart).service(true),
+      cfgPlugin(daemon.get(effectsPart).effects, new ParentNetwork(daemon.map)),
+      satelliteCpgPlugin(),
+      quorumPlugin(true, true),
+      votequorumObserverPlugin(),
+      monPlugin(),
+      wdPlugin(),
+      satellitePlugin(link, tunnel),
+    ],
+    extendOverview: (overview) => withSatellites(daemon.node, overview),
+    attach: ({ hub }) => tunnel.services.forEach((service) => hub.register(service)),
+    configChanged: ({ entries }) => replaceEntries(daemon.map, entries, SATELLITE_PREFIXES),
+  };
+});
