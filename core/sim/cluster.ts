@@ -8,9 +8,9 @@ import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
 import type { Conditions, NetworkFault } from './conditions.js';
 import { withCoreServices } from './core-services.js';
+import { ProblemObserver } from './observer.js';
 import { SimulatedProgram } from './program.js';
 import { Random } from './random.js';
-import { Recorder } from './recorder.js';
 import { Scheduler } from './scheduler.js';
 import type { SimDisk } from './sim-disk.js';
 import type { SimNode } from './sim-node.js';
@@ -59,7 +59,7 @@ export class SimulatedCluster {
   private readonly scheduler = new Scheduler();
   /** TCP connections between hosts, by address. Faults of the ring's network do not affect them. */
   readonly streams: VirtualStreams;
-  private readonly recorder = new Recorder(this.scheduler, false);
+  private readonly observer = new ProblemObserver();
   private readonly conditions: Conditions;
   private readonly nodes: ReadonlyMap<number, SimNode>;
   /** By node. Only those of nodes with the core services: tests from before them expect that a crash leaves connections open. */
@@ -88,7 +88,7 @@ export class SimulatedCluster {
     };
     const segment = new SimSegment({
       scheduler: this.scheduler,
-      recorder: this.recorder,
+      recorder: this.observer,
       random: new Random(options.seed ?? 1, 'cluster'),
       nodeIds: options.nodes,
       parameters: options.parameters ?? DEFAULT_RING_PARAMETERS,
@@ -297,8 +297,8 @@ export class SimulatedCluster {
   }
 
   private check(): void {
-    const [problem] = this.recorder.problems;
-    if (problem !== undefined) throw this.failure(problem.text);
+    const problem = this.observer.firstProblem;
+    if (problem !== undefined) throw this.failure(problem);
   }
 
   private failure(text: string): Error {

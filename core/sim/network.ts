@@ -38,9 +38,9 @@ export interface Endpoint {
 /** Observes every frame that is sent, and the outcome for every copy. */
 export interface NetworkObserver {
   /** `to`: a node's position, or -1 for a multicast. */
-  sent(packet: Packet, to: number): void;
-  arrived(packet: Packet, to: number): void;
-  lost(packet: Packet, to: number, why: string): void;
+  sent?(packet: Packet, to: number): void;
+  arrived?(packet: Packet, to: number): void;
+  lost?(packet: Packet, to: number, why: string): void;
 }
 
 /** Frames that travel together from one node to another. */
@@ -100,7 +100,7 @@ export class VirtualNetwork {
   /** Sends a frame to one node; it leaves with `flush`. */
   unicast(packet: Packet, to: number): void {
     packet.copies++;
-    this.observer.sent(packet, to);
+    this.observer.sent?.(packet, to);
     this.route(packet, to);
     this.pool.done(packet);
   }
@@ -108,7 +108,7 @@ export class VirtualNetwork {
   /** Sends a frame to all of `to`; it leaves with `flush`. */
   multicast(packet: Packet, to: readonly number[]): void {
     packet.copies++;
-    this.observer.sent(packet, -1);
+    this.observer.sent?.(packet, -1);
     for (let i = 0; i < to.length; i++) this.route(packet, to[i]!);
     this.pool.done(packet);
   }
@@ -139,7 +139,7 @@ export class VirtualNetwork {
     for (let i = 0; i < count; i++) {
       const packet = packets[i]!;
       if (endpoint !== undefined && (isUp || packet.from === to)) {
-        this.observer.arrived(packet, to);
+        this.observer.arrived?.(packet, to);
         endpoint.arrive(packet);
       } else this.lose(packet, to, endpoint === undefined ? 'nobody' : 'linkDown');
     }
@@ -149,7 +149,7 @@ export class VirtualNetwork {
 
   /** Drops one copy. */
   lose(packet: Packet, to: number, why: string): void {
-    this.observer.lost(packet, to, why);
+    this.observer.lost?.(packet, to, why);
     this.pool.done(packet);
   }
 

@@ -5,18 +5,15 @@ import type { Capabilities } from '../host/capabilities.js';
 import type { NodeOptions } from '../node/node-options.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { WriteBehindStore } from '../host/write-behind-store.js';
+import type { NodeObserver, ProcessInfo } from './observer.js';
 import { simulatedWorkers } from './workers.js';
-import type { ProcessInfo } from './checker/history.js';
 import type { VirtualNetwork } from './network.js';
 import type { Random } from './random.js';
-import type { Recorder } from './recorder.js';
 import { SimDisk } from './sim-disk.js';
 import { SimFrameMemory } from './sim-frame-memory.js';
 import type { SimTransport } from './sim-transport.js';
 import type { VirtualHosts } from './virtual-hosts.js';
 import { VirtualClock } from './virtual-clock.js';
-import { VirtualLinks } from './virtual-links.js';
-import type { PlannedLinks } from './virtual-links.js';
 import { VirtualTransport } from './virtual-transport.js';
 
 /** The properties of a simulated node that survive restarts. */
@@ -27,18 +24,24 @@ export interface SimNodeTraits {
   /** The size of a frame slot, and the number of slots. */
   readonly slotBytes: number;
   readonly slots: number;
-  /** Missing: the network carries its frames as they are. */
-  readonly links?: PlannedLinks;
+}
+
+/** What an incarnation gives its links. */
+export interface LinkBindings {
+  readonly frames: SimFrameMemory;
+  readonly clock: VirtualClock;
+  readonly log: Logger;
+  readonly guard: (callback: () => void) => void;
 }
 
 /** The parts of the simulation that a node depends on. */
 export interface SimNodeDependencies {
   readonly network: VirtualNetwork;
-  /** One for each link, where there are some. */
-  readonly linkNetworks?: readonly VirtualNetwork[];
+  /** Creates a transport over links. Missing: the network carries the frames as they are. */
+  readonly openLinks?: (host: LinkBindings) => SimTransport;
   /** Missing: nodes learn of each other by frames alone. */
   readonly hosts?: VirtualHosts;
-  readonly recorder: Recorder;
+  readonly recorder: NodeObserver;
   readonly random: Random;
   readonly positionOf: ReadonlyMap<number, number>;
   /** The plugins of a new life. */
@@ -112,8 +115,8 @@ export class SimNode {
   /** Starts a new incarnation. Does nothing if the node runs. */
   start(): void {
     if (this.node !== undefined) return;
-    const { network, recorder, random, positionOf, plugins, capabilities, ran } = this.dependencies;
-    const { options, clockRate, slotBytes, slots, links } = this.traits;
+    const { network, recorder, random, positionOf, plugins, capabilities, ran, openLinks } = this.dependencies;
+    const { options, clockRate, slotBytes, slots } = this.traits;
     const life = recorder.begin(this.nodeId);
     const guard = (callback: () => void): void => {
       this.guard(callback);
@@ -125,21 +128,10 @@ export class SimNode {
       options.parameters?.hostTimeoutMs === undefined
         ? undefined
         : this.dependencies.hosts?.begin(this.position, life.index, clock, threadClock);
-    const frames = SimFrameMemory.take(slotBytes, slots, links === undefined ? LARGE_SLOTS : LARGE_SLOTS_OF_LINKS);
+    const frames = SimFrameMemory.take(slotBytes, slots, openLinks ? LARGE_SLOTS_OF_LINKS : LARGE_SLOTS);
     const transport =
-      links === undefined
-        ? new VirtualTransport(frames, network, this.position, positionOf, (callback) => this.guard(callback))
-        : VirtualLinks.make({
-            links,
-            networks: this.dependencies.linkNetworks!,
-            node: this.position,
-            nodeIds: [...positionOf.keys()],
-            tokenMs: options.parameters!.tokenMs,
-            frames,
-            clock,
-            log: this.loggerOf('KNET'),
-            guard: (callback) => this.guard(callback),
-          });
+      openLinks?.({ frames, clock, log: this.loggerOf('KNET'), guard: (callback) => this.guard(callback) }) ??
+      new VirtualTransport(frames, network, this.position, positionOf, (callback) => this.guard(callback));
     this.life = life;
     this.clock = clock;
     this.threadClock = threadClock;
@@ -229,7 +221,7 @@ export class SimNode {
     const { recorder } = this.dependencies;
     this.checkMemory();
     this.disk.forgetHeld();
-    recorder.end(this.life!.index, how);
+    recorder.end?.(this.life!.index, how);
     this.threadClock!.close();
     this.dependencies.hosts?.ended(this.position);
     this.clock!.close();

@@ -4,8 +4,9 @@ import { Conditions } from './conditions.js';
 import type { NetworkFault } from './conditions.js';
 import { simulatedAddress } from './core-services.js';
 import { VirtualNetwork } from './network.js';
+import type { NetworkObserver } from './network.js';
+import type { NodeObserver } from './observer.js';
 import type { Random } from './random.js';
-import type { Recorder } from './recorder.js';
 import type { Scheduler } from './scheduler.js';
 import { SimNode } from './sim-node.js';
 import type { SimNodeDependencies } from './sim-node.js';
@@ -16,7 +17,7 @@ const SLOT_BYTES = Math.ceil(DEFAULT_NETMTU / 64) * 64;
 
 export interface SegmentOptions {
   readonly scheduler: Scheduler;
-  readonly recorder: Recorder;
+  readonly recorder: NodeObserver & NetworkObserver;
   readonly random: Random;
   readonly nodeIds: readonly number[];
   readonly parameters: RingParameters;

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { CsErrorCode } from '../../core/base/errors.js';
-import { CommandExit, EXIT_MEANINGS } from '../../core/cli/commands/exit-codes.js';
+import { CommandExit, EXIT_MEANINGS } from '../../core/command/exit-codes.js';
 import { DaemonExit } from '../../core/daemon/process/exit-codes.js';
 import { PLOAD_DONE } from '../../core/roles/ring-node.js';
 import { KILLED } from '../../core/services/cfg/engine.js';

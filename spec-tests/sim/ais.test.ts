@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { checkHistory } from './harness/checker/check.js';
-import type { Ending } from '../../core/sim/checker/history.js';
+import type { Ending } from './harness/checker/history.js';
 import { generatePlan } from './harness/generate.js';
 import { runPlan } from './harness/run.js';
 import { aisProperties } from './harness/services/ais-properties.js';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { checkHistory, ENDINGS, PROPERTIES } from './harness/checker/check.js';
-import type { Ending } from '../../core/sim/checker/history.js';
-import type { Property } from '../../core/sim/checker/violation.js';
+import type { Ending } from './harness/checker/history.js';
+import type { Property } from './harness/checker/violation.js';
 import { Story } from './story.js';
 
 /** A story with a property broken in it, and the same story without that. */

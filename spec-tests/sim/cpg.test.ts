@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Ending } from '../../core/sim/checker/history.js';
+import type { Ending } from './harness/checker/history.js';
 import { checkHistory } from './harness/checker/check.js';
 import { generatePlan } from './harness/generate.js';
 import { runPlan } from './harness/run.js';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { checkHistory } from './harness/checker/check.js';
-import type { QuorumEvent } from '../../core/sim/checker/history.js';
+import type { QuorumEvent } from './harness/checker/history.js';
 import { oneQuorateSide } from './harness/checker/quorum-property.js';
 import { generatePlan } from './harness/generate.js';
 import type { Episode, PlannedNode } from './harness/plan.js';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Violation } from '../../core/sim/checker/violation.js';
+import type { Violation } from './harness/checker/violation.js';
 import { generatePlan } from './harness/generate.js';
 import type { Plan } from './harness/plan.js';
 import { readPlan, writePlan } from './harness/plan-file.js';

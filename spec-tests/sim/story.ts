@@ -1,5 +1,5 @@
 import { checkHistory } from './harness/checker/check.js';
-import type { Ending, HistoryEvent, InstallEvent, MessageInfo, ProcessInfo } from '../../core/sim/checker/history.js';
+import type { Ending, HistoryEvent, InstallEvent, MessageInfo, ProcessInfo } from './harness/checker/history.js';
 
 /** An event without its time. */
 type Untimed<E> = E extends HistoryEvent ? Omit<E, 'at'> : never;

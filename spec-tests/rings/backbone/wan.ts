@@ -21,7 +21,7 @@ import { Random } from '../../../core/sim/random.js';
 import { Scheduler } from '../../../core/sim/scheduler.js';
 import { SimFrameMemory } from '../../../core/sim/sim-frame-memory.js';
 import { VirtualClock } from '../../../core/sim/virtual-clock.js';
-import { VirtualLinks } from '../../../core/sim/virtual-links.js';
+import { VirtualLinks } from '../../sim/harness/virtual-links.js';
 import { VirtualTransport } from '../../../core/sim/virtual-transport.js';
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
 import { AnnouncementNetwork, settingsOf } from './announcement-network.js';

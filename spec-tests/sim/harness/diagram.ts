@@ -1,5 +1,5 @@
-import { processName } from '../../../core/sim/checker/history.js';
-import type { History, HistoryEvent, InstallEvent } from '../../../core/sim/checker/history.js';
+import { processName } from './checker/history.js';
+import type { History, HistoryEvent, InstallEvent } from './checker/history.js';
 import { FRAME_KINDS, styleOf } from './diagram-frames.js';
 import type { FrameKind, FrameStyle } from './diagram-frames.js';
 import { axisStep, clipped, escape, hue, wrapped, STYLE } from './diagram-svg.js';

@@ -1,6 +1,6 @@
-import type { HistoryEvent } from '../../../core/sim/checker/history.js';
-import { Names } from '../../../core/sim/checker/violation.js';
-import type { Property, Report } from '../../../core/sim/checker/violation.js';
+import type { HistoryEvent } from './checker/history.js';
+import { Names } from './checker/violation.js';
+import type { Property, Report } from './checker/violation.js';
 import { CLOCK_SPREAD, FORMED_MS } from './failover.js';
 import type { Plan } from './plan.js';
 

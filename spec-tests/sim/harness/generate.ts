@@ -10,7 +10,7 @@ import type { NetworkTraits } from '../../../core/sim/network.js';
 import { withOneBadLink } from './one-link.js';
 import type { Episode, Plan, PlannedHosts, PlannedNode, ServiceTraffic, Traffic } from './plan.js';
 import { Random } from '../../../core/sim/random.js';
-import type { PlannedLinks } from '../../../core/sim/virtual-links.js';
+import type { PlannedLinks } from './virtual-links.js';
 
 /** Constraints on a generated plan; missing ones are drawn from the seed. */
 export interface PlanOptions {

@@ -1,5 +1,5 @@
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
-import type { Property } from '../../../core/sim/checker/violation.js';
+import type { Property } from './checker/violation.js';
 import type { NetworkFault } from '../../../core/sim/conditions.js';
 import { without } from './plan.js';
 import type { Episode, Plan } from './plan.js';

@@ -4,7 +4,7 @@ import type { NetworkFault } from '../../../core/sim/conditions.js';
 import type { FailoverKind } from './failover.js';
 import type { NetworkTraits } from '../../../core/sim/network.js';
 import type { DiskTrouble } from '../../../core/sim/sim-disk.js';
-import type { PlannedLinks } from '../../../core/sim/virtual-links.js';
+import type { PlannedLinks } from './virtual-links.js';
 
 /** A fault of a node, temporary or instantaneous. */
 export type NodeFault =

@@ -5,9 +5,9 @@ import { REQUEST_HEADER } from '../../../core/protocol/packet.js';
 import type { ServiceEngine, ServiceRing } from '../../../core/host/service-engine.js';
 import type { SyncParticipant } from '../../../core/sync/participant.js';
 import type { Configuration, RingId } from '../../../core/base/ring.js';
-import { Digest } from '../../../core/sim/digest.js';
+import { Digest } from './digest.js';
 import { decodeProbeMessage, encodeProbeMessage, PROBE_HEADER_BYTES } from './probe-message.js';
-import type { Recorder } from '../../../core/sim/recorder.js';
+import type { Recorder } from './recorder.js';
 
 /** The last of the ids for user-defined services. */
 export const PROBE_SERVICE_ID = 63;

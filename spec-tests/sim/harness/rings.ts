@@ -14,7 +14,7 @@ import type { ListHost } from '../../../core/rings/wide/list.js';
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
 import type { RingParameters } from '../../../core/totem/srp/parameters.js';
 import { Random } from '../../../core/sim/random.js';
-import { Recorder } from '../../../core/sim/recorder.js';
+import { Recorder } from './recorder.js';
 import { Scheduler } from '../../../core/sim/scheduler.js';
 import type { SimNode } from '../../../core/sim/sim-node.js';
 import { SimSegment } from '../../../core/sim/sim-segment.js';

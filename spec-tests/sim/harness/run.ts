@@ -1,7 +1,7 @@
 import type { Severity } from '../../../core/base/logger.js';
 import { checkHistory } from './checker/check.js';
-import type { Ending, History } from '../../../core/sim/checker/history.js';
-import type { Property, Violation } from '../../../core/sim/checker/violation.js';
+import type { Ending, History } from './checker/history.js';
+import type { Property, Violation } from './checker/violation.js';
 import { failoverProperty } from './failover-properties.js';
 import { generatePlan } from './generate.js';
 import type { PlanOptions } from './generate.js';

@@ -1,4 +1,4 @@
-import type { Violation } from '../../../core/sim/checker/violation.js';
+import type { Violation } from './checker/violation.js';
 import { without } from './plan.js';
 import type { Episode, Fault, Plan, ServiceTraffic, Traffic } from './plan.js';
 import { runPlan } from './run.js';

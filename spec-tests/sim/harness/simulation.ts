@@ -1,16 +1,17 @@
 import type { Severity } from '../../../core/base/logger.js';
 import { tuningPlugin } from '../../../core/services/tuning/index.js';
+import { VirtualLinks } from './virtual-links.js';
 import { encodeRingSeq, ringIdKey } from '../../../core/totem/srp/ring-seq.js';
-import type { Ending, ProcessInfo } from '../../../core/sim/checker/history.js';
+import type { Ending, ProcessInfo } from './checker/history.js';
 import { Conditions } from '../../../core/sim/conditions.js';
 import type { NetworkFault } from '../../../core/sim/conditions.js';
 import { VirtualNetwork } from '../../../core/sim/network.js';
-import type { Property } from '../../../core/sim/checker/violation.js';
+import type { Property } from './checker/violation.js';
 import { lastingCut, lastingGroups } from './plan.js';
 import type { Episode, Messages, NodeFault, Plan, ServiceTraffic, Traffic } from './plan.js';
 import { Probe, probePlugin } from './probe.js';
 import { Random } from '../../../core/sim/random.js';
-import { Recorder } from '../../../core/sim/recorder.js';
+import { Recorder } from './recorder.js';
 import { Scheduler } from '../../../core/sim/scheduler.js';
 import { aisService } from './services/ais-load.js';
 import { cpgService } from './services/cpg-load.js';
@@ -119,11 +120,20 @@ export class Simulation {
             // Extra room for the padding of a frame's last fragment on links.
             slotBytes: Math.ceil((plan.netmtu + (plan.links === undefined ? 64 : 640)) / 64) * 64,
             slots: plan.slots,
-            ...(plan.links && { links: plan.links }),
           },
           {
             network: this.network,
-            linkNetworks: this.links,
+            ...(plan.links && {
+              openLinks: (host) =>
+                VirtualLinks.make({
+                  ...host,
+                  links: plan.links!,
+                  networks: this.links,
+                  node: position,
+                  nodeIds: [...positionOf.keys()],
+                  tokenMs: plan.parameters.tokenMs,
+                }),
+            }),
             hosts: this.hosts,
             recorder: this.recorder,
             random: this.random.split(`node ${position}`),

@@ -1,8 +1,8 @@
 import type { ChoraleNode } from '../../../core/node/node.js';
 import type { RingId, RingTuning } from '../../../core/base/ring.js';
-import type { ProcessInfo } from '../../../core/sim/checker/history.js';
+import type { ProcessInfo } from './checker/history.js';
 import type { Plan } from './plan.js';
-import type { Recorder } from '../../../core/sim/recorder.js';
+import type { Recorder } from './recorder.js';
 
 /** The properties checked here. Marks also check that all members adopt the same values at the same point of the order. */
 const AGREEMENT = 'windows: a ring is tuned while all its members agree';

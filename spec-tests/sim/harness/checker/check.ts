@@ -7,8 +7,8 @@ import {
   sendBeforeDelivery,
   senderOrder,
 } from './delivery-properties.js';
-import { analyse } from '../../../../core/sim/checker/epochs.js';
-import type { Ending, History } from '../../../../core/sim/checker/history.js';
+import { analyse } from './epochs.js';
+import type { Ending, History } from './history.js';
 import { everythingDelivered, oneRing } from './liveness-properties.js';
 import {
   configurationsAreOrdered,
@@ -18,7 +18,7 @@ import {
   ringsAreUnique,
 } from './membership-properties.js';
 import { logicalTime, marksAgree, noGaps, safeDelivery, safeInstallation, totalOrder } from './order-properties.js';
-import type { Property, Violation } from '../../../../core/sim/checker/violation.js';
+import type { Property, Violation } from './violation.js';
 
 /** The number of violations reported per property; further ones add nothing new. */
 const MAX_PER_PROPERTY = 5;

@@ -1,7 +1,7 @@
-import { messagesOf, placesOf } from '../../../../core/sim/checker/epochs.js';
-import type { Analysis, Epoch } from '../../../../core/sim/checker/epochs.js';
-import { Names } from '../../../../core/sim/checker/violation.js';
-import type { Property } from '../../../../core/sim/checker/violation.js';
+import { messagesOf, placesOf } from './epochs.js';
+import type { Analysis, Epoch } from './epochs.js';
+import { Names } from './violation.js';
+import type { Property } from './violation.js';
 
 /** A message is delivered after it was sent: nothing has an effect before its cause. */
 export const sendBeforeDelivery: Property = {

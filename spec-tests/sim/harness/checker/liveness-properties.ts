@@ -1,8 +1,8 @@
-import { messagesOf } from '../../../../core/sim/checker/epochs.js';
-import type { Epoch } from '../../../../core/sim/checker/epochs.js';
+import { messagesOf } from './epochs.js';
+import type { Epoch } from './epochs.js';
 import { list } from './membership-properties.js';
-import { Names } from '../../../../core/sim/checker/violation.js';
-import type { Property } from '../../../../core/sim/checker/violation.js';
+import { Names } from './violation.js';
+import type { Property } from './violation.js';
 
 /** Once faults have stopped, nodes that can reach each other form one ring within the bound and stay in it. */
 export const oneRing: Property = {

@@ -1,7 +1,7 @@
-import type { Epoch } from '../../../../core/sim/checker/epochs.js';
-import type { InstallEvent } from '../../../../core/sim/checker/history.js';
-import { Names } from '../../../../core/sim/checker/violation.js';
-import type { CheckContext, Property, Report } from '../../../../core/sim/checker/violation.js';
+import type { Epoch } from './epochs.js';
+import type { InstallEvent } from './history.js';
+import { Names } from './violation.js';
+import type { CheckContext, Property, Report } from './violation.js';
 
 /** Events of a process belong to the last configuration that it installed. */
 export const eventsBelongToConfiguration: Property = {

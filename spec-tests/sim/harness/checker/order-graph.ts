@@ -1,6 +1,6 @@
-import type { Analysis } from '../../../../core/sim/checker/epochs.js';
-import type { History, HistoryEvent } from '../../../../core/sim/checker/history.js';
-import { messageName, processName } from '../../../../core/sim/checker/history.js';
+import type { Analysis } from './epochs.js';
+import type { History, HistoryEvent } from './history.js';
+import { messageName, processName } from './history.js';
 
 /** A vertex of the graph. Events of one place have the same logical time. */
 type Place = number;

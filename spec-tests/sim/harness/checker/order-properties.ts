@@ -1,10 +1,10 @@
 import { isComplete } from './delivery-properties.js';
-import { placesOf } from '../../../../core/sim/checker/epochs.js';
-import type { Analysis, Epoch } from '../../../../core/sim/checker/epochs.js';
-import type { History } from '../../../../core/sim/checker/history.js';
+import { placesOf } from './epochs.js';
+import type { Analysis, Epoch } from './epochs.js';
+import type { History } from './history.js';
 import { OrderGraph } from './order-graph.js';
-import { Names } from '../../../../core/sim/checker/violation.js';
-import type { Property } from '../../../../core/sim/checker/violation.js';
+import { Names } from './violation.js';
+import type { Property } from './violation.js';
 
 /**
  * All deliveries of a message, all installs of a configuration and all marks of a key have one logical time, which increases along

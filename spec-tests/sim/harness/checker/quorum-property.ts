@@ -1,6 +1,6 @@
-import type { InstallEvent } from '../../../../core/sim/checker/history.js';
-import { Names } from '../../../../core/sim/checker/violation.js';
-import type { Property } from '../../../../core/sim/checker/violation.js';
+import type { InstallEvent } from './history.js';
+import { Names } from './violation.js';
+import type { Property } from './violation.js';
 
 /** A node's ring, and its quorum state as its clients see it. */
 interface Side {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { decodeText } from '../../../../core/base/text-encoding.js';
 import { DiagramError, drawDiagram } from '../diagram.js';
-import { Digest } from '../../../../core/sim/digest.js';
+import { Digest } from '../digest.js';
 import { FAILOVER_KINDS } from '../failover.js';
 import type { FailoverKind } from '../failover.js';
 import { generatePlan } from '../generate.js';

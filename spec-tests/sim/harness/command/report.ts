@@ -1,4 +1,4 @@
-import type { Violation } from '../../../../core/sim/checker/violation.js';
+import type { Violation } from '../checker/violation.js';
 import type { Plan } from '../plan.js';
 import type { RunResult } from '../run.js';
 

@@ -1,4 +1,4 @@
-import type { Violation } from '../../../../core/sim/checker/violation.js';
+import type { Violation } from '../checker/violation.js';
 import type { FailoverKind } from '../failover.js';
 import { runSeed } from '../run.js';
 

@@ -1,5 +1,5 @@
-import type { ProcessInfo } from '../../../../core/sim/checker/history.js';
-import type { Property } from '../../../../core/sim/checker/violation.js';
+import type { ProcessInfo } from '../checker/history.js';
+import type { Property } from '../checker/violation.js';
 import type { AisLog } from './ais-client.js';
 import type { ServiceLog } from './service-load.js';
 

@@ -1,5 +1,5 @@
 import type { CpgMember } from '../../../../core/client/cpg/client.js';
-import type { ProcessInfo } from '../../../../core/sim/checker/history.js';
+import type { ProcessInfo } from '../checker/history.js';
 
 /** An event delivered to a group member. Events with equal text are the same event. */
 export interface Seen {

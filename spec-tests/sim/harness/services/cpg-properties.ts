@@ -1,5 +1,5 @@
-import type { Analysis } from '../../../../core/sim/checker/epochs.js';
-import type { CheckContext, Property, Report } from '../../../../core/sim/checker/violation.js';
+import type { Analysis } from '../checker/epochs.js';
+import type { CheckContext, Property, Report } from '../checker/violation.js';
 import { memberName, sessionName } from './cpg-log.js';
 import type { Segment, CpgLog, GroupSession } from './cpg-log.js';
 import type { ServiceLog } from './service-load.js';

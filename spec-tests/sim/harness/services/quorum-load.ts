@@ -13,7 +13,7 @@ import { votequorumPlugin } from '../../../../core/services/votequorum/index.js'
 import type { RingParameters } from '../../../../core/totem/srp/parameters.js';
 import { wdPlugin } from '../../../../core/services/wd/index.js';
 import { oneQuorateSide } from '../checker/quorum-property.js';
-import type { Property } from '../../../../core/sim/checker/violation.js';
+import type { Property } from '../checker/violation.js';
 import { stoppedClock } from '../../../../core/sim/core-services.js';
 import { simulatedMachine, simulatedPower, WATCHED_KEYS } from './machine.js';
 import type { ServiceLife, ServiceLog, ServiceUsers, SimService } from './service-load.js';

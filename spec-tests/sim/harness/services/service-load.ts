@@ -4,8 +4,8 @@ import type { Capabilities } from '../../../../core/host/capabilities.js';
 import type { Plugin } from '../../../../core/host/plugin.js';
 import type { RingId } from '../../../../core/base/ring.js';
 import type { RingParameters } from '../../../../core/totem/srp/parameters.js';
-import type { ProcessInfo } from '../../../../core/sim/checker/history.js';
-import type { Property } from '../../../../core/sim/checker/violation.js';
+import type { ProcessInfo } from '../checker/history.js';
+import type { Property } from '../checker/violation.js';
 import type { ServiceTraffic } from '../plan.js';
 import type { Random } from '../../../../core/sim/random.js';
 

@@ -1,10 +1,10 @@
 import type { Capabilities } from '../../../../core/host/capabilities.js';
 import type { Plugin } from '../../../../core/host/plugin.js';
-import type { Property } from '../../../../core/sim/checker/violation.js';
+import type { Property } from '../checker/violation.js';
 import type { RingParameters } from '../../../../core/totem/srp/parameters.js';
 import { PlanFileError } from '../plan-file.js';
 import type { ServiceTraffic } from '../plan.js';
-import type { Recorder } from '../../../../core/sim/recorder.js';
+import type { Recorder } from '../recorder.js';
 import type { Scheduler } from '../../../../core/sim/scheduler.js';
 import type { ServiceLife, ServiceLog, ServiceRun, ServiceUsers, SimService } from './service-load.js';
 

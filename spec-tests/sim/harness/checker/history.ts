@@ -5,14 +5,9 @@
  * their own contents.
  */
 
-/** One incarnation of a node. */
-export interface ProcessInfo {
-  /** Its index in `History.processes`. */
-  readonly index: number;
-  readonly nodeId: number;
-  /** 0 for the node's first life. */
-  readonly life: number;
-}
+import type { ProcessInfo } from '../../../../core/sim/observer.js';
+
+export type { ProcessInfo };
 
 /** A message that an application queued for the ring. */
 export interface MessageInfo {

@@ -1,12 +1,12 @@
-import { formatRingId } from '../base/ring.js';
-import type { Configuration, RingId } from '../base/ring.js';
+import { formatRingId } from '../../../core/base/ring.js';
+import type { Configuration, RingId } from '../../../core/base/ring.js';
 import type { History, HistoryEvent, MessageInfo, ProcessInfo } from './checker/history.js';
 import type { Violation } from './checker/violation.js';
 import { Digest } from './digest.js';
-import type { FrameTrace } from './frame-trace.js';
-import type { NetworkObserver } from './network.js';
-import type { Packet } from './packet.js';
-import type { Scheduler } from './scheduler.js';
+import type { FrameTrace } from '../../../core/sim/frame-trace.js';
+import type { NetworkObserver } from '../../../core/sim/network.js';
+import type { Packet } from '../../../core/sim/packet.js';
+import type { Scheduler } from '../../../core/sim/scheduler.js';
 
 /** Bytes of each frame that go into the digest: every header, and the beginning of the contents. */
 const DIGESTED_BYTES = 64;

@@ -1,19 +1,18 @@
-import type { Clock } from '../base/clock.js';
-import type { Logger } from '../base/logger.js';
-import type { LinkMode } from '../knet/link-choice.js';
-import type { KnetOptions } from '../knet/options.js';
-import { DATA_HEADER_BYTES, PacketType } from '../knet/packet.js';
-import { KnetTransport } from '../knet/transport.js';
-import { LARGE_FRAME_BYTES } from '../net/frame-memory.js';
-import type { LinkHost, LinkSocket, PacketBatch } from '../net/link-socket.js';
-import type { LoopBack } from '../net/loop-back.js';
-import type { FrameBatch, FrameReceiver } from '../net/transport.js';
-import type { Endpoint, VirtualNetwork } from './network.js';
-import { copyFrame } from './packet.js';
-import type { Packet } from './packet.js';
-import type { Scheduler } from './scheduler.js';
-import type { SimFrameMemory } from './sim-frame-memory.js';
-import type { SimTransport } from './sim-transport.js';
+import type { LinkMode } from '../../../core/knet/link-choice.js';
+import type { KnetOptions } from '../../../core/knet/options.js';
+import { DATA_HEADER_BYTES, PacketType } from '../../../core/knet/packet.js';
+import { KnetTransport } from '../../../core/knet/transport.js';
+import { LARGE_FRAME_BYTES } from '../../../core/net/frame-memory.js';
+import type { LinkHost, LinkSocket, PacketBatch } from '../../../core/net/link-socket.js';
+import type { LoopBack } from '../../../core/net/loop-back.js';
+import type { FrameBatch, FrameReceiver } from '../../../core/net/transport.js';
+import type { Endpoint, VirtualNetwork } from '../../../core/sim/network.js';
+import { copyFrame } from '../../../core/sim/packet.js';
+import type { Packet } from '../../../core/sim/packet.js';
+import type { Scheduler } from '../../../core/sim/scheduler.js';
+import type { SimFrameMemory } from '../../../core/sim/sim-frame-memory.js';
+import type { LinkBindings } from '../../../core/sim/sim-node.js';
+import type { SimTransport } from '../../../core/sim/sim-transport.js';
 
 /** Links of the nodes of a run, as knet has them. */
 export interface PlannedLinks {
@@ -217,17 +216,13 @@ class VirtualLoop implements LoopBack {
   }
 }
 
-export interface VirtualLinksOptions {
+export interface VirtualLinksOptions extends LinkBindings {
   readonly links: PlannedLinks;
   /** By number of the link. */
   readonly networks: readonly VirtualNetwork[];
   readonly node: number;
   readonly nodeIds: readonly number[];
   readonly tokenMs: number;
-  readonly frames: SimFrameMemory;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly guard: (callback: () => void) => void;
 }
 
 /** A simulated node's transport over several links, each on a network with faults of its own. */
