@@ -52,7 +52,7 @@ module.exports = {
     ],
   }),
   // This only ends a test that hangs: it has to hold on a busy machine.
-  timeout: 180000,
+  timeout: process.env['CHORALE_LONG_TESTS'] === 'true' ? 1_800_000 : 180_000,
   'forbid-only': true,
   // Where everything is installed (.ci/run), nothing may be skipped.
   'forbid-pending': isCi,

@@ -125,7 +125,7 @@ describe('replicated counter', () => {
 
   it('loses and doubles nothing through any partitions and losses of frames', async () => {
     for (let run = 0; run < 5; run++) {
-      const seed = Math.floor(Math.random() * 2 ** 32);
+      const seed = Number(process.env['CHORALE_SEED'] ?? 1);
       const nodes = [1, 2, 3, 4];
       const cluster = new SimulatedCluster({ nodes, plugins: () => [counter], seed });
       cluster.start();

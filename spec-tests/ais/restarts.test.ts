@@ -1,9 +1,10 @@
 import { expect } from 'chai';
 import { runRestarts } from '../sim/mutations/restart-run.js';
+import { RUN_SEED } from '../support/effort.js';
 
 /** RESTART_SEED: run only this one; RESTART_SEEDS: so many. */
 const { RESTART_SEED, RESTART_SEEDS = '6' } = process.env;
-const drawn = Math.floor(Math.random() * 1e9);
+const drawn = RUN_SEED;
 const SEEDS =
   RESTART_SEED === undefined
     ? [drawn, ...Array.from({ length: Number(RESTART_SEEDS) }, (_, i) => i + 1)]

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { OrderCheck } from '../../core/cli/demo/order-check.js';
 import type { Delivery } from '../../core/cli/demo/order-check.js';
+import { RUN_SEED } from '../support/effort.js';
 
 const message = (sender: number, number: number, text = `${sender}:${number}`): Delivery => ({
   sender,
@@ -18,7 +19,7 @@ function together(...nodes: number[]): OrderCheck {
 
 describe('cli: the check of the order', () => {
   it('finds equal orders equal, however far one node is ahead', () => {
-    const seed = Date.now() & 0x7fffffff;
+    const seed = RUN_SEED;
     fc.assert(
       fc.property(
         fc.array(fc.constantFrom(1, 2, 3), { maxLength: 60 }),

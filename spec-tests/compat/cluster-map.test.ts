@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { ConfdbClient } from '../../core/client/confdb/client.js';
 import { runClusterMap } from '../sim/mutations/cluster-map-run.js';
-import { times } from '../support/effort.js';
+import { seeds } from '../support/effort.js';
 import { Bench, NODES, WRITTEN_MS } from './cluster-map-bench.js';
 
 describe('cmap: keys of the cluster', () => {
@@ -132,7 +132,7 @@ describe('cmap: keys of the cluster', () => {
   });
 
   it('keep every acknowledged change while clusters fall apart and come back', async () => {
-    for (let seed = 1; seed <= times(80); seed++) {
+    for (const seed of seeds(80)) {
       const { violations } = await runClusterMap(seed);
       expect(violations, `seed ${seed}`).to.deep.equal([]);
     }

@@ -10,7 +10,7 @@ import { ConfigError, Report } from '../../core/config/errors.js';
 import { reloadConfig } from '../../core/config/reload.js';
 import { FileSource } from '../../core/config/sources/file.js';
 import { sectionsOf as readSections } from '../../core/config/sources/sections.js';
-import { times } from '../support/effort.js';
+import { RUN_SEED, times } from '../support/effort.js';
 import {
   CLUSTER_CONF,
   clusterConf,
@@ -448,7 +448,7 @@ describe('a damaged cluster.conf', () => {
     '\u00a0',
   );
   const cut = fc.record({ at: fc.nat(good.length), length: fc.nat(12), piece });
-  const seed = Number(process.env['SEED'] ?? Date.now() % 2 ** 31);
+  const seed = RUN_SEED;
 
   it(`ends in a model or a ConfigError with a place (seed ${seed})`, async () => {
     await fc.assert(

@@ -9,7 +9,7 @@ import { effectiveSettings } from '../../core/config/effective.js';
 import { Report } from '../../core/config/errors.js';
 import type { ClusterConfig } from '../../core/config/model.js';
 import { parseCorosyncConf } from '../../core/config/parser.js';
-import { times } from '../support/effort.js';
+import { RUN_SEED, times } from '../support/effort.js';
 import { clusterConf, loadCluster, nodeElements, sectionsOf } from './cluster-conf.js';
 import { conf, FILE, load } from './host.js';
 
@@ -70,7 +70,7 @@ describe('converting configurations', () => {
       ),
     );
 
-  const seed = Number(process.env['SEED'] ?? Date.now() % 2 ** 31);
+  const seed = RUN_SEED;
   it(`gives files that mean the same, there and back (seed ${seed})`, async () => {
     await fc.assert(
       fc.asyncProperty(cluster, async (text) => {

@@ -6,6 +6,7 @@ import { collect } from '../../core/config/collect.js';
 import { buildConfig } from '../../core/config/build.js';
 import { fakeHost } from './host.js';
 import type { Section } from '../../core/config/directive-tree.js';
+import { RUN_SEED } from '../support/effort.js';
 
 /** A tree as nested arrays: `[name, ...]` for sections, `key=value@line` for keys. */
 function shape(section: Section): unknown[] {
@@ -126,7 +127,7 @@ describe('the grammar of corosync.conf', () => {
 });
 
 describe('any text', () => {
-  const seed = Number(process.env['SEED'] ?? Date.now() % 2 ** 31);
+  const seed = RUN_SEED;
   const runs = { seed, numRuns: 3000 };
 
   /** Lines that look like a configuration's more often than not. */

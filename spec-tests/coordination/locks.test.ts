@@ -6,7 +6,7 @@ import { LockTable } from '../../core/coordination/engine/locks/lock-table.js';
 import { LockPart } from '../../core/coordination/engine/locks/lock-part.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { runLocks } from '../sim/mutations/lock-run.js';
-import { times } from '../support/effort.js';
+import { seeds } from '../support/effort.js';
 import { SatelliteProgram } from './satellite-program.js';
 import { aborted, failure, scenario } from './scenario.js';
 import type { Scenario } from './scenario.js';
@@ -252,7 +252,7 @@ describe('locks and elections', () => {
     expect(stage.copy().map(({ node }) => node)).to.deep.equal([1, 2, 1, 2]);
   });
 
-  for (let seed = 1; seed <= times(48); seed++) {
+  for (const seed of seeds(48)) {
     it(`keep their promises, and so do queues, under the faults of seed ${seed}`, async () => {
       expect((await runLocks(seed)).violations).to.deep.equal([]);
     });

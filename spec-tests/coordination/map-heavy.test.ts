@@ -1,10 +1,11 @@
+// @minutes 3
 import { expect } from 'chai';
 import type { CsError } from '../../core/base/errors.js';
 import type { MapEntry } from '../../core/coordination/client/index.js';
 import { cmapOf } from '../compat/cluster-map-plugins.js';
 import { runClusterMap } from '../sim/mutations/cluster-map-run.js';
 import { runMap } from '../sim/mutations/map-run.js';
-import { times } from '../support/effort.js';
+import { seeds } from '../support/effort.js';
 import { failure, scenario } from './scenario.js';
 
 const MIB = 1024 * 1024;
@@ -51,13 +52,12 @@ describe('the map under faults', function () {
   this.timeout(1_800_000);
 
   it('is linearizable, and every watch has all changes', async () => {
-    for (let seed = 1; seed <= times(48); seed++)
-      expect((await runMap(seed)).violations, `seed ${seed}`).to.deep.equal([]);
+    for (const seed of seeds(48)) expect((await runMap(seed)).violations, `seed ${seed}`).to.deep.equal([]);
   });
 
   for (const nodes of ['durable', 'upgraded'] as const) {
     it(`keeps every acknowledged change of cmap's clients, on ${nodes} nodes`, async () => {
-      for (let seed = 1; seed <= times(24); seed++) {
+      for (const seed of seeds(24)) {
         expect((await runClusterMap(seed, nodes)).violations, `seed ${seed}`).to.deep.equal([]);
       }
     });

@@ -1,3 +1,4 @@
+// @minutes 3
 import { expect } from 'chai';
 import type { Cluster, ClusterError } from 'chorale';
 import { LONG } from '../support/effort.js';

@@ -1,3 +1,4 @@
+// @minutes 4
 import { expect } from 'chai';
 import { connect } from '../../core/coordination/client/index.js';
 import type { Cluster, Job } from '../../core/coordination/client/index.js';
@@ -6,13 +7,13 @@ import { Expiries } from '../../core/replication/expiries.js';
 import { JobTable } from '../../core/coordination/engine/queues/job-table.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { OUTAGES, SUBJECTS, runPrograms } from '../sim/mutations/program-run.js';
-import { times } from '../support/effort.js';
+import { seeds } from '../support/effort.js';
 import { ManualClock } from '../sync/nodes.js';
 import { BusyProgram } from './busy-program.js';
 import { aborted, failure, scenario } from './scenario.js';
 
 describe('programs', () => {
-  for (let seed = 1; seed <= times(16 * SUBJECTS.length * OUTAGES); seed++) {
+  for (const seed of seeds(16 * SUBJECTS.length * OUTAGES)) {
     it(`get what is promised for ${SUBJECTS[seed % SUBJECTS.length]}, with seed ${seed}`, async () => {
       expect((await runPrograms(seed)).violations).to.deep.equal([]);
     });

@@ -6,7 +6,7 @@ import { RequestWriter, decodeEvent, local } from '../../core/protocol/operation
 import { Nothing, Raw, Requests, change } from '../../core/protocol/sessions.js';
 import { RESULT_RETENTION_MS } from '../../core/replication/sessions/table.js';
 import { runSessions } from '../sim/mutations/session-run.js';
-import { LONG, times } from '../support/effort.js';
+import { LONG, seeds } from '../support/effort.js';
 import { Ledger, LedgerCluster, textOf } from './ledger.js';
 
 describe('sessions', () => {
@@ -244,7 +244,7 @@ describe('sessions', () => {
 });
 
 describe('sessions under faults', () => {
-  for (let seed = 1; seed <= times(32); seed++) {
+  for (const seed of seeds(32)) {
     it(`keep their promises (seed ${seed})`, async () => {
       expect((await runSessions(seed)).violations).to.deep.equal([]);
     });

@@ -7,6 +7,7 @@ import { expect } from 'chai';
 import { Lab, needsLab } from './lab.js';
 import type { Daemon } from './lab.js';
 import { execFileSync } from '../support/commands.js';
+import { RUN_SEED } from '../support/effort.js';
 
 const here = fileURLToPath(new URL('./', import.meta.url));
 const BENCH = join(here, '../lab/cpg-bench.c');
@@ -200,7 +201,7 @@ describe("Corosync's client libraries and choraled", function () {
 
   it('that join, send and die at random points, 50 at a time', async () => {
     const seconds = Number(process.env['LIBQB_CHURN_SECONDS'] ?? 8);
-    const seed = Number(process.env['LIBQB_SEED'] ?? Date.now() % 1e9);
+    const seed = Number(process.env['LIBQB_SEED'] ?? RUN_SEED);
     await start('sched_rr: yes');
     run('libqb-client churn 2 1');
     await nobodyLeft();

@@ -1,3 +1,4 @@
+// @minutes 3
 import { expect } from 'chai';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LONG } from '../support/effort.js';

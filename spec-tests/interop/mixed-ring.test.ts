@@ -1,3 +1,4 @@
+// @minutes 15
 import { expect } from 'chai';
 import { LONG, times } from '../support/effort.js';
 import { clientsOf, flood } from './flood.js';

@@ -1,3 +1,4 @@
+// @minutes 8
 import { accessSync } from 'node:fs';
 import { expect } from 'chai';
 import { LONG } from '../support/effort.js';

@@ -14,6 +14,7 @@ import { createLogging } from '../../core/log/logging.js';
 import { Random } from '../../core/sim/random.js';
 import { RawClient } from './libqb/raw-client.js';
 import { directories } from './libqb/fixture.js';
+import { RUN_SEED } from '../support/effort.js';
 
 /** Requests that do what they are for, to this node: cfg's kill node, try shutdown and reply to it. */
 const LEFT_OUT: Readonly<Record<string, readonly number[]>> = { cfg: [2, 3, 4] };
@@ -25,7 +26,7 @@ const LENGTHS = [0, 1, 7, 8, 16, 24, 40, 136, 144, 152, 264, 272, 280, 296, 552,
 const NUMBERS = [0, 1, 2, 3, 4, 8, 127, 128, 129, 255, 256, 0x7fffffff, 0x80000000, 0xffffffff];
 
 describe('requests of any content to every service', () => {
-  const seed = Number(process.env['FUZZ_SEED'] ?? 20261121);
+  const seed = Number(process.env['FUZZ_SEED'] ?? RUN_SEED);
   let directory: string;
   let path: string;
   let daemon: Daemon;

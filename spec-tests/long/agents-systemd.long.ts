@@ -1,3 +1,4 @@
+// @needs root /usr/lib/ocf/resource.d/heartbeat
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';

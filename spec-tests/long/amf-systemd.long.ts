@@ -1,3 +1,4 @@
+// @needs root nginx pg_ctlcluster
 import { readdirSync } from 'node:fs';
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';

@@ -1,9 +1,11 @@
+// @minutes 15
+// @needs cc valgrind
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { SLICE, SLICE_SEED, SLICE_TITLE } from '../support/effort.js';
+import { RUN_SEED, SLICE } from '../support/effort.js';
 
 const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
 const FOLDER = 'spec-tests/ais/native';
@@ -11,11 +13,11 @@ const FOLDER = 'spec-tests/ais/native';
 const FOUND = /==\d+==|Sanitizer|runtime error/;
 /** A slice has the rows whose number ends in one digit, from the tables of two services. */
 const SERVICES = ['amf', 'ckpt', 'clm', 'evt', 'lck', 'msg', 'tmr'];
-const SLICE_SUITES = [0, 3].map((step) => `${SERVICES[(SLICE_SEED + step) % SERVICES.length]}.test.ts`);
-const SLICE_ROWS = ['--grep', `[A-Z]-\\d${1 + (SLICE_SEED % 9)}[:,]`];
+const SLICE_SUITES = [0, 3].map((step) => `${SERVICES[(RUN_SEED + step) % SERVICES.length]}.test.ts`);
+const SLICE_ROWS = ['--grep', `[A-Z]-\\d${1 + (RUN_SEED % 9)}[:,]`];
 
 /** The rows of all tables with the C libraries, under tools that find data races and memory errors. */
-describe(`the C libraries${SLICE_TITLE}`, function () {
+describe('the C libraries', function () {
   this.timeout(1_200_000);
 
   for (const [check, name] of [

@@ -1,3 +1,5 @@
+// @minutes 15
+// @needs root debootstrap systemd-nspawn
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';
 import { spawnSync } from '../support/commands.js';

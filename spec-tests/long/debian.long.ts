@@ -1,3 +1,5 @@
+// @minutes 10
+// @needs root debootstrap systemd-nspawn lintian
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';

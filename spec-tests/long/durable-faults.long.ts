@@ -1,3 +1,4 @@
+// @minutes 10
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,8 +17,9 @@ import { Run } from './faults/run.js';
 import { Schedule } from './faults/schedule.js';
 import type { Episode } from './faults/schedule.js';
 import { now } from './faults/writing.js';
+import { RUN_SEED } from '../support/effort.js';
 
-const SEED = Number(process.env['FAULTS_SEED'] ?? Math.floor(Math.random() * 1e6));
+const SEED = Number(process.env['FAULTS_SEED'] ?? RUN_SEED);
 const ROUNDS = Number(process.env['FAULTS_ROUNDS'] ?? 8);
 const NODES = Number(process.env['FAULTS_NODES'] ?? 3);
 const MODES = (process.env['FAULTS_MODES'] ?? 'timeouts,leases').split(',');

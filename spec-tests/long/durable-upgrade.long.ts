@@ -1,3 +1,5 @@
+// @minutes 10
+// @needs corosync-qdevice corosync-qnetd
 import { join } from 'node:path';
 import { needsLab } from '../interop/lab.js';
 import { LoadedCluster } from './durable/loaded-cluster.js';

@@ -1,3 +1,5 @@
+// @minutes 24
+// @parts 3
 import { fileURLToPath } from 'node:url';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';

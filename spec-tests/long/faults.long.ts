@@ -1,9 +1,10 @@
+// @minutes 12
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Random } from '../../core/sim/random.js';
 import { needsLab } from '../interop/lab.js';
-import { SLICE } from '../support/effort.js';
+import { RUN_SEED, SLICE } from '../support/effort.js';
 import { PROPERTIES } from './faults/checks.js';
 import { FaultyCluster } from './faults/cluster.js';
 import type { History } from './faults/history.js';
@@ -12,7 +13,7 @@ import type { Mode } from './faults/modes.js';
 import { Run } from './faults/run.js';
 import { Schedule } from './faults/schedule.js';
 
-const SEED = Number(process.env['FAULTS_SEED'] ?? Math.floor(Math.random() * 1e6));
+const SEED = Number(process.env['FAULTS_SEED'] ?? RUN_SEED);
 const ROUNDS = Number(process.env['FAULTS_ROUNDS'] ?? (SLICE ? 1 : 5));
 const NODES = Number(process.env['FAULTS_NODES'] ?? 3);
 const MODES = (process.env['FAULTS_MODES'] ?? `timeouts,leases${SLICE ? '' : ',defaults'}`).split(',');

@@ -1,3 +1,5 @@
+// @minutes 2
+// @needs fence_lpar
 import { execFile } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

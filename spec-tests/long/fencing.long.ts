@@ -1,3 +1,5 @@
+// @minutes 2
+// @needs fence_ifmib snmpd snmpget
 import { execFile, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

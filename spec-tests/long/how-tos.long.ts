@@ -1,3 +1,5 @@
+// @minutes 10
+// @needs root debootstrap systemd-nspawn
 import { randomBytes } from 'node:crypto';
 import { expect } from 'chai';
 import { configurationText } from '../interop/lab-configuration.js';

@@ -1,19 +1,21 @@
+// @minutes 12
+// @needs micromamba x86_64-linux-gnu-g++ aarch64-linux-gnu-g++
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
-import { SLICE, SLICE_SEED, SLICE_TITLE } from '../support/effort.js';
+import { RUN_SEED, SLICE } from '../support/effort.js';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
 const SUPPORTED = ['20.19', '22', '24', '26'];
 
-describe(`the package${SLICE_TITLE}`, () => {
+describe('the package', () => {
   let folder: string;
   before(() => (folder = mkdtempSync(join(tmpdir(), 'chorale-package-'))));
   after(() => rmSync(folder, { recursive: true }));
 
-  const versions = SLICE ? [SUPPORTED[SLICE_SEED % SUPPORTED.length]!] : SUPPORTED;
+  const versions = SLICE ? [SUPPORTED[RUN_SEED % SUPPORTED.length]!] : SUPPORTED;
 
   it(`installs from its tarball, and runs its demonstration on Node.js ${versions.join(', ')}`, () => {
     const script = SLICE

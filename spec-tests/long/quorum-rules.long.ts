@@ -1,3 +1,5 @@
+// @minutes 8
+// @needs corosync-qdevice corosync-qnetd
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';

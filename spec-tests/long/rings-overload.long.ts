@@ -5,6 +5,7 @@ import { runPlan } from '../sim/harness/run.js';
 import { runOverload, violationsOf } from '../rings/backbone/overload.js';
 import type { Overload } from '../rings/backbone/overload.js';
 import { sharedRecovery } from '../sim/mutations/changes.js';
+import { seeds } from '../support/effort.js';
 
 const RECOVERY_SEEDS = 100;
 
@@ -45,7 +46,7 @@ describe('simulated sites with overloaded lines', function () {
   }
 
   it("keep extended virtual synchrony with the backbone's shared recovery", async () => {
-    for (let seed = 1; seed <= RECOVERY_SEEDS; seed++) {
+    for (const seed of seeds(RECOVERY_SEEDS)) {
       const broken = await brokenBy(sharedRecovery(generatePlan(seed)));
       // sim/seeds.test.ts reports what the plan also breaks with ordinary recovery.
       if (broken.length > 0) expect(broken, `seed ${seed}`).to.deep.equal(await brokenBy(generatePlan(seed)));

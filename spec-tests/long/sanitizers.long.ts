@@ -3,11 +3,12 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { RUN_SEED } from '../support/effort.js';
 
 const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
 const OTHER_ADDON = join(CHECKOUT, 'spec-tests/support/other-addon.cjs');
 const STRAY_WRITES = join(CHECKOUT, 'spec-tests/ipc/libqb/stray-writes.ts');
-const SEED = process.env['LIBQB_SEED'] ?? `${Date.now() % 1e9}`;
+const SEED = process.env['LIBQB_SEED'] ?? `${RUN_SEED}`;
 
 /**
  * The suites that use the addon, with one that watches its memory (address and undefined-behaviour sanitizers), and stray writes into

@@ -8,7 +8,7 @@ import type { CpgClient } from '../../core/client/cpg/index.js';
 import { needsLab } from '../interop/lab.js';
 import type { Client, Daemon } from '../interop/lab.js';
 import { SatelliteLab } from '../interop/satellite-lab.js';
-import { SLICE, SLICE_SEED, SLICE_TITLE } from '../support/effort.js';
+import { RUN_SEED, SLICE } from '../support/effort.js';
 import { eventually } from '../support/wait.js';
 
 /** Memory of a satellite's daemon and what else it takes, generously. */
@@ -89,7 +89,7 @@ class Program {
 }
 
 /** SATELLITES says how many; if it is not given, as many as the machine bears, up to 200. */
-describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and one of Corosync's${SLICE_TITLE}`, function () {
+describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and one of Corosync's`, function () {
   needsLab(this);
 
   let lab: SatelliteLab;
@@ -161,7 +161,7 @@ describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and o
     nobodyNoticed();
   });
 
-  for (const victim of SLICE ? [1 + (SLICE_SEED % 2)] : [1, 2]) {
+  for (const victim of SLICE ? [1 + (RUN_SEED % 2)] : [1, 2]) {
     it(`notice nothing when node ${victim}, the parent of many, is killed while all send`, async () => {
       const node = nodes[victim - 1]!;
       await talk(() => node.kill());

@@ -1,3 +1,5 @@
+// @minutes 10
+// @needs root qemu-system-x86_64 busybox cpio
 import { rmSync } from 'node:fs';
 import { expect } from 'chai';
 import { START_LVMLOCKD, startDlm } from './storage/dlm.js';

@@ -1,3 +1,5 @@
+// @minutes 15
+// @needs root qemu-system-x86_64 busybox cpio
 import { expect } from 'chai';
 import { WITHOUT_UDEV } from './storage/dlm.js';
 import { Machines } from './storage/machines.js';

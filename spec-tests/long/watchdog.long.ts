@@ -1,3 +1,5 @@
+// @minutes 10
+// @needs root qemu-system-x86_64 busybox cpio
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { CONSENSUS_MS, Machines, TOKEN_MS, corosyncConf, terminate } from './storage/machines.js';

@@ -1,4 +1,5 @@
-import { randomInt } from 'node:crypto';
+// @minutes 10
+// @needs nginx fence_dummy curl fuser /usr/lib/ocf/resource.d/heartbeat
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { Random } from '../../core/sim/random.js';
@@ -6,8 +7,9 @@ import { needsLab } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
 import { HOSTS, killNginx } from './web-service/site.js';
 import { SERVICE_NETWORK, WatchedSite } from './web-service/watched-site.js';
+import { RUN_SEED } from '../support/effort.js';
 
-const SEED = Number(process.env['FAULTS_SEED'] ?? randomInt(1, 1_000_000));
+const SEED = Number(process.env['FAULTS_SEED'] ?? RUN_SEED);
 const ROUNDS = Number(process.env['FAULTS_ROUNDS'] ?? 50);
 
 interface Fault {

@@ -1,3 +1,5 @@
+// @minutes 8
+// @needs nginx pacemakerd /usr/lib/ocf/resource.d/heartbeat
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';

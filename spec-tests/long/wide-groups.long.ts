@@ -1,3 +1,5 @@
+// @minutes 48
+// @parts 6
 import { expect } from 'chai';
 import { LOG_BYTES, SLOW_BYTES } from '../../core/rings/wide/limits.js';
 import { SimulatedRings } from '../sim/harness/rings.js';
@@ -7,6 +9,7 @@ import { RingsRun, runBusyRings, runRings } from '../sim/mutations/rings-run.js'
 import { runWideList } from '../sim/mutations/wide-list-run.js';
 import { checkWideGroups } from '../rings/wide/checker.js';
 import { Member } from '../rings/wide/member.js';
+import { freshSeeds, range } from '../support/effort.js';
 
 const SEEDS = Number(process.env['RINGS_SEEDS'] ?? 200);
 const ROUNDS = Number(process.env['RINGS_ROUNDS'] ?? 12);
@@ -14,20 +17,16 @@ const ROUNDS = Number(process.env['RINGS_ROUNDS'] ?? 12);
 describe('several rings in the simulator', function () {
   this.timeout(1_800_000);
 
-  it(`keep W1 to W7 with ${SEEDS} further seeds`, async () => {
-    for (let seed = 1001; seed <= 1000 + SEEDS; seed++) {
-      expect((await runRings(seed)).violations, `seed ${seed}`).to.deep.equal([]);
-    }
-  });
-
-  for (const [title, run, seeds] of [
+  for (const [title, run, count, first = 1] of [
+    ['W1 to W7', runRings, SEEDS, 1001],
     ['them when several gateways fail under load', runBusyRings, 2 * SEEDS],
     ['W8 under every quorum rule', runRingVote, SEEDS / 5],
     ['W9 while the list of wide groups changes', runWideList, SEEDS / 10],
   ] as const) {
-    it(`keep ${title}`, async () => {
-      for (let seed = 1; seed <= seeds; seed++) expect((await run(seed)).violations, `seed ${seed}`).to.deep.equal([]);
-    });
+    for (const seed of [...range(first, count), ...freshSeeds(count)])
+      it(`keep ${title}, with seed ${seed}`, async () => {
+        expect((await run(seed)).violations).to.deep.equal([]);
+      });
   }
 
   it('keep W1 to W7 with 300 nodes in 10 rings, while gateways are killed and rings are cut off', async () => {

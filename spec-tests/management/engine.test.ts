@@ -4,7 +4,7 @@ import { JOIN_TIMEOUT_MS } from '../../core/management/engine/coordinator.js';
 import type { Send } from '../../core/management/engine/coordinator.js';
 import { Step } from '../../core/management/engine/messages.proto.js';
 import { runManagement } from '../sim/mutations/management-run.js';
-import { times } from '../support/effort.js';
+import { seeds } from '../support/effort.js';
 import { ManagedCluster, activeNode } from './managed-cluster.js';
 
 describe('management: changes of a simulated cluster', () => {
@@ -218,7 +218,7 @@ describe('management: changes of a simulated cluster', () => {
 });
 
 describe('management: random changes and faults', () => {
-  for (let seed = 1; seed <= times(96); seed++) {
+  for (const seed of seeds(96)) {
     it(`seed ${seed}`, async () => expect((await runManagement(seed)).violations).to.deep.equal([]));
   }
 });

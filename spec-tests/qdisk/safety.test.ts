@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { times } from '../support/effort.js';
+import { seeds } from '../support/effort.js';
 import { runWithFaults } from './faults.js';
 import type { Findings } from './faults.js';
 import type { DiskCluster } from './simulated-cluster.js';
@@ -12,16 +12,16 @@ const MOST_ON_TWO_SIDES_MS = 1100 + USUAL_RULES.tko * USUAL_RULES.intervalMs;
 const isSafe = ({ twoMasters, twoSides }: Findings): boolean => twoMasters === 0 && twoSides <= MOST_ON_TWO_SIDES_MS;
 
 describe('qdisk: under any faults', () => {
-  const SEEDS = times(400);
+  const SEEDS = seeds(400);
 
   it('the votes never count for two masters, and on two sides of a cut ring only until it is noticed', async () => {
     let wins = 0;
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const seed of SEEDS) {
       const findings = await runWithFaults(seed, OPTIONS);
       expect(isSafe(findings), `seed ${seed}: ${JSON.stringify(findings)}`).to.equal(true);
       wins += findings.wins;
     }
-    expect(wins).to.be.greaterThan(2 * SEEDS);
+    expect(wins).to.be.greaterThan(2 * SEEDS.length);
   });
 
   /** What would break that promise, and has to be found. */

@@ -1,30 +1,29 @@
+// @minutes 4
 import { expect } from 'chai';
 import { runGroups } from '../sim/mutations/group-run.js';
 import { runSatellites } from '../sim/mutations/satellite-run.js';
 import { runSlowSatellite } from '../sim/mutations/slow-satellite-run.js';
-import { times } from '../support/effort.js';
-
-const SEEDS = times(64);
+import { seeds, times } from '../support/effort.js';
 
 /** Of seeds that once showed a mistake: a merge of sides of which one had given a satellite up, and a node that had forgotten. */
 const OLD_MISTAKES = [129, 142];
 
-const GROUP_SEEDS = times(64);
-const SLOW_SEEDS = times(16);
+const GROUP_SEEDS = seeds(64);
+const SLOW_SEEDS = seeds(16);
 
 describe('satellites: whole clusters under faults', function () {
   this.timeout(600_000);
 
-  it(`in ${SEEDS} clusters nobody is given up who counts on quorum, and in the end all have quorate parents`, async () => {
-    for (const seed of [...OLD_MISTAKES, ...Array.from({ length: SEEDS }, (_, i) => i + 1)]) {
+  it(`in ${times(64)} clusters nobody is given up who counts on quorum, and in the end all have quorate parents`, async () => {
+    for (const seed of seeds(64, OLD_MISTAKES)) {
       const { violations } = await runSatellites(seed);
       expect(violations.slice(0, 3), `seed ${seed}`).to.deep.equal([]);
     }
   });
 
-  it(`in ${GROUP_SEEDS} clusters programs in groups go through one order, whatever becomes of parents`, async () => {
+  it(`in ${GROUP_SEEDS.length} clusters programs in groups go through one order, whatever becomes of parents`, async () => {
     const checks = { strict: 0, relaxed: 0, partitioned: 0 };
-    for (let seed = 1; seed <= GROUP_SEEDS; seed++) {
+    for (const seed of GROUP_SEEDS) {
       const { violations, orderCheck } = await runGroups(seed);
       expect(violations.slice(0, 3), `seed ${seed}`).to.deep.equal([]);
       checks[orderCheck]++;
@@ -35,8 +34,8 @@ describe('satellites: whole clusters under faults', function () {
     );
   });
 
-  it(`in ${SLOW_SEEDS} clusters nobody hears anything later because a satellite does not read, and little waits for that`, async () => {
-    for (let seed = 1; seed <= SLOW_SEEDS; seed++) {
+  it(`in ${SLOW_SEEDS.length} clusters nobody hears anything later because a satellite does not read, and little waits for that`, async () => {
+    for (const seed of SLOW_SEEDS) {
       const { violations } = await runSlowSatellite(seed);
       expect(violations.slice(0, 3), `seed ${seed}`).to.deep.equal([]);
     }

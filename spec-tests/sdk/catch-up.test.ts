@@ -6,6 +6,7 @@ import { Chunk, Hello } from '../../core/replication/messages.proto.js';
 import { Random } from '../../core/sim/random.js';
 import { RegisterLibrary, registerPlugin } from './register.js';
 import type { Register, RegisterEngine } from './register.js';
+import { seeds } from '../support/effort.js';
 
 const Fn = { HELLO: 3, CHUNK: 4 } as const;
 const BIG = 'x'.repeat(100_000);
@@ -186,7 +187,7 @@ describe('the transfer of a large replicated state', () => {
     }
   }
 
-  for (const seed of [1, 2, 3, 4]) {
+  for (const seed of seeds(64)) {
     it(`does each operation once and in its client's order while catch-ups are interrupted (seed ${seed})`, async () => {
       const all = new LargeState([1, 2, 3], seed);
       const { cluster } = all;

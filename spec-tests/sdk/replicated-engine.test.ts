@@ -4,6 +4,7 @@ import { SimulatedCluster } from 'chorale/testing';
 import type { SimulatedProgram } from 'chorale/testing';
 import { RegisterLibrary, registerPlugin } from './register.js';
 import type { Register, RegisterCallbacks, RegisterEngine } from './register.js';
+import { seeds } from '../support/effort.js';
 
 interface Program {
   readonly program: SimulatedProgram;
@@ -268,7 +269,7 @@ describe('an engine with replicated state', () => {
   });
 
   // With members lost and back at random moments, most of them in the middle of a synchronization of many messages.
-  for (const seed of [1, 2, 3, 4, 5, 6]) {
+  for (const seed of seeds(96)) {
     it(`agrees after crashes, partitions and merges in the middle of synchronization (seed ${seed})`, async () => {
       const nodes = [1, 2, 3, 4];
       const all = new Registers(nodes, seed);

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { MessageView } from '../../core/base/message-view.js';
 import type { ServiceEngine } from '../../core/host/service-engine.js';
-import { times } from '../support/effort.js';
+import { RUN_SEED, times } from '../support/effort.js';
 import { FakeClient } from '../support/fake-client.js';
 import { readIpcLog } from '../support/ipc-log.js';
 import { FakeNode, seededRandom } from '../support/ring-fake.js';
@@ -10,7 +10,7 @@ import { capturedServiceMessages, wholeCaptures } from './captured-messages.js';
 import type { CapturedMessage } from './captured-messages.js';
 import { ServiceNode } from './service-node.js';
 
-const SEED = Number(process.env['SEED'] ?? 20261121);
+const SEED = Number(process.env['SEED'] ?? RUN_SEED);
 
 /** One captured message of each kind. */
 function samples(): CapturedMessage[] {

@@ -4,7 +4,7 @@ import type { KeyReport } from '../../core/protocol/cfg.js';
 import { KeyRotation } from '../../core/services/cfg/key-rotation.js';
 import { KeyIds, NO_KEY } from '../../core/services/cfg/key-store.js';
 import { Random } from '../../core/sim/random.js';
-import { times } from '../support/effort.js';
+import { seeds } from '../support/effort.js';
 import { FakeClock } from '../support/fake-clock.js';
 import { KeyedCluster } from './keyed-cluster.js';
 
@@ -75,7 +75,7 @@ describe('key rotation on a simulated cluster', function () {
   });
 
   it('never has a member send what another cannot decrypt, whatever is loaded where and when', async () => {
-    for (let seed = 1; seed <= times(320); seed++) {
+    for (const seed of seeds(320)) {
       const random = new Random(seed, 'reloads');
       await begin([1, 2, 3].slice(0, random.between(2, 3)), seed);
       const ring = ringOf(1);
@@ -92,7 +92,7 @@ describe('key rotation on a simulated cluster', function () {
   });
 
   it('converges after reloads, restarts and partitions once all files agree and one node reloads', async () => {
-    for (let seed = 1; seed <= times(160); seed++) {
+    for (const seed of seeds(160)) {
       const random = new Random(seed, 'faults');
       await begin([1, 2, 3, 4], seed);
       const some = (): number[] => cluster.nodes.filter(() => random.chance(0.6));

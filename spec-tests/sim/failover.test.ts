@@ -1,3 +1,4 @@
+// @minutes 3
 import { expect } from 'chai';
 import { PacketType } from '../../core/sim/conditions.js';
 import { FAILOVER_KINDS } from './harness/failover.js';
@@ -5,9 +6,9 @@ import { generatePlan } from './harness/generate.js';
 import { without } from './harness/plan.js';
 import type { Episode, Plan } from './harness/plan.js';
 import { runPlan, runSeed } from './harness/run.js';
-import { times } from '../support/effort.js';
+import { seeds } from '../support/effort.js';
 
-const SEEDS = times(32);
+const SEEDS = seeds(32);
 const AT = 10_000;
 
 interface Seen {
@@ -60,9 +61,9 @@ describe('sim: failover', function () {
   this.timeout(600_000);
 
   for (const kind of FAILOVER_KINDS) {
-    it(`${kind}: seeds 1 to ${SEEDS} break no property`, async () => {
+    it(`${kind}: ${SEEDS.length} seeds break no property`, async () => {
       const broken: string[] = [];
-      for (let seed = 1; seed <= SEEDS; seed++) {
+      for (const seed of SEEDS) {
         const { violations } = await runSeed(seed, { failover: kind });
         if (violations.length > 0) broken.push(`seed ${seed}: ${violations[0]!.property}: ${violations[0]!.text}`);
       }

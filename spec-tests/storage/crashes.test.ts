@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { Random } from '../../core/sim/random.js';
 import { DISK_TROUBLES } from '../../core/sim/sim-disk.js';
-import { times } from '../support/effort.js';
+import { seeds } from '../support/effort.js';
 import { LogBench, bytesOf, textOf } from './log-bench.js';
 
 const LIMITS = { segmentBytes: 3000, snapshotAfterBytes: 5000, retainedBytes: 1000, backlogBytes: 9000 };
@@ -136,9 +136,9 @@ class Model {
 }
 
 describe('the durable log under random calls, disk faults and crashes', () => {
-  const seeds = times(800);
-  it(`keeps what was durable, and never takes a crash for damage (${seeds} seeds)`, () => {
-    for (let seed = 1; seed <= seeds; seed++) {
+  const SEEDS = seeds(800);
+  it(`keeps what was durable, and never takes a crash for damage (${SEEDS.length} seeds)`, () => {
+    for (const seed of SEEDS) {
       try {
         const model = new Model(seed);
         for (let i = 0; i < 300; i++) model.step();

@@ -7,12 +7,12 @@ import { FRAGMENT_BYTES } from '../../core/protocol/sessions.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { failure } from '../coordination/scenario.js';
 import { runFullDisk } from '../sim/mutations/full-disk-run.js';
-import { times } from '../support/effort.js';
+import { seeds } from '../support/effort.js';
 
 const MIB = 1024 * 1024;
 
 describe('a state that fills its disks', () => {
-  for (let seed = 1; seed <= times(32); seed++) {
+  for (const seed of seeds(32)) {
     it(`can be deleted, with seed ${seed}`, async () => {
       expect((await runFullDisk(seed)).violations).to.deep.equal([]);
     });

@@ -1,20 +1,33 @@
-import { randomInt } from 'node:crypto';
-
 /** `npm run test:long` runs. */
 export const LONG = process.env['CHORALE_LONG_TESTS'] === 'true';
 
 /** `npm run test:slices` runs: a long suite then runs only a short part of its cases. */
 export const SLICE = process.env['CHORALE_SLICE'] === 'true';
 
-/** Chooses the cases of a slice. Each suite has it in its title; CHORALE_SLICE_SEED repeats a choice. */
-export const SLICE_SEED = Number(process.env['CHORALE_SLICE_SEED'] ?? randomInt(1_000_000));
-export const SLICE_TITLE = SLICE ? ` (CHORALE_SLICE_SEED=${SLICE_SEED})` : '';
+const FRESH_SEED = process.env['CHORALE_SEED'];
+
+/** The source of every random choice in the tests. It is constant unless CHORALE_SEED sets it, as `npm run test:long` does. */
+export const RUN_SEED = Number(FRESH_SEED ?? 1000);
 
 const SHARE = 16;
 
 /** Scales a number of repetitions: all in the long tests, and otherwise a sixteenth. */
 export function times(long: number): number {
   return LONG ? long : Math.ceil(long / SHARE);
+}
+
+export function range(first: number, count: number): number[] {
+  return Array.from({ length: count }, (_, at) => first + at);
+}
+
+/** The seeds that CHORALE_SEED adds to `fixed` others. */
+export function freshSeeds(fixed: number): number[] {
+  return FRESH_SEED === undefined ? [] : range(RUN_SEED, Math.ceil(fixed / SHARE));
+}
+
+/** The seeds from 1 to `times(long)`, those that once found a bug, and the fresh ones. */
+export function seeds(long: number, regressions: readonly number[] = []): number[] {
+  return [...new Set([...range(1, times(long)), ...regressions, ...freshSeeds(times(long))])];
 }
 
 /** Skips a suite except in CI and the long tests. For suites that start many processes and rarely change their result. */

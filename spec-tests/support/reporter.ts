@@ -1,8 +1,9 @@
 import { relative } from 'node:path';
 import Mocha from 'mocha';
 import { RowReport } from '../ais/row-report.js';
+import { LONG } from './effort.js';
 
-const { EVENT_RUN_END, EVENT_TEST_FAIL, EVENT_TEST_PASS } = Mocha.Runner.constants;
+const { EVENT_RUN_END, EVENT_TEST_FAIL, EVENT_TEST_PASS, EVENT_TEST_PENDING } = Mocha.Runner.constants;
 const SLOWEST = 5;
 const SLOW_MS = 1000;
 
@@ -35,7 +36,13 @@ class Reporter extends Mocha.reporters.Base {
       console.log(`FAILED: ${test.titlePath().join(' › ')}: ${String(error.message).slice(0, 500)}`);
       rows.add(test.file ?? '', test.title, false);
     });
+    // The title of a skipped suite says what it needs.
+    const skipped = new Set<string>();
+    runner.on(EVENT_TEST_PENDING, (test) =>
+      skipped.add(/.*\(skipped: .*?\)+/.exec(test.fullTitle())?.[0] ?? test.fullTitle()),
+    );
     runner.on(EVENT_RUN_END, () => {
+      if (LONG) for (const title of skipped) console.log(`SKIPPED: ${title}`);
       if (rows.ran) console.log(`${rows}\n`);
       const slow = passed.filter(({ duration }) => duration! >= SLOW_MS);
       const slowest = slow.sort((a, b) => b.duration! - a.duration!).slice(0, SLOWEST);
@@ -44,7 +51,7 @@ class Reporter extends Mocha.reporters.Base {
         console.log(`${(test.duration! / 1000).toFixed(1).padStart(7)} s  ${test.titlePath().join(' › ')}`);
       // Last, so that the end of a log has the failures.
       this.epilogue();
-      if (this.stats.pending > 0)
+      if (this.stats.pending > 0 && !LONG)
         console.log(
           'Tests that need root or other programs, and the slowest suites, were left out: .ci/run runs them all.',
         );

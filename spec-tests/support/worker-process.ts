@@ -1,8 +1,25 @@
 import { relative } from 'node:path';
-import { LONG, SLICE } from './effort.js';
+import fc from 'fast-check';
+import { LONG, RUN_SEED, SLICE } from './effort.js';
 
-/** The process title shows what each Mocha worker is running, which identifies one that hangs. */
+fc.configureGlobal({ seed: RUN_SEED });
+
+const [PART, PARTS] = (process.env['CHORALE_PART'] ?? '1/1').split('/').map(Number) as [number, number];
+// A test may run Mocha itself.
+delete process.env['CHORALE_PART'];
+
 export const mochaHooks = {
+  /** Part K of N of a file consists of every Nth test. */
+  beforeAll(this: Mocha.Context): void {
+    let index = 0;
+    const keepPart = (suite: Mocha.Suite): void => {
+      suite.tests = suite.tests.filter(() => index++ % PARTS === PART - 1);
+      suite.suites.forEach(keepPart);
+    };
+    keepPart(this.test!.parent!);
+  },
+
+  /** The process title shows what each Mocha worker is running, which identifies one that hangs. */
   beforeEach(this: Mocha.Context): void {
     process.title = relative(process.cwd(), this.currentTest!.file!);
   },

@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import type { RingPhase } from '../../core/totem/srp/ring-state.js';
 import type { RingStatistics } from '../../core/totem/srp/statistics.js';
-import { times } from '../support/effort.js';
+import { RUN_SEED, times } from '../support/effort.js';
 import { RingBench } from '../support/ring-bench.js';
 import { capturedCorpus, Mutator } from './mutate.js';
-import { Random, seedOf } from './random.js';
+import { Random } from './random.js';
 
 /** In all, over the four phases and both places of a node on its ring. */
 const FRAMES = Number(process.env['CHORALE_HOSTILE_FRAMES'] ?? times(1_000_000));
-const seed = seedOf('CHORALE_HOSTILE_SEED');
+const seed = RUN_SEED;
 
 const DROPS = [
   'malformed',
@@ -61,7 +61,6 @@ describe('totem srp: hostile frames', function () {
   let corpus: Uint8Array[];
   before(() => {
     corpus = capturedCorpus(200);
-    console.log(`      seed ${seed} (CHORALE_HOSTILE_SEED)`);
   });
 
   for (const phase of ['operational', 'gather', 'commit', 'recovery'] as const) {

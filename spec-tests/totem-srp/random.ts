@@ -18,8 +18,3 @@ export class Random {
     return items[this.below(items.length)]!;
   }
 }
-
-/** The seed of a random test: from the environment to repeat a run, or a new one. */
-export function seedOf(variable: string): number {
-  return Number(process.env[variable] ?? Math.floor(Math.random() * 2 ** 31));
-}

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { FrameType } from '../../core/totem/wire/header.js';
-import { times } from '../support/effort.js';
-import { Random, seedOf } from './random.js';
+import { RUN_SEED, times } from '../support/effort.js';
+import { Random } from './random.js';
 import { losing, losingMessages, Rings } from './rings.js';
 
-const seed = seedOf('CHORALE_RINGS_SEED');
+const seed = RUN_SEED;
 
 /** Short timeouts, so that a run shows many changes. */
 const QUICK = { tokenMs: 300, tokenRetransmitMs: 70, holdMs: 40, consensusMs: 360, mergeMs: 50 };
@@ -46,8 +46,6 @@ function expectRareTries(rings: Rings, members: readonly number[]): void {
 }
 
 describe('totem srp: several nodes', () => {
-  before(() => console.log(`      seed ${seed} (CHORALE_RINGS_SEED)`));
-
   it('three nodes that start together form one ring and deliver everything in one order', () => {
     const rings = three();
     for (let i = 0; i < 300; i++) rings.send(1 + (i % 3), i % 7 === 0 ? 1 : 0);

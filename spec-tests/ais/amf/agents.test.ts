@@ -3,7 +3,7 @@ import { B_01_01 } from 'chorale/sdk';
 import type { QuorumEngine } from '../../../core/services/quorum/engine.js';
 import { Random } from '../../../core/sim/random.js';
 import amfPlugin, { readConfiguration } from '../../../plugins/amf/index.js';
-import { times } from '../../support/effort.js';
+import { seeds } from '../../support/effort.js';
 import { AisCluster } from '../cluster.js';
 import { libraries } from '../libraries.js';
 import { olderPlugin } from '../older.js';
@@ -156,7 +156,7 @@ describe('AMF components with an agent', () => {
     expect(first.calls).to.deep.equal([]);
   });
 
-  for (let seed = 1; seed <= times(16); seed++) {
+  for (const seed of seeds(16)) {
     it(`are never active twice under random faults, and run in the end (seed ${seed})`, async () => {
       const random = new Random(seed);
       const prepare = (machine: AgentMachine): unknown => (machine.delayMs = () => random.pick([20, 200, 900]));

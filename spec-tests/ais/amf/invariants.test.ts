@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { RecommendedRecovery } from '../../../plugins/amf/index.js';
 import { runApplications } from '../../sim/mutations/application-run.js';
-import { times } from '../../support/effort.js';
+import { seeds } from '../../support/effort.js';
 import { AmfCluster } from './cluster.js';
 
-const SEEDS = times(240);
+const SEEDS = seeds(240);
 
 describe('AMF: whole clusters under faults', function () {
   this.timeout(600_000);
@@ -36,8 +36,8 @@ describe('AMF: whole clusters under faults', function () {
     expect(wasAlone[0]).to.equal(true);
   });
 
-  it(`in ${SEEDS} clusters work has one owner at a time, and in the end all is done`, async () => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
+  it(`in ${SEEDS.length} clusters work has one owner at a time, and in the end all is done`, async () => {
+    for (const seed of SEEDS) {
       const { violations } = await runApplications(seed);
       expect(violations.slice(0, 3), `seed ${seed}`).to.deep.equal([]);
     }

@@ -4,7 +4,7 @@ import type { AmfEngine } from '../../../plugins/amf/engine.js';
 import amfPlugin, { AdminOperation } from '../../../plugins/amf/index.js';
 import { warningsOf } from '../../../plugins/amf/warnings.js';
 import { runAgents } from '../../sim/mutations/agent-run.js';
-import { times } from '../../support/effort.js';
+import { seeds } from '../../support/effort.js';
 import { libraries } from '../libraries.js';
 import { olderPlugin } from '../older.js';
 import { FencedAgents } from './fenced-agents.js';
@@ -115,7 +115,7 @@ describe('AMF: resources that an earlier daemon has left', () => {
     expect(warnings(1)).to.contain('may still be active');
   });
 
-  for (let seed = 1; seed <= times(48); seed++) {
+  for (const seed of seeds(48)) {
     it(`never get a second copy under random faults (seed ${seed})`, async () => {
       expect((await runAgents(seed)).violations).to.deep.equal([]);
     });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { Random } from '../../../core/sim/random.js';
 import type { CkptCheckpoint, CreationAttributes } from '../../../plugins/ckpt/index.js';
-import { LONG } from '../../support/effort.js';
+import { LONG, RUN_SEED, range } from '../../support/effort.js';
 import { A1, A2, CkptCluster, SECOND, bytes, text } from './cluster.js';
 import { outcomeName } from '../cluster.js';
 
@@ -9,7 +9,7 @@ const NODES = [1, 2, 3, 4];
 const STEPS = 60;
 /** CKPT_SEED: run only this one; CKPT_SEEDS: so many more. */
 const { CKPT_SEED, CKPT_SEEDS = '1' } = process.env;
-const more = Array.from({ length: Number(CKPT_SEEDS) }, () => Math.floor(Math.random() * 1e9));
+const more = range(RUN_SEED, Number(CKPT_SEEDS));
 const SEEDS = CKPT_SEED === undefined ? [...(LONG ? [1, 2, 3] : [1]), ...more] : [Number(CKPT_SEED)];
 
 const large = { maxSections: 100, maxSectionSize: 300_000, checkpointSize: 30_000_000 };

@@ -5,6 +5,7 @@ import { SERVICE } from '../../../plugins/ckpt/operations.js';
 import { A1, CkptCluster, bytes } from './cluster.js';
 import type { CkptProcess } from './cluster.js';
 import type { Votes } from '../quorum-plugins.js';
+import { RUN_SEED } from '../../support/effort.js';
 
 const NODES = [1, 2, 3, 4];
 /** Node 4 alone is quorate, the three others together are not. */
@@ -13,7 +14,7 @@ const FOUR_DECIDES: Votes = new Map(NODES.map((node) => [node, node === 4 ? 4 : 
 const LARGE: CreationAttributes = { ...A1, checkpointSize: 2_000_000, maxSectionSize: 2_000_000 };
 /** CKPT_SEED: run only this one. */
 const { CKPT_SEED } = process.env;
-const SEEDS = CKPT_SEED === undefined ? [1, 2, 3, Math.floor(Math.random() * 1e9)] : [Number(CKPT_SEED)];
+const SEEDS = CKPT_SEED === undefined ? [1, 2, 3, RUN_SEED] : [Number(CKPT_SEED)];
 
 /** On each node a program that has one checkpoint of one section open. */
 class Sides {

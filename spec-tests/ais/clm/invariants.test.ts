@@ -5,12 +5,13 @@ import clmPlugin, { ClmLibrary, TrackFlags } from '../../../plugins/clm/index.js
 import { expectAgreement, expectUnbroken, membersOf, viewOf } from './views.js';
 import type { View } from './views.js';
 import { AisCluster } from '../cluster.js';
+import { RUN_SEED, range } from '../../support/effort.js';
 
 const NODES = [1, 2, 3, 4];
 const STEPS = 80;
 /** CLM_SEED: run only this one; CLM_SEEDS: so many more. */
 const { CLM_SEED, CLM_SEEDS = '1' } = process.env;
-const more = Array.from({ length: Number(CLM_SEEDS) }, () => Math.floor(Math.random() * 1e9));
+const more = range(RUN_SEED, Number(CLM_SEEDS));
 const SEEDS = CLM_SEED === undefined ? [1, 2, 4, ...more] : [Number(CLM_SEED)];
 
 /** A program that follows the views, in one life of its node. */

@@ -5,13 +5,14 @@ import type { EvtChannel } from '../../../plugins/evt/index.js';
 import { outcomeName } from '../cluster.js';
 import { EvtCluster, ms, published } from './cluster.js';
 import type { ChannelDump, EvtProcess } from './cluster.js';
+import { RUN_SEED, range } from '../../support/effort.js';
 
 const NODES = [1, 2, 3, 4];
 const NAMES = ['A', 'B'];
 const STEPS = 100;
 /** EVT_SEED: run only this one; EVT_SEEDS: so many more. */
 const { EVT_SEED, EVT_SEEDS = '1' } = process.env;
-const more = Array.from({ length: Number(EVT_SEEDS) }, () => Math.floor(Math.random() * 1e9));
+const more = range(RUN_SEED, Number(EVT_SEEDS));
 const SEEDS = EVT_SEED === undefined ? [1, 2, 3, ...more] : [Number(EVT_SEED)];
 
 interface Worker {

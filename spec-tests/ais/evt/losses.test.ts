@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import { runEvents } from '../../sim/mutations/event-run.js';
-import { times } from '../../support/effort.js';
+import { seeds } from '../../support/effort.js';
 
-const SEEDS = times(48);
+const SEEDS = seeds(48);
 
 describe('EVT: more events than a program takes', function () {
   this.timeout(120_000);
 
-  it(`are lost with a notice for each burst, in ${SEEDS} clusters`, async () => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
+  it(`are lost with a notice for each burst, in ${SEEDS.length} clusters`, async () => {
+    for (const seed of SEEDS) {
       expect((await runEvents(seed)).violations, `seed ${seed}`).to.deep.equal([]);
     }
   });

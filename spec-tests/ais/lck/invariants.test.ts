@@ -5,13 +5,14 @@ import type { LckResource } from '../../../plugins/lck/index.js';
 import { outcomeName } from '../cluster.js';
 import { EX, LckCluster, PR, statusName } from './cluster.js';
 import type { LckProcess } from './cluster.js';
+import { RUN_SEED, range } from '../../support/effort.js';
 
 const NODES = [1, 2, 3, 4];
 const NAMES = ['A', 'B', 'C'];
 const STEPS = 120;
 /** LCK_SEED: run only this one; LCK_SEEDS: so many more. */
 const { LCK_SEED, LCK_SEEDS = '1' } = process.env;
-const more = Array.from({ length: Number(LCK_SEEDS) }, () => Math.floor(Math.random() * 1e9));
+const more = range(RUN_SEED, Number(LCK_SEEDS));
 const SEEDS = LCK_SEED === undefined ? [1, 2, 3, 4, 5, ...more] : [Number(LCK_SEED)];
 
 interface Asked {

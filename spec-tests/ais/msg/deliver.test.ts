@@ -6,10 +6,11 @@ import type { MessageGetResult } from '../../../plugins/msg/index.js';
 import { AisCluster, outcomeName } from '../cluster.js';
 import { MsgCluster, ms, text, textOf } from './cluster.js';
 import { olderPlugin } from '../older.js';
+import { RUN_SEED } from '../../support/effort.js';
 
 /** Before nodes had messages taken for their clients: generation and operations. */
 const OLDER = [2, 20] as const;
-const SEEDS = [1, 2, 3, Math.floor(Math.random() * 1e9)];
+const SEEDS = [1, 2, 3, RUN_SEED];
 
 describe('MSG: a message that comes with the answer to who waits', () => {
   for (const seed of SEEDS) {

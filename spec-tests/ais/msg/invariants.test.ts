@@ -4,6 +4,7 @@ import { Random } from '../../../core/sim/random.js';
 import type { MsgQueue } from '../../../plugins/msg/index.js';
 import { MsgCluster, PERSISTENT, ms, text, textOf } from './cluster.js';
 import type { MsgProcess } from './cluster.js';
+import { RUN_SEED, range } from '../../support/effort.js';
 
 const NODES = [1, 2, 3, 4];
 const NAMES = ['P', 'Q'];
@@ -11,7 +12,7 @@ const STEPS = 100;
 const ROOM = { creationFlags: PERSISTENT, size: [1e6, 1e6, 1e6, 1e6] };
 /** MSG_SEED: run only this one; MSG_SEEDS: so many more. */
 const { MSG_SEED, MSG_SEEDS = '1' } = process.env;
-const more = Array.from({ length: Number(MSG_SEEDS) }, () => Math.floor(Math.random() * 1e9));
+const more = range(RUN_SEED, Number(MSG_SEEDS));
 const SEEDS = MSG_SEED === undefined ? [1, 2, 3, 4, 48390168, 469065680, ...more] : [Number(MSG_SEED)];
 
 interface Sender {

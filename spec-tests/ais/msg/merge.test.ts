@@ -9,8 +9,9 @@ import type { MsgQueue } from '../../../plugins/msg/index.js';
 import type { MessageGetResult } from '../../../plugins/msg/message-get.js';
 import { outcomeName } from '../cluster.js';
 import { MsgCluster, PERSISTENT, bytes, ms, text, textOf } from './cluster.js';
+import { freshSeeds } from '../../support/effort.js';
 
-const SEEDS = [1, 2, 3];
+const SEEDS = [1, 2, 3, ...freshSeeds(3)];
 const ROOM = { creationFlags: PERSISTENT, size: [1e6, 1e6, 1e6, 64e6] };
 
 describe('MSG when nodes join and partitions meet', () => {

@@ -1,8 +1,9 @@
+// @minutes 5
 import { expect } from 'chai';
 import { B_01_01, DispatchFlags, SA_TIME_END, SaError } from 'chorale/sdk';
 import clmPlugin from '../../../plugins/clm/index.js';
 import { Random } from '../../../core/sim/random.js';
-import { LONG, times } from '../../support/effort.js';
+import { LONG, seeds } from '../../support/effort.js';
 import { AisCluster, outcomeName } from '../cluster.js';
 import { SERVICES } from '../common-services.js';
 import type { AnyHandle, CommonService } from '../common-services.js';
@@ -13,7 +14,7 @@ import { inC } from './libraries.js';
 import { Block } from './memory.js';
 import { linkWith, puppet } from './puppet.js';
 
-const SEEDS = times(8000);
+const RUNS = 8000;
 /** A thread loses its turn at one in so many places where it could. */
 const SWITCHES = 4;
 const CALLS = 12;
@@ -81,7 +82,7 @@ class Run {
   }
 }
 
-const READERS_SEEDS = times(400);
+const READERS_SEEDS = seeds(400);
 const MESSAGES = Array.from({ length: 12 }, (_, number) => `${number}`.padStart(2, '0'));
 
 /** Threads get messages with short timeouts while another one closes the queue and opens it again; gives what they got. */
@@ -114,7 +115,7 @@ async function readAll(all: MsgCluster, random: Random): Promise<string[]> {
   return got.sort();
 }
 
-const LANES_SEEDS = times(800);
+const LANES_SEEDS = seeds(800);
 const LANES = 6;
 const NODE_BYTES = 1024;
 
@@ -148,11 +149,11 @@ describe('the C libraries in threads', () => {
   after(() => linkWith({}));
   inC(() => {
     for (const service of SERVICES) {
-      const count = Math.ceil(SEEDS / SERVICES.length);
-      it(`${service.name}: ${count} interleavings of calls, dispatch and finalize`, async () => {
+      const serviceSeeds = seeds(Math.ceil(RUNS / SERVICES.length));
+      it(`${service.name}: ${serviceSeeds.length} interleavings of calls, dispatch and finalize`, async () => {
         const { capabilities } = service;
         const ais = await AisCluster.of([1], [service.plugin], { ...(capabilities && { capabilities }) });
-        for (let seed = 1; seed <= count; seed++) {
+        for (const seed of serviceSeeds) {
           begin(seed);
           const { ends, calledTooLate } = await new Run(service, ais, new Random(seed, service.name)).play();
           const others = ends.filter((end) => !ENDS.includes(end));
@@ -163,9 +164,9 @@ describe('the C libraries in threads', () => {
       });
     }
 
-    it(`clm: ${LANES_SEEDS} runs of threads that ask again as soon as they are answered`, async () => {
+    it(`clm: ${LANES_SEEDS.length} runs of threads that ask again as soon as they are answered`, async () => {
       const ais = await AisCluster.of([1], [clmPlugin]);
-      for (let seed = 1; seed <= LANES_SEEDS; seed++) {
+      for (const seed of LANES_SEEDS) {
         begin(seed);
         const { ends, isCut } = await askAgain(ais, new Random(seed, 'lanes'));
         const others = ends.filter((end) => end !== 'SA_AIS_OK' && !(isCut && end === 'SA_AIS_ERR_BAD_HANDLE'));
@@ -175,9 +176,9 @@ describe('the C libraries in threads', () => {
       puppet().direct('turns_seed', 0, 0);
     });
 
-    it(`msg: no message is lost or doubled in ${READERS_SEEDS} runs of readers that give up and a queue that closes`, async () => {
+    it(`msg: no message is lost or doubled in ${READERS_SEEDS.length} runs of readers that give up and a queue that closes`, async () => {
       const all = await MsgCluster.of();
-      for (let seed = 1; seed <= READERS_SEEDS; seed++) {
+      for (const seed of READERS_SEEDS) {
         begin(seed);
         expect(await readAll(all, new Random(seed, 'readers')), `seed ${seed}`).to.deep.equal(MESSAGES);
         resetPuppet();

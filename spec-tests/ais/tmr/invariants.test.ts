@@ -2,12 +2,13 @@ import { expect } from 'chai';
 import { Random } from '../../../core/sim/random.js';
 import { Timers } from '../../../plugins/tmr/timers.js';
 import { D, TmrProgram } from './cluster.js';
+import { RUN_SEED, range } from '../../support/effort.js';
 
 const NODES = [1, 2, 3];
 const STEPS = 200;
 /** TMR_SEED: run only this one; TMR_SEEDS: so many more. */
 const { TMR_SEED, TMR_SEEDS = '1' } = process.env;
-const more = Array.from({ length: Number(TMR_SEEDS) }, () => Math.floor(Math.random() * 1e9));
+const more = range(RUN_SEED, Number(TMR_SEEDS));
 const SEEDS = TMR_SEED === undefined ? [1, 2, 3, 4, ...more] : [Number(TMR_SEED)];
 
 /** A timer that was started, in whole milliseconds since the test's time began. */

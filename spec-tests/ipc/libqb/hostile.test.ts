@@ -5,6 +5,7 @@ import { HeaderWord, Magic, SEMAPHORE_AT } from '../../../core/protocol/libqb/la
 import { writeConnectionRequest } from '../../../core/protocol/libqb/handshake.js';
 import { Fixture, Request, descriptors, directories, u32, u32s } from './fixture.js';
 import { RawClient } from './raw-client.js';
+import { RUN_SEED } from '../../support/effort.js';
 
 /** Clients that break the protocol harm themselves only, and the log says who they are. */
 describe("libqb's server and clients that break its protocol", () => {
@@ -210,7 +211,7 @@ describe("libqb's server and clients that break its protocol", () => {
   });
 
   it('clients that connect, ask and end at random points leave nothing (seed in the title of a failure)', async () => {
-    const seed = Number(process.env['LIBQB_SEED'] ?? Date.now() % 1e9);
+    const seed = Number(process.env['LIBQB_SEED'] ?? RUN_SEED);
     const seconds = Number(process.env['LIBQB_CHURN_SECONDS'] ?? 3);
     let state = seed;
     const random = (below: number): number => (state = (state * 48271 + 11) % 0x7fffffff) % below;

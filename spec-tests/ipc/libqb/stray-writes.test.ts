@@ -1,9 +1,10 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { spawnSync } from '../../support/commands.js';
+import { RUN_SEED } from '../../support/effort.js';
 
 const PROGRAM = fileURLToPath(new URL('stray-writes.ts', import.meta.url));
-const seed = Number(process.env['LIBQB_SEED'] ?? Date.now() % 1e9);
+const seed = Number(process.env['LIBQB_SEED'] ?? RUN_SEED);
 
 /** The long tests write to every word: `npm run test:long`. */
 describe('stray writes into the memory that a client and the daemon share', () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { Random } from '../../../core/sim/random.js';
 import type { Service } from '../../../plugins/rgmanager/configuration/types.js';
-import { times } from '../../support/effort.js';
+import { seeds } from '../../support/effort.js';
 import { TreeBench } from './bench.js';
 import { app, disk, valid } from './documents.js';
 import { MODEL_RULES } from './model-rules.js';
@@ -14,7 +14,7 @@ describe("rgmanager's resource trees", () => {
     it(title, rule);
 
   it('answer every operation once and stop everything, whatever agents and callers do', () => {
-    for (let seed = 1; seed <= times(160); seed++) play(seed);
+    for (const seed of seeds(160)) play(seed);
   });
 });
 

@@ -1,20 +1,21 @@
+// @minutes 3
 import { expect } from 'chai';
 import { runBusyRings, runRings } from '../../sim/mutations/rings-run.js';
 import { runWideList } from '../../sim/mutations/wide-list-run.js';
-import { times } from '../../support/effort.js';
+import { seeds } from '../../support/effort.js';
 
 describe('wide groups under random faults', function () {
   this.timeout(120_000);
 
   // With seed 27 a gateway resumes while its partner fails.
-  for (const seed of [27, ...Array.from({ length: times(16) }, (_, at) => at + 2)]) {
+  for (const seed of [27, ...seeds(16).map((seed) => seed + 1)]) {
     it(`keep W1 to W7 with seed ${seed}`, async () => {
       expect((await runRings(seed)).violations).to.deep.equal([]);
     });
   }
 
   // With seeds 2 and 4 a ring is admitted with batches that another ring has delivered, with seed 4 after a merge of its parts.
-  for (const seed of new Set([2, 4, 127, ...Array.from({ length: times(16) }, (_, at) => at + 1)])) {
+  for (const seed of seeds(16, [2, 4, 127])) {
     it(`keep them when several gateways fail under load, with seed ${seed}`, async () => {
       expect((await runBusyRings(seed)).violations).to.deep.equal([]);
     });

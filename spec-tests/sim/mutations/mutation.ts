@@ -57,14 +57,21 @@ export interface Mutation {
   readonly change?: (plan: Plan) => Plan;
 }
 
-/** The constructor of a catalog whose ids and files have a common prefix. `usual`: the properties of a mutation that names none. */
+/** The constructor of a catalog whose ids and files have a common prefix. `defaults`: the properties of a mutation that names none. */
 export function mutationsOf(
   idPrefix: string,
   folder: string,
   runs: NonNullable<Mutation['runs']>,
-  usual: readonly string[] = [],
+  defaults: readonly string[] = [],
 ) {
-  return (id: string, breaks: string, file: string, find: string, replace: string, properties = usual): Mutation => ({
+  return (
+    id: string,
+    breaks: string,
+    file: string,
+    find: string,
+    replace: string,
+    properties = defaults,
+  ): Mutation => ({
     id: `${idPrefix}-${id}`,
     breaks,
     file: `${folder}/${file}`,

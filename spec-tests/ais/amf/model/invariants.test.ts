@@ -2,11 +2,11 @@ import { expect } from 'chai';
 import { Random } from '../../../../core/sim/random.js';
 import { AdminOperation } from '../../../../plugins/amf/states.js';
 import { AdminState, HaState, Presence } from '../../../../plugins/amf/states.js';
-import { times } from '../../../support/effort.js';
+import { seeds } from '../../../support/effort.js';
 import { World, range } from './world.js';
 
 const MODELS = ['2n', 'nplusm', 'nway', 'nwayactive', 'noredundancy'] as const;
-const SEEDS = times(2000);
+const SEEDS = seeds(2000);
 
 /** A cluster of any shape, with what happens to it: the same for the same seed. */
 class Story {
@@ -166,8 +166,8 @@ class Story {
 describe('AMF: what always holds', function () {
   this.timeout(300_000);
 
-  it(`in ${SEEDS} clusters to which anything happens`, () => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
+  it(`in ${SEEDS.length} clusters to which anything happens`, () => {
+    for (const seed of SEEDS) {
       let story: Story | undefined;
       try {
         story = new Story(seed);
