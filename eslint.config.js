@@ -1,12 +1,23 @@
 import { readdirSync } from 'node:fs';
+import { builtinModules } from 'node:module';
 import tseslint from 'typescript-eslint';
+import { allowedImports, noImportCycle } from './packaging/lint/imports.js';
 
-/** The layers of core/. A layer may import itself and the layers listed for it. */
-const layers = {
+const foldersOf = (path) =>
+  readdirSync(new URL(path, import.meta.url), { withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => name);
+
+// The levels of ARCHITECTURE.md. Each folder of core/ may import itself and the folders listed for it.
+
+const foundations = {
   base: [],
   platform: ['base'],
   protocol: ['base', 'platform'],
   client: ['base', 'platform', 'protocol'],
+};
+
+const ringAndHost = {
   net: ['base', 'platform'],
   knet: ['base', 'net'],
   totem: ['base', 'net'],
@@ -16,51 +27,95 @@ const layers = {
   node: ['base', 'net', 'totem', 'host', 'protocol', 'sync'],
   recorder: ['base', 'net', 'totem', 'host', 'node', 'protocol'],
   ipc: ['base', 'platform', 'protocol', 'host'],
-  replication: ['base', 'sync', 'host', 'protocol'],
-  state: ['base', 'platform', 'replication'],
-  supervision: ['base'],
-  relay: ['base'],
-  satellites: ['base', 'relay'],
-  services: ['base', 'sync', 'host', 'protocol', 'replication', 'relay', 'satellites'],
-  backbone: ['base', 'protocol', 'net', 'knet', 'totem', 'node', 'services'],
-  sdk: [
-    ...['base', 'platform', 'protocol', 'client', 'sync', 'host', 'node', 'replication', 'supervision'],
-    ...['services', 'cli'],
-  ],
-  // Services validate their own configuration sections.
-  config: ['base', 'services', 'satellites'],
-  log: ['base', 'platform', 'config', 'protocol'],
-  monitoring: ['base', 'platform', 'protocol', 'net', 'knet', 'host', 'node', 'services', 'config', 'log'],
-  daemon: [
-    ...['base', 'platform', 'protocol', 'client', 'net', 'knet', 'totem', 'sync', 'host', 'node', 'recorder', 'ipc'],
-    ...['services', 'satellites', 'backbone', 'config', 'log', 'monitoring', 'state'],
-  ],
-  journal: ['base', 'platform', 'protocol', 'client', 'recorder', 'log', 'daemon'],
-  doctor: ['base', 'platform', 'protocol', 'client', 'net', 'knet', 'config', 'daemon'],
-  notify: ['base', 'platform', 'protocol', 'client', 'log'],
-  cli: [
-    ...['base', 'platform', 'protocol', 'client', 'host', 'recorder', 'satellites', 'config', 'log'],
-    ...['journal', 'doctor', 'notify', 'replication', 'state'],
-  ],
-  sim: [
-    ...['base', 'platform', 'protocol', 'client', 'net', 'knet', 'totem', 'sync', 'host', 'node', 'replication'],
-    ...['services', 'satellites', 'sdk'],
-  ],
 };
 
-/** These layers get clock, entropy, store, log and transport by injection, so that the simulator can run them. */
-const pureLayers = [
-  'backbone',
-  'base',
-  'knet',
-  'totem',
-  'sync',
-  'replication',
-  'relay',
-  'supervision',
-  'satellites',
-  'services',
+const buildingBlocks = {
+  replication: ['base', 'sync', 'host', 'protocol'],
+  supervision: ['base'],
+  relay: ['base'],
+  services: ['base', 'sync', 'host', 'protocol', 'replication'],
+};
+
+const level1 = Object.keys(foundations);
+const upToLevel2 = [...level1, ...Object.keys(ringAndHost)];
+
+const processParts = {
+  state: ['base', 'platform', 'replication'],
+  // Services validate their own configuration sections.
+  config: ['base', 'services'],
+  log: ['base', 'platform', 'config', 'protocol'],
+  monitoring: ['base', 'platform', 'protocol', 'net', 'knet', 'host', 'node', 'services', 'config', 'log'],
+  daemon: [...upToLevel2, 'services', 'config', 'log', 'monitoring', 'state'],
+  command: level1,
+};
+
+const upToLevel4 = [...upToLevel2, ...Object.keys({ ...buildingBlocks, ...processParts })];
+
+/** Level 5. Each feature, and what its engine may import of other features. */
+const features = {
+  satellites: [],
+  rings: [],
+  coordination: ['rings/wide'],
+  management: [],
+  compat: ['coordination/engine', 'coordination/protocol'],
+};
+
+/** The folders of a feature that are not its engine. */
+const FEATURE_EDGES = ['protocol', 'client', 'daemon', 'cli'];
+const enginesOf = (name) =>
+  foldersOf(`core/${name}`).flatMap((folder) => (FEATURE_EDGES.includes(folder) ? [] : `${name}/${folder}`));
+const ofAllFeatures = (folder) => Object.keys(features).map((name) => `${name}/${folder}`);
+const featureEngines = Object.keys(features).flatMap(enginesOf);
+
+function featureLayers([name, ofOthers]) {
+  const [protocol, client, daemon, cli] = FEATURE_EDGES.map((folder) => `${name}/${folder}`);
+  const engines = enginesOf(name);
+  const belowEngines = ['base', 'protocol', 'sync', 'host', ...Object.keys(buildingBlocks), protocol, ...ofOthers];
+  // A gateway runs a second node.
+  const ringOf = (engine) => (engine === 'rings/backbone' ? ['net', 'knet', 'totem', 'node'] : []);
+  return [
+    [protocol, level1],
+    [client, [...level1, protocol]],
+    ...engines.map((engine) => [engine, [...belowEngines, ...ringOf(engine), ...engines]]),
+    [daemon, [...upToLevel4, protocol, ...engines]],
+    // "chorale init" and "join" write a node's files before it has a daemon.
+    [
+      cli,
+      [...level1, 'command', 'log/line.ts', protocol, client, ...(name === 'management' ? ['config', 'state'] : [])],
+    ],
+  ];
+}
+
+const cli = [
+  ...level1,
+  ...['host', 'recorder', 'replication', 'state', 'config', 'log', 'command', 'journal', 'doctor', 'notify', 'cli'],
 ];
+
+/** Levels 6 and 7, and the exceptions. A later entry replaces that of its folder. */
+const programs = {
+  roles: [...upToLevel4, ...ofAllFeatures('daemon')],
+  journal: [...level1, 'recorder', 'log', 'roles/replay'],
+  doctor: [...level1, 'net', 'knet', 'config', 'daemon', 'roles'],
+  notify: [...level1, 'log'],
+  sim: [...upToLevel2, 'replication', 'services', ...featureEngines],
+  sdk: [...level1, 'sync', 'host', 'node', 'replication', 'supervision', 'services', 'command', 'cli'],
+  cli,
+  'cli/commands/families.ts': [...cli, ...ofAllFeatures('cli')],
+  'cli/demo': [...cli, ...ofAllFeatures('cli'), ...ofAllFeatures('client')],
+  // These files start or replay the daemon.
+  'cli/choraled.ts': ['daemon'],
+  'cli/commands/replay.ts': [...cli, 'roles/replay'],
+  'daemon/loader/entries.ts': ['roles'],
+};
+
+const layers = [
+  ...Object.entries({ ...foundations, ...ringAndHost, ...buildingBlocks, ...processParts }),
+  ...Object.entries(features).flatMap(featureLayers),
+  ...Object.entries(programs),
+];
+
+/** These layers get clock, entropy, store, log and transport by injection, so that the simulator can run them. */
+const pureLayers = ['base', 'knet', 'totem', 'sync', ...Object.keys(buildingBlocks), ...featureEngines];
 
 const impureGlobals = [
   'process',
@@ -75,6 +130,17 @@ const impureGlobals = [
 ].map((name) => ({ name, message: 'This code is pure: inject it (Clock, Entropy, Store, Logger, Transport).' }));
 
 const pure = {
+  'no-restricted-imports': [
+    'error',
+    {
+      patterns: [
+        {
+          regex: `^(node:|winston|inversify|(${builtinModules.join('|')})$)`,
+          message: 'This code is pure: no I/O, no framework.',
+        },
+      ],
+    },
+  ],
   'no-restricted-globals': ['error', ...impureGlobals],
   'no-restricted-properties': [
     'error',
@@ -82,13 +148,6 @@ const pure = {
     { object: 'Math', property: 'random', message: 'Use the injected Entropy.' },
   ],
 };
-
-const noNode = { regex: '^(node:|winston|inversify)', message: 'This code is pure: no I/O, no framework.' };
-const noBundledPlugin = {
-  regex: `^chorale/(${readdirSync(new URL('plugins', import.meta.url)).join('|')})(/|$)`,
-  message: 'core/ must not import a plugin.',
-};
-const noCore = { group: ['**/core/**'], message: 'A plugin imports only chorale/sdk and its parts.' };
 
 /** The files of a plugin that run in an application or a command, not in its engine. */
 const pluginClientsAndCommands = [
@@ -102,8 +161,6 @@ const pluginClientsAndCommands = [
 const mayNamePlugins = [
   // The one list of bundled plugins and service ids.
   'core/base/service-table.ts',
-  // The simulator runs the bundled plugins.
-  'core/sim/**',
   // cluster.conf has a <cman> element, and the daemon reads it before any plugin is loaded.
   'core/config/{cluster-conf,convert}/**',
   // `quorum.provider: quorum_cman` is Corosync's directive. It selects that plugin, and is a released JSON value.
@@ -139,9 +196,10 @@ const mayExitAtOnce = [
   // They have flushed their output, with a time limit.
   'core/cli/choraled.ts',
   // The pipe is closed, the user insists, or the parser of the command line must not return.
-  'core/{cli/chorale,sim/command/main}.ts',
+  'core/cli/chorale.ts',
+  'spec-tests/sim/harness/command/main.ts',
   // Threads, whose messages arrive anyway.
-  'core/daemon/{embedded,leases}/main.ts',
+  'core/{daemon/leases/main,roles/embedded-main}.ts',
   // A restart must not wait for descendants that keep a descriptor open. Every message that counts is acknowledged.
   'core/client/sam/supervisor.ts',
   // It prints nothing.
@@ -176,22 +234,19 @@ const noLostOutput = {
   }),
 };
 
-const chorale = { rules: { 'no-plugin-names': noPluginNames, 'no-lost-output': noLostOutput } };
+const chorale = {
+  rules: {
+    'no-plugin-names': noPluginNames,
+    'no-lost-output': noLostOutput,
+    'allowed-imports': allowedImports,
+    'no-import-cycle': noImportCycle,
+  },
+};
 
-/** The rules of one layer. */
-function layer(name) {
-  const isPure = pureLayers.includes(name);
-  const others = Object.keys(layers).filter((other) => other !== name && !layers[name].includes(other));
-  const message = `core/${name} may import only: ${layers[name].join(', ') || 'itself'}.`;
-  const patterns = [
-    // Anchored, so that a subfolder with a layer's name inside another layer does not match.
-    { regex: `^(\\.\\./)+(${others.join('|')})/`, message },
-    ...(name === 'sim' ? [] : [{ group: ['**/plugins/**'], message }, noBundledPlugin]),
-    ...(isPure ? [noNode] : []),
-  ];
+function mayImport(path, allowed) {
   return {
-    files: [`core/${name}/**`],
-    rules: { ...(isPure && pure), 'no-restricted-imports': ['error', { patterns }] },
+    files: [path.endsWith('.ts') ? path : `${path}/**`],
+    rules: { 'chorale/allowed-imports': ['error', [...new Set(allowed)]] },
   };
 }
 
@@ -209,14 +264,24 @@ export default tseslint.config(
     },
   },
   { files: ['**/*.cjs'], rules: { '@typescript-eslint/no-require-imports': 'off' } },
-  ...Object.keys(layers).map(layer),
+  { plugins: { chorale }, rules: { 'chorale/no-import-cycle': 'error' } },
+  // A new folder needs an entry in the tables.
+  mayImport('core', ['core/base']),
+  ...layers.map(([path, others]) =>
+    mayImport(
+      `core/${path}`,
+      [path, ...others].map((other) => `core/${other}`),
+    ),
+  ),
+  ...foldersOf('plugins').map((name) => mayImport(`plugins/${name}`, [`plugins/${name}`, 'chorale/sdk'])),
+  { files: [...pureLayers, 'sdk/engine'].map((path) => `core/${path}/**`), rules: pure },
+  { files: ['plugins/*/**'], ignores: pluginClientsAndCommands, rules: pure },
   {
     files: ['core/**/*.{ts,js}'],
     ignores: mayNamePlugins,
-    plugins: { chorale },
     rules: { 'chorale/no-plugin-names': 'error' },
   },
-  { ignores: mayExitAtOnce, plugins: { chorale }, rules: { 'chorale/no-lost-output': 'error' } },
+  { ignores: mayExitAtOnce, rules: { 'chorale/no-lost-output': 'error' } },
   {
     files: ['spec-tests/**'],
     ignores: ['spec-tests/long/**', 'spec-tests/support/commands.ts'],
@@ -230,17 +295,5 @@ export default tseslint.config(
         },
       ],
     },
-  },
-  {
-    // These files start or replay the daemon.
-    files: ['core/cli/choraled.ts', 'core/cli/commands/replay.ts'],
-    rules: { 'no-restricted-imports': 'off' },
-  },
-  { files: ['core/sdk/engine/**'], rules: pure },
-  { files: ['plugins/*/**'], rules: { 'no-restricted-imports': ['error', { patterns: [noCore] }] } },
-  {
-    files: ['plugins/*/**'],
-    ignores: pluginClientsAndCommands,
-    rules: { ...pure, 'no-restricted-imports': ['error', { patterns: [noCore, noNode] }] },
   },
 );
