@@ -26,7 +26,7 @@ export interface SimNodeTraits {
   readonly slots: number;
 }
 
-/** What an incarnation gives its links. */
+/** The bindings that an incarnation gives its links. */
 export interface LinkBindings {
   readonly frames: SimFrameMemory;
   readonly clock: VirtualClock;

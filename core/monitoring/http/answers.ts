@@ -21,7 +21,7 @@ export interface AnswerSources {
   readonly node: ChoraleNode;
   readonly overview: NodeOverview;
   readonly rates: RateHistory;
-  /** Those that the daemon's parts contribute. */
+  /** The metrics that the daemon's parts contribute. */
   readonly metrics: readonly OverviewMetric[];
   readonly log: Logger;
   quorumConfig(): QuorumConfig;

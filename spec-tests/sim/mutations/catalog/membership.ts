@@ -164,7 +164,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     id: 'no-sign-of-life',
-    breaks: 'rings that are apart say now and then that they are there, so that they find each other (ARCHITECTURE.md)',
+    breaks: 'rings that are apart say now and then that they are there, so that they find each other',
     file: 'core/totem/srp/excluded-nodes.ts',
     find: "if (ring.stopped || ring.phase !== 'operational') return;",
     replace: 'if (ring !== undefined) return;',

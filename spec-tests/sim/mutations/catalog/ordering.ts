@@ -161,7 +161,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'asked-in-vain-for-ever',
-    breaks: 'a message that is sent again in vain is left to members that may be heard (ARCHITECTURE.md)',
+    breaks: 'a message that is sent again in vain is left to members that may be heard',
     file: 'core/totem/srp/retransmission.ts',
     find: 'const MAX_RANDOM_LOSSES = 4;',
     replace: 'const MAX_RANDOM_LOSSES = 1_000_000;',
@@ -171,8 +171,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'outsiders-let-in',
-    breaks:
-      'a node that could not be let in is no reason to form the ring again while nothing has changed (ARCHITECTURE.md)',
+    breaks: 'a node that could not be let in is no reason to form the ring again while nothing has changed',
     file: 'core/totem/srp/excluded-nodes.ts',
     find: 'return ring.clock.now() < exclusion.until;',
     replace: 'return ring.clock.now() < 0;',
@@ -182,7 +181,7 @@ export const orderingMutations: readonly Mutation[] = [
   },
   {
     id: 'given-up-for-ever',
-    breaks: 'a node that was given up once, and is heard again, is left outside as any other (ARCHITECTURE.md)',
+    breaks: 'a node that was given up once, and is heard again, is left outside as any other',
     file: 'core/totem/srp/excluded-nodes.ts',
     find: 'this.failedHere.delete(from);',
     replace: '',

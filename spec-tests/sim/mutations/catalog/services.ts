@@ -133,8 +133,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'loss-after-synchronization',
-    breaks:
-      'who is left without a majority says so at once, though others interrupt its synchronization (ARCHITECTURE.md)',
+    breaks: 'who is left without a majority says so at once, though others interrupt its synchronization',
     file: 'core/services/votequorum/engine.ts',
     find: 'if (!reported.quorate || electorate.wouldSuffice(survivors, previousMembers)) return;',
     replace: 'if (reported !== undefined) return;',
@@ -155,7 +154,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'sides-not-told-apart',
-    breaks: 'members who came on different ways are taken to have different states (ARCHITECTURE.md, replicated state)',
+    breaks: 'members who came on different ways are taken to have different states',
     file: 'core/replication/state-transfer.ts',
     find: "if (this.lineage !== '') this.lineage += `|${transitional.join()}`;",
     replace: 'void transitional;',
