@@ -274,6 +274,8 @@ export default tseslint.config(
     ),
   ),
   ...foldersOf('plugins').map((name) => mayImport(`plugins/${name}`, [`plugins/${name}`, 'chorale/sdk'])),
+  // The quorum disk's process reads the daemon's configuration as any client does.
+  mayImport('plugins/cman/qdisk/cli/settings.ts', ['plugins/cman', 'chorale/sdk', 'chorale/cmap']),
   { files: [...pureLayers, 'sdk/engine'].map((path) => `core/${path}/**`), rules: pure },
   { files: ['plugins/*/**'], ignores: pluginClientsAndCommands, rules: pure },
   {

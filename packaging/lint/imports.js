@@ -37,7 +37,7 @@ export const allowedImports = {
 function runTimeImports(text, importer) {
   return [...text.matchAll(RUN_TIME_IMPORT)]
     .map(({ 1: specifier, index }) => ({ file: sourceOf(specifier, importer), index }))
-    .filter(({ file }) => file !== undefined);
+    .filter(({ file }) => /\.m?[jt]s$/.test(file ?? ''));
 }
 
 const importsByFile = new Map();
