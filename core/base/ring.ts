@@ -38,6 +38,8 @@ export interface Configuration {
   readonly left: readonly number[];
   /** Members that joined with this event: only in a regular one. */
   readonly joined: readonly number[];
+  /** Only in a transitional one: the token or a later message shows that a message was lost with the members that left. */
+  readonly hasGap?: boolean;
 }
 
 /**

@@ -2,6 +2,7 @@ import { deliverInOrder, deliverRest } from './delivery.js';
 import type { ExcludedNodes } from './excluded-nodes.js';
 import type { Recovery } from './recovery.js';
 import type { RingState } from './ring-state.js';
+import { before, later } from './sequence.js';
 
 /**
  * Enters OPERATIONAL. Delivers, in the sequence that extended virtual synchrony requires: the old ring's messages that meet their
@@ -22,6 +23,7 @@ export function install(ring: RingState, recovery: Recovery, excluded: ExcludedN
     members: ring.transitional,
     left,
     joined: [],
+    ...(before(order.aru, later(order.numbered, order.highSeq)) && { hasGap: true }),
   });
   if (!ring.waitingTransitionalAck) {
     listener.queueChanging(true);

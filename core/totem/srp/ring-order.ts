@@ -14,6 +14,8 @@ export class RingOrder {
   highSeq = 0;
   /** All messages up to this one have been delivered (my_high_delivered). */
   highDelivered = 0;
+  /** The token's seq at the last visit. */
+  numbered = 0;
   /** The token's aru at the previous visit. */
   lastAru = 0;
   /** Every member has all messages up to this one: the token's aru covered it in two successive rotations. */
@@ -27,7 +29,7 @@ export class RingOrder {
   reset(ringId: RingId, seq: number): void {
     this.ringId = ringId;
     this.queue.reset(seq);
-    this.aru = this.highSeq = this.highDelivered = this.lastAru = this.safeThrough = seq;
+    this.aru = this.highSeq = this.highDelivered = this.numbered = this.lastAru = this.safeThrough = seq;
   }
 
   /** Whether a message is within the window and not yet received. */

@@ -111,6 +111,7 @@ export class TokenVisit {
     order.safeThrough = everywhere;
     const lastAru = order.lastAru;
     order.lastAru = token.aru;
+    order.numbered = token.seq;
 
     const passOn = this.sendAndRequest(order, forward);
     if (ring.stopped || ring.discardTokens) return;
