@@ -1,3 +1,4 @@
+import { concat } from '../base/bytes.js';
 import type { Guarantee } from '../base/ring.js';
 import type { ServiceRing } from '../host/service-engine.js';
 
@@ -35,6 +36,12 @@ export class Outbox {
   send(fn: number, body: Uint8Array, guarantee?: Guarantee): void {
     this.waiting.push({ fn, body, guarantee });
     this.flush();
+  }
+
+  /** As `send`, for parts that the caller may reuse. It allocates nothing unless they must wait. */
+  sendParts(fn: number, parts: readonly Uint8Array[], guarantee?: Guarantee): void {
+    if (this.closed || (this.clear && this.ring.multicast(fn, parts, guarantee))) return;
+    this.send(fn, concat(parts), guarantee);
   }
 
   /** Discards the queued messages. */

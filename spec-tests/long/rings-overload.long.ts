@@ -4,7 +4,7 @@ import type { Plan } from '../sim/harness/plan.js';
 import { runPlan } from '../sim/harness/run.js';
 import { runOverload, violationsOf } from '../rings/backbone/overload.js';
 import type { Overload } from '../rings/backbone/overload.js';
-import { sharedRecovery } from '../sim/mutations/changes.js';
+import { crashAfterLoss, sharedRecovery } from '../sim/mutations/changes.js';
 import { seeds } from '../support/effort.js';
 
 const RECOVERY_SEEDS = 100;
@@ -29,14 +29,14 @@ const OVERLOADS: readonly Overload[] = [
 ];
 
 async function brokenBy(plan: Plan): Promise<string[]> {
-  return (await runPlan(plan)).violations.map(({ property }) => property);
+  return (await runPlan(sharedRecovery(plan))).violations.map(({ property }) => property);
 }
 
 describe('simulated sites with overloaded lines', function () {
   this.timeout(0);
 
   for (const overload of OVERLOADS) {
-    it(`keep B1 to B4: ${JSON.stringify(overload)}`, () => {
+    it(`keep C1 to C4: ${JSON.stringify(overload)}`, () => {
       const result = runOverload(overload);
       console.log(
         `${JSON.stringify(overload)}: ${result.share.toFixed(2)} of the rate, ${result.dropped.toFixed(2)} dropped`,
@@ -47,9 +47,14 @@ describe('simulated sites with overloaded lines', function () {
 
   it("keep extended virtual synchrony with the backbone's shared recovery", async () => {
     for (const seed of seeds(RECOVERY_SEEDS)) {
-      const broken = await brokenBy(sharedRecovery(generatePlan(seed)));
-      // sim/seeds.test.ts reports what the plan also breaks with ordinary recovery.
-      if (broken.length > 0) expect(broken, `seed ${seed}`).to.deep.equal(await brokenBy(generatePlan(seed)));
+      expect(await brokenBy(generatePlan(seed)), `seed ${seed}`).to.deep.equal([]);
+    }
+  });
+
+  it('recover the messages that only some members have from a crashed one', async () => {
+    for (const seed of seeds(RECOVERY_SEEDS / 20)) {
+      const plan = generatePlan(seed, { nodes: 4, links: false, byzantine: false, faultsMs: 10_000 });
+      expect(await brokenBy(crashAfterLoss(plan)), `seed ${seed}`).to.deep.equal([]);
     }
   });
 });

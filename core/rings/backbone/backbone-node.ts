@@ -77,20 +77,23 @@ export class BackboneNode {
   }
 
   /** Call it about once a second. */
-  samplePaths(): Omit<Paths, 'reached'> {
+  samplePaths(): Paths {
     const now = this.bindings.clock.now();
-    const { node } = this.running ?? {};
+    const { node, link } = this.running ?? {};
     if (node === undefined) this.orderingAt = now;
     else if (node.state === 'operational' && node.status.trouble === undefined) {
       this.orderingAt = Math.max(this.orderingAt, node.ringCounters.ring.lastTokenAt);
     }
     const [limit] = this.limits(now).sort((a, b) => a.bitsPerSecond - b.bitsPerSecond);
     const stalledMs = Math.max(0, Math.round(now - this.orderingAt - this.parameters.tokenRetransmitMs));
-    return { stalledMs, ...(limit && { limit }) };
+    const reached = [...(link?.transport.links.hosts ?? [])].flatMap(([nodeId, host]) =>
+      host.isReachable ? nodeId : [],
+    );
+    return { reached, stalledMs, ...(limit && { limit }) };
   }
 
-  send(bytes: Uint8Array, isSafe: boolean): void {
-    this.engine!.send(bytes, isSafe);
+  send(parts: readonly Uint8Array[], isSafe: boolean): void {
+    this.engine!.send(parts, isSafe);
   }
 
   configure(gateways: readonly GatewayPeer[], parameters: RingParameters): void {

@@ -13,9 +13,13 @@ export interface BrokenLine {
 
 /** The gateways notice a failed or a new one at different times, and a node that is no gateway hears them only every 5 s. */
 const CONFIRM_MS = 7000;
+/** Gateways hear each other every second, so they can act sooner. */
+const SUSPECT_MS = 2500;
 
 /** Finds the pairs of gateways that do not reach each other, although a third one reaches both. */
 export class BrokenLines {
+  /** The pairs of the last update that are probably broken. */
+  suspected: BrokenLine['pairs'] = [];
   private since = new Map<string, number>();
 
   /** @param ringOf the ring of any node */
@@ -30,6 +34,7 @@ export class BrokenLines {
         .map((other) => [one, other].sort((a, b) => ringOf(a).localeCompare(ringOf(b)) || a - b) as [number, number]),
     );
     this.since = new Map(pairs.map((pair) => [`${pair}`, this.since.get(`${pair}`) ?? now]));
+    this.suspected = pairs.filter((pair) => now - this.since.get(`${pair}`)! >= SUSPECT_MS);
     const lines = new Map<string, BrokenLine>();
     for (const pair of pairs.sort((a, b) => a[0] - b[0] || a[1] - b[1])) {
       if (now - this.since.get(`${pair}`)! < CONFIRM_MS) continue;

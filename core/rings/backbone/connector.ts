@@ -5,7 +5,7 @@ import type { BackboneBindings } from './backbone-node.js';
 import { Discovery } from './discovery.js';
 import type { DiscoveryBindings, DiscoverySettings } from './discovery.js';
 import { NO_FINDINGS } from './findings.js';
-import type { Findings } from './findings.js';
+import type { Findings, GatewayPeer } from './findings.js';
 import { refusalText } from './refused-peers.js';
 import { RotationEstimate, backboneParameters } from './timeouts.js';
 import type { BackboneEnd } from './timeouts.js';
@@ -65,8 +65,8 @@ export class Connector implements RingLinks {
     this.announceRole();
   }
 
-  send(bytes: Uint8Array, isSafe: boolean): void {
-    this.backbone!.send(bytes, isSafe);
+  send(parts: readonly Uint8Array[], isSafe: boolean): void {
+    this.backbone!.send(parts, isSafe);
   }
 
   /** Resolves when the node has left the backbone. */
@@ -80,13 +80,21 @@ export class Connector implements RingLinks {
     return backboneParameters(Math.max(this.rotation.ms, this.findings.rotationMs), this.settings.minTokenMs);
   }
 
+  /** Leaves out the gateways that do not reach a member of this backbone ring. Each attempt to merge with them would pause all sites. */
+  private get peers(): GatewayPeer[] {
+    const { members } = this.backbone!.view;
+    const { suspected } = this.discovery.brokenLines;
+    const apart = suspected.filter((pair) => pair.some((nodeId) => members.includes(nodeId))).flat();
+    return this.findings.gateways.filter(({ nodeId }) => members.includes(nodeId) || !apart.includes(nodeId));
+  }
+
   private found(findings: Findings): void {
     const now = this.bindings.clock.now();
     this.logRefusals(findings, now);
     this.findings = findings;
     this.rotation.sample(this.backbone?.view.rotationMs ?? 0, findings, now);
     this.announceRole();
-    this.backbone?.configure(findings.gateways, this.parameters);
+    this.backbone?.configure(this.peers, this.parameters);
     this.report(findings);
   }
 

@@ -54,7 +54,8 @@ export interface OwnRole {
   /** Its ring reaches other rings through the backbone. */
   readonly isConnected: boolean;
   readonly rotationMs: number;
-  readonly paths?: Omit<Paths, 'reached'> | undefined;
+  /** `reached` has the gateways that answer on the backbone's link. A full line may drop all of discovery's few probes. */
+  readonly paths?: Paths | undefined;
 }
 
 type Heard = ReceivedAnnouncement['announcement'];
@@ -80,7 +81,7 @@ export class Discovery {
   private uptimeMs = 0;
   private named = 0;
   private reached: number[] = [];
-  private readonly brokenLines = new BrokenLines();
+  readonly brokenLines = new BrokenLines();
 
   constructor(
     private settings: DiscoverySettings,
@@ -212,7 +213,8 @@ export class Discovery {
     for (const [address, at] of this.tried) if (now - at > SLOW_MS) this.tried.delete(address);
     this.tryAddresses(seeds, this.findings.rings.length === 0 ? TICK_MS : SLOW_MS, now);
     if (isGateway) this.tryAddresses(members, SLOW_MS, now);
-    this.ticking.start(TICK_MS, TICK_MS / 4);
+    // The probes of gateways that were elected together would otherwise keep meeting in the queue of a slow line.
+    this.ticking.start(TICK_MS - this.bindings.entropy.below(TICK_MS / 10), TICK_MS / 4);
     this.review();
   }
 
@@ -273,7 +275,8 @@ export class Discovery {
   }
 
   private get paths(): Paths | undefined {
-    return this.role.paths && { ...this.role.paths, reached: this.reached };
+    const { paths } = this.role;
+    return paths && { ...paths, reached: [...new Set([...this.reached, ...paths.reached])] };
   }
 
   /** The gateways, a few nodes of each ring that has none, and any node with this one's id. */

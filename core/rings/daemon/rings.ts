@@ -84,7 +84,7 @@ export function serviceOf(
     },
     startBackbone: () => connector()?.startBackbone(),
     stopBackbone: () => connector()?.stopBackbone(),
-    send: (bytes, isSafe) => connector()?.send(bytes, isSafe),
+    send: (parts, isSafe) => connector()?.send(parts, isSafe),
   });
   return {
     services: [widePlugin({ ring: daemon.config.rings!.name })],

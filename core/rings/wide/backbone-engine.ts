@@ -1,7 +1,6 @@
 import { Guarantee } from '../../base/ring.js';
 import type { Configuration, MessageReceiver } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
-import { Slab } from '../../base/slab.js';
 import { Outbox } from '../../host/outbox.js';
 import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
@@ -23,23 +22,16 @@ export class BackboneEngine implements ServiceEngine {
     private readonly listener: (event: BackboneEvent) => void,
   ) {
     this.outbox = new Outbox(ring, true);
-    // The log keeps these messages in their order, so none retains a block for long.
-    const slab = new Slab();
-    this.messages = [
-      (message, sender) => {
-        const body = bodyOf(message);
-        listener({ kind: 'message', sender, bytes: slab.copy(body, 0, body.length) });
-      },
-    ];
+    this.messages = [(message, sender) => listener({ kind: 'message', sender, bytes: bodyOf(message) })];
   }
 
   /** Never refuses: the wide service limits what it has in flight. */
-  send(bytes: Uint8Array, isSafe: boolean): void {
-    this.outbox.send(0, bytes, isSafe ? Guarantee.SAFE : Guarantee.AGREED);
+  send(parts: readonly Uint8Array[], isSafe: boolean): void {
+    this.outbox.sendParts(0, parts, isSafe ? Guarantee.SAFE : Guarantee.AGREED);
   }
 
-  configurationChanged({ kind, ringId, members }: Configuration): void {
-    this.listener(kind === 'regular' ? { kind, ringId, members } : { kind, members });
+  configurationChanged({ kind, ringId, members, hasGap = false }: Configuration): void {
+    this.listener(kind === 'regular' ? { kind, ringId, members } : { kind, members, hasGap });
   }
 
   stop(): void {

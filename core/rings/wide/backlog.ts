@@ -20,6 +20,8 @@ export class Backlog {
   bytes = 0;
   private senders = new Map<number, Sender>();
   private serial = 0;
+  /** Since the batch with this serial, no other member has been the forwarder. */
+  private sharedThrough = Infinity;
   private waitedMs = 0;
   /** The daemon reads the status where a replay does not, so the status must not read the recorded clock. */
   private readonly tick: Timer;
@@ -36,6 +38,16 @@ export class Backlog {
     return this.bytes === 0 ? 0 : this.waitedMs;
   }
 
+  /** Another member may have forwarded some of the batches. */
+  get isShared(): boolean {
+    const oldest = Math.min(...[...this.senders.values()].map(({ batches }) => batches.at(0)?.serial ?? Infinity));
+    return oldest <= this.sharedThrough;
+  }
+
+  setForwarder(isThisNode: boolean): void {
+    this.sharedThrough = isThisNode ? Math.min(this.sharedThrough, this.serial) : Infinity;
+  }
+
   /** The ring has delivered a batch of any ring. */
   moved(): void {
     this.waitedMs = 0;
@@ -47,6 +59,7 @@ export class Backlog {
    */
   reset(members: ReadonlyMap<number, { readonly run: number; readonly taken: number }>, isMerge: boolean): void {
     const before = isMerge ? undefined : this.senders;
+    if (isMerge) this.sharedThrough = Infinity;
     this.senders = new Map();
     for (const [nodeId, { run, taken }] of members) {
       const known = before?.get(nodeId);

@@ -1,6 +1,5 @@
 import { concat, setU32 } from '../../base/bytes.js';
 import { Fifo } from '../../base/fifo.js';
-import { Slab } from '../../base/slab.js';
 import { MAX_WINDOW_FACTOR, PIECE_BYTES } from './limits.js';
 import { u32At } from './wire.js';
 
@@ -17,8 +16,8 @@ export interface ChannelOptions {
   readonly nodeId: number;
   /** The limit for the bytes that are multicast and not delivered yet. */
   readonly windowBytes: () => number;
-  /** Never refuses, and does not deliver before it returns. */
-  readonly multicast: (piece: Uint8Array, isSafe: boolean) => void;
+  /** Never refuses, and does not deliver before it returns. The piece's parts are valid only during the call. */
+  readonly multicast: (piece: readonly Uint8Array[], isSafe: boolean) => void;
   /**
    * For a ring with other senders, which are held back while its queue is long. With it, a full window empties completely, and fills
    * again only when this calls the listener: after the next token, and after those senders.
@@ -33,7 +32,7 @@ export interface ChannelOptions {
 /** Messages of any length on a ring, of which only a window is in the ring's send queue. */
 export class Channel {
   private readonly queue = new Fifo<Outgoing>();
-  private readonly slab = new Slab();
+  private readonly header = new Uint8Array(PIECE_HEADER);
   /** The message whose pieces are being sent. */
   private current: Outgoing | undefined;
   private offset = 0;
@@ -71,9 +70,7 @@ export class Channel {
       }
       if (this.current === undefined) return;
       const isSafe = this.current.isSafe === true;
-      const piece = this.nextPiece(this.current);
-      this.inFlight += piece.length;
-      multicast(piece, isSafe);
+      multicast(this.nextPiece(this.current), isSafe);
     }
     this.isYielding = afterOthers !== undefined;
     afterOthers?.(this.adaptWindow);
@@ -104,21 +101,23 @@ export class Channel {
     this.pump();
   };
 
-  private nextPiece({ kind, parts }: Outgoing): Uint8Array {
+  private nextPiece({ kind, parts }: Outgoing): Uint8Array[] {
     let total = 0;
     for (const part of parts) total += part.length;
     const length = Math.min(PIECE_BYTES, total - this.offset);
-    const piece = this.slab.allocate(PIECE_HEADER + length);
-    setU32(piece, 0, kind);
-    setU32(piece, 4, total);
-    setU32(piece, 8, this.offset);
+    const { header } = this;
+    setU32(header, 0, kind);
+    setU32(header, 4, total);
+    setU32(header, 8, this.offset);
+    const piece: Uint8Array[] = [header];
     let start = -this.offset;
     for (const part of parts) {
-      if (start >= 0 && start + part.length <= length) piece.set(part, PIECE_HEADER + start);
-      else if (start < length)
-        piece.set(part.subarray(Math.max(0, -start), length - start), PIECE_HEADER + Math.max(0, start));
+      if (start >= 0 && start + part.length <= length) piece.push(part);
+      else if (start < length && start + part.length > 0)
+        piece.push(part.subarray(Math.max(0, -start), length - start));
       start += part.length;
     }
+    this.inFlight += PIECE_HEADER + length;
     this.offset += length;
     if (this.offset === total) this.current = undefined;
     return piece;

@@ -66,6 +66,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
   private readonly backlog: Backlog;
   private readonly outbox: Outbox;
   private readonly channel: Channel;
+  private readonly window: SendWindow;
   private readonly uplink: Uplink;
   private readonly programs: WidePrograms;
   private readonly replica: Replica;
@@ -105,12 +106,12 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     const channel = (this.channel = new Channel({
       nodeId,
       windowBytes: () => RING_WINDOW_BYTES,
-      multicast: (piece) => this.outbox.send(Fn.PIECE, piece),
+      multicast: (piece) => this.outbox.sendParts(Fn.PIECE, piece),
       afterOthers: (listener) => ring.whenRoom(listener),
       pull: () => this.gateways.serving?.nextDown(),
       receive: (kind, bytes, sender) => this.receive(kind, bytes, sender),
     }));
-    const window = new SendWindow(clock, () => this.replica.state.nodes.size);
+    const window = (this.window = new SendWindow(clock, () => this.replica.state.nodes.size));
     const uplink = (this.uplink = new Uplink(nodeId, run, window, ({ bytes }) => {
       if (this.isSynchronized && this.resend.maySendOwn) channel.send({ kind: Kind.BATCH, parts: [bytes] });
     }));
@@ -299,6 +300,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     if (!this.isSynchronized) return;
     const { ringId, runs, roles, reports } = this.members;
     this.list.reported();
+    this.window.setDistance(reports.get(roles.active));
     // An admission needs the whole backlog.
     if (this.resend.isDone)
       this.gateways.follow({ ringId, members: runs, roles, own: reports.get(this.context.nodeId)! });

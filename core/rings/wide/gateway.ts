@@ -5,7 +5,7 @@ import { sameRing } from '../../base/ring.js';
 import { Admissions } from './admissions.js';
 import type { Backlog } from './backlog.js';
 import { Channel } from './channel.js';
-import type { Outgoing } from './channel.js';
+import type { ChannelOptions, Outgoing } from './channel.js';
 import type { Cohort, Cohorts } from './cohorts.js';
 import { BACKBONE_WINDOW_BYTES, SLOW_BYTES, STALLED_MS } from './limits.js';
 import type { BackboneEvent } from './links.js';
@@ -65,15 +65,15 @@ export class Gateway {
 
   constructor(
     private readonly ring: GatewayRing,
-    multicast: (piece: Uint8Array, isSafe: boolean) => void,
+    multicast: ChannelOptions['multicast'],
   ) {
-    this.sequencer = new Sequencer(ring.name, ring.entropy, {
+    this.sequencer = new Sequencer(ring.nodeId, ring.name, ring.entropy, {
       merged: () => this.merged(),
       admitted: (...admitted) => this.admitted(...admitted),
     });
     this.channel = new Channel({
       nodeId: ring.nodeId,
-      windowBytes: () => BACKBONE_WINDOW_BYTES / Math.max(4, this.rings),
+      windowBytes: () => BACKBONE_WINDOW_BYTES / Math.max(5, this.rings),
       multicast,
       pull: () => this.nextUp(),
       receive: (kind, bytes, sender) => this.receive(kind, bytes, sender),
@@ -119,11 +119,12 @@ export class Gateway {
   backboneEvent(event: BackboneEvent): void {
     if (event.kind === 'message') return this.channel.delivered(event.bytes, event.sender);
     this.isTransitional = event.kind === 'transitional';
-    if (event.kind === 'transitional') return this.sequencer.transitional(event.members);
+    if (event.kind === 'transitional') return this.sequencer.transitional(event.members, event.hasGap);
     this.channel.reset();
     const { claim } = this;
     this.sentClaim = JSON.stringify(claim);
-    this.channel.send({ kind: Kind.STATE, parts: [this.sequencer.begin(event, claim, this.ring.delivered())] });
+    const state = this.sequencer.begin(event, claim, this.ring.delivered(), this.ring.backlog.isShared);
+    this.channel.send({ kind: Kind.STATE, parts: [state] });
   }
 
   /** The duties for a backbone ring end when it changes: the ring must first learn which of its gateways is cut off. */
@@ -225,7 +226,8 @@ export class Gateway {
   }
 
   private receive(kind: number, bytes: Uint8Array, sender: number): void {
-    this.sequencer.receive(kind, bytes, sender, this.isTransitional);
+    // The log copies a batch. Decoded messages keep views of their bytes.
+    this.sequencer.receive(kind, kind === Kind.BATCH ? bytes : new Uint8Array(bytes), sender, this.isTransitional);
     if (kind === Kind.CLAIM) {
       this.channel.pump();
       // The claim may have freed a duplicate node id.

@@ -1,3 +1,4 @@
+import { concat } from '../../base/bytes.js';
 import type { Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import { sameRing } from '../../base/ring.js';
@@ -49,7 +50,8 @@ export class Gateways {
   }
 
   follow({ ringId, members, roles, own }: Elected): void {
-    const { nodeId } = this.ring;
+    const { nodeId, backlog } = this.ring;
+    if (roles.forwarder !== 0) backlog.setForwarder(roles.forwarder === nodeId);
     if (roles.elected.includes(nodeId)) this.start();
     else if (roles.isComplete) this.stop();
 
@@ -90,7 +92,9 @@ export class Gateways {
 
   private startStandIn({ seq }: RingId): void {
     const { nodeId } = this.ring;
-    this.standIn = new Gateway(this.ring, (bytes) => this.loop({ kind: 'message', sender: nodeId, bytes }));
+    this.standIn = new Gateway(this.ring, (piece) =>
+      this.loop({ kind: 'message', sender: nodeId, bytes: concat(piece) }),
+    );
     this.loop({ kind: 'regular', ringId: { representative: nodeId, seq }, members: [nodeId] });
   }
 

@@ -2,6 +2,9 @@
 
 /** A node's senders wait while this much of what it has sent has not come back. */
 export const SEND_WINDOW_BYTES = 2 << 20;
+/** Between distant sites the limit is this rate times the backbone's rotation, up to the maximum. */
+export const SEND_BYTES_PER_MS = 24 << 10;
+export const MAX_SEND_WINDOW_BYTES = 6 << 20;
 /** The window is smaller if less has come back within this time. */
 export const SEND_WINDOW_MS = 2000;
 /** The windows of all idle nodes together. A line of 2 Mbit/s carries that in about 7 s. */
@@ -22,7 +25,7 @@ export const RING_WINDOW_BYTES = 64 << 10;
 /** That window grows up to this factor on a ring that carries it in one token visit. */
 export const MAX_WINDOW_FACTOR = 8;
 /** The bytes that all rings together queue on the backbone. They still arrive after a slow ring has asked for a pause. */
-export const BACKBONE_WINDOW_BYTES = 12 << 20;
+export const BACKBONE_WINDOW_BYTES = 20 << 20;
 
 /** A gateway's log of the backbone's order. */
 export const LOG_BYTES = 48 << 20;

@@ -12,10 +12,10 @@ export interface Heard {
 
 /** The events of this node's backbone node, in the backbone's order. */
 export type BackboneEvent =
-  /** A recording of release 9951e65b lacks `members`. */
-  | { readonly kind: 'transitional'; readonly members?: readonly number[] }
+  /** A recording of release 9951e65b lacks `members`. `hasGap` is that of `Configuration`. */
+  | { readonly kind: 'transitional'; readonly members?: readonly number[]; readonly hasGap?: boolean }
   | { readonly kind: 'regular'; readonly ringId: RingId; readonly members: readonly number[] }
-  /** The listener keeps `bytes`. */
+  /** `bytes` is valid only during the call. */
   | { readonly kind: 'message'; readonly sender: number; readonly bytes: Uint8Array };
 
 /** The wide service's dependencies outside its ring. All arguments are plain data, and no call invokes a listener before it returns. */
@@ -27,5 +27,5 @@ export interface RingLinks {
   /** Makes that node leave. No event of it may follow. */
   stopBackbone(): void;
   /** `BackboneEngine.send` of that node. It is called only after a `regular` event. */
-  send(bytes: Uint8Array, isSafe: boolean): void;
+  send(parts: readonly Uint8Array[], isSafe: boolean): void;
 }

@@ -1,6 +1,6 @@
 import type { LastBatch, NodeRecord, Update } from './messages.proto.js';
 import { WideState } from './state.js';
-import { EntryKind } from './wire.js';
+import { isMessage } from './wire.js';
 import type { Batch, Entry } from './wire.js';
 
 export interface ReplicaListener {
@@ -31,8 +31,7 @@ export class Replica {
     const ahead = this.ahead.get(batch.nodeId);
     const isCopy = ahead?.run === batch.run && batch.number <= ahead.taken;
     this.state.take(batch, (entry) => {
-      const isMessage = entry.kind === EntryKind.MESSAGE || entry.kind === EntryKind.TOPIC;
-      if (!(isCopy && isMessage)) this.listener.entry(entry, batch.nodeId);
+      if (!(isCopy && isMessage(entry.kind))) this.listener.entry(entry, batch.nodeId);
     });
   }
 

@@ -1,6 +1,13 @@
 import type { Clock } from '../../base/clock.js';
 import { Fifo } from '../../base/fifo.js';
-import { INITIAL_WINDOWS_BYTES, SEND_WINDOW_BYTES, SEND_WINDOW_MS } from './limits.js';
+import {
+  INITIAL_WINDOWS_BYTES,
+  MAX_SEND_WINDOW_BYTES,
+  SEND_BYTES_PER_MS,
+  SEND_WINDOW_BYTES,
+  SEND_WINDOW_MS,
+} from './limits.js';
+import type { Report } from './messages.proto.js';
 
 const INTERVALS = 16;
 const INTERVAL_MS = SEND_WINDOW_MS / INTERVALS;
@@ -18,6 +25,7 @@ export class SendWindow {
   private total = 0;
   private readonly sentAt = new Fifo<number>();
   private isSlow = false;
+  private maxBytes = SEND_WINDOW_BYTES;
 
   /** @param nodes the number of nodes in the wide order */
   constructor(
@@ -27,7 +35,14 @@ export class SendWindow {
 
   get bytes(): number {
     const initial = INITIAL_WINDOWS_BYTES / this.nodes();
-    return Math.min(SEND_WINDOW_BYTES, this.isSlow ? Math.max(this.total, MIN_SHARE * initial) : this.total + initial);
+    return Math.min(this.maxBytes, this.isSlow ? Math.max(this.total, MIN_SHARE * initial) : this.total + initial);
+  }
+
+  /** A batch waits for the backbone's token, so a fixed limit would leave a long, fast line idle. */
+  setDistance(gateway: Report | undefined): void {
+    if (gateway === undefined) return;
+    const rotationMs = ((gateway.ringsHeard + 1) * gateway.roundTripMs) / 2;
+    this.maxBytes = Math.min(MAX_SEND_WINDOW_BYTES, Math.max(SEND_WINDOW_BYTES, SEND_BYTES_PER_MS * rotationMs));
   }
 
   sent(): void {

@@ -40,11 +40,12 @@ export class Sequencer {
   private stayed: readonly number[] = [];
   /** The members of the last transitional configuration. */
   private continuing: readonly number[] = [];
-  /** A batch was ordered in a transitional configuration, so this gateway may lack an earlier one. */
-  private mayHaveGap = false;
+  /** A message is known to have been lost with the other members. */
+  private hasGap = false;
   private forming: (Backbone & { readonly states: Map<number, GatewayState> }) | undefined;
 
   constructor(
+    private readonly nodeId: number,
     private readonly ring: string,
     private readonly entropy: Entropy,
     private readonly listener: SequencerListener,
@@ -53,18 +54,19 @@ export class Sequencer {
   }
 
   /** The backbone ring is ending, and `members` go on together. */
-  transitional(members = this.stayed): void {
+  transitional(members = this.stayed, hasGap = false): void {
+    this.hasGap ||= hasGap;
     this.isStable = false;
     this.continuing = members;
     this.stayed = this.stayed.filter((member) => members.includes(member));
   }
 
-  /** A backbone ring is installed. Returns this gateway's first message on it. */
-  begin({ ringId, members }: Backbone, claim: Claim, delivered: LastBatch[]): Uint8Array {
+  /** A backbone ring is installed. Returns this gateway's first message on it. For `isBacklogShared` see `Backlog.isShared`. */
+  begin({ ringId, members }: Backbone, claim: Claim, delivered: LastBatch[], isBacklogShared: boolean): Uint8Array {
     this.isStable = false;
     // A gateway that was paused would make the nodes of its old state join, only to leave at their admission.
     const isReturning = this.stayed.length === 1 && this.claims.size > 1 && members.length > 1;
-    if (isReturning || this.mayBeStale) {
+    if (isReturning || this.mayBeStale(isBacklogShared)) {
       this.state.nodes.clear();
       this.log = this.emptyLog();
     }
@@ -86,7 +88,7 @@ export class Sequencer {
   receive(kind: number, bytes: Uint8Array, sender: number, isTransitional: boolean): void {
     if (kind === Kind.STATE) this.collect(GatewayState.decode(bytes), sender, isTransitional);
     else if (this.forming !== undefined) return;
-    else if (kind === Kind.BATCH) this.order(bytes, isTransitional);
+    else if (kind === Kind.BATCH) this.order(bytes);
     else if (kind === Kind.CLAIM) this.claim(Claim.decode(bytes), sender);
     else if (kind === Kind.ADMIT) this.admit(Admission.decode(bytes), sender);
   }
@@ -101,12 +103,25 @@ export class Sequencer {
    * A lost gateway of the own ring may have forwarded batches that this one lacks, and another ring may have delivered them. A ring that
    * continued with this log would send them again. An admission does not.
    */
-  private get mayBeStale(): boolean {
+  private mayBeStale(isBacklogShared: boolean): boolean {
     const ringsOf = (hasStayed: boolean): string[] =>
       [...this.claims].flatMap(([gateway, { ring }]) => (this.stayed.includes(gateway) === hasStayed ? ring : []));
     const [lost, kept] = [ringsOf(false), ringsOf(true)];
-    const isInDoubt = (ring: string): boolean => ring !== this.ring && (this.mayHaveGap || !kept.includes(ring));
+    const mayBeInterleaved = isBacklogShared && (this.hasGap || !this.followsLostPartners);
+    const isInDoubt = (ring: string): boolean => ring !== this.ring && (mayBeInterleaved || !kept.includes(ring));
     return lost.includes(this.ring) && lost.some(isInDoubt);
+  }
+
+  /**
+   * The token came to this gateway straight from the lost ones of its ring. Without a gap it then lacks only what they sent at the
+   * token's last visit, and no batch of another ring has a later position.
+   */
+  private get followsLostPartners(): boolean {
+    const members = [...this.claims.keys()].sort((a, b) => a - b);
+    const predecessor = members.at(members.indexOf(this.nodeId) - 1);
+    return [...this.claims].every(
+      ([gateway, { ring }]) => ring !== this.ring || gateway === predecessor || this.stayed.includes(gateway),
+    );
   }
 
   /** Whether another side has more batches of a node of the own ring than the merged state. */
@@ -121,12 +136,11 @@ export class Sequencer {
     return new WideLog(outsidePosition(this.entropy.below(2 ** 32), this.entropy.below(2 ** 32)));
   }
 
-  private order(bytes: Uint8Array, isTransitional: boolean): void {
+  private order(bytes: Uint8Array): void {
     const batch = decodeBatch(bytes);
     if (!this.state.isNext(batch)) return;
     this.log.add(Kind.DOWN_BATCH, bytes, this.log.after(batch.nodeId, batch.number));
     this.state.take(batch);
-    this.mayHaveGap ||= isTransitional;
   }
 
   private claim(claim: Claim, sender: number): void {
@@ -165,7 +179,7 @@ export class Sequencer {
     this.change(changed, { ringId, frame: 0, digest: states.map(({ nonce }) => nonce).reduce(mix) });
     if (states.some((other) => this.isBehind(other))) this.log = new WideLog(this.log.head);
     this.stayed = isTransitional ? this.continuing : members;
-    this.mayHaveGap = false;
+    this.hasGap = false;
     this.forming = undefined;
     this.backbone = { ringId, members };
     this.isStable = !isTransitional;

@@ -21,7 +21,7 @@ export class WideState {
   take(batch: Batch, visit?: (entry: Entry) => void): void {
     const record = this.nodes.get(batch.nodeId)!;
     record.taken = batch.number;
-    forEachEntry(batch, (entry) => {
+    forEachEntry(batch, visit !== undefined, (entry) => {
       if (apply(record, entry)) visit?.(entry);
     });
   }

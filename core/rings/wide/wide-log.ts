@@ -1,10 +1,12 @@
+import { Fifo } from '../../base/fifo.js';
 import type { RingId } from '../../base/ring.js';
 import { OrderLog } from '../../relay/order-log.js';
 import type { OrderChunk } from '../../relay/order-log.js';
-import { BATCH_COST, LOG_BYTES } from './limits.js';
-import { mix, samePosition } from './wire.js';
+import { BATCH_COST, LOG_BYTES, PIECE_BYTES } from './limits.js';
+import { POSITION_BYTES, mix, samePosition } from './wire.js';
 import type { WidePosition } from './wire.js';
 
+const BLOCK_BYTES = 512 << 10;
 const NO_ENTRIES = new Uint32Array(0);
 const NOBODY: readonly number[] = [];
 
@@ -24,6 +26,11 @@ export class WideLog {
   readonly chunks = new OrderLog<WideChunk>(LOG_BYTES);
   private bytes = 0;
   private leaves = 0;
+  /** The chunks' bytes. Blocks are reused, because V8 runs a full collection for every few megabytes of long-lived buffers. */
+  private block = new Uint8Array(BLOCK_BYTES);
+  private used = 0;
+  /** `end` is the number after a block's last chunk. */
+  private readonly full = new Fifo<{ readonly block: Uint8Array<ArrayBuffer>; readonly end: number }>();
 
   constructor(public head: WidePosition) {
     this.chunks.passed(head);
@@ -35,7 +42,7 @@ export class WideLog {
     return { ringId, frame: (frame + 1) >>> 0, digest: values.reduce(mix, digest) };
   }
 
-  /** `leaves` counts the nodes that leave with the chunk. */
+  /** Copies `bytes`, unless they are longer than a piece. `leaves` counts the nodes that leave with the chunk. */
   add(kind: number, bytes: Uint8Array, to: WidePosition, leaves = 0): void {
     const ringId: RingId = to.ringId;
     this.chunks.add({
@@ -45,7 +52,7 @@ export class WideLog {
       through: to.frame,
       frames: NO_ENTRIES,
       ends: NO_ENTRIES,
-      bytes,
+      bytes: this.store(bytes),
       kind,
       from: this.head,
       to,
@@ -78,5 +85,22 @@ export class WideLog {
   /** The bytes that were ever added. */
   get total(): number {
     return this.bytes;
+  }
+
+  private store(bytes: Uint8Array): Uint8Array {
+    const { chunks, full } = this;
+    let free: Uint8Array<ArrayBuffer> | undefined;
+    // A channel holds a chunk of several pieces until its ring takes the last, even if the log has dropped it by then.
+    const isLong = 2 * POSITION_BYTES + bytes.length > PIECE_BYTES;
+    const isFull = this.used + bytes.length > BLOCK_BYTES;
+    if (isLong || isFull) while (full.length > 0 && full.at(0)!.end <= chunks.first) free = full.shift()!.block;
+    if (isLong) return bytes.length > PIECE_BYTES ? bytes : new Uint8Array(bytes);
+    if (isFull) {
+      full.push({ block: this.block, end: chunks.end });
+      this.block = free ?? new Uint8Array(BLOCK_BYTES);
+      this.used = 0;
+    }
+    this.block.set(bytes, this.used);
+    return this.block.subarray(this.used, (this.used += bytes.length));
   }
 }

@@ -1,5 +1,5 @@
 import { setU32, u32At as uncheckedU32At } from '../../base/bytes.js';
-import { MalformedMessage, MessageView } from '../../base/message-view.js';
+import { MalformedMessage } from '../../base/message-view.js';
 import { sameRing } from '../../base/ring.js';
 import type { Place } from '../../relay/place.js';
 import { Writer } from '../../base/writer.js';
@@ -128,24 +128,35 @@ export function partOf({ detail, wholeLength }: Entry): DeliveredMessage['part']
   return detail === 0 ? undefined : { messageLength: wholeLength, type: detail };
 }
 
-/** Calls `visit` for each entry; its arrays are views of the batch. */
-export function forEachEntry({ bytes }: Batch, visit: (entry: Entry) => void): void {
-  const view = MessageView.over(bytes);
-  for (let at = BATCH_HEADER; at < bytes.length;) {
-    const group = view.subarray(at + ENTRY_HEADER, view.u8(at + 1));
-    const data = view.subarray(at + ENTRY_HEADER + group.length, view.u32(at + 12));
+export function isMessage(kind: number): boolean {
+  return kind === EntryKind.MESSAGE || kind === EntryKind.TOPIC;
+}
+
+/** Calls `visit` for each entry, or only for those that are no messages. Its arrays are views of the batch. */
+export function forEachEntry({ bytes }: Batch, withMessages: boolean, visit: (entry: Entry) => void): void {
+  let group: Uint8Array | undefined;
+  for (let at = BATCH_HEADER, end; at < bytes.length; at = end) {
+    const dataAt = at + ENTRY_HEADER + bytes[at + 1]!;
+    end = dataAt + u32At(bytes, at + 12);
+    if (end > bytes.length) throw new MalformedMessage(`an entry at ${at} is past the end of ${bytes.length} bytes`);
+    if (!withMessages && isMessage(bytes[at]!)) continue;
+    if (group === undefined || !hasGroup(bytes, at, group)) group = bytes.subarray(at + ENTRY_HEADER, dataAt);
     visit({
-      kind: view.u8(at),
-      detail: view.u8(at + 2),
-      nodeId: view.u32(at + 4),
-      pid: view.u32(at + 8),
+      kind: bytes[at]!,
+      detail: bytes[at + 2]!,
+      nodeId: uncheckedU32At(bytes, at + 4),
+      pid: uncheckedU32At(bytes, at + 8),
       group,
-      data,
-      wholeLength: view.u32(at + 16),
-      mark: { run: view.u32(at + 20), number: view.u32(at + 24) },
+      data: bytes.subarray(dataAt, end),
+      wholeLength: uncheckedU32At(bytes, at + 16),
+      mark: { run: uncheckedU32At(bytes, at + 20), number: uncheckedU32At(bytes, at + 24) },
     });
-    at += ENTRY_HEADER + group.length + data.length;
   }
+}
+
+function hasGroup(bytes: Uint8Array, entryAt: number, group: Uint8Array): boolean {
+  for (let i = 0; i < group.length; i++) if (group[i] !== bytes[entryAt + ENTRY_HEADER + i]) return false;
+  return group.length === bytes[entryAt + 1];
 }
 
 /** Collects the entries of the next batch. */

@@ -12,14 +12,19 @@ export function runBrokenLine(seed: number): ServiceRunResult['violations'] {
     wan.run(seconds, 4, 100, wan.nodes.slice(0, 4));
     for (const { nodeId, warnings } of wan.views) {
       if (warnings.length !== expected.length || expected.some((text, at) => !warnings[at]!.startsWith(text)))
-        violations.push({ property: 'B4', text: `node ${nodeId} warns [${warnings}] instead of [${expected}]` });
+        violations.push({ property: 'C4', text: `node ${nodeId} warns [${warnings}] instead of [${expected}]` });
     }
   };
   wan.connect();
   expectAfter(1, []);
   const repair = wan.cut([1, 2], [3, 4]);
   expectAfter(6, [STALLED]);
-  expectAfter(14, [BROKEN]);
+  wan.run(4, 4, 100);
+  wan.events.length = 0;
+  expectAfter(10, [BROKEN]);
+  expectAfter(20, [BROKEN]);
+  for (const text of wan.events.filter((event) => event.includes('node 5: The backbone has')))
+    violations.push({ property: 'C5', text });
   repair();
   expectAfter(12, []);
   wan.close();

@@ -14,12 +14,12 @@ describe('the lines between sites', () => {
   afterEach(() => wan?.close());
 
   for (const overload of OVERLOADS) {
-    it(`keep B1 to B4 under overload: ${JSON.stringify(overload)}`, () => {
+    it(`keep C1 to C4 under overload: ${JSON.stringify(overload)}`, () => {
       expect(violationsOf(runOverload(overload))).to.deep.equal([]);
     });
   }
 
-  it('are named on every node when one is broken', () => {
+  it('are named on every node when one is broken, which pauses the other sites only once', () => {
     expect(runBrokenLine(1)).to.deep.equal([]);
   });
 

@@ -92,10 +92,10 @@ export function violationsOf(result: OverloadResult): { property: string; text: 
   const { share, dropped, beforeMs, afterMs, faults, misreports } = result;
   const unless = (holds: boolean, property: string, text: string) => (holds ? [] : [{ property, text }]);
   return [
-    ...unless(share >= 0.5, 'B1', `${share.toFixed(2)} of the line's rate is delivered`),
-    ...unless(afterMs <= 3 * beforeMs, 'B2', `the latency is ${afterMs} ms after the load, and was ${beforeMs} ms`),
-    ...unless(dropped <= 0.2, 'B3', `a line has dropped ${dropped.toFixed(2)} of the packets`),
-    ...faults.map((text) => ({ property: 'B3', text })),
-    ...misreports.map((text) => ({ property: 'B4', text })),
+    ...unless(share >= 0.5, 'C1', `${share.toFixed(2)} of the line's rate is delivered`),
+    ...unless(afterMs <= 3 * beforeMs, 'C2', `the latency is ${afterMs} ms after the load, and was ${beforeMs} ms`),
+    ...unless(dropped <= 0.2, 'C3', `a line has dropped ${dropped.toFixed(2)} of the packets`),
+    ...faults.map((text) => ({ property: 'C3', text })),
+    ...misreports.map((text) => ({ property: 'C4', text })),
   ];
 }

@@ -48,13 +48,13 @@ describe('rings across a WAN', () => {
       wan.run(seconds, 50);
       return wan.local.percentile(0.9);
     };
-    const usual = localMs(3);
+    const baselineMs = localMs(3);
     const restore = wan.onLines({ kind: 'loss', probability: 1 });
-    expect(localMs(2)).to.be.below(1.25 * usual);
+    expect(localMs(2)).to.be.below(1.25 * baselineMs);
     restore();
     expectAllDelivered(wan);
     wan.onLines({ kind: 'loss', probability: 1 });
-    expect(localMs(12)).to.be.below(1.25 * usual);
+    expect(localMs(12)).to.be.below(1.25 * baselineMs);
     expect(wan.nodes[0]!.wide.status.rings).to.have.length(1);
   });
 });

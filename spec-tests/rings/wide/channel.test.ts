@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { concat } from '../../../core/base/bytes.js';
 import { Channel } from '../../../core/rings/wide/channel.js';
 import { PIECE_BYTES, RING_WINDOW_BYTES } from '../../../core/rings/wide/limits.js';
 
@@ -9,7 +10,7 @@ function queuedAtVisits(perVisit: readonly number[]): number[] {
   const channel = new Channel({
     nodeId: 1,
     windowBytes: () => RING_WINDOW_BYTES,
-    multicast: (piece) => queue.push(piece),
+    multicast: (piece) => queue.push(concat(piece)),
     afterOthers: (listener) => listeners.push(listener),
     pull: () => ({ kind: 0, parts: [new Uint8Array(PIECE_BYTES)] }),
     receive: () => undefined,

@@ -1,6 +1,6 @@
 // @minutes 3
 import { expect } from 'chai';
-import { runBusyRings, runRings } from '../../sim/mutations/rings-run.js';
+import { runBusyRings, runGatewayPairs, runRings } from '../../sim/mutations/rings-run.js';
 import { runWideList } from '../../sim/mutations/wide-list-run.js';
 import { seeds } from '../../support/effort.js';
 
@@ -18,6 +18,12 @@ describe('wide groups under random faults', function () {
   for (const seed of seeds(16, [2, 4, 127])) {
     it(`keep them when several gateways fail under load, with seed ${seed}`, async () => {
       expect((await runBusyRings(seed)).violations).to.deep.equal([]);
+    });
+  }
+
+  for (const seed of [1, 2, 3, 12]) {
+    it(`keep them when two rings lose a gateway each, with seed ${seed}`, async () => {
+      expect((await runGatewayPairs(seed)).violations).to.deep.equal([]);
     });
   }
 

@@ -19,7 +19,7 @@ describe('the merge of the states of gateways', () => {
     const states = members.map((member) => {
       const nodes = claims[member]!.map((nodeId) => ({ nodeId, run: 1 }));
       const claim = { ...Claim.decode(new Uint8Array(0)), ring: ringOf(member), nodes };
-      return gateways.get(member)!.begin(backbone, claim, delivered);
+      return gateways.get(member)!.begin(backbone, claim, delivered, false);
     });
     for (const member of members)
       states.forEach((state, at) => gateways.get(member)!.receive(Kind.STATE, state, members[at]!, false));
@@ -33,7 +33,7 @@ describe('the merge of the states of gateways', () => {
     seq = 0;
     const listener = { merged: () => undefined, admitted: () => undefined };
     gateways = new Map(
-      [1, 2, 11].map((nodeId) => [nodeId, new Sequencer(ringOf(nodeId), new Random(nodeId), listener)]),
+      [1, 2, 11].map((nodeId) => [nodeId, new Sequencer(nodeId, ringOf(nodeId), new Random(nodeId), listener)]),
     );
     install({ 1: [1, 2, 3], 2: [1, 2, 3], 11: [11] });
     const fresh = { run: 1, taken: 0, isPresent: true, isQuorate: true, processes: [] };

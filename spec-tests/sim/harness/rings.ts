@@ -254,7 +254,7 @@ export class SimulatedRings {
           this.hasPending = true;
         });
       },
-      send: (bytes, isSafe) => links.engine!.send(bytes, isSafe),
+      send: (parts, isSafe) => links.engine!.send(parts, isSafe),
     };
   }
 

@@ -1,5 +1,6 @@
 import type { Plan } from '../harness/plan.js';
 import type { DiskTrouble } from '../../../core/sim/sim-disk.js';
+import { FrameType } from '../../../core/totem/wire/header.js';
 
 /** Every message is safe. */
 export function onlySafe(plan: Plan): Plan {
@@ -165,6 +166,18 @@ export function awakened(plan: Plan): Plan {
       { at: sleep.at + 200, until: plan.quietAt, fault: { kind: 'cut', links } },
     ],
   });
+}
+
+/** A node crashes when only some members have its last messages. */
+export function crashAfterLoss(plan: Plan): Plan {
+  const at = 5000;
+  const loss = { kind: 'loss', probability: 1, types: [FrameType.MCAST], to: [1] } as const;
+  const episodes = [
+    { at: at - 100, until: at + 50, fault: loss },
+    { at, until: plan.quietAt, fault: { kind: 'crash', node: 0, loseStore: false } as const },
+  ];
+  const traffic = talkative({ ...plan, quietAt: at }).traffic;
+  return { ...silent(plan), nodes: plan.nodes.map((node) => ({ ...node, startAt: 0 })), traffic, episodes };
 }
 
 /** The members share the retransmissions of a recovery, as on the backbone. */

@@ -51,6 +51,7 @@ export interface Mutation {
     | 'readers'
     | 'rings'
     | 'busy-rings'
+    | 'gateway-pairs'
     | 'ring-vote'
     | 'wide-list'
     | 'events';

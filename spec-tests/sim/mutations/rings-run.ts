@@ -59,6 +59,29 @@ export function runBusyRings(seed: number): Promise<ServiceRunResult> {
   return run.play(() => run.faultUnderLoad(seed % 2 === 1));
 }
 
+/**
+ * Two rings lose a gateway each at once. With odd seeds a lossy partition splits all networks, and the order must hold. With even seeds
+ * the gateways are killed, and nobody else may leave.
+ */
+export function runGatewayPairs(seed: number): Promise<ServiceRunResult> {
+  const isInterleaved = seed % 4 === 3;
+  const [ring1, ring2] = isInterleaved
+    ? [
+        [1, 4, 5],
+        [2, 3, 6],
+      ]
+    : [
+        [1, 2, 5],
+        [3, 4, 6],
+      ];
+  const run = new RingsRun(seed, [], { rings: { ring1, ring2 }, backboneLatencyMs: 3, candidates: [1, 2, 3, 4] });
+  run.groups = ['wide-a'];
+  run.intervalMs = 300;
+  // A safe message would keep the forwarders from delivering.
+  if (seed % 2 === 1) run.safeShare = 0;
+  return run.play(() => (seed % 2 === 1 ? run.splitBetweenGateways(isInterleaved) : run.killGatewayOfEachRing()));
+}
+
 function nodeIdsOf(ring: number, length: number): number[] {
   return Array.from({ length }, (_, at) => 100 * ring + at + 1);
 }
@@ -71,6 +94,7 @@ export class RingsRun implements ServiceRunResult {
   /** The mean interval between messages, of all members together. */
   intervalMs = 40;
   groups: readonly string[] = ['wide-a', 'wide-b'];
+  safeShare = 0.02;
   private isSending = true;
   /** Since when no live member may have been seen to leave. */
   private hiddenSince = Infinity;
@@ -254,6 +278,33 @@ export class RingsRun implements ServiceRunResult {
     await rings.run(SLOW_BACKBONE.consensusMs + REFORM_MS);
   }
 
+  /** Only the forwarders have the last batches, whose senders are on the other side. With `losesToken` that side sees no gap. */
+  async splitBetweenGateways(losesToken: boolean): Promise<void> {
+    const { rings, gateways } = this;
+    const forwarders = gateways.filter((nodeId) => rings.status(nodeId).role === 'standby');
+    const others = gateways.filter((nodeId) => !forwarders.includes(nodeId));
+    if (losesToken) {
+      // The batches wait for the token's last visit at the forwarders.
+      const [from, to] = [rings.backbone.positionsOf(others), rings.backbone.positionsOf(forwarders)];
+      this.begin(rings.backbone, { kind: 'delay', leastMs: 150, from, to });
+      this.burst();
+      await rings.run(30);
+      this.begin(rings.backbone, { kind: 'loss', probability: 1, from: to, to: from });
+      await this.load();
+      await rings.run(150);
+    } else await this.loadWithoutDelivery(others);
+    this.heal();
+    this.cut(forwarders, true);
+    await rings.run(REFORM_MS);
+  }
+
+  async killGatewayOfEachRing(): Promise<void> {
+    this.expectNoLeaves();
+    await this.load();
+    for (const ring of this.rings.rings.values()) this.kill(this.random.pick(this.gatewaysOf(ring)));
+    await this.rings.run(REFORM_MS);
+  }
+
   /** These gateways get the backbone's token but none of its messages, so the batches that they forward do not come back. */
   private async loadWithoutDelivery(gateways: readonly number[]): Promise<void> {
     const { backbone } = this.rings;
@@ -415,7 +466,7 @@ export class RingsRun implements ServiceRunResult {
 
   private send(member: Member): void {
     const bytes = this.random.chance(0.005) && member.group !== LOCAL ? 70_000 : this.random.between(8, 200);
-    member.send(bytes, this.random.chance(0.02));
+    member.send(bytes, this.random.chance(this.safeShare));
   }
 
   private sendSoon(): void {

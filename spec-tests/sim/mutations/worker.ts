@@ -55,6 +55,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   events: async (seed) => (await import('./event-run.js')).runEvents(seed),
   'ring-vote': async (seed) => (await import('./ring-vote-run.js')).runRingVote(seed),
   'wide-list': async (seed) => (await import('./wide-list-run.js')).runWideList(seed),
+  'gateway-pairs': async (seed) => (await import('./rings-run.js')).runGatewayPairs(seed),
   'busy-rings': async (seed) => (await import('./rings-run.js')).runBusyRings(seed),
   rings: async (seed) => (await import('./rings-run.js')).runRings(seed),
   groups: async (seed) => (await import('./group-run.js')).runGroups(seed),

@@ -7,9 +7,11 @@ const ROUND_PACKETS = 16;
 /** The path is congested if every packet of an interval has queued this long. A busy receiver delays packets for shorter intervals. */
 const MAX_QUEUE_MS = 40;
 const QUEUE_INTERVAL_MS = 100;
+/** A line with a queue delivers without a pause. A longer time between two arrivals is a stalled receiver, and counts as this time. */
+const MAX_ARRIVAL_GAP_MS = 20;
 /** A queue changes slowly. Delay that jumps comes from busy hosts or a radio link, and raises the threshold by this many times its jitter. */
 const JITTER_FACTOR = 3;
-/** The path is also congested if more than this share and number of a round's packets are lost. */
+/** The path is also congested if more than this share and number of the recent packets are lost. */
 const MAX_LOSS = 0.1;
 const MAX_RANDOM_LOSSES = 2;
 const DECREASE = 0.85;
@@ -68,8 +70,12 @@ export class RateController {
   /** Of the round's packets that were sent after the last decrease. Earlier ones would report the same congestion again. */
   private samples = 0;
   private losses = 0;
-  /** When the first of the acknowledgements arrived that have all shown a queue. */
-  private queuedSince = Infinity;
+  /** Decaying sums of both over the rounds since then. A loss is detected late, often in a round with few other samples. */
+  private recentSamples = 0;
+  private recentLosses = 0;
+  /** The time for which all acknowledgements have shown a queue. */
+  private queuedMs = 0;
+  private lastArrivedAt = 0;
 
   /** The limit for the packets in flight. */
   get window(): number {
@@ -84,7 +90,7 @@ export class RateController {
   /** Time without a packet in flight says nothing about the path. */
   wasIdle(ms: number): void {
     this.roundStartedAt += ms;
-    this.queuedSince = Infinity;
+    this.queuedMs = 0;
   }
 
   acknowledged(sentAt: number): void {
@@ -108,7 +114,8 @@ export class RateController {
     this.jitterMs += SMOOTHING * (Math.abs(queueMs - this.lastQueueMs) - this.jitterMs);
     this.lastQueueMs = queueMs;
     const hasQueued = queueMs > MAX_QUEUE_MS + JITTER_FACTOR * this.jitterMs;
-    this.queuedSince = hasQueued ? Math.min(this.queuedSince, now) : Infinity;
+    this.queuedMs = hasQueued ? this.queuedMs + Math.min(arrivedAt - this.lastArrivedAt, MAX_ARRIVAL_GAP_MS) : 0;
+    this.lastArrivedAt = arrivedAt;
     const elapsedMs = now - this.roundStartedAt;
     if (this.samples >= ROUND_PACKETS && elapsedMs >= Math.max(ROUND_MS, this.roundTripMs))
       this.endRound(elapsedMs, now);
@@ -116,18 +123,22 @@ export class RateController {
 
   private endRound(elapsedMs: number, now: number): void {
     const deliveryRate = this.delivered / elapsedMs;
-    const isLossy = this.losses > Math.max(MAX_RANDOM_LOSSES, MAX_LOSS * this.samples);
-    const hasQueue = now - this.queuedSince >= QUEUE_INTERVAL_MS;
+    this.recentSamples = this.recentSamples / 2 + this.samples;
+    this.recentLosses = this.recentLosses / 2 + this.losses;
+    const isLossy = this.recentLosses > Math.max(MAX_RANDOM_LOSSES, MAX_LOSS * this.recentSamples);
+    const hasQueue = this.queuedMs > QUEUE_INTERVAL_MS;
     if (isLossy || hasQueue) {
       const least = hasQueue || this.wasLossy ? 0 : FIRST_LOSS_DECREASE * this.rate;
       const carried = Math.max(deliveryRate, this.lastDeliveryRate);
       this.rate = Math.max(MIN_RATE, least, DECREASE * Math.min(this.rate, carried));
       this.increase = FIRST_INCREASE;
       this.congestedAt = now;
-      this.queuedSince = Infinity;
-    } else if (this.queuedSince === Infinity) {
+      this.queuedMs = this.recentSamples = this.recentLosses = 0;
+    } else if (this.queuedMs === 0) {
       this.rate = Math.max(this.rate, Math.min(this.rate * (1 + this.increase), MAX_UNPROVEN * deliveryRate));
-      this.increase = Math.min(1, INCREASE_GROWTH * this.increase);
+      // Half the tolerated loss may be a short queue that is nearly full.
+      if (2 * this.recentLosses <= MAX_LOSS * this.recentSamples)
+        this.increase = Math.min(1, INCREASE_GROWTH * this.increase);
     }
     this.lastDeliveryRate = deliveryRate;
     this.wasLossy = isLossy;

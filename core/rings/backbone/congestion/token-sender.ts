@@ -6,6 +6,8 @@ import { MAX_ORF_TOKEN_BYTES } from '../../../totem/wire/orf-token.js';
 const MIN_ROTATION_MS = 25;
 /** A lost token stops all sites for more than a rotation, so it crosses a busy line again after this time. */
 const REPEAT_MS = 8;
+/** Totem may retransmit a token every 10 ms, which suits a LAN. Further copies cross a busy line at this interval at most. */
+const RETRANSMIT_MS = 100;
 
 /** Passes on the token, ahead of the frames that wait for a line. */
 export class TokenSender {
@@ -26,13 +28,15 @@ export class TokenSender {
   }
 
   /** `send` must follow. */
-  take(frame: number, length: number, target: number, repeats: boolean): void {
+  take(frame: number, length: number, target: number, isBusyLine: boolean): void {
     const { frames } = this.link;
     const from = frames.offsetOf(frame);
+    const isRetransmission = isBusyLine && this.holds(from, length);
+    if (isRetransmission && this.clock.now() - this.sentAt < RETRANSMIT_MS) return;
     frames.bytes.copyWithin(frames.offsetOf(this.frame), from, from + length);
     this.length = length;
     this.target = target;
-    this.repeats = repeats;
+    this.repeats = isBusyLine && !isRetransmission;
     this.isWaiting = true;
   }
 
@@ -46,6 +50,13 @@ export class TokenSender {
   stop(): void {
     this.isWaiting = false;
     this.timer.stop();
+  }
+
+  private holds(offset: number, length: number): boolean {
+    const { frames } = this.link;
+    const own = frames.offsetOf(this.frame);
+    for (let i = 0; i < length; i++) if (frames.bytes[own + i] !== frames.bytes[offset + i]) return false;
+    return true;
   }
 
   private transmit(): void {

@@ -1,4 +1,4 @@
-import { sharedRecovery } from '../changes.js';
+import { crashAfterLoss, sharedRecovery } from '../changes.js';
 import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
 
@@ -13,7 +13,7 @@ export const backboneMutations: readonly Mutation[] = [
     DISTRIBUTOR,
     'for (const relay of relays) this.push(relay, copy, 1, now);',
     'for (const member of this.routes.members) this.push(member, copy, 0, now);',
-    ['B1'],
+    ['C1'],
   ),
   mutation(
     'copy-for-each-site',
@@ -21,7 +21,7 @@ export const backboneMutations: readonly Mutation[] = [
     DISTRIBUTOR,
     'if (needsChain)',
     'if (false)',
-    ['B1'],
+    ['C1'],
   ),
   mutation(
     'requests-queued-frames',
@@ -29,7 +29,7 @@ export const backboneMutations: readonly Mutation[] = [
     'totem/srp/retransmission.ts',
     'return this.overdue !== undefined;',
     'return true;',
-    ['B1'],
+    ['C1'],
   ),
   mutation(
     'fixed-send-window',
@@ -37,7 +37,7 @@ export const backboneMutations: readonly Mutation[] = [
     'rings/wide/uplink.ts',
     'this.window.bytes',
     '2 << 20',
-    ['B2'],
+    ['C2'],
   ),
   mutation(
     'ignores-loss',
@@ -45,7 +45,7 @@ export const backboneMutations: readonly Mutation[] = [
     'rings/backbone/congestion/rate-controller.ts',
     'if (isLossy || hasQueue)',
     'if (hasQueue)',
-    ['B3'],
+    ['C3'],
   ),
   mutation(
     'hides-the-limit',
@@ -53,7 +53,7 @@ export const backboneMutations: readonly Mutation[] = [
     'rings/backbone/backbone-node.ts',
     'stream.isLimiting(now)',
     'false',
-    ['B4'],
+    ['C4'],
   ),
   mutation(
     'hides-a-stall',
@@ -61,7 +61,15 @@ export const backboneMutations: readonly Mutation[] = [
     'rings/backbone/view.ts',
     'Math.min(...own)',
     '0',
-    ['B4'],
+    ['C4'],
+  ),
+  mutation(
+    'merges-across-a-broken-line',
+    'a gateway that does not reach a member gets no frames',
+    'rings/backbone/connector.ts',
+    '!apart.includes(nodeId)',
+    'true',
+    ['C5'],
   ),
   {
     id: 'backbone-recovery-left-to-a-failed-node',
@@ -70,6 +78,7 @@ export const backboneMutations: readonly Mutation[] = [
     find: 'best !== nodeId && notAfter(seq, bestAru)',
     replace: 'true',
     properties: ['3 ', '4 ', '5 ', '6.', '7.'],
-    change: sharedRecovery,
+    options: { nodes: 4, links: false, byzantine: false, faultsMs: 10_000 },
+    change: (plan) => sharedRecovery(crashAfterLoss(plan)),
   },
 ];
