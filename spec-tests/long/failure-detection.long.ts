@@ -39,7 +39,8 @@ import type { Engine, WatchedCluster } from '../interop/watched-cluster.js';
 import { eventually } from '../support/wait.js';
 import { ManagedResource } from './managed-resource.js';
 import type { Policy } from './managed-resource.js';
-import { releasedDaemon, RELEASES } from './releases.js';
+import { RELEASES } from '../released/releases.js';
+import { releasedDaemon } from './releases.js';
 
 const CHORALE = fileURLToPath(new URL('../../dist/core/cli/chorale.js', import.meta.url));
 
@@ -389,10 +390,10 @@ describe('failure detection on laboratory hosts', function () {
     const others = new Map<string, Engine>([['Corosync', 'corosync']]);
     before(function () {
       this.timeout(1_800_000);
-      for (const commit of RELEASES) others.set(commit, { program: releasedDaemon(commit) });
+      for (const { commit } of RELEASES) others.set(commit, { program: releasedDaemon(commit) });
     });
 
-    for (const name of ['Corosync', ...RELEASES]) {
+    for (const name of ['Corosync', ...RELEASES.map(({ commit }) => commit)]) {
       for (const leases of [false, true]) {
         for (const count of [1, 2]) {
           it(`${count} of 3 nodes run ${name}, ${leases ? 'with' : 'without'} host_timeout`, async () => {

@@ -8,7 +8,8 @@ import { Lab, needsLab } from '../interop/lab.js';
 import type { Daemon } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
 import { LARGE_STATES } from './large-state/states.js';
-import { RELEASES, releasedDaemon } from './releases.js';
+import { RELEASES } from '../released/releases.js';
+import { releasedDaemon } from './releases.js';
 
 const PROBE = new URL('../../dist/spec-tests/long/turn-probe.js', import.meta.url);
 const HOST_TIMEOUT_MS = 400;
@@ -176,7 +177,7 @@ describe('membership changes with a large state, on encrypted knet', function ()
     });
   }
 
-  for (const release of RELEASES) {
+  for (const { commit: release } of RELEASES) {
     it(`exchange it with a node of ${release}, at a join and at a merge`, async () => {
       // The first release has no knet.
       lab = new Lab({ nodes: 3, transport: 'udpu', services: ['chorale/ckpt'], clientsOutside: true });

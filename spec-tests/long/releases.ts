@@ -7,9 +7,6 @@ import { execFileSync } from '../support/commands.js';
 const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
 const BUILD_TIMEOUT_MS = 900_000;
 
-/** The commits whose daemons must be able to share a ring with today's. */
-export const RELEASES = ['4eb924b', '93b2798'] as const;
-
 /** The path of a release's `choraled`. It is built from git's history once, and kept in the temporary directory. */
 export function releasedDaemon(commit: string): string {
   const cache = join(tmpdir(), `chorale-release-${commit}-node${process.versions.modules}`);

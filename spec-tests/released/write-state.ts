@@ -1,6 +1,7 @@
 // Records the files that a release writes: npx tsx spec-tests/released/write-state.ts BUILT_CHECKOUT spec-tests/released/VERSION.tar.gz
 import { spawn } from 'node:child_process';
 import { cpSync, readdirSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import type * as Chorale from 'chorale';
@@ -12,7 +13,7 @@ import type { Sample } from './sample-state.js';
 
 const [checkout, archive] = process.argv.slice(2) as [string, string];
 const built = (file: string): string => resolve(checkout, 'dist/core', file);
-const { connect, startNode } = (await import(built('client/cluster/index.js'))) as typeof Chorale;
+const { connect, startNode } = (await import(createRequire(resolve(checkout, 'package.json')).resolve('chorale'))) as typeof Chorale;
 
 /** Stores one sample before the first snapshot, which is due after 16 MiB of log, and one after it. */
 async function storeSamples(client: Chorale.Cluster, stateDirectory: string): Promise<Sample[]> {

@@ -1,0 +1,33 @@
+import { readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect } from 'chai';
+import { readInterface } from './interface.js';
+import type { Interface } from './interface.js';
+import { RELEASES } from './releases.js';
+
+const read = (file: string): string => readFileSync(join(import.meta.dirname, file), 'utf8');
+
+/** `PATH NAME` for each export and each type that it reaches, and `NAME.MEMBER` for their members. */
+function namesOf(paths: Interface): string[] {
+  return Object.entries(paths).flatMap(([path, shapes]) =>
+    Object.entries(shapes).flatMap(([name, shape]) => [
+      `${path.replace('.', 'chorale')} ${name}`,
+      ...Object.keys(shape).flatMap((part) => /^\w+(?=$|[?(])/.exec(part)?.map((member) => `${name}.${member}`) ?? []),
+    ]),
+  );
+}
+
+describe('the public interface', () => {
+  it('has only the names of the releases and of new-names.txt', () => {
+    const released = new Set(
+      RELEASES.flatMap(({ report }) => namesOf((JSON.parse(read(report)) as { interface: Interface }).interface)),
+    );
+    const today = new Set(namesOf(readInterface(resolve(import.meta.dirname, '../..'))));
+    const added = [...today].filter((name) => !released.has(name));
+    const allowed: string[] = read('new-names.txt').match(/^[^#\n].*/gm) ?? [];
+    expect({
+      unlisted: added.filter((name) => !allowed.includes(name)),
+      obsolete: allowed.filter((name) => !added.includes(name)),
+    }).to.deep.equal({ unlisted: [], obsolete: [] });
+  });
+});

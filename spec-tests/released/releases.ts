@@ -1,0 +1,17 @@
+export interface Release {
+  /** Also the name of the folder with its `.proto` files, and with `state.tar.gz`, which write-node-state.ts writes. */
+  readonly commit: string;
+  /** The record of its interface, which write.ts prints. */
+  readonly report: string;
+  /** Whether it stores the `cluster.` keys of cmap. */
+  readonly hasClusterMap: boolean;
+  /** Whether it has durable state and backups. write-state.ts records them in COMMIT.tar.gz. */
+  readonly hasDurableState: boolean;
+}
+
+/** Oldest first. Their programs and files must keep working, and their daemons must be able to share a ring with today's. */
+export const RELEASES: readonly Release[] = [
+  { commit: '93b2798', report: '0.1.0.json', hasClusterMap: false, hasDurableState: false },
+  { commit: '4eb924b', report: '4eb924b.json', hasClusterMap: true, hasDurableState: false },
+  { commit: '9951e65b', report: '9951e65b.json', hasClusterMap: true, hasDurableState: true },
+];
