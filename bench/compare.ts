@@ -80,12 +80,12 @@ function seconds(text: string): number {
 
 function settingsOf(options: Options): Settings {
   const { only, runs, otherRuns, seconds, quick } = options;
-  const usual = quick ? QUICK : DEFAULTS;
+  const defaults = quick ? QUICK : DEFAULTS;
   return {
     sections: only ?? SECTIONS,
-    ...runsOf(usual, runs, otherRuns),
-    seconds: seconds ?? usual.seconds,
-    idleSeconds: usual.idleSeconds,
+    ...runsOf(defaults, runs, otherRuns),
+    seconds: seconds ?? defaults.seconds,
+    idleSeconds: defaults.idleSeconds,
     realTime: !options.normalPriority,
   };
 }

@@ -64,7 +64,7 @@ async function afterTrial(lab: Lab, victim: Daemon, trial: Trial): Promise<numbe
 }
 
 async function measure(kind: Kind, nodes: number, runs: number, results: Map<string, number[]>): Promise<void> {
-  const lab = new Lab({ nodes, transport: 'udpu', token: 'usual', totem: ['host_timeout: 400'], system: [] });
+  const lab = new Lab({ nodes, transport: 'udpu', token: 'default', totem: ['host_timeout: 400'], system: [] });
   try {
     lab.start(...Array.from({ length: nodes }, () => kind));
     await lab.oneRing();

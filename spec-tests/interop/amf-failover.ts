@@ -78,7 +78,7 @@ export function amfFailover(this: Mocha.Suite, isSaturated: boolean): void {
   };
 
   before(async () => {
-    lab = new Lab({ nodes: 3, transport: 'udpu', token: 'usual', services: ['chorale/amf'], clientsOutside: true });
+    lab = new Lab({ nodes: 3, transport: 'udpu', token: 'default', services: ['chorale/amf'], clientsOutside: true });
     daemons = lab.start('chorale', 'chorale', 'chorale');
     await lab.oneRing();
     const command = [process.execPath, ...programFile(fileURLToPath(new URL('./amf-beater.ts', import.meta.url)))];

@@ -63,7 +63,7 @@ export function useClusters(): StartCluster {
     expect(pinging, 'hosts that sent ICMP echo requests').to.deep.equal([]);
   });
   return async (engines, settings = {}, prepare) => {
-    const defaults = { transport: 'udpu', token: 'usual', system: ['rehearsal: no'] } as const;
+    const defaults = { transport: 'udpu', token: 'default', system: ['rehearsal: no'] } as const;
     const cluster = new WatchedCluster(engines, { ...defaults, nodes: engines.length, ...settings });
     current = { cluster, engines };
     prepare?.(cluster);

@@ -11,8 +11,8 @@ export interface ClusterSettings {
   /** knet's cipher and hash. The laboratory generates the key. */
   readonly encryption?: readonly [cipher: string, hash: string];
   readonly ipVersion?: 4 | 6;
-  /** totem.token in ms, for any number of nodes; `usual` keeps the default. */
-  readonly token?: number | 'usual';
+  /** totem.token in ms, for any number of nodes; `default` leaves it unset. */
+  readonly token?: number | 'default';
   /** The destination of udp: an explicit multicast address, the one derived from the cluster name, or broadcast. */
   readonly group?: 'given' | 'automatic' | 'broadcast';
   /** The MTU of the hosts' interfaces. */
@@ -71,7 +71,7 @@ export function configurationText(settings: ClusterSettings, keyFile: string): s
     '  cluster_name: lab',
     `  transport: ${transport}`,
     ...(mixedFamilies ? [] : [`  ip_version: ipv${ipVersion}`]),
-    ...(token === 'usual' ? [] : [`  token: ${token}`, '  token_coefficient: 0']),
+    ...(token === 'default' ? [] : [`  token: ${token}`, '  token_coefficient: 0']),
     ...[...totem, ...(sealing ?? [])].map((line) => `  ${line}`),
     ...interfaceSection,
     '}',

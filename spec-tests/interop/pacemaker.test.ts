@@ -9,7 +9,7 @@ import { Pacemaker } from './pacemaker.js';
 
 const HOSTS = [1, 2, 3];
 /** What `pcs` sets up. */
-const USUAL = { transport: 'knet', networks: 2, encryption: ['aes256', 'sha256'] } as const;
+const DEFAULTS = { transport: 'knet', networks: 2, encryption: ['aes256', 'sha256'] } as const;
 
 /** A cluster under Pacemaker, with what the tests do to it. */
 class ManagedCluster {
@@ -150,7 +150,7 @@ describe('interop: Pacemaker 2.1.5', function () {
   });
 
   it(`keeps the resource up while every Corosync daemon of an encrypted cluster is replaced by Chorale, one by one${LONG ? ', and back' : ''}`, async () => {
-    cluster = await ManagedCluster.start(['corosync', 'corosync', 'corosync'], USUAL);
+    cluster = await ManagedCluster.start(['corosync', 'corosync', 'corosync'], DEFAULTS);
     await replaceAll('chorale');
     if (LONG) await replaceAll('corosync');
   });

@@ -7,9 +7,9 @@ import { prepareDirectory, socketPath } from '../../core/protocol/socket-path.js
 describe("the path of a daemon's socket", () => {
   it('follows from instance, user and environment', () => {
     expect(socketPath('choraled-a', { CHORALE_RUN_DIR: '/here' })).to.equal('/here/choraled-a.sock');
-    const usual = socketPath('choraled', { XDG_RUNTIME_DIR: '/run/user/7' });
+    const defaultPath = socketPath('choraled', { XDG_RUNTIME_DIR: '/run/user/7' });
     const expected = process.getuid!() === 0 ? '/run/chorale/choraled.sock' : '/run/user/7/chorale/choraled.sock';
-    expect(usual).to.equal(expected);
+    expect(defaultPath).to.equal(expected);
   });
 
   it('is in a directory for its owner only; what is wrong with it is said with what to do', () => {

@@ -38,7 +38,7 @@ interface Cost {
 function newLab(totem: readonly string[] = []): Lab {
   const services = ['ckpt', 'evt', 'lck', 'msg'].map((name) => `chorale/${name}`);
   const encryption = ['aes256', 'sha256'] as const;
-  return new Lab({ nodes: 3, transport: 'knet', encryption, token: 'usual', totem, services, clientsOutside: true });
+  return new Lab({ nodes: 3, transport: 'knet', encryption, token: 'default', totem, services, clientsOutside: true });
 }
 
 function bytesSent({ pid }: Daemon): number {

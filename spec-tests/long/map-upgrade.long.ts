@@ -115,7 +115,7 @@ describe('the cluster map, from release 4eb924b to today', function () {
 
   beforeEach(async () => {
     const released = releasedDaemon('4eb924b');
-    lab = new Lab({ nodes: 3, transport: 'knet', token: 'usual', clientsOutside: true });
+    lab = new Lab({ nodes: 3, transport: 'knet', token: 'default', clientsOutside: true });
     nodes = [lab.daemon(1, 'chorale'), lab.daemon(2, 'chorale'), lab.daemon(3, 'chorale')];
     today = nodes[0].program;
     for (const daemon of nodes) Object.assign(daemon, { program: released }).start();

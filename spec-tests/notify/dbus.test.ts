@@ -16,7 +16,7 @@ describe('D-Bus signals', function () {
   this.timeout(30_000);
   let directory: string;
   let address: string;
-  const usual = process.env['DBUS_SYSTEM_BUS_ADDRESS'];
+  const original = process.env['DBUS_SYSTEM_BUS_ADDRESS'];
   const programs: Program[] = [];
   const start = (...[name, ...args]: [string, ...string[]]): Lines => {
     const child = spawn(name, args, { stdio: ['ignore', 'pipe', 'ignore'] });
@@ -35,8 +35,8 @@ describe('D-Bus signals', function () {
   });
   after(() => {
     for (const program of programs) program.kill('SIGKILL');
-    if (usual === undefined) delete process.env['DBUS_SYSTEM_BUS_ADDRESS'];
-    else process.env['DBUS_SYSTEM_BUS_ADDRESS'] = usual;
+    if (original === undefined) delete process.env['DBUS_SYSTEM_BUS_ADDRESS'];
+    else process.env['DBUS_SYSTEM_BUS_ADDRESS'] = original;
     if (directory) rmSync(directory, { recursive: true, force: true });
   });
 

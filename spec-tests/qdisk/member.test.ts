@@ -4,14 +4,14 @@ import { Member } from '../../plugins/cman/qdisk/engine/member.js';
 import type { Turn } from '../../plugins/cman/qdisk/engine/member.js';
 import { DiskState, Message, idleBlock } from '../../plugins/cman/qdisk/layout-status.js';
 import type { NodeBlock } from '../../plugins/cman/qdisk/layout-status.js';
-import { USUAL_RULES } from './simulated-cluster.js';
+import { DEFAULT_RULES } from './simulated-cluster.js';
 
 /** Node 2, and what nodes 1 and 3 write: looks are made by hand. */
 class Table {
   readonly member: Member;
   private time = 0;
 
-  constructor(rules = USUAL_RULES) {
+  constructor(rules = DEFAULT_RULES) {
     this.member = new Member(2, rules, silentLogger);
     this.member.rest();
   }
@@ -83,7 +83,7 @@ describe('qdisk: one node at the disk', () => {
   });
 
   it('agrees to any bid while it hands over: older originals take it for one of them', () => {
-    const table = new Table({ ...USUAL_RULES, masterWins: true });
+    const table = new Table({ ...DEFAULT_RULES, masterWins: true });
     table.settle({ 3: {} });
     for (let look = 0; look < 4; look++) table.look({ 3: table.answer(Message.ACK) });
     table.member.leave();

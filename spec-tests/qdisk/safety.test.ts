@@ -3,13 +3,13 @@ import { seeds } from '../support/effort.js';
 import { runWithFaults } from './faults.js';
 import type { Findings } from './faults.js';
 import type { DiskCluster } from './simulated-cluster.js';
-import { USUAL_RULES } from './simulated-cluster.js';
+import { DEFAULT_RULES } from './simulated-cluster.js';
 
 /** cman does not end the votes by itself for a minute: all hangs on what keepers tell it. */
 const OPTIONS = { pollMs: 60_000, ringMs: 1000 };
 /** The ring notices that it is cut, then everybody at the disk. */
-const MOST_ON_TWO_SIDES_MS = 1100 + USUAL_RULES.tko * USUAL_RULES.intervalMs;
-const isSafe = ({ twoMasters, twoSides }: Findings): boolean => twoMasters === 0 && twoSides <= MOST_ON_TWO_SIDES_MS;
+const MAX_ON_TWO_SIDES_MS = 1100 + DEFAULT_RULES.tko * DEFAULT_RULES.intervalMs;
+const isSafe = ({ twoMasters, twoSides }: Findings): boolean => twoMasters === 0 && twoSides <= MAX_ON_TWO_SIDES_MS;
 
 describe('qdisk: under any faults', () => {
   const SEEDS = seeds(400);

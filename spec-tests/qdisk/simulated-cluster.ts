@@ -10,7 +10,7 @@ import { SimulatedCman } from './simulated-cman.js';
 import { DiskPath, SimulatedDisk } from './simulated-disk.js';
 
 /** As two nodes have it that say nothing of times, with one vote. */
-export const USUAL_RULES: Rules = {
+export const DEFAULT_RULES: Rules = {
   ...{ intervalMs: 1000, tko: 4, tkoUp: 2, upgradeWait: 2, masterWait: 3, minScore: 0, votes: 1, name: 'disk' },
   ...{ masterWins: false, reboot: true, stopCman: false, ioTimeout: false, paranoid: false, allowKill: true },
   maxErrorCycles: 0,
@@ -42,7 +42,7 @@ export class DiskCluster {
 
   constructor(readonly options: ClusterOptions) {
     this.random = new Random(options.seed ?? 1);
-    this.rules = { ...USUAL_RULES, ...options.rules };
+    this.rules = { ...DEFAULT_RULES, ...options.rules };
     this.disk = new SimulatedDisk(this.scheduler, this.random.split('disk'));
     this.nodes = Array.from({ length: options.nodes }, (_, index) => new DiskNode(this, index + 1));
     this.sides = this.nodes.map(() => 0);

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
-import { Cmap } from 'chorale/cmap';
+import { openCmap } from 'chorale/cmap';
+import type { CmapClient } from 'chorale/cmap';
 import { TestCluster } from '../cli/processes.js';
 
 export const KEYS = { 'cluster.color': 'grün', 'cluster.shape': 'round' };
@@ -10,8 +11,8 @@ export function trackingCluster(nodes: number): Promise<TestCluster> {
   return TestCluster.make({ nodes, quorum: ['provider: corosync_votequorum', 'expected_votes_tracking: 1'] });
 }
 
-export function connectCmap(cluster: TestCluster): Promise<Cmap> {
-  return Cmap.connect({ path: join(cluster.runDirectory, 'choraled-n1.sock') });
+export function connectCmap(cluster: TestCluster): Promise<CmapClient> {
+  return openCmap({ path: join(cluster.runDirectory, 'choraled-n1.sock') });
 }
 
 export async function ringNumber(cluster: TestCluster): Promise<number> {

@@ -19,7 +19,10 @@ const MOVED = [
 ] as const;
 
 /** A new name counts as a reuse of the number, unless it is listed here because the meaning is the same. */
-const RENAMED: readonly string[] = [];
+const RENAMED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+'4eb924b': { SpeechRecord: 'ProxyRecord', SilenceOrder: 'ProxyLostOrder', speeches: 'proxies', speaker: 'proxyNode', speaker_life: 'proxy_run', polite: 'graceful' },
+'9951e65b': { disk_fails: 'resigns' },
+};
 
 type Declaration = protobuf.Type | protobuf.Enum;
 
@@ -69,8 +72,8 @@ describe('the messages of each release', () => {
       expect(files).to.not.have.length(0);
       const changes = files.flatMap((file) => {
         const path = MOVED.reduce((moved, [from, to]) => moved.replace(from, to), file);
-        return incompatibilities(readFileSync(join(folder, file), 'utf8'), readFileSync(join(ROOT, path), 'utf8'))
-          .filter((change) => !RENAMED.includes(change))
+        const released = readFileSync(join(folder, file), 'utf8').replace(/\w+/g, (word) => RENAMED[commit]?.[word] ?? word);
+return incompatibilities(released, readFileSync(join(ROOT, path), 'utf8'))
           .map((change) => `${path}: ${change}`);
       });
       expect(changes).to.deep.equal([]);

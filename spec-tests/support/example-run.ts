@@ -79,9 +79,9 @@ export class ExampleRun {
   }
 
   /** Maps an example's port to one that does not collide with parallel tests. */
-  port(usual: string): string {
-    if (!this.ports.has(usual)) this.ports.set(usual, reservePort());
-    return `${this.ports.get(usual)}`;
+  port(documented: string): string {
+    if (!this.ports.has(documented)) this.ports.set(documented, reservePort());
+    return `${this.ports.get(documented)}`;
   }
 
   /** Copies the AMF application files, replacing each built program by its source. */

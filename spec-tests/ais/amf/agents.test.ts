@@ -14,8 +14,8 @@ const NODES = [1, 2, 3];
 const STEP_MS = 20;
 
 function fileOf(settings: object = {}, cluster: object = {}): string {
-  const usual = { agent: 'ocf:test:Address', monitorInterval: 500, commandTimeout: 3000, ...settings };
-  const components = { a: { parameters: { name: 'a' }, ...usual } };
+  const defaults = { agent: 'ocf:test:Address', monitorInterval: 500, commandTimeout: 3000, ...settings };
+  const components = { a: { parameters: { name: 'a' }, ...defaults } };
   return JSON.stringify({ ...cluster, applications: { app: { nodes: NODES.map(String), components } } });
 }
 

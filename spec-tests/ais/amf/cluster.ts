@@ -28,7 +28,7 @@ export interface ModelChanges {
 export function modelM(changes: ModelChanges = {}): object {
   const { units = 2, node, group, unit, component, components, instances, isTwofold } = changes;
   const numbers = Array.from({ length: units }, (_, at) => at + 1);
-  const usual = {
+  const defaults = {
     category: 'sa_aware',
     capability: 'x_active_and_y_standby',
     instantiate: '/start',
@@ -38,7 +38,7 @@ export function modelM(changes: ModelChanges = {}): object {
     ...component,
   };
   const own = Object.entries(components ?? { C1: { types: ['T1'] }, C2: { types: ['T2'] } });
-  const all = Object.fromEntries(own.map(([name, settings]) => [name, { ...usual, ...settings }]));
+  const all = Object.fromEntries(own.map(([name, settings]) => [name, { ...defaults, ...settings }]));
   const groupOf = (letter: string): object => ({
     model: '2n',
     restartMax: 2,

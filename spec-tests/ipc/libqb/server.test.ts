@@ -436,11 +436,11 @@ describe("libqb's server", function () {
   });
 
   it('names the sockets as Corosync, of an instance by it, of a private run directory in it', () => {
-    const [usual, n1] = ['/run/chorale/choraled.sock', '/run/chorale/choraled-n1.sock'];
-    expect(socketName('cpg', { path: usual, forceFilesystem: false })).to.equal('@cpg');
-    expect(socketName('cpg', { path: usual, forceFilesystem: true })).to.equal('/tmp/cpg');
+    const [defaultPath, n1] = ['/run/chorale/choraled.sock', '/run/chorale/choraled-n1.sock'];
+    expect(socketName('cpg', { path: defaultPath, forceFilesystem: false })).to.equal('@cpg');
+    expect(socketName('cpg', { path: defaultPath, forceFilesystem: true })).to.equal('/tmp/cpg');
     expect(socketName('cpg', { path: n1, forceFilesystem: false })).to.equal('@n1.cpg');
     expect(socketName('cpg', { path: '/x/choraled-n1.sock' })).to.equal('/x/choraled-n1.cpg');
-    expect(socketName('control', { path: usual, forceFilesystem: true })).to.equal(usual);
+    expect(socketName('control', { path: defaultPath, forceFilesystem: true })).to.equal(defaultPath);
   });
 });

@@ -40,7 +40,7 @@ export class LoadedCluster {
   constructor({ device, quorum = [], ...settings }: LoadedSettings) {
     const hosts = settings.nodes + (device === undefined ? 0 : 1);
     this.arbiter = device && new Arbiter(hosts, device);
-    const defaults = { transport: 'knet', token: 'usual' } as const;
+    const defaults = { transport: 'knet', token: 'default' } as const;
     this.lab = new Lab({ ...defaults, ...settings, hosts, quorum: [...quorum, ...(this.arbiter?.section ?? [])] });
     this.network = new Network(hosts);
     this.nodes = Array.from({ length: settings.nodes }, (_, i) => this.lab.daemon(i + 1, 'chorale').host);

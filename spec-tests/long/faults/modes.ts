@@ -14,7 +14,7 @@ const MARGIN_MS = 200;
 const SHORT_TOKEN_MS = 1000;
 const HOST_TIMEOUT_MS = 400;
 
-function timeouts(token: number | 'usual', tokenMs: number): Mode {
+function timeouts(token: number | 'default', tokenMs: number): Mode {
   // `consensus` is 1.2 token timeouts.
   const detectionMs = Math.round(2.2 * tokenMs);
   return {
@@ -39,6 +39,6 @@ export function modesFor(nodes: number): Record<'timeouts' | 'leases' | 'default
       settings: { ...short.settings, totem: [`host_timeout: ${HOST_TIMEOUT_MS}`] },
       bounds: { ...short.bounds, detectionMs: HOST_TIMEOUT_MS, overlapMs: MARGIN_MS, hasLeases: true },
     },
-    defaults: timeouts('usual', 3000 + 650 * (nodes - 2)),
+    defaults: timeouts('default', 3000 + 650 * (nodes - 2)),
   };
 }

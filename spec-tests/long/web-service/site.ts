@@ -35,7 +35,7 @@ export interface Outage {
 
 /** Three hosts with Debian's nginx and an instant fence agent, and a fourth whose client keeps asking at the floating address. */
 export class Site {
-  readonly lab = new Lab({ nodes: HOSTS.length, hosts: CLIENT_HOST, transport: 'udpu', token: 'usual' });
+  readonly lab = new Lab({ nodes: HOSTS.length, hosts: CLIENT_HOST, transport: 'udpu', token: 'default' });
   readonly nginxScript = this.lab.file('nginx');
   readonly fenceAgent = this.lab.file('fence');
   /** The most hosts that have had the address at once. Fencing removes it. */

@@ -27,7 +27,7 @@ export interface Definition {
 
 /** Three hosts with Debian's IPaddr2, nginx and fence_dummy. A lock file and the kernel's address events reveal a second copy. */
 export class WatchedSite {
-  readonly lab = new Lab({ nodes: HOSTS.length, hosts: CLIENT_HOST, networks: 2, transport: 'udpu', token: 'usual' });
+  readonly lab = new Lab({ nodes: HOSTS.length, hosts: CLIENT_HOST, networks: 2, transport: 'udpu', token: 'default' });
   definition: Definition = { address: '10.78.0.100', postFailDelay: 0 };
   private readonly daemons = HOSTS.map((host) => this.lab.daemon(host, 'chorale'));
   /** Each is a host and one of its floating addresses. */

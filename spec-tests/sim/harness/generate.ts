@@ -175,8 +175,8 @@ function drawNodes(random: Random, wanted: number | undefined): PlannedNode[] {
  * the frames in flight. If clients could fill all of it, the node could never complete a recovery.
  */
 function slotsFor(netmtu: number): number {
-  const [slots, usual] = netmtu > 1500 ? [2048, 9000] : [8192, 1500];
-  return slots + queueFrames(netmtu) - queueFrames(usual);
+  const [slots, defaultMtu] = netmtu > 1500 ? [2048, 9000] : [8192, 1500];
+  return slots + queueFrames(netmtu) - queueFrames(defaultMtu);
 }
 
 function drawTuning(random: Random): TuningLimits {
@@ -192,8 +192,8 @@ function drawHosts(random: Random): PlannedHosts {
 }
 
 function drawCount(random: Random): number {
-  const sizes = random.weighted({ usual: 947, large: 50, largest: 3 });
-  if (sizes === 'usual') return random.between(2, 8);
+  const sizes = random.weighted({ default: 947, large: 50, largest: 3 });
+  if (sizes === 'default') return random.between(2, 8);
   return sizes === 'large' ? random.between(9, 16) : random.between(17, 64);
 }
 

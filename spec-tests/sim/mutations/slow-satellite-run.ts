@@ -18,13 +18,13 @@ const MAX_UNREAD_BYTES = (256 + 128) << 10;
  * others must receive the same messages at the same times.
  */
 export async function runSlowSatellite(seed: number): Promise<ServiceRunResult> {
-  const [usual, slow] = [new Listening(seed, false), new Listening(seed, true)];
+  const [baseline, slow] = [new Listening(seed, false), new Listening(seed, true)];
   const violations = [
-    ...(await usual.play('all is heard')).violations,
+    ...(await baseline.play('all is heard')).violations,
     ...(await slow.play('all is heard')).violations,
   ];
   const violate = (property: string, text: string): void => void violations.push({ property, text });
-  for (const [name, heard] of usual.heard) {
+  for (const [name, heard] of baseline.heard) {
     const other = slow.heard.get(name)!;
     const isSlow = name === `${slow.sleeper}`;
     const differs = heard.findIndex(
