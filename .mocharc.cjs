@@ -1,4 +1,4 @@
-const { existsSync } = require('node:fs');
+const { existsSync, readFileSync, readdirSync } = require('node:fs');
 const { availableParallelism } = require('node:os');
 
 /** Files and folders on the command line: they are tested, and nothing else. A mistyped path must not run everything. */
@@ -6,30 +6,22 @@ const named = process.argv
   .slice(2)
   .filter((argument) => existsSync(argument) || /^(spec-tests|examples)\//.test(argument));
 
-/** These take a third of the CPU time, mostly for compilers and child processes. CI runs them; elsewhere, name them to run them. */
-const SLOW = [
-  'spec-tests/ais/{native,c-abi,c-runtime}/**',
-  'spec-tests/ais/amf/growth.test.ts',
-  'spec-tests/sim/{command,mutations,seeds}.test.ts',
-  'spec-tests/rings/backbone/{daemons,lines,wan}.test.ts',
-  'spec-tests/cli/backup.test.ts',
-  'spec-tests/coordination/lock-queue-commands.test.ts',
-  'spec-tests/coordination/{daemons,node-kinds}.test.ts',
-  'spec-tests/coordination/map-command.test.ts',
-  'spec-tests/coordination/map-heavy.test.ts',
-  'spec-tests/{authority,durable}/seeds.test.ts',
-  'spec-tests/rings/wide/faults.test.ts',
-  'spec-tests/fence/daemons.test.ts',
-  'spec-tests/rgmanager/tree/debian-agents.test.ts',
-  'spec-tests/rgmanager/{daemons,safety,scale,seeds}.test.ts',
-  'spec-tests/rgmanager/commands.test.ts',
-  'spec-tests/direct/peers.test.ts',
-  'spec-tests/embedded/nodes.test.ts',
-  'spec-tests/net/{native-loader,verbs,verbs-ring}.test.ts',
-  'spec-tests/recorder/daemon.test.ts',
-  'spec-tests/management/commands.test.ts',
-];
 const isCi = process.env['CI'] === 'true';
+
+/** A file is in the group `quick`, unless it has the mark `// @slow` or `// @simulation`. */
+const groupOf = (file) => /^\/\/ @(slow|simulation)$/m.exec(readFileSync(file, 'utf8'))?.[1] ?? 'quick';
+const groups = (process.env['CHORALE_GROUPS'] ?? (isCi ? 'quick,slow,simulation' : 'quick')).split(',');
+
+/** The slowest suites start first, so that no worker is left with one at the end. */
+function testFiles() {
+  const files = ['spec-tests/interop', 'spec-tests/sim', 'examples', 'spec-tests'].flatMap((folder) =>
+    readdirSync(folder, { recursive: true })
+      .filter((name) => name.endsWith('.test.ts') && !/(^|\/)(\.|node_modules\/)/.test(name))
+      .sort()
+      .map((name) => `${folder}/${name}`),
+  );
+  return [...new Set(files)].filter((file) => groups.includes(groupOf(file)));
+}
 
 module.exports = {
   import: ['./spec-tests/support/sources.mjs'],
@@ -40,17 +32,8 @@ module.exports = {
   extension: ['test.ts'],
   recursive: true,
   // The laboratory's tests wait more than they compute.
-  jobs: availableParallelism() + (process.getuid() === 0 ? 2 : 1),
-  ...(named.length === 0 && {
-    ignore: isCi ? [] : SLOW,
-    // The slowest suites start first.
-    spec: [
-      'spec-tests/interop/*.test.ts',
-      'spec-tests/sim/*.test.ts',
-      'spec-tests/!(interop|sim)/**/*.test.ts',
-      'examples/**/*.test.ts',
-    ],
-  }),
+  jobs: availableParallelism() + (process.getuid() === 0 && groups.includes('slow') ? 2 : 1),
+  ...(named.length === 0 && { spec: testFiles() }),
   // This only ends a test that hangs: it has to hold on a busy machine.
   timeout: process.env['CHORALE_LONG_TESTS'] === 'true' ? 1_800_000 : 180_000,
   'forbid-only': true,

@@ -107,7 +107,11 @@ export const QUICK: typeof DEFAULTS = { mainRuns: 1, otherRuns: 1, seconds: 0.6,
 type Runs = Pick<PlanOptions, 'mainRuns' | 'otherRuns'>;
 
 /** Fewer main runs lower the default of the other runs, but not a number that is given. */
-export function runsOf(defaults: Runs, mainRuns = defaults.mainRuns, otherRuns = Math.min(mainRuns, defaults.otherRuns)): Runs {
+export function runsOf(
+  defaults: Runs,
+  mainRuns = defaults.mainRuns,
+  otherRuns = Math.min(mainRuns, defaults.otherRuns),
+): Runs {
   return { mainRuns, otherRuns };
 }
 

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { onlyWhereAllIsRun } from '../../spec-tests/support/effort.js';
 import { ExampleRun } from '../../spec-tests/support/example-run.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { ownerId } from '../../core/replication/owner.js';
 import { Membership } from '../../core/services/cpg/membership.js';

@@ -1,3 +1,4 @@
+// @simulation
 import { expect } from 'chai';
 import { runRestarts } from '../sim/mutations/restart-run.js';
 import { RUN_SEED } from '../support/effort.js';

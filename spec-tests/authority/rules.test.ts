@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import amfPlugin from '../../plugins/amf/index.js';
 import { ManagerCluster, service } from '../rgmanager/cluster.js';

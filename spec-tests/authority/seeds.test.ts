@@ -1,3 +1,4 @@
+// @simulation
 // @minutes 16
 // @parts 2
 import { expect } from 'chai';

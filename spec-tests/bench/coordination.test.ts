@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { stepsOf } from '../../bench/compare/plan.js';
 import { markdownOf } from '../../bench/compare/table.js';

@@ -1,3 +1,4 @@
+// @slow
 import { existsSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { eventually } from '../support/wait.js';

@@ -1,3 +1,4 @@
+// @slow
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { connect } from 'chorale';

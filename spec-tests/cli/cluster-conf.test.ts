@@ -1,3 +1,4 @@
+// @slow
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { TestCluster } from './processes.js';

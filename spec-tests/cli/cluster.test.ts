@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { Lines } from './lines.js';
 import { CHORALE, TestCluster, start } from './processes.js';

@@ -1,3 +1,4 @@
+// @slow
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { openCmap } from '../../core/client/cmap/index.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import { MessageView } from '../../core/base/message-view.js';

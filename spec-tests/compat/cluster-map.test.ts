@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { ConfdbClient } from '../../core/client/confdb/client.js';
 import { runClusterMap } from '../sim/mutations/cluster-map-run.js';

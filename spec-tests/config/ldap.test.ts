@@ -1,3 +1,4 @@
+// @slow
 import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import type { Section } from '../../core/config/directive-tree.js';

@@ -1,3 +1,4 @@
+// @slow
 // @minutes 3
 import { expect } from 'chai';
 import type { Cluster, ClusterError } from 'chorale';

@@ -1,3 +1,4 @@
+// @slow
 // @minutes 4
 import { expect } from 'chai';
 import { connect } from '../../core/coordination/client/index.js';

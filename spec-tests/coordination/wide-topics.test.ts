@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { connect } from 'chorale';
 import type { SimulatedCluster } from 'chorale/testing';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { allCommands, commandTree } from '../../core/cli/completion/tree.js';
 import { testProgram } from '../cli/program.js';

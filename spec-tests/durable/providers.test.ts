@@ -1,3 +1,4 @@
+// @slow
 import { connect } from 'chorale';
 import type { Cluster } from 'chorale';
 import { expect } from 'chai';

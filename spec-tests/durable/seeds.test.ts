@@ -1,3 +1,4 @@
+// @simulation
 // @minutes 8
 import { expect } from 'chai';
 import { runDurable } from '../sim/mutations/durable-run.js';

@@ -1,3 +1,4 @@
+// @simulation
 import { expect } from 'chai';
 import { runResize } from '../sim/mutations/resize-run.js';
 import { seeds } from '../support/effort.js';

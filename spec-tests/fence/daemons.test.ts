@@ -1,3 +1,4 @@
+// @slow
 import { once } from 'node:events';
 import { constants, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';

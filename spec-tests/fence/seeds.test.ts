@@ -1,3 +1,4 @@
+// @simulation
 // @minutes 4
 import { expect } from 'chai';
 import { runFenceRace } from '../sim/mutations/fence-race-run.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import { LocalPower } from '../../core/daemon/machine/local-power.js';

@@ -1,3 +1,4 @@
+// @slow
 import { amfFailover } from './amf-failover.js';
 
 describe('AMF on three hosts', function () {

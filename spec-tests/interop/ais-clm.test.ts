@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { ClusterChange } from '../../plugins/clm/index.js';
 import { expectAgreement, expectUnbroken, membersOf } from '../ais/clm/views.js';

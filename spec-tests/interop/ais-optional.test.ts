@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import {
   A_01_01,

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { daemonRow } from '../ais/rows.js';
 import { ServiceLab } from './ais-lab.js';

@@ -1,3 +1,4 @@
+// @slow
 import { spawn } from 'node:child_process';
 import { expect } from 'chai';
 import { eventually } from '../support/wait.js';

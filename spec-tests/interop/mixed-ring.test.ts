@@ -1,3 +1,4 @@
+// @slow
 // @minutes 15
 import { expect } from 'chai';
 import { LONG, times } from '../support/effort.js';

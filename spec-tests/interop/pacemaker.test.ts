@@ -1,3 +1,4 @@
+// @slow
 // @minutes 8
 import { accessSync } from 'node:fs';
 import { expect } from 'chai';

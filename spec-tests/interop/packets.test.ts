@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { eventually } from '../support/wait.js';
 import { Lab, needsLab } from './lab.js';

@@ -1,3 +1,4 @@
+// @slow
 import { once } from 'node:events';
 import { expect } from 'chai';
 import { Arbiter, voting } from './arbiter.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';

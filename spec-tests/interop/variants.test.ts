@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { Lab, needsLab } from './lab.js';
 import type { ClusterSettings } from './lab-configuration.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { ControlClient } from '../../core/client/control-client.js';
 import { Lab, needsLab } from './lab.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

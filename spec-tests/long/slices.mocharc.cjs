@@ -1,6 +1,6 @@
 process.env['CHORALE_SLICE'] = 'true';
 
-/** A short part of the long suites, chosen by a fresh seed. CI always runs it. */
+/** A short part of the long suites, chosen by RUN_SEED. CI always runs it. */
 module.exports = {
   import: ['./spec-tests/support/sources.mjs'],
   require: ['./spec-tests/support/worker-process.ts', './spec-tests/support/reporter.ts'],

@@ -1,3 +1,4 @@
+// @slow
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { Socket } from 'node:net';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { seeds } from '../support/effort.js';
 import { runWithFaults } from './faults.js';

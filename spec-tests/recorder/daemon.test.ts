@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { appendFileSync, existsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

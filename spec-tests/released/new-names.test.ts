@@ -25,10 +25,10 @@ describe('the public interface', () => {
     const today = new Set(namesOf(readInterface(resolve(import.meta.dirname, '../..'))));
     const added = [...today].filter((name) => !released.has(name));
     const allowed: string[] = read('new-names.txt').match(/^[^#\n].*/gm) ?? [];
-const differences = [
-...added.filter((name) => !allowed.includes(name)).map((name) => `not listed: ${name}`),
-...allowed.filter((name) => !added.includes(name)).map((name) => `listed, but released or gone: ${name}`),
-];
-expect(differences, `\n${differences.join('\n')}\n`).to.have.length(0);
+    const differences = [
+      ...added.filter((name) => !allowed.includes(name)).map((name) => `not listed: ${name}`),
+      ...allowed.filter((name) => !added.includes(name)).map((name) => `listed, but released or gone: ${name}`),
+    ];
+    expect(differences, `\n${differences.join('\n')}\n`).to.have.length(0);
   });
 });

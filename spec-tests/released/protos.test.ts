@@ -20,8 +20,15 @@ const MOVED = [
 
 /** A new name counts as a reuse of the number, unless it is listed here because the meaning is the same. */
 const RENAMED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-'4eb924b': { SpeechRecord: 'ProxyRecord', SilenceOrder: 'ProxyLostOrder', speeches: 'proxies', speaker: 'proxyNode', speaker_life: 'proxy_run', polite: 'graceful' },
-'9951e65b': { disk_fails: 'resigns' },
+  '4eb924b': {
+    SpeechRecord: 'ProxyRecord',
+    SilenceOrder: 'ProxyLostOrder',
+    speeches: 'proxies',
+    speaker: 'proxyNode',
+    speaker_life: 'proxy_run',
+    polite: 'graceful',
+  },
+  '9951e65b': { disk_fails: 'resigns' },
 };
 
 type Declaration = protobuf.Type | protobuf.Enum;
@@ -68,13 +75,19 @@ describe('the messages of each release', () => {
   for (const { commit } of RELEASES) {
     it(`${commit}: no field number is reused or has another type`, () => {
       const folder = join(import.meta.dirname, commit);
-      const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.proto'));
+      const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) =>
+        file.endsWith('.proto'),
+      );
       expect(files).to.not.have.length(0);
       const changes = files.flatMap((file) => {
         const path = MOVED.reduce((moved, [from, to]) => moved.replace(from, to), file);
-        const released = readFileSync(join(folder, file), 'utf8').replace(/\w+/g, (word) => RENAMED[commit]?.[word] ?? word);
-return incompatibilities(released, readFileSync(join(ROOT, path), 'utf8'))
-          .map((change) => `${path}: ${change}`);
+        const released = readFileSync(join(folder, file), 'utf8').replace(
+          /\w+/g,
+          (word) => RENAMED[commit]?.[word] ?? word,
+        );
+        return incompatibilities(released, readFileSync(join(ROOT, path), 'utf8')).map(
+          (change) => `${path}: ${change}`,
+        );
       });
       expect(changes).to.deep.equal([]);
     });

@@ -17,7 +17,8 @@ try {
   if (release.hasClusterMap) {
     await using cmap = await connectCmap(cluster);
     await eventually('the cluster map', async () => (await cmap.get('runtime.cluster_map.current', 'u8')) === 1);
-    for (const [key, value] of Object.entries({ ...KEYS, 'cluster.deleted': 'gone' })) await cmap.set(key, 'string', value);
+    for (const [key, value] of Object.entries({ ...KEYS, 'cluster.deleted': 'gone' }))
+      await cmap.set(key, 'string', value);
     await cmap.delete('cluster.deleted');
   }
   writeFileSync(join(cluster.directory, 'ring-number'), `${await ringNumber(cluster)}`);

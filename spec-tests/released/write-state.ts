@@ -13,7 +13,9 @@ import type { Sample } from './sample-state.js';
 
 const [checkout, archive] = process.argv.slice(2) as [string, string];
 const built = (file: string): string => resolve(checkout, 'dist/core', file);
-const { connect, startNode } = (await import(createRequire(resolve(checkout, 'package.json')).resolve('chorale'))) as typeof Chorale;
+const { connect, startNode } = (await import(
+  createRequire(resolve(checkout, 'package.json')).resolve('chorale')
+)) as typeof Chorale;
 
 /** Stores one sample before the first snapshot, which is due after 16 MiB of log, and one after it. */
 async function storeSamples(client: Chorale.Cluster, stateDirectory: string): Promise<Sample[]> {

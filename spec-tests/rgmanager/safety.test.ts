@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import type { QuorumEngine } from '../../core/services/quorum/engine.js';
 import { AGENT_MS, domain, element, script, service } from './cluster.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { domain, element, service } from './cluster.js';
 import { useClusters } from './scenario.js';

@@ -1,3 +1,4 @@
+// @simulation
 // @minutes 4
 import { expect } from 'chai';
 import { runManager } from '../sim/mutations/rgmanager-run.js';

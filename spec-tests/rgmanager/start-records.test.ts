@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import type { ClusterElement } from 'chorale/sdk';
 import { element, script, service } from './cluster.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
 import { times } from '../support/effort.js';

@@ -1,3 +1,4 @@
+// @simulation
 // @minutes 4
 import { expect } from 'chai';
 import { runGroups } from '../sim/mutations/group-run.js';

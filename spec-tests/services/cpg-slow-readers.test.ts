@@ -1,3 +1,4 @@
+// @simulation
 // @minutes 6
 import { expect } from 'chai';
 import { EPISODES, runReaders } from '../sim/mutations/readers-run.js';

@@ -1,3 +1,4 @@
+// @simulation
 import { expect } from 'chai';
 import { checkHistory } from './harness/checker/check.js';
 import type { Ending } from './harness/checker/history.js';

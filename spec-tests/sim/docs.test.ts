@@ -1,3 +1,4 @@
+// @slow
 import { readFileSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { execFile } from 'node:child_process';

@@ -1,3 +1,4 @@
+// @simulation
 // @minutes 3
 import { expect } from 'chai';
 import { PacketType } from '../../core/sim/conditions.js';

@@ -1,3 +1,4 @@
+// @simulation
 import { expect } from 'chai';
 import { FAULT_KINDS } from './harness/generate-episodes.js';
 import { generatePlan } from './harness/generate.js';

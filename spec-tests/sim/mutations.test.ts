@@ -1,10 +1,11 @@
+// @simulation
 // @minutes 32
 // @parts 4
 import { expect } from 'chai';
 import { LONG } from '../support/effort.js';
 import { knownSeeds } from './mutations/known-seeds.js';
 import { mutatedSource } from './mutations/patch.js';
-import { searchAll } from './mutations/search.js';
+import { Control, searchAll } from './mutations/search.js';
 import { catalogs, mutations } from './mutations/table.js';
 
 /** Seeds tried for a mutation that the known seed does not show any more; `npm run mutations` tries more. */
@@ -12,6 +13,8 @@ const MAX_SEEDS = 60;
 
 describe('the checker', function () {
   this.timeout(1_500_000);
+  const control = new Control();
+  after(() => control.stop());
 
   it('is held against at least 25 mutations that still fit the code, each with a name of its own', () => {
     expect(mutations.length).to.be.at.least(25);
@@ -25,7 +28,12 @@ describe('the checker', function () {
 
   for (const [subsystem, catalog] of catalogs) {
     it(`finds ${LONG ? 'every' : 'the first'} mutation of ${subsystem}`, async () => {
-      const verdicts = await searchAll(LONG ? catalog : [catalog[0]!], { from: 1, most: MAX_SEEDS, known: true });
+      const verdicts = await searchAll(LONG ? catalog : [catalog[0]!], {
+        from: 1,
+        most: MAX_SEEDS,
+        known: true,
+        control,
+      });
       for (const { mutation, caught, runs } of verdicts)
         if (caught !== undefined && runs > 1) console.log(`Update known-seeds.json: "${mutation.id}": ${caught.seed}`);
       const survivors = verdicts.filter(({ caught }) => caught === undefined).map(({ mutation }) => mutation.id);

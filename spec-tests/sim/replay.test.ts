@@ -1,3 +1,4 @@
+// @simulation
 import { expect } from 'chai';
 import { generatePlan } from './harness/generate.js';
 import { readPlan, writePlan } from './harness/plan-file.js';

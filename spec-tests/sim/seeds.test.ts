@@ -1,3 +1,4 @@
+// @simulation
 // @minutes 3
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';

@@ -1,3 +1,4 @@
+// @simulation
 import { expect } from 'chai';
 import type { Violation } from './harness/checker/violation.js';
 import { generatePlan } from './harness/generate.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { connect } from '../../core/coordination/client/index.js';
 import { durabilityOf } from '../../core/host/durability.js';

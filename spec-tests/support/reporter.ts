@@ -5,6 +5,7 @@ import { LONG } from './effort.js';
 
 const { EVENT_RUN_END, EVENT_TEST_FAIL, EVENT_TEST_PASS, EVENT_TEST_PENDING } = Mocha.Runner.constants;
 const SLOWEST = 5;
+const SLOWEST_FILES = 20;
 const SLOW_MS = 1000;
 
 /** The interval between progress lines. */
@@ -25,9 +26,11 @@ class Reporter extends Mocha.reporters.Base {
       );
     };
     const rows = new RowReport();
+    const fileMs = new Map<string, number>();
     const passed: Mocha.Test[] = [];
     runner.on(EVENT_TEST_PASS, (test) => {
       passed.push(test);
+      fileMs.set(test.file!, (fileMs.get(test.file!) ?? 0) + test.duration!);
       progress(test);
       rows.add(test.file!, test.title, true);
     });
@@ -49,6 +52,11 @@ class Reporter extends Mocha.reporters.Base {
       if (slowest.length > 0) console.log('The slowest tests:');
       for (const test of slowest)
         console.log(`${(test.duration! / 1000).toFixed(1).padStart(7)} s  ${test.titlePath().join(' › ')}`);
+      if (fileMs.size > SLOWEST_FILES) {
+        console.log('The slowest files:');
+        for (const [file, ms] of [...fileMs].sort((a, b) => b[1] - a[1]).slice(0, SLOWEST_FILES))
+          console.log(`${(ms / 1000).toFixed(1).padStart(7)} s  ${relative('.', file)}`);
+      }
       // Last, so that the end of a log has the failures.
       this.epilogue();
       if (this.stats.pending > 0 && !LONG)

@@ -22,6 +22,8 @@ export const mochaHooks = {
   /** The process title shows what each Mocha worker is running, which identifies one that hangs. */
   beforeEach(this: Mocha.Context): void {
     process.title = relative(process.cwd(), this.currentTest!.file!);
+    // In CI the simulations get only the CPU time that the other tests leave. `.ci/run` limits their total duration.
+    if (process.env['CHORALE_GROUPS'] === 'simulation') this.currentTest!.timeout(0);
   },
 };
 

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import type { RingPhase } from '../../core/totem/srp/ring-state.js';
 import type { RingStatistics } from '../../core/totem/srp/statistics.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import type { RingBench } from '../support/ring-bench.js';
 import { decodeFrame } from '../support/totem-frames.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { readConfiguration } from '../../../plugins/amf/configuration/index.js';
 import { planOf } from '../../../plugins/amf/reconfiguration.js';

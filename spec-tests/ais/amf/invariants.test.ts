@@ -1,3 +1,4 @@
+// @simulation
 import { expect } from 'chai';
 import { RecommendedRecovery } from '../../../plugins/amf/index.js';
 import { runApplications } from '../../sim/mutations/application-run.js';

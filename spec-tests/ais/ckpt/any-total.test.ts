@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
 import { OpenFlags } from '../../../plugins/ckpt/operations.js';

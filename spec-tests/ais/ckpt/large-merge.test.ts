@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import type { CkptCheckpoint } from '../../../plugins/ckpt/index.js';
 import { A1, CkptCluster, bytes } from './cluster.js';

@@ -1,3 +1,4 @@
+// @simulation
 import { expect } from 'chai';
 import { runEvents } from '../../sim/mutations/event-run.js';
 import { seeds } from '../../support/effort.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';

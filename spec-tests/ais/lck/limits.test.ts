@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { ownerId } from '../../../core/replication/owner.js';
 import { LockSpace, MAX_LOCKS } from '../../../plugins/lck/lock-space.js';

@@ -1,3 +1,4 @@
+// @slow
 import { lifeRows } from '../amf/life-rows.js';
 import { monitoringRows } from '../amf/monitoring-rows.js';
 import { workRows } from '../amf/work-rows.js';

@@ -1,3 +1,4 @@
+// @slow
 import { dataRows } from '../ckpt/data-rows.js';
 import { survivalRows } from '../ckpt/ha-rows.js';
 import { lifeRows } from '../ckpt/life-rows.js';

@@ -1,3 +1,4 @@
+// @slow
 import { clmRows } from '../clm/rows.js';
 import { NOT_APPLICABLE_IN_C } from '../not-applicable.js';
 import { ConformanceTable } from '../rows.js';

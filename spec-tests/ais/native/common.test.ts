@@ -1,3 +1,4 @@
+// @slow
 import { commonRows } from '../common-rows.js';
 import { SERVICES } from '../common-services.js';
 import { NOT_APPLICABLE_IN_C } from '../not-applicable.js';

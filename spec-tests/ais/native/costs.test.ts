@@ -1,3 +1,4 @@
+// @slow
 import { costRows } from '../costs.js';
 import { inC } from './libraries.js';
 

@@ -1,3 +1,4 @@
+// @slow
 import { openRows } from '../evt/open-rows.js';
 import { eventRows } from '../evt/event-rows.js';
 import { subscribeRows } from '../evt/subscribe-rows.js';

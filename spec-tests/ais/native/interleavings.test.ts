@@ -1,3 +1,4 @@
+// @slow
 // @minutes 5
 import { expect } from 'chai';
 import { B_01_01, DispatchFlags, SA_TIME_END, SaError } from 'chorale/sdk';

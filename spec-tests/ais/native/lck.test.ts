@@ -1,3 +1,4 @@
+// @slow
 import { clusterRows } from '../lck/cluster-rows.js';
 import { lockRows } from '../lck/lock-rows.js';
 import { openRows } from '../lck/open-rows.js';

@@ -1,3 +1,4 @@
+// @slow
 import { queueRows } from '../msg/queue-rows.js';
 import { closeRows } from '../msg/close-rows.js';
 import { groupRows } from '../msg/group-rows.js';

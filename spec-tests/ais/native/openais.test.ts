@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { B_01_01, SA_TIME_END, TrackFlags } from 'chorale/sdk';
 import { CreationFlags } from '../../../plugins/ckpt/index.js';

@@ -1,3 +1,4 @@
+// @slow
 import { lifeRows } from '../tmr/life-rows.js';
 import { startRows } from '../tmr/start-rows.js';
 import { changeRows } from '../tmr/change-rows.js';

@@ -1,3 +1,4 @@
+// @slow
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { programFile } from '../../support/program-file.js';

@@ -1,3 +1,4 @@
+// @slow
 import { truncateSync } from 'node:fs';
 import { expect } from 'chai';
 import { requestMessage } from '../../../core/protocol/client-message.js';

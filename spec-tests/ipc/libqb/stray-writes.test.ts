@@ -1,3 +1,4 @@
+// @slow
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { spawnSync } from '../../support/commands.js';

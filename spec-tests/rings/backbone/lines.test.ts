@@ -1,3 +1,4 @@
+// @simulation
 import { expect } from 'chai';
 import { BrokenLines } from '../../../core/rings/backbone/broken-lines.js';
 import { BacklogPool } from '../../../core/host/queues/client-backlog.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { RotationEstimate, backboneParameters } from '../../../core/rings/backbone/timeouts.js';
 import { LOSSES, RATE, expectAllDelivered, fourSites } from './wan-checks.js';

@@ -1,3 +1,4 @@
+// @simulation
 // @minutes 3
 import { expect } from 'chai';
 import { runBusyRings, runGatewayPairs, runRings } from '../../sim/mutations/rings-run.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { VotingRing } from '../../sim/mutations/ring-vote-run.js';
 

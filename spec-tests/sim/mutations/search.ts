@@ -1,6 +1,6 @@
 import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { setPriority } from 'node:os';
+import { getPriority, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { limitCpu } from '../harness/command/cpu-limit.js';
 import { programFile } from '../../support/program-file.js';
@@ -30,6 +30,8 @@ export interface SearchOptions {
   readonly known: boolean;
   /** The number of parallel processes. */
   readonly lanes?: number;
+  /** Shares the unmutated runs between searches. The caller stops it. */
+  readonly control?: Control;
   readonly onVerdict?: (verdict: Verdict) => void;
 }
 
@@ -62,7 +64,7 @@ class Worker {
     const command = programFile(fileURLToPath(new URL('./worker.ts', import.meta.url)));
     const child = fork(command.pop()!, { execArgv: command });
     // The search shares its CPUs with other work.
-    setPriority(child.pid!, 10);
+    setPriority(child.pid!, Math.max(10, getPriority()));
     const start: WorkerStart = { patched: this.patched };
     child.send(start);
     return child;
@@ -97,7 +99,7 @@ class Worker {
 }
 
 /** Runs of the unmutated engine: a seed that also fails there proves nothing about the mutation. */
-class Control {
+export class Control {
   private readonly worker = new Worker(undefined);
   private readonly known = new Map<string, Promise<WorkerResult>>();
 
@@ -116,7 +118,7 @@ class Control {
 
 /** Looks for a failing seed for each mutation, and returns a verdict on each, in their order. */
 export async function searchAll(mutations: readonly Mutation[], options: SearchOptions): Promise<Verdict[]> {
-  const control = new Control();
+  const control = options.control ?? new Control();
   const verdicts: Verdict[] = [];
   let next = 0;
   const lane = async (): Promise<void> => {
@@ -129,7 +131,7 @@ export async function searchAll(mutations: readonly Mutation[], options: SearchO
   try {
     await Promise.all(Array.from({ length: options.lanes ?? 2 }, lane));
   } finally {
-    control.stop();
+    if (control !== options.control) control.stop();
   }
   return verdicts;
 }
