@@ -2,7 +2,6 @@
 import { expect } from 'chai';
 import { allCommands, commandTree } from '../../core/cli/completion/tree.js';
 import { testProgram } from '../cli/program.js';
-import { onlyWhereAllIsRun } from '../support/effort.js';
 import { quotedIn, rowsOf, sectionOf } from './pages.js';
 import { printedDocuments } from './printed-json.js';
 import type { Fields } from './printed-json.js';
@@ -52,7 +51,6 @@ describe('the JSON table of docs/reference/commands.md', () => {
   });
 
   it('has the fields of every document that a command prints, and no others', function () {
-    onlyWhereAllIsRun(this);
     const printed = printedDocuments().filter(({ fields }) => fields.size > 0);
     const rows = [...ROWS].map(([name, cell]) => ({ name, fields: fieldsOf(cell) }));
     const wrongRows = rows.flatMap((row) =>

@@ -10,7 +10,6 @@ import ts from 'typescript';
 import { requestMessage } from '../../core/protocol/client-message.js';
 import { PLUGIN_ERROR_CODES } from '../../core/host/errors.js';
 import { importPlugin } from '../../core/host/import-plugin.js';
-import { onlyWhereAllIsRun } from '../support/effort.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const TEXT = ['plugin-tutorial', 'plugins']
@@ -91,7 +90,6 @@ describe('the plugin tutorial and reference', () => {
   after(() => rmSync(directory, { recursive: true }));
 
   it('builds as typed where Chorale is installed: with its dependencies and no other package', async function () {
-    onlyWhereAllIsRun(this);
     const folder = mkdtempSync(join(tmpdir(), 'chorale-docs-'));
     try {
       install(folder);
