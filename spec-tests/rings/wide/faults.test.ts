@@ -22,7 +22,7 @@ describe('wide groups under random faults', function () {
     });
   }
 
-  for (const seed of [1, 2, 3, 12]) {
+  for (const seed of [1, 3, 4, 12]) {
     it(`keep them when two rings lose a gateway each, with seed ${seed}`, async () => {
       expect((await runGatewayPairs(seed)).violations).to.deep.equal([]);
     });
