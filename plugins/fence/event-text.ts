@@ -9,7 +9,7 @@ const REPEATS_PER_LINE = 100;
 export function logLineOf({ kind, text, count = 1 }: FenceEvent, name: string): [Severity, string] | undefined {
   switch (kind) {
     case 'pending':
-      return ['warning', `node ${name} is to be fenced: ${text}`];
+      return ['warning', `node ${name} needs fencing: ${text}`];
     case 'fenced':
       return ['notice', `fence ${name} success: ${text}`];
     case 'averted':

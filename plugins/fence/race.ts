@@ -1,6 +1,6 @@
 import type { Clock } from 'chorale/sdk/engine';
 import type { AgentWork } from './agents/agents.js';
-import { delayMsOf, switchesOff } from './agents/arguments.js';
+import { delayMsOf, switchesOff, valueOf } from './agents/arguments.js';
 import type { Inventory } from './agents/inventory.js';
 import { hasAction } from './agents/metadata.js';
 import { isAnswer } from './agents/queries.js';
@@ -8,6 +8,8 @@ import type { FenceConfiguration, Method } from './configuration/types.js';
 
 /** The share of `two_node_delay` by which the preferred node may be late for its slot. */
 const TOLERANCE = 0.2;
+/** The same if it asks for the status first. The other node's own question delays that node too. */
+const STATUS_TOLERANCE = 0.4;
 
 export interface RaceDependencies {
   readonly nodeId: number;
@@ -20,17 +22,19 @@ export interface RaceDependencies {
 type Slot = readonly [fromMs: number, toMs: number];
 
 /**
- * Both halves of a split cluster of two are quorate, and a device completes a command whose sender has lost power. Two rules keep
+ * Both halves of a split cluster of two are quorate, and a device completes a command whose sender has lost power. Three rules keep
  * their commands apart without messages:
  *
  * - The nodes begin methods in alternating time slots, counted from the loss that both have seen. That covers attempts that fail.
  * - The node that yields first waits for the device's answer to `status`, and then for the preferred node. That covers agents that
  *   hang until a device is back, and devices that are slower than the gap between the slots.
+ * - With separate devices, that answer says nothing about the preferred node's device, so that node asks its own first.
  */
 export class Race {
   /** No agent of this node is switching. */
   isWaiting = false;
   private readonly isPreferred: boolean;
+  private readonly hasSeparateDevices: boolean;
   private readonly gapMs: number;
   private readonly leadMs: number;
   private readonly periodMs: number;
@@ -47,8 +51,14 @@ export class Race {
     victim: number,
   ) {
     const { nodes, twoNodeDelayMs } = dependencies.configuration();
+    const methodsOf = (target: number) => nodes.find(({ nodeId }) => nodeId === target)?.methods ?? [];
+    const devicesOf = (target: number): string =>
+      methodsOf(target)
+        .flatMap(({ uses }) => uses.map((use) => valueOf(use, 'ip', 'ipaddr') ?? use.device.name))
+        .join();
+    this.hasSeparateDevices = devicesOf(victim) !== devicesOf(dependencies.nodeId);
     const delayAgainst = (target: number): number => {
-      const first = nodes.find(({ nodeId }) => nodeId === target)?.methods[0];
+      const [first] = methodsOf(target);
       return first === undefined ? 0 : delayMsOf(first.uses[0]!);
     };
     const [own, other] = [delayAgainst(victim), delayAgainst(dependencies.nodeId)];
@@ -57,7 +67,8 @@ export class Race {
     this.gapMs = twoNodeDelayMs;
     this.leadMs = Math.max(twoNodeDelayMs, Math.abs(own - other));
     this.periodMs = this.leadMs + 2 * this.gapMs;
-    this.preferredSlot = [0, this.leadMs - (1 - TOLERANCE) * this.gapMs];
+    const tolerance = this.hasSeparateDevices ? STATUS_TOLERANCE : TOLERANCE;
+    this.preferredSlot = [0, this.leadMs - (1 - tolerance) * this.gapMs];
   }
 
   /** The victim has been back on the ring, where only one node fences. */
@@ -79,8 +90,10 @@ export class Race {
     let error: string | undefined;
     // The other node's last command may still be under way.
     if (this.returnedAt !== undefined) yield* wait(this.returnedAt + this.gapMs - clock.now());
-    else if (this.isPreferred) yield* this.awaitSlot(this.preferredSlot, delayMs);
-    else error = yield* this.giveWay(method, nodeName, delayMs);
+    else if (this.isPreferred) {
+      if (this.hasSeparateDevices) error = yield* this.probe(method, nodeName);
+      if (error === undefined) yield* this.awaitSlot(this.preferredSlot, delayMs);
+    } else error = yield* this.giveWay(method, nodeName, delayMs);
     this.isWaiting = false;
     return error;
   }
@@ -97,7 +110,8 @@ export class Race {
     durations.set(method.name, Math.max(tookMs, durations.get(method.name) ?? 0));
     if (error !== undefined) return error;
     // The preferred node may just have missed the device's return, and then needs a whole attempt.
-    const attemptMs = [...durations.values()].reduce((sum, ms) => sum + ms + periodMs, configuration().retryMs);
+    const calls = this.hasSeparateDevices ? 2 : 1;
+    const attemptMs = [...durations.values()].reduce((sum, ms) => sum + calls * ms + periodMs, configuration().retryMs);
     const needsAttempt = isRepeated || tookMs > (1 - TOLERANCE) * gapMs;
     yield* wait((needsAttempt ? attemptMs : 0) + leadMs - delayMs);
     yield* this.awaitSlot([leadMs, leadMs + gapMs], delayMs);

@@ -324,7 +324,10 @@ export class FenceCluster {
     if (action === 'on' && name === 'fabric') this.cutOff.delete(target);
     if (action !== 'off' && action !== 'reboot') return 0;
     // Like fence_apc_snmp, it takes an outlet that does not exist for one that is off.
-    if (!this.ids.includes(target)) return 0;
+    if (!this.ids.includes(target)) {
+      process.print('Success: Already OFF\n');
+      return 0;
+    }
     if (name === 'fabric') this.cutOff.add(target);
     else this.powerOff(target);
     this.switched(run);

@@ -24,7 +24,7 @@ describe("fence: calls follow the agent's metadata", () => {
     [[{}], ['off', 'reboot'], 'reboot'],
     [[{}, { option: 'reboot' }, { action: 'disable' }], ['on', 'off'], 'off off off'],
     [[{ action: 'off' }, { action: 'on' }], ['on!', 'off'], 'off'],
-    [[{}, { option: 'off' }], [], 'none off'],
+    [[{}, { option: 'off' }], [], 'reboot off'],
   ] as const) {
     it(`sends "${sent}" for ${JSON.stringify(lines)} to an agent with [${actions.join()}]`, async () => {
       const fence = (id: number) => [methods(lines.map((line) => device('power', { port: `${id}`, ...line })))];
@@ -34,6 +34,15 @@ describe("fence: calls follow the agent's metadata", () => {
       expect(actionsOf(world).join(' ')).to.equal(sent);
     });
   }
+
+  it('sends "off" to an agent without metadata whose device also unfences the node', async () => {
+    const line = (id: number) => device('fabric', { port: `${id}` });
+    const fence = (id: number) => [methods([line(id)]), ['unfence', {}, [line(id)]] as const];
+    const world = await FenceCluster.started({ fence, actions: [] });
+    world.freeze(3);
+    await fenced(world);
+    expect(actionsOf(world).join(' ')).to.equal('on on on off');
+  });
 
   it('monitors, checks and lists only with actions that exist', async () => {
     const world = await FenceCluster.started({ actions: ['off'] });
@@ -82,6 +91,16 @@ describe('fence: plugs', () => {
     const world = await FenceCluster.started({ fence: wrongFor(1) });
     const request = (await world.client(2)).fence('n1').catch((error: Error) => error.message);
     expect(await world.cluster.settled(request)).to.contain('does not list');
+  });
+
+  it('a plug that was off already does not count while its device has failed to give any list', async () => {
+    const world = new FenceCluster({ fence: wrongFor(1) });
+    world.behaviour = ({ action }) => (action === 'list' ? 'fails' : 'works');
+    world.start(1, 2, 3);
+    await world.cluster.run(8000);
+    const request = (await world.client(2)).fence('n1').catch((error: Error) => error.message);
+    expect(await world.cluster.settled(request)).to.contain('has given no list');
+    expect(world.engine(2).status.devices[0]!.error).to.contain('has given no list');
   });
 
   it('a node asks again for a list that it did not get at its start', async () => {

@@ -17,8 +17,8 @@ describe('fence: whole clusters under faults', () => {
       expect((await runWatchdog(seed)).violations).to.deep.equal([]);
     });
   }
-  // With seed 131, a command is completed after the nodes have merged.
-  for (const seed of seeds(256, [131])) {
+  // With seed 131, a command is completed after the nodes have merged. With 195, one of two separate devices hangs.
+  for (const seed of seeds(256, [131, 195])) {
     it(`keep exactly one side of a split with seed ${seed}`, async () => {
       expect((await runFenceRace(seed)).violations).to.deep.equal([]);
     });

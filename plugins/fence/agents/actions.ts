@@ -14,24 +14,26 @@ export interface Outcome {
 export type MethodGate = (method: Method, nodeName: string) => AgentWork<string | undefined>;
 
 /** Tries the node's methods in order until all devices of one succeed. */
-export function* fenceNode(
-  { name, methods }: ConfiguredNode,
-  inventory: Inventory,
-  gate?: MethodGate,
-): AgentWork<Outcome> {
+export function* fenceNode(node: ConfiguredNode, inventory: Inventory, gate?: MethodGate): AgentWork<Outcome> {
   const errors: string[] = [];
-  for (const method of methods) {
-    const error = (gate && (yield* gate(method, name))) ?? (yield* switchAll(method.uses, name, inventory));
+  for (const method of node.methods) {
+    const error = (gate && (yield* gate(method, node.name))) ?? (yield* switchAll(method.uses, node, inventory));
     if (error === undefined) return { ok: true, text: `method ${method.name}` };
     errors.push(`method ${method.name}: ${error}`);
   }
   return { ok: false, text: errors.join('; ') || 'it has no fence method' };
 }
 
-function* switchAll(uses: readonly DeviceUse[], nodeName: string, inventory: Inventory): AgentWork<string | undefined> {
+function* switchAll(
+  uses: readonly DeviceUse[],
+  { name: nodeName, unfence }: ConfiguredNode,
+  inventory: Inventory,
+): AgentWork<string | undefined> {
   for (const use of uses) {
     const metadata = yield* inventory.metadataOf(use.device);
-    const action = actionFor(actionOf(use), metadata);
+    // A device that unfences the node is a fabric switch, whose `reboot` could enable the port again.
+    const isFabric = !metadata?.actions.length && unfence.some(({ device }) => device === use.device);
+    const action = actionFor(actionOf(use) || (isFabric ? 'off' : ''), metadata);
     if (action === undefined) return missingAction(use.device, actionOf(use));
     if (metadata?.targetActions.includes(action) === true) {
       if (switchesOff(use)) return onlyOnTarget(use, action, nodeName);

@@ -13,7 +13,6 @@ export interface AgentCall {
   readonly use: DeviceUse;
   /** Missing for an action on the whole device. */
   readonly nodeName?: string;
-  /** Empty: the agent's default. */
   readonly action: string;
   /** It is part of a fencing or an unfencing. It goes ahead of the device's other calls, and interrupts them. */
   readonly isUrgent?: boolean;

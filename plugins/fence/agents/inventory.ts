@@ -6,7 +6,7 @@ import type { AgentCall, AgentWork } from './agents.js';
 import { parseMetadata } from './metadata.js';
 import type { AgentMetadata } from './metadata.js';
 import { hasChangedState, wasAlreadyOff } from './output.js';
-import { addressOf, plugsOf, portsIn, unlistedPlug } from './plugs.js';
+import { addressOf, mayBeMissing, plugsOf, portsIn, unlistedPlug } from './plugs.js';
 import type { Port } from './plugs.js';
 
 const METADATA_TIMEOUT_MS = 10_000;
@@ -18,6 +18,8 @@ interface Listing {
   ports?: Port[];
   /** The time of the oldest request that the agent has not answered. */
   askedAt?: number;
+  /** The error of the last request. */
+  error?: string | undefined;
 }
 
 /** The agents' metadata and the devices' lists of ports. Each node reads them ahead, so that a fencing need not wait for them. */
@@ -54,6 +56,13 @@ export class Inventory {
     return this.listings.get(addressOf(use))?.ports;
   }
 
+  /** The error if the line's plug is not in its device's list, or if the device has failed to give one. */
+  plugError(use: DeviceUse): string | undefined {
+    const { ports, error } = this.listings.get(addressOf(use)) ?? {};
+    if (ports !== undefined || error === undefined || mayBeMissing(use)) return unlistedPlug(use, ports);
+    return `the plug may not exist, because the device has given no list: ${error}`;
+  }
+
   /** Asks each device on which these lines have a plug for its list, if its agent has that action. */
   *readPorts(uses: readonly DeviceUse[], urgency: Pick<AgentCall, 'isUrgent' | 'timeoutMs'> = {}): AgentWork<void> {
     const withPlugs = uses.filter((use) => plugsOf(use).length > 0);
@@ -64,7 +73,8 @@ export class Inventory {
       const startedAt = this.clock.now();
       listing.askedAt ??= startedAt;
       const use = { device, parameters: parameters.filter(([name]) => name !== 'plug' && name !== 'port') };
-      const { exitCode, output } = yield { use, action: 'list', ...urgency };
+      const { exitCode, output, text } = yield { use, action: 'list', ...urgency };
+      listing.error = exitCode === 0 ? undefined : text;
       const isPrompt = exitCode !== undefined && this.clock.now() < startedAt + LIST_WAIT_MS;
       if (exitCode === 0 || isPrompt) delete listing.askedAt;
       // Long output may have been cut, and agents that cannot list print nothing or a notice.
@@ -78,6 +88,10 @@ export class Inventory {
     // A device may accept a name that it lists in another form. With several plugs, the report covers only one of them.
     if (hasChangedState(output) && plugsOf(use).length === 1) return undefined;
     const listing = this.listings.get(addressOf(use));
+    if (wasAlreadyOff(output) && listing?.ports === undefined && !mayBeMissing(use)) {
+      yield* this.readPorts([use], { isUrgent: true });
+      return this.plugError(use);
+    }
     const isFirst = listing === undefined || (listing.ports === undefined && listing.askedAt !== undefined);
     const timeoutMs = Math.floor(
       LIST_WAIT_MS - (listing?.askedAt === undefined ? 0 : this.clock.now() - listing.askedAt),

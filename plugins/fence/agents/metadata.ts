@@ -41,14 +41,13 @@ export function hasAction(metadata: AgentMetadata | undefined, action: string): 
   return metadata === undefined || metadata.actions.length === 0 || metadata.actions.includes(action);
 }
 
-/**
- * The agent's name for a configured action, or its default for none; undefined if it lacks the action. The result is empty only for
- * an agent that declares nothing, because a guess between `reboot` and `off` could be one that it rejects.
- */
+/** The agent's name for a configured action, or its default for none; undefined if it lacks the action. */
 export function actionFor(wanted: string, metadata: AgentMetadata | undefined): string | undefined {
   if (wanted !== '') return [wanted, SUBSTITUTES.get(wanted) ?? wanted].find((one) => hasAction(metadata, one));
-  const usual = metadata?.parameters.find(({ name }) => name === 'action')?.default?.toLowerCase() ?? '';
-  return [usual, 'reboot', 'off', 'disable'].find((one) => FENCING_ACTIONS.includes(one) && hasAction(metadata, one));
+  const defaultValue = metadata?.parameters.find(({ name }) => name === 'action')?.default?.toLowerCase() || 'reboot';
+  return [defaultValue, 'reboot', 'off', 'disable'].find(
+    (one) => FENCING_ACTIONS.includes(one) && hasAction(metadata, one),
+  );
 }
 
 export function missingAction({ agent }: Device, action: string): string {
@@ -85,12 +84,12 @@ export function parseMetadata(name: string, xml: string): AgentMetadata {
 
 function parameterOf(element: ClusterElement, description: string): AgentParameter {
   const { name = '', required, obsoletes, deprecated } = element[1];
-  const { type = 'string', default: usual } = inside(element, 'content')[0]?.[1] ?? {};
+  const { type = 'string', default: defaultValue } = inside(element, 'content')[0]?.[1] ?? {};
   return {
     name,
     type,
     required: required === '1',
-    ...(usual !== undefined && { default: usual }),
+    ...(defaultValue !== undefined && { default: defaultValue }),
     values: inside(element, 'content', 'option').map(([, { value = '' }]) => value),
     ...(obsoletes !== undefined && { obsoletes }),
     deprecated: deprecated === '1',

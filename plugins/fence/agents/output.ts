@@ -9,12 +9,12 @@ export function messagesOf(output: string): string[] {
   return lines.map((line) => line.replace(TIMESTAMP, '').trim().slice(0, MAX_LINE_LENGTH));
 }
 
-/** The agents' library has found the plug off and done nothing. Some devices give that answer for a plug that they do not have. */
+/** The agents' library has found the plug off, or could not switch it on. Some devices give that answer for a plug that they do not have. */
 export function wasAlreadyOff(output: string): boolean {
-  return output.includes('Success: Already OFF');
+  return /Success: Already OFF|Timed out waiting to power ON/.test(output);
 }
 
 /** The agents' library has seen the plug change its state, so the plug exists. */
 export function hasChangedState(output: string): boolean {
-  return /^Success: (Powered OFF|Rebooted)/m.test(output) && !output.includes('Timed out waiting to power ON');
+  return /^Success: (Powered OFF|Rebooted)/m.test(output) && !wasAlreadyOff(output);
 }

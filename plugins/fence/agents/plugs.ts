@@ -42,9 +42,13 @@ export function portsIn(output: string, use: DeviceUse): Port[] {
     });
 }
 
+export function mayBeMissing(use: DeviceUse): boolean {
+  return /^(1|yes|on|true)$/i.test(valueOf(use, 'missing_as_off') ?? '');
+}
+
 /** The error if the device's list lacks one of the line's plugs. */
 export function unlistedPlug(use: DeviceUse, ports: readonly Port[] | undefined): string | undefined {
-  if (ports === undefined || /^(1|yes|on|true)$/i.test(valueOf(use, 'missing_as_off') ?? '')) return undefined;
+  if (ports === undefined || mayBeMissing(use)) return undefined;
   // Hypervisors accept a UUID, and most list only names.
   const listsUuids = ports.some(({ port, alias }) => UUID.test(port) || UUID.test(alias));
   const plug = plugsOf(use).find((one) => (listsUuids || !UUID.test(one)) && portOf(one, use, ports) === undefined);

@@ -4,7 +4,7 @@ import type { AgentResult, AgentWork } from './agents.js';
 import { switchesOff } from './arguments.js';
 import type { Inventory } from './inventory.js';
 import { hasAction, missingAction } from './metadata.js';
-import { portsIn, sharedPlug, unlistedPlug } from './plugs.js';
+import { portsIn, sharedPlug } from './plugs.js';
 import type { Port } from './plugs.js';
 
 /** The exit code of `status`, and of `monitor` on a device with one outlet, for "off". */
@@ -40,7 +40,7 @@ export function* monitorDevice(
   if (!isAnswer(result)) return { ok: false, text: result.text };
   yield* inventory.readPorts(lines.map(({ use }) => use));
   for (const { use, nodeName } of lines) {
-    const error = unlistedPlug(use, inventory.portsOf(use));
+    const error = inventory.plugError(use);
     if (error !== undefined) return { ok: false, text: `for node ${nodeName}, ${error}` };
   }
   return { ok: true, text: '' };
@@ -84,7 +84,7 @@ function* checkPort(
   if (result !== undefined && !isAnswer(result)) return { status: 'error', error: result.text };
   yield* inventory.readPorts([use]);
   const ports = inventory.portsOf(use);
-  const error = unlistedPlug(use, ports) ?? sharedPlug(use, node, nodes, metadata, ports);
+  const error = inventory.plugError(use) ?? sharedPlug(use, node, nodes, metadata, ports);
   if (error !== undefined) return { status: 'error', error };
   return result && { status: result.exitCode === OFF ? 'off' : 'on' };
 }

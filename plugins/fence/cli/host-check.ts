@@ -136,8 +136,8 @@ function checkUse(use: DeviceUse, node: string, metadata: AgentMetadata, { error
     actions.includes('validate-all') ||
     ['plug', 'port', 'uuid'].some(isGiven) ||
     parameters.some(({ name }) => name === 'nodename');
-  for (const { name, required, deprecated, obsoletes, default: usual } of parameters) {
-    if (!required || deprecated || usual !== undefined || ALWAYS_KNOWN.includes(name)) continue;
+  for (const { name, required, deprecated, obsoletes, default: defaultValue } of parameters) {
+    if (!required || deprecated || defaultValue !== undefined || ALWAYS_KNOWN.includes(name)) continue;
     if (isGiven(name) || isGiven(obsoletes) || ((name === 'plug' || name === 'port') && mayLackPlug)) continue;
     errors.add(`${here}: ${device.agent} needs the parameter ${name}; ${see}`);
   }

@@ -32,6 +32,8 @@ interface Switches {
   readonly statusMs: number;
   /** The first of two methods never works. */
   readonly isFirstBroken: boolean;
+  /** Each node has switches of its own, and only those of these nodes are out of reach. Missing: the nodes share them. */
+  readonly separate?: readonly number[];
 }
 
 /** A split whose sides can both have quorum, with slow power switches that may be out of reach at first. */
@@ -61,9 +63,20 @@ class RaceRun extends ClusterRun {
       keepsTrying: !isBlind && random.chance(0.5),
       isFirstBroken: names.length > 1 && random.chance(0.5),
     };
+    if (this.rule === 'two_node' && !isBlind && seed % 3 === 0) {
+      // One agent gets through at about the time of the other node's command.
+      const hang = {
+        separate: [random.pick([1, 2])],
+        keepsTrying: true,
+        failureMs: 25_000,
+        outageMs: 3000 + random.below(6000),
+      };
+      this.switches = { ...this.switches, ...(isSlow || random.chance(0.3) ? { separate: [1, 2] } : hang) };
+    }
+    const outlet = (id: number) => ({ port: `${id}`, ip: `switch${this.switches.separate ? id : ''}` });
     const fence = (id: number) => [
       methods(
-        ...names.map((name, at) => [device(name, { port: `${id}`, delay: `${(at === 0 && delays[id - 1]) || 0}` })]),
+        ...names.map((name, at) => [device(name, { ...outlet(id), delay: `${(at === 0 && delays[id - 1]) || 0}` })]),
       ),
     ];
     const options = { nodes, seed, fence, parameters: QUICK_RING, hasQuorum: false, ...(isBlind && { actions: [] }) };
@@ -128,7 +141,8 @@ class RaceRun extends ClusterRun {
       });
     };
     later(isCommand ? 1000 * Number(/^delay=(.*)/m.exec(run.input)![1]) : 0, () => {
-      const leftMs = isFirstBroken && run.device === 'power' ? Infinity : this.reachableAt - cluster.now;
+      const outageMs = this.switches.separate?.includes(run.target) === false ? 0 : this.reachableAt - cluster.now;
+      const leftMs = isFirstBroken && run.device === 'power' ? Infinity : outageMs;
       if (leftMs <= 0 || (isBlind && !isCommand)) send();
       else if (keepsTrying && leftMs < failureMs) later(leftMs, send);
       else later(failureMs, () => run.process.exit(1));

@@ -147,6 +147,13 @@ export const fenceMutations: readonly Mutation[] = [
     'uses.filter(switchesOff).slice(0, 0)',
   ),
   raceMutation(
+    'one-probe',
+    'the preferred node asks a separate device first',
+    'race.ts',
+    'if (this.hasSeparateDevices) error',
+    'if (false) error',
+  ),
+  raceMutation(
     'short-lead',
     'the preferred node gets a whole attempt after an outage',
     'race.ts',
