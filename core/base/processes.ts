@@ -80,8 +80,11 @@ export interface Processes {
   /**
    * Kills all processes started under this name, including those of an earlier instance of the engine, and calls `ended` when none is
    * left. `failed` is called before that, once, if a process may not be killed; `ended` still follows if that process exits.
+   *
+   * With `graceMs`, it also ends the descendants of successful programs with `abortOnStop`, except well-known shared daemons such as
+   * rpcbind. The processes then get SIGTERM, and this time before SIGKILL.
    */
-  end(name: string, ended: () => void, failed?: (reason: string) => void): void;
+  end(name: string, ended: () => void, failed?: (reason: string) => void, graceMs?: number): void;
   /** Reports the exit of any process of this machine and of its descendants: direct children with a `depth` of 1, all with -1. */
   watch(pid: number, depth: number, ended: (end: WatchedEnd) => void): { stop(): void };
 }

@@ -16,7 +16,7 @@ export class SimulatedProcess {
   readonly watchers = new Set<(end: WatchedEnd) => void>();
   running = true;
   private readonly detached: SimulatedProcess[] = [];
-  /** Its descendants outlive the engine, and `Processes.end` does not find them. */
+  /** Its descendants outlive the engine, and `Processes.end` finds them only with `graceMs`. */
   private isReleased = false;
 
   constructor(
@@ -37,8 +37,8 @@ export class SimulatedProcess {
   }
 
   /** Kills it with its descendants, as `Processes.end` and the engine's stop do. */
-  killTree(): void {
-    if (!this.isReleased) for (const descendant of this.detached) descendant.killTree();
+  killTree(includesReleased = false): void {
+    if (includesReleased || !this.isReleased) for (const descendant of this.detached) descendant.killTree();
     this.signal('SIGKILL');
   }
 
@@ -81,8 +81,9 @@ export class SimulatedProcesses {
       queueMicrotask(() => emit({ kind: 'started', pid: process.pid }));
       return process;
     },
-    end: (name, ended) => {
-      for (const process of this.started.filter(({ command }) => command.name === name)) process.killTree();
+    end: (name, ended, _failed, graceMs) => {
+      for (const process of this.started.filter(({ command }) => command.name === name))
+        process.killTree(graceMs !== undefined);
       queueMicrotask(() => user.run(`end of ${name}`, ended));
     },
     watch: (pid, _depth, ended) => {

@@ -46,6 +46,8 @@ import type { Explanation, Manager, ManagerEvent, ManagerRequest, ManagerStatus,
 
 const FOR_ROOT: readonly number[] = [Operations.request.id, Operations.preview.id];
 const ACTIONS: readonly string[] = [...SERVICE_ACTIONS, 'lock', 'unlock'];
+/** 1: the rules that ask `hasOlderMembers` apply. */
+const GENERATION = 1;
 const MAX_HISTORY = 500;
 /** In one message. */
 const MAX_REPORTS = 100;
@@ -62,7 +64,11 @@ export interface Environment {
 /** The resource manager. `model/` has the replicated rules and `local/` this node's part; this class connects them to the ring and the clients. */
 export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Manager {
   readonly history: ManagerEvent[] = [];
-  private readonly configurations = new Configurations(this.log, () => this.state.policy.hash);
+  private readonly configurations: Configurations = new Configurations(
+    this.log,
+    () => this.state.policy.hash,
+    () => this.cluster.hasOlderMembers,
+  );
   private readonly flags: FlagStore;
   private readonly executor: Executor;
   private readonly member: Member;
@@ -84,7 +90,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     environment: Environment,
   ) {
     const quorum = new LeasedQuorum(context, () => context.service?.('fence') !== undefined);
-    super(quorum.inContext(), { ...SERVICE, catchUp: false }, new ManagerState());
+    super(quorum.inContext(), { ...SERVICE, catchUp: false, generation: GENERATION }, new ManagerState());
     this.quorum = quorum;
     const { configurations, nodeId } = this;
     this.flags = new FlagStore(context.store, this.clock, (version, hasFailed) =>
@@ -211,7 +217,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
 
   protected override activated({ ringId }: Activation): void {
     this.ringId = formatRingId(ringId);
-    this.cluster = new Cluster(this.state, this.effects);
+    this.cluster = new Cluster(this.state, this.effects, this.generation < GENERATION);
     this.installParticipants();
     if (this.state.nodes[this.nodeId]?.presence === undefined)
       this.endCalls({ code: 'tryAgain', text: 'this node has rejoined the cluster: check the status, and try again' });

@@ -21,7 +21,7 @@ describe('the resource manager in a rolling upgrade from release 9951e65b', func
     JSON.parse((await cluster.command(id, 'rgmanager', 'status', '--json')).stdout || '{}') as ManagerStatus;
 
   function configure(version: number, program: string): void {
-    const agent = `<ocf name="web" agent="ocf:test:agent" program="${program}" password="${PASSWORD}"/>`;
+    const agent = `<ocf name="web" agent="ocf:test:agent" program="${program}" password="${PASSWORD}" options="ro,pass=${PASSWORD}"/>`;
     writeClusterConf(cluster, {
       version,
       node: (id) => `<fence><method name="power"><device name="pdu" port="${id}"/></method></fence>`,
@@ -70,7 +70,7 @@ cd ${cluster.directory}
 node=$(echo \${CHORALE_SOCKET##*n} | cut -c1)
 file=runs-$node-$OCF_RESKEY_program
 case $1 in
-  meta-data) echo '<resource-agent name="agent"><parameters><parameter name="program"/><parameter name="password"/></parameters>
+  meta-data) echo '<resource-agent name="agent"><parameters><parameter name="program"/><parameter name="password"/><parameter name="options"/></parameters>
     <actions><action name="start" timeout="60"/><action name="stop" timeout="60"/><action name="monitor" timeout="60" interval="10"/>
     </actions></resource-agent>'; exit ;;
 esac
@@ -119,6 +119,9 @@ esac
     expect(readFileSync(fileOf('starts'), 'utf8')).to.equal('1\n2\n3\n');
 
     await Promise.all([...daemons.values()].map((daemon) => daemon.kill()));
+    // The released daemons have recorded the password among the options.
+    for (const name of readdirSync(cluster.directory))
+      if (name.startsWith('flight')) rmSync(fileOf(name), { recursive: true });
     configure(2, 'new');
     await start([1, 2, 3]);
     await runsOn(3, 'new');

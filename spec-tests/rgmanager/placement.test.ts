@@ -35,6 +35,24 @@ describe('rgmanager: placement', () => {
     expect(ownerOf(world)).to.equal(3);
   });
 
+  for (const change of ['update', 'start'])
+    it(`fails back although the owner's daemon dies in the ${change} that has delayed that`, async () => {
+      const world = await started(inDomain({ ordered: '1' }, 3, 2));
+      world.behaviour = on(change === 'start' ? 'start' : 'stop', 'hangs', 2);
+      await world.shutDown(3);
+      await world.settle();
+      if (change === 'update')
+        world.configure([domain({ ordered: '1' }, 3, 2), service('web', { domain: 'd' }, script('other'))]);
+      await world.settle();
+      await comeBack(world, 3);
+      expect(ownerOf(world)).to.equal(2);
+      world.canFence = false;
+      world.killDaemon(2);
+      world.behaviour = () => 'works';
+      await comeBack(world, 2);
+      expect(ownerOf(world)).to.equal(3);
+    });
+
   it('stays with nofailback, but still returns into its domain', async () => {
     const world = await started(inDomain({ ordered: '1', nofailback: '1' }, 3, 2));
     await world.shutDown(3);

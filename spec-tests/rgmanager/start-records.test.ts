@@ -91,6 +91,24 @@ describe('rgmanager: start records', () => {
       expect(await world.request('relocate', 'web', 1)).to.include({ owner: 1 });
     });
 
+    it('is ineligible while its probe fails, even if its stop succeeds', async () => {
+      const world = create([service('web', {}, element('ip', { address: '192.0.2.1' }), script('web'))]);
+      world.behaviour = (call) => (call.id === WEB ? on('probe', 1, 1)(call) : 'works');
+      world.start(1, 2, 3);
+      await world.settle();
+      await world.cluster.run(11_000);
+      expect([world.nodesWith(WEB), world.actions.length]).to.deep.equal([[2], 4]);
+      expect(warningsOf(world)).to.contain('n1 cannot run service:web');
+    });
+
+    it("stays eligible if its probe fails without the service's file system, and its stop succeeds", async () => {
+      const disk = element('fs', { name: 'data', device: '/dev/sdb', mountpoint: '/srv', fstype: 'ext4' });
+      const world = create([service('web', {}, disk, script('web'))]);
+      world.behaviour = (call) => (call.id === WEB ? on('probe', 1)(call) : 'works');
+      world.start(1, 2, 3);
+      await world.reaches('web', 'started', 1);
+    });
+
     it('blocks no other if its stop hangs', async () => {
       const world = create([
         service('web', {}, element('script', script('web')[1], element('action', { name: 'stop', timeout: '2' }))),
@@ -173,6 +191,18 @@ describe('rgmanager: start records', () => {
       expect(await world.request('relocate', 'web', 2)).to.include({ owner: 2 });
     });
   }
+
+  it('follow a password inside mount options, on which no multicast hash depends', async () => {
+    const share = { name: 'share', host: 'h', export: '/x', mountpoint: '/srv', fstype: 'cifs' };
+    const rm = (word: string) => [service('web', {}, element('netfs', { ...share, options: `ro,password=${word}` }))];
+    const world = await started(rm('one'));
+    const hashes = () => JSON.stringify([world.engine()['state'].policy, world.engine()['state'].nodes]);
+    const before = hashes();
+    world.configure(rm('two'), world.ids, 1);
+    await world.settle();
+    expect(world.actions).to.deep.equal(['stop netfs:share on 1', 'start netfs:share on 1']);
+    expect(hashes()).to.equal(before);
+  });
 
   it('follow a migration', async () => {
     const world = await started([GUEST]);

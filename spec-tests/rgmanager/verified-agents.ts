@@ -20,8 +20,8 @@ export function verifiedAgents(
       });
       return { signal };
     },
-    end: (file, ended) => {
-      end(file);
+    end: (file, ended, _failed, graceMs) => {
+      if (graceMs === undefined) end(file);
       clock.timer(ended).start(0);
     },
     watch: () => ({ stop: () => undefined }),

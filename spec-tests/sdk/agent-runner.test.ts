@@ -8,6 +8,7 @@ import { SimulatedProcesses } from 'chorale/testing';
 import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
 import { LocalProcesses } from '../../core/daemon/capabilities/local-processes.js';
 import { ProcessHelper } from '../../core/daemon/process-helper/helper.js';
+import { processTable } from '../../core/daemon/process-helper/process-table.js';
 import { loadNative } from '../../core/platform/native.js';
 import { nodeClock } from '../../core/platform/node-clock.js';
 import { EngineUser } from '../daemon/engine-user.js';
@@ -15,15 +16,18 @@ import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
 
 const TIMEOUT_MS = 60_000;
+const SOCKET = `agents-${process.pid}`;
 
 describe('the runner of resource agents', () => {
-  const helper = new ProcessHelper(`agents-${process.pid}`, loadNative());
+  const helper = new ProcessHelper(SOCKET, loadNative());
   let user: EngineUser;
   let runner: AgentRunner;
   let folder: string;
+  const runnerOn = (one: ProcessHelper): AgentRunner =>
+    new AgentRunner(new LocalProcesses(user, new EventPorts((_event, happen) => happen()), one), nodeClock);
   beforeEach(() => {
     user = new EngineUser();
-    runner = new AgentRunner(new LocalProcesses(user, new EventPorts((_event, happen) => happen()), helper), nodeClock);
+    runner = runnerOn(helper);
     folder = mkdtempSync(`${tmpdir()}/chorale-agents-`);
   });
   afterEach(() => {
@@ -91,6 +95,29 @@ describe('the runner of resource agents', () => {
     );
     expect([(await run(call)).code, (await run({ ...call, action: 'stop' })).code]).to.deep.equal([0, 0]);
   });
+
+  for (const situation of ['the same daemon', 'the next daemon'])
+    it(`ends the processes that a stop by ${situation} has overlooked, but no shared daemon and no other resource`, async () => {
+      const script = `[ $1 = start ] || exit 0; cd ${folder}; ln -sf /bin/sleep rpcbind
+        detach() { (setsid sh -c "$1"'; echo $$; exec >/dev/null 2>&1; '"$2" &) | head -n 1; }
+        detach : 'exec ./rpcbind 120'
+        detach 'trap "" TERM' 'exec env -i sleep 120'
+        detach 'prlimit --pid $$ --locks=unlimited' 'exec sleep 120'`;
+      const call = callOf(script, { outlives: true, instance: situation, timeoutMs: 200, enforceTimeout: false });
+      const start = async (instance: string) => (await run({ ...call, instance })).output.match(/\d+/g)!.map(Number);
+      const [own, others] = [await start(situation), await start('other')];
+      const alive = (): number[] => processTable([...own, ...others]).flatMap((one) => (one.isZombie ? [] : one.pid));
+      try {
+        await eventually('rpcbind', () => readFileSync(`/proc/${own[0]}/comm`, 'utf8') === 'rpcbind\n');
+        if (situation === 'the next daemon') runner = runnerOn(new ProcessHelper(SOCKET, loadNative()));
+        await run({ ...call, action: 'stop', keepsProcesses: true });
+        expect(alive()).to.have.length(6);
+        expect((await run({ ...call, action: 'stop' })).code).to.equal(OcfCode.Success);
+        expect(alive()).to.deep.equal([own[0], ...others]);
+      } finally {
+        for (const pid of alive()) process.kill(pid, 'SIGKILL');
+      }
+    });
 
   it('reports a missing agent as not installed, and translates the status of an init script', async () => {
     const call = callOf('[ $1 = status ] && exit 3', { action: 'monitor' });

@@ -62,12 +62,12 @@ export class LocalProcesses implements Processes {
     };
   }
 
-  end(name: string, ended: () => void, failed?: (reason: string) => void): void {
+  end(name: string, ended: () => void, failed?: (reason: string) => void, graceMs?: number): void {
     this.hasStarted = true;
     const port = this.ports.open(this.user, `end of ${name}`, endListener(ended, failed));
     let isDenied = false;
     const ask = (): void => {
-      const id = this.helper.ask({ kind: 'end', mark: this.markOf(name) }, (event) => {
+      const id = this.helper.ask({ kind: 'end', mark: this.markOf(name), graceMs }, (event) => {
         if (event.kind === 'denied') {
           if (!isDenied) port.emit(event);
           isDenied = true;

@@ -40,7 +40,7 @@ function take(request: HelperRequest): void {
     if (process.connected) process.send!({ id, event } satisfies HelperAnswer, undefined, undefined, () => undefined);
   };
   if (request.kind === 'start') programs.start(request.command, request.mark, answer, request.guarded);
-  else if (request.kind === 'end') programs.end(request.mark, answer);
+  else if (request.kind === 'end') programs.end(request.mark, answer, request.graceMs);
   else if (request.kind === 'forget') watched.forget(id);
   else watched.watch(id, request.pid, request.depth, (end) => answer({ kind: 'watched', end }));
 }

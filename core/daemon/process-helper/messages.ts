@@ -10,7 +10,7 @@ export type HelperRequest =
       readonly guarded?: string;
     }
   /** Kills the programs whose mark has this prefix. */
-  | { readonly kind: 'end'; readonly id: number; readonly mark: string }
+  | { readonly kind: 'end'; readonly id: number; readonly mark: string; readonly graceMs?: number | undefined }
   | { readonly kind: 'watch'; readonly id: number; readonly pid: number; readonly depth: number }
   | { readonly kind: 'forget'; readonly id: number };
 

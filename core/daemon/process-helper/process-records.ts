@@ -1,4 +1,4 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash, randomInt } from 'node:crypto';
 import { lstatSync, readFileSync, readdirSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { attempt } from '../../base/errors.js';
@@ -7,6 +7,8 @@ import type { ProcessEntry } from './process-table.js';
 
 /** It is in memory: a subreaper that waits for a disk could not kill its program. */
 const DIRECTORY = '/dev/shm';
+/** A tag has 19 digits. In that of a program, these depend on its mark, and the other seven are random. */
+export const TAG_PREFIX_LENGTH = 12;
 
 export interface ProcessRecord {
   readonly path: string;
@@ -19,7 +21,7 @@ export interface ProcessRecord {
  *
  * A program gets a tag: a number as its soft RLIMIT_LOCKS. Linux does not enforce that limit, and it survives fork, exec, setsid, a
  * change of user and a new process title. pam_limits may reset it, so the subreaper records each descendant that has lost it. Programs
- * that end with the daemon share the daemon's tag. One that may outlive it has its own, which counts only while its record exists.
+ * that end with the daemon share the daemon's tag. One that may outlive it has its own, which marks an orphan only while its record exists.
  */
 export class ProcessRecords {
   private readonly tag: string;
@@ -29,13 +31,13 @@ export class ProcessRecords {
 
   constructor(daemon: string) {
     const boot = attempt(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8'));
-    this.tag = tagOf(createHash('sha256').update(`${boot}${daemon}`).digest());
+    this.tag = tagOf(`${boot}${daemon}`);
     this.prefix = `chorale-program-${this.tag}-`;
   }
 
   /** The program's subreaper writes and removes the file. */
   create(mark: string, outlives: boolean): ProcessRecord {
-    const own = tagOf(randomBytes(8));
+    const own = tagPrefixOf(mark) + String(randomInt(1_000_000, 10_000_000));
     const header = `${outlives ? own : this.tag} ${Buffer.from(mark).toString('hex')}`;
     return { path: join(DIRECTORY, this.prefix + own), header };
   }
@@ -54,10 +56,20 @@ export class ProcessRecords {
 
   /** Undefined unless the process belongs to a program that has to end. Call it only before this helper has started a program. */
   programOf({ pid, identity }: ProcessEntry): { readonly mark: string | undefined } | undefined {
-    const tag = /^Max file locks +(\d+)/m.exec(readProcessFile(pid, 'limits'))?.[1] ?? '';
+    const tag = tagOfProcess(pid, false);
     const mark = this.marks.get(identity) ?? this.marks.get(tag);
     return mark !== undefined || tag === this.tag ? { mark } : undefined;
   }
+}
+
+export function tagPrefixOf(mark: string): string {
+  return tagOf(mark).slice(0, TAG_PREFIX_LENGTH);
+}
+
+/** Empty if the process has none. A subreaper has that of its program in its environment. */
+export function tagOfProcess(pid: number, isSubreaper: boolean): string {
+  const pattern = isSubreaper ? /CHORALE_RECORD_HEADER=(\d+)/ : /^Max file locks +(\d+)/m;
+  return pattern.exec(readProcessFile(pid, isSubreaper ? 'environ' : 'limits'))?.[1] ?? '';
 }
 
 export function removeRecord(path: string): void {
@@ -65,7 +77,8 @@ export function removeRecord(path: string): void {
 }
 
 /** A number far above any limit that an operator would set. */
-function tagOf(bytes: Buffer): string {
+function tagOf(text: string): string {
+  const bytes = createHash('sha256').update(text).digest();
   return String((bytes.readBigUInt64BE() >> 2n) | (1n << 62n));
 }
 

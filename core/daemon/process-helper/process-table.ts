@@ -3,6 +3,7 @@ import { attempt } from '../../base/errors.js';
 
 export interface ProcessEntry {
   readonly pid: number;
+  readonly name: string;
   readonly parent: number;
   readonly isZombie: boolean;
   /** Differs from that of an earlier process with the same pid. */
@@ -22,7 +23,16 @@ export function processTable(pids?: readonly number[]): ProcessEntry[] {
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     // The state is that of the first thread, which may exit before the others.
     const isZombie = fields[0] === 'Z' && Number(fields[THREADS]) <= 1;
-    return [{ pid: Number(name), parent: Number(fields[1]), isZombie, identity: `${name}@${fields[START_TIME]}` }];
+    const command = stat.slice(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
+    return [
+      {
+        pid: Number(name),
+        name: command,
+        parent: Number(fields[1]),
+        isZombie,
+        identity: `${name}@${fields[START_TIME]}`,
+      },
+    ];
   });
 }
 

@@ -5,6 +5,7 @@ import type { Cgroups } from './cgroups.js';
 import type { EndEvent, ProgramEvent } from './messages.js';
 import { Orphans } from './orphans.js';
 import { ProcessRecords } from './process-records.js';
+import { RemainingProcesses } from './remaining-processes.js';
 import { Subreaper } from './subreaper.js';
 
 export interface ProgramsOptions {
@@ -41,6 +42,7 @@ export class Programs {
   private readonly subreapers = new Set<Subreaper>();
   private readonly orphans: Orphans;
   private readonly records: ProcessRecords;
+  private readonly remaining = new RemainingProcesses();
   /** By the mark of the programs that they guard. */
   private readonly guards = new Map<string | undefined, Subreaper>();
   private readonly ends = new Set<EndRequest>();
@@ -70,8 +72,11 @@ export class Programs {
     this.launchSoon();
   }
 
-  /** Kills the programs whose mark begins with `mark`, and reports when no process of them is left. */
-  end(mark: string, listener: (event: EndEvent) => void): void {
+  /** Kills the programs whose mark begins with `mark`, and reports when no process of them is left. For `graceMs`, see `Processes.end`. */
+  end(mark: string, listener: (event: EndEvent) => void, graceMs?: number): void {
+    const hasRemains = (): boolean =>
+      [...this.subreapers].some(({ launch }) => launch.mark === mark) || this.remaining.isInherited(mark);
+    if (graceMs !== undefined && hasRemains()) return this.remaining.end(mark, graceMs, listener);
     const request = { mark, listener, subreapers: new Set(this.kill(mark)), isDenied: false };
     this.ends.add(request);
     this.answer(request);

@@ -69,6 +69,8 @@ export interface ResourceAction {
   readonly outlives?: boolean;
   /** False: `monitor` is not asked to confirm this `stop`, which may leave the resource running on purpose. */
   readonly confirmStop?: boolean;
+  /** With `outlives`: the processes that remain after this `stop` keep running. Otherwise they are ended, unless `confirmStop` is false. */
+  readonly keepsProcesses?: boolean;
   /** Gets each line of the output, for a log. */
   readonly onLine?: (line: string) => void;
 }

@@ -44,13 +44,14 @@ name=$(readlink -f "/sys/dev/block/$(($(stat -L -c 0x%t "$device"))):$(($(stat -
 const VOLUMES = `
 [ -d /sys/block ] || { echo "/sys is not mounted"; exit 1; }
 for file in /sys/block/dm-*/dm/name; do
-  read -r name 2>/dev/null <"$file" || continue
+  read -r name 2>/dev/null <"$file" || { [ -e "$file" ] || continue; echo "$file is unreadable"; exit 1; }
   case $name in $pattern) found "the volume /dev/mapper/$name active" ;; esac
 done`;
 
 // exportfs, the agent, removes nothing if its file in /run is gone or the directory cannot be read.
 const EXPORTS = `
 [ -e /var/lib/nfs/etab ] || exit 0
+cat /var/lib/nfs/etab >/dev/null || exit 1
 listed() { awk -F '[\\t(]' -v path="$path" -v client="$client" '$1 == path && $2 == client { n++ } END { exit !n }' /var/lib/nfs/etab; }
 for path in $directories; do
   path=$(readlink -m "$path" || echo "$path")
@@ -60,8 +61,9 @@ done`;
 
 // VirtualDomain takes a machine for stopped if it cannot read the definition.
 const MACHINE = `
-pid=$(cat "/run/libvirt/qemu/$domain.pid" 2>/dev/null)
-[ -z "$pid" ] || [ ! -d "/proc/$pid" ] || found "the machine $domain running as process $pid"`;
+pid=$(LC_ALL=C cat "/run/libvirt/qemu/$domain.pid" 2>&1)
+case $pid in *"No such file"*) exit 0 ;; "" | *[!0-9]*) echo "the pid file of $domain is unreadable: \${pid:-it is empty}"; exit 1 ;; esac
+[ ! -d "/proc/$pid" ] || found "the machine $domain running as process $pid"`;
 
 /** By the end of the agent's path: Debian's resource-agents, and the Red Hat cluster suite's agents whose resources are never shared. */
 const INSPECTIONS: Readonly<Record<string, (values: Values) => Inspection | undefined>> = {

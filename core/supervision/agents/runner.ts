@@ -44,7 +44,7 @@ export class AgentRunner {
    * fails if the kernel, systemd or the agent's `monitor` still finds the resource.
    */
   run(action: ResourceAction, done: (result: ActionResult) => void): RunningAction {
-    const steps = verifiedStepsOf(action, action.confirmStop !== false && this.history.canConfirm(action));
+    const steps = verifiedStepsOf(action, this.history.lastCheckOf(action));
     return new Run(this.processes, this.clock, action, steps, (result) => {
       this.history.note(action, result);
       done(result);
@@ -127,6 +127,7 @@ class Run implements RunningAction {
       this.call.instance,
       () => this.advance(),
       (reason) => this.finish({ code: OcfCode.Error, remains: 'found', outcome: `failed: ${reason}` }),
+      step.graceMs,
     );
   }
 

@@ -7,7 +7,7 @@ export type Step = Pick<ProcessCommand, 'program' | 'arguments' | 'environment'>
 };
 
 /** A step without a program: a pause, or `Processes.end` for the resource. */
-export type Wait = { readonly pauseMs: number } | { readonly endsProcesses: true };
+export type Wait = { readonly pauseMs: number } | { readonly endsProcesses: true; readonly graceMs?: number };
 
 export interface StepResult {
   readonly exitCode: number;

@@ -1,5 +1,6 @@
 import { OcfCode } from './agent.js';
 import type { ResourceAction } from './agent.js';
+import type { LastCheck } from './check-history.js';
 import { FOUND, inspectionOf } from './inspections.js';
 import type { Inspection } from './inspections.js';
 import { hasSucceeded, resourceStateOf } from './results.js';
@@ -7,9 +8,9 @@ import { stepsOf } from './scripts.js';
 import { SETTLE_MS, reasonIn, repeated } from './steps.js';
 import type { Outcome, Steps } from './steps.js';
 
-/** The steps of an action, with those that verify a stop or a probe. `asksAgent`: the agent's `monitor` can confirm a stop. */
-export function verifiedStepsOf(call: ResourceAction, asksAgent: boolean): Steps {
-  if (call.action === 'stop') return stop(call, asksAgent);
+/** The steps of an action, with those that verify a stop or a probe. */
+export function verifiedStepsOf(call: ResourceAction, lastCheck: LastCheck | undefined): Steps {
+  if (call.action === 'stop') return stop(call, lastCheck);
   return call.action === 'monitor' && !call.intervalMs ? probe(call) : stepsOf(call);
 }
 
@@ -20,7 +21,7 @@ function* probe(call: ResourceAction): Steps {
   return yield* inspect(inspection, result, false);
 }
 
-function* stop(call: ResourceAction, asksAgent: boolean): Steps {
+function* stop(call: ResourceAction, lastCheck: LastCheck | undefined): Steps {
   // A program that an unsuccessful start has detached may come up after `stop` has looked for it.
   if (call.outlives === true) yield { endsProcesses: true };
   const result = yield* stepsOf(call);
@@ -30,10 +31,17 @@ function* stop(call: ResourceAction, asksAgent: boolean): Steps {
     if (!isStopped(result)) return yield* inspect(inspection, result, false);
     return yield* repeated(() => inspect(inspection, result, true), isStopped, Math.min(SETTLE_MS, call.timeoutMs / 2));
   }
-  if (!isStopped(result) || !asksAgent || call.agent.kind === 'systemd') return result;
-  if (call.outlives !== true) yield { endsProcesses: true };
+  if (!isStopped(result) || call.confirmStop === false || call.agent.kind === 'systemd') return result;
+  // A check that has just said "not running" is not repeated, so that a recovery takes no longer.
+  const asksAgent = lastCheck === 'succeeded' || lastCheck === 'failed';
+  const patienceMs = call.timeoutMs / 2;
+  if (asksAgent && call.outlives !== true) yield { endsProcesses: true };
   // Many scripts only send a signal, and return.
-  return yield* repeated(() => confirm(call, result), isStopped, call.timeoutMs / 2);
+  const confirmed = asksAgent ? yield* repeated(() => confirm(call, result, lastCheck), isStopped, patienceMs) : result;
+  // Agents know their program by its pid file, and overlook the workers of one that has died.
+  if (isStopped(confirmed) && call.outlives === true && call.keepsProcesses !== true)
+    yield { endsProcesses: true, graceMs: patienceMs };
+  return confirmed;
 }
 
 /** Returns the agent's result unless the kernel contradicts it. */
@@ -48,11 +56,17 @@ function* inspect({ script, variables }: Inspection, result: Outcome, isStopped:
   return { code: OcfCode.Error, outcome: `${result.outcome}, which cannot be verified${reasonIn(output)}` };
 }
 
-/** Only "running" contradicts a stop: the checks of many scripts fail in other ways when their program is gone. */
-function* confirm(call: ResourceAction, result: Outcome): Steps {
-  const state = resourceStateOf(
-    yield* stepsOf({ ...call, action: 'monitor', arguments: [], intervalMs: 0, depth: 0 }, true),
-  );
-  if (!['running', 'degraded', 'partial'].includes(state)) return result;
-  return { code: OcfCode.Error, remains: 'found', outcome: `${result.outcome}, but its check still finds it running` };
+function* confirm(call: ResourceAction, result: Outcome, lastCheck: LastCheck): Steps {
+  const check = yield* stepsOf({ ...call, action: 'monitor', arguments: [], intervalMs: 0, depth: 0 }, true);
+  const state = resourceStateOf(check);
+  if (state === 'stopped' || state === 'dead') return result;
+  if (state !== 'unknown' && state !== 'refused')
+    return {
+      code: OcfCode.Error,
+      remains: 'found',
+      outcome: `${result.outcome}, but its check still finds it running`,
+    };
+  // An error that has caused this stop says nothing about it, and must not prevent the failover.
+  if (lastCheck === 'failed') return result;
+  return { code: OcfCode.Error, outcome: `${result.outcome}, which cannot be verified: its check ${check.outcome}` };
 }

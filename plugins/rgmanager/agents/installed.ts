@@ -57,6 +57,7 @@ export class InstalledAgents implements ResourceAgents {
       // A stop ends the processes of this name, so no two resources may share it.
       instance: resource.id.replace(/[%/]/g, encodeURIComponent),
       confirmStop: isConfirmed(call),
+      keepsProcesses: resource.keepsProcesses === true,
       timeoutMs: call.timeoutMs || ADVISED_TIMEOUT_MS,
       enforceTimeout: false,
       outlives: true,

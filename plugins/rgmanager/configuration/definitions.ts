@@ -9,7 +9,7 @@ import type { ResourceType, ResourceTypes } from './resource-type.js';
 /** The attributes that belong to a place in a tree. */
 export const PLACE_ATTRIBUTES = [
   ...['__independent_subtree', '__max_restarts', '__restart_expire_time'],
-  ...['__enforce_timeouts', '__max_failures', '__failure_expire_time'],
+  ...['__enforce_timeouts', '__keep_processes', '__max_failures', '__failure_expire_time'],
 ];
 
 /** A resource as `<resources>` or a tree defines it. */

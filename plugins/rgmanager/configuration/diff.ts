@@ -11,6 +11,7 @@ interface Lists {
 const RESOURCE_SETTINGS = {
   actions: 'action',
   enforceTimeouts: '__enforce_timeouts',
+  keepsProcesses: '__keep_processes',
   subtree: '__independent_subtree',
   restartLimit: '__max_restarts',
   failureLimit: '__max_failures',

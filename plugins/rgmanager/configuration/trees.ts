@@ -80,6 +80,7 @@ export class Trees {
       // OCF agents wait without end, and rely on being killed.
       enforceTimeouts: own.flag('__enforce_timeouts') ?? (type.agent.kind === 'ocf' || type.agent.kind === 'systemd'),
       isShared,
+      ...(own.flag('__keep_processes') === true && { keepsProcesses: true }),
       ...(subtree && { subtree }),
       ...(subtree && restartLimit && { restartLimit }),
       ...(failureLimit && { failureLimit }),

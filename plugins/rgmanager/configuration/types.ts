@@ -102,6 +102,8 @@ export interface Resource {
   /** An action that is missing here succeeds without the agent. */
   readonly actions: readonly Action[];
   readonly enforceTimeouts: boolean;
+  /** The processes that remain after its stop are not ended. */
+  readonly keepsProcesses?: boolean;
   /** It has several places in the configuration. */
   readonly isShared: boolean;
   /** `__independent_subtree`. */

@@ -1,4 +1,4 @@
-import { childrenOf, isSecretParameter } from 'chorale/sdk/engine';
+import { childrenOf, isSecretParameter, maskedValue } from 'chorale/sdk/engine';
 import type { ClusterElement, Logger } from 'chorale/sdk/engine';
 import { problemText } from '../configuration/types.js';
 import type { Resource, RmConfiguration, Service } from '../configuration/types.js';
@@ -17,16 +17,30 @@ export interface KnownConfiguration {
   readonly offer: Offer;
 }
 
+/**
+ * Release 9951e65b hashes the passwords inside values, such as mount options. A configuration with any therefore has an `older` form
+ * with other hashes, which this node multicasts only as long as the cluster needs it.
+ */
+interface Forms {
+  readonly current: KnownConfiguration;
+  readonly older: KnownConfiguration;
+}
+
 /** The configurations that this node has read: the latest, which it offers, and the earlier ones that the cluster may use. */
 export class Configurations {
-  latest: KnownConfiguration | undefined;
-  /** By hash, the oldest first. */
-  private readonly known = new Map<string, KnownConfiguration>();
+  private last: Forms | undefined;
+  /** By current hash, the oldest first. */
+  private readonly known = new Map<string, Forms>();
 
   constructor(
     private readonly log: Logger,
     private readonly hashInEffect: () => string,
+    private readonly hasOlderMembers: () => boolean,
   ) {}
+
+  get latest(): KnownConfiguration | undefined {
+    return this.hasOlderMembers() ? this.last?.older : this.last?.current;
+  }
 
   get inEffect(): KnownConfiguration | undefined {
     return this.withHash();
@@ -38,13 +52,18 @@ export class Configurations {
   }
 
   withHash(hash = this.hashInEffect()): KnownConfiguration | undefined {
-    return this.known.get(hash);
+    return (
+      this.known.get(hash)?.current ?? [...this.known.values()].find(({ older }) => older.policy.hash === hash)?.older
+    );
   }
 
   /** `ineligible`: the services that this node cannot run with any configuration. */
   summary(ineligible: readonly string[]): Presence['configurations'] {
+    const announced = [...this.known.values()].flatMap(({ current, older }) =>
+      this.hasOlderMembers() || older === this.inEffect ? [current, older] : [current],
+    );
     return Object.fromEntries(
-      [...this.known].map(([hash, one]) => [hash, [...one.configuration.invalidServices, ...ineligible]]),
+      announced.map((one) => [one.policy.hash, [...one.configuration.invalidServices, ...ineligible]]),
     );
   }
 
@@ -52,21 +71,26 @@ export class Configurations {
     const { known, log } = this;
     for (const problem of configuration.warnings) log.log('warning', `<rm>: ${problemText(problem)}`);
     for (const problem of configuration.errors) log.log('error', `<rm>: ${problemText(problem)}`);
-    const policy = policyOf(root, configuration);
-    const { hash, version } = policy;
     const [error] = configuration.errors.map(problemText);
-    const offer = { hash, version, key: `${hash} ${hashOf(configuration.invalidServices)}`, error };
     const services = new Map(configuration.services.map((service) => [service.name, service]));
-    this.latest = { configuration, services, policy, offer };
+    const formOf = (isOlder: boolean): KnownConfiguration => {
+      const policy = policyOf(root, configuration, isOlder);
+      const { hash, version } = policy;
+      const offer = { hash, version, key: `${hash} ${hashOf(configuration.invalidServices)}`, error };
+      return { configuration, services, policy, offer };
+    };
+    this.last = { current: formOf(false), older: formOf(true) };
+    const { hash } = this.last.current.policy;
     if (error !== undefined && known.has(hash)) return;
     known.delete(hash);
-    known.set(hash, this.latest);
-    for (const old of [...known.keys()].slice(0, -MAX_KEPT)) if (old !== this.hashInEffect()) known.delete(old);
+    known.set(hash, this.last);
+    for (const [old, { current }] of [...known].slice(0, -MAX_KEPT))
+      if (current.configuration !== this.inEffect?.configuration) known.delete(old);
   }
 
   /** The best definition that this node has of a service, for finding and stopping it. */
   definitionOf(name: string): Service | undefined {
-    const all = [this.inEffect, ...[...this.known.values()].reverse()];
+    const all = [this.inEffect, ...[...this.known.values()].reverse().map(({ current }) => current)];
     return all.find((one) => one?.services.has(name))?.services.get(name);
   }
 
@@ -74,7 +98,7 @@ export class Configurations {
   digestOf({ name, digest }: ServicePolicy): string | undefined {
     if (this.inEffect?.services.has(name) === true) return digest;
     const service = this.definitionOf(name);
-    return service && hashOf(service.root);
+    return service && hashOf(service.root, this.hasOlderMembers());
   }
 }
 
@@ -90,28 +114,29 @@ export function withinLimits(root: ClusterElement, configuration: RmConfiguratio
   return { ...configuration, services: [], domains: [], invalidServices: [], errors: [{ line: 0, text }] };
 }
 
-function policyOf(root: ClusterElement, { domains, services }: RmConfiguration): Policy {
+function policyOf(root: ClusterElement, { domains, services }: RmConfiguration, isOlder = false): Policy {
   const version = Number(root[1]['config_version']) || 0;
   const nodes = childrenOf(childrenOf([root], 'clusternodes'), 'clusternode').map(([, { name = '', nodeid }]) => ({
     nodeId: Number(nodeid),
     name,
   }));
-  const hash = hashOf([version, nodes, childrenOf([root], 'rm')]);
-  return { hash, version, nodes, domains, services: services.map(servicePolicyOf) };
+  const hash = hashOf([version, nodes, childrenOf([root], 'rm')], isOlder);
+  return { hash, version, nodes, domains, services: services.map((service) => servicePolicyOf(service, isOlder)) };
 }
 
-function servicePolicyOf({ root, domain, ...rest }: Service): ServicePolicy {
+function servicePolicyOf({ root, domain, ...rest }: Service, isOlder: boolean): ServicePolicy {
   return {
     ...rest,
     ...(domain && { domain: domain.name }),
-    digest: hashOf(root),
+    digest: hashOf(root, isOlder),
     resources: resourceIdsOf(root).slice(1),
   };
 }
 
 /** Two independent 32-bit hashes. Passwords are left out, because the hash is multicast and recorded. */
-function hashOf(value: unknown): string {
-  const text = JSON.stringify(value, (key, one: unknown) => (isSecretParameter(key) ? '' : one));
+function hashOf(value: unknown, isOlder = false): string {
+  const shown = (one: unknown): unknown => (typeof one === 'string' && !isOlder ? maskedValue('', one) : one);
+  const text = JSON.stringify(value, (key, one: unknown) => (isSecretParameter(key) ? '' : shown(one)));
   let [a, b] = [0x811c9dc5, text.length];
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);

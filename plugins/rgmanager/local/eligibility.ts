@@ -1,7 +1,7 @@
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
 import type { Service } from '../configuration/types.js';
 import { stopTimeMsOf } from '../node/calls.js';
-import type { ServiceRunner } from '../node/types.js';
+import type { Presence, ServiceRunner } from '../node/types.js';
 
 const RECHECK_MS = 10_000;
 /** An agent that keeps to its timeout ends within this further time. */
@@ -20,12 +20,12 @@ export interface EligibilityDependencies {
   changed(): void;
 }
 
-/** The services that this node does not hold, and whose agents can neither tell that they are stopped nor stop them. It takes none of them. */
+/** The services that this node does not hold, and whose agents cannot tell that they are stopped. It takes none of them. */
 export class Eligibility {
   /** By service. */
   readonly reasons = new Map<string, string>();
-  /** The definitions whose stop has been tried. */
-  private readonly tried = new WeakSet<Service>();
+  /** The definitions whose stop has been tried, and whether it has succeeded. */
+  private readonly tried = new WeakMap<Service, boolean>();
   private readonly busy = new Set<string>();
   private readonly timer: Timer;
 
@@ -53,7 +53,7 @@ export class Eligibility {
   }
 
   /** Stops a service as a precaution. `done` is called once, at the latest after the stop's timeouts. */
-  clean(service: Service, mayFail: boolean, done?: () => void): void {
+  clean(service: Service, presence: Presence | undefined, done?: () => void): void {
     const { runner, clock, changed } = this.dependencies;
     const { name } = service;
     const overdue = clock.timer(() => {
@@ -63,11 +63,14 @@ export class Eligibility {
     });
     overdue.start(stopTimeMsOf(service.root) + MARGIN_MS);
     this.busy.add(name);
-    this.tried.add(service);
     runner.stop(service, (outcome) => {
       this.busy.delete(name);
-      if (outcome.ok || mayFail) this.admit(name);
-      else this.exclude(name, `its state is unclear, and its stop fails: ${outcome.reason}`);
+      this.tried.set(service, outcome.ok);
+      // Many scripts that report a dead program fail to stop it.
+      if (!outcome.ok && presence !== 'dead')
+        this.exclude(name, `its state is unclear, and its stop fails: ${outcome.reason}`);
+      else if (presence === 'unclear') this.exclude(name, 'its agents cannot tell whether it runs');
+      else this.admit(name);
       if (overdue.running) done?.();
       overdue.stop();
       changed();
@@ -84,10 +87,12 @@ export class Eligibility {
     runner.probe(service, (presence) => {
       this.busy.delete(name);
       if (!mayRecheck(name)) return;
-      if (presence === 'unclear' && !this.tried.has(service)) return this.clean(service, false);
+      const isUnclear = presence === 'unclear' || presence === 'dependent';
+      if (isUnclear && !this.tried.has(service)) return this.clean(service, presence);
       runner.release(name);
-      if (presence === 'stopped' || presence === 'dead') this.admit(name);
-      else if (presence !== 'unclear') found();
+      if (presence === 'stopped' || presence === 'dead' || (presence === 'dependent' && this.tried.get(service)))
+        this.admit(name);
+      else if (!isUnclear) found();
       changed();
     });
   }

@@ -318,7 +318,7 @@ export class Executor {
     if (!holdings.holds(name) && !this.instances.has(name) && !rules.isUnrecorded(cluster, record))
       return this.leftovers.whenClear(job, () => {
         if (service === undefined || eligibility.isBusy(name)) return this.endWhenAnnounced(job, 'ok');
-        eligibility.clean(service, rules.dead.has(name), () => {
+        eligibility.clean(service, rules.presences.get(name), () => {
           if (job.isCurrent()) holdings.drop(name);
           this.endWhenAnnounced(job, 'ok');
         });

@@ -18,8 +18,8 @@ export interface ProbeRulesDependencies {
 
 /** Decides what a probe proves, from its result and the service's start record. `mixed` makes the cluster order a stop. */
 export class ProbeRules {
-  /** Services whose last probe said `dead`. Many such scripts fail to stop what does not run. */
-  readonly dead = new Set<string>();
+  /** By service that this node does not hold: the result of its last probe. */
+  readonly presences = new Map<string, Presence>();
   /** Services for which the start records are complete, because this engine has had them, or has seen another owner. */
   private readonly recorded = new Set<string>();
   private readonly examined = new Set<string>();
@@ -61,7 +61,8 @@ export class ProbeRules {
   }
 
   /** Also brings the start record and this node's eligibility up to date. */
-  verdict(cluster: Cluster, record: ServiceRecord, service: Service, presence: Presence): Verdict {
+  verdict(cluster: Cluster, record: ServiceRecord, service: Service, found: Presence): Verdict {
+    const presence = found === 'dependent' ? 'unclear' : found;
     const { nodeId, holdings, eligibility } = this.dependencies;
     const { name } = service;
     const isFrozen = cluster.has(record, 'frozen');
@@ -69,7 +70,7 @@ export class ProbeRules {
     const mayHaveRun = this.isUnrecorded(cluster, record) || isSuspected;
     const unreadable = holdings.errorOf(name);
     this.examined.add(name);
-    this.dead.delete(name);
+    this.presences.delete(name);
     if (unreadable !== undefined && presence !== 'running')
       return ['failed', `it may run with another definition: ${unreadable}`];
     const isFound = presence === 'running' || presence === 'mixed';
@@ -85,7 +86,7 @@ export class ProbeRules {
     // With either flag, the cluster would take `mixed` for a copy of the service, and order no stop.
     const mayStop = !isFrozen && cluster.flag(record, 'failed') !== nodeId;
     const mayBeUnrecorded = !holdings.isClear(name) && record.owner === 0;
-    if (presence === 'dead') this.dead.add(name);
+    this.presences.set(name, found);
     if (mayStop && (presence === 'unclear' || (presence === 'dead' && mayBeUnrecorded))) return ['mixed'];
     if (presence !== 'unclear') eligibility.admit(name);
     else {

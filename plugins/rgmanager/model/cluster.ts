@@ -18,6 +18,8 @@ export class Cluster {
   constructor(
     readonly state: ManagerState,
     readonly effects: Effects,
+    /** A member runs release 9951e65b, so all follow its rules. */
+    readonly hasOlderMembers = false,
   ) {}
 
   get records(): ServiceRecord[] {

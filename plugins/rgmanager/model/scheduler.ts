@@ -2,7 +2,7 @@ import type { Cluster } from './cluster.js';
 import { Placement, isUp } from './placement.js';
 import { nodesIn, remove } from './state.js';
 import type { ServiceRecord } from './state.js';
-import { beginMigration, beginStop, idleStateOf } from './transitions.js';
+import { beginMigration, beginStop, clearArrivals, idleStateOf } from './transitions.js';
 import { forget } from './updates.js';
 import { answerWaiter } from './waiters.js';
 
@@ -161,6 +161,8 @@ class Pass {
     const reason = `its domain prefers ${cluster.nameOf(target)}, which has come up`;
     if (!record.policy.canMigrate)
       return beginStop(cluster, record, reason, { target, excluded: [owner], fallback: owner });
+    // The failback is pending until the migration has a result.
+    if (!cluster.hasOlderMembers) record.arrivals = [target];
     placement.add(record, target);
     beginMigration(cluster, record, target, reason);
   }
@@ -196,6 +198,6 @@ class Pass {
     Object.assign(record, { isNew: false, isChanged: false, isForced: false });
     delete record.unverified;
     delete record.held;
-    delete record.arrivals;
+    clearArrivals(this.cluster, record, nodeId);
   }
 }

@@ -42,6 +42,8 @@ export interface Plan {
   /** The last choice, even if it is excluded. */
   fallback?: number | undefined;
   readonly isRecovery?: boolean;
+  /** The service restarts on its owner, so a pending failback still follows. */
+  keepsArrivals?: boolean;
 }
 
 export interface Caller {

@@ -30,8 +30,19 @@ export function disown(cluster: Cluster, record: ServiceRecord, reason: string, 
   Object.assign(record, { lastOwner: record.owner, owner: 0, partial: false });
   delete record.update;
   delete record.isUncertain;
-  delete record.arrivals;
+  clearArrivals(cluster, record, record.lastOwner);
   cluster.enter(record, idleStateOf(cluster, record), reason, severity);
+}
+
+/** A new placement ends a pending failback, unless the service only restarts on this node. */
+export function clearArrivals(cluster: Cluster, record: ServiceRecord, nodeId: number): void {
+  const { plan } = record;
+  if (cluster.hasOlderMembers || plan?.keepsArrivals !== true || plan.target !== nodeId) delete record.arrivals;
+}
+
+function restartOnOwner(cluster: Cluster, { owner }: ServiceRecord, plan: Plan): void {
+  plan.target = owner;
+  if (!cluster.hasOlderMembers) plan.keepsArrivals = true;
 }
 
 /** A migration has ended without a result. The target may have the machine, or a part of it. */
@@ -81,7 +92,7 @@ function recover(cluster: Cluster, record: ServiceRecord, cause: string): void {
   const plan: Plan = { excluded: [], fallback: owner, isRecovery: true };
   if (restarts && !isExceeded) {
     record.restartTimes.push(cluster.timeMs);
-    plan.target = owner;
+    restartOnOwner(cluster, record, plan);
   } else if (recovery === 'relocate' || recovery === 'restart') plan.excluded.push(owner);
   else cluster.setFlag(record, 'disabled', 1);
   if (!cluster.has(record, 'disabled')) record.restarts++;
@@ -158,7 +169,7 @@ function ownerProbed(cluster: Cluster, record: ServiceRecord, finding: Report['f
   const isCertain = record.isUncertain !== true;
   // An agent of the previous daemon may still be starting it there.
   const plan = record.plan ?? { target: owner, excluded: [], isRecovery: true };
-  if (!isCertain && state === 'starting') plan.target = owner;
+  if (plan !== record.plan || (!isCertain && state === 'starting')) restartOnOwner(cluster, record, plan);
   if (finding === 'unknown') {
     record.copies[owner] = 'unknown';
     disown(cluster, record, `${node} has no valid definition of it, and may still run it`, 'error');
@@ -174,6 +185,7 @@ function migrated(cluster: Cluster, record: ServiceRecord, { target = 0 }: Task,
   const [from, to] = [cluster.nameOf(owner), cluster.nameOf(target)];
   const reason = `its migration from ${from} to ${to} has failed: ${text ?? `${to} was lost`}`;
   const isWanted = record.state === 'migrating';
+  if (!cluster.hasOlderMembers && record.arrivals) record.arrivals = record.arrivals.filter((one) => one !== target);
   if (finding === 'stayed') {
     remove(copies, target);
     if (isWanted) cluster.enter(record, 'started', reason, 'warning');

@@ -139,7 +139,8 @@ export class Tree {
     if (own.every(isDown)) return own.includes('dead') ? 'dead' : 'stopped';
     // Until it is adopted or stopped, another service must not take a shared resource away.
     for (const [instance, presence] of found) if (presence === 'running') this.calls.hold(instance);
-    if (!own.includes('running') && !own.includes('mixed')) return 'unclear';
+    if (!own.includes('running') && !own.includes('mixed'))
+      return lacksDependency([...found]) ? 'dependent' : 'unclear';
     return isRunning(this.root) ? 'running' : 'mixed';
   }
 
@@ -202,6 +203,13 @@ export class Tree {
     instance.givenUp = reason;
     return yield* this.stop(instance);
   }
+}
+
+/** Whether the first unclear resource starts after a stopped one. An address counts only as its ancestor, because it holds no files. */
+function lacksDependency(found: readonly (readonly [Instance, Presence])[]): boolean {
+  const at = found.findIndex(([, presence]) => presence === 'unclear');
+  const isNeeded = (one: Instance): boolean => one.resource.type !== 'ip' || [...one.all()].includes(found[at]![0]);
+  return found.slice(0, at).some(([one, presence]) => presence === 'stopped' && isNeeded(one));
 }
 
 /** Keeps the state of what keeps running. */

@@ -33,8 +33,9 @@ export type Outcome = { readonly ok: true } | { readonly ok: false; readonly rea
  * - `mixed`: a part is here, so the service must be stopped before it starts anywhere.
  * - `dead`: nothing runs, but a start may have left something.
  * - `unclear`: nothing was found, and an agent has failed.
+ * - `dependent`: likewise, but that agent may need a resource that is stopped, such as the file system with its configuration.
  */
-export type Presence = 'running' | 'stopped' | 'mixed' | 'dead' | 'unclear';
+export type Presence = 'running' | 'stopped' | 'mixed' | 'dead' | 'unclear' | 'dependent';
 
 /** `isStillRunning`: the machine is known to run on this node as before. Otherwise its state is unknown on both nodes. */
 export type Migration =

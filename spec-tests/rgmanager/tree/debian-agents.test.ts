@@ -9,6 +9,7 @@ import { expect } from 'chai';
 import { AgentRunner, parseResourceAgent } from 'chorale/sdk/agents';
 import type { Processes } from '../../../core/base/processes.js';
 import { nodeClock } from '../../../core/platform/node-clock.js';
+import { FOUND, inspectionOf } from '../../../core/supervision/agents/inspections.js';
 import { execFileSync } from '../../support/commands.js';
 import { eventually } from '../../support/wait.js';
 import { RealAgents } from './real-agents.js';
@@ -50,6 +51,17 @@ describe("rgmanager's types on Debian's resource-agents, in network and mount na
 
   beforeEach(() => (real = new RealAgents(enter())));
   afterEach(() => real.runner.close());
+
+  it('takes a machine for stopped only if its pid file is missing or stale', () => {
+    const agent = parseResourceAgent('ocf:heartbeat:VirtualDomain');
+    const call = { agent, instance: 'g', action: 'stop', timeoutMs: 0, parameters: { domain_name: 'g' } };
+    const codeAfter = (command: string): number =>
+      Number(
+        inside(`mkdir -p /run/libvirt/qemu; cd /run/libvirt/qemu; rm -rf g.pid; ${command} g.pid; set +e
+        (domain=g; ${inspectionOf(call)!.script}) >/dev/null; echo $?`),
+      );
+    expect([':', 'echo 99999999 >', 'echo $$ >', 'mkdir', 'touch'].map(codeAfter)).to.deep.equal([0, 0, FOUND, 1, 1]);
+  });
 
   it('adds an address, and fails when its link goes down', async () => {
     const [service] = await real.services(

@@ -41,8 +41,8 @@ class Host {
         }, this.launchMs + this.runMs);
         return { signal: () => void (isKilled = true) };
       },
-      end: (_name, ended, failed) => {
-        this.calls.push('kill');
+      end: (_name, ended, failed, graceMs) => {
+        this.calls.push(graceMs === undefined ? 'kill' : 'terminate');
         soon(() => (this.canKill ? ended() : failed?.('EPERM')));
       },
     };
@@ -92,7 +92,7 @@ export const STOP_RULES: Readonly<Record<string, () => void>> = {
   },
   'the processes of an unsuccessful start end before a stop'() {
     const host = new Host('lsb:app');
-    expect([host.run('stop'), host.calls]).to.deep.equal(['ok', ['kill', 'stop']]);
+    expect([host.run('stop'), host.calls]).to.deep.equal(['ok', ['kill', 'stop', 'terminate']]);
     host.canKill = false;
     expect(host.run('stop')).to.equal('partial');
   },
@@ -106,6 +106,25 @@ export const STOP_RULES: Readonly<Record<string, () => void>> = {
     const endsAt = host.clock.now() + 3000;
     host.answers['status'] = () => (host.clock.now() < endsAt ? 0 : LSB_STOPPED);
     expect(host.run('stop')).to.equal('ok');
+  },
+  'the processes of a successful start end after its stop'() {
+    const host = new Host('lsb:app');
+    host.answers['stop'] = () => {
+      host.canKill = false;
+      return 0;
+    };
+    expect(host.run('stop')).to.equal('partial');
+    host.canKill = true;
+    expect(host.run('stop', { confirmStop: false })).to.equal('ok');
+  },
+  'a check that breaks after a stop confirms nothing'() {
+    const host = startedScript();
+    host.answers['status'] = () => 4;
+    expect(host.run('stop')).to.equal('unknown');
+    expect([host.run('monitor'), host.run('stop')], 'the recovery from a failed check').to.deep.equal([
+      'unknown',
+      'ok',
+    ]);
   },
   'neither the launch nor the verification counts against the timeout'() {
     const host = Object.assign(new Host('ocf:heartbeat:IPaddr2'), { launchMs: 2000, runMs: 400 });

@@ -27,8 +27,8 @@ export const agentMutations: readonly Mutation[] = [
   mutation(
     'any-check-confirms',
     'check-history',
-    'keyOf(stop)) === true',
-    'keyOf(stop)) !== false',
+    'get(keyOf(call))',
+    "get(keyOf(call)) ?? 'succeeded'",
     'a check that always succeeds',
   ),
   mutation('failed-inspection-passes', 'verification', 'exitCode === 0 ||', 'true ||', 'the kernel overrules'),
@@ -36,4 +36,18 @@ export const agentMutations: readonly Mutation[] = [
   mutation('cgroup-ignored', 'systemd', "properties.ControlGroup !== ''", 'false', 'a unit has stopped when'),
   mutation('execstop-ignored', 'systemd', 'if (hasFailedToStop(properties))', 'if (false)', 'a unit without processes'),
   mutation('restart-fails', 'systemd', 'intervalMs ? timeoutMs / 2 : 0', '0', 'a check waits while'),
+  mutation(
+    'workers-remain',
+    'verification',
+    'call.keepsProcesses !== true',
+    'false',
+    'the processes of a successful start',
+  ),
+  mutation(
+    'error-confirms',
+    'verification',
+    "if (lastCheck === 'failed')",
+    "if (lastCheck !== 'stopped')",
+    'a check that breaks',
+  ),
 ];

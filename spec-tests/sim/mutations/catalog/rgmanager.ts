@@ -192,7 +192,7 @@ export const managerMutations: readonly Mutation[] = [
     'stop-not-confirmed',
     'a stop that reports success wrongly has failed',
     'verification.ts',
-    '|| !asksAgent ||',
+    '|| call.confirmStop === false ||',
     '|| true ||',
   ),
   agentMutation(
