@@ -8,7 +8,6 @@ import {
   runOfOwner,
   assertFromNode,
   assertPrivileged,
-  isFromNode,
 } from 'chorale/sdk/engine';
 import { SERVICE_IDS, SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation, SaErrorName } from 'chorale/sdk/library';
@@ -24,31 +23,29 @@ import type {
   PluginContext,
   Power,
   Processes,
-  ReplyTo,
+  Severity,
   Workers,
 } from 'chorale/sdk/engine';
-import type { Severity } from 'chorale/sdk/engine';
+import { serveComponents } from './component-operations.js';
+import { ConfigurationRequests } from './configuration-requests.js';
 import { readInitial } from './configuration/initial.js';
 import type { ClusterConfiguration } from './configuration/types.js';
-import { AdminOperation, RecommendedRecovery } from './states.js';
+import { AdminOperation } from './states.js';
 import { FenceWatch } from './fence-watch.js';
 import { healthOf } from './health.js';
 import type { ApplicationHealth } from './health.js';
 import type { FailedLeftovers } from './leftovers.js';
-import { Loader } from './loader.js';
 import type { Effects } from './model/effects.js';
 import type { AmfNode, Component } from './model/entities.js';
 import type { AmfModel } from './model/index.js';
-import { registered, registrable } from './model/registration.js';
 import { treeOf } from './model/tree.js';
 import { CrashLoops } from './node/crash-loops.js';
 import { NodeDuty } from './node/duty.js';
 import { outlastsProcesses } from './node/resource.js';
 import { Operations, SERVICE, callback, change, protectionGroup } from './operations.js';
-import { ProtectionGroups, protectionGroupOf } from './protection-groups.js';
-import { planOf } from './reconfiguration.js';
+import { ProtectionGroups } from './protection-groups.js';
 import { AmfState } from './replicated-state.js';
-import type { Callback, ConfigurationText } from './messages.proto.js';
+import type { Callback } from './messages.proto.js';
 
 /** Operations that change which programs run. */
 const COMMANDS: readonly number[] = [Operations.configure.id, Operations.administer.id];
@@ -72,14 +69,9 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private readonly duty: NodeDuty;
   private readonly groups: ProtectionGroups;
   private readonly followers = new Set<OwnerId>();
-  private readonly loader: Loader;
+  private readonly configurations: ConfigurationRequests;
   private readonly fenceWatch: FenceWatch;
   private ringId = '';
-  /** Calls of this node's clients that wait for a proposal. */
-  private loading: (ReplyTo & { plan?: string[] })[] = [];
-  private hasRead = false;
-  /** This node's own configuration, once it is known to be valid, until the cluster has one. */
-  private initial: ConfigurationText | undefined;
   readonly quorum: LeasedQuorum;
 
   constructor(private readonly context: PluginContext) {
@@ -90,7 +82,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.machineView = context.capability<Machine>('machine');
     this.groups = new ProtectionGroups((owner, group) => this.notify(owner, protectionGroup, group));
     this.duty = this.newDuty();
-    this.loader = this.newLoader();
+    this.configurations = this.newRequests();
     this.fenceWatch = new FenceWatch({
       clock: this.clock,
       quorum: context.quorum,
@@ -102,10 +94,17 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       },
       release: (node, hasLeft) => this.command(Operations.fenced, { node, ring: this.ringId, hasLeft }),
     });
-    this.serveComponents();
+    serveComponents({
+      duty: this.duty,
+      groups: this.groups,
+      machine: this.machineView,
+      model: () => this.model,
+      hasOlderMembers: () => this.generation === 0,
+      change: (operation, handle) => this.change(operation, handle),
+      serveLocal: (operation, handle) => this.serveLocal(operation, handle),
+    });
     this.serveNodes();
     this.serveOperators();
-    this.serveLocalOperations();
   }
 
   start(): void {
@@ -203,7 +202,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.ringId = formatRingId(ringId);
     this.fenceWatch.restart();
     this.membersChanged(undefined);
-    this.resumeLoading();
+    this.configurations.resume();
     this.duty.synchronized();
   }
 
@@ -212,7 +211,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.reviewLeftovers();
     this.fenceWatch.wake();
     this.membersChanged(undefined);
-    this.loader.decideIfComplete();
+    this.configurations.loader.decideIfComplete();
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
@@ -230,29 +229,6 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   protected override expired(key: string): void {
     this.state.model?.expired(key);
     this.settle();
-  }
-
-  private serveComponents(): void {
-    this.change(Operations.register, (request, { owner }) => {
-      const component = registrable(this.model.cluster, request, owner, this.generation === 0);
-      this.model.registered(component, owner, request.proxy || undefined, request.namedWork);
-    });
-    this.change(Operations.unregister, (request, { owner }) => {
-      this.model.unregister(registered(this.model.cluster, request, owner));
-    });
-    this.change(Operations.respond, ({ invocation, ok }) => {
-      if (!this.model.answered(invocation, ok)) throw notAsked(invocation);
-    });
-    this.change(Operations.quiescingComplete, ({ invocation, ok }) => {
-      if (!this.model.answered(invocation, ok, true)) throw notAsked(invocation);
-    });
-    this.change(Operations.errorReport, ({ component: name, recovery, cause }) => {
-      checkRecovery(recovery);
-      const component = this.componentOf(name);
-      if (!component.isRunning) throw new SaError('ERR_INVALID_PARAM', `${name} does not run`);
-      this.model.error(component, recovery, cause || 'it was reported');
-    });
-    this.change(Operations.errorClear, ({ component }) => this.model.cleared(this.componentOf(component)));
   }
 
   /** Operations that only nodes send. */
@@ -300,26 +276,16 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
         this.model.administer(operation as AdminOperation, name);
     });
     this.serve(Operations.configure, (source, context) => {
-      const client = isFromNode(context) ? undefined : { owner: context.owner, call: context.call };
-      if (client === undefined && this.state.configuration !== undefined) return LATER;
-      if (this.generation === 0) this.loaded(client, this.loader.parseAsEarlierRelease(source));
-      else {
-        this.loader.propose({ ...source, id: context.sequence, ...(client && { client }), checkedBy: [] });
-        if (client !== undefined && this.isLocal(client.owner)) this.loading.push({ ...client });
-      }
+      this.configurations.delivered(source, context);
       return LATER;
     });
     this.serve(Operations.checked, (checked, context) => {
       assertFromNode(context);
-      this.loader.checked(context.node, checked);
+      this.configurations.loader.checked(context.node, checked);
       return LATER;
     });
     this.serveLocal(Operations.preview, (source, to) => {
-      if (this.loader.isBusy) throw new SaError('ERR_TRY_AGAIN', 'other configurations are being checked; try again');
-      this.loader.parse(source, (result) => {
-        if (result instanceof SaError) this.refuseWith(to, result);
-        else this.reply(to, Operations.preview, { lines: this.planFor(result) });
-      });
+      this.configurations.preview(source, to);
       return LATER;
     });
     this.serveLocal(Operations.tree, () => ({ json: JSON.stringify(this.dump()) }));
@@ -328,63 +294,6 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     }));
     this.serveLocal(Operations.follow, (_nothing, { owner }) => {
       this.followers.add(owner);
-      return {};
-    });
-  }
-
-  /** Operations that the client's own node answers. */
-  private serveLocalOperations(): void {
-    this.serveLocal(Operations.healthcheckStart, (request, { owner }) => {
-      checkRecovery(request.recovery);
-      const { configuration, state, isProxied, name } = this.componentOf(request.component);
-      const key = decoder.decode(request.key);
-      const found = configuration.healthChecks.find((one) => one.name === key);
-      if (found === undefined) throw new SaError('ERR_NOT_EXIST', `${name} has no health check "${key}"`);
-      if (!isProxied && state.owner !== undefined && state.owner !== owner) {
-        throw new SaError('ERR_NOT_EXIST', `${name} is another process`);
-      }
-      this.duty.healthChecks.start(owner, request, found);
-      return {};
-    });
-    this.serveLocal(Operations.healthcheckConfirm, (request) => {
-      this.duty.healthChecks.confirm(request);
-      return {};
-    });
-    this.serveLocal(Operations.healthcheckStop, (request) => {
-      this.duty.healthChecks.stop(request);
-      return {};
-    });
-    this.serveLocal(Operations.healthcheckAnswer, ({ invocation, ok }) => {
-      this.duty.healthChecks.answer(invocation, ok);
-      return {};
-    });
-    this.serveLocal(Operations.pmStart, (request, { owner }) => {
-      checkRecovery(request.recovery);
-      this.componentOf(request.component);
-      if (this.machineView.processName(request.pid) === '') {
-        throw new SaError('ERR_NOT_EXIST', `there is no process ${request.pid} on this node`);
-      }
-      this.duty.monitors.start(owner, request);
-      return {};
-    });
-    this.serveLocal(Operations.pmStop, (request) => {
-      this.componentOf(request.component);
-      this.duty.monitors.stop(request);
-      return {};
-    });
-    this.serveLocal(Operations.haStateGet, ({ component, work }) => {
-      const ha = this.componentOf(component).state.held[work];
-      if (ha === undefined) throw new SaError('ERR_NOT_EXIST', `${component} does not have ${work}`);
-      return { ha };
-    });
-    this.serveLocal(Operations.track, ({ work, changes }, { owner }) => {
-      if (!this.model.cluster.works.has(work)) throw new SaError('ERR_NOT_EXIST', `AMF has no CSI ${work}`);
-      const group = protectionGroupOf(this.model, work);
-      if (changes) this.groups.follow(owner, group);
-      return group;
-    });
-    this.serveLocal(Operations.trackStop, ({ work }, { owner }) => {
-      this.groups.unfollow(owner, work);
       return {};
     });
   }
@@ -468,16 +377,6 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     throw new SaError('ERR_TRY_AGAIN', `AMF has no configuration yet: ${advice}`);
   }
 
-  private componentOf(name: string): Component {
-    const component = this.model.cluster.components.get(name);
-    if (component === undefined) throw new SaError('ERR_NOT_EXIST', `AMF has no component ${name}`);
-    return component;
-  }
-
-  private planFor(configuration: ClusterConfiguration): string[] {
-    return this.state.model === undefined ? ['AMF begins'] : planOf(this.state.model, configuration);
-  }
-
   private configure(configuration: ClusterConfiguration): void {
     const { state } = this;
     if (state.model !== undefined) {
@@ -490,74 +389,26 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.membersChanged(undefined);
   }
 
-  /** `client` is undefined for a node's own file, which applies only while the cluster has no configuration. */
-  private loaded(client: ReplyTo | undefined, result: ClusterConfiguration | SaError): void {
-    const plan = this.loading.find((one) => isSameCall(one, client))?.plan;
-    this.loading = this.loading.filter((one) => !isSameCall(one, client));
-    if (result instanceof SaError) {
-      if (client === undefined) this.cannotStart(result.advice);
-      else this.refuseWith(client, result);
-    } else if (client !== undefined || this.state.configuration === undefined) {
-      const lines = client !== undefined && this.isLocal(client.owner) ? (plan ?? this.planFor(result)) : [];
-      this.configure(result);
-      this.settle();
-      if (client !== undefined) this.reply(client, Operations.configure, { lines });
-    }
-  }
-
-  /** Proposals are lost with the losing side of a merge, and when a node of an earlier release joins. */
-  private resumeLoading(): void {
-    const { state } = this;
-    if (this.generation === 0) state.proposals = [];
-    const lost = this.loading.filter((one) => !state.proposals.some(({ client }) => isSameCall(one, client)));
-    for (const client of lost)
-      this.loaded(client, new SaError('ERR_TRY_AGAIN', 'the membership has changed; load it again'));
-    this.loader.restart();
-    if (this.hasRead) this.offerInitial();
-    else this.checkInitial();
-  }
-
-  private checkInitial(): void {
-    this.hasRead = true;
-    let found: ConfigurationText | undefined;
-    try {
-      found = readInitial(this.files, this.context.settings);
-    } catch (error) {
-      this.cannotStart((error as Error).message);
-    }
-    if (found === undefined) return;
-    this.loader.parse(found, (result) => {
-      if (result instanceof SaError) return this.cannotStart(result.advice);
-      this.initial = found;
-      this.offerInitial();
-    });
-  }
-
-  /** Proposes this node's configuration if the cluster has none. */
-  private offerInitial(): void {
-    if (this.state.configuration !== undefined) this.initial = undefined;
-    if (this.initial !== undefined) this.command(Operations.configure, this.initial);
-  }
-
-  private cannotStart(problem: string): void {
-    this.log.log('error', `${problem}. AMF runs no applications; correct this, then: chorale amf load`);
-  }
-
-  private refuseWith(to: ReplyTo, { spec, advice }: SaError): void {
-    this.refuse(to, spec.slice('SA_AIS_'.length) as SaErrorName, advice);
-  }
-
-  private newLoader(): Loader {
-    return new Loader({
+  private newRequests(): ConfigurationRequests {
+    return new ConfigurationRequests({
       workers: this.context.capability<Workers>('workers'),
-      proposals: () => this.state.proposals,
+      log: this.log,
+      state: () => this.state,
       members: () => [...this.participants.keys()],
-      // Compute the plan now: the event loop turn that applies the configuration is long enough without it.
-      parsed: ({ client }, configuration) => {
-        for (const call of this.loading) if (isSameCall(call, client)) call.plan = this.planFor(configuration);
-      },
+      hasOlderMembers: () => this.generation === 0,
+      isLocal: (owner) => this.isLocal(owner),
+      readInitial: () => readInitial(this.files, this.context.settings),
       announce: (checked) => this.command(Operations.checked, checked),
-      decided: ({ client }, result) => this.loaded(client, result),
+      propose: (source) => this.command(Operations.configure, source),
+      configure: (configuration) => {
+        this.configure(configuration);
+        this.settle();
+      },
+      answer: (to, result) => {
+        if (result instanceof SaError)
+          this.refuse(to, result.spec.slice('SA_AIS_'.length) as SaErrorName, result.advice);
+        else this.reply(to, Operations.configure, { lines: result });
+      },
     });
   }
 
@@ -633,20 +484,6 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     const loggingNode = node?.state.member ?? [...this.participants.keys()][0];
     if (loggingNode === this.nodeId) this.log.log(severity, text);
   }
-}
-
-function isSameCall(one: ReplyTo, other: ReplyTo | undefined): boolean {
-  return one.owner === other?.owner && one.call === other.call;
-}
-
-/** Validates a recovery that a client recommends. */
-function checkRecovery(recovery: number): void {
-  if (recovery >= RecommendedRecovery.NO_RECOMMENDATION && recovery <= RecommendedRecovery.CLUSTER_RESET) return;
-  throw new SaError('ERR_INVALID_PARAM', `${recovery} is not a valid recommended recovery: use 1 to 7`);
-}
-
-function notAsked(invocation: number): SaError {
-  return new SaError('ERR_INVALID_PARAM', `no callback with invocation ${invocation} expects this response`);
 }
 
 const NO_CALLBACK: Callback = {
