@@ -36,7 +36,8 @@ import type { Report } from './model/state.js';
 import { applyReport } from './model/transitions.js';
 import { chooseConfiguration } from './model/updates.js';
 import { longestActionMsOf, stopTimeMsOf } from './node/calls.js';
-import type { RunnerEvents, ServiceRunner } from './node/types.js';
+import type { LocalRunner } from './node/runner.js';
+import type { RunnerEvents } from './node/types.js';
 import { NodeOperations, Operations, SERVICE, event } from './operations.js';
 import { OriginalTools } from './socket/tools.js';
 import { eventTextOf, explanationOf, previewOf, serviceStatusOf, statusOf } from './status.js';
@@ -58,7 +59,7 @@ const STOP_MARGIN_MS = 60_000;
 /** The engine's access to the machine. A simulation replaces it. */
 export interface Environment {
   readonly load: Load;
-  createRunner(events: RunnerEvents): ServiceRunner;
+  createRunner(events: RunnerEvents): LocalRunner;
 }
 
 /** The resource manager. `model/` has the replicated rules and `local/` this node's part; this class connects them to the ring and the clients. */

@@ -14,7 +14,7 @@ const WINDOW_BYTES = 1024 * 1024;
 /** The polling interval for a full window, and its maximum for a program that does not read. */
 const RETRY_MS = 1;
 const MAX_RETRY_MS = 16;
-/** How long the last requests of a closed connection may wait for the ring. */
+/** The time for which the last requests of a closed connection may wait for the ring. */
 const LINGER_MS = 2000;
 
 export interface PortClient {

@@ -87,21 +87,22 @@ function parametersOf(attributes: Readonly<Record<string, string>>): Parameters 
 }
 
 function settingsOf(attributes: Readonly<Record<string, string>>, report: Report): FenceSettings {
-  const read = <T>(name: string, usual: T, expected: string, parse: (text: string) => T | undefined): T => {
+  const read = <T>(name: string, defaultValue: T, expected: string, parse: (text: string) => T | undefined): T => {
     const text = attributes[name];
-    if (text === undefined) return usual;
+    if (text === undefined) return defaultValue;
     const value = parse(text.trim());
     if (value === undefined) report(`the fencing setting ${name} is "${text}": give ${expected}`);
-    return value ?? usual;
+    return value ?? defaultValue;
   };
   const flag = (name: string): boolean => read(name, false, '0 or 1', flagOf);
-  const time = (name: string, usual: number): number => read(name, usual, 'a number of seconds', millisecondsOf);
-  const delay = (name: string, usual: number): number =>
-    read(name, usual, 'a number of seconds, or -1 for no end', (text) =>
+  const time = (name: string, defaultValue: number): number =>
+    read(name, defaultValue, 'a number of seconds', millisecondsOf);
+  const delay = (name: string, defaultValue: number): number =>
+    read(name, defaultValue, 'a number of seconds, or -1 for no end', (text) =>
       text === '-1' ? Infinity : millisecondsOf(text),
     );
-  const path = <T>(name: string, usual: T): string | T =>
-    read<string | T>(name, usual, 'an absolute path', (text) => (text.startsWith('/') ? text : undefined));
+  const path = <T>(name: string, defaultValue: T): string | T =>
+    read<string | T>(name, defaultValue, 'an absolute path', (text) => (text.startsWith('/') ? text : undefined));
   const defaults = DEFAULT_SETTINGS;
   return {
     cleanStart: flag('clean_start'),

@@ -88,9 +88,9 @@ export class Definitions {
     const errors = findings.errorCount;
     const defaults = this.defaults.get(key);
     const values = new Map<string, string>();
-    for (const { name: attribute, primary, required, unique, inherit, default: usual } of type.parameters) {
+    for (const { name: attribute, primary, required, unique, inherit, default: defaultValue } of type.parameters) {
       const isKey = primary === true || unique === true;
-      const fallback = isKey || inherit !== undefined ? undefined : usual;
+      const fallback = isKey || inherit !== undefined ? undefined : defaultValue;
       const value = (attributes[attribute] ?? (isKey ? undefined : defaults?.[1][attribute]) ?? fallback)?.trim() ?? '';
       if (value !== '') values.set(attribute, value);
       else if (primary || (required && inherit === undefined))

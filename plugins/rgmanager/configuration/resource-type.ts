@@ -68,14 +68,14 @@ export function rgmanagerType(path: string, xml: string): ResourceType {
   return {
     agent: { kind: 'rgmanager', path, version },
     parameters: parameters.map(
-      ({ name, default: usual, attributes: { primary, required, unique, reconfig, inherit } }) => ({
+      ({ name, default: defaultValue, attributes: { primary, required, unique, reconfig, inherit } }) => ({
         name,
         primary: flagOf(primary) === true,
         required: flagOf(required) === true,
         unique: flagOf(unique) === true,
         reconfig: flagOf(reconfig) === true,
         inherit,
-        default: usual,
+        default: defaultValue,
       }),
     ),
     actions: childrenOf(childrenOf([root], 'actions'), 'action')
@@ -112,7 +112,7 @@ export function ocfType(agent: Agent, xml: string): ResourceType {
       { name: 'name', primary: true },
       ...parameters
         .filter(({ name }) => name !== 'name')
-        .map(({ name, required, default: usual }) => ({ name, required: required && !usual })),
+        .map(({ name, required, default: defaultValue }) => ({ name, required: required && !defaultValue })),
     ],
     actions: [
       ...['start', 'stop'].map((name) => ({ name, depth: 0, timeoutMs: timeoutOf(name, 0), intervalMs: 0 })),

@@ -79,7 +79,10 @@ export class Configurations {
       const offer = { hash, version, key: `${hash} ${hashOf(configuration.invalidServices)}`, error };
       return { configuration, services, policy, offer };
     };
-    this.last = { current: formOf(false), older: formOf(true) };
+    const older = formOf(true);
+    const sections = childrenOf([root], 'rm');
+    // Masking every tree would delay the ring with hundreds of services.
+    this.last = { current: hashOf(sections, false) === hashOf(sections, true) ? older : formOf(false), older };
     const { hash } = this.last.current.policy;
     if (error !== undefined && known.has(hash)) return;
     known.delete(hash);
@@ -108,13 +111,13 @@ export function resourceIdsOf({ id, children }: Resource): string[] {
 
 /** A configuration that is too large for the cluster becomes an invalid one. */
 export function withinLimits(root: ClusterElement, configuration: RmConfiguration): RmConfiguration {
-  const kib = Math.ceil(new TextEncoder().encode(JSON.stringify(policyOf(root, configuration))).length / 1024);
+  const kib = Math.ceil(new TextEncoder().encode(JSON.stringify(policyOf(root, configuration, true))).length / 1024);
   if (kib <= MAX_POLICY_KIB) return configuration;
   const text = `the names and placement rules take ${kib} KiB, and the limit is ${MAX_POLICY_KIB}: use fewer services`;
   return { ...configuration, services: [], domains: [], invalidServices: [], errors: [{ line: 0, text }] };
 }
 
-function policyOf(root: ClusterElement, { domains, services }: RmConfiguration, isOlder = false): Policy {
+function policyOf(root: ClusterElement, { domains, services }: RmConfiguration, isOlder: boolean): Policy {
   const version = Number(root[1]['config_version']) || 0;
   const nodes = childrenOf(childrenOf([root], 'clusternodes'), 'clusternode').map(([, { name = '', nodeid }]) => ({
     nodeId: Number(nodeid),

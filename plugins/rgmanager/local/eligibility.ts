@@ -1,14 +1,15 @@
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
 import type { Service } from '../configuration/types.js';
 import { stopTimeMsOf } from '../node/calls.js';
-import type { Presence, ServiceRunner } from '../node/types.js';
+import type { LocalRunner } from '../node/runner.js';
+import type { Presence } from '../node/types.js';
 
 const RECHECK_MS = 10_000;
 /** An agent that keeps to its timeout ends within this further time. */
 const MARGIN_MS = 1000;
 
 export interface EligibilityDependencies {
-  readonly runner: ServiceRunner;
+  readonly runner: LocalRunner;
   readonly clock: Clock;
   readonly log: Logger;
   /** Undefined if the service is no longer configured. */

@@ -3,7 +3,8 @@ import type { Resource, Service } from '../configuration/types.js';
 import type { Cluster } from '../model/cluster.js';
 import { nodesIn } from '../model/state.js';
 import type { Finding, Report, ServiceRecord, Task } from '../model/state.js';
-import type { Outcome, Presence, RunnerEvents, ServiceRunner } from '../node/types.js';
+import type { LocalRunner } from '../node/runner.js';
+import type { Outcome, Presence, RunnerEvents } from '../node/types.js';
 import type { Configurations } from './configurations.js';
 import { Eligibility } from './eligibility.js';
 import { Holdings } from './holdings.js';
@@ -22,7 +23,7 @@ export interface ExecutorDependencies {
   cluster(): Cluster;
   /** The reason why this node cannot run the service. */
   obstacleTo(name: string): string | undefined;
-  createRunner(events: RunnerEvents): ServiceRunner;
+  createRunner(events: RunnerEvents): LocalRunner;
   report(report: Report): void;
   /** An operation has ended that no report announces. */
   changed(): void;
@@ -42,7 +43,7 @@ interface Instance {
 
 /** Carries out this node's tasks, and keeps the runner in line with the replicated state. */
 export class Executor {
-  readonly runner: ServiceRunner;
+  readonly runner: LocalRunner;
   readonly holdings: Holdings;
   readonly eligibility: Eligibility;
   readonly leftovers: Leftovers;

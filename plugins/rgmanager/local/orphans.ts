@@ -1,13 +1,14 @@
 import type { Clock, Logger } from 'chorale/sdk/engine';
 import type { Service } from '../configuration/types.js';
 import type { Cluster } from '../model/cluster.js';
-import type { Outcome, ServiceRunner } from '../node/types.js';
+import type { LocalRunner } from '../node/runner.js';
+import type { Outcome } from '../node/types.js';
 import type { Holdings } from './holdings.js';
 
 const RETRY_MS = 30_000;
 
 export interface OrphansDependencies {
-  readonly runner: ServiceRunner;
+  readonly runner: LocalRunner;
   readonly holdings: Holdings;
   readonly clock: Clock;
   readonly log: Logger;

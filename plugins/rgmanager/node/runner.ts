@@ -6,7 +6,7 @@ import type { Work } from './calls.js';
 import { Operations } from './operations.js';
 import { Tree } from './tree.js';
 import type { Failure } from './tree.js';
-import type { Migration, Outcome, Presence, ResourceAgents, RunnerEvents, ServiceRunner } from './types.js';
+import type { Migration, Outcome, Presence, ResourceAgents, RunnerEvents } from './types.js';
 
 const CANCELLED = 'the service is being stopped';
 const NOT_RUNNING = 'the service is not running on this node';
@@ -25,8 +25,11 @@ interface LocalService {
   stoppers?: ((outcome: Outcome) => void)[] | undefined;
 }
 
-/** The `ServiceRunner` of a node. */
-export class LocalRunner implements ServiceRunner {
+/**
+ * Runs the trees of services on one node. It decides nothing about placement or recovery policy.
+ * The operations of a service run one after another. Each calls `done` exactly once, and never before it has returned.
+ */
+export class LocalRunner {
   private readonly calls: Calls;
   private readonly services = new Map<string, LocalService>();
   private readonly frozen = new Set<string>();
@@ -49,6 +52,7 @@ export class LocalRunner implements ServiceRunner {
     for (const { poll } of this.services.values()) if (isChanged && poll.running) poll.start(statusPollMs);
   }
 
+  /** Finds out what runs, and changes nothing. If the service `wasStarted` here, a missing agent proves nothing. */
   probe(service: Service, done: (presence: Presence) => void, wasStarted = false): void {
     const local = this.local(service.name);
     const tree = this.treeOf(service);
@@ -65,6 +69,7 @@ export class LocalRunner implements ServiceRunner {
     );
   }
 
+  /** Begins to check a service that already runs: after a probe, or after a migration to this node. */
   adopt(service: Service): void {
     const local = this.local(service.name);
     this.inTurn(local, () => {
@@ -77,6 +82,7 @@ export class LocalRunner implements ServiceRunner {
     });
   }
 
+  /** Checks begin after a success. After a failure, parts may run: call `stop`. */
   start(service: Service, done: (outcome: Outcome) => void): void {
     const local = this.local(service.name);
     const work = (): Work<Failure> => {
@@ -86,6 +92,11 @@ export class LocalRunner implements ServiceRunner {
     this.change(local, work, 'running', done);
   }
 
+  /**
+   * Waits for the service's running action up to its timeout, or kills it if `isUrgent`. Then it fails the waiting operations, and stops
+   * the whole tree. A stop that is already running is joined.
+   * A service that was started or adopted is stopped with the tree that it runs with.
+   */
   stop(service: Service, done: (outcome: Outcome) => void, isUrgent = false): void {
     const local = this.local(service.name);
     const isJoined = local.stoppers !== undefined;
@@ -105,17 +116,20 @@ export class LocalRunner implements ServiceRunner {
     local.operations.cancel(isUrgent);
   }
 
+  /** Ends the checks of a service and leaves it running. */
   release(name: string): void {
     const local = this.local(name);
     this.inTurn(local, () => this.replace(local, undefined));
   }
 
+  /** A frozen service is not checked. */
   freeze(name: string, isFrozen: boolean): void {
     if (!isFrozen) return void this.frozen.delete(name);
     this.frozen.add(name);
     this.services.get(name)?.operations.interruptCheck();
   }
 
+  /** Starts the non-critical subtrees that were given up. The rest keeps running whatever the outcome. */
   convalesce(name: string, done: (outcome: Outcome) => void): void {
     const local = this.local(name);
     const finish = (failure: Failure): void => {
@@ -127,6 +141,7 @@ export class LocalRunner implements ServiceRunner {
     this.add(local, work, finish, () => done(outcomeOf(CANCELLED)));
   }
 
+  /** After a success the service is released here; the target adopts it. */
   migrate(name: string, target: string, done: (migration: Migration) => void): void {
     const local = this.local(name);
     const failed = (reason: string): Migration => ({ ok: false, reason, isStillRunning: false });
@@ -140,18 +155,21 @@ export class LocalRunner implements ServiceRunner {
     this.add(local, work, finish, () => done(failed(CANCELLED)));
   }
 
+  /** The first phase of an update: stops what `next` removes or changes. Checks pause. A failure is a failed stop. */
   stopChanged(next: Service, done: (outcome: Outcome) => void): void {
     const local = this.local(next.name);
     const work = (): Work<Failure> => local.tree?.stopChanged(next.root) ?? just(undefined);
     this.change(local, work, 'updating', done);
   }
 
+  /** The second phase: starts what is new or changed, and reconfigures. After a failure, call `stop`. */
   startChanged(name: string, done: (outcome: Outcome) => void): void {
     const local = this.local(name);
     const work = (): Work<Failure> => (local.phase === 'unsure' ? just(NOT_RUNNING) : local.tree!.start());
     this.change(local, work, 'running', done);
   }
 
+  /** Stops all timers; no callback follows. Running agents are left alone. */
   close(): void {
     this.isClosed = true;
     this.calls.close();

@@ -1,5 +1,5 @@
 import type { ResultCode } from 'chorale/sdk/agents';
-import type { Resource, RmSettings, Service } from '../configuration/types.js';
+import type { Resource } from '../configuration/types.js';
 
 /** One action of one resource. */
 export interface AgentCall {
@@ -46,38 +46,4 @@ export interface RunnerEvents {
   failed(service: string, reason: string): void;
   /** A non-critical subtree was given up, or all are running again. A stop clears the flag without this event. */
   partial(service: string, isPartial: boolean): void;
-}
-
-/**
- * Runs the trees of services on one node. It decides nothing about placement or recovery policy.
- * The operations of a service run one after another. Each calls `done` exactly once, and never before it has returned.
- */
-export interface ServiceRunner {
-  configure(settings: Pick<RmSettings, 'statusPollMs' | 'statusChildMax'>): void;
-  /** Finds out what runs, and changes nothing. If the service `wasStarted` here, a missing agent proves nothing. */
-  probe(service: Service, done: (presence: Presence) => void, wasStarted?: boolean): void;
-  /** Begins to check a service that already runs: after a probe, or after a migration to this node. */
-  adopt(service: Service): void;
-  /** Checks begin after a success. After a failure, parts may run: call `stop`. */
-  start(service: Service, done: (outcome: Outcome) => void): void;
-  /**
-   * Waits for the service's running action up to its timeout, or kills it if `isUrgent`. Then it fails the waiting operations, and stops
-   * the whole tree. A stop that is already running is joined.
-   * A service that was started or adopted is stopped with the tree that it runs with.
-   */
-  stop(service: Service, done: (outcome: Outcome) => void, isUrgent?: boolean): void;
-  /** Ends the checks of a service and leaves it running. */
-  release(name: string): void;
-  /** A frozen service is not checked. */
-  freeze(name: string, isFrozen: boolean): void;
-  /** Starts the non-critical subtrees that were given up. The rest keeps running whatever the outcome. */
-  convalesce(name: string, done: (outcome: Outcome) => void): void;
-  /** After a success the service is released here; the target adopts it. */
-  migrate(name: string, target: string, done: (migration: Migration) => void): void;
-  /** The first phase of an update: stops what `next` removes or changes. Checks pause. A failure is a failed stop. */
-  stopChanged(next: Service, done: (outcome: Outcome) => void): void;
-  /** The second phase: starts what is new or changed, and reconfigures. After a failure, call `stop`. */
-  startChanged(name: string, done: (outcome: Outcome) => void): void;
-  /** Stops all timers; no callback follows. Running agents are left alone. */
-  close(): void;
 }

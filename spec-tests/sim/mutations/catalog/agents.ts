@@ -16,7 +16,7 @@ export const agentMutations: readonly Mutation[] = [
     '',
     'the processes of an unsuccessful start',
   ),
-  mutation('unconfirmed', 'verification', '!asksAgent ||', 'true ||', 'a stop counts when'),
+  mutation('unconfirmed', 'verification', '= asksAgent ?', '= false ?', 'a stop counts when'),
   mutation(
     'history-lost',
     'check-history',
