@@ -2,6 +2,8 @@
 
 #include <unistd.h>
 
+#include <utility>
+
 namespace chorale {
 
 /** A file descriptor that is closed with its owner, even if the owner's constructor throws. -1: none. */
@@ -13,6 +15,8 @@ class OwnedFd {
   OwnedFd& operator=(const OwnedFd&) = delete;
 
   operator int() const { return fd_; }
+  /** Passes the descriptor on to another owner. */
+  int Release() { return std::exchange(fd_, -1); }
   /** Closes the current descriptor and takes ownership of another. */
   void Reset(int fd = -1) {
     if (fd_ >= 0) close(fd_);

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "../binding.h"
+
 namespace chorale {
 
 namespace {
@@ -18,12 +20,6 @@ size_t SlotArgument(Napi::Value value) {
   const uint32_t slot = value.IsNumber() ? value.As<Napi::Number>().Uint32Value() : UINT32_MAX;
   if (slot >= Keys::kSlots) throw Napi::RangeError::New(value.Env(), "A key slot must be 0 to 7.");
   return slot;
-}
-
-Napi::Uint8Array BytesArgument(Napi::Value value) {
-  if (!value.IsTypedArray() || value.As<Napi::TypedArray>().TypedArrayType() != napi_uint8_array)
-    throw Napi::TypeError::New(value.Env(), "A Uint8Array is required.");
-  return value.As<Napi::Uint8Array>();
 }
 
 std::unique_ptr<PacketCipher> MakeCipher(Napi::Object options, Napi::Value secret, const Keys& keys) {

@@ -1,8 +1,8 @@
-#include "chunk_lists.h"
-
 #include <algorithm>
 #include <cstdint>
 #include <cstring>
+
+#include "../binding.h"
 
 namespace chorale {
 
@@ -33,7 +33,7 @@ void* ArrayArgument(const Napi::CallbackInfo& info, size_t index, napi_typedarra
   return data;
 }
 
-Bytes BytesArgument(const Napi::CallbackInfo& info, size_t index) {
+Bytes BytesAt(const Napi::CallbackInfo& info, size_t index) {
   size_t size = 0;
   void* data = ArrayArgument(info, index, napi_uint8_array, &size);
   return {static_cast<uint8_t*>(data), size};
@@ -41,7 +41,7 @@ Bytes BytesArgument(const Napi::CallbackInfo& info, size_t index) {
 
 /** The arguments that both functions begin with. The offsets in the fields are checked against the arrays. */
 struct Arguments {
-  explicit Arguments(const Napi::CallbackInfo& info) : ring(BytesArgument(info, 1)), list(BytesArgument(info, 2)) {
+  explicit Arguments(const Napi::CallbackInfo& info) : ring(BytesAt(info, 1)), list(BytesAt(info, 2)) {
     size_t length = 0;
     fields = static_cast<uint32_t*>(ArrayArgument(info, 0, napi_uint32_array, &length));
     if (length < kFields || fields[kRingAt] % 4 != 0 || reinterpret_cast<uintptr_t>(ring.data) % 4 != 0 ||
@@ -72,7 +72,7 @@ void Store(uint8_t* at, size_t value) {
 
 Napi::Value ExpandEvents(const Napi::CallbackInfo& info) {
   const auto [ring, list, fields] = Arguments(info);
-  const Bytes head = BytesArgument(info, 3);
+  const Bytes head = BytesAt(info, 3);
   const size_t ringEnd = fields[kRingEnd], listEnd = fields[kListEnd], lengthAt = fields[kLengthAt];
   if (std::max(lengthAt, kSizeAt) + 4 > head.size) throw Napi::RangeError::New(info.Env(), "The header is too short.");
   size_t to = fields[kRingAt], from = fields[kListAt];
@@ -136,9 +136,10 @@ Napi::Value MergeRequests(const Napi::CallbackInfo& info) {
 
 }  // namespace
 
-void DefineChunkLists(Napi::Env env, Napi::Object exports) {
-  exports.Set("expandEvents", Napi::Function::New(env, ExpandEvents, "expandEvents"));
-  exports.Set("mergeRequests", Napi::Function::New(env, MergeRequests, "mergeRequests"));
+/** `expandEvents` and `mergeRequests` of core/platform/native-ipc.ts: conversions between lists and the chunks of a libqb ring buffer. */
+void DefineChunkLists(Napi::Object exports) {
+  Export(exports, "expandEvents", ExpandEvents);
+  Export(exports, "mergeRequests", MergeRequests);
 }
 
 }  // namespace chorale

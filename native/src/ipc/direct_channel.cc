@@ -5,8 +5,7 @@
 #include <cstring>
 #include <string>
 
-#include "../callback.h"
-#include "../errors.h"
+#include "../binding.h"
 
 namespace chorale {
 
@@ -22,13 +21,8 @@ constexpr int kMaxSends = 256;
 /** Node, tag, offset in the outbox, length. Entry 0 is the count. */
 constexpr int kSendFields = 4;
 constexpr size_t kOutboxBytes = 1 << 20;
-constexpr size_t kPage = 4096;
 /** Batches delivered before yielding to the event loop. */
 constexpr int kMaxBatches = 64;
-
-constexpr size_t PageAligned(size_t bytes) { return (bytes + kPage - 1) / kPage * kPage; }
-constexpr size_t kEventBytes = PageAligned(kMaxEvents * kEventFields * sizeof(int32_t));
-constexpr size_t kSendBytes = PageAligned((2 + kMaxSends * kSendFields) * sizeof(int32_t));
 
 }  // namespace
 
@@ -71,28 +65,15 @@ DirectChannel::DirectChannel(const Napi::CallbackInfo& info) : Napi::ObjectWrap<
   if (!channel_) throw Napi::Error::New(env, error);
   group_ = std::make_unique<Group>(Member{options.node, given.Get("pid").ToNumber().Uint32Value()});
   onEvents_ = Napi::Persistent(info[1].As<Napi::Function>());
-  ShareMemory(info.This().As<Napi::Object>());
-  if (napi_get_uv_event_loop(env, &loop_) != napi_ok) throw Napi::Error::New(env, "There is no event loop.");
-  watch_ = std::make_unique<LoopWatch>(env, channel_->fd(), true, [this] { Wake(); });
-}
-
-void DirectChannel::ShareMemory(Napi::Object self) {
-  Napi::Env env = self.Env();
-  shared_ = Mapping::Create(kEventBytes + kSendBytes + kInboxBytes + kOutboxBytes);
-  if (!shared_) throw SystemError(env, ENOMEM, "mmap", "of the shared arrays");
-  size_t offset = 0;
-  const auto share = [&](const char* name, size_t bytes, bool areNumbers) {
-    const Napi::ArrayBuffer buffer = Share(env, shared_, offset, bytes);
-    if (areNumbers) self.Set(name, Napi::Int32Array::New(env, bytes / sizeof(int32_t), buffer, 0));
-    else self.Set(name, Napi::Uint8Array::New(env, bytes, buffer, 0));
-    offset += bytes;
-    return shared_->data() + offset - bytes;
-  };
-  events_ = reinterpret_cast<int32_t*>(share("events", kEventBytes, true));
-  sends_ = reinterpret_cast<int32_t*>(share("sends", kSendBytes, true));
-  isAwake_ = sends_ + kSendBytes / sizeof(int32_t) - 1;
-  inbox_ = share("inbox", kInboxBytes, false);
-  outbox_ = share("outbox", kOutboxBytes, false);
+  Napi::Object self = info.This().As<Napi::Object>();
+  events_ = shared_.Add<int32_t>(self, "events", kMaxEvents * kEventFields);
+  sends_ = shared_.Add<int32_t>(self, "sends", 2 + kMaxSends * kSendFields);
+  inbox_ = shared_.Add<uint8_t>(self, "inbox", kInboxBytes);
+  outbox_ = shared_.Add<uint8_t>(self, "outbox", kOutboxBytes);
+  isAwake_ = sends_ + 1 + kMaxSends * kSendFields;
+  handles_ = std::make_unique<LoopHandles>(env, this, [this] { handles_.reset(); });
+  loop_ = handles_->loop();
+  handles_->Poll(channel_->fd(), [](uv_poll_t* handle, int, int) { static_cast<DirectChannel*>(handle->data)->Wake(); });
 }
 
 Napi::Value DirectChannel::Announce(const Napi::CallbackInfo& info) {
@@ -127,7 +108,7 @@ void DirectChannel::Pause(const Napi::CallbackInfo& info) {
 }
 
 void DirectChannel::Close(const Napi::CallbackInfo&) {
-  watch_.reset();
+  handles_.reset();
   channel_.reset();
 }
 

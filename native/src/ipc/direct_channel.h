@@ -8,7 +8,7 @@
 
 #include "../../direct/channel.h"
 #include "../udp/arena.h"
-#include "../verbs/verbs_watch.h"
+#include "../loop_handles.h"
 
 namespace chorale {
 
@@ -38,7 +38,6 @@ class DirectChannel : public Napi::ObjectWrap<DirectChannel> {
   void Close(const Napi::CallbackInfo& info);
   static napi_value Flush(napi_env env, napi_callback_info info);
 
-  void ShareMemory(Napi::Object self);
   void Wake();
   bool IsNext();
   int Collect();
@@ -50,7 +49,7 @@ class DirectChannel : public Napi::ObjectWrap<DirectChannel> {
 
   std::unique_ptr<direct::Channel> channel_;
   std::unique_ptr<direct::Group> group_;
-  std::unique_ptr<LoopWatch> watch_;
+  std::unique_ptr<LoopHandles> handles_;
   uv_loop_t* loop_ = nullptr;
   Napi::FunctionReference onEvents_;
   std::map<uint32_t, direct::Queue<Waiting>> waiting_;
@@ -58,7 +57,7 @@ class DirectChannel : public Napi::ObjectWrap<DirectChannel> {
   /** An event that had no room in the last batch. */
   bool isKept_ = false;
 
-  std::shared_ptr<Mapping> shared_;
+  SharedArrays shared_;
   int32_t* events_ = nullptr;
   uint8_t* inbox_ = nullptr;
   size_t inboxUsed_ = 0;

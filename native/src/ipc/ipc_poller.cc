@@ -9,14 +9,12 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "../count_method.h"
-#include "../errors.h"
+#include "../binding.h"
 
 namespace chorale {
 
 namespace {
 
-constexpr size_t kPage = 4096;
 /** Marks the eventfd of the waiter threads, in place of a socket number. */
 constexpr int32_t kWakeMark = -1;
 /** Bytes discarded per read, and reads per socket and wake-up. */
@@ -24,7 +22,12 @@ constexpr size_t kDrainBytes = 16 * 1024;
 constexpr int kDrainReads = 4;
 constexpr uint32_t kAlways = EPOLLIN | EPOLLRDHUP | EPOLLET;
 
-size_t PageAligned(size_t bytes) { return (bytes + kPage - 1) / kPage * kPage; }
+bool SetEvents(int epoll, int operation, int fd, int32_t number, uint32_t events) {
+  epoll_event event = {};
+  event.events = events;
+  event.data.u64 = static_cast<uint32_t>(number);
+  return epoll_ctl(epoll, operation, fd, &event) == 0;
+}
 
 }  // namespace
 
@@ -46,7 +49,7 @@ void IpcPoller::Define(Napi::Env env, Napi::Object exports) {
                                            InstanceMethod<&IpcPoller::Attach>("attach"),
                                            InstanceMethod<&IpcPoller::AwaitSemaphore>("awaitSemaphore"),
                                            InstanceMethod<&IpcPoller::CloseSocket>("closeSocket"),
-                                           PropertyDescriptor(CountMethod<IpcPoller, &IpcPoller::Ring>("ring")),
+                                           CountMethod<IpcPoller, &IpcPoller::Ring>("ring"),
                                        }));
 }
 
@@ -58,23 +61,12 @@ IpcPoller::IpcPoller(const Napi::CallbackInfo& info) : Napi::ObjectWrap<IpcPolle
   epollFd_.Reset(epoll_create1(EPOLL_CLOEXEC));
   wakeFd_.Reset(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   spareFd_.Reset(open("/dev/null", O_RDONLY | O_CLOEXEC));
-  epoll_event event = {};
-  event.events = EPOLLIN | EPOLLET;
-  event.data.u64 = static_cast<uint32_t>(kWakeMark);
-  if (epollFd_ < 0 || wakeFd_ < 0 || epoll_ctl(epollFd_, EPOLL_CTL_ADD, wakeFd_, &event) != 0)
+  if (epollFd_ < 0 || wakeFd_ < 0 || !SetEvents(epollFd_, EPOLL_CTL_ADD, wakeFd_, kWakeMark, EPOLLIN | EPOLLET))
     throw SystemError(env, errno, "epoll", "of the clients' sockets");
-  const size_t readyBytes = PageAligned(kMaxReady * kReadyFields * sizeof(int32_t));
-  const size_t wakeupBytes = PageAligned(kMaxWakeups * kWakeupFields * sizeof(int32_t));
-  shared_ = Mapping::Create(readyBytes + wakeupBytes + kPage);
-  if (!shared_) throw SystemError(env, ENOMEM, "mmap", "of the shared arrays");
   Napi::Object self = info.This().As<Napi::Object>();
-  const auto ints = [&](const char* name, size_t offset, size_t entries) {
-    self.Set(name, Napi::Int32Array::New(env, entries, Share(env, shared_, offset, entries * sizeof(int32_t)), 0));
-    return reinterpret_cast<int32_t*>(shared_->data() + offset);
-  };
-  ready_ = ints("ready", 0, kMaxReady * kReadyFields);
-  wakeups_ = ints("wakeups", readyBytes, kMaxWakeups * kWakeupFields);
-  credentials_ = ints("credentials", readyBytes + wakeupBytes, 4);
+  ready_ = shared_.Add<int32_t>(self, "ready", kMaxReady * kReadyFields);
+  wakeups_ = shared_.Add<int32_t>(self, "wakeups", kMaxWakeups * kWakeupFields);
+  credentials_ = shared_.Add<int32_t>(self, "credentials", 4);
 }
 
 IpcPoller::~IpcPoller() { CloseAll(); }
@@ -101,11 +93,9 @@ int32_t IpcPoller::Add(int fd, IpcSocketKind kind) {
   } else {
     sockets_.emplace_back();
   }
-  epoll_event event = {};
   // Listening sockets are level-triggered, because a round of accepts is bounded.
-  event.events = kind == IpcSocketKind::kListening ? static_cast<uint32_t>(EPOLLIN) : kAlways;
-  event.data.u64 = static_cast<uint32_t>(number);
-  if (epoll_ctl(epollFd_, EPOLL_CTL_ADD, fd, &event) != 0) {
+  const uint32_t events = kind == IpcSocketKind::kListening ? static_cast<uint32_t>(EPOLLIN) : kAlways;
+  if (!SetEvents(epollFd_, EPOLL_CTL_ADD, fd, number, events)) {
     const int error = errno;
     close(fd);
     free_.push_back(number);
@@ -137,19 +127,12 @@ void IpcPoller::Starve(bool starved) {
   }
   if (starved == starved_) return;
   starved_ = starved;
-  epoll_event event = {};
-  event.events = EPOLLIN | (starved ? static_cast<uint32_t>(EPOLLET) : 0u);
-  for (const auto& socket : sockets_) {
-    if (!socket || socket->kind != IpcSocketKind::kListening) continue;
-    event.data.u64 = static_cast<uint32_t>(socket->number);
-    epoll_ctl(epollFd_, EPOLL_CTL_MOD, socket->fd, &event);
-  }
+  const uint32_t events = EPOLLIN | (starved ? static_cast<uint32_t>(EPOLLET) : 0u);
+  for (const auto& socket : sockets_)
+    if (socket && socket->kind == IpcSocketKind::kListening) SetEvents(epollFd_, EPOLL_CTL_MOD, socket->fd, socket->number, events);
 }
 
-void IpcPoller::CloseSocket(const Napi::CallbackInfo& info) {
-  SocketAt(info[0]);
-  Release(info[0].As<Napi::Number>().Int32Value());
-}
+void IpcPoller::CloseSocket(const Napi::CallbackInfo& info) { Release(SocketAt(info[0]).number); }
 
 void IpcPoller::Attach(const Napi::CallbackInfo& info) {
   IpcSocket& socket = SocketAt(info[0]);
@@ -179,40 +162,20 @@ void IpcPoller::AwaitSemaphore(const Napi::CallbackInfo& info) {
 }
 
 void IpcPoller::Watch(const IpcSocket& socket, bool writable) {
-  epoll_event event = {};
-  event.events = kAlways | (writable ? static_cast<uint32_t>(EPOLLOUT) : 0u);
-  event.data.u64 = static_cast<uint32_t>(socket.number);
-  epoll_ctl(epollFd_, EPOLL_CTL_MOD, socket.fd, &event);
+  SetEvents(epollFd_, EPOLL_CTL_MOD, socket.fd, socket.number, kAlways | (writable ? static_cast<uint32_t>(EPOLLOUT) : 0u));
 }
 
 void IpcPoller::Start(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
-  if (handle_ != nullptr || ended_) throw Napi::Error::New(env, "The poller is already started or closed.");
-  uv_loop_t* loop = nullptr;
-  if (napi_get_uv_event_loop(env, &loop) != napi_ok) throw Napi::Error::New(env, "There is no event loop.");
-  auto* handle = new PollHandle{{}, this, nullptr};
-  const int refused = uv_poll_init(loop, &handle->poll, epollFd_);
-  if (refused != 0) {
-    delete handle;
-    throw SystemError(env, -refused, "uv_poll_init", "of the clients' sockets");
-  }
-  handle->poll.data = handle;
-  handle_ = handle;
+  if (handles_ != nullptr || ended_) throw Napi::Error::New(env, "The poller is already started or closed.");
+  handles_ = std::make_unique<LoopHandles>(env, this, [this] { CloseAll(); });
   Ref();
-  if (napi_add_async_cleanup_hook(env, CleanUp, handle, &handle->hook) != napi_ok)
-    throw Napi::Error::New(env, "The environment is ending.");
-  const int failed = uv_poll_start(&handle->poll, UV_READABLE, OnPoll);
-  if (failed != 0) throw SystemError(env, -failed, "uv_poll_start", "of the clients' sockets");
-  if (info[0].ToBoolean()) uv_unref(reinterpret_cast<uv_handle_t*>(&handle->poll));
-}
-
-void IpcPoller::CleanUp(napi_async_cleanup_hook_handle, void* data) {
-  auto* handle = static_cast<PollHandle*>(data);
-  if (handle->owner != nullptr) handle->owner->CloseAll();
+  handles_->Poll(epollFd_, [](uv_poll_t* handle, int, int) { static_cast<IpcPoller*>(handle->data)->Wake(); });
+  handles_->KeepAlive(!info[0].ToBoolean());
 }
 
 void IpcPoller::CloseFromScript(const Napi::CallbackInfo&) {
-  const bool referenced = handle_ != nullptr;
+  const bool referenced = handles_ != nullptr;
   CloseAll();
   onReady_.Reset();
   if (referenced) Unref();
@@ -223,21 +186,8 @@ void IpcPoller::CloseAll() {
   ended_ = true;
   for (size_t i = 0; i < sockets_.size(); i++)
     if (sockets_[i]) Release(static_cast<int32_t>(i));
-  if (handle_ != nullptr) {
-    handle_->owner = nullptr;
-    uv_close(reinterpret_cast<uv_handle_t*>(&handle_->poll), [](uv_handle_t* closed) {
-      auto* handle = static_cast<PollHandle*>(closed->data);
-      if (handle->hook != nullptr) napi_remove_async_cleanup_hook(handle->hook);
-      delete handle;
-    });
-    handle_ = nullptr;
-  }
+  handles_.reset();
   for (OwnedFd* fd : {&epollFd_, &wakeFd_, &spareFd_}) fd->Reset();
-}
-
-void IpcPoller::OnPoll(uv_poll_t* poll, int, int) {
-  IpcPoller* owner = static_cast<PollHandle*>(poll->data)->owner;
-  if (owner != nullptr) owner->Wake();
 }
 
 void IpcPoller::Wake() {
@@ -264,8 +214,8 @@ void IpcPoller::Wake() {
     if (what != 0) report(number, what);
   }
   if (waited) {
-    uint64_t ignored;
-    if (read(wakeFd_, &ignored, sizeof ignored) < 0) ignored = 0;
+    eventfd_t ignored;
+    eventfd_read(wakeFd_, &ignored);
     size_t left = 0;
     for (size_t i = 0; i < sockets_.size(); i++) {
       IpcSocket* socket = sockets_[i].get();
@@ -273,21 +223,11 @@ void IpcPoller::Wake() {
       if (count == kMaxReady) left++;
       else if (socket->waiter->Taken()) report(static_cast<int32_t>(i), kWaited);
     }
-    const uint64_t one = 1;
-    if (left > 0 && write(wakeFd_, &one, sizeof one) < 0) ignored = 1;
+    if (left > 0) eventfd_write(wakeFd_, 1);
   }
   if (count == 0) return;
-  Napi::Env env = Env();
-  Napi::HandleScope scope(env);
-  // As an event of the loop: promises and next ticks run after it, and an exception is an uncaught one.
-  napi_value self = Value();
-  napi_value number;
-  napi_value result;
-  if (napi_create_int32(env, count, &number) != napi_ok) return;
-  if (napi_make_callback(env, nullptr, self, onReady_.Value(), 1, &number, &result) == napi_pending_exception) {
-    napi_value exception;
-    if (napi_get_and_clear_last_exception(env, &exception) == napi_ok) napi_fatal_exception(env, exception);
-  }
+  Napi::HandleScope scope(Env());
+  CallBack(Env(), Value(), onReady_, count);
 }
 
 int32_t IpcPoller::Poll(IpcSocket* socket, uint32_t events) {

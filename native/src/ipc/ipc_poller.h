@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "../udp/arena.h"
+#include "../loop_handles.h"
 #include "../owned_fd.h"
 #include "ipc_socket.h"
 
@@ -25,13 +26,6 @@ class IpcPoller : public Napi::ObjectWrap<IpcPoller> {
   void CloseAll();
 
  private:
-  /** The libuv handle lives until its close callback, and may outlive this object. */
-  struct PollHandle {
-    uv_poll_t poll;
-    IpcPoller* owner;
-    napi_async_cleanup_hook_handle hook;
-  };
-
   // Methods called from JavaScript (ipc_poller.cc).
   void Start(const Napi::CallbackInfo& info);
   void CloseFromScript(const Napi::CallbackInfo& info);
@@ -52,8 +46,6 @@ class IpcPoller : public Napi::ObjectWrap<IpcPoller> {
   void PeerCredentials(const Napi::CallbackInfo& info);
   Napi::Value Descriptor(const Napi::CallbackInfo& info);
 
-  static void OnPoll(uv_poll_t* handle, int status, int events);
-  static void CleanUp(napi_async_cleanup_hook_handle, void* data);
   void Wake();
   int32_t Poll(IpcSocket* socket, uint32_t events);
   void DrainBytes(IpcSocket* socket);
@@ -78,12 +70,12 @@ class IpcPoller : public Napi::ObjectWrap<IpcPoller> {
   static constexpr int32_t kMaxSockets = 1 << 20;
 
   Napi::FunctionReference onReady_;
-  std::shared_ptr<Mapping> shared_;
+  SharedArrays shared_;
   std::vector<std::unique_ptr<IpcSocket>> sockets_;
   std::vector<int32_t> free_;
   /** Sockets closed since the last wake-up, whose table may still contain their numbers. */
   std::vector<int32_t> closed_;
-  PollHandle* handle_ = nullptr;
+  std::unique_ptr<LoopHandles> handles_;
   OwnedFd epollFd_;
   /** Threads that waited for a semaphore wake the loop through it. */
   OwnedFd wakeFd_;

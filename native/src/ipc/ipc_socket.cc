@@ -3,14 +3,15 @@
 #include <fcntl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstddef>
 #include <cstring>
 
-#include "../errors.h"
+#include "../binding.h"
 #include "ipc_poller.h"
-#include "unix_address.h"
 
 namespace chorale {
 
@@ -19,12 +20,27 @@ namespace {
 constexpr int32_t kRejected = -2;
 constexpr int32_t kNone = -1;
 
-UnixAddress AddressOf(Napi::Value name) {
-  UnixAddress address;
-  if (!name.IsString() || !address.Set(name.As<Napi::String>()))
-    throw Napi::RangeError::New(name.Env(), "A Unix socket's name has 1 to 107 bytes and no zero.");
-  return address;
-}
+/**
+ * The address of a Unix socket: a path if the name begins with '/', else an abstract name, without any leading '@' and padded with
+ * zeros to full length.
+ */
+struct UnixAddress {
+  explicit UnixAddress(Napi::Value value) {
+    const std::string text = value.IsString() ? value.As<Napi::String>().Utf8Value() : "";
+    const bool isPath = text[0] == '/';
+    const size_t skip = text[0] == '@' ? 1 : 0;
+    const size_t bytes = text.size() - skip;
+    // One byte is reserved for the NUL after a path or before an abstract name.
+    if (bytes == 0 || bytes >= sizeof name.sun_path || text.find('\0') != std::string::npos)
+      throw Napi::RangeError::New(value.Env(), "A Unix socket's name has 1 to 107 bytes and no zero.");
+    std::memcpy(name.sun_path + (isPath ? 0 : 1), text.data() + skip, bytes);
+    length = static_cast<socklen_t>(isPath ? offsetof(sockaddr_un, sun_path) + bytes : sizeof name);
+  }
+  const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&name); }
+
+  sockaddr_un name = {AF_UNIX, {}};
+  socklen_t length;
+};
 
 int OpenSocket(Napi::Env env, int type, const std::string& subject) {
   const int fd = socket(AF_UNIX, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -38,19 +54,6 @@ int OpenSocket(Napi::Env env, int type, const std::string& subject) {
 }
 
 Napi::Value Number(Napi::Env env, int64_t value) { return Napi::Number::New(env, static_cast<double>(value)); }
-
-/** A view of a JavaScript Uint8Array. */
-struct Bytes {
-  uint8_t* data;
-  size_t length;
-};
-
-Bytes BytesOf(Napi::Value value) {
-  if (!value.IsTypedArray() || value.As<Napi::TypedArray>().TypedArrayType() != napi_uint8_array)
-    throw Napi::TypeError::New(value.Env(), "A Uint8Array is required.");
-  auto array = value.As<Napi::Uint8Array>();
-  return {array.Data(), array.ByteLength()};
-}
 
 /** The credentials that came with a message; false if none did. */
 bool CredentialsIn(msghdr* message, ucred* credentials) {
@@ -77,7 +80,7 @@ bool CredentialsIn(msghdr* message, ucred* credentials) {
 
 Napi::Value IpcPoller::Listen(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
-  const UnixAddress address = AddressOf(info[0]);
+  const UnixAddress address(info[0]);
   const std::string name = info[0].As<Napi::String>();
   const int backlog = info[1].IsNumber() ? info[1].As<Napi::Number>().Int32Value() : 128;
   const int fd = OpenSocket(env, SOCK_STREAM, name);
@@ -118,7 +121,7 @@ Napi::Value IpcPoller::Accept(const Napi::CallbackInfo& info) {
 
 Napi::Value IpcPoller::Connect(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
-  const UnixAddress address = AddressOf(info[0]);
+  const UnixAddress address(info[0]);
   const std::string name = info[0].As<Napi::String>();
   const int fd = OpenSocket(env, SOCK_STREAM, name);
   const int on = 1;
@@ -132,7 +135,7 @@ Napi::Value IpcPoller::Connect(const Napi::CallbackInfo& info) {
 
 Napi::Value IpcPoller::BindDatagram(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
-  const UnixAddress address = AddressOf(info[0]);
+  const UnixAddress address(info[0]);
   const std::string name = info[0].As<Napi::String>();
   const int buffer = info[1].IsNumber() ? info[1].As<Napi::Number>().Int32Value() : 0;
   const int fd = OpenSocket(env, SOCK_DGRAM, name);
@@ -149,15 +152,15 @@ Napi::Value IpcPoller::BindDatagram(const Napi::CallbackInfo& info) {
 
 Napi::Value IpcPoller::ConnectDatagram(const Napi::CallbackInfo& info) {
   const IpcSocket& socket = SocketAt(info[0]);
-  const UnixAddress address = AddressOf(info[1]);
+  const UnixAddress address(info[1]);
   return Number(info.Env(), connect(socket.fd, address.get(), address.length) == 0 ? 0 : -errno);
 }
 
 Napi::Value IpcPoller::Send(const Napi::CallbackInfo& info) {
   IpcSocket& socket = SocketAt(info[0]);
-  const Bytes bytes = BytesOf(info[1]);
+  Napi::Uint8Array bytes = BytesArgument(info[1]);
   ssize_t sent;
-  do sent = send(socket.fd, bytes.data, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL);
+  do sent = send(socket.fd, bytes.Data(), bytes.ByteLength(), MSG_DONTWAIT | MSG_NOSIGNAL);
   while (sent < 0 && errno == EINTR);
   const int error = errno;
   // Report when the socket is writable again.
@@ -167,8 +170,8 @@ Napi::Value IpcPoller::Send(const Napi::CallbackInfo& info) {
 
 Napi::Value IpcPoller::Receive(const Napi::CallbackInfo& info) {
   const IpcSocket& socket = SocketAt(info[0]);
-  const Bytes bytes = BytesOf(info[1]);
-  iovec part = {bytes.data, bytes.length};
+  Napi::Uint8Array bytes = BytesArgument(info[1]);
+  iovec part = {bytes.Data(), bytes.ByteLength()};
   alignas(cmsghdr) char control[CMSG_SPACE(sizeof(ucred)) + CMSG_SPACE(8 * sizeof(int))];
   msghdr message = {};
   message.msg_iov = &part;

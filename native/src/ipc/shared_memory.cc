@@ -10,7 +10,7 @@
 #include <cerrno>
 
 #include "../owned_fd.h"
-#include "../errors.h"
+#include "../binding.h"
 #include "fault_guard.h"
 #include "semaphore.h"
 
@@ -63,23 +63,15 @@ struct Creation {
 void CreateFile(Napi::Env env, const std::string& path, const Creation& how, OwnedFd* file) {
   file->Reset(open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600));
   if (*file < 0) throw SystemError(env, errno, "open", path);
-  const char* step = "ftruncate";
-  int error = ftruncate(*file, static_cast<off_t>(how.bytes)) == 0 ? 0 : errno;
-  if (error == 0) {
-    step = "posix_fallocate";
-    error = posix_fallocate(*file, 0, static_cast<off_t>(how.backed));
-  }
-  if (error == 0 && (how.uid != geteuid() || how.gid != getegid()) && fchown(*file, how.uid, how.gid) != 0 && geteuid() == 0) {
-    step = "fchown";
-    error = errno;
-  }
-  if (error == 0 && fchmod(*file, 0600) != 0) {
-    step = "fchmod";
-    error = errno;
-  }
-  if (error == 0) return;
-  unlink(path.c_str());
-  throw SystemError(env, error, step, path);
+  const auto fail = [&](int error, const char* step) {
+    unlink(path.c_str());
+    throw SystemError(env, error, step, path);
+  };
+  if (ftruncate(*file, static_cast<off_t>(how.bytes)) != 0) fail(errno, "ftruncate");
+  if (const int error = posix_fallocate(*file, 0, static_cast<off_t>(how.backed)); error != 0) fail(error, "posix_fallocate");
+  const bool isForOther = how.uid != geteuid() || how.gid != getegid();
+  if (isForOther && fchown(*file, how.uid, how.gid) != 0 && geteuid() == 0) fail(errno, "fchown");
+  if (fchmod(*file, 0600) != 0) fail(errno, "fchmod");
 }
 
 /** If `owner` is a number, the file must belong to that user and have no other hard link. */
@@ -104,12 +96,10 @@ Napi::Value HasWriter(const Napi::CallbackInfo& info) {
 
 /** Creates an anonymous memory file, which cannot be left behind or truncated, and returns its descriptor. */
 Napi::Value CreateMemoryFile(const Napi::CallbackInfo& info) {
-  const int fd = memfd_create("chorale", MFD_CLOEXEC | MFD_ALLOW_SEALING);
-  if (fd >= 0 && ftruncate(fd, info[0].ToNumber().Int64Value()) == 0 && fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK) == 0)
-    return Napi::Number::New(info.Env(), fd);
-  const int error = errno;
-  if (fd >= 0) close(fd);
-  throw SystemError(info.Env(), error, "memfd_create", "chorale");
+  OwnedFd fd(memfd_create("chorale", MFD_CLOEXEC | MFD_ALLOW_SEALING));
+  if (fd < 0 || ftruncate(fd, info[0].ToNumber().Int64Value()) != 0 || fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK) != 0)
+    throw SystemError(info.Env(), errno, "memfd_create", "chorale");
+  return Napi::Number::New(info.Env(), fd.Release());
 }
 
 }  // namespace
@@ -136,7 +126,7 @@ SharedMapping::~SharedMapping() {
 }
 
 void SharedMemory::Define(Napi::Env env, Napi::Object exports) {
-  exports.Set("createMemoryFile", Napi::Function::New(env, CreateMemoryFile, "createMemoryFile"));
+  Export(exports, "createMemoryFile", CreateMemoryFile);
   exports.Set("SharedMemory", DefineClass(env, "SharedMemory",
                                           {
                                               InstanceMethod<&SharedMemory::Close>("close"),
@@ -147,7 +137,7 @@ void SharedMemory::Define(Napi::Env env, Napi::Object exports) {
                                               InstanceMethod<&SharedMemory::SemaphoreValue>("semaphoreValue"),
                                           }));
   exports.Set("pageBytes", Napi::Number::New(env, static_cast<double>(PageSize())));
-  exports.Set("hasWriter", Napi::Function::New(env, HasWriter, "hasWriter"));
+  Export(exports, "hasWriter", HasWriter);
   int32_t* faults = fault_guard::Faults();
   if (faults == nullptr) throw SystemError(env, ENOMEM, "mmap", "of the table of mappings");
   // Never freed, and the same memory in every environment that loads the addon.
@@ -202,15 +192,14 @@ SharedMemory::SharedMemory(const Napi::CallbackInfo& info) : Napi::ObjectWrap<Sh
   self.Set("place", Napi::Number::New(env, mapping_->place()));
 }
 
-SharedMemory::~SharedMemory() { RestoreCount(this); }
+SharedMemory::~SharedMemory() { RestoreCount(); }
 
 /** V8 subtracts the buffer's size when it detaches or frees it. */
-void SharedMemory::RestoreCount(void* memory) {
-  auto* self = static_cast<SharedMemory*>(memory);
-  if (self->uncounted_ == 0) return;
+void SharedMemory::RestoreCount() {
+  if (uncounted_ == 0) return;
   int64_t total = 0;
-  napi_adjust_external_memory(self->Env(), self->uncounted_, &total);
-  self->uncounted_ = 0;
+  napi_adjust_external_memory(Env(), uncounted_, &total);
+  uncounted_ = 0;
 }
 
 std::shared_ptr<SharedMapping> SharedMemory::From(Napi::Value value) {
@@ -223,7 +212,7 @@ void SharedMemory::Close(const Napi::CallbackInfo&) {
   if (!mapping_) return;
   // Detaching empties the buffer for its remaining holders. The file is unmapped with the last native reference.
   Napi::ArrayBuffer buffer = buffer_.Value();
-  RestoreCount(this);
+  RestoreCount();
   if (!buffer.IsEmpty()) buffer.Detach();
   buffer_.Reset();
   mapping_.reset();

@@ -38,7 +38,7 @@ class SharedMemory : public Napi::ObjectWrap<SharedMemory> {
   static std::shared_ptr<SharedMapping> From(Napi::Value value);
 
  private:
-  static void RestoreCount(void* memory);
+  void RestoreCount();
   void Close(const Napi::CallbackInfo& info);
   void Discard(const Napi::CallbackInfo& info);
   void PostSemaphore(const Napi::CallbackInfo& info);

@@ -8,6 +8,8 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "../binding.h"
+
 namespace chorale {
 
 namespace {
@@ -36,9 +38,9 @@ bool AreAllCpusBusy(bool unknown) {
   return space == nullptr ? unknown : std::strtol(space, nullptr, 10) >= cpus;
 }
 
-void DefineCpus(Napi::Env env, Napi::Object exports) {
-  exports.Set("areAllCpusBusy", Napi::Function::New(env, AreAllBusy, "areAllCpusBusy"));
-  exports.Set("sleep", Napi::Function::New(env, Sleep, "sleep"));
+void DefineCpus(Napi::Object exports) {
+  Export(exports, "areAllCpusBusy", AreAllBusy);
+  Export(exports, "sleep", Sleep);
 }
 
 }  // namespace chorale

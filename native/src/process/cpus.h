@@ -8,6 +8,6 @@ namespace chorale {
 bool AreAllCpusBusy(bool unknown);
 
 /** `areAllCpusBusy` and `sleep` of core/platform/native.ts. */
-void DefineCpus(Napi::Env env, Napi::Object exports);
+void DefineCpus(Napi::Object exports);
 
 }  // namespace chorale

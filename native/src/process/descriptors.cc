@@ -1,5 +1,3 @@
-#include "descriptors.h"
-
 #include <fcntl.h>
 #include <linux/watchdog.h>
 #include <sys/file.h>
@@ -14,7 +12,8 @@
 #include <cstring>
 #include <string>
 
-#include "../errors.h"
+#include "../binding.h"
+#include "../owned_fd.h"
 
 namespace chorale {
 
@@ -38,13 +37,11 @@ Napi::Value BindAbstract(const Napi::CallbackInfo& info) {
   address.sun_family = AF_UNIX;
   if (name.size() >= sizeof address.sun_path) throw SystemError(info.Env(), ENAMETOOLONG, "bind", name);
   std::memcpy(address.sun_path + 1, name.data(), name.size());
-  const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  OwnedFd fd(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (fd < 0) throw SystemError(info.Env(), errno, "socket", name);
   const auto length = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + name.size());
-  if (bind(fd, reinterpret_cast<const sockaddr*>(&address), length) == 0) return Napi::Number::New(info.Env(), fd);
-  const int error = errno;
-  close(fd);
-  throw SystemError(info.Env(), error, "bind", name);
+  if (bind(fd, reinterpret_cast<const sockaddr*>(&address), length) != 0) throw SystemError(info.Env(), errno, "bind", name);
+  return Napi::Number::New(info.Env(), fd.Release());
 }
 
 void MakeFifo(const Napi::CallbackInfo& info) {
@@ -83,12 +80,13 @@ Napi::Value ConfigureWatchdog(const Napi::CallbackInfo& info) {
 
 }  // namespace
 
-void DefineDescriptors(Napi::Env env, Napi::Object exports) {
-  exports.Set("bindAbstract", Napi::Function::New(env, BindAbstract, "bindAbstract"));
-  exports.Set("makeFifo", Napi::Function::New(env, MakeFifo, "makeFifo"));
-  exports.Set("lockFile", Napi::Function::New(env, LockFile, "lockFile"));
-  exports.Set("flock", Napi::Function::New(env, Flock, "flock"));
-  exports.Set("configureWatchdog", Napi::Function::New(env, ConfigureWatchdog, "configureWatchdog"));
+/** System calls on files and sockets that Node.js lacks. */
+void DefineDescriptors(Napi::Object exports) {
+  Export(exports, "bindAbstract", BindAbstract);
+  Export(exports, "makeFifo", MakeFifo);
+  Export(exports, "lockFile", LockFile);
+  Export(exports, "flock", Flock);
+  Export(exports, "configureWatchdog", ConfigureWatchdog);
 }
 
 }  // namespace chorale

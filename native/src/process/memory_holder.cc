@@ -1,5 +1,3 @@
-#include "memory_holder.h"
-
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
@@ -9,6 +7,8 @@
 #include <unistd.h>
 
 #include <cstdint>
+
+#include "../binding.h"
 
 namespace chorale {
 
@@ -33,8 +33,11 @@ __attribute__((no_sanitize("address", "undefined"))) int Hold(void* argument) {
   return 0;
 }
 
-}  // namespace
-
+/**
+ * `holdMemoryAtExit()`: starts a child that shares this process's memory, does nothing, and ends shortly after it. Linux frees the
+ * memory of an ending process before it closes its sockets, unless another process still uses that memory. Returns false if the system
+ * does not allow it. Call it once.
+ */
 Napi::Value HoldMemoryAtExit(const Napi::CallbackInfo& info) {
   int ends[2];
   if (syscall(kCloseRange, ~0U, ~0U, 0U) != 0 || pipe2(ends, O_CLOEXEC) != 0) return Napi::Boolean::New(info.Env(), false);
@@ -49,5 +52,9 @@ Napi::Value HoldMemoryAtExit(const Napi::CallbackInfo& info) {
   if (child == -1) close(ends[1]);
   return Napi::Boolean::New(info.Env(), child != -1);
 }
+
+}  // namespace
+
+void DefineMemoryHolder(Napi::Object exports) { Export(exports, "holdMemoryAtExit", HoldMemoryAtExit); }
 
 }  // namespace chorale

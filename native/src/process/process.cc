@@ -1,5 +1,3 @@
-#include "process.h"
-
 #include <dirent.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -21,10 +19,8 @@
 #include <thread>
 #include <vector>
 
-#include "../errors.h"
-#include "memory_holder.h"
-#include "memory_lock.h"
-#include "memory_release.h"
+#include "../binding.h"
+#include "../owned_fd.h"
 
 namespace chorale {
 
@@ -95,14 +91,11 @@ void SendTo(Napi::Env env, const std::string& path, const std::string& text, con
     throw SystemError(env, EINVAL, "connect", what);
   std::memcpy(address.sun_path, path.data(), length);
   if (path[0] == '@') address.sun_path[0] = '\0';
-  const int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  OwnedFd fd(socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (fd == -1) throw SystemError(env, errno, "socket", "AF_UNIX");
   const socklen_t size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + length);
-  const ssize_t sent =
-      sendto(fd, text.data(), text.size(), MSG_NOSIGNAL, reinterpret_cast<const sockaddr*>(&address), size);
-  const int error = errno;
-  close(fd);
-  if (sent == -1) throw SystemError(env, error, "sendto", what);
+  if (sendto(fd, text.data(), text.size(), MSG_NOSIGNAL, reinterpret_cast<const sockaddr*>(&address), size) == -1)
+    throw SystemError(env, errno, "sendto", what);
 }
 
 void SendDatagram(const Napi::CallbackInfo& info) {
@@ -124,32 +117,27 @@ Napi::Value SdNotify(const Napi::CallbackInfo& info) {
 Napi::Value LockPidFile(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
   const std::string path = TextArgument(info, "lockPidFile(path) takes a path.");
-  const int fd = open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640);
+  OwnedFd fd(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640));
   if (fd == -1) throw SystemError(env, errno, "open", path);
   struct flock lock {};
   lock.l_type = F_WRLCK;
   lock.l_whence = SEEK_SET;
-  Napi::Object result = Napi::Object::New(env);
-  if (fcntl(fd, F_SETLK, &lock) == 0) {
-    const std::string text = std::to_string(getpid()) + "\n";
-    if (ftruncate(fd, 0) != 0 || write(fd, text.data(), text.size()) != static_cast<ssize_t>(text.size())) {
-      const int error = errno;
-      close(fd);
-      throw SystemError(env, error, "write", path);
-    }
-    // The descriptor stays open for the life of the process: closing it would give the lock up.
-    result.Set("locked", Napi::Boolean::New(env, true));
-    result.Set("pid", Napi::Number::New(env, getpid()));
-    return result;
-  }
-  const int error = errno;
-  const bool held = error == EAGAIN || error == EACCES;
+  const bool isLocked = fcntl(fd, F_SETLK, &lock) == 0;
+  if (!isLocked && errno != EAGAIN && errno != EACCES) throw SystemError(env, errno, "fcntl", path);
   pid_t holder = 0;
-  if (held && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK) holder = lock.l_pid;
-  close(fd);
-  if (!held) throw SystemError(env, error, "fcntl", path);
-  result.Set("locked", Napi::Boolean::New(env, false));
-  result.Set("pid", Napi::Number::New(env, holder));
+  if (isLocked) {
+    holder = getpid();
+    const std::string text = std::to_string(holder) + "\n";
+    if (ftruncate(fd, 0) != 0 || write(fd, text.data(), text.size()) != static_cast<ssize_t>(text.size()))
+      throw SystemError(env, errno, "write", path);
+    // The descriptor stays open for the life of the process: closing it would give the lock up.
+    fd.Release();
+  } else if (fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK) {
+    holder = lock.l_pid;
+  }
+  Napi::Object result = Napi::Object::New(env);
+  result.Set("locked", isLocked);
+  result.Set("pid", holder);
   return result;
 }
 
@@ -192,22 +180,20 @@ Napi::Value PeerUser(const Napi::CallbackInfo& info) {
 
 }  // namespace
 
-void DefineProcess(Napi::Env env, Napi::Object exports) {
-  exports.Set("roundRobinRange", Napi::Function::New(env, RoundRobinRange, "roundRobinRange"));
-  exports.Set("setChildrenOrdinary", Napi::Function::New(env, SetChildrenOrdinary, "setChildrenOrdinary"));
-  exports.Set("setRoundRobin", Napi::Function::New(env, SetRoundRobin, "setRoundRobin"));
-  exports.Set("setNice", Napi::Function::New(env, SetNice, "setNice"));
-  exports.Set("lockMemory", Napi::Function::New(env, LockMemory, "lockMemory"));
-  exports.Set("holdMemoryAtExit", Napi::Function::New(env, HoldMemoryAtExit, "holdMemoryAtExit"));
-  exports.Set("releaseMemory", Napi::Function::New(env, ReleaseMemory, "releaseMemory"));
-  exports.Set("sendDatagram", Napi::Function::New(env, SendDatagram, "sendDatagram"));
-  exports.Set("sdNotify", Napi::Function::New(env, SdNotify, "sdNotify"));
-  exports.Set("endWithin", Napi::Function::New(env, EndWithin, "endWithin"));
-  exports.Set("becomeSubreaper", Napi::Function::New(env, BecomeSubreaper, "becomeSubreaper"));
-  exports.Set("reap", Napi::Function::New(env, Reap, "reap"));
-  exports.Set("hasAttribute", Napi::Function::New(env, HasAttribute, "hasAttribute"));
-  exports.Set("peerUser", Napi::Function::New(env, PeerUser, "peerUser"));
-  exports.Set("lockPidFile", Napi::Function::New(env, LockPidFile, "lockPidFile"));
+/** Process control for the daemon: scheduling, readiness notification and the pid file lock. */
+void DefineProcess(Napi::Object exports) {
+  Export(exports, "roundRobinRange", RoundRobinRange);
+  Export(exports, "setChildrenOrdinary", SetChildrenOrdinary);
+  Export(exports, "setRoundRobin", SetRoundRobin);
+  Export(exports, "setNice", SetNice);
+  Export(exports, "sendDatagram", SendDatagram);
+  Export(exports, "sdNotify", SdNotify);
+  Export(exports, "endWithin", EndWithin);
+  Export(exports, "becomeSubreaper", BecomeSubreaper);
+  Export(exports, "reap", Reap);
+  Export(exports, "hasAttribute", HasAttribute);
+  Export(exports, "peerUser", PeerUser);
+  Export(exports, "lockPidFile", LockPidFile);
 }
 
 }  // namespace chorale

@@ -1,9 +1,6 @@
 #include "arena.h"
 
 #include <cerrno>
-#include <new>
-
-#include "../errors.h"
 
 namespace chorale {
 
@@ -12,21 +9,22 @@ namespace {
 constexpr napi_type_tag kArenaTag = {0x6d1f3b0c5a8e4f27, 0x9c42e7d0b1a6583f};
 constexpr uint32_t kMaxSlots = 1u << 20;
 constexpr uint32_t kMaxLargeSlots = 1u << 14;
-constexpr size_t kPage = 4096;
 
-size_t PageAligned(size_t bytes) { return (bytes + kPage - 1) / kPage * kPage; }
-
-Napi::Int32Array ShareInts(Napi::Env env, const std::shared_ptr<Mapping>& mapping, size_t offset, size_t entries) {
-  return Napi::Int32Array::New(env, entries, Share(env, mapping, offset, entries * sizeof(int32_t)), 0);
+/** An ArrayBuffer that keeps the mapping alive. */
+Napi::ArrayBuffer Share(Napi::Env env, const std::shared_ptr<Mapping>& mapping) {
+  using Holder = std::shared_ptr<Mapping>;
+  return Napi::ArrayBuffer::New(
+      env, mapping->data(), mapping->bytes(), [](Napi::Env, void*, Holder* holder) { delete holder; },
+      new Holder(mapping));
 }
 
 }  // namespace
 
-Napi::ArrayBuffer Share(Napi::Env env, const std::shared_ptr<Mapping>& mapping, size_t offset, size_t bytes) {
-  using Holder = std::shared_ptr<Mapping>;
-  return Napi::ArrayBuffer::New(
-      env, mapping->data() + offset, bytes, [](Napi::Env, void*, Holder* holder) { delete holder; },
-      new Holder(mapping));
+Napi::ArrayBuffer SharedArrays::AddBuffer(Napi::Env env, size_t bytes) {
+  const auto mapping = Mapping::Create(bytes);
+  if (!mapping) throw SystemError(env, ENOMEM, "mmap", "of the shared arrays");
+  mappings_.push_back(mapping);
+  return Share(env, mapping);
 }
 
 void FreeStack::Attach(int32_t* entries, int32_t first, int32_t capacity) {
@@ -61,24 +59,6 @@ void FreeStack::Push(int32_t frame) {
   entries_[0] = top + 1;
 }
 
-std::shared_ptr<Arena> Arena::Create(uint32_t slotBytes, uint32_t slots, uint32_t largeSlots) {
-  auto arena = std::make_shared<Arena>();
-  arena->slotBytes = slotBytes;
-  arena->slots = slots;
-  arena->largeSlots = largeSlots;
-  arena->smallStackOffset = PageAligned(arena->FrameBytes());
-  arena->largeStackOffset = arena->smallStackOffset + PageAligned((slots + 1) * sizeof(int32_t));
-  arena->heldOffset = arena->largeStackOffset + PageAligned((largeSlots + 1) * sizeof(int32_t));
-  arena->mapping = Mapping::Create(arena->heldOffset + PageAligned(slots + largeSlots));
-  if (!arena->mapping) return nullptr;
-  uint8_t* base = arena->mapping->data();
-  arena->held = base + arena->heldOffset;
-  arena->small.Attach(reinterpret_cast<int32_t*>(base + arena->smallStackOffset), 0, static_cast<int32_t>(slots));
-  arena->large.Attach(reinterpret_cast<int32_t*>(base + arena->largeStackOffset), static_cast<int32_t>(slots),
-                      static_cast<int32_t>(largeSlots));
-  return arena;
-}
-
 uint8_t* Arena::Find(int32_t frame, uint32_t* room) const {
   if (frame < 0) return nullptr;
   const uint32_t number = static_cast<uint32_t>(frame);
@@ -106,15 +86,18 @@ ArenaObject::ArenaObject(const Napi::CallbackInfo& info) : Napi::ObjectWrap<Aren
     throw Napi::RangeError::New(env, "slotBytes must be a multiple of 64, from 64 to below 65536.");
   if (slots < 1 || slots > kMaxSlots) throw Napi::RangeError::New(env, "slots must be 1 to 1048576.");
   if (largeSlots > kMaxLargeSlots) throw Napi::RangeError::New(env, "largeSlots must be 0 to 16384.");
-  arena_ = Arena::Create(slotBytes, slots, largeSlots);
-  if (!arena_) throw SystemError(env, errno, "mmap", "of the frame memory");
+  arena_ = std::make_shared<Arena>();
+  arena_->slotBytes = slotBytes;
+  arena_->slots = slots;
+  arena_->largeSlots = largeSlots;
+  arena_->mapping = Mapping::Create(arena_->FrameBytes());
+  if (!arena_->mapping) throw SystemError(env, errno, "mmap", "of the frame memory");
   Napi::Object self = info.This().As<Napi::Object>();
   self.TypeTag(&kArenaTag);
-  self.Set("arena", Share(env, arena_->mapping, 0, arena_->FrameBytes()));
-  self.Set("freeSmall", ShareInts(env, arena_->mapping, arena_->smallStackOffset, slots + 1));
-  self.Set("freeLarge", ShareInts(env, arena_->mapping, arena_->largeStackOffset, largeSlots + 1));
-  const size_t frames = size_t{slots} + largeSlots;
-  self.Set("held", Napi::Uint8Array::New(env, frames, Share(env, arena_->mapping, arena_->heldOffset, frames), 0));
+  self.Set("arena", Share(env, arena_->mapping));
+  arena_->small.Attach(arena_->shared.Add<int32_t>(self, "freeSmall", slots + 1), 0, slots);
+  arena_->large.Attach(arena_->shared.Add<int32_t>(self, "freeLarge", largeSlots + 1), slots, largeSlots);
+  arena_->held = arena_->shared.Add<uint8_t>(self, "held", slots + largeSlots);
   self.Set("slotBytes", Napi::Number::New(env, slotBytes));
   self.Set("slots", Napi::Number::New(env, slots));
   self.Set("largeSlots", Napi::Number::New(env, largeSlots));

@@ -4,7 +4,9 @@
 
 #include <cstdint>
 #include <memory>
+#include <vector>
 
+#include "../binding.h"
 #include "../ipc/mapping.h"
 
 namespace chorale {
@@ -16,8 +18,23 @@ constexpr uint32_t kLargeFrameBytes = 65536;
 constexpr uint8_t kReleased = 0x80;
 constexpr uint8_t kMaxHolds = 0x7f;
 
-/** Part of a mapping as an ArrayBuffer that keeps the mapping alive. Parts given out must not overlap. */
-Napi::ArrayBuffer Share(Napi::Env env, const std::shared_ptr<Mapping>& mapping, size_t offset, size_t bytes);
+/** Arrays that a native object shares with its JavaScript side. Each side keeps the memory alive. */
+class SharedArrays {
+ public:
+  /** Memory that is filled with zeros and page-aligned. Throws. */
+  Napi::ArrayBuffer AddBuffer(Napi::Env env, size_t bytes);
+
+  /** The same as a typed array, which becomes a property of `self`. */
+  template <typename T>
+  T* Add(Napi::Object self, const char* name, size_t entries) {
+    auto array = Napi::TypedArrayOf<T>::New(self.Env(), entries, AddBuffer(self.Env(), entries * sizeof(T)), 0);
+    self.Set(name, array);
+    return array.Data();
+  }
+
+ private:
+  std::vector<std::shared_ptr<Mapping>> mappings_;
+};
 
 /** A stack of free frame numbers shared with JavaScript: entry 0 is the count. Nothing in it is trusted. */
 class FreeStack {
@@ -41,8 +58,6 @@ class FreeStack {
 /** Frame memory: small slots, then large ones, and the two free stacks. See core/net/frame-memory.ts. */
 class Arena {
  public:
-  static std::shared_ptr<Arena> Create(uint32_t slotBytes, uint32_t slots, uint32_t largeSlots);
-
   /** Returns a frame's bytes and sets `room` to its capacity; null if there is no such frame. */
   uint8_t* Find(int32_t frame, uint32_t* room) const;
   /** A held frame is released by the last Drop(). */
@@ -74,9 +89,8 @@ class Arena {
   /** For each frame: its hold count, and whether its owner has released it meanwhile. */
   uint8_t* held = nullptr;
   std::shared_ptr<Mapping> mapping;
-  size_t heldOffset = 0;
-  size_t smallStackOffset = 0;
-  size_t largeStackOffset = 0;
+  /** The memory of the stacks and of `held`. */
+  SharedArrays shared;
 };
 
 /** The JavaScript side of an arena: `new Arena(slotBytes, slots, largeSlots)` has the properties of `FrameBuffers`. */

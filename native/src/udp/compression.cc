@@ -1,5 +1,3 @@
-#include "compression.h"
-
 #include <dlfcn.h>
 
 #include <algorithm>
@@ -189,9 +187,10 @@ Napi::Value Decompress(const Napi::CallbackInfo& info) {
 
 }  // namespace
 
-void DefineCompression(Napi::Env env, Napi::Object exports) {
-  exports.Set("compress", Napi::Function::New(env, Compress, "compress"));
-  exports.Set("decompress", Napi::Function::New(env, Decompress, "decompress"));
+/** `compress` and `decompress` of core/platform/native.ts, with the libraries that Kronosnet uses: each is loaded when it is needed. */
+void DefineCompression(Napi::Object exports) {
+  Export(exports, "compress", Compress);
+  Export(exports, "decompress", Decompress);
 }
 
 }  // namespace chorale

@@ -8,7 +8,7 @@
 #include <iterator>
 #include <string>
 
-#include "../errors.h"
+#include "../binding.h"
 #include "udp_socket.h"
 
 namespace chorale {
@@ -59,9 +59,7 @@ Napi::Value OpenLeaseSocket(const Napi::CallbackInfo& info) {
     throw SystemError(env, errno, "setsockopt", "SO_ATTACH_REUSEPORT_CBPF");
   const bool v4 = socket.local.family() == AF_INET;
   setsockopt(socket.fd, v4 ? IPPROTO_IP : IPPROTO_IPV6, v4 ? IP_TTL : IPV6_UNICAST_HOPS, &kHopLimit, sizeof(kHopLimit));
-  const int fd = socket.fd;
-  socket.fd = -1;
-  return Napi::Number::New(env, fd);
+  return Napi::Number::New(env, socket.fd.Release());
 }
 
 }  // namespace chorale

@@ -1,39 +1,16 @@
 #include "udp.h"
 
-#include <unistd.h>
-
-#include <string>
-
-#include "../count_method.h"
-#include "../errors.h"
+#include "../binding.h"
 #include "udp_buffers.h"
 
 namespace chorale {
 
 namespace {
 
-constexpr size_t kPage = 4096;
-
-size_t PageAligned(size_t bytes) { return (bytes + kPage - 1) / kPage * kPage; }
-
-Address AddressArgument(Napi::Value text, int port) {
-  Address address;
-  if (port < 0 || port > 65535) throw Napi::RangeError::New(text.Env(), "A port is 0 to 65535.");
-  if (!text.IsString() || !ParseAddress(text.As<Napi::String>(), static_cast<uint16_t>(port), &address))
-    throw Napi::TypeError::New(text.Env(), "'" + text.ToString().Utf8Value() + "' is not a numeric IPv4 or IPv6 address.");
-  return address;
-}
-
 Napi::Array ArrayArgument(Napi::Value value, uint32_t limit) {
   if (!value.IsArray() || value.As<Napi::Array>().Length() > limit)
     throw Napi::TypeError::New(value.Env(), "An array of at most 4096 entries is required.");
   return value.As<Napi::Array>();
-}
-
-void CleanUp(napi_async_cleanup_hook_handle, void* data) {
-  // The environment is shutting down, and its loop must outlive these handles. Closed() removes the hook after the last one.
-  Handles* handles = static_cast<Handles*>(data);
-  if (handles->owner != nullptr) handles->owner->CloseSockets();
 }
 
 }  // namespace
@@ -52,9 +29,8 @@ void UdpEndpoints::Define(Napi::Env env, Napi::Object exports) {
                                               InstanceMethod<&UdpEndpoints::TakeSuspects>("takeSuspects"),
                                               InstanceMethod<&UdpEndpoints::Start>("start"),
                                               InstanceMethod<&UdpEndpoints::CloseFromScript>("close"),
-                                              PropertyDescriptor(CountMethod<UdpEndpoints, &UdpEndpoints::SendQueued>("flush")),
-                                              PropertyDescriptor(napi_property_descriptor{"discardPending", nullptr, DiscardPending, nullptr,
-                                                                                          nullptr, nullptr, napi_default, nullptr}),
+                                              CountMethod<UdpEndpoints, &UdpEndpoints::SendQueued>("flush"),
+                                              InstanceMethod<&UdpEndpoints::DiscardPending>("discardPending"),
                                           }));
   Napi::Array names = Napi::Array::New(env, kCounters);
   for (uint32_t i = 0; i < kCounters; i++) names.Set(i, Napi::String::New(env, kCounterNames[i]));
@@ -70,48 +46,28 @@ UdpEndpoints::UdpEndpoints(const Napi::CallbackInfo& info) : Napi::ObjectWrap<Ud
   reading_->rest = Mapping::Create(static_cast<size_t>(kReceiveBatch) * kLargeFrameBytes);
   if (!reading_->rest) throw SystemError(info.Env(), ENOMEM, "mmap", "of the receive buffers");
   sending_ = std::make_unique<Sending>();
-  ShareMemory(info.This().As<Napi::Object>());
+  Napi::Object self = info.This().As<Napi::Object>();
+  frames_ = shared_.Add<int32_t>(self, "frames", kMaxReceive);
+  lengths_ = shared_.Add<int32_t>(self, "lengths", kMaxReceive);
+  origins_ = shared_.Add<int32_t>(self, "sources", kMaxReceive);
+  receivedOn_ = shared_.Add<int32_t>(self, "sockets", kMaxReceive);
+  fragmentBytes_ = shared_.Add<int32_t>(self, "fragmentBytes", kMaxReceive);
+  transmit_ = shared_.Add<int32_t>(self, "transmit", kMaxTransmit * kTransmitFields);
+  expecting_ = shared_.Add<int32_t>(self, "expecting", 1);
+  refused_ = shared_.Add<int32_t>(self, "refused", kMaxSources);
+  counters_ = shared_.Add<double>(self, "counters", kCounters);
+  Napi::ArrayBuffer heads = shared_.AddBuffer(info.Env(), kMaxTransmit * kMaxHead);
+  self.Set("heads", heads);
+  heads_ = static_cast<uint8_t*>(heads.Data());
 }
 
 UdpEndpoints::~UdpEndpoints() { CloseSockets(); }
 
-void UdpEndpoints::ShareMemory(Napi::Object self) {
-  Napi::Env env = self.Env();
-  const size_t columnBytes = PageAligned(kMaxReceive * sizeof(int32_t));
-  const size_t transmitBytes = PageAligned(kMaxTransmit * kTransmitFields * sizeof(int32_t));
-  const size_t counterBytes = PageAligned(kCounters * sizeof(double));
-  const size_t refusedBytes = PageAligned(kMaxSources * sizeof(int32_t));
-  const size_t headBytes = PageAligned(kMaxTransmit * kMaxHead);
-  shared_ = Mapping::Create(5 * columnBytes + transmitBytes + kPage + refusedBytes + headBytes + counterBytes);
-  if (!shared_) throw SystemError(env, ENOMEM, "mmap", "of the shared arrays");
-  size_t offset = 0;
-  const auto ints = [&](const char* name, size_t entries, size_t bytes) {
-    auto* data = reinterpret_cast<int32_t*>(shared_->data() + offset);
-    self.Set(name, Napi::Int32Array::New(env, entries, Share(env, shared_, offset, entries * sizeof(int32_t)), 0));
-    offset += bytes;
-    return data;
-  };
-  frames_ = ints("frames", kMaxReceive, columnBytes);
-  lengths_ = ints("lengths", kMaxReceive, columnBytes);
-  origins_ = ints("sources", kMaxReceive, columnBytes);
-  receivedOn_ = ints("sockets", kMaxReceive, columnBytes);
-  fragmentBytes_ = ints("fragmentBytes", kMaxReceive, columnBytes);
-  transmit_ = ints("transmit", kMaxTransmit * kTransmitFields, transmitBytes);
-  expecting_ = ints("expecting", 1, kPage);
-  refused_ = ints("refused", kMaxSources, refusedBytes);
-  heads_ = shared_->data() + offset;
-  self.Set("heads", Share(env, shared_, offset, kMaxTransmit * kMaxHead));
-  offset += headBytes;
-  counters_ = reinterpret_cast<double*>(shared_->data() + offset);
-  self.Set("counters", Napi::Float64Array::New(env, kCounters, Share(env, shared_, offset, kCounters * sizeof(double)), 0));
-}
-
 Napi::Value UdpEndpoints::Bind(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
-  if (started_ || closed_) throw Napi::Error::New(env, "Sockets must be bound before start.");
+  if (handles_ || closed_) throw Napi::Error::New(env, "Sockets must be bound before start.");
   if (!info[0].IsObject()) throw Napi::TypeError::New(env, "bind(options) takes an object.");
   auto socket = std::make_unique<UdpSocket>();
-  socket->owner = this;
   socket->index = static_cast<int>(sockets_.size());
   OpenSocket(info[0].As<Napi::Object>(), socket.get());
   sockets_.push_back(std::move(socket));
@@ -191,37 +147,18 @@ Napi::Value UdpEndpoints::TakeSuspects(const Napi::CallbackInfo& info) {
 void UdpEndpoints::Start(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
   const uint32_t pollMicroseconds = info[0].IsNumber() ? info[0].As<Napi::Number>().Uint32Value() : 0;
-  if (started_ || closed_) throw Napi::Error::New(env, "The sockets are already started or closed.");
-  uv_loop_t* loop = nullptr;
-  if (napi_get_uv_event_loop(env, &loop) != napi_ok) throw Napi::Error::New(env, "There is no event loop.");
-  loop_ = loop;
-  started_ = true;
+  if (handles_ || closed_) throw Napi::Error::New(env, "The sockets are already started or closed.");
+  handles_ = std::make_unique<LoopHandles>(env, this, [this] { CloseSockets(); });
+  loop_ = handles_->loop();
   Ref();
-  handles_ = new Handles();
-  handles_->owner = this;
-  if (napi_add_async_cleanup_hook(env, CleanUp, handles_, &handles_->hook) != napi_ok)
-    throw Napi::Error::New(env, "The environment is ending.");
-  handles_->busyPoll = std::make_unique<BusyPoll>(uint64_t{1000} * pollMicroseconds, counters_);
-  uv_prepare_init(loop, &handles_->waiting);
-  handles_->waiting.data = handles_;
-  uv_prepare_start(&handles_->waiting, [](uv_prepare_t* waiting) {
-    static_cast<Handles*>(waiting->data)->owner->WaitForRing();
-  });
-  handles_->open++;
-  for (auto& socket : sockets_) {
-    if (!socket->receives()) continue;
-    const int refused = uv_poll_init(loop, &socket->poll, socket->fd);
-    if (refused != 0) throw SystemError(env, -refused, "uv_poll_init", "of a socket");
-    socket->poll.data = socket.get();
-    socket->handles = handles_;
-    handles_->open++;
-    const int failed = uv_poll_start(&socket->poll, UV_READABLE, OnPoll);
-    if (failed != 0) throw SystemError(env, -failed, "uv_poll_start", "of a socket");
-  }
+  busyPoll_ = std::make_unique<BusyPoll>(uint64_t{1000} * pollMicroseconds, counters_);
+  uv_prepare_start(handles_->Add(uv_prepare_init), [](uv_prepare_t* handle) { static_cast<UdpEndpoints*>(handle->data)->WaitForRing(); });
+  for (auto& socket : sockets_)
+    if (socket->receives()) handles_->Poll(socket->fd, OnPoll);
 }
 
 void UdpEndpoints::CloseFromScript(const Napi::CallbackInfo&) {
-  const bool referenced = started_ && !closed_;
+  const bool referenced = handles_ != nullptr;
   CloseSockets();
   // The callback references this object's user, so keeping it would prevent garbage collection of both.
   onReceive_.Reset();
@@ -233,53 +170,8 @@ void UdpEndpoints::CloseSockets() {
   closed_ = true;
   for (int i = 0; i < tokenCount_; i++) arena_->Release(tokens_[i].frame);
   tokenCount_ = 0;
-  for (auto& socket : sockets_) {
-    if (socket->handles != nullptr) {
-      uv_close(reinterpret_cast<uv_handle_t*>(&socket->poll), ClosedSocket);
-      close(socket->fd);
-      socket->fd = -1;
-      socket.release();  // ClosedSocket() frees it.
-    }
-  }
+  handles_.reset();
   sockets_.clear();
-  if (handles_ == nullptr) return;
-  handles_->owner = nullptr;
-  if (handles_->busyPoll != nullptr) {
-    uv_close(reinterpret_cast<uv_handle_t*>(&handles_->waiting),
-             [](uv_handle_t* closed) { Closed(static_cast<Handles*>(closed->data)); });
-  }
-  if (handles_->open == 0) ForgetHandles(handles_);
-  handles_ = nullptr;
-}
-
-void UdpEndpoints::ClosedSocket(uv_handle_t* handle) {
-  auto* socket = static_cast<UdpSocket*>(handle->data);
-  Handles* handles = socket->handles;
-  delete socket;
-  Closed(handles);
-}
-
-void UdpEndpoints::Closed(Handles* handles) {
-  if (--handles->open == 0) ForgetHandles(handles);
-}
-
-void UdpEndpoints::ForgetHandles(Handles* handles) {
-  napi_remove_async_cleanup_hook(handles->hook);
-  delete handles;
-}
-
-napi_value UdpEndpoints::DiscardPending(napi_env env, napi_callback_info info) {
-  size_t arguments = 0;
-  napi_value self;
-  void* endpoints = nullptr;
-  if (napi_get_cb_info(env, info, &arguments, nullptr, &self, nullptr) != napi_ok ||
-      napi_unwrap(env, self, &endpoints) != napi_ok) {
-    napi_throw_type_error(env, nullptr, "discardPending() is a method of UdpEndpoints.");
-    return nullptr;
-  }
-  napi_value result = nullptr;
-  napi_create_uint32(env, static_cast<UdpEndpoints*>(endpoints)->DiscardAll(), &result);
-  return result;
 }
 
 }  // namespace chorale

@@ -12,21 +12,12 @@
 #include "../counters.h"
 #include "../crypto/legacy_hosts.h"
 #include "../crypto/keys.h"
+#include "../loop_handles.h"
 #include "received.h"
 #include "suspect_senders.h"
 #include "udp_socket.h"
 
 namespace chorale {
-
-/** The libuv handles of one UdpEndpoints. They are counted, because all must be closed before the event loop is destroyed. */
-struct Handles {
-  UdpEndpoints* owner = nullptr;
-  int open = 0;
-  napi_async_cleanup_hook_handle hook = nullptr;
-  std::unique_ptr<BusyPoll> busyPoll;
-  /** Runs just before the event loop blocks. */
-  uv_prepare_t waiting;
-};
 
 /**
  * The UDP sockets of one node, polled together. One readiness event is one call into JavaScript, `onReceive(count)`,
@@ -59,14 +50,9 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   Napi::Value TakeSuspects(const Napi::CallbackInfo& info);
   void Start(const Napi::CallbackInfo& info);
   void CloseFromScript(const Napi::CallbackInfo& info);
-  static napi_value DiscardPending(napi_env env, napi_callback_info info);
 
-  void ShareMemory(Napi::Object self);
   UdpSocket& SocketAt(Napi::Value index);
   void Membership(const Napi::CallbackInfo& info, bool join);
-  static void ClosedSocket(uv_handle_t* handle);
-  static void Closed(Handles* handles);
-  static void ForgetHandles(Handles* handles);
   void Count(Counter counter, double by = 1) { counters_[counter] += by; }
 
   // Receiving (udp_receive.cc).
@@ -85,7 +71,7 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   void SendReply(const Reply& reply, const Address& sender, int socket);
   bool Discard(UdpSocket& socket, uint32_t batches, Counter counter);
   int Append(const Received* from, int howMany, int count);
-  uint32_t DiscardAll();
+  Napi::Value DiscardPending(const Napi::CallbackInfo& info);
   bool IsOwn(const Address& from) const;
   int SourceOf(const Address& from);
   void Deliver(int count);
@@ -127,7 +113,7 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
 
   Napi::FunctionReference onReceive_;
   std::shared_ptr<Arena> arena_;
-  std::shared_ptr<Mapping> shared_;
+  SharedArrays shared_;
   std::vector<std::unique_ptr<UdpSocket>> sockets_;
   std::vector<Destination> destinations_;
   std::vector<Address> sources_;
@@ -139,12 +125,13 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   /** Which destinations the current pass over the transmit queue serves. kSingle: all. */
   KeyForm pass_ = KeyForm::kSingle;
   uv_loop_t* loop_ = nullptr;
-  Handles* handles_ = nullptr;
+  /** Exists from the start until the close. */
+  std::unique_ptr<LoopHandles> handles_;
+  std::unique_ptr<BusyPoll> busyPoll_;
   /** Datagrams from this address are dropped as this node's own copies. Unset if its length is 0. */
   Address own_;
   size_t lastSource_ = 0;
   bool filter_ = false;
-  bool started_ = false;
   bool closed_ = false;
   /** The event loop iteration in which all sockets were drained; its other events can be skipped. */
   uint64_t drainedRound_ = UINT64_MAX;

@@ -8,7 +8,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "../callback.h"
+#include "../binding.h"
 #include "knet_fragments.h"
 #include "udp_buffers.h"
 
@@ -61,7 +61,7 @@ uint32_t DatagramsOf(const mmsghdr& message, uint32_t segment) {
 
 void UdpEndpoints::OnPoll(uv_poll_t* handle, int status, int) {
   // An error of the socket shows, and is counted, when it is read.
-  UdpEndpoints* endpoints = static_cast<UdpSocket*>(handle->data)->owner;
+  auto* endpoints = static_cast<UdpEndpoints*>(handle->data);
   // libuv stops polling after an error.
   if (status < 0) uv_poll_start(handle, UV_READABLE, OnPoll);
   uv_metrics_t metrics;
@@ -81,7 +81,7 @@ void UdpEndpoints::WaitForRing() {
     const int timeout = uv_backend_timeout(loop_);
     if (timeout == 0) return;
     epoll_event events[kMaxEvents];
-    const int ready = handles_->busyPoll->Wait(uv_backend_fd(loop_), events, kMaxEvents, timeout);
+    const int ready = busyPoll_->Wait(uv_backend_fd(loop_), events, kMaxEvents, timeout);
     // The events are level-triggered, so the event loop still sees them.
     if (ready <= 0 || !AreOurs(events, ready)) return;
     Receive();
@@ -99,7 +99,7 @@ bool UdpEndpoints::AreOurs(const epoll_event* events, int count) const {
 /** Delivers pending datagrams. Returns true if the sockets are drained. */
 bool UdpEndpoints::Receive() {
   Count(kReceiveWakeups);
-  handles_->busyPoll->Arrived();
+  busyPoll_->Arrived();
 
   bool tokensDrained = true;
   for (auto& socket : sockets_) {
@@ -133,7 +133,7 @@ bool UdpEndpoints::Receive() {
   if (count > 0) Deliver(count);
   // The receiver may have closed all this.
   if (closed_) return true;
-  handles_->busyPoll->Handled(*expecting_ > 0);
+  busyPoll_->Handled(*expecting_ > 0);
   return tokensDrained && dataDrained;
 }
 
@@ -382,14 +382,14 @@ bool UdpEndpoints::Discard(UdpSocket& socket, uint32_t batches, Counter counter)
   return false;
 }
 
-uint32_t UdpEndpoints::DiscardAll() {
+Napi::Value UdpEndpoints::DiscardPending(const Napi::CallbackInfo& info) {
   const double before = counters_[kReceiveDiscarded];
   Count(kReceiveDiscarded, tokenCount_);
   for (int i = 0; i < tokenCount_; i++) arena_->Release(tokens_[i].frame);
   tokenCount_ = 0;
   for (auto& socket : sockets_)
     if (socket->receives()) Discard(*socket, kMaxDiscard, kReceiveDiscarded);
-  return static_cast<uint32_t>(counters_[kReceiveDiscarded] - before);
+  return Napi::Number::New(info.Env(), counters_[kReceiveDiscarded] - before);
 }
 
 void UdpEndpoints::Deliver(int count) {

@@ -9,7 +9,7 @@
 #include <ctime>
 #include <string>
 
-#include "../errors.h"
+#include "../binding.h"
 #include "interfaces.h"
 #include "lease_socket.h"
 
@@ -78,18 +78,6 @@ void ReceiveOnlyJoined(const UdpSocket& socket) {
   }
 }
 
-}  // namespace
-
-void GiveScope(Napi::Value scopeOf, Address* address) {
-  if (!scopeOf.IsString() || !address->NeedsScope() || address->v6.sin6_scope_id != 0) return;
-  Address holder;
-  if (!ParseAddress(scopeOf.As<Napi::String>(), 0, &holder))
-    throw Napi::TypeError::New(scopeOf.Env(), "scopeOf takes a numeric address.");
-  address->v6.sin6_scope_id = InterfaceIndex(scopeOf.Env(), holder);
-}
-
-namespace {
-
 /** Milliseconds without GSO after the first refusal, and after many in a row. */
 constexpr int64_t kMinGsoBackoff = 1000;
 constexpr int64_t kMaxGsoBackoff = 10000;
@@ -101,6 +89,22 @@ int64_t Milliseconds() {
 }
 
 }  // namespace
+
+Address AddressArgument(Napi::Value text, int port) {
+  Address address;
+  if (port < 0 || port > 65535) throw Napi::RangeError::New(text.Env(), "A port is 0 to 65535.");
+  if (!text.IsString() || !ParseAddress(text.As<Napi::String>(), static_cast<uint16_t>(port), &address))
+    throw Napi::TypeError::New(text.Env(), "'" + text.ToString().Utf8Value() + "' is not a numeric IPv4 or IPv6 address.");
+  return address;
+}
+
+void GiveScope(Napi::Value scopeOf, Address* address) {
+  if (!scopeOf.IsString() || !address->NeedsScope() || address->v6.sin6_scope_id != 0) return;
+  Address holder;
+  if (!ParseAddress(scopeOf.As<Napi::String>(), 0, &holder))
+    throw Napi::TypeError::New(scopeOf.Env(), "scopeOf takes a numeric address.");
+  address->v6.sin6_scope_id = InterfaceIndex(scopeOf.Env(), holder);
+}
 
 bool UdpSocket::Segments() {
   if (maxSegment == 0) return false;
@@ -117,18 +121,12 @@ void UdpSocket::RefusedToSegment() {
   segmentsAfter = Milliseconds() + refusedFor;
 }
 
-UdpSocket::~UdpSocket() {
-  if (fd != -1) close(fd);
-}
-
 void OpenSocket(Napi::Object options, UdpSocket* socket, bool forLeases) {
   Napi::Env env = options.Env();
   const std::string address = options.Get("address").ToString();
   const int port = IntOption(options, "port");
   const Role role = RoleOption(options);
-  if (port < 0 || port > 65535) throw Napi::RangeError::New(env, "A port is 0 to 65535.");
-  if (!ParseAddress(address, static_cast<uint16_t>(port), &socket->local))
-    throw Napi::TypeError::New(env, "'" + address + "' is not a numeric IPv4 or IPv6 address.");
+  socket->local = AddressArgument(options.Get("address"), port);
   socket->role = role;
   socket->maxSegment = static_cast<uint32_t>(std::max(0, IntOption(options, "maxSegment")));
   GiveScope(options.Get("scopeOf"), &socket->local);
@@ -136,7 +134,7 @@ void OpenSocket(Napi::Object options, UdpSocket* socket, bool forLeases) {
   const int family = socket->local.family();
   const int fd = ::socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd == -1) throw SystemError(env, errno, "socket", family == AF_INET ? "IPv4" : "IPv6");
-  socket->fd = fd;
+  socket->fd.Reset(fd);
   if (family == AF_INET6) Set(env, fd, IPPROTO_IPV6, IPV6_V6ONLY, 1, "IPV6_V6ONLY");
   if (Flag(options, "reuseAddress")) Set(env, fd, SOL_SOCKET, SO_REUSEADDR, 1, "SO_REUSEADDR");
   if (forLeases) Set(env, fd, SOL_SOCKET, SO_REUSEPORT, 1, "SO_REUSEPORT");

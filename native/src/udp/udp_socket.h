@@ -1,32 +1,20 @@
 #pragma once
 
 #include <napi.h>
-#include <uv.h>
 
 #include <cstdint>
 
+#include "../owned_fd.h"
 #include "address.h"
 
 namespace chorale {
 
-class UdpEndpoints;
-struct Handles;
-
 /** The traffic that a socket receives. */
 enum class Role { kData, kToken, kSend };
 
-/** One UDP socket of a node. Once polled it is freed by libuv's close callback. */
+/** One UDP socket of a node. */
 struct UdpSocket {
-  UdpSocket() = default;
-  ~UdpSocket();
-  UdpSocket(const UdpSocket&) = delete;
-  UdpSocket& operator=(const UdpSocket&) = delete;
-
-  uv_poll_t poll;
-  /** Set while polled. */
-  Handles* handles = nullptr;
-  UdpEndpoints* owner = nullptr;
-  int fd = -1;
+  OwnedFd fd;
   int index = 0;
   Role role = Role::kSend;
   /** Longest datagram of a burst that the kernel is asked to segment; 0 for none. */
@@ -49,6 +37,9 @@ struct UdpSocket {
   void RefusedToSegment();
   bool receives() const { return role != Role::kSend; }
 };
+
+/** Throws unless `text` is a numeric address and `port` is in range. */
+Address AddressArgument(Napi::Value text, int port);
 
 /** A link-local address without a scope id gets that of the interface which has the address `scopeOf`. Throws. */
 void GiveScope(Napi::Value scopeOf, Address* address);

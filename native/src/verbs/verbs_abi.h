@@ -26,46 +26,35 @@ enum EventType {
   kPkeyChanged,
   kSubnetManagerChanged,
   kSharedQueueError,
-  kClientReregister = 17,
-  kGidChanged,
+  kGidChanged = 18,
 };
 
 /** The IBV_WC_* values that the addon distinguishes. */
 enum Status {
   kSuccess,
   kFlushed = 5,
-  kRetriesExceeded = 12,
-  kReceiverNotReady = 13,
 };
-enum CompletionFlag : unsigned { kHasGrh = 1, kHasImmediate = 2 };
+enum CompletionFlag : unsigned { kHasImmediate = 2 };
 
-enum QueuePairType { kReliable = 2, kDatagrams = 4 };
-enum QueuePairState { kReset, kInit, kReadyToReceive, kReadyToSend, kError = 6 };
+enum QueuePairType { kDatagrams = 4 };
+enum QueuePairState { kReset, kInit, kReadyToReceive, kReadyToSend };
 enum AttributeMask {
   kState = 1 << 0,
-  kAccessFlags = 1 << 3,
   kPkeyIndex = 1 << 4,
   kPort = 1 << 5,
   kQkey = 1 << 6,
-  kAddress = 1 << 7,
-  kPathMtu = 1 << 8,
-  kTimeout = 1 << 9,
-  kRetryCount = 1 << 10,
-  kReceiverRetries = 1 << 11,
-  kReceivePacketNumber = 1 << 12,
-  kReadsOut = 1 << 13,
-  kReceiverTimer = 1 << 15,
   kSendPacketNumber = 1 << 16,
-  kReadsIn = 1 << 17,
-  kDestination = 1 << 20,
 };
 
 enum Operation { kSend = 2, kSendWithImmediate = 3 };
-enum SendFlag : unsigned { kSignaled = 2, kSolicited = 4, kInline = 8 };
+enum SendFlag : unsigned { kSignaled = 2, kInline = 8 };
 enum Access { kLocalWrite = 1 };
 
 struct Device;
 struct Context;
+struct ProtectionDomain;
+struct CompletionQueue;
+struct AddressHandle;
 struct SharedReceiveQueue;
 
 struct Gid {
@@ -142,11 +131,6 @@ struct AddressAttributes {
   uint8_t port;
 };
 
-struct ProtectionDomain {
-  Context* context;
-  uint32_t handle;
-};
-
 struct MemoryRegion {
   Context* context;
   ProtectionDomain* domain;
@@ -161,21 +145,6 @@ struct CompletionChannel {
   Context* context;
   int fd;
   int references;
-};
-
-/** The library's private fields follow. */
-struct CompletionQueue {
-  Context* context;
-  CompletionChannel* channel;
-  void* user;
-  uint32_t handle;
-  int entries;
-};
-
-struct AddressHandle {
-  Context* context;
-  ProtectionDomain* domain;
-  uint32_t handle;
 };
 
 struct QueueSizes {
@@ -237,13 +206,6 @@ struct QueuePair {
   uint32_t number;
   int state;
   int type;
-};
-
-struct SharedReceiveQueueOptions {
-  void* user;
-  uint32_t receives;
-  uint32_t elements;
-  uint32_t limit;
 };
 
 struct Element {
@@ -308,9 +270,7 @@ struct Operations {
   void* before[11];
   int (*pollQueue)(CompletionQueue*, int limit, Completion*);
   int (*requestNotice)(CompletionQueue*, int solicitedOnly);
-  void* between[7];
-  int (*postSharedReceive)(SharedReceiveQueue*, ReceiveRequest*, ReceiveRequest** bad);
-  void* further[4];
+  void* between[12];
   int (*postSend)(QueuePair*, SendRequest*, SendRequest** bad);
   int (*postReceive)(QueuePair*, ReceiveRequest*, ReceiveRequest** bad);
   void* after[5];

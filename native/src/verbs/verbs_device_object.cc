@@ -2,7 +2,7 @@
 
 #include <cerrno>
 
-#include "../callback.h"
+#include "../binding.h"
 
 namespace chorale {
 
@@ -61,7 +61,10 @@ VerbsDeviceObject::VerbsDeviceObject(const Napi::CallbackInfo& info) : Napi::Obj
   device_ = VerbsDevice::Open(local, &error);
   if (!device_) throw ErrorOf(env, error);
   onEvent_ = Napi::Persistent(info[1].As<Napi::Function>());
-  watch_ = std::make_unique<LoopWatch>(env, device_->context()->asyncFd, false, [this] { ReadEvents(); });
+  handles_ = std::make_unique<LoopHandles>(env, this, [this] { handles_.reset(); });
+  handles_->Poll(device_->context()->asyncFd,
+               [](uv_poll_t* handle, int, int) { static_cast<VerbsDeviceObject*>(handle->data)->ReadEvents(); });
+  handles_->KeepAlive(false);
   Napi::Object self = info.This().As<Napi::Object>();
   self.TypeTag(&kDeviceTag);
   self.Set("name", Napi::String::New(env, device_->name()));
@@ -90,7 +93,7 @@ Napi::Value VerbsDeviceObject::Port(const Napi::CallbackInfo& info) {
 }
 
 void VerbsDeviceObject::Close(const Napi::CallbackInfo&) {
-  watch_.reset();
+  handles_.reset();
   device_.reset();
   onEvent_.Reset();
 }
@@ -110,7 +113,7 @@ void VerbsDeviceObject::ReadEvents() {
   Napi::HandleScope scope(Env());
   // Held here, because the callback may close the device.
   Napi::Object self = Value();
-  for (int event = kGone; event >= 0 && watch_; event--)
+  for (int event = kGone; event >= 0 && handles_; event--)
     if (occurred[event]) CallBack(Env(), self, onEvent_, event);
 }
 

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "verbs_device.h"
-#include "verbs_watch.h"
+#include "../loop_handles.h"
 
 namespace chorale {
 
@@ -26,7 +26,7 @@ class VerbsDeviceObject : public Napi::ObjectWrap<VerbsDeviceObject> {
   void ReadEvents();
 
   std::shared_ptr<VerbsDevice> device_;
-  std::unique_ptr<LoopWatch> watch_;
+  std::unique_ptr<LoopHandles> handles_;
   Napi::FunctionReference onEvent_;
 };
 

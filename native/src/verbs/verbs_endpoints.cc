@@ -2,20 +2,15 @@
 
 #include <algorithm>
 
-#include "../callback.h"
-#include "../count_method.h"
-#include "../errors.h"
+#include "../binding.h"
 #include "verbs_device_object.h"
 
 namespace chorale {
 
 namespace {
 
-constexpr size_t kPage = 4096;
 /** Receives the routing header before a message and any overflow beyond a frame, up to the card's largest packet. */
-constexpr size_t kScratch = 2 * kPage;
-
-size_t PageAligned(size_t bytes) { return (bytes + kPage - 1) / kPage * kPage; }
+constexpr size_t kScratch = 2 * 4096;
 
 }  // namespace
 
@@ -31,7 +26,7 @@ void VerbsEndpoints::Define(Napi::Env env, Napi::Object exports) {
                               InstanceMethod<&VerbsEndpoints::Start>("start"),
                               InstanceMethod<&VerbsEndpoints::DiscardPending>("discardPending"),
                               InstanceMethod<&VerbsEndpoints::Close>("close"),
-                              PropertyDescriptor(CountMethod<VerbsEndpoints, &VerbsEndpoints::SendQueued>("flush")),
+                              CountMethod<VerbsEndpoints, &VerbsEndpoints::SendQueued>("flush"),
                           }));
   Napi::Array names = Napi::Array::New(env, kVerbsCounters);
   for (uint32_t i = 0; i < kVerbsCounters; i++)
@@ -48,34 +43,16 @@ VerbsEndpoints::VerbsEndpoints(const Napi::CallbackInfo& info) : Napi::ObjectWra
   isPosted_.resize(arena_->slots);
   scratch_ = Mapping::Create(kScratch);
   if (!scratch_) throw SystemError(env, ENOMEM, "mmap", "of the receive buffers");
-  ShareMemory(info.This().As<Napi::Object>());
+  Napi::Object self = info.This().As<Napi::Object>();
+  frames_ = shared_.Add<int32_t>(self, "frames", kMaxReceive);
+  lengths_ = shared_.Add<int32_t>(self, "lengths", kMaxReceive);
+  transmit_ = shared_.Add<int32_t>(self, "transmit", kMaxTransmit * kTransmitFields);
+  expecting_ = shared_.Add<int32_t>(self, "expecting", 1);
+  counters_ = shared_.Add<double>(self, "counters", kVerbsCounters);
   onReceive_ = Napi::Persistent(info[1].As<Napi::Function>());
 }
 
 VerbsEndpoints::~VerbsEndpoints() { Detach(); }
-
-void VerbsEndpoints::ShareMemory(Napi::Object self) {
-  Napi::Env env = self.Env();
-  const size_t columnBytes = PageAligned(kMaxReceive * sizeof(int32_t));
-  const size_t transmitBytes = PageAligned(kMaxTransmit * kTransmitFields * sizeof(int32_t));
-  shared_ = Mapping::Create(2 * columnBytes + transmitBytes + 2 * kPage);
-  if (!shared_) throw SystemError(env, ENOMEM, "mmap", "of the shared arrays");
-  size_t offset = 0;
-  const auto ints = [&](const char* name, size_t entries, size_t bytes) {
-    auto* data = reinterpret_cast<int32_t*>(shared_->data() + offset);
-    self.Set(name, Napi::Int32Array::New(env, entries, Share(env, shared_, offset, entries * sizeof(int32_t)), 0));
-    offset += bytes;
-    return data;
-  };
-  frames_ = ints("frames", kMaxReceive, columnBytes);
-  lengths_ = ints("lengths", kMaxReceive, columnBytes);
-  transmit_ = ints("transmit", kMaxTransmit * kTransmitFields, transmitBytes);
-  expecting_ = ints("expecting", 1, kPage);
-  static_assert(kVerbsCounters * sizeof(double) <= kPage, "the counters have a page");
-  counters_ = reinterpret_cast<double*>(shared_->data() + offset);
-  const size_t counterBytes = kVerbsCounters * sizeof(double);
-  self.Set("counters", Napi::Float64Array::New(env, kVerbsCounters, Share(env, shared_, offset, counterBytes), 0));
-}
 
 void VerbsEndpoints::SetCryptor(const Napi::CallbackInfo& info) { keys_ = CryptorObject::From(info[0]); }
 
@@ -108,7 +85,7 @@ void VerbsEndpoints::DetachFromScript(const Napi::CallbackInfo&) { Detach(); }
 /** Destroying the queue pair takes all frames back from the card. */
 void VerbsEndpoints::Detach() {
   if (!queues_) return;
-  watch_.reset();
+  handles_.reset();
   const std::shared_ptr<VerbsDevice> device = queues_->sharedDevice();
   for (auto& peer : peers_)
     if (peer) DropFragments(peer.get());
@@ -140,10 +117,21 @@ void VerbsEndpoints::Start(const Napi::CallbackInfo& info) {
 }
 
 void VerbsEndpoints::Watch() {
-  watch_ = std::make_unique<LoopWatch>(
-      Env(), queues_->fd(), true, [this] { OnEvent(); }, [this] { BeforeLoopWaits(); });
+  handles_ = std::make_unique<LoopHandles>(Env(), this, [this] { handles_.reset(); });
+  idle_ = handles_->Add(uv_idle_init);
+  handles_->Poll(queues_->fd(), [](uv_poll_t* handle, int, int) { static_cast<VerbsEndpoints*>(handle->data)->OnEvent(); });
+  uv_prepare_start(handles_->Add(uv_prepare_init),
+                   [](uv_prepare_t* handle) { static_cast<VerbsEndpoints*>(handle->data)->BeforeLoopWaits(); });
   // Completions that have already arrived raise no event.
-  watch_->ScheduleCallback();
+  ScheduleEvent();
+}
+
+/** Calls OnEvent in the next loop iteration, which then does not block. */
+void VerbsEndpoints::ScheduleEvent() {
+  uv_idle_start(idle_, [](uv_idle_t* handle) {
+    uv_idle_stop(handle);
+    static_cast<VerbsEndpoints*>(handle->data)->OnEvent();
+  });
 }
 
 void VerbsEndpoints::Close(const Napi::CallbackInfo&) {

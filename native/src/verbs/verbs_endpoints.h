@@ -14,7 +14,7 @@
 #include "../crypto/keys.h"
 #include "verbs_peer.h"
 #include "verbs_queues.h"
-#include "verbs_watch.h"
+#include "../loop_handles.h"
 
 namespace chorale {
 
@@ -51,10 +51,10 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private PollSour
   void Close(const Napi::CallbackInfo& info);
   Napi::Value DiscardPending(const Napi::CallbackInfo& info);
 
-  void ShareMemory(Napi::Object self);
   bool isWorking() const { return queues_ != nullptr && !hasFailed_; }
   void Detach();
   void Watch();
+  void ScheduleEvent();
   void Count(int counter, double by = 1) { counters_[counter] += by; }
 
   // Other nodes (verbs_peers.cc).
@@ -117,7 +117,7 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private PollSour
   static constexpr uint32_t kSends = 8192;
 
   std::shared_ptr<Arena> arena_;
-  std::shared_ptr<Mapping> shared_;
+  SharedArrays shared_;
   std::shared_ptr<Keys> keys_;
   Napi::FunctionReference onReceive_;
   std::unique_ptr<BusyPoll> busyPoll_;
@@ -127,7 +127,8 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private PollSour
 
   // State of the attached queues.
   std::unique_ptr<VerbsQueues> queues_;
-  std::unique_ptr<LoopWatch> watch_;
+  std::unique_ptr<LoopHandles> handles_;
+  uv_idle_t* idle_ = nullptr;
   uint32_t key_ = 0;
   /** Failed queues are no longer used; the owner is notified from the event loop. */
   bool hasFailed_ = false;

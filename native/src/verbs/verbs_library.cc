@@ -48,9 +48,8 @@ bool VerbsLibrary::Load(std::string* error) {
       Take(found, "ibv_create_cq", &makeQueue) && Take(found, "ibv_destroy_cq", &freeQueue) &&
       Take(found, "ibv_get_cq_event", &getQueueEvent) && Take(found, "ibv_ack_cq_events", &acknowledgeQueueEvents) &&
       Take(found, "ibv_create_qp", &makeQueuePair) && Take(found, "ibv_modify_qp", &changeQueuePair) &&
-      Take(found, "ibv_destroy_qp", &freeQueuePair) && Take(found, "ibv_create_srq", &makeSharedQueue) &&
-      Take(found, "ibv_destroy_srq", &freeSharedQueue) && Take(found, "ibv_create_ah", &makeAddress) &&
-      Take(found, "ibv_destroy_ah", &freeAddress) && Take(found, "ibv_wc_status_str", &textOfStatus);
+      Take(found, "ibv_destroy_qp", &freeQueuePair) && Take(found, "ibv_create_ah", &makeAddress) &&
+      Take(found, "ibv_destroy_ah", &freeAddress);
   if (isWhole) {
     // Before Linux 5.12 a fork would detach the process from the memory that the card writes to.
     int (*prepareForFork)() = nullptr;

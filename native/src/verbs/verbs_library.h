@@ -41,12 +41,9 @@ class VerbsLibrary {
   verbs::QueuePair* (*makeQueuePair)(verbs::ProtectionDomain*, verbs::QueuePairOptions*);
   int (*changeQueuePair)(verbs::QueuePair*, verbs::QueuePairAttributes*, int mask);
   int (*freeQueuePair)(verbs::QueuePair*);
-  verbs::SharedReceiveQueue* (*makeSharedQueue)(verbs::ProtectionDomain*, verbs::SharedReceiveQueueOptions*);
-  int (*freeSharedQueue)(verbs::SharedReceiveQueue*);
   /** On Ethernet this blocks on neighbour resolution for up to seconds: never call it on the event loop's thread. */
   verbs::AddressHandle* (*makeAddress)(verbs::ProtectionDomain*, verbs::AddressAttributes*);
   int (*freeAddress)(verbs::AddressHandle*);
-  const char* (*textOfStatus)(int status);
 
  private:
   bool Load(std::string* error);

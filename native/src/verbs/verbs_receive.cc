@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "../callback.h"
+#include "../binding.h"
 #include "verbs_endpoints.h"
 
 namespace chorale {
@@ -60,7 +60,7 @@ void VerbsEndpoints::Settle() {
     Receive();
   }
   // A flood: yield to the event loop.
-  if (watch_) watch_->ScheduleCallback();
+  if (handles_) ScheduleEvent();
 }
 
 /** As UdpEndpoints::WaitForRing: while the ring has messages, they are waited for here, ahead of the event loop. */

@@ -1,19 +1,23 @@
-#include "memory_release.h"
-
 #include <link.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #ifdef __GLIBC__
 #include <malloc.h>
 #endif
 
+#include <algorithm>
+#include <cerrno>
 #include <cinttypes>
 #include <cstdint>
 #include <cstdio>
 #include <fstream>
 #include <string>
 #include <vector>
+
+#include "../binding.h"
+#include "../ipc/mapping.h"
 
 namespace chorale {
 
@@ -68,8 +72,10 @@ int ReleaseSegments(dl_phdr_info* object, size_t, void* files) {
   return 0;
 }
 
-}  // namespace
-
+/**
+ * `releaseMemory()`: returns free C heap memory and the program's file-backed pages to the system. Pages that are used again are
+ * faulted back in. Call it before `lockMemory()`, which would pin them. From then on, the C heap returns free memory promptly.
+ */
 void ReleaseMemory(const Napi::CallbackInfo&) {
   std::vector<Range> files = ReadOnlyFiles();
   dl_iterate_phdr(ReleaseSegments, &files);
@@ -79,6 +85,49 @@ void ReleaseMemory(const Napi::CallbackInfo&) {
   mallopt(M_TRIM_THRESHOLD, kTrimThresholdBytes);
   malloc_trim(0);
 #endif
+}
+
+int AddSegments(dl_phdr_info* object, size_t, void* ranges) {
+  for (int i = 0; i < object->dlpi_phnum; i++) {
+    const auto& segment = object->dlpi_phdr[i];
+    if (segment.p_type != PT_LOAD) continue;
+    const uintptr_t begin = object->dlpi_addr + segment.p_vaddr;
+    static_cast<std::vector<Range>*>(ranges)->push_back({begin, begin + segment.p_memsz});
+  }
+  return 0;
+}
+
+void AddHeapAndStack(std::vector<Range>* ranges) {
+  std::ifstream maps("/proc/self/maps");
+  for (std::string line; std::getline(maps, line);) {
+    if (line.find("[heap]") == std::string::npos && line.find("[stack]") == std::string::npos) continue;
+    const size_t dash = line.find('-');
+    ranges->push_back({std::stoull(line.substr(0, dash), nullptr, 16), std::stoull(line.substr(dash + 1), nullptr, 16)});
+  }
+}
+
+/**
+ * `lockMemory()`: keeps the program and its libraries, the C heap, the stack and all frame memory in RAM once touched, so that the
+ * engine never waits for paging. The JavaScript heap is excluded: V8 frees pages with madvise(MADV_DONTNEED), which fails on locked
+ * pages, and then aborts. This also rules out mlockall().
+ */
+void LockMemory(const Napi::CallbackInfo& info) {
+  // Raising the limit needs root or CAP_SYS_RESOURCE; otherwise the existing limit applies.
+  const rlimit unlimited{RLIM_INFINITY, RLIM_INFINITY};
+  setrlimit(RLIMIT_MEMLOCK, &unlimited);
+  std::vector<Range> ranges;
+  dl_iterate_phdr(AddSegments, &ranges);
+  AddHeapAndStack(&ranges);
+  const bool isLocked =
+      std::all_of(ranges.begin(), ranges.end(), [](const Range& range) { return LockPages(range.begin, range.end); }) && LockMappings();
+  if (!isLocked) throw SystemError(info.Env(), errno, "mlock2", "(needs CAP_IPC_LOCK or a memlock limit above the program's size)");
+}
+
+}  // namespace
+
+void DefineMemory(Napi::Object exports) {
+  Export(exports, "releaseMemory", ReleaseMemory);
+  Export(exports, "lockMemory", LockMemory);
 }
 
 }  // namespace chorale
