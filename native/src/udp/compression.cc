@@ -116,7 +116,7 @@ int64_t Bzip2Compress(Span from, Span to, int level) {
   const int blocks = level >= 1 && level <= 9 ? level : 9;
   const bool done =
       function != nullptr && function(to.data, &bytes, from.data, static_cast<unsigned>(from.bytes), blocks, 0, 0) == 0;
-  return done ? bytes : -1;
+  return done ? static_cast<int64_t>(bytes) : -1;
 }
 
 int64_t Bzip2Decompress(Span from, Span to) {
@@ -124,7 +124,7 @@ int64_t Bzip2Decompress(Span from, Span to) {
       "libbz2.so.1.0", "BZ2_bzBuffToBuffDecompress");
   unsigned bytes = static_cast<unsigned>(to.bytes);
   const bool done = function != nullptr && function(to.data, &bytes, from.data, static_cast<unsigned>(from.bytes), 0, 0) == 0;
-  return done ? bytes : -1;
+  return done ? static_cast<int64_t>(bytes) : -1;
 }
 
 int64_t Zstd(size_t result) {
