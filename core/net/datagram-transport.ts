@@ -1,8 +1,9 @@
-import type { Carrier, MakeCarrier, NativeEndpoints } from './carrier.js';
+import type { Carrier, CarrierClass } from './carrier.js';
 import { FrameMemory } from './frame-memory.js';
 import { nodeClock } from '../platform/node-clock.js';
 import { InterfaceWatch } from './interface-watch.js';
 import { loadNative, TRANSMIT_FIELDS } from '../platform/native.js';
+import type { NativeEndpoints } from '../platform/native.js';
 import type { TransportOptions } from './options.js';
 import { datagramPool } from './frame-pool.js';
 import { SelfLoop } from './self-loop.js';
@@ -23,7 +24,7 @@ export class DatagramTransport implements Transport {
 
   private readonly selfLoop: SelfLoop;
   private readonly watch: InterfaceWatch;
-  private readonly received: { count: number; readonly frames: Int32Array; readonly lengths: Int32Array };
+  private readonly received: FrameBatch;
   private readonly transmit: Int32Array;
   private readonly maxTransmit: number;
   private destinationOf: ReadonlyMap<number, number> = new Map();
@@ -32,30 +33,28 @@ export class DatagramTransport implements Transport {
   private closed = false;
   /** Frames of `received` that have not been passed to the receiver yet. */
   private unclaimed = 0;
-  private selfFrames = 0;
-  private selfNoFrame = 0;
-  private selfDiscarded = 0;
-  private notPeer = 0;
-  private interfaceDown = 0;
+  private readonly counts = { selfFrames: 0, selfNoFrame: 0, selfDiscarded: 0, sendNoPeer: 0, sendInterfaceDown: 0 };
 
   constructor(
     private readonly options: TransportOptions,
-    makeCarrier: MakeCarrier,
+    CarrierType: CarrierClass,
   ) {
     const { slotBytes, slots, largeSlots } = { ...datagramPool(options.netmtu), ...options };
     const arena = new (loadNative().Arena)(slotBytes, slots, largeSlots);
     this.frames = new FrameMemory(arena);
-    this.carrier = makeCarrier(
+    this.carrier = new CarrierType(
+      options,
       arena,
       (count) => this.arrived(count),
       () => this.watch.checkNow(),
     );
     this.multicastTo = this.carrier.multicastTo;
     this.endpoints = this.carrier.endpoints;
+    if (options.cryptor !== undefined) this.endpoints.setCryptor(options.cryptor);
     this.transmit = this.endpoints.transmit;
     this.maxTransmit = this.transmit.length / TRANSMIT_FIELDS;
     this.received = { count: 0, frames: this.endpoints.frames, lengths: this.endpoints.lengths };
-    this.selfLoop = new SelfLoop(this.frames, (batch) => this.deliverBatch(batch));
+    this.selfLoop = new SelfLoop(this.frames, (batch) => this.receiver!.receive(batch));
     this.watch = new InterfaceWatch(
       nodeClock,
       options.downcheck,
@@ -106,7 +105,7 @@ export class DatagramTransport implements Transport {
     }
     const destination = this.destinationOf.get(nodeId);
     if (destination === undefined) {
-      this.notPeer++;
+      this.counts.sendNoPeer++;
       return false;
     }
     this.queue(frame, length, destination, this.unicastSocket);
@@ -125,7 +124,7 @@ export class DatagramTransport implements Transport {
   discardPending(): number {
     if (this.closed) return 0;
     const looped = this.selfLoop.discard() + this.releaseUnclaimed();
-    this.selfDiscarded += looped;
+    this.counts.selfDiscarded += looped;
     return looped + this.endpoints.discardPending();
   }
 
@@ -141,7 +140,7 @@ export class DatagramTransport implements Transport {
 
   private queue(frame: number, length: number, destination: number, socket: number): void {
     if (!this.watch.up) {
-      this.interfaceDown++;
+      this.counts.sendInterfaceDown++;
       return;
     }
     if (this.queued === this.maxTransmit) this.sendQueued();
@@ -161,8 +160,8 @@ export class DatagramTransport implements Transport {
   }
 
   private loopBack(frame: number, length: number): void {
-    if (this.selfLoop.add(frame, length)) this.selfFrames++;
-    else this.selfNoFrame++;
+    if (this.selfLoop.add(frame, length)) this.counts.selfFrames++;
+    else this.counts.selfNoFrame++;
   }
 
   /** `count` datagrams are described in the shared arrays. */
@@ -173,11 +172,7 @@ export class DatagramTransport implements Transport {
     this.selfLoop.deliver();
     this.received.count = this.unclaimed;
     this.unclaimed = 0;
-    if (this.received.count > 0) this.deliverBatch(this.received);
-  }
-
-  private deliverBatch(batch: FrameBatch): void {
-    this.receiver!.receive(batch);
+    if (this.received.count > 0) this.receiver!.receive(this.received);
   }
 
   private releaseUnclaimed(): number {
@@ -191,11 +186,8 @@ export class DatagramTransport implements Transport {
     const { counters } = this.endpoints;
     const read: Record<string, () => number> = {};
     this.carrier.counterNames.forEach((name, place) => (read[name] = () => counters[place]!));
-    read['selfFrames'] = () => this.selfFrames;
-    read['selfNoFrame'] = () => this.selfNoFrame;
-    read['selfDiscarded'] = () => this.selfDiscarded;
-    read['sendNoPeer'] = () => this.notPeer;
-    read['sendInterfaceDown'] = () => this.interfaceDown;
+    const own: Readonly<Record<string, number>> = this.counts;
+    for (const name of Object.keys(own)) read[name] = () => own[name]!;
     read['interfaceCheckFailures'] = () => this.watch.failures;
     const described = {};
     for (const [name, get] of Object.entries(read)) Object.defineProperty(described, name, { get, enumerable: true });

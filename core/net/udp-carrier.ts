@@ -1,11 +1,5 @@
 import { loadNative } from '../platform/native.js';
-import type {
-  FrameBuffers,
-  NativeAddon,
-  NativeDestination,
-  NativeSocketOptions,
-  NativeUdpEndpoints,
-} from '../platform/native.js';
+import type { FrameBuffers, NativeAddon, NativeSocketOptions, NativeUdpEndpoints } from '../platform/native.js';
 import { bindWithRetry } from './bind.js';
 import type { Carrier, SendingSockets } from './carrier.js';
 import { headerBytes, type TransportOptions } from './options.js';
@@ -14,28 +8,11 @@ import type { Peer } from './transport.js';
 /** Room for the windows of large rings (docs/internals/performance-mechanisms.md), if the kernel grants it. It takes memory only when used. */
 const RECEIVE_BUFFER = 8 * 1024 * 1024;
 
-/** The differences between `udpu` and `udp`: the sockets and the destinations. */
-export interface Addressing {
-  /** The destination of a multicast: an index into `destinationsFor`, or ALL_DESTINATIONS. */
-  readonly multicastTo: number;
-  /** Whether datagrams from unlisted hosts are dropped. */
-  readonly peersOnly: boolean;
-  /** Opens the sockets; each with `bind`. */
-  bindSockets(
-    endpoints: NativeUdpEndpoints,
-    bind: (options: NativeSocketOptions) => Promise<number>,
-  ): Promise<SendingSockets>;
-  /** Returns the destinations for these peers, and fills `unicast` with the index of each by node id. */
-  destinationsFor(peers: readonly Peer[], unicast: Map<number, number>): NativeDestination[];
-  /** The local address is back: repeats the setup that depends on the interface and not on the address. */
-  interfaceReturned(endpoints: NativeUdpEndpoints): void;
-}
-
-/** Carries frames over UDP sockets. */
-export class UdpCarrier implements Carrier {
+/** Carries frames over UDP sockets. `udpu` and `udp` differ in their sockets and destinations. */
+export abstract class UdpCarrier implements Carrier {
   readonly endpoints: NativeUdpEndpoints;
   readonly counterNames: readonly string[];
-  readonly multicastTo: number;
+  abstract readonly multicastTo: number;
   /** The receive buffer size of the data socket. */
   receiveBuffer = 0;
   private readonly native: NativeAddon = loadNative();
@@ -43,30 +20,18 @@ export class UdpCarrier implements Carrier {
   private interfaceIndex: number | undefined;
 
   constructor(
-    private readonly options: TransportOptions,
-    private readonly addressing: Addressing,
+    protected readonly options: TransportOptions,
     arena: FrameBuffers,
     arrived: (count: number) => void,
   ) {
     this.counterNames = this.native.counterNames;
-    this.multicastTo = addressing.multicastTo;
     this.endpoints = new this.native.UdpEndpoints(arena, arrived);
-    if (options.cryptor !== undefined) this.endpoints.setCryptor(options.cryptor);
   }
 
-  async bind(): Promise<SendingSockets> {
-    return this.addressing.bindSockets(this.endpoints, (options) => this.bindSocket(options));
-  }
-
-  setPeers(peers: readonly Peer[]): ReadonlyMap<number, number> {
-    const unicast = new Map<number, number>();
-    this.endpoints.setDestinations(this.addressing.destinationsFor(peers, unicast));
-    this.endpoints.setSources(
-      peers.map((peer) => peer.address),
-      this.addressing.peersOnly,
-    );
-    return unicast;
-  }
+  abstract bind(): Promise<SendingSockets>;
+  abstract setPeers(peers: readonly Peer[]): ReadonlyMap<number, number>;
+  /** The local address is back: repeats the setup that depends on the interface. Bound sockets work again by themselves. */
+  protected interfaceReturned?(): void;
 
   isUp(): boolean {
     this.options.onSuspects?.(this.endpoints.takeSuspects());
@@ -76,7 +41,7 @@ export class UdpCarrier implements Carrier {
       return false;
     }
     const before = this.interfaceIndex;
-    if (before !== undefined && before !== found.index) this.addressing.interfaceReturned(this.endpoints);
+    if (before !== undefined && before !== found.index) this.interfaceReturned?.();
     this.interfaceIndex = found.index;
     return true;
   }
@@ -85,7 +50,7 @@ export class UdpCarrier implements Carrier {
     this.endpoints.close();
   }
 
-  private async bindSocket(options: NativeSocketOptions): Promise<number> {
+  protected async bindSocket(options: NativeSocketOptions): Promise<number> {
     const { localAddress, segmentation, netmtu, bindAttempts, dscp = 0 } = this.options;
     const wanted = {
       ...options,

@@ -1,8 +1,7 @@
-import type { NativeDestination, NativeSocketOptions, NativeUdpEndpoints } from '../platform/native.js';
 import type { SendingSockets } from './carrier.js';
-import { SOCKET_PRIORITY, type TransportOptions } from './options.js';
+import { SOCKET_PRIORITY } from './options.js';
 import type { Peer } from './transport.js';
-import type { Addressing } from './udp-carrier.js';
+import { UdpCarrier } from './udp-carrier.js';
 
 /** The size that Corosync requests on this transport. */
 const SEND_BUFFER = 1048576;
@@ -14,28 +13,20 @@ const GROUP = 0;
  * Transport `udp`: multicasts go to a group (or are broadcast) and are received on a socket of their own; tokens go to
  * the peer's address:port. Both are sent from the port below.
  */
-export class MulticastAddressing implements Addressing {
+export class MulticastCarrier extends UdpCarrier {
   readonly multicastTo = GROUP;
-  readonly peersOnly = false;
-  private readonly group: string;
+  private readonly group = this.options.broadcast === true ? BROADCAST_ADDRESS : this.options.mcastAddress!;
   private groupSocket = 0;
   private sender = 0;
 
-  constructor(private readonly options: TransportOptions) {
-    if (options.broadcast !== true && options.mcastAddress === undefined) {
+  async bind(): Promise<SendingSockets> {
+    const { localAddress, port, mcastAddress, broadcast = false } = this.options;
+    if (!broadcast && mcastAddress === undefined) {
       throw new TypeError('Transport udp needs a multicast address; set totem.interface.mcastaddr or broadcast: yes.');
     }
-    this.group = options.broadcast === true ? BROADCAST_ADDRESS : options.mcastAddress!;
-  }
-
-  async bindSockets(
-    endpoints: NativeUdpEndpoints,
-    bind: (options: NativeSocketOptions) => Promise<number>,
-  ): Promise<SendingSockets> {
-    const { localAddress, port, broadcast = false } = this.options;
     const shared = { reuseAddress: true } as const;
-    this.groupSocket = await bind({ ...shared, address: this.group, port, role: 'data', broadcast });
-    this.sender = await bind({
+    this.groupSocket = await this.bindSocket({ ...shared, address: this.group, port, role: 'data', broadcast });
+    this.sender = await this.bindSocket({
       ...shared,
       address: localAddress,
       port: port - 1,
@@ -43,36 +34,35 @@ export class MulticastAddressing implements Addressing {
       broadcast,
       sendBuffer: SEND_BUFFER,
     });
-    await bind({ ...shared, address: localAddress, port, role: 'token', priority: SOCKET_PRIORITY });
+    await this.bindSocket({ ...shared, address: localAddress, port, role: 'token', priority: SOCKET_PRIORITY });
     // The kernel loops back broadcasts, and multicasts on the loopback interface. SelfLoop has already delivered them.
-    endpoints.dropOwn(localAddress, port - 1);
-    if (!broadcast) this.useInterface(endpoints);
+    this.endpoints.dropOwn(localAddress, port - 1);
+    if (!broadcast) this.useInterface();
     return { multicast: this.sender, unicast: this.sender };
   }
 
-  destinationsFor(peers: readonly Peer[], unicast: Map<number, number>): NativeDestination[] {
-    const { localAddress, port } = this.options;
-    const destinations = [{ address: this.group, port, inAll: false, scopeOf: localAddress }];
-    for (const peer of peers) {
-      unicast.set(peer.nodeId, destinations.length);
-      destinations.push({ address: peer.address, port, inAll: false, scopeOf: localAddress });
-    }
-    return destinations;
+  setPeers(peers: readonly Peer[]): ReadonlyMap<number, number> {
+    const { localAddress: scopeOf, port } = this.options;
+    const addresses = peers.map(({ address }) => address);
+    const destinations = [this.group, ...addresses].map((address) => ({ address, port, inAll: false, scopeOf }));
+    this.endpoints.setDestinations(destinations);
+    this.endpoints.setSources(addresses, false);
+    return new Map(peers.map(({ nodeId }, index) => [nodeId, GROUP + 1 + index]));
   }
 
-  interfaceReturned(endpoints: NativeUdpEndpoints): void {
+  protected override interfaceReturned(): void {
     if (this.options.broadcast === true) return;
     try {
-      endpoints.leaveGroup(this.groupSocket, this.group, this.options.localAddress);
+      this.endpoints.leaveGroup(this.groupSocket, this.group, this.options.localAddress);
     } catch {
       // The group membership disappeared with the interface.
     }
-    this.useInterface(endpoints);
+    this.useInterface();
   }
 
-  private useInterface(endpoints: NativeUdpEndpoints): void {
+  private useInterface(): void {
     const { localAddress, ttl = 1 } = this.options;
-    endpoints.setMulticast(this.sender, localAddress, ttl, false);
-    endpoints.joinGroup(this.groupSocket, this.group, localAddress);
+    this.endpoints.setMulticast(this.sender, localAddress, ttl, false);
+    this.endpoints.joinGroup(this.groupSocket, this.group, localAddress);
   }
 }

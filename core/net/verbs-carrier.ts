@@ -49,10 +49,9 @@ export class VerbsCarrier implements Carrier {
     this.frames = new FrameMemory(arena);
     this.counterNames = this.native.verbsCounterNames;
     this.endpoints = new this.native.VerbsEndpoints(arena, (count) => {
-      if (count === QUEUES_FAILED) this.queuesFailed();
+      if (count === QUEUES_FAILED) this.happened(DEVICE_EVENT.failed);
       else arrived(count);
     });
-    if (options.cryptor !== undefined) this.endpoints.setCryptor(options.cryptor);
     this.receiveBuffer = Math.min(arena.slots >> 2, MAX_RECEIVES) * arena.slotBytes;
   }
 
@@ -160,11 +159,6 @@ export class VerbsCarrier implements Carrier {
   private happened(event: number): void {
     if (event === DEVICE_EVENT.gone) this.deviceFailed('it was removed, or has stopped');
     if (event === DEVICE_EVENT.failed) this.port = undefined;
-    this.recheck();
-  }
-
-  private queuesFailed(): void {
-    this.port = undefined;
     this.recheck();
   }
 

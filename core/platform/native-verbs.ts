@@ -1,4 +1,4 @@
-import type { FrameBuffers, NativeCryptor } from './native.js';
+import type { FrameBuffers, NativeEndpoints } from './native.js';
 
 /** Device events: its port or addresses changed, one of its resources failed, or it was removed. */
 export const DEVICE_EVENT = { portChanged: 0, failed: 1, gone: 2 } as const;
@@ -45,17 +45,10 @@ export const MAX_VERBS_PEERS = 4096;
 export const QUEUES_FAILED = -1;
 
 /**
- * A node's endpoints on an RDMA device. The arrays are as in NativeUdpEndpoints; a destination is a peer number. A multicast frame is
+ * A node's endpoints on an RDMA device. A destination is a peer number. A multicast frame is
  * held in frame memory until the card has read it.
  */
-export interface NativeVerbsEndpoints {
-  readonly frames: Int32Array;
-  readonly lengths: Int32Array;
-  readonly transmit: Int32Array;
-  readonly expecting: Int32Array;
-  /** By the names of `verbsCounterNames`. */
-  readonly counters: Float64Array;
-  setCryptor(cryptor: NativeCryptor): void;
+export interface NativeVerbsEndpoints extends NativeEndpoints {
   /** Creates the queues, registers the frame memory if necessary, and returns the queue pair number. Throws like `VerbsDevice`. */
   attach(device: NativeVerbsDevice, qkey: number): number;
   /** Nothing is sent or received until the next `attach`. */
@@ -64,10 +57,6 @@ export interface NativeVerbsEndpoints {
   setPeers(numbers: readonly number[]): void;
   /** Sets a peer's address. Call it at every handshake: an unchanged address costs nothing, and a failed resolution is retried. */
   reach(number: number, place: VerbsPlace, isNewIncarnation: boolean): void;
-  start(pollMicroseconds?: number): void;
-  flush(count: number): void;
-  discardPending(): number;
-  close(): void;
 }
 
 export interface NativeVerbs {

@@ -83,28 +83,42 @@ export const HEAD_BYTES = 32;
 /** As a transmit entry's destination: every destination that is `inAll`. */
 export const ALL_DESTINATIONS = -1;
 
+/** The native interface common to all drivers: a transmit queue and a receive batch, in shared arrays. */
+export interface NativeEndpoints {
+  /** The batch of an `onReceive(count)` call, by index: frame number and length. */
+  readonly frames: Int32Array;
+  readonly lengths: Int32Array;
+  /** The transmit queue, with TRANSMIT_FIELDS numbers per entry. */
+  readonly transmit: Int32Array;
+  /** One number: the ring's member count while more datagrams are expected soon, else 0. See `start`. */
+  readonly expecting: Int32Array;
+  /** By the names of `counterNames` or `verbsCounterNames`. */
+  readonly counters: Float64Array;
+  /** Encrypts and decrypts all further packets with its keys. The endpoints of several networks may share one. */
+  setCryptor(cryptor: NativeCryptor): void;
+  /** While `expecting`, busy-polls for the next datagram for this many microseconds; 0 always sleeps. */
+  start(pollMicroseconds?: number): void;
+  /** Sends the first `count` transmit entries. */
+  flush(count: number): void;
+  /** Reads and drops all pending datagrams; returns their count. */
+  discardPending(): number;
+  close(): void;
+}
+
 /**
  * The UDP sockets of one node, polled together. System errors are Errors with `code`, `errno` and `syscall`; those of a
  * single send or receive are counted instead. The arrays are shared with native code for the life of the object.
  */
-export interface NativeUdpEndpoints {
-  /** The batch of an `onReceive(count)` call, by index: frame number, length, index in `setSources` or -1, and socket. */
-  readonly frames: Int32Array;
-  readonly lengths: Int32Array;
+export interface NativeUdpEndpoints extends NativeEndpoints {
+  /** For each frame of the batch: its index in `setSources` or -1, and its socket. */
   readonly sources: Int32Array;
   readonly sockets: Int32Array;
   /** See PacketBatch. */
   readonly fragmentBytes: Int32Array;
-  /** The transmit queue, with TRANSMIT_FIELDS numbers per entry. */
-  readonly transmit: Int32Array;
   /** HEAD_BYTES for each entry of the transmit queue. */
   readonly heads: ArrayBuffer;
   /** The number of ICMP errors for each address of `setSources`. */
   readonly refused: Int32Array;
-  /** One number: the ring's member count while more datagrams are expected soon, else 0. See `start`. */
-  readonly expecting: Int32Array;
-  /** By the names of `NativeAddon.counterNames`. */
-  readonly counters: Float64Array;
   /** Before `start` only. */
   bind(options: NativeSocketOptions): NativeSocket;
   /** `local` names the interface: the one that has this address. */
@@ -116,17 +130,8 @@ export interface NativeUdpEndpoints {
   setSources(addresses: readonly string[], only: boolean): void;
   /** Drops datagrams from exactly this address and port: this node's own, coming back. */
   dropOwn(address: string, port: number): void;
-  /** Encrypts and decrypts all further packets with its keys. The endpoints of several networks may share one. */
-  setCryptor(cryptor: NativeCryptor): void;
   /** The senders of suspect packets since the last call. */
   takeSuspects(): SuspectSender[];
-  /** While `expecting`, busy-polls for the next datagram for this many microseconds; 0 always sleeps. */
-  start(pollMicroseconds?: number): void;
-  /** Sends the first `count` transmit entries. */
-  flush(count: number): void;
-  /** Reads and drops all pending datagrams; returns their count. */
-  discardPending(): number;
-  close(): void;
 }
 
 /** A host that is not among the sources, or a source whose packets no key decrypts. */
