@@ -7,7 +7,7 @@ import { recordedInputs } from '../recorder/recorded-inputs.js';
 import { RecordingError, readRecording } from '../recorder/recording.js';
 import type { Recording } from '../recorder/recording.js';
 import { LogError } from './entry.js';
-import type { PlacedEntry } from './entry.js';
+import type { LogEntry, Place, PlacedEntry } from './entry.js';
 import type { Notice } from './file-log.js';
 
 export interface RecordingLogOptions {
@@ -36,15 +36,7 @@ export async function* recordingLog(
       if (SEVERITIES.indexOf(one) > maxRank) return;
       const entry = { timeMs: now(), severity: one, subsystem, text, nodeId, source: path };
       const ring = node?.orderedRing;
-      if (ring === undefined) {
-        lines.push({ entry });
-        return;
-      }
-      const sequence = node!.delivered;
-      lines.push({
-        entry: { ...entry, ring: formatRingId(ring.ringId), sequence, members: ring.members },
-        place: { ring: ring.ringId, members: ring.members, sequence },
-      });
+      lines.push(entryAt(entry, ring && { ring: ring.ringId, members: ring.members, sequence: node!.delivered }));
     },
   });
   try {
@@ -93,9 +85,14 @@ function* inputsAfter(
   for (const { timeUs, subsystem, text, ring, members, sequence } of recordedInputs(recording, fromUs, untilUs)) {
     const timeMs = startedMs + timeUs / 1000;
     const entry = { timeMs, severity: 'info' as const, subsystem, text, nodeId: options.nodeId, source };
-    if (ring === undefined) yield { entry };
-    else yield { entry: { ...entry, ring: formatRingId(ring), sequence, members }, place: { ring, members, sequence } };
+    yield entryAt(entry, ring && { ring, members, sequence });
   }
+}
+
+function entryAt(entry: LogEntry, place: Place | undefined): PlacedEntry {
+  if (place === undefined) return { entry };
+  const { ring, sequence, members } = place;
+  return { entry: { ...entry, ring: formatRingId(ring), sequence, members }, place };
 }
 
 function differs(path: string, { header: { version } }: Recording, timeUs: number): string {

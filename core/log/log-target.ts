@@ -1,4 +1,4 @@
-import { LineQueue } from './line-queue.js';
+import { Fifo } from '../base/fifo.js';
 import { SEVERITIES } from '../base/logger.js';
 import { createLogger, Transport } from './winston.js';
 import type { WinstonLogger } from './winston.js';
@@ -42,7 +42,7 @@ class SinkTransport extends Transport {
  * its own queue and winston logger, so that a stuck target blocks no other.
  */
 export class LogTarget {
-  private readonly queue: LineQueue;
+  private readonly queue = new Fifo<LogLine>();
   private readonly winston: WinstonLogger;
   private scheduled = false;
   private blocked = false;
@@ -64,9 +64,7 @@ export class LogTarget {
     private readonly sink: Sink,
     private readonly format: (line: LogLine) => string,
     private readonly onFailure: (error: Error) => void,
-    queueLimit = QUEUE_LIMIT,
   ) {
-    this.queue = new LineQueue(queueLimit);
     this.winston = createLogger({
       levels,
       level: SEVERITIES[SEVERITIES.length - 1]!,
@@ -126,7 +124,8 @@ export class LogTarget {
   }
 
   private enqueue(line: LogLine): boolean {
-    if (!this.queue.push(line)) return false;
+    if (this.queue.length === QUEUE_LIMIT) return false;
+    this.queue.push(line);
     this.pending++;
     this.schedule();
     return true;

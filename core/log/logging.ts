@@ -109,8 +109,7 @@ class TargetedLogging implements Logging {
     let logger = this.loggers.get(subsystem);
     if (logger === undefined) {
       logger = new SubsystemLogger(subsystem, (line) => this.admits(line));
-      logger.routes = this.closed ? [] : this.routesOf(subsystem);
-      logger.recent = this.kept;
+      logger.configure(this.closed ? [] : this.routesOf(subsystem), this.kept);
       this.loggers.set(subsystem, logger);
     }
     return logger;
@@ -127,10 +126,7 @@ class TargetedLogging implements Logging {
     const old = this.targets;
     this.targets = targets;
     this.logging = logging;
-    for (const [subsystem, logger] of this.loggers) {
-      logger.routes = this.routesOf(subsystem);
-      logger.recent = this.kept;
-    }
+    for (const [subsystem, logger] of this.loggers) logger.configure(this.routesOf(subsystem), this.kept);
     for (const [key, target] of old) if (targets.get(key) !== target) this.retire(target);
   }
 
@@ -152,7 +148,7 @@ class TargetedLogging implements Logging {
   async close(): Promise<void> {
     this.reportRepeats();
     this.closed = true;
-    for (const logger of this.loggers.values()) logger.routes = [];
+    for (const logger of this.loggers.values()) logger.configure([], this.kept);
     await Promise.all([...[...this.targets.values()].map((target) => target.close()), ...this.closing]);
   }
 
@@ -174,16 +170,10 @@ class TargetedLogging implements Logging {
   /** The targets a configuration needs; those that are open already are kept, others opened. */
   private openTargets(logging: LoggingConfig): Map<string, LogTarget> {
     const targets = new Map<string, LogTarget>();
-    const opened: LogTarget[] = [];
     try {
-      for (const key of targetKeys(logging)) {
-        const known = this.targets.get(key);
-        const target = known ?? this.open(key);
-        if (known === undefined) opened.push(target);
-        targets.set(key, target);
-      }
+      for (const key of targetKeys(logging)) targets.set(key, this.targets.get(key) ?? this.open(key));
     } catch (error) {
-      for (const target of opened) void target.close();
+      for (const [key, target] of targets) if (!this.targets.has(key)) void target.close();
       throw error;
     }
     return targets;
@@ -283,28 +273,20 @@ function targetKeys(logging: LoggingConfig): Set<string> {
 
 /** The log of one subsystem. */
 class SubsystemLogger implements Logger {
-  private activeRoutes: readonly Route[] = [];
+  private routes: readonly Route[] = [];
   /** The least severe rank that any target or the blackbox accepts; -1 if there is none. */
   private leastSevere = -1;
-  private keep: RecentLines | undefined;
+  private recent: RecentLines | undefined;
 
   constructor(
     private readonly subsystem: string,
     private readonly admits: (line: LogLine) => boolean,
   ) {}
 
-  set routes(routes: readonly Route[]) {
-    this.activeRoutes = routes;
-    this.updateRank();
-  }
-
-  set recent(recent: RecentLines | undefined) {
-    this.keep = recent;
-    this.updateRank();
-  }
-
-  private updateRank(): void {
-    this.leastSevere = Math.max(this.keep ? DEBUG_RANK : -1, ...this.activeRoutes.map((route) => route.rank));
+  configure(routes: readonly Route[], recent: RecentLines | undefined): void {
+    this.routes = routes;
+    this.recent = recent;
+    this.leastSevere = Math.max(recent ? DEBUG_RANK : -1, ...routes.map((route) => route.rank));
   }
 
   enabled(severity: Severity): boolean {
@@ -320,8 +302,8 @@ class SubsystemLogger implements Logger {
 
   /** Writes a line, bypassing the repeat filter. */
   write(line: LogLine): void {
-    this.keep?.push(line);
-    for (const { target, rank, facility } of this.activeRoutes) {
+    this.recent?.push(line);
+    for (const { target, rank, facility } of this.routes) {
       if (line.rank <= rank) target.push(line.facility === facility ? line : { ...line, facility });
     }
   }

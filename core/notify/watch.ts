@@ -158,7 +158,7 @@ export class ClusterWatch {
   }
 
   private nodesChanged(map: CmapClient, { joined, left, ringId }: QuorumNodes): void {
-    const causes = left.length > 0 ? this.causesOf(formatRingId(ringId)) : Promise.resolve(new Map<number, string>());
+    const causes = left.length > 0 ? detail(this.causesOf(formatRingId(ringId))) : undefined;
     const changes = [
       ...left.map((nodeId) => ({ nodeId, state: 'left' as const })),
       ...joined.map((nodeId) => ({ nodeId, state: 'joined' as const })),
@@ -168,7 +168,7 @@ export class ClusterWatch {
     const details = Promise.all(
       others.map(async ({ nodeId, state }) => {
         const address = await this.addressOf(map, nodeId);
-        const [name, cause] = await Promise.all([this.nameOf(address), causes.then((all) => all.get(nodeId))]);
+        const [name, cause] = await Promise.all([this.nameOf(address), causes?.then((all) => all?.get(nodeId))]);
         return { kind: 'node' as const, state, nodeId, address, name, ...(cause !== undefined && { cause }) };
       }),
     );
@@ -183,30 +183,19 @@ export class ClusterWatch {
 
   private async nameOf(address: string): Promise<string> {
     if (!this.options.names || address === '') return address;
-    const found = lookupService(address, 0).then(
-      ({ hostname: name }) => name,
-      () => address,
-    );
-    return within(found, address);
+    return (await detail(lookupService(address, 0)))?.hostname ?? address;
   }
 
   /** The reasons why nodes left before this ring. Only Chorale's daemon reports them. */
-  private causesOf(ring: string): Promise<ReadonlyMap<number, string>> {
-    const causes = async (): Promise<ReadonlyMap<number, string>> => {
-      const control = await ControlClient.connect(this.options.daemon);
-      try {
-        const { status, lastChange } = await control.overview();
-        const departures = status.ringId === ring ? (lastChange?.departures ?? []) : [];
-        return new Map(departures.map(({ nodeId, why }) => [nodeId, why]));
-      } finally {
-        control.close();
-      }
-    };
-    const none = new Map<number, string>();
-    return within(
-      causes().catch(() => none),
-      none,
-    );
+  private async causesOf(ring: string): Promise<ReadonlyMap<number, string>> {
+    const control = await ControlClient.connect(this.options.daemon);
+    try {
+      const { status, lastChange } = await control.overview();
+      const departures = status.ringId === ring ? (lastChange?.departures ?? []) : [];
+      return new Map(departures.map(({ nodeId, why }) => [nodeId, why]));
+    } finally {
+      control.close();
+    }
   }
 
   /** Reports events in the order in which they happened, however long their lookups take. */
@@ -225,11 +214,7 @@ export class ClusterWatch {
   }
 }
 
-/** The result of `work`, or `otherwise` if it takes too long. */
-async function within<T>(work: Promise<T>, otherwise: T): Promise<T> {
-  const timer = new AbortController();
-  const late = sleep(DETAIL_MS, otherwise, { signal: timer.signal }).catch(() => otherwise);
-  const result = await Promise.race([work, late]);
-  timer.abort();
-  return result;
+/** The result of a lookup that an event can do without; undefined if it fails or takes too long. */
+function detail<T>(lookup: Promise<T>): Promise<T | undefined> {
+  return Promise.race([lookup.catch(() => undefined), sleep(DETAIL_MS, undefined, { ref: false })]);
 }

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { formatLine, formatTime } from '../../core/log/line.js';
-import { LineQueue } from '../../core/log/line-queue.js';
-import { IDENTITY } from './sinks.js';
+import { LogTarget } from '../../core/log/log-target.js';
+import { IDENTITY, MemorySink } from './sinks.js';
 import type { LogLine } from '../../core/log/line.js';
 
 const at = new Date(2026, 10, 1, 7, 3, 9, 45).getTime();
@@ -46,20 +46,24 @@ describe('a line of the log', () => {
 });
 
 describe('the queue of a target', () => {
-  it('is a bounded queue, whatever is done with it', () => {
-    fc.assert(
-      fc.property(fc.array(fc.boolean(), { maxLength: 200 }), fc.integer({ min: 1, max: 7 }), (pushes, limit) => {
-        const queue = new LineQueue(limit);
-        const model: LogLine[] = [];
-        for (const [index, push] of pushes.entries()) {
-          if (push) {
-            const next = line(String(index));
-            expect(queue.push(next)).to.equal(model.length < limit);
-            if (model.length < limit) model.push(next);
-          } else expect(queue.shift()).to.equal(model.shift());
-          expect(queue.length).to.equal(model.length);
-        }
+  it('keeps 8192 lines in order and counts the others as lost, whatever went through it before', async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.nat(200), fc.nat(7), async (before, surplus) => {
+        const sink = new MemorySink();
+        const target = new LogTarget(
+          sink,
+          ({ text }) => text,
+          () => undefined,
+        );
+        const texts = Array.from({ length: before + 8192 + surplus }, (_, index) => String(index));
+        for (const text of texts.slice(0, before)) target.push(line(text));
+        await target.flush();
+        for (const text of texts.slice(before)) target.push(line(text));
+        await target.close();
+        expect(sink.lines).to.deep.equal(texts.slice(0, before + 8192));
+        expect(target.lost).to.equal(surplus);
       }),
+      { numRuns: 5, examples: [[0, 1]] },
     );
   });
 });

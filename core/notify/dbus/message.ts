@@ -44,17 +44,6 @@ class Writer {
     return this.u8(value.length, ...Buffer.from(value), 0);
   }
 
-  /** An array of structures, with its length; `fill` writes the contents. */
-  array(fill: () => void): this {
-    this.u32(0);
-    const at = this.bytes.length - 4;
-    this.align(8);
-    const begin = this.bytes.length;
-    fill();
-    Buffer.from(Uint32Array.of(this.bytes.length - begin).buffer).forEach((byte, i) => (this.bytes[at + i] = byte));
-    return this;
-  }
-
   take(): Buffer {
     return Buffer.from(this.bytes);
   }
@@ -66,15 +55,16 @@ function message(
   fields: readonly (readonly [(typeof Field)[keyof typeof Field], string])[],
   body: Uint8Array,
 ): Buffer {
-  const writer = new Writer().u8(LITTLE_ENDIAN, kind, NO_REPLY, PROTOCOL).u32(body.length).u32(serial);
-  writer.array(() => {
-    for (const [[number, type], value] of fields) {
-      writer.align(8).u8(number).signature(type);
-      if (type === 'g') writer.signature(value);
-      else writer.text(value);
-    }
-  });
-  return Buffer.concat([writer.align(8).take(), body]);
+  // The array begins at byte 16 of the message, so its own writer aligns it correctly.
+  const array = new Writer();
+  for (const [[number, type], value] of fields) {
+    array.align(8).u8(number).signature(type);
+    if (type === 'g') array.signature(value);
+    else array.text(value);
+  }
+  const header = new Writer().u8(LITTLE_ENDIAN, kind, NO_REPLY, PROTOCOL).u32(body.length).u32(serial);
+  header.u32(array.take().length);
+  return Buffer.concat([header.take(), array.align(8).take(), body]);
 }
 
 /** The first call on a connection; the bus accepts no other message before it. */

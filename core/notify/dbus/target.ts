@@ -34,7 +34,6 @@ export function signalOf(event: ClusterEvent): readonly [member: string, values:
 /** Sends signals on the system bus, and reconnects after the bus restarts. */
 export class DbusTarget implements Target {
   private bus: Socket | undefined;
-  private connecting: Promise<void> | undefined;
   private serial = 1;
   private readonly waiting: ClusterEvent[] = [];
   private closed = false;
@@ -72,15 +71,13 @@ export class DbusTarget implements Target {
   }
 
   private connect(): void {
-    this.connecting ??= connectBus()
-      .then(
-        (bus) => this.connected(bus),
-        (error: unknown) => {
-          this.complain(messageOf(error));
-          this.again();
-        },
-      )
-      .finally(() => (this.connecting = undefined));
+    connectBus().then(
+      (bus) => this.connected(bus),
+      (error: unknown) => {
+        this.complain(messageOf(error));
+        this.again();
+      },
+    );
   }
 
   private connected(bus: Socket): void {

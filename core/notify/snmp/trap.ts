@@ -1,4 +1,4 @@
-import type { ClusterEvent } from '../events.js';
+import type { ClusterEvent, ConnectionEvent } from '../events.js';
 import { element, integer, oid, Tag, text } from './ber.js';
 
 /** COROSYNC-MIB; docs/operating/notifications.md has its table. */
@@ -36,19 +36,18 @@ type Variable = readonly [name: string, value: Buffer];
  * uptime. Undefined for events that have none: connections.
  */
 export function trapOf(event: ClusterEvent, community: string, requestId: number): Buffer | undefined {
-  const own = variablesOf(event);
-  if (own === undefined || event.kind === 'connection') return undefined;
+  if (event.kind === 'connection') return undefined;
   const variables: Variable[] = [
     [UPTIME, integer(Math.floor(event.timeMs / 1000) % 2 ** 32, Tag.TIME_TICKS)],
     [TRAP_OID, oid(NOTICES[event.kind])],
-    ...own,
+    ...variablesOf(event),
   ];
   const list = element(Tag.SEQUENCE, ...variables.map(([name, value]) => element(Tag.SEQUENCE, oid(name), value)));
   const trap = element(Tag.TRAP_V2, integer(requestId), integer(0), integer(0), list);
   return element(Tag.SEQUENCE, integer(VERSION_2C), text(community), trap);
 }
 
-function variablesOf(event: ClusterEvent): Variable[] | undefined {
+function variablesOf(event: Exclude<ClusterEvent, ConnectionEvent>): Variable[] {
   const unsigned = (value: number): Buffer => integer(value, Tag.UNSIGNED32);
   switch (event.kind) {
     case 'node':
@@ -82,7 +81,5 @@ function variablesOf(event: ClusterEvent): Variable[] | undefined {
         [SERVICE_STATUS, text(event.state)],
         [SERVICE_CAUSE, text((event.cause ?? '').slice(0, MAX_CAUSE_LENGTH))],
       ];
-    case 'connection':
-      return undefined;
   }
 }

@@ -3,8 +3,7 @@ import type { Plugin, PluginContext } from '../../host/plugin.js';
 import { markReadOnlyKeys, setEntries } from './configuration.js';
 import type { ConfigurationEntry } from './configuration.js';
 import { CmapEngine } from './engine.js';
-import type { Icmap } from './icmap.js';
-import type { StatisticsMap } from './statistics.js';
+import type { CmapDependencies } from './engine.js';
 
 export { CmapEngine } from './engine.js';
 export { SATELLITE_PREFIXES, entryOf, replaceEntries, requireTypes, setEntries } from './configuration.js';
@@ -15,21 +14,15 @@ export { StatisticsMap } from './statistics.js';
 export type { ClearableKind } from './statistics.js';
 export { ValueType } from '../../protocol/cmap.js';
 
-export interface CmapOptions {
-  readonly map: Icmap;
-  readonly statistics: StatisticsMap;
+export interface CmapOptions extends Omit<CmapDependencies, 'ring' | 'logger'> {
   readonly entries: Iterable<ConfigurationEntry>;
-  addressOf(nodeId: number): string;
-  /** See CmapDependencies. */
-  readonly isRemote?: boolean;
   /** Called before the engine is created. */
   begin?(context: PluginContext): void;
-  shutdown(reason: string): void;
 }
 
 /** The plugin of the configuration map, filled with the configuration's keys. Its engine's `map` is for other services. */
 export function cmapPlugin(options: CmapOptions): Plugin {
-  const { map, statistics, entries } = options;
+  const { map, entries } = options;
   return definePlugin({
     name: 'cmap',
     version: '1.0.0',
@@ -40,10 +33,7 @@ export function cmapPlugin(options: CmapOptions): Plugin {
       options.begin?.(context);
       setEntries(map, entries);
       markReadOnlyKeys(map);
-      const addressOf = (nodeId: number): string => options.addressOf(nodeId);
-      const shutdown = (reason: string): void => options.shutdown(reason);
-      const { isRemote = false } = options;
-      return new CmapEngine({ ring, logger: log, map, statistics, addressOf, isRemote, shutdown });
+      return new CmapEngine({ ...options, ring, logger: log });
     },
   });
 }

@@ -52,24 +52,15 @@ export class CmapRequests {
         const response = connection && handle(connection, request, client);
         if (response) client.respond([response]);
       };
+    const change = (id: number, updateOf: (request: MessageView) => KeyUpdate): RequestHandler =>
+      answer(({ map }, request, client) => this.change(id, updateOf(request), map, client));
     this.handlers = requestHandlers(refusals, [
-      [296, ResponseId.SET, answer((...asked) => this.change(ResponseId.SET, setUpdateOf(asked[1]), ...asked))],
-      [
-        280,
-        ResponseId.DELETE,
-        answer((...asked) => this.change(ResponseId.DELETE, { kind: 'delete', key: keyAt(asked[1]) }, ...asked)),
-      ],
+      [296, ResponseId.SET, change(ResponseId.SET, setUpdateOf)],
+      [280, ResponseId.DELETE, change(ResponseId.DELETE, (request) => ({ kind: 'delete', key: keyAt(request) }))],
       [288, ResponseId.GET, answer((connection, request) => get(connection.map, request))],
-      [
-        288,
-        ResponseId.ADJUST,
-        answer((...asked) => {
-          const step = asked[1].i32(280);
-          return this.change(ResponseId.ADJUST, { kind: 'adjust', key: keyAt(asked[1]), step }, ...asked);
-        }),
-      ],
+      [288, ResponseId.ADJUST, change(ResponseId.ADJUST, adjustUpdateOf)],
       [280, ResponseId.ITERATOR_INIT, answer((connection, request) => this.iterate(connection, request))],
-      [24, ResponseId.ITERATOR_NEXT, answer((connection, request) => next(connection, request))],
+      [24, ResponseId.ITERATOR_NEXT, answer(next)],
       [
         24,
         ResponseId.ITERATOR_FINALIZE,
@@ -79,7 +70,7 @@ export class CmapRequests {
         }),
       ],
       [296, ResponseId.TRACK_ADD, answer((connection, request, client) => this.track(connection, request, client))],
-      [24, ResponseId.TRACK_DELETE, answer((connection, request) => untrack(connection, request))],
+      [24, ResponseId.TRACK_DELETE, answer(untrack)],
       [24, ResponseId.SET_MAP, answer((connection, request) => this.setMap(connection, request))],
     ]);
   }
@@ -96,13 +87,7 @@ export class CmapRequests {
   }
 
   /** Responds at once for a local key, and for a replicated one when all nodes have the change. */
-  private change(
-    id: number,
-    update: KeyUpdate,
-    { map }: CmapConnection,
-    _request: MessageView,
-    client: Client,
-  ): Uint8Array | undefined {
+  private change(id: number, update: KeyUpdate, map: KeyMap, client: Client): Uint8Array | undefined {
     const { key } = update;
     // A document names the fence agents, which run as the daemon's user and get the passwords.
     if (map.isReadOnly(key) || (isDocumentKey(key) && client.uid !== 0)) return status(id, ERR_ACCESS);
@@ -166,6 +151,10 @@ function status(id: number, error: number): Uint8Array {
 /** The key of a request: text up to its zero byte; the length beside it is not used, as in Corosync. */
 function keyAt(request: MessageView): string {
   return textAt(request, 24, KEY_ROOM);
+}
+
+function adjustUpdateOf(request: MessageView): KeyUpdate {
+  return { kind: 'adjust', key: keyAt(request), step: request.i32(280) };
 }
 
 function setUpdateOf(request: MessageView): KeyUpdate {

@@ -39,12 +39,9 @@ interface EvsConnection {
 /** A group that clients of this node have joined. */
 interface Group {
   readonly key: Uint8Array;
-  /** The key as u32s, to be compared with a message in place. */
-  readonly words: readonly number[];
   readonly connections: EvsConnection[];
 }
 
-const KEY_WORDS = GROUP_BYTES / 4;
 const nowhere: RingId = { representative: 0, seq: 0 };
 
 /**
@@ -185,7 +182,7 @@ export class EvsEngine implements ServiceEngine {
   /** Delivers to the members of the group at offset `at`, unless they already got the message through another group. */
   private deliver(message: MessageView, at: number): void {
     for (const group of this.groups) {
-      if (!isAt(message, at, group.words)) continue;
+      if (!isAt(message, at, group.key)) continue;
       for (const connection of group.connections) {
         if (connection.lastDelivered === this.delivered) continue;
         connection.lastDelivered = this.delivered;
@@ -200,9 +197,7 @@ export class EvsEngine implements ServiceEngine {
   }
 
   private open(key: Uint8Array): Group {
-    const view = new DataView(key.buffer, key.byteOffset, key.byteLength);
-    const words = Array.from({ length: KEY_WORDS }, (_, i) => view.getUint32(4 * i, true));
-    const group: Group = { key, words, connections: [] };
+    const group: Group = { key, connections: [] };
     this.groups.push(group);
     return group;
   }
@@ -215,15 +210,8 @@ export class EvsEngine implements ServiceEngine {
 }
 
 /** Whether the key is at `at`, byte by byte, whatever the sender's byte order. */
-function isAt(message: MessageView, at: number, words: readonly number[]): boolean {
-  for (let i = 0; i < KEY_WORDS; i++) {
-    const word =
-      message.u8(at + 4 * i) |
-      (message.u8(at + 4 * i + 1) << 8) |
-      (message.u8(at + 4 * i + 2) << 16) |
-      (message.u8(at + 4 * i + 3) << 24);
-    if (word >>> 0 !== words[i]) return false;
-  }
+function isAt(message: MessageView, at: number, key: Uint8Array): boolean {
+  for (let i = 0; i < GROUP_BYTES; i++) if (message.u8(at + i) !== key[i]) return false;
   return true;
 }
 

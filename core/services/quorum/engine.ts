@@ -42,10 +42,6 @@ const ResponseId = {
   V1_NODE_LIST_EVENT: 7,
 } as const;
 
-interface QuorumConnection {
-  model: 0 | 1;
-}
-
 const nowhere: RingId = { representative: 0, seq: 0 };
 
 /** The quorum service (3): reports to clients whether this partition is quorate, as decided by a provider, and its members. */
@@ -59,7 +55,8 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
   readonly sync?: SyncParticipant;
   private readonly logger: Logger;
   private readonly refusals: Refusals;
-  private readonly connections = new Map<Client, QuorumConnection>();
+  /** The libquorum model of each client that has chosen one; the others have model 0. */
+  private readonly models = new Map<Client, 0 | 1>();
   /** Newest first. */
   private trackers: readonly Client[] = [];
   private readonly listeners: ((report: QuorumReport) => void)[] = [];
@@ -134,12 +131,8 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
     for (const client of this.trackers) this.sendQuorum(client);
   }
 
-  clientConnected(client: Client): void {
-    this.connections.set(client, { model: 0 });
-  }
-
   clientDisconnected(client: Client): void {
-    this.connections.delete(client);
+    this.models.delete(client);
     this.trackers = this.trackers.filter((tracker) => tracker !== client);
   }
 
@@ -192,13 +185,11 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
 
   private modelGetType(client: Client, request: MessageView, kind: number): void {
     const model = request.u32(16);
-    const connection = this.connections.get(client);
-    if (!connection) return;
     if (model !== 0 && model !== 1) {
       client.respond([response(ResponseId.MODEL_GET_TYPE, CsErrorCode.ERR_INVALID_PARAM, 32).bytes]);
       return;
     }
-    connection.model = model;
+    this.models.set(client, model);
     client.respond([number(ResponseId.MODEL_GET_TYPE, kind)]);
   }
 
@@ -206,7 +197,7 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
     const { quorate, members, ringId } = this.last;
     const size = 4 * members.length;
     const message =
-      this.connections.get(client)?.model === 1
+      this.models.get(client) === 1
         ? event(ResponseId.V1_QUORUM_EVENT, 56 + size)
             .u32(32, ringId.representative)
             .u64(40, ringId.seq)
@@ -226,7 +217,7 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
     joined: readonly number[],
     left: readonly number[],
   ): void {
-    if (this.connections.get(client)?.model !== 1) return;
+    if (this.models.get(client) !== 1) return;
     const nodes = [...members, ...joined, ...left];
     const message = event(ResponseId.V1_NODE_LIST_EVENT, 64 + 4 * nodes.length)
       .u32(24, this.syncRing.representative)

@@ -73,23 +73,15 @@ export class VotequorumRequests {
         const error = handle(request, client);
         if (error !== undefined) client.respond([response(ResponseId.STATUS, error).bytes]);
       };
-    const withName =
-      (handle: (name: string, request: MessageView) => number): RequestHandler =>
-      (client, request) => {
-        const name = textAt(request, 16, QDEVICE_NAME_BYTES);
-        client.respond([response(ResponseId.STATUS, handle(name, request)).bytes]);
-      };
+    const withName = (handle: (name: string, request: MessageView, client: Client) => number | undefined) =>
+      status((request, client) => handle(textAt(request, 16, QDEVICE_NAME_BYTES), request, client));
     this.handlers = requestHandlers(refusals, [
       [24, ResponseId.GET_INFO, (client, request) => this.getInfo(client, request.u32(16))],
       [24, ResponseId.STATUS, status((request) => this.setExpected(request.u32(16)))],
       [24, ResponseId.STATUS, status((request) => this.setVotes(request.u32(20), request.u32(16)))],
       [32, ResponseId.STATUS, status((request, client) => this.trackStart(client, request.u64(16), request.u32(24)))],
       [16, ResponseId.STATUS, status((_request, client) => (this.engine.trackers.remove(client) ? OK : ERR_NOT_EXIST))],
-      [
-        272,
-        ResponseId.STATUS,
-        status((request, client) => this.register(client, textAt(request, 16, QDEVICE_NAME_BYTES))),
-      ],
+      [272, ResponseId.STATUS, withName((name, _request, client) => this.register(client, name))],
       [272, ResponseId.STATUS, withName((name) => this.unregister(name))],
       [
         528,

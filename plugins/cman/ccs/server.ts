@@ -1,4 +1,5 @@
 import type { ClusterElement, ListeningSocket, Logger, Sockets } from 'chorale/sdk/engine';
+import { concat } from 'chorale/sdk/library';
 import { answerTo } from './requests.js';
 import { packed, wordsIn } from './words.js';
 
@@ -33,9 +34,7 @@ export class CcsServer {
     const before = this.begun.get(connection);
     // The request has been answered already.
     if (before === undefined) return;
-    const bytes = new Uint8Array(before.length + chunk.length);
-    bytes.set(before);
-    bytes.set(chunk, before.length);
+    const bytes = concat([before, chunk]);
     const answer = this.answer(bytes);
     if (answer === undefined) {
       this.begun.set(connection, bytes);

@@ -136,7 +136,6 @@ export class Membership {
       this.effects.send(encodeFenceStatus(sender, false, fencing.time, fencing.agent), sender);
     }
     node.votes = transition.votes;
-    node.startedAt = transition.startedAt;
     node.expectedVotes = transition.expectedVotes;
     this.own.expectedVotes = Math.max(this.own.expectedVotes, transition.expectedVotes);
     if (node.state === NodeState.DEAD || node.state === NodeState.LEAVING) {

@@ -11,8 +11,6 @@ export interface CmanNode {
   leaveReason: number;
   /** When it became a member as seen here; 0 before. */
   joinedUs: bigint;
-  /** The start time of its cman, in seconds since 1970, as it reports it. */
-  startedAt: bigint;
   /** Sequence number of the ring on which it joined. */
   incarnation: number;
   /** A bitmap of its bound ports; undefined until it has reported them. */
@@ -82,7 +80,6 @@ export class NodeTable {
       state: NodeState.DEAD,
       leaveReason: 0,
       joinedUs: 0n,
-      startedAt: 0n,
       incarnation: 0,
       ports: undefined,
       hasBeenDown: false,
