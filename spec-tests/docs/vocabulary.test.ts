@@ -27,6 +27,12 @@ const AVOID: readonly (readonly [RegExp, string])[] = [
   [/\bcompanions?\b(?!: readonly)/i, 'surviving member'],
   [/[a-z]Came\(/, 'onX for the handler of X'],
   [/directory server/i, 'LDAP server'],
+  [/\bMOST\b/, 'MAX_X'],
+  [/\b(const|let) usual\b|[(,] ?usual:|'usual'/, 'default'],
+  [/[a-z]Came\b/, 'onX'],
+  [/\b(ring|AEAD|satellite|CPG|AIS) sessions?\b/i, 'cipher session, satellite link, CPG connection or AIS handle'],
+  [/\b(host|lock) leases?\b/i, 'ring lease or holder lease'],
+  [/\bdurable logs?\b/i, 'write-ahead log'],
 ];
 const AVOID_IN_PRODUCT: typeof AVOID = [
   ...AVOID,
@@ -58,6 +64,13 @@ describe('the vocabulary', () => {
     expect(findings('a.ts', 'const a = 1;\nconst QUEUE_MOST = 2;')).to.deep.equal([
       'a.ts:2: "QUEUE_MOST", write MAX_X or MIN_X',
     ]);
+  });
+
+  it('keeps the type name Session for connect(), and for one released type of the AIS libraries', () => {
+    const declaring = FILES.filter((file) => /^(core|plugins)\//.test(file)).filter((file) =>
+      /\b(class|interface|type) Session\b/.test(readFileSync(join(ROOT, file), 'utf8')),
+    );
+    expect(declaring).to.have.members(['core/replication/sessions/part.ts', 'core/client/ais/library.ts']);
   });
 
   it('of the product, the manual and the tests has none of those words', () => {

@@ -135,7 +135,7 @@ class Model {
   }
 }
 
-describe('the durable log under random calls, disk faults and crashes', () => {
+describe('the write-ahead log under random calls, disk faults and crashes', () => {
   const SEEDS = seeds(800);
   it(`keeps what was durable, and never takes a crash for damage (${SEEDS.length} seeds)`, () => {
     for (const seed of SEEDS) {

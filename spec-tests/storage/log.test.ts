@@ -28,7 +28,7 @@ function filled(): LogBench {
   return bench;
 }
 
-describe('the durable log', () => {
+describe('the write-ahead log', () => {
   it('creates no file before its first write', () => {
     const bench = opened();
     bench.store();
