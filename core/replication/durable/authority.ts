@@ -6,7 +6,7 @@ import type { Report } from './wire.js';
 
 /*
  * The rule by which a ring gets authority: it commits its epoch with a majority of the last committed voters, or with half of them and
- * a tie-breaking vote that the other half cannot have. The quorum flag proves nothing here. docs/internals/authority.md shows why this
+ * a tie-breaking vote that the other half cannot have. The quorum flag proves nothing here. core/replication/durable/authority.md shows why this
  * is safe under each quorum rule.
  */
 

@@ -7,7 +7,7 @@ const durable = mutationsOf('authority', 'core/replication/durable', 'authority'
 const votequorum = mutationsOf('authority', 'core/services/votequorum', 'authority', SAFETY);
 const cman = mutationsOf('authority', 'plugins/cman/model', 'authority', SAFETY);
 
-/** Bugs in the rule by which a ring gets authority (docs/internals/authority.md). */
+/** Bugs in the rule by which a ring gets authority (core/replication/durable/authority.md). */
 export const authorityMutations: readonly Mutation[] = [
   durable(
     'trusts-the-quorum-flag',
