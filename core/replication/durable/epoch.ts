@@ -182,7 +182,10 @@ export class Epoch<S> {
 
   private append(bytes: Uint8Array, offset: number): void {
     if (this.target !== undefined) return this.target.hold(bytes.subarray(offset));
-    this.context.log.append(this.plan.epoch, bytes, offset);
+    const { log } = this.context;
+    const previous = log.epochAt(log.lastIndex);
+    invariant(this.plan.epoch >= previous, 'the epochs of entries never fall', this.plan.epoch, previous);
+    log.append(this.plan.epoch, bytes, offset);
     // A disk that has fallen too far behind writes nothing before a snapshot, and commits may be waiting for it.
     this.context.machine.saveIfDue();
   }

@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import type { SaErrorName } from '../../protocol/ais/error.js';
 import type { ReplyTo } from '../engine-types.js';
@@ -100,6 +101,7 @@ export class Proposals {
   private forget({ entry, to }: Proposal): void {
     this.bytes -= entry.length;
     if (to !== undefined) this.answered++;
+    invariant(this.answered <= this.requested, 'a change is answered once', this.answered, this.requested);
   }
 
   private flush(): void {

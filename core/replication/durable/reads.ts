@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js';
 import type { Proposals } from './proposals.js';
 
 /** Clients wait while this many reads do. */
@@ -64,6 +65,7 @@ export class Reads {
   proceed(applied: number): void {
     while (this.passed > 0) {
       const { read, after, index } = this.waiting[0]!;
+      invariant(index < Infinity, 'a read runs only after its barrier', this.passed, this.covered);
       if (applied < index || this.proposals.answered < after) return;
       this.waiting.shift();
       this.passed--;
