@@ -1,11 +1,11 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { Guarantee } from '../../base/ring.js';
 import type { Configuration, MessageReceiver, RingContact, RingId } from '../../base/ring.js';
-import type { ClusterView, Durability, DurabilityStatus } from '../../host/durability.js';
+import type { AuthorityLease, ClusterView, Durability, DurabilityStatus } from '../../host/durability.js';
 import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { bodyOf } from '../../protocol/packet.js';
-import type { DurableLog, LogLimits } from '../storage/durable-log.js';
+import type { LogLimits } from '../storage/durable-log.js';
 import { TieRule, blocksOthers, needsDevice, trustsQuorum } from './authority.js';
 import { CATCHING_UP, ELECTING, LOADING, NO_QUORUM, SERVING, foreignState, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
@@ -41,7 +41,7 @@ export class Replica<S> implements Durability {
   /** The handlers of the ring functions, from `Fn.REPORT` on. */
   readonly messages: readonly MessageReceiver[];
   readonly requests: Requests;
-  readonly lease: EpochLease;
+  private readonly epochLease: EpochLease;
   private readonly contact: RingContact;
   private readonly copy: LocalCopy<S>;
   private readonly cluster: ClusterView;
@@ -78,7 +78,7 @@ export class Replica<S> implements Durability {
     this.transfers = new Transfers(clock);
     this.timer = clock.timer(() => this.tick());
     this.contact = ring.extensions?.contact ?? assumedContact(clock);
-    this.lease = new EpochLease(clock, this.contact, cluster, () => this.requests.mayServe);
+    this.epochLease = new EpochLease(clock, this.contact, cluster, () => this.requests.mayServe);
     this.continuity = new Continuity(nodeId, clock, () => this.contact.timeoutMs);
     this.copy = new LocalCopy(service, {
       ...{ nodeId, clock, logger, disk, limits },
@@ -123,11 +123,15 @@ export class Replica<S> implements Durability {
     ];
   }
 
+  get lease(): AuthorityLease {
+    return this.epochLease;
+  }
+
   get logged(): number {
     return this.copy.log.lastIndex;
   }
 
-  get storage(): Pick<DurableLog, 'space' | 'spareBytes'> {
+  get storage(): { readonly space: { stateBytes: (() => number) | undefined }; readonly spareBytes: number } {
     return this.copy.log;
   }
 
@@ -222,7 +226,7 @@ export class Replica<S> implements Durability {
     const voters = this.copy.machine.start?.voters;
     const has = (node: number): boolean => survivors.includes(node);
     const isCutOff = voters && !trustsQuorum(voters) && !blocksOthers(voters, has) && !needsDevice(voters, has);
-    this.lease.keepOnly(survivors);
+    this.epochLease.keepOnly(survivors);
     if (isCutOff && this.requests.mayServe) this.verdict = NO_QUORUM;
     this.update();
   }
@@ -259,15 +263,16 @@ export class Replica<S> implements Durability {
   private report(): Uint8Array {
     const { context, service } = this;
     const standing = (this.reported = this.standing());
-    this.lease.reporting(standing.resigns);
-    this.reportedVote = this.lease.vote;
+    this.epochLease.reporting(standing.resigns);
+    this.reportedVote = this.epochLease.vote;
     return Report.encode({
       ...standing,
       ...this.copy.report(),
       ...this.founding.report(),
       round: this.rounds.current!,
       member: { node: context.nodeId, run: service.run, announcement: service.announcement() },
-      unbroken: this.continuity.report(standing.resigns) && (this.lease.isUncontested || this.hasOnlyLostEndedVoters),
+      unbroken:
+        this.continuity.report(standing.resigns) && (this.epochLease.isUncontested || this.hasOnlyLostEndedVoters),
       tieVote: this.reportedVote,
       generation: service.generation,
       nonce: 1 + context.entropy.below(2 ** 24) * 2 ** 24 + context.entropy.below(2 ** 24),
@@ -286,7 +291,7 @@ export class Replica<S> implements Durability {
 
   private checkStanding(): void {
     if (this.reported === undefined) return;
-    const hasNewVote = this.epoch === undefined && this.reportedVote !== this.lease.vote;
+    const hasNewVote = this.epoch === undefined && this.reportedVote !== this.epochLease.vote;
     if (hasNewVote || JSON.stringify(this.reported) !== JSON.stringify(this.standing())) this.requestRound();
   }
 
@@ -331,7 +336,7 @@ export class Replica<S> implements Durability {
     const before = this.verdict;
     this.isUsed = reports.some((one) => one.used || isDamaged(one) || (plan === undefined && one.awaited.length > 0));
     this.continuity.decided(plan?.start.voters);
-    this.lease.decided(plan, this.copy.log.last.epoch);
+    this.epochLease.decided(plan, this.copy.log.last.epoch);
     if (plan === undefined) this.verdict = outcome as Availability;
     else if (plan.start.members.some(({ node }) => node === context.nodeId)) this.begin(plan);
     else if (this.reported!.loading) this.verdict = LOADING;
@@ -339,7 +344,7 @@ export class Replica<S> implements Durability {
     if (!context.quorum.quorate) this.verdict = NO_QUORUM;
     const { verdict } = this;
     if (verdict?.reason === 'too-few-members' && reports.every(({ voters }) => voters.length === 0))
-      this.lease.isSupported = false;
+      this.epochLease.isSupported = false;
     if (verdict !== undefined && verdict.text !== before?.text && needsOperator(verdict, this.isUsed))
       context.log.log('warning', `Service ${service.name} is unavailable on node ${context.nodeId}: ${verdict.text}`);
     if (verdict !== undefined && this.reported!.acceptsLoss) this.endAcceptance(verdict.text);
@@ -415,7 +420,7 @@ export class Replica<S> implements Durability {
       proposals.close();
       return reads.close();
     }
-    this.lease.committed(epoch.plan, this.rounds.ringMembers);
+    this.epochLease.committed(epoch.plan, this.rounds.ringMembers);
     proposals.open(epoch.plan.epoch);
     reads.open((barrier) => this.outbox.send(Fn.BARRIER, pair(epoch.plan.epoch, barrier), Guarantee.SAFE));
     this.endAcceptance(undefined);
