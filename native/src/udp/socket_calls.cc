@@ -67,7 +67,7 @@ Napi::Value InterfaceOf(const Napi::CallbackInfo& info) {
 
 }  // namespace
 
-/** What Node.js lacks: the type of service of a TCP socket, ICMP sockets, and the state and MTU of an interface. */
+/** Node.js lacks these: the type of service of a TCP socket, ICMP sockets, and the state and MTU of an interface. */
 void DefineSocketCalls(Napi::Object exports) {
   Export(exports, "interfaceOf", InterfaceOf);
   Export(exports, "openEchoSocket", OpenEchoSocket);

@@ -19,7 +19,7 @@ const COMMANDS: Readonly<Record<ServiceAction, ActionCommand>> = {
   enable: { summary: 'start a service', description: 'Starts a disabled or stopped service.', node: BEST_NODE },
   disable: {
     summary: 'stop a service until it is enabled',
-    description: 'Stops a service, also across restarts of the cluster. It is the only way out of the state "failed".',
+    description: 'Stops a service, also across restarts of the cluster. It also ends the state "failed".',
   },
   stop: {
     summary: 'stop a service for now',
