@@ -19,9 +19,10 @@ export function runBrokenLine(seed: number): ServiceRunResult['violations'] {
   expectAfter(1, []);
   const repair = wan.cut([1, 2], [3, 4]);
   expectAfter(6, [STALLED]);
-  wan.run(4, 4, 100);
+  // Totem may retry at once, before discovery knows the pair.
+  wan.run(8, 4, 100);
   wan.events.length = 0;
-  expectAfter(10, [BROKEN]);
+  expectAfter(6, [BROKEN]);
   expectAfter(20, [BROKEN]);
   for (const text of wan.events.filter((event) => event.includes('node 5: The backbone has')))
     violations.push({ property: 'C5', text });

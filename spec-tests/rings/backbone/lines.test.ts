@@ -20,7 +20,7 @@ describe('the lines between sites', () => {
     });
   }
 
-  it('are named on every node when one is broken, which pauses the other sites only once', () => {
+  it('are named on every node when one is broken, which pauses the other sites only at first', () => {
     expect(runBrokenLine(1)).to.deep.equal([]);
   });
 
