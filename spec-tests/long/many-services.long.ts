@@ -30,7 +30,7 @@ case $1 in
 esac
 `;
     writeFileSync(fileOf('script'), script, { mode: 0o755 });
-    const fence = `#!/bin/sh\ncase $(cat) in *action=*) ;; *) rm ${cluster.directory}/runs-1/* ;; esac\n`;
+    const fence = `#!/bin/sh\ncase $(cat) in *action=reboot*) rm ${cluster.directory}/runs-1/* ;; esac\n`;
     writeFileSync(fileOf('fence'), fence, { mode: 0o755 });
     const services = Array.from({ length: SERVICES }, (_, service) => {
       const scripts = Array.from({ length: RESOURCES }, (_, at) => {

@@ -44,7 +44,7 @@ echo "$1 $name on $node" >>actions
     for (const name of ['web', 'extra']) writeFileSync(fileOf(name), script, { mode: 0o755 });
     const fence = `#!/bin/sh
 input=$(cat)
-case $input in *action=*) exit ;; esac
+case $input in *action=reboot*) ;; *) exit ;; esac
 node=$(echo "$input" | sed -n 's/^port=//p')
 rm -f ${cluster.directory}/runs-$node-*
 echo "fence $node" >>${cluster.directory}/actions
