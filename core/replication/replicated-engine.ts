@@ -19,7 +19,7 @@ import { DURABLE, DurableMode } from './durable/mode.js';
 import { refusalOf } from './engine-types.js';
 import type { Activation, EngineIdentity, OrderedContext, ReplyTo } from './engine-types.js';
 import { OPERATION_BYTES, OperationField } from './engine-wire.js';
-import { Expiries } from './expiries.js';
+import type { Expiries } from './expiries.js';
 import { LocalClients, NO_CALL } from './local-clients.js';
 import { MemoryMode } from './memory-mode.js';
 import { Expired, Gone } from './messages.proto.js';

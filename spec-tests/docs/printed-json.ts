@@ -38,7 +38,7 @@ export function printedDocuments(): { place: string; fields: Fields }[] {
   );
 }
 
-function descendants(node: ts.Node, enters = (_child: ts.Node): boolean => true): ts.Node[] {
+function descendants(node: ts.Node, enters: (child: ts.Node) => boolean = () => true): ts.Node[] {
   const found = [node];
   node.forEachChild((child) => void (enters(child) && found.push(...descendants(child, enters))));
   return found;
