@@ -1,3 +1,4 @@
+// @slow
 import { getEventListeners } from 'node:events';
 import { expect } from 'chai';
 import type { SessionClient, SessionEvent } from '../../core/client/session/session-client.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import type { FenceEvent } from '../../plugins/fence/index.js';
 import { FenceCluster, PASSWORD, device, methods } from './cluster.js';

@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { SimulatedCluster } from 'chorale/testing';
-import ts from 'typescript';
 import { requestMessage } from '../../core/protocol/client-message.js';
 import { PLUGIN_ERROR_CODES } from '../../core/host/errors.js';
 import { importPlugin } from '../../core/host/import-plugin.js';
@@ -53,20 +52,11 @@ function install(folder: string): void {
     mkdirSync(dirname(join(modules, name)), { recursive: true });
     symlinkSync(join(ROOT, 'node_modules', name), join(modules, name));
   }
-  const config = ts.readConfigFile(join(ROOT, 'tsconfig.json'), (file) => readFileSync(file, 'utf8'));
-  const { options } = ts.parseJsonConfigFileContent(config.config, ts.sys, ROOT);
-  const entries = Object.values(PACKAGE.exports).flatMap((entry) => (typeof entry === 'string' ? [] : [entry.types]));
-  const program = ts.createProgram({
-    rootNames: entries.map((entry) => join(ROOT, entry.replace('./dist/', '').replace('.d.ts', '.ts'))),
-    options: {
-      ...options,
-      noCheck: true,
-      incremental: false,
-      declarationMap: false,
-      outDir: join(modules, 'chorale/dist'),
-    },
-  });
-  program.emit(undefined, undefined, undefined, true);
+  for (const part of ['dist/core', 'dist/plugins'])
+    cpSync(join(ROOT, part), join(modules, 'chorale', part), {
+      recursive: true,
+      filter: (path) => !/\.(js|map)$/.test(path),
+    });
   cpSync(join(ROOT, 'package.json'), join(modules, 'chorale/package.json'));
 }
 

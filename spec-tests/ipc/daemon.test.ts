@@ -1,3 +1,4 @@
+// @slow
 import { once } from 'node:events';
 import { expect } from 'chai';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

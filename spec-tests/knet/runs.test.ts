@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { DATA_HEADER_BYTES } from '../../core/knet/packet.js';

@@ -1,3 +1,4 @@
+// @slow
 import { createCipheriv, createDecipheriv, createHmac } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';

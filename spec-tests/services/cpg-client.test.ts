@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { CsError } from '../../core/base/errors.js';
 import { silentLogger } from '../../core/base/logger.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { MessageView } from '../../core/base/message-view.js';
 import { killNodeBody, reloadBody, shutdownBody } from '../../core/protocol/cfg.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import type { Ending } from './harness/checker/history.js';
 import { checkHistory } from './harness/checker/check.js';

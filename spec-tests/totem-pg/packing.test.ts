@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { CsError } from '../../core/base/errors.js';

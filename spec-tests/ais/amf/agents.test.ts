@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';
 import type { QuorumEngine } from '../../../core/services/quorum/engine.js';

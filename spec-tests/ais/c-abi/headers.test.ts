@@ -1,3 +1,4 @@
+// @slow
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { Random } from '../../../core/sim/random.js';
 import type { CkptCheckpoint, CreationAttributes } from '../../../plugins/ckpt/index.js';

@@ -1,3 +1,4 @@
+// @slow
 import { chownSync, existsSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { expect } from 'chai';
 import { CsError } from '../../../core/base/errors.js';

@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import type { Discovery } from '../../../core/rings/backbone/discovery.js';
 import { Random } from '../../../core/sim/random.js';

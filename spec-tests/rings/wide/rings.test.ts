@@ -1,3 +1,4 @@
+// @slow
 import { expect } from 'chai';
 import { CsErrorCode } from '../../../core/base/errors.js';
 import { CpgClient } from '../../../core/client/cpg/client.js';
