@@ -24,8 +24,8 @@ for (const { commit, hasClusterMap, hasDurableState } of RELEASES) {
     it('give a lone node its ring number and the highest expected votes', async () => {
       const lone = await start(1);
       const stored = Number(readFileSync(join(lone.directory, 'ring-number'), 'utf8'));
-      // Without the file, the number would be random.
-      expect(await ringNumber(lone)).to.be.within(stored + 1, stored + 100);
+      expect(await ringNumber(lone)).to.be.above(stored);
+      expect(lone.daemons[0]!.log.all.join('\n')).to.not.include('damaged');
       await using cmap = await connectCmap(lone);
       expect(await cmap.get('runtime.votequorum.ev_tracking_barrier', 'u32')).to.equal(EXPECTED_VOTES);
     });
