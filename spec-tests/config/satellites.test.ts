@@ -40,7 +40,7 @@ describe('configuration: ring nodes that take satellites', () => {
       /satellites\.refuse: "7-x": is not a node id or a range/,
       /satellites\.port: "5405": 5405 is the port of a link of the ring, on TCP too/,
       /satellites\.lease: "500": is less than twice the token timeout \(3000 ms\)/,
-      /satellites\.gone: "600": has to be 1\.5 times the lease \(500 ms\) or more: 750/,
+      /satellites\.gone: "600": has to be 1\.5 times the satellite lease \(500 ms\) or more: 750/,
       /satellites\.limit: "0"/,
       /satellites\.tail: "1000"/,
     ]) {
