@@ -1,3 +1,4 @@
+// @minutes 3
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';

@@ -1,3 +1,4 @@
+// @minutes 4
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';

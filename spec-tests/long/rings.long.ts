@@ -1,3 +1,4 @@
+// @minutes 9
 // @needs vde_switch wirefilter
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
