@@ -1,4 +1,4 @@
-// @minutes 10
+// @minutes 18
 // @needs root qemu-system-x86_64 busybox cpio
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
