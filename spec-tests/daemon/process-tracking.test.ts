@@ -91,6 +91,16 @@ describe('tracking of programs that engines start', () => {
     expect([one.daemon, one.main, other.daemon, other.main].map(isAlive)).to.deep.equal([false, false, true, true]);
   });
 
+  it('kills it on a request that is sent before the exit of the helper is reported', async () => {
+    const one = await run(SERVER);
+    const helper = parentOf(parentOf(one.main));
+    process.kill(helper, 'SIGKILL');
+    // The event loop must not run until the helper's last thread has closed the channel.
+    while (isAlive(helper) || readdirSync(`/proc/${helper}/task`).length > 1);
+    await end();
+    expect(isAlive(one.daemon)).to.equal(false);
+  });
+
   it('kills it when the daemon and its helper are killed together', async () => {
     const { child, next } = owner(SERVER);
     const [daemon, main] = pidsIn(await next());

@@ -60,8 +60,12 @@ export class ProcessHelper {
   private send(request: HelperRequest): void {
     this.child ??= this.begin();
     this.child.send(request, (error) => {
-      const listener = this.listeners.get(request.id);
-      if (error !== null && listener !== undefined) abort(listener, error.message);
+      if (error === null) return;
+      // A listener that retries at once would otherwise block the event loop, which has yet to report the helper's exit.
+      setImmediate(() => {
+        const listener = this.listeners.get(request.id);
+        if (listener !== undefined) abort(listener, error.message);
+      });
     });
   }
 
