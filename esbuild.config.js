@@ -1,10 +1,11 @@
 /**
- * Bundles the output of tsc into one script with a code cache (core/daemon/loader), so that the daemon starts faster: Node.js takes about
+ * Bundles the output of tsc into scripts with a code cache (core/daemon/loader), so that the daemon and `chorale` start faster: Node.js takes about
  * a millisecond per module, and the daemon has 700 including its libraries.
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, normalize, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
+import { fileURLToPath } from 'node:url';
 
 /** Each of these wrappers is bundled with its library. */
 const LIBRARIES = [
@@ -17,6 +18,9 @@ const BUNDLE = 'dist/core/daemon/bundle';
 const BENCHMARK = 'dist/bench/ring';
 /** These create their own nodes, which share no class or state with the daemon's. */
 const OTHER_NODES = ['dist/core/node/node.js', 'dist/core/sim/testing.js', 'dist/core/journal/index.js'];
+
+/** Only the commands that run from the modules import these: see `needsModules` in core/cli/commands/families.ts. */
+const UNBUNDLED_COMMANDS = /\/(replay|recording-log|demo|doctor\/index|proto|plugin-commands)\.js$/;
 
 /** Small libraries that the daemon always loads. */
 const BUNDLED_PACKAGES = /^(commander|protobufjs|long)(\/|$)/;
@@ -31,7 +35,9 @@ const ownCode = { ...common, ignoreAnnotations: true, outdir: BUNDLE };
 
 await bundleLibraries();
 const shared = new Set(await sharedWithPlugins());
+rmSync(BUNDLE, { recursive: true, force: true });
 await bundleDaemon(shared);
+await bundleCommands();
 await bundleBenchmarkNode(shared);
 await import('./dist/core/daemon/loader/write-cache.js');
 
@@ -82,7 +88,7 @@ async function sharedWithPlugins() {
 
 async function bundleDaemon(shared) {
   const used = new Set();
-  const setup = ({ onResolve, onLoad }) => {
+  const setup = ({ onResolve }) => {
     onResolve({ filter: /^\.\.?\// }, ({ path, resolveDir }) => {
       const file = relative('.', resolve(resolveDir, path));
       if (!shared.has(file)) return undefined;
@@ -92,6 +98,40 @@ async function bundleDaemon(shared) {
     onResolve({ filter: /^[^./]/ }, ({ path, kind }) =>
       kind === 'entry-point' || BUNDLED_PACKAGES.test(path) ? undefined : { path, external: true },
     );
+  };
+  await bundleScript({ daemon: ENTRIES }, setup, { sourcemap: true });
+  // Copied into plain objects, whose properties V8 reads faster than those of a module namespace.
+  const files = [...used].sort();
+  const imports = files.map((file, index) => `import * as module${index} from '${file}';\n`);
+  const entries = files.map((file, index) => `  '${file}': { ...module${index} },\n`);
+  writeFileSync(`${BUNDLE}/shared.js`, `${imports.join('')}\nexport default {\n${entries.join('')}};\n`);
+}
+
+/** It includes the commands of the bundled plugins, and shares no module with other code. */
+async function bundleCommands() {
+  const { BUNDLED_COMMANDS } = await import('./dist/core/base/service-table.js');
+  const rows = [];
+  for (const [command, specifier] of BUNDLED_COMMANDS) {
+    const { default: plugin } = await import(specifier);
+    rows.push(`'${command}': () => import(${JSON.stringify(fileURLToPath(plugin.commands[command]))})`);
+  }
+  const setup = ({ onResolve, onLoad }) => {
+    onResolve({ filter: UNBUNDLED_COMMANDS }, ({ path, kind }) =>
+      kind === 'dynamic-import' ? { path, external: true } : undefined,
+    );
+    onLoad({ filter: /\/bundled-family\.js$/ }, () => ({
+      contents: `export const bundledFamily = async (_, command) => (await { ${rows.join()} }[command]()).default;`,
+    }));
+  };
+  await bundleScript({ commands: 'dist/core/cli/main.js' }, setup, {
+    ignoreAnnotations: false,
+    external: ['ldapts', 'saxes'],
+  });
+}
+
+/** Writes a script for `runBundle`. */
+async function bundleScript(entryPoints, setup, options) {
+  const asScript = ({ onLoad }) => {
     // A script has neither import.meta nor import(). A module locates its workers and files relative to its original path.
     onLoad({ filter: /\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8')
@@ -104,23 +144,20 @@ async function bundleDaemon(shared) {
         .replace(/await import\((?!['"])/g, 'await importModule('),
     }));
   };
-  rmSync(BUNDLE, { recursive: true, force: true });
   await build({
     ...ownCode,
+    ...options,
     format: 'iife',
     globalName: 'entries',
     supported: { 'dynamic-import': false },
-    entryPoints: { daemon: ENTRIES },
-    sourcemap: true,
+    entryPoints,
     banner: { js: "(function (require, bundleUrl, importModule) {\n'use strict';" },
     footer: { js: 'return entries;\n})' },
-    plugins: [{ name: 'daemon', setup }],
+    plugins: [
+      { name: 'contents', setup },
+      { name: 'script', setup: asScript },
+    ],
   });
-  // Copied into plain objects, whose properties V8 reads faster than those of a module namespace.
-  const files = [...used].sort();
-  const imports = files.map((file, index) => `import * as module${index} from '${file}';\n`);
-  const entries = files.map((file, index) => `  '${file}': { ...module${index} },\n`);
-  writeFileSync(`${BUNDLE}/shared.js`, `${imports.join('')}\nexport default {\n${entries.join('')}};\n`);
 }
 
 /** The node of the ring benchmarks is built like the daemon, so that they measure the code that users run. */

@@ -104,6 +104,7 @@ const programs = {
   'cli/demo': [...cli, ...ofAllFeatures('cli'), ...ofAllFeatures('client')],
   // These files start or replay the daemon.
   'cli/choraled.ts': ['daemon'],
+  'cli/chorale.ts': ['cli', 'daemon'],
   'cli/commands/replay.ts': [...cli, 'roles/replay'],
   'daemon/loader/entries.ts': ['roles'],
 };
@@ -196,7 +197,7 @@ const mayExitAtOnce = [
   // They have flushed their output, with a time limit.
   'core/cli/choraled.ts',
   // The pipe is closed, the user insists, or the parser of the command line must not return.
-  'core/cli/chorale.ts',
+  'core/cli/main.ts',
   'spec-tests/sim/harness/command/main.ts',
   // Threads, whose messages arrive anyway.
   'core/{daemon/leases/main,roles/embedded-main}.ts',

@@ -1,6 +1,6 @@
 import { BUNDLED_COMMANDS } from '../../base/service-table.js';
-import type { Plugin } from '../../host/plugin.js';
 import type { CommandFamily } from '../../command/command-io.js';
+import { bundledFamily } from './bundled-family.js';
 
 /** A family of commands and its heading in the help text. */
 export interface LoadedFamily {
@@ -59,6 +59,17 @@ const FAMILIES: readonly Family[] = [
   family(OFFLINE, 'completion complete', async () => (await import('./completion.js')).completionFamily),
 ];
 
+/** Commands that can import plugins, or whose code would slow down the start of the others. */
+const UNBUNDLED = ['replay', 'log', 'blackbox', 'restore', 'doctor', 'demo', 'dev', 'proto'];
+
+const isBuiltIn = (name: string): boolean => FAMILIES.some(({ commands }) => commands.includes(name));
+
+/** Whether a command must run from the modules. The bundle has its own copy of each class, which is not the one that a plugin imports. */
+export function needsModules(args: readonly string[]): boolean {
+  const name = subjectOf(args);
+  return name !== undefined && (UNBUNDLED.includes(name) || !isBuiltIn(name));
+}
+
 /** Global options that take a value. */
 const WITH_VALUE = ['-i', '--instance', '-s', '--socket', '--timeout'];
 
@@ -70,7 +81,7 @@ export async function loadFamilies(args: readonly string[] = []): Promise<Loaded
   const name = commandOf(args);
   const own = FAMILIES.filter(({ commands }) => name !== undefined && commands.includes(name));
   if (own.length === 0) {
-    const family = await thirdPartyFamily(name === 'help' ? commandOf(args.slice(args.indexOf(name) + 1)) : name, args);
+    const family = await thirdPartyFamily(subjectOf(args), args);
     if (family !== undefined) return [{ heading: SERVICES, family }];
   }
   const needsAll = own.length === 0 || name === 'completion' || name === 'complete';
@@ -79,15 +90,16 @@ export async function loadFamilies(args: readonly string[] = []): Promise<Loaded
 }
 
 async function thirdPartyFamily(name: string | undefined, args: readonly string[]): Promise<CommandFamily | undefined> {
-  if (name === undefined || FAMILIES.some(({ commands }) => commands.includes(name))) return undefined;
+  if (name === undefined || isBuiltIn(name)) return undefined;
   return (await import('./plugin-commands.js')).findPluginCommand(name, args);
-}
-
-async function bundledFamily(specifier: string, command: string): Promise<CommandFamily> {
-  const { default: plugin } = (await import(specifier)) as { default: Plugin };
-  return ((await import(plugin.commands![command]!.href)) as { default: CommandFamily }).default;
 }
 
 function commandOf(args: readonly string[]): string | undefined {
   return args.find((arg, i) => !arg.startsWith('-') && !WITH_VALUE.includes(args[i - 1] ?? ''));
+}
+
+/** The command to run, or the one whose help is requested. */
+function subjectOf(args: readonly string[]): string | undefined {
+  const name = commandOf(args);
+  return name === 'help' ? commandOf(args.slice(args.indexOf(name) + 1)) : name;
 }

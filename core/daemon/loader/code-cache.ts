@@ -1,9 +1,11 @@
 /** Compiles a script from V8's code cache, which is kept in a file beside it. */
-import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import { setFlagsFromString } from 'node:v8';
+
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
 import { attempt } from '../../base/errors.js';
+
+// An `import` of node:fs reads all its exports, which loads its streams and promises at every start.
+const { readFileSync, renameSync, statSync, writeFileSync } = process.getBuiltinModule('fs');
 
 const CHECKSUM_BYTES = 4;
 
@@ -28,10 +30,14 @@ function readCache(file: string, source: Buffer): Buffer | undefined {
   return bytes.readUInt32LE(0) === checksumOf(source, cache) ? cache : undefined;
 }
 
-/** Caches all functions of the script, for the running version of Node.js. */
-export function writeCodeCache(file: string): void {
+/**
+ * Caches the script for the running version of Node.js.
+ * @param isEager caches all functions. A process that calls few of them compiles those faster than it reads all.
+ */
+export function writeCodeCache(file: string, isEager = true): void {
   const source = readFileSync(file);
-  setFlagsFromString('--no-lazy');
+  const { setFlagsFromString } = process.getBuiltinModule('v8');
+  if (isEager) setFlagsFromString('--no-lazy');
   const script = new Script(source.toString(), { filename: file });
   // The cache records the flags, which must be those of its readers.
   setFlagsFromString('--lazy');
