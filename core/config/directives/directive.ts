@@ -61,5 +61,25 @@ export interface Directive {
   readonly replacedBy?: string;
 }
 
+/** A directive as a table lists it. Unless the row says otherwise, it is supported and a string, and a switch takes `yes` or `no`. */
+export type Row = Partial<Omit<Directive, 'path'>> & Pick<Directive, 'meaning'>;
+
+/** The directives of a table, each with the literal types of its row. */
+type Completed<Rows> = { [Key in keyof Rows]: Rows[Key] & Omit<Directive, keyof Rows[Key]> }[keyof Rows];
+
 /** The values of a switch that Corosync stores as a string. */
 export const YES_NO = ['yes', 'no'] as const;
+
+/** Completes the rows of a section, which are listed by key. */
+export function directivesOf<const Rows extends Readonly<Record<string, Row>>>(
+  section: string,
+  rows: Rows,
+): readonly Completed<Rows>[] {
+  return Object.entries(rows).map(([key, row]): Directive => ({
+    path: `${section}.${key}`,
+    type: 'str',
+    status: 'supported',
+    ...(typeof row.value === 'boolean' && { values: YES_NO }),
+    ...row,
+  })) as unknown as Completed<Rows>[];
+}

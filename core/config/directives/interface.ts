@@ -1,48 +1,34 @@
-import { YES_NO } from './directive.js';
-import type { Directive } from './directive.js';
+import { directivesOf } from './directive.js';
 
-const supported = { status: 'supported' } as const;
-const knet = { only: 'knet', ...supported } as const;
+const knet = { only: 'knet' } as const;
 const count = { type: 'u32', zeroIsDefault: true, ...knet } as const;
 
 /** The `totem.interface` sections; stored as `totem.interface.LINK.KEY`. */
-export const INTERFACE_DIRECTIVES = [
-  {
-    path: 'totem.interface.linknumber',
+export const INTERFACE_DIRECTIVES = directivesOf('totem.interface', {
+  linknumber: {
     type: 'u8',
     max: 7,
     default: '0',
     meaning: 'The link that this section configures. Only knet has links other than 0. Not stored in cmap.',
-    ...supported,
   },
-  {
-    path: 'totem.interface.bindnetaddr',
-    type: 'str',
+  bindnetaddr: {
     default: "the local node's ring0_addr",
     meaning: 'Network or address to bind to.',
     status: 'ignored',
     note: "The local node's ring0_addr from the nodelist is used instead; remove it.",
   },
-  {
-    path: 'totem.interface.mcastaddr',
-    type: 'str',
+  mcastaddr: {
     form: 'address',
     default: 'udp: from cluster_name, 239.192.x.y or ff15::x',
     meaning: 'udp: multicast address of the ring; two clusters on one network need different ones.',
-    ...supported,
   },
-  {
-    path: 'totem.interface.broadcast',
-    type: 'str',
-    values: YES_NO,
+  broadcast: {
     lenient: true,
     field: 'broadcast',
     value: false,
     meaning: 'udp: broadcast to 255.255.255.255 instead of using multicast.',
-    ...supported,
   },
-  {
-    path: 'totem.interface.mcastport',
+  mcastport: {
     type: 'u16',
     zeroIsDefault: true,
     field: 'mcastPort',
@@ -50,18 +36,14 @@ export const INTERFACE_DIRECTIVES = [
     default: '5405; with knet, plus the link number',
     meaning:
       'UDP and TCP port of the link, the same on every node. udp also uses the port below it, so clusters on one network need ports at least two apart. 0 means the default.',
-    ...supported,
   },
-  {
-    path: 'totem.interface.ttl',
+  ttl: {
     type: 'u8',
     field: 'ttl',
     value: 1,
     meaning: 'udp: time to live of multicast packets. Other transports allow only 1.',
-    ...supported,
   },
-  {
-    path: 'totem.interface.knet_link_priority',
+  knet_link_priority: {
     type: 'u8',
     zeroIsDefault: true,
     field: 'priority',
@@ -70,59 +52,49 @@ export const INTERFACE_DIRECTIVES = [
       'In `passive` mode, the working link with the highest priority is used; 0 means 1. Values above 1 require knet.',
     ...knet,
   },
-  {
-    path: 'totem.interface.knet_ping_interval',
+  knet_ping_interval: {
     field: 'pingIntervalMs',
     value: 0,
     default: 'knet_ping_timeout / 2',
     meaning: 'Milliseconds between heartbeats on the link.',
     ...count,
   },
-  {
-    path: 'totem.interface.knet_ping_timeout',
+  knet_ping_timeout: {
     field: 'pingTimeoutMs',
     value: 0,
     default: 'token timeout / knet_pong_count',
     meaning: 'Milliseconds without a heartbeat reply until the link is down; longer just after it has come up.',
     ...count,
   },
-  {
-    path: 'totem.interface.knet_ping_precision',
+  knet_ping_precision: {
     field: 'pingPrecision',
     value: 2048,
     meaning: 'Number of heartbeat replies over which the latency is averaged.',
     ...count,
   },
-  {
-    path: 'totem.interface.knet_pong_count',
+  knet_pong_count: {
     field: 'pongCount',
     value: 2,
     meaning: 'Heartbeat replies that must precede the one that brings the link up.',
     ...count,
   },
-  {
-    path: 'totem.interface.knet_transport',
-    type: 'str',
+  knet_transport: {
     values: ['udp', 'sctp'],
     default: 'udp',
     refusedValues: { sctp: 'links run over UDP only; write "knet_transport: udp" on every node, or remove the line' },
     meaning: 'Transport protocol of the link.',
     ...knet,
   },
-  {
-    path: 'totem.interface.ringnumber',
-    type: 'str',
+  ringnumber: {
     default: '-',
     meaning: 'The name of `linknumber` in Corosync 2.',
     status: 'ignored',
     note: 'Corosync 3 ignores it, so the section configures link 0; use "linknumber".',
   },
-  {
-    path: 'totem.interface.member.memberaddr',
-    type: 'str',
+  'member.memberaddr': {
     default: '-',
     meaning: 'Obsolete way to list a member.',
     status: 'ignored',
     note: 'The nodelist defines the members; remove the member sections.',
   },
-] as const satisfies readonly Directive[];
+});

@@ -1,35 +1,27 @@
-import { YES_NO } from './directive.js';
-import type { Directive } from './directive.js';
+import { YES_NO, directivesOf } from './directive.js';
 
-const own = { own: true, status: 'supported', change: 'followed' } as const;
+const own = { own: true, change: 'followed' } as const;
 const atStart = { ...own, change: 'next start' } as const;
 
 /** Fields of the `satellites` section, on ring nodes. */
-export const SATELLITES_DIRECTIVES = [
-  {
-    path: 'satellites.keyfile',
-    type: 'str',
+export const SATELLITES_DIRECTIVES = directivesOf('satellites', {
+  keyfile: {
     default: 'none; required',
     meaning:
       'File with the master key from which satellite keys are derived, the same on every ring node. This section makes the node accept satellites; see docs/operating/satellites.md.',
     ...own,
   },
-  {
-    path: 'satellites.nodeids',
-    type: 'str',
+  nodeids: {
     default: 'none; required',
     meaning: 'Node ids that satellites may use: numbers and ranges such as `1000-99999`, separated by spaces.',
     ...own,
   },
-  {
-    path: 'satellites.refuse',
-    type: 'str',
+  refuse: {
     default: 'none',
     meaning: 'Revoked satellites, which are disconnected and refused; written as in `nodeids`.',
     ...own,
   },
-  {
-    path: 'satellites.limit',
+  limit: {
     type: 'u32',
     min: 1,
     max: 10_000,
@@ -38,16 +30,13 @@ export const SATELLITES_DIRECTIVES = [
     meaning: 'Maximum number of satellites on this node. Those that lose another parent may exceed it by 20 percent.',
     ...own,
   },
-  {
-    path: 'satellites.listen',
-    type: 'str',
+  listen: {
     form: 'address',
     default: "the node's address on the ring",
     meaning: 'Address on which this node listens for satellites.',
     ...atStart,
   },
-  {
-    path: 'satellites.port',
+  port: {
     type: 'u16',
     min: 1,
     field: 'port',
@@ -55,8 +44,7 @@ export const SATELLITES_DIRECTIVES = [
     meaning: "TCP port for satellites; must differ from the ring's port.",
     ...atStart,
   },
-  {
-    path: 'satellites.beat',
+  beat: {
     type: 'u32',
     min: 100,
     max: 60_000,
@@ -66,23 +54,20 @@ export const SATELLITES_DIRECTIVES = [
       'Heartbeat interval of a satellite link in milliseconds. The link is closed after three missed heartbeats.',
     ...own,
   },
-  {
-    path: 'satellites.lease',
+  lease: {
     type: 'u32',
     default: '3 times the token timeout',
     meaning: 'Milliseconds for which a satellite stays quorate without contact with a quorate parent.',
     ...own,
   },
-  {
-    path: 'satellites.gone',
+  gone: {
     type: 'u32',
     default: '1.5 times `lease`',
     meaning:
       'Milliseconds of silence until the cluster declares a satellite gone. At least 1.5 times `lease`, so that the satellite loses quorum first.',
     ...own,
   },
-  {
-    path: 'satellites.tail',
+  tail: {
     type: 'u32',
     min: 1,
     max: 256,
@@ -91,12 +76,11 @@ export const SATELLITES_DIRECTIVES = [
     meaning: 'MiB of recent group messages that this node retains for satellites that are slow or change parents.',
     ...atStart,
   },
-] as const satisfies readonly Directive[];
+});
 
 /** The `satellite` section, on satellites. */
-export const SATELLITE_DIRECTIVES = [
-  {
-    path: 'satellite.nodeid',
+export const SATELLITE_DIRECTIVES = directivesOf('satellite', {
+  nodeid: {
     type: 'u32',
     min: 1,
     max: 2_147_483_647,
@@ -105,35 +89,27 @@ export const SATELLITE_DIRECTIVES = [
       'Node id of this satellite. This section makes the node a satellite instead of a ring member; see docs/operating/satellites.md.',
     ...atStart,
   },
-  {
-    path: 'satellite.keyfile',
-    type: 'str',
+  keyfile: {
     default: 'none; required',
     meaning: "File with this satellite's key, from `chorale keygen --satellites`.",
     ...atStart,
   },
-  {
-    path: 'satellite.parents',
-    type: 'str',
+  parents: {
     default: 'none; required',
     meaning:
       'Ring nodes to contact first, separated by spaces: `ADDRESS`, or `ADDRESS:PORT` if the port is not 5420. The first that responds announces the others.',
     ...own,
   },
-  {
-    path: 'satellite.name',
-    type: 'str',
+  name: {
     form: 'name',
     default: "the host's name",
     meaning: 'Name that the cluster shows for this satellite.',
     ...atStart,
   },
-  {
-    path: 'satellite.prefer',
-    type: 'str',
+  prefer: {
     values: YES_NO,
     default: 'no',
     meaning: 'Attach to the first available node of `parents`, instead of the one with the fewest satellites.',
     ...own,
   },
-] as const satisfies readonly Directive[];
+});

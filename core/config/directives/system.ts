@@ -1,22 +1,15 @@
-import { YES_NO } from './directive.js';
-import type { Directive } from './directive.js';
-
-const supported = { status: 'supported' } as const;
+import { YES_NO, directivesOf } from './directive.js';
 
 /** The `system` section. Changes take effect after a restart. */
-export const SYSTEM_DIRECTIVES = [
-  {
-    path: 'system.qb_ipc_type',
-    type: 'str',
+export const SYSTEM_DIRECTIVES = directivesOf('system', {
+  qb_ipc_type: {
     values: ['native', 'shm', 'socket'],
     field: 'qbIpcType',
     value: 'native',
     default: 'native, which is shm',
     meaning: 'IPC mechanism for clients.',
-    ...supported,
   },
-  {
-    path: 'system.ipc_queue_limit',
+  ipc_queue_limit: {
     type: 'u32',
     min: 1048576,
     field: 'ipcQueueBytes',
@@ -24,50 +17,35 @@ export const SYSTEM_DIRECTIVES = [
     meaning:
       'Maximum bytes queued for one client that does not read; beyond that it is disconnected. From a quarter of it on, a CPG client slows down its group.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.ipc_stall_timeout',
+  ipc_stall_timeout: {
     type: 'u32',
     min: 100,
     field: 'ipcStallTimeoutMs',
     value: 30000,
     meaning: 'Milliseconds for which a CPG client that reads nothing may slow down its group.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.ipc_queue_total',
+  ipc_queue_total: {
     type: 'u32',
     min: 1048576,
     field: 'ipcAllQueuesBytes',
     value: 268435456,
     meaning: 'Maximum bytes queued for all clients; beyond that the client with the longest queue is disconnected.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.sched_rr',
-    type: 'str',
-    values: YES_NO,
+  sched_rr: {
     field: 'schedRr',
     value: true,
     meaning: 'Run with real-time priority. Without it, a busy process can delay the token past its timeout.',
-    ...supported,
   },
-  {
-    path: 'system.priority',
-    type: 'str',
+  priority: {
     form: 'name',
     field: 'priority',
-
     default: 'unchanged',
     meaning: 'With `sched_rr: no`: a nice value, or `max` or `min`.',
-    ...supported,
   },
-  {
-    path: 'system.rehearsal',
-    type: 'str',
+  rehearsal: {
     values: YES_NO,
     default: 'no',
     meaning: 'Run a JIT warm-up before joining.',
@@ -76,8 +54,7 @@ export const SYSTEM_DIRECTIVES = [
     harmless: ['no'],
     note: 'The daemon has no JIT warm-up.',
   },
-  {
-    path: 'system.busy_poll',
+  busy_poll: {
     type: 'u32',
     max: 10000,
     field: 'busyPoll',
@@ -85,83 +62,56 @@ export const SYSTEM_DIRECTIVES = [
     meaning:
       'Microseconds of busy polling for the next frame while the ring has traffic; 0 disables it. See docs/operating/tuning.md.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.move_to_root_cgroup',
-    type: 'str',
+  move_to_root_cgroup: {
     values: ['yes', 'no', 'auto'],
     field: 'moveToRootCgroup',
     value: 'auto',
     meaning: 'Move to the root cgroup to get real-time priority; `auto` does so only if that is needed.',
-    ...supported,
   },
-  {
-    path: 'system.allow_knet_handle_fallback',
-    type: 'str',
+  allow_knet_handle_fallback: {
     values: YES_NO,
     default: 'no',
     meaning: 'Continue if knet may not use privileged operations.',
     status: 'ignored',
     note: 'Chorale needs no privileges for knet links.',
   },
-  {
-    path: 'system.state_dir',
-    type: 'str',
+  state_dir: {
     field: 'stateDir',
-
     default:
       '/var/lib/corosync; with an instance /var/lib/corosync/INSTANCE, without root ~/.local/state/chorale/INSTANCE',
     meaning: 'Existing directory for the ring id and other state.',
-    ...supported,
   },
-  {
-    path: 'system.instance',
-    type: 'str',
+  instance: {
     form: 'name',
     field: 'instance',
-
     default: 'none',
     meaning:
       'Name of this node, where several run on one host. It selects the nodelist entry of that name, and separate run files and state directory.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.cluster_map',
-    type: 'str',
-    values: YES_NO,
+  cluster_map: {
     field: 'clusterMap',
     value: true,
     meaning:
       'Replicate the cmap keys under `cluster.` to all nodes. Must be the same on every node. See docs/programming/cluster-map.md.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.coordination',
-    type: 'str',
-    values: YES_NO,
+  coordination: {
     field: 'coordination',
     value: true,
     meaning:
       'Serve `connect()`: the durable map, locks, queues and topics. Must be the same on every node. See docs/programming/applications.md.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.manage_config',
-    type: 'str',
-    values: YES_NO,
+  manage_config: {
     field: 'manageConfig',
     value: false,
     meaning:
       'Let `chorale join`, `chorale node` and `chorale config push` rewrite this file. Must be the same on every node. See docs/operating/changing-a-cluster.md.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.join_port',
+  join_port: {
     type: 'u32',
     min: 1,
     max: 65535,
@@ -169,19 +119,14 @@ export const SYSTEM_DIRECTIVES = [
     value: 5421,
     meaning: 'TCP port for `chorale join`. It is open only while this node has a join token outstanding.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.flight_recorder',
-    type: 'str',
+  flight_recorder: {
     default: 'no',
     meaning:
       'Record all inputs of this node, including message contents, for `chorale replay`: `yes` for `flight-recorder` in the state directory, or a path. See docs/internals/recorder.md.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.flight_recorder_limit',
+  flight_recorder_limit: {
     type: 'u32',
     min: 1048576,
     max: 1073741824,
@@ -190,60 +135,41 @@ export const SYSTEM_DIRECTIVES = [
     meaning:
       'Size in bytes at which recording stops. The previous recording is kept, so the disk usage can be twice this.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.http',
-    type: 'str',
+  http: {
     default: 'none: off',
     meaning:
       'Address and port for metrics, health checks and the status page, such as `127.0.0.1:9165`. A non-loopback address requires `http_token_file` or `http_ca_file`. See docs/operating/monitoring.md.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.http_token_file',
-    type: 'str',
+  http_token_file: {
     form: 'name',
     default: 'none',
     meaning: 'File with the bearer token for read access, at least 16 characters.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.http_admin_token_file',
-    type: 'str',
+  http_admin_token_file: {
     form: 'name',
     default: 'none: no operations',
     meaning: 'File with a second token, which also allows operations. Requires `http_token_file`.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.http_cert_file',
-    type: 'str',
+  http_cert_file: {
     form: 'name',
     default: 'none: not encrypted',
     meaning: 'PEM file with the server certificate; enables HTTPS.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.http_key_file',
-    type: 'str',
+  http_key_file: {
     form: 'name',
     default: 'none',
     meaning: 'PEM file with the private key of `http_cert_file`.',
     own: true,
-    ...supported,
   },
-  {
-    path: 'system.http_ca_file',
-    type: 'str',
+  http_ca_file: {
     form: 'name',
     default: 'none: no client certificates',
     meaning: 'PEM file with the certificate authority that must have signed client certificates.',
     own: true,
-    ...supported,
   },
-] as const satisfies readonly Directive[];
+});

@@ -1,15 +1,13 @@
 import { parseDscp } from '../dscp.js';
-import { YES_NO } from './directive.js';
-import type { Directive } from './directive.js';
+import { directivesOf } from './directive.js';
 
 const NO_RRP = 'Corosync 3 removed the redundant ring protocol (RRP) and ignores it too.';
 
-const supported = { status: 'supported' } as const;
-const tuning = { type: 'u32', change: 'followed', ...supported } as const;
+const tuning = { type: 'u32', change: 'followed' } as const;
 const timer = { min: 30, max: 2147483647, zeroIsDefault: true, ...tuning } as const;
 const count = { zeroIsDefault: true, ...tuning } as const;
-const identity = { change: 'next start', ...supported } as const;
-const knet = { only: 'knet', ...supported } as const;
+const identity = { change: 'next start' } as const;
+const knet = { only: 'knet' } as const;
 /** A running node applies these on reload, or when a client sets them in cmap. */
 const followedKnet = { change: 'followed', ...knet } as const;
 const rrp = {
@@ -21,9 +19,8 @@ const rrp = {
 } as const;
 
 /** The `totem` section. */
-export const TOTEM_DIRECTIVES = [
-  {
-    path: 'totem.version',
+export const TOTEM_DIRECTIVES = directivesOf('totem', {
+  version: {
     field: 'version',
     type: 'u32',
     min: 2,
@@ -32,19 +29,15 @@ export const TOTEM_DIRECTIVES = [
     meaning: 'Version of the configuration format.',
     ...identity,
   },
-  {
-    path: 'totem.transport',
+  transport: {
     field: 'transport',
-    type: 'str',
     values: ['knet', 'udpu', 'udp', 'iba', 'verbs'],
     value: 'knet',
     meaning:
       '`knet`: up to eight links, optionally encrypted. `udpu`: UDP unicast. `udp`: multicast or broadcast. `iba` or `verbs`: InfiniBand and RoCE. Must be the same on every node.',
     ...identity,
   },
-  {
-    path: 'totem.cluster_name',
-    type: 'str',
+  cluster_name: {
     field: 'clusterName',
     value: '',
     default: 'empty',
@@ -52,33 +45,25 @@ export const TOTEM_DIRECTIVES = [
       'Name of the cluster. With udp it determines the multicast address, so clusters on one network need different names.',
     ...identity,
   },
-  {
-    path: 'totem.cluster_uuid',
-    type: 'str',
+  cluster_uuid: {
     default: '-',
     meaning: 'No effect on the ring. pcs writes it to identify the cluster, and programs can read it from cmap.',
-    ...supported,
   },
-  {
-    path: 'totem.config_version',
+  config_version: {
     field: 'configVersion',
     type: 'u64',
     default: '0',
     meaning:
       'Version of this file. A joining node exits if another member has a higher one; 0 disables the check. With `system.manage_config` it takes over the newer file instead.',
-    ...supported,
   },
-  {
-    path: 'totem.ip_version',
+  ip_version: {
     field: 'ipVersion',
-    type: 'str',
     values: ['ipv4', 'ipv6', 'ipv6-4', 'ipv4-6'],
     default: '`ipv4` with udp, else `ipv6-4`',
     meaning: 'Address family for name resolution: only one, or both in this order of preference.',
     ...identity,
   },
-  {
-    path: 'totem.token',
+  token: {
     ...timer,
     // The coefficient is added before the minimum is checked.
     min: 0,
@@ -87,38 +72,33 @@ export const TOTEM_DIRECTIVES = [
     meaning:
       'Token timeout in milliseconds. Too short a value drops busy nodes, and too long a value delays failure detection. At least 30, including the coefficient.',
   },
-  {
-    path: 'totem.token_coefficient',
+  token_coefficient: {
     field: 'tokenCoefficientMs',
     value: 650,
     meaning: 'Milliseconds added to `token` for each node above two.',
     ...tuning,
   },
-  {
-    path: 'totem.token_warning',
+  token_warning: {
     max: 100,
     field: 'tokenWarningPercent',
     value: 75,
     meaning: 'Percentage of the token timeout after which a late token is logged; 0 disables this.',
     ...tuning,
   },
-  {
-    path: 'totem.token_retransmits_before_loss_const',
+  token_retransmits_before_loss_const: {
     ...count,
     field: 'tokenRetransmitsBeforeLoss',
     value: 4,
     meaning: 'Token retransmits before the token counts as lost; determines `token_retransmit` and `hold`.',
   },
-  {
-    path: 'totem.token_retransmit',
+  token_retransmit: {
     ...timer,
     field: 'tokenRetransmitMs',
     value: 0,
     default: 'token / (token_retransmits_before_loss_const + 0.2)',
     meaning: 'Milliseconds until a token is retransmitted.',
   },
-  {
-    path: 'totem.hold',
+  hold: {
     ...timer,
     min: 14,
     field: 'holdMs',
@@ -127,23 +107,20 @@ export const TOTEM_DIRECTIVES = [
     meaning:
       'Milliseconds for which the representative holds the token of an idle ring. Too short a value wastes CPU time, and too long a value causes retransmits.',
   },
-  {
-    path: 'totem.join',
+  join: {
     ...timer,
     field: 'joinMs',
     value: 50,
     meaning: 'Milliseconds between join messages while a membership forms.',
   },
-  {
-    path: 'totem.send_join',
+  send_join: {
     max: 2147483647,
     field: 'sendJoinMs',
     value: 0,
     meaning: 'Maximum random delay of a join message, in milliseconds; 80 suits 128 nodes.',
     ...tuning,
   },
-  {
-    path: 'totem.consensus',
+  consensus: {
     ...timer,
     field: 'consensusMs',
     value: 0,
@@ -151,8 +128,7 @@ export const TOTEM_DIRECTIVES = [
     meaning:
       'Milliseconds to wait for agreement on a new membership; at least `join`. Below 1.2 * token, rings of three or more nodes break again at once.',
   },
-  {
-    path: 'totem.host_timeout',
+  host_timeout: {
     field: 'hostTimeoutMs',
     max: 2147483647,
     value: 0,
@@ -162,73 +138,63 @@ export const TOTEM_DIRECTIVES = [
       'Enables leases for fast failover: milliseconds of silence until a node is excluded, at least 200. If not set, `token` and `consensus` apply, and a killed daemon is detected at once; 0 disables that detection too. See docs/concepts/failure-detection.md.',
     ...tuning,
   },
-  {
-    path: 'totem.merge',
+  merge: {
     ...timer,
     field: 'mergeMs',
     value: 200,
     meaning: 'Milliseconds between checks for another ring to merge with, while the ring is idle.',
   },
-  {
-    path: 'totem.downcheck',
+  downcheck: {
     ...timer,
     field: 'downcheckMs',
     value: 1000,
     meaning: 'Milliseconds between checks of a network interface that is down.',
   },
-  {
-    path: 'totem.fail_recv_const',
+  fail_recv_const: {
     ...count,
     field: 'failToReceiveConst',
     value: 2500,
     meaning: 'Token rotations without progress before a node counts as failed to receive.',
   },
-  {
-    path: 'totem.seqno_unchanged_const',
+  seqno_unchanged_const: {
     ...count,
     field: 'seqnoUnchangedConst',
     value: 30,
     meaning: 'Token rotations without a new message before the token is held.',
   },
-  {
-    path: 'totem.heartbeat_failures_allowed',
+  heartbeat_failures_allowed: {
     field: 'heartbeatFailuresAllowed',
     value: 0,
     meaning:
       'Missed heartbeats before the token counts as lost; 0 disables heartbeats. Causes false alarms on lossy networks.',
     ...tuning,
   },
-  {
-    path: 'totem.max_network_delay',
+  max_network_delay: {
     ...timer,
     field: 'maxNetworkDelayMs',
     value: 50,
     meaning: 'Worst-case packet delay in milliseconds, for heartbeats.',
   },
-  {
-    path: 'totem.window_size',
+  window_size: {
     ...count,
     field: 'windowSize',
     value: 50,
     meaning:
       'Maximum messages of all nodes in one token rotation. More than 256000 / netmtu can overflow receive buffers. If set, it also limits the negotiated window.',
   },
-  {
-    path: 'totem.max_messages',
+  max_messages: {
     ...count,
     field: 'maxMessages',
     value: 17,
     meaning: 'Maximum messages of one node in one token visit. More than 256000 / netmtu can overflow send buffers.',
   },
-  {
-    path: 'totem.miss_count_const',
+  miss_count_const: {
     ...count,
     field: 'missCountConst',
     value: 5,
     meaning: 'Token visits before a missing message is requested for retransmission.',
   },
-  {
-    path: 'totem.netmtu',
+  netmtu: {
     type: 'u32',
     min: 256,
     max: 65507,
@@ -239,41 +205,29 @@ export const TOTEM_DIRECTIVES = [
       "Maximum frame size in bytes, including 90 bytes of headers. Larger frames than the network's MTU are lost. With iba it is lowered to the RDMA MTU.",
     ...identity,
   },
-  {
-    path: 'totem.block_unlisted_ips',
-    type: 'str',
-    values: YES_NO,
+  block_unlisted_ips: {
     lenient: true,
     field: 'blockUnlistedIps',
     value: true,
     meaning:
       'Drop packets from addresses outside the nodelist. Without this, a node with an outdated file can disrupt the ring.',
     change: 'followed',
-    ...supported,
   },
-  {
-    path: 'totem.cancel_token_hold_on_retransmit',
-    type: 'str',
-    values: YES_NO,
+  cancel_token_hold_on_retransmit: {
     lenient: true,
     field: 'cancelTokenHoldOnRetransmit',
     value: false,
     meaning: 'Whether the token is passed on at once while messages are being retransmitted.',
     change: 'followed',
-    ...supported,
   },
-  {
-    path: 'totem.clear_node_high_bit',
-    type: 'str',
-    values: YES_NO,
+  clear_node_high_bit: {
     lenient: true,
     field: 'clearNodeHighBit',
     value: false,
     meaning: 'Clears the highest bit of node ids derived from IPv4 addresses. The same on every node.',
     ...identity,
   },
-  {
-    path: 'totem.ip_dscp',
+  ip_dscp: {
     type: 'u8',
     max: 63,
     parse: parseDscp,
@@ -284,61 +238,43 @@ export const TOTEM_DIRECTIVES = [
       "DSCP of the ring's packets, including leases and liveness connections: 0 to 63, cs0 to cs7, af11 to af43, or ef. With 0, knet marks its packets as low delay. Corosync has it since 3.1.10.",
     ...identity,
   },
-  {
-    path: 'totem.crypto_model',
-    type: 'str',
+  crypto_model: {
     values: ['nss', 'openssl', 'gcrypt'],
     default: 'nss',
     meaning: "Corosync's crypto library. All produce the same packets, so Chorale accepts any.",
     ...knet,
   },
-  {
-    path: 'totem.crypto_cipher',
-    type: 'str',
+  crypto_cipher: {
     field: 'cryptoCipher',
     values: ['none', 'aes256', 'aes192', 'aes128', 'aes256-gcm', 'chacha20-poly1305'],
     value: 'none',
     meaning:
       "Encryption cipher, the same on every node. Corosync's ciphers need knet and a `crypto_hash`. `aes256-gcm` and `chacha20-poly1305` need a ring of Chorale nodes, work on every transport, and have replay protection.",
-    ...supported,
   },
-  {
-    path: 'totem.crypto_hash',
-    type: 'str',
+  crypto_hash: {
     field: 'cryptoHash',
     values: ['none', 'md5', 'sha1', 'sha256', 'sha384', 'sha512'],
     value: 'none',
     meaning: 'HMAC algorithm, the same on every node.',
     ...knet,
   },
-  {
-    path: 'totem.secauth',
-    type: 'str',
+  secauth: {
     values: ['on', 'off'],
     lenient: true,
     default: 'off',
     meaning:
       '`on` defaults crypto_cipher to aes256 and crypto_hash to sha256. Set it explicitly in a mixed ring, because the development version of Corosync defaults to `on`.',
-    ...supported,
   },
-  {
-    path: 'totem.keyfile',
-    type: 'str',
+  keyfile: {
     default: '/etc/corosync/authkey',
     meaning: 'File with the cluster key, 128 to 4096 bytes, from `chorale keygen` or corosync-keygen.',
-    ...supported,
   },
-  {
-    path: 'totem.key',
-    type: 'str',
+  key: {
     default: '-',
     meaning: 'The cluster key as text, at least 127 characters; `keyfile` takes precedence.',
     secret: true,
-    ...supported,
   },
-  {
-    path: 'totem.link_mode',
-    type: 'str',
+  link_mode: {
     field: 'linkMode',
     values: ['passive', 'active', 'rr'],
     value: 'passive',
@@ -346,8 +282,7 @@ export const TOTEM_DIRECTIVES = [
     meaning: '`passive` uses the link with the highest priority, `active` all links, and `rr` each in turn.',
     ...knet,
   },
-  {
-    path: 'totem.knet_pmtud_interval',
+  knet_pmtud_interval: {
     type: 'u32',
     field: 'knetPmtudIntervalS',
     value: 30,
@@ -355,8 +290,7 @@ export const TOTEM_DIRECTIVES = [
     meaning: 'Seconds between path MTU discoveries.',
     ...followedKnet,
   },
-  {
-    path: 'totem.knet_mtu',
+  knet_mtu: {
     type: 'u32',
     field: 'knetMtu',
     max: 65_535,
@@ -364,41 +298,35 @@ export const TOTEM_DIRECTIVES = [
     meaning: "Fixed MTU of the links in bytes; 0 uses path MTU discovery. Above the network's MTU, messages are lost.",
     ...followedKnet,
   },
-  {
-    path: 'totem.knet_compression_model',
-    type: 'str',
+  knet_compression_model: {
     field: 'knetCompressionModel',
     values: ['none', 'zlib', 'lz4', 'lz4hc', 'lzo2', 'lzma', 'bzip2', 'zstd'],
     value: 'none',
     meaning: 'Compression algorithm. The other nodes need its library, but not this setting.',
     ...followedKnet,
   },
-  {
-    path: 'totem.knet_compression_threshold',
+  knet_compression_threshold: {
     type: 'u32',
     field: 'knetCompressionThreshold',
     value: 0,
     meaning: 'Messages up to this size in bytes are not compressed; 0 means 100.',
     ...followedKnet,
   },
-  {
-    path: 'totem.knet_compression_level',
+  knet_compression_level: {
     type: 'i32',
     field: 'knetCompressionLevel',
     value: 0,
     meaning: "Compression level, on the library's scale; 0 means its default.",
     ...followedKnet,
   },
-  {
-    path: 'totem.nodeid',
+  nodeid: {
     type: 'u32',
     default: '-',
     meaning: 'Obsolete location of the node id.',
     status: 'ignored',
     note: 'The node id comes from the nodelist; set "nodeid" there.',
   },
-  {
-    path: 'totem.threads',
+  threads: {
     type: 'u32',
     default: '-',
     meaning: 'Number of threads of Corosync 1.',
@@ -406,25 +334,21 @@ export const TOTEM_DIRECTIVES = [
     status: 'ignored',
     note: 'Corosync ignores it too; remove it.',
   },
-  {
-    path: 'totem.vsftype',
-    type: 'str',
+  vsftype: {
     default: '-',
     meaning: 'Virtual synchrony filter of Corosync 1.',
     status: 'ignored',
     note: 'Corosync ignores it too; remove it. Quorum is set by "quorum.provider".',
   },
-  {
-    path: 'totem.rrp_mode',
-    type: 'str',
+  rrp_mode: {
     default: '-',
     meaning:
       'No effect on the ring. dlm_controld reads it from cmap to choose between TCP and SCTP, so keep it the same on every node that runs DLM.',
     ...identity,
   },
-  { ...rrp, path: 'totem.rrp_token_expired_timeout' },
-  { ...rrp, path: 'totem.rrp_problem_count_timeout' },
-  { ...rrp, path: 'totem.rrp_problem_count_threshold' },
-  { ...rrp, path: 'totem.rrp_problem_count_mcast_threshold' },
-  { ...rrp, path: 'totem.rrp_autorecovery_check_timeout' },
-] as const satisfies readonly Directive[];
+  rrp_token_expired_timeout: rrp,
+  rrp_problem_count_timeout: rrp,
+  rrp_problem_count_threshold: rrp,
+  rrp_problem_count_mcast_threshold: rrp,
+  rrp_autorecovery_check_timeout: rrp,
+});
