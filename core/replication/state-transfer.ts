@@ -81,8 +81,8 @@ const BATCH_CHUNKS = 4;
 /** Records per batch. Short records take longer to encode than to send. */
 const BATCH_RECORDS = 500;
 
-/** The work of one step of a catch-up, see `costOf`: a few milliseconds. */
-const STEP_COST = 256 * 1024;
+/** The work of one step of a catch-up, see `costOf`: a few milliseconds before the JIT compiler has seen the code. */
+const STEP_COST = 64 * 1024;
 
 /** The result of a catch-up step: continue at once, or wait for the next message. */
 type Step = 'more' | 'wait';

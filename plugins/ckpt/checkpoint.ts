@@ -59,6 +59,13 @@ export class Checkpoint {
     this.retentionDuration = created.retentionDuration;
   }
 
+  /** For a merge. The copy shares the sections and the handles, and has its own history. */
+  copy(): Checkpoint {
+    const history = new History();
+    for (const change of this.history) history.add(change);
+    return Object.assign(new Checkpoint(this.id, this.name, this.created), this, { history });
+  }
+
   /** With the current retention duration. */
   get attributes(): CreationAttributes {
     return { ...this.created, retentionDuration: this.retentionDuration };

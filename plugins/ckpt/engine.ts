@@ -14,7 +14,7 @@ import { checkRetention } from './attributes.js';
 import { ElementError, idKey } from './checkpoint.js';
 import type { Checkpoint } from './checkpoint.js';
 import { LocalReads } from './local-reads.js';
-import { mergeSpaces } from './merge.js';
+import { mergeSpaces, mergeSpacesInSteps } from './merge.js';
 import type { MergedSpace } from './merge.js';
 import type { WriteReply, WriteRequest } from './messages.proto.js';
 import {
@@ -96,9 +96,11 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   }
 
   protected override merge(branches: readonly Branch<CheckpointSpace>[]): CheckpointSpace {
-    const { space, ...merged } = mergeSpaces(branches, this.generation >= UNITES);
-    this.merged = merged;
-    return space;
+    return (this.merged = mergeSpaces(branches)).space;
+  }
+
+  protected override *mergeInSteps(branches: readonly Branch<CheckpointSpace>[]): Iterator<void, CheckpointSpace> {
+    return (this.merged = yield* mergeSpacesInSteps(branches)).space;
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
@@ -108,8 +110,10 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
 
   protected override activated({ merged, ringId }: Activation): void {
     this.state.ring = formatRingId(ringId);
-    for (const { checkpoint, sections } of this.merged.united) checkpoint.unite(this.state.ring, sections);
+    // A new ring may have abandoned a merge after its last step.
+    if (!merged) this.merged = NOTHING_MERGED;
     if (this.generation < UNITES) this.state.forgetMade();
+    else for (const { checkpoint, sections } of this.merged.united) checkpoint.unite(this.state.ring, sections);
     if (this.generation < ANY_TOTAL) this.state.forgetAnyTotal();
     if (merged) {
       // The partitions' timers may refer to content that the merge discarded.

@@ -5,6 +5,9 @@ import type { Checkpoint } from './checkpoint.js';
 import type { Section } from './section.js';
 import { CheckpointSpace } from './space.js';
 
+/** Checkpoints that one step of a merge handles: a few milliseconds. */
+const STEP_SIZE = 250;
+
 /** An open handle whose content was replaced by that of another partition. */
 export interface ReplacedOpen {
   readonly owner: OwnerId;
@@ -47,14 +50,24 @@ interface Group {
  * remain usable through their open handles. Open handles of all partitions are kept; the branch of an owner's node is authoritative
  * for that owner.
  */
-export function mergeSpaces(branches: readonly Branch<CheckpointSpace>[], unites = true): MergedSpace {
+export function mergeSpaces(branches: readonly Branch<CheckpointSpace>[]): MergedSpace {
+  const steps = mergeSpacesInSteps(branches);
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+/** Incremental form of `mergeSpaces`. Does not modify the branches. */
+export function* mergeSpacesInSteps(branches: readonly Branch<CheckpointSpace>[]): Generator<void, MergedSpace> {
   const space = new CheckpointSpace();
   space.lastStamp = Math.max(...branches.map(({ state }) => state.lastStamp));
   const replaced: ReplacedOpen[] = [];
   const united: United[] = [];
-  for (const { versions, best } of byName(groupsOf(branches))) {
+  for (const { versions, best } of byName(yield* groupsOf(branches))) {
+    if (space.checkpoints.size % STEP_SIZE === 0) yield;
     const kept = best.checkpoint;
-    const sections = unites ? sectionsCreatedElsewhere(kept, versions) : [];
+    const sections = sectionsCreatedElsewhere(kept, versions);
     if (sections.length > 0) united.push({ checkpoint: kept, sections });
     kept.unlinked = isUnlinked(versions);
     for (const { checkpoint } of versions) {
@@ -88,23 +101,20 @@ export function mergeSpaces(branches: readonly Branch<CheckpointSpace>[], unites
   return { space, replaced, united };
 }
 
-/** Groups the checkpoints of all branches by id. */
-function groupsOf(branches: readonly Branch<CheckpointSpace>[]): Group[] {
-  const groups = new Map<string, Version[]>();
-  branches.forEach((branch, index) => {
-    const since = branch.since ?? Infinity;
-    for (const checkpoint of branch.state.checkpoints.values()) {
-      const version = { branch: index, since, checkpoint, isEmpty: checkpoint.history.last === undefined };
-      const group = groups.get(checkpoint.id);
-      groups.set(checkpoint.id, group === undefined ? [version] : [...group, version]);
-    }
-  });
+/** Groups copies of the checkpoints of all branches by id. */
+function* groupsOf(branches: readonly Branch<CheckpointSpace>[]): Generator<void, Group[]> {
   // This is close to the order that `byName` needs, and sorting plain strings is faster.
-  const ids = [...groups.keys()].sort();
-  return ids.map((id) => {
-    const versions = groups.get(id)!;
-    return { versions, best: bestOf(versions) };
-  });
+  const ids = [...new Set(branches.flatMap(({ state }) => [...state.checkpoints.keys()]))].sort();
+  const groups: Group[] = [];
+  for (const id of ids) {
+    if (groups.length % STEP_SIZE === 0) yield;
+    const versions = branches.flatMap(({ state, since = Infinity }, branch) => {
+      const checkpoint = state.checkpoints.get(id)?.copy();
+      return checkpoint ? [{ branch, since, checkpoint, isEmpty: checkpoint.history.last === undefined }] : [];
+    });
+    groups.push({ versions, best: bestOf(versions) });
+  }
+  return groups;
 }
 
 /** The sections that other versions have and the kept one never had. */

@@ -13,7 +13,7 @@ import { ENTRY_HEADER_BYTES, EntryField, EntryKind, checkedStart, includes, star
 import type { EpochStart } from './wire.js';
 
 /** The work of one turn of the event loop, in bytes of entries or records, each of which also has a fixed cost. */
-const TURN_COST = 1024 * 1024;
+const TURN_COST = 128 * 1024;
 const ITEM_COST = 512;
 /** This many epochs are remembered, to recognize the changes of a split brain. */
 const MAX_EPOCHS = 32;
