@@ -6,6 +6,9 @@ import type { CsError } from '../../core/base/errors.js';
 import { MAX_CMAP_BYTES } from '../../core/coordination/protocol/map.js';
 import { stringValue, ValueType } from '../../core/protocol/cmap.js';
 import { Change, Chunk, Entry, Hello, Order, Stored } from '../../core/compat/clustermap/messages.proto.js';
+import type { ServiceRing } from '../../core/host/service-engine.js';
+import { REQUEST_HEADER } from '../../core/protocol/packet.js';
+import { Exchange, HELLO } from '../../core/compat/clustermap/exchange.js';
 import { SharedMap } from '../../core/compat/clustermap/shared-map.js';
 import { StoredMap } from '../../core/compat/clustermap/stored-map.js';
 import { times } from '../support/effort.js';
@@ -51,6 +54,45 @@ describe('cmap: keys of the cluster, at their limits', () => {
     expect(await cluster.settled(bench.cmap(3).get(key))).to.deep.equal(entry);
     await cluster.settled(bench.cmap(3).delete(key));
     await bench.set(2, 'cluster.color', 'red');
+  });
+
+  it('are sent to a returning member only where its map differs, and whole if another member has none', () => {
+    const change = (map: SharedMap, kind: Change, key: number, text = ''): unknown =>
+      map.apply(
+        { change: kind, key: `cluster.${key}`, type: ValueType.STRING, value: stringValue(text).bytes, step: 0 },
+        4,
+      );
+    const stale = new SharedMap();
+    for (let key = 0; key < 1000; key++) change(stale, Change.SET, key, 'x'.repeat(1000));
+    const latest = new SharedMap(stale.version, new Map(stale.entries));
+    change(latest, Change.SET, 1, 'changed');
+    change(latest, Change.SET, 1000, 'added');
+    change(latest, Change.DELETE, 2);
+    const contentOf = ({ entries }: SharedMap): unknown =>
+      Object.fromEntries([...entries].map(([key, { record }]) => [key, Buffer.from(record).toString('hex')]));
+    const bytesSentAmong = (...maps: SharedMap[]): number => {
+      let bytes = 0;
+      const queue: (() => void)[] = [];
+      const exchanges: Exchange[] = maps.map((_, nodeId) => {
+        const multicast = (fn: number, parts: Uint8Array[]): boolean => {
+          const message = MessageView.over(Buffer.concat([new Uint8Array(REQUEST_HEADER), ...parts]));
+          bytes += message.length;
+          for (const one of exchanges) queue.push(() => one[fn === HELLO ? 'offered' : 'received'](message, nodeId));
+          return true;
+        };
+        return new Exchange({ nodeId, multicast } as unknown as ServiceRing);
+      });
+      exchanges.forEach((one, at) => one.begin({ representative: 1, seq: 8 }, maps[at]!, true, 0));
+      while (queue.length > 0) {
+        for (const deliver of queue.splice(0)) deliver();
+        exchanges[0]!.send(latest);
+      }
+      for (let at = 1; at < maps.length; at++)
+        expect(contentOf(exchanges[at]!.end(maps[at]!).taken as SharedMap)).to.deep.equal(contentOf(latest));
+      return bytes;
+    };
+    expect(bytesSentAmong(latest, stale)).to.be.below(50_000);
+    expect(bytesSentAmong(latest, stale, new SharedMap())).to.be.above(1_000_000);
   });
 
   it('are taken from the others by a node whose own file is damaged', () => {
@@ -130,7 +172,7 @@ describe('cmap: keys of the cluster, at their limits', () => {
     const version = { ring: seq, revision: 9, digest: 9, history: 9 };
     const messages = [
       Order.encode({ ...entry, representative, seq, run: 1, number: 1, change: Change.SET, step: 0 }),
-      Hello.encode({ representative, seq, version, open: true }),
+      Hello.encode({ buckets: [], representative, seq, version, open: true }),
       Chunk.encode({ representative, seq, entries: [Entry.encode({ ...entry, ring: seq })], last: true }),
     ];
     let refused = 0;

@@ -62,14 +62,18 @@ function peakRssMB({ pid }: Daemon): number {
 /** Waits for a ring of these daemons on which no service is transferring its state. */
 async function caughtUp(...daemons: Daemon[]): Promise<void> {
   const wanted = daemons.map(({ host }) => host).join();
+  // A new connection for each poll would be a fifth of the work that is measured.
+  const controls = new Map<string, ControlClient>();
   const isIdle = async ({ socket: path }: Daemon): Promise<boolean> => {
-    const control = await ControlClient.connect({ path });
-    const { state, members, services } = await control.status().finally(() => control.close());
+    if (!controls.has(path)) controls.set(path, await ControlClient.connect({ path }));
+    const { state, members, services } = await controls.get(path)!.status();
     return state === 'operational' && members.join() === wanted && !services.some(({ transferring }) => transferring);
   };
-  const allIdle = async (): Promise<boolean> => (await Promise.all(daemons.map(isIdle))).every(Boolean);
-  // A daemon that has just been started does not listen yet.
-  await eventually(`a ring of ${wanted} that has caught up`, () => allIdle().catch(() => false), CATCH_UP_PATIENCE_MS);
+  const allIdle = async (): Promise<boolean> =>
+    // A daemon that has just been started does not listen yet.
+    (await Promise.all(daemons.map((daemon) => isIdle(daemon).catch(() => false)))).every(Boolean);
+  await eventually(`a ring of ${wanted} that has caught up`, allIdle, CATCH_UP_PATIENCE_MS);
+  for (const control of controls.values()) control.close();
 }
 
 async function measure(lab: Lab, what: string, change: () => Promise<unknown>): Promise<Cost> {

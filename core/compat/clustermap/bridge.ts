@@ -84,11 +84,11 @@ export class Bridge implements DurableListener {
     return this.isNewer(key) ? this.durable.keys.get(key) : this.copied(key);
   }
 
-  /** The copy or the durable map was replaced. */
-  compareAll(): void {
-    this.differing.clear();
-    for (const key of this.copy.map().entries.keys()) this.compare(key);
-    for (const key of this.durable.keys.names()) this.compare(key);
+  /** The new copy may share most of its entries with the one before. */
+  copyReplaced(before: SharedMap): void {
+    const { entries } = this.copy.map();
+    for (const [key, entry] of entries) if (entry !== before.entries.get(key)) this.compare(key);
+    for (const key of before.entries.keys()) if (!entries.has(key)) this.compare(key);
   }
 
   copyChanged(order: Order, sender: number, result: CsErrorNumber): void {
@@ -212,6 +212,11 @@ export class Bridge implements DurableListener {
 
   private copied(key: string): CmapValue | undefined {
     return this.copy.map().entries.get(key)?.value;
+  }
+
+  private compareAll(): void {
+    this.differing.clear();
+    for (const key of new Set([...this.copy.map().entries.keys(), ...this.durable.keys.names()])) this.compare(key);
   }
 
   private compare(key: string): void {

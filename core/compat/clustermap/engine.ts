@@ -186,9 +186,10 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     }
     if (taken !== undefined) {
       if (this.open) this.logLostChanges(taken, winner!.node);
+      const before = this.map;
       this.map = taken;
       this.stored.keep(taken);
-      this.bridge?.compareAll();
+      this.bridge?.copyReplaced(before);
       this.publish();
     }
     const { ringId, members } = this.forming!;
@@ -287,9 +288,10 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     const parted = this.met.get(winner) ?? 0;
     let lost = 0;
     for (const [key, { ring, value }] of this.map.entries) {
-      if (key === MARKER || this.dependencies.durable?.keys.isNewer(key, taken.marker) === true) continue;
+      if (ring <= parted || key === MARKER || this.dependencies.durable?.keys.isNewer(key, taken.marker) === true)
+        continue;
       const now = taken.entries.get(key);
-      if (ring > parted && (now === undefined || !sameValue(now.value, value))) lost++;
+      if (now === undefined || !sameValue(now.value, value)) lost++;
     }
     if (lost === 0) return;
     const what = `${lost} of the cluster's keys were set here while node ${winner} was unreachable, and are lost`;

@@ -23,6 +23,8 @@ export interface Offer {
   readonly open: boolean;
   /** The number of changes in its durable map; missing if it has none. */
   readonly durable?: number | undefined;
+  /** See `Hello`. */
+  readonly buckets?: readonly number[];
 }
 
 export interface Outcome {
@@ -52,7 +54,7 @@ export function choose(offers: readonly Offer[]): Offer | undefined {
 /**
  * Synchronizes the map. Each member announces its version when synchronization begins. The announcements arrive before this service's
  * phase, because each member's barrier message for an earlier service follows its announcement. So all members know all versions, and
- * no data is sent if these are equal.
+ * no data is sent if these are equal. Of a large map, only the buckets in which a member differs are sent.
  */
 export class Exchange {
   private ringId: RingId | undefined;
@@ -69,18 +71,27 @@ export class Exchange {
   constructor(private readonly ring: ServiceRing) {}
 
   /** Announces this node's version on a new ring. Throws if even that message cannot be queued. */
-  begin(ringId: RingId, { version }: SharedMap, open: boolean, durable: number | undefined): void {
+  begin(ringId: RingId, map: SharedMap, open: boolean, durable: number | undefined): void {
     this.abort();
     this.ringId = ringId;
     const { representative, seq } = ringId;
-    const hello = Hello.encode({ representative, seq, version, open, ...(durable !== undefined && { durable }) });
+    const { version } = map;
+    const buckets = map.size.bytes > CHUNK_BYTES ? map.bucketDigests : [];
+    const hello = Hello.encode({
+      representative,
+      seq,
+      version,
+      open,
+      buckets,
+      ...(durable !== undefined && { durable }),
+    });
     if (this.ring.multicast(HELLO, [hello])) return;
     throw new Error('cannot announce the cluster map: the ring is out of frame memory');
   }
 
   offered(message: MessageView, sender: number): void {
-    const { representative, seq, version = NO_VERSION, open, durable } = Hello.decode(bodyOf(message));
-    if (this.isOfRing(representative, seq)) this.offers.set(sender, { node: sender, version, open, durable });
+    const { representative, seq, version = NO_VERSION, open, durable, buckets } = Hello.decode(bodyOf(message));
+    if (this.isOfRing(representative, seq)) this.offers.set(sender, { node: sender, version, open, durable, buckets });
   }
 
   /** Sends this node's map if other members need it. Returns false while chunks remain. */
@@ -88,7 +99,8 @@ export class Exchange {
     const { winner } = this.choice;
     if (winner?.node !== this.ring.nodeId || this.allSent) return true;
     if ([...this.offers.values()].every(({ version }) => sameVersion(version, winner.version))) return true;
-    this.records ??= map.entries.values();
+    const common = this.commonBuckets(winner);
+    this.records ??= [...map.entries.values()].filter(({ bucket }) => !common[bucket]).values();
     for (let sent = 0; sent < CHUNKS_PER_VISIT && !this.allSent; sent++) {
       this.waiting ??= this.nextChunk(this.records);
       if (!this.ring.multicast(CHUNK, [this.waiting])) return false;
@@ -117,6 +129,10 @@ export class Exchange {
     const offers = [...this.offers.values()];
     const wasOpen = offers.some(({ open }) => open);
     const isOther = winner !== undefined && !sameVersion(winner.version, map.version);
+    if (isOther) {
+      const common = this.commonBuckets(winner);
+      for (const [key, entry] of map.entries) if (common[entry.bucket]) this.taking?.set(key, entry);
+    }
     const taken = isOther ? (this.complete ? new SharedMap(winner.version, this.taking) : 'incomplete') : undefined;
     this.abort();
     return { offers, winner, wasOpen, taken };
@@ -137,6 +153,12 @@ export class Exchange {
   /** Identical on all members, because no offer arrives after this service's phase has begun. */
   private get choice(): { readonly winner: Offer | undefined } {
     return (this.chosen ??= { winner: choose([...this.offers.values()]) });
+  }
+
+  /** By bucket: whether every member that needs the winner's map has that bucket already. */
+  private commonBuckets({ version, buckets = [] }: Offer): boolean[] {
+    const receivers = [...this.offers.values()].filter((offer) => !sameVersion(offer.version, version));
+    return buckets.map((digest, at) => receivers.every((offer) => offer.buckets?.[at] === digest));
   }
 
   private nextChunk(records: Iterator<SharedEntry>): Uint8Array {

@@ -8,7 +8,7 @@ const CURRENT = `${STATE}current`;
 const REVISION = `${STATE}revision`;
 
 /** A larger map is published over several event loop turns, so that it does not delay the ring. */
-const KEYS_PER_TURN = 500;
+const KEYS_PER_TURN = 100;
 
 /** Publishes the cluster's keys in this node's cmap, where clients read and track them. */
 export class PublishedKeys {

@@ -28,9 +28,21 @@ export interface SharedEntry {
   readonly value: CmapValue;
   readonly ring: number;
   readonly record: Uint8Array;
+  /** Depends on the key alone. */
+  readonly bucket: number;
+  readonly digest: number;
 }
 
+const BUCKETS = 128;
+/** Keeps the sum of two digests a safe integer. */
+const DIGEST_MODULUS = 2 ** 52;
+
 const encoder = new TextEncoder();
+
+function entryOf(key: string, value: CmapValue, ring: number, record: Uint8Array): SharedEntry {
+  const bucket = digestOf(0, [encoder.encode(key)]) % BUCKETS;
+  return { value, ring, record, bucket, digest: digestOf(0, [record]) % DIGEST_MODULUS };
+}
 
 /** The replicated keys and their version. The same changes in the same order produce the same map. */
 export class SharedMap {
@@ -51,11 +63,18 @@ export class SharedMap {
     const { key, type, value, ring } = Entry.view(record);
     const stored = checkValue({ type: type as ValueType, bytes: value }, VALUE_LIMIT + 1);
     if (stored === undefined || !isCmapKey(key)) throw new MalformedMessage(`the value of key "${key}" is damaged`);
-    return [key, { value: stored, ring, record }];
+    return [key, entryOf(key, stored, ring, record)];
   }
 
   get size(): { readonly keys: number; readonly bytes: number } {
     return { keys: this.entries.size, bytes: this.bytes };
+  }
+
+  /** Two maps have the same entries in a bucket if they have the same digest for it. */
+  get bucketDigests(): number[] {
+    const sums = new Array<number>(BUCKETS).fill(0);
+    for (const { bucket, digest } of this.entries.values()) sums[bucket] = (sums[bucket]! + digest) % DIGEST_MODULUS;
+    return sums;
   }
 
   get marker(): number {
@@ -99,7 +118,7 @@ export class SharedMap {
     if (old === undefined && this.entries.size >= MAX_CMAP_KEYS + spare) return ERR_NO_SPACE;
     this.bytes += more;
     const record = Entry.encode({ key, type: value.type, value: value.bytes, ring });
-    this.entries.set(key, { value, ring, record });
+    this.entries.set(key, entryOf(key, value, ring, record));
     return this.changed(update, ring);
   }
 
