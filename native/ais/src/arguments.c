@@ -3,8 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "library.h"
-
 SaAisErrorT name_bytes(const SaNameT *name, struct proto_bytes *bytes) {
     if (name == NULL || name->length > SA_MAX_NAME_LENGTH) return SA_AIS_ERR_INVALID_PARAM;
     *bytes = (struct proto_bytes){name->value, name->length};
@@ -15,6 +13,10 @@ void name_copy(SaNameT *name, struct proto_bytes bytes) {
     memset(name, 0, sizeof *name);
     name->length = (SaUint16T)(bytes.length < SA_MAX_NAME_LENGTH ? bytes.length : SA_MAX_NAME_LENGTH);
     if (name->length > 0) memcpy(name->value, bytes.data, name->length);
+}
+
+bool name_is(const SaNameT *name, struct proto_bytes bytes) {
+    return name->length == bytes.length && (bytes.length == 0 || memcmp(name->value, bytes.data, bytes.length) == 0);
 }
 
 void *bytes_copy(struct proto_bytes bytes) {
@@ -36,6 +38,21 @@ SaAisErrorT track_room(SaUint32T *items, void **entries, size_t count, size_t si
     if (*entries != NULL) return room < count ? SA_AIS_ERR_NO_SPACE : SA_AIS_OK;
     *entries = malloc((count + 1) * size);
     return *entries == NULL ? SA_AIS_ERR_NO_MEMORY : SA_AIS_OK;
+}
+
+void *tracked_find(struct session *session, const struct kind *kind, struct proto_bytes name) {
+    struct object *one = session->object.children;
+    while (one != NULL && !(one->kind == kind && name_is(&((struct tracked *)one)->name, name))) one = one->next;
+    return one;
+}
+
+void *tracked_set(struct session *session, const struct kind *kind, struct proto_bytes name, SaUint8T changes) {
+    struct tracked *tracked = tracked_find(session, kind, name);
+    if (tracked == NULL) tracked = object_create(session, kind);
+    if (tracked == NULL) return NULL;
+    name_copy(&tracked->name, name);
+    tracked->changes = changes;
+    return tracked;
 }
 
 SaTimeT lenient_timeout(SaTimeT timeout) { return AIS_OPENAIS && timeout <= 0 ? SA_TIME_END : timeout; }

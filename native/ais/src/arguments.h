@@ -1,15 +1,15 @@
 /* Argument checks that several services share. */
-#ifndef AIS_ARGUMENTS_H
-#define AIS_ARGUMENTS_H
+#pragma once
 
-#include <stdbool.h>
+#include "library.h"
 
-#include "proto.h"
-#include "saAis.h"
+/* The largest size that the services know. */
+#define MAX_SERVICE_SIZE ((UINT64_C(1) << 53) - 1)
 
 /* Returns ERR_INVALID_PARAM for a NULL name or an excessive length. */
 SaAisErrorT name_bytes(const SaNameT *name, struct proto_bytes *bytes);
 void name_copy(SaNameT *name, struct proto_bytes bytes);
+bool name_is(const SaNameT *name, struct proto_bytes bytes);
 
 /* Returns a copy that the program frees, or NULL if memory runs out. Zero bytes still give a valid pointer. */
 void *bytes_copy(struct proto_bytes bytes);
@@ -30,7 +30,19 @@ SaAisErrorT track_flags(SaUint8T flags, struct track *track);
  */
 SaAisErrorT track_room(SaUint32T *items, void **entries, size_t count, size_t size);
 
+/* The start of an object for a tracked group. The program never sees its handle, and identifies it by name. */
+struct tracked {
+    struct object object;
+    SaNameT name;
+    /* SA_TRACK_CHANGES or SA_TRACK_CHANGES_ONLY. */
+    SaUint8T changes;
+};
+
+/* With the lock. Returns NULL if the group is not tracked. */
+void *tracked_find(struct session *session, const struct kind *kind, struct proto_bytes name);
+
+/* With the lock: starts tracking, or changes its mode. Returns NULL if memory runs out. */
+void *tracked_set(struct session *session, const struct kind *kind, struct proto_bytes name, SaUint8T changes);
+
 /* For calls whose timeout openais ignores. Its programs pass 0 there, which means no limit in that family. */
 SaTimeT lenient_timeout(SaTimeT timeout);
-
-#endif

@@ -1,5 +1,4 @@
 #include <stdlib.h>
-#include <string.h>
 
 #include "runtime.h"
 
@@ -58,18 +57,21 @@ static bool never(void *about) {
     return false;
 }
 
+SaAisErrorT session_sleep(struct session *session, int64_t deadline) {
+    return session_wait(session, never, NULL, deadline);
+}
+
 /* Sends a request when there is room, and registers the call. Returns ERR_TIMEOUT if there was no room by the deadline. */
 static SaAisErrorT send_until(struct session *session, const struct proto_parts *parts, struct call *call,
                               bool may_keep, int64_t deadline) {
     for (int64_t pause = FIRST_PAUSE;; pause = 2 * pause < MAX_PAUSE ? 2 * pause : MAX_PAUSE) {
-        SaAisErrorT error = session_state(session);
-        if (error != SA_AIS_OK) return error;
-        error = request_send(session, parts->parts, parts->count, call->number, may_keep);
+        TRY(session_state(session));
+        SaAisErrorT error = request_send(session, parts->parts, parts->count, call->number, may_keep);
         if (error == SA_AIS_OK) add_call(session, call);
         if (error != SA_AIS_ERR_TRY_AGAIN) return error;
         int64_t now = wire_now(WIRE_MONOTONIC);
         if (now >= deadline) return SA_AIS_ERR_TIMEOUT;
-        error = session_wait(session, never, NULL, deadline - now < pause ? deadline : now + pause);
+        error = session_sleep(session, deadline - now < pause ? deadline : now + pause);
         if (error != SA_AIS_ERR_TIMEOUT) return error;
     }
 }
@@ -88,13 +90,12 @@ static void waiting_ended(struct session *session, struct call *call, SaAisError
     (void)session;
     struct waiting *waiting = (struct waiting *)call;
     waiting->done = true;
-    waiting->error = error;
-    if (error == SA_AIS_OK && waiting->arrived != NULL) waiting->arrived(waiting->about, reply);
+    waiting->error = error == SA_AIS_OK && waiting->arrived != NULL ? waiting->arrived(waiting->about, reply) : error;
 }
 
 static bool is_done(void *about) { return ((struct waiting *)about)->done; }
 
-static int64_t deadline_of(SaTimeT timeout) {
+int64_t deadline_of(SaTimeT timeout) {
     if (timeout >= SA_TIME_END) return WIRE_NEVER;
     int64_t now = wire_now(WIRE_MONOTONIC);
     return timeout >= WIRE_NEVER - now ? WIRE_NEVER : now + timeout;
@@ -103,18 +104,16 @@ static int64_t deadline_of(SaTimeT timeout) {
 SaAisErrorT session_call(struct session *session, const struct operation *operation, const void *request,
                          SaTimeT timeout, session_arrived *arrived, void *about) {
     if (timeout < 0) return SA_AIS_ERR_INVALID_PARAM;
-    SaAisErrorT error = session_state(session);
-    if (error == SA_AIS_OK && timeout == 0) error = SA_AIS_ERR_TIMEOUT;
-    if (error != SA_AIS_OK) return error;
+    TRY(session_state(session));
+    if (timeout == 0) return SA_AIS_ERR_TIMEOUT;
     struct waiting waiting = {.call = {.ended = waiting_ended}, .arrived = arrived, .about = about};
     struct proto_parts parts;
-    error = write_request(session, operation, request, &waiting.call, &parts);
-    if (error != SA_AIS_OK) return error;
+    TRY(write_request(session, operation, request, &waiting.call, &parts));
     int64_t deadline = deadline_of(timeout);
     /* The reply must not make the selection object readable. */
     session->sync_calls++;
     selection_update(session);
-    error = send_until(session, &parts, &waiting.call, true, deadline);
+    SaAisErrorT error = send_until(session, &parts, &waiting.call, true, deadline);
     proto_parts_free(&parts);
     if (error == SA_AIS_OK) error = session_wait(session, is_done, &waiting, deadline);
     session->sync_calls--;
@@ -124,12 +123,23 @@ SaAisErrorT session_call(struct session *session, const struct operation *operat
     return error;
 }
 
+SaAisErrorT object_call(void *object, const struct operation *operation, const void *request) {
+    return session_call(((struct object *)object)->session, operation, request, SA_TIME_END, NULL, NULL);
+}
+
+SaAisErrorT library_call(const struct library *library, SaUint64T handle, const struct operation *operation,
+                         const void *request) {
+    ENTER(struct session *session, session_enter(library, handle));
+    return object_call(session, operation, request);
+}
+
 /* ---- Calls with a callback ---- */
 
 static void started_ended(struct session *session, struct call *call, SaAisErrorT error, const void *reply) {
     (void)session;
     struct callback *callback = (struct callback *)call;
-    if (callback->answered != NULL) callback->answered(callback, error, reply);
+    callback->error = error;
+    if (callback->answered != NULL) callback->answered(callback, reply);
     if (callback->run != NULL) session_queue(callback);
     else callback_drop(callback);
 }
@@ -212,11 +222,7 @@ void session_call_background(struct session *session, const struct operation *op
     struct background *background = malloc(sizeof *background + parts.length);
     if (background != NULL) {
         background->call = call;
-        background->length = 0;
-        for (size_t i = 0; i < parts.count; i++) {
-            memcpy((char *)background->bytes + background->length, parts.parts[i].iov_base, parts.parts[i].iov_len);
-            background->length += parts.parts[i].iov_len;
-        }
+        background->length = proto_join(background->bytes, parts.parts, parts.count);
         session->background++;
         send_background(session, background);
     }

@@ -1,6 +1,5 @@
 /* Locates the sockets of the local daemon: docs/programming/ais-c.md. */
-#ifndef AIS_DAEMON_H
-#define AIS_DAEMON_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -11,5 +10,3 @@ bool daemon_service_name(const char *service, char name[MAX_DAEMON_NAME]);
 
 /* Whether the daemon listens on its control socket. */
 bool daemon_is_listening(void);
-
-#endif

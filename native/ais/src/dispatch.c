@@ -1,4 +1,5 @@
 #include <stdlib.h>
+#include <string.h>
 
 #include "runtime.h"
 
@@ -13,6 +14,14 @@ void *callback_create(struct session *session, size_t size, void (*run)(struct c
     return callback;
 }
 
+void *callback_copy(struct session *session, const void *model, size_t size) {
+    struct callback *callback = malloc(size);
+    if (callback == NULL) return NULL;
+    memcpy(callback, model, size);
+    callback->session = session;
+    return callback;
+}
+
 void callback_drop(void *dropped) {
     struct callback *callback = dropped;
     if (callback->freed != NULL) callback->freed(callback);
@@ -21,6 +30,7 @@ void callback_drop(void *dropped) {
 
 void session_queue(void *queued) {
     struct callback *callback = queued;
+    if (callback == NULL) return;
     struct session *session = callback->session;
     struct callback *last = session->last_callback;
     struct callback **link = &session->callbacks;
@@ -38,12 +48,14 @@ static struct callback *take_first(struct session *session) {
     return first;
 }
 
+static bool is_valid(struct callback *callback) {
+    if (callback->object != 0 && object_find(callback->session, NULL, callback->object) == NULL) return false;
+    return callback->valid == NULL || callback->valid(callback);
+}
+
 struct callback *callbacks_first(struct session *session) {
-    struct callback *first = session->callbacks;
-    for (; first != NULL && first->valid != NULL && !first->valid(first); first = session->callbacks) {
-        callback_drop(take_first(session));
-    }
-    return first;
+    while (session->callbacks != NULL && !is_valid(session->callbacks)) callback_drop(take_first(session));
+    return session->callbacks;
 }
 
 void callbacks_drop(struct session *session) {
@@ -57,7 +69,7 @@ static void run_cancelled(void *cancelled) {
     cancel_forbid();
     pthread_mutex_lock(&session->lock);
     callback_drop(callback);
-    session_leave(session, SA_AIS_OK);
+    object_leave(session);
 }
 
 static bool run_one(struct session *session) {
@@ -95,9 +107,9 @@ SaAisErrorT session_dispatch(const struct library *library, SaUint64T handle, Sa
     if (flags != SA_DISPATCH_ONE && flags != SA_DISPATCH_ALL && flags != SA_DISPATCH_BLOCKING) {
         return SA_AIS_ERR_INVALID_PARAM;
     }
-    struct session *session;
-    SaAisErrorT error = session_enter(library, handle, &session);
-    if (error != SA_AIS_OK) return error;
+    /* Not ENTER: a cancelled thread leaves in its cleanup handler, and with -fexceptions it would leave twice. */
+    struct session *session = session_enter(library, handle);
+    if (session == NULL) return SA_AIS_ERR_BAD_HANDLE;
     if (flags == SA_DISPATCH_ONE) {
         session_poll(session);
         run_one(session);
@@ -108,5 +120,7 @@ SaAisErrorT session_dispatch(const struct library *library, SaUint64T handle, Sa
         run_all(session);
     }
     if (!is_settled(session)) session_wait(session, is_settled, session, wire_now(WIRE_MONOTONIC) + SETTLE);
-    return session_leave(session, session->state == SESSION_LOST ? SA_AIS_ERR_LIBRARY : SA_AIS_OK);
+    bool is_lost = session->state == SESSION_LOST;
+    object_leave(session);
+    return is_lost ? SA_AIS_ERR_LIBRARY : SA_AIS_OK;
 }

@@ -1,17 +1,14 @@
 /*
  * The runtime that all service libraries share. Each library describes itself with a `struct library`. Each of its functions
- * enters a handle, does its work, and leaves:
+ * enters a handle, and leaves it when it returns:
  *
- *     struct queue *queue;
- *     SaAisErrorT error = object_enter(&QUEUE, queueHandle, &queue);
- *     if (error != SA_AIS_OK) return error;
- *     return object_leave(queue, session_call(queue->object.session, &CLOSE, &request, SA_TIME_END, NULL, NULL));
+ *     ENTER(struct queue *queue, object_enter(&QUEUE, queueHandle));
+ *     return object_call(queue, &CLOSE, &request);
  *
  * In between it holds the session's lock, which is released only while session_call and session_wait wait, and while callbacks
  * run. "With the lock" marks functions that are called in this state.
  */
-#ifndef AIS_LIBRARY_H
-#define AIS_LIBRARY_H
+#pragma once
 
 #include <pthread.h>
 #include <semaphore.h>
@@ -30,6 +27,20 @@
 #define AIS_OPENAIS 1
 #endif
 
+/* Returns from the calling function if `call` fails. */
+#define TRY(call) \
+    do { \
+        SaAisErrorT tried = (call); \
+        if (tried != SA_AIS_OK) return tried; \
+    } while (0)
+
+/* Declares a variable for the object that `enter` returns, and leaves the object at the end of the block. Returns `error` for NULL. */
+#define ENTER_OR(error, declaration, enter) \
+    __attribute__((cleanup(object_leave_block))) void *entered = (enter); \
+    if (entered == NULL) return (error); \
+    __attribute__((unused)) declaration = entered
+#define ENTER(declaration, enter) ENTER_OR(SA_AIS_ERR_BAD_HANDLE, declaration, enter)
+
 struct session;
 
 /* ---- Objects: the targets of handles ---- */
@@ -43,6 +54,11 @@ struct kind {
     void (*closed)(struct object *object);
     /* Optional. Called after the last use, to free the object's contents but not the object. */
     void (*freed)(struct object *object);
+    /* For object_open and handle_close. The request of `close` has only the object's number. */
+    const struct operation *open;
+    const struct operation *close;
+    /* Optional; with the lock. Called after a successful open, to store data from the reply. */
+    void (*opened)(struct object *object, const void *reply);
 };
 
 struct object {
@@ -53,14 +69,18 @@ struct object {
     /* Identifies the object to the service; never reused within the session. */
     uint32_t number;
     atomic_uint users;
-    /* All objects of the session, the newest first. */
+    /* The flags that the program opened it with. */
+    uint32_t flags;
+    /* An object is closed with its parent, which may be the session. The newest child is first. */
+    struct object *parent;
+    struct object *children;
     struct object *next;
     struct object **link;
     struct object *same_slot;
 };
 
 /* With the lock. The bytes after the struct object are zeroed. Returns NULL if memory runs out. */
-void *object_create(struct session *session, const struct kind *kind);
+void *object_create(void *parent, const struct kind *kind);
 
 /* With the lock: invalidates the handle. Idempotent. A thread that has entered the object may use it until it leaves. */
 void object_close(void *object);
@@ -68,17 +88,43 @@ void object_close(void *object);
 /* With the lock: closes the object of this session with this handle, if there still is one. */
 void object_close_handle(struct session *session, const struct kind *kind, SaUint64T handle);
 
-/* Looks up a handle and takes its session's lock. `object` is the address of the result pointer. May return ERR_BAD_HANDLE. */
-SaAisErrorT object_enter(const struct kind *kind, SaUint64T handle, void *object);
+/* Looks up a handle and takes its session's lock. Returns NULL for an invalid handle. */
+void *object_enter(const struct kind *kind, SaUint64T handle);
 
-/* With the lock: the object of this session with this handle, or this number. NULL for none. */
+/* With the lock: the object of this session with this handle, or this number. NULL for none. A NULL kind matches any handle. */
 void *object_find(struct session *session, const struct kind *kind, SaUint64T handle);
 void *object_numbered(struct session *session, const struct kind *kind, uint32_t number);
 
-/* Releases the lock, and returns `error`. */
-SaAisErrorT object_leave(void *object, SaAisErrorT error);
+/* Returns ERR_ACCESS unless the object was opened with this flag. */
+SaAisErrorT object_allows(const void *object, uint32_t flag);
+
+/* Releases the lock. */
+void object_leave(void *object);
+void object_leave_block(void **entered);
+
+/* How an open ends: it writes `handle` within `timeout` or, if `handle` is NULL, queues `callback` with `invocation`. */
+struct opening {
+    SaUint64T *handle;
+    SaTimeT timeout;
+    SaInvocationT invocation;
+    void (*callback)(SaInvocationT invocation, SaUint64T handle, SaAisErrorT error);
+};
+
+/* With the lock: creates an object and opens it. `number` is the field of `request` that identifies it to the service. */
+SaAisErrorT object_open(struct session *session, const struct kind *kind, uint32_t flags, const void *request,
+                        uint32_t *number, struct opening opening);
+
+/* Without the lock: invalidates a handle, and then closes its object in the service. */
+SaAisErrorT handle_close(const struct kind *kind, SaUint64T handle);
 
 /* ---- Sessions: library handles ---- */
+
+/* A notice of the plugin's operations.ts. `take` is called with the lock; the message is valid until it returns. */
+struct notice {
+    uint32_t id;
+    const struct proto_type *type;
+    void (*take)(struct session *session, const void *message);
+};
 
 struct library {
     const char *service;
@@ -92,10 +138,14 @@ struct library {
     size_t size;
     size_t callbacks;
     size_t callbacks_size;
-    /* Optional hooks, called with the lock. */
-    void (*noticed)(struct session *session, uint32_t notice, const void *body, size_t length);
+    /* The rest is optional. The list of notices ends with id 0. */
+    const struct notice *notices;
+    /* Called before the session connects. */
+    void (*created)(struct session *session);
+    /* With the lock: see session_alarm. */
     void (*alarmed)(struct session *session);
-    void (*finalized)(struct session *session);
+    /* Without the lock: called first by Finalize. */
+    void (*finalizing)(SaUint64T handle);
     /* Called after the last use, to free the session's contents. */
     void (*freed)(struct session *session);
 };
@@ -106,9 +156,25 @@ SaAisErrorT session_selection_object_get(const struct library *library, SaUint64
 SaAisErrorT session_dispatch(const struct library *library, SaUint64T handle, SaDispatchFlagsT flags);
 SaAisErrorT session_finalize(const struct library *library, SaUint64T handle);
 
-/* As object_enter and object_leave, for a library handle. */
-SaAisErrorT session_enter(const struct library *library, SaUint64T handle, void *session);
-SaAisErrorT session_leave(void *session, SaAisErrorT error);
+/* Sets the sizes and the offset in a struct library. */
+#define SESSION_TYPE(type) \
+    .size = sizeof(type), .callbacks = offsetof(type, callbacks), .callbacks_size = sizeof(((type *)0)->callbacks)
+
+/* Defines the four functions that every service has. */
+#define DEFINE_LIFE_CYCLE(Name, library) \
+    SaAisErrorT sa##Name##Initialize(SaUint64T *handle, const Sa##Name##CallbacksT *callbacks, SaVersionT *version) { \
+        return session_initialize(&library, handle, callbacks, version); \
+    } \
+    SaAisErrorT sa##Name##SelectionObjectGet(SaUint64T handle, SaSelectionObjectT *selectionObject) { \
+        return session_selection_object_get(&library, handle, selectionObject); \
+    } \
+    SaAisErrorT sa##Name##Dispatch(SaUint64T handle, SaDispatchFlagsT dispatchFlags) { \
+        return session_dispatch(&library, handle, dispatchFlags); \
+    } \
+    SaAisErrorT sa##Name##Finalize(SaUint64T handle) { return session_finalize(&library, handle); }
+
+/* As object_enter, for a library handle. */
+void *session_enter(const struct library *library, SaUint64T handle);
 
 /* With the lock: returns a number that is unique within the session. */
 uint32_t session_number(struct session *session);
@@ -126,15 +192,20 @@ struct operation {
 };
 
 /* Called with the lock, before any later message from the service is processed. `reply` is valid until it returns. */
-typedef void session_arrived(void *about, const void *reply);
+typedef SaAisErrorT session_arrived(void *about, const void *reply);
 
 /*
  * Sends a request and waits for the reply. Returns ERR_INVALID_PARAM for a negative timeout, ERR_TIMEOUT (at once for 0),
  * ERR_BAD_HANDLE if the session was finalized meanwhile, and ERR_LIBRARY if the service is gone. The optional `arrived` is called on
- * success. Other threads run meanwhile, so the caller must recheck its state, above all that its object is still open.
+ * success, and decides the result. Other threads run meanwhile, so the caller must recheck its state, above all that its object is open.
  */
 SaAisErrorT session_call(struct session *session, const struct operation *operation, const void *request,
                          SaTimeT timeout, session_arrived *arrived, void *about);
+
+/* A session_call without timeout and reply, for an object or a session. library_call takes the lock itself. */
+SaAisErrorT object_call(void *object, const struct operation *operation, const void *request);
+SaAisErrorT library_call(const struct library *library, SaUint64T handle, const struct operation *operation,
+                         const void *request);
 
 /*
  * Makes a background call that must not be lost, such as cancelling a request that timed out. It copies the request, does not block,
@@ -150,6 +221,9 @@ bool session_send(struct session *session, const struct operation *operation, co
  * the deadline on WIRE_MONOTONIC, ERR_BAD_HANDLE if the session was finalized, and ERR_LIBRARY if the service is gone.
  */
 SaAisErrorT session_wait(struct session *session, bool (*is)(void *about), void *about, int64_t deadline);
+
+/* A session_wait for the deadline alone. */
+SaAisErrorT session_sleep(struct session *session, int64_t deadline);
 
 /* Re-evaluates the conditions of all waiting threads. */
 void session_wake(struct session *session);
@@ -178,8 +252,13 @@ struct callback {
     bool is_awaited;
     /* Lower values run first; equal ones run in order. */
     int priority;
-    /* With the lock: receives the reply for session_start. `reply` is NULL after an error. Not called after Finalize. */
-    void (*answered)(struct callback *callback, SaAisErrorT error, const void *reply);
+    /* For session_start: the program's number for the call, and its result. */
+    SaInvocationT invocation;
+    SaAisErrorT error;
+    /* Optional. The callback is dropped once the object with this handle is closed. */
+    SaUint64T object;
+    /* Optional; with the lock. Receives the reply for session_start, or NULL after an error. Not called after Finalize. */
+    void (*answered)(struct callback *callback, const void *reply);
     /* Optional; with the lock. Whether the callback still has to run; checked up to the moment of dispatch. */
     bool (*valid)(struct callback *callback);
     /* Optional; with the lock. Called just before `run`. */
@@ -193,7 +272,10 @@ struct callback {
 /* Allocates `size` zeroed bytes that begin with a struct callback. Returns NULL if memory runs out. */
 void *callback_create(struct session *session, size_t size, void (*run)(struct callback *callback));
 
-/* With the lock: queues a callback for Dispatch. */
+/* The same with the contents of `model`. */
+void *callback_copy(struct session *session, const void *model, size_t size);
+
+/* With the lock: queues a callback for Dispatch. Ignores NULL. */
 void session_queue(void *callback);
 
 /* With the lock: frees a callback without running it. */
@@ -207,6 +289,9 @@ SaAisErrorT session_start(struct session *session, const struct operation *opera
                           void *callback);
 
 /* ---- Time ---- */
+
+/* The end of a timeout that starts now, on WIRE_MONOTONIC. */
+int64_t deadline_of(SaTimeT timeout);
 
 /*
  * With the lock: calls the library's `alarmed` at this time, or at the first Dispatch after it. The selection object becomes readable
@@ -225,8 +310,7 @@ struct session {
     pthread_mutex_t lock;
     enum { SESSION_OPEN, SESSION_LOST, SESSION_FINALIZED } state;
     uint32_t last_number;
-    /* All objects, also by number. */
-    struct object *objects;
+    /* All objects, by number. */
     struct object **slots;
     size_t slot_count;
     size_t object_count;
@@ -257,5 +341,3 @@ struct session {
     int64_t alarms[2];
     struct selection *selection;
 };
-
-#endif

@@ -79,6 +79,19 @@ static struct object **slot_of(struct session *session, uint32_t number) {
     return &session->slots[number & (session->slot_count - 1)];
 }
 
+static void add_to_slot(struct object *object) {
+    struct object **slot = slot_of(object->session, object->number);
+    object->same_slot = *slot;
+    *slot = object;
+}
+
+static void add_descendants(struct object *parent) {
+    for (struct object *child = parent->children; child != NULL; child = child->next) {
+        add_to_slot(child);
+        add_descendants(child);
+    }
+}
+
 static bool grow_slots(struct session *session) {
     size_t count = session->slot_count == 0 ? FIRST_SLOTS : 2 * session->slot_count;
     struct object **slots = calloc(count, sizeof *slots);
@@ -86,15 +99,13 @@ static bool grow_slots(struct session *session) {
     free(session->slots);
     session->slots = slots;
     session->slot_count = count;
-    for (struct object *object = session->objects; object != NULL; object = object->next) {
-        struct object **slot = slot_of(session, object->number);
-        object->same_slot = *slot;
-        *slot = object;
-    }
+    add_descendants(&session->object);
     return true;
 }
 
-void *object_create(struct session *session, const struct kind *kind) {
+void *object_create(void *owner, const struct kind *kind) {
+    struct object *parent = owner;
+    struct session *session = parent->session;
     if (session->object_count >= session->slot_count && !grow_slots(session)) return NULL;
     struct object *object = calloc(1, kind->size);
     if (object == NULL) return NULL;
@@ -107,22 +118,26 @@ void *object_create(struct session *session, const struct kind *kind) {
         return NULL;
     }
     atomic_fetch_add(&session->object.users, 1);
-    object->next = session->objects;
-    object->link = &session->objects;
+    object->parent = parent;
+    object->next = parent->children;
+    object->link = &parent->children;
     if (object->next != NULL) object->next->link = &object->next;
-    session->objects = object;
+    parent->children = object;
     session->object_count++;
-    struct object **slot = slot_of(session, object->number);
-    object->same_slot = *slot;
-    *slot = object;
+    add_to_slot(object);
     return object;
+}
+
+void object_invalidate(struct object *object) {
+    while (object->children != NULL) object_close(object->children);
+    unregister(object);
 }
 
 void object_close(void *closed) {
     struct object *object = closed;
     struct session *session = object->session;
     if (object->handle == 0) return;
-    unregister(object);
+    object_invalidate(object);
     *object->link = object->next;
     if (object->next != NULL) object->next->link = object->link;
     struct object **slot = slot_of(session, object->number);
@@ -133,12 +148,7 @@ void object_close(void *closed) {
     object_drop(object);
 }
 
-void object_close_all(struct session *session) {
-    while (session->objects != NULL) object_close(session->objects);
-    unregister(&session->object);
-}
-
-SaAisErrorT object_enter(const struct kind *kind, SaUint64T handle, void *found) {
+void *object_enter(const struct kind *kind, SaUint64T handle) {
     cancel_forbid();
     pthread_mutex_lock(&table_lock);
     struct place *place = place_of(handle);
@@ -147,31 +157,36 @@ SaAisErrorT object_enter(const struct kind *kind, SaUint64T handle, void *found)
     pthread_mutex_unlock(&table_lock);
     if (object == NULL) {
         cancel_allow();
-        return SA_AIS_ERR_BAD_HANDLE;
+        return NULL;
     }
     pthread_mutex_lock(&object->session->lock);
     /* Another thread may have closed it before this one had the lock; or this is a forked child. */
-    if (object->handle != handle || object->session->state == SESSION_FINALIZED) {
-        return object_leave(object, SA_AIS_ERR_BAD_HANDLE);
-    }
-    *(struct object **)found = object;
-    return SA_AIS_OK;
+    if (object->handle == handle && object->session->state != SESSION_FINALIZED) return object;
+    object_leave(object);
+    return NULL;
 }
 
-SaAisErrorT object_leave(void *left, SaAisErrorT error) {
+void object_leave(void *left) {
     struct object *object = left;
     selection_update(object->session);
     session_unlock(object->session);
     object_drop(object);
     cancel_allow();
-    return error;
+}
+
+void object_leave_block(void **entered) {
+    if (*entered != NULL) object_leave(*entered);
+}
+
+SaAisErrorT object_allows(const void *object, uint32_t flag) {
+    return (((const struct object *)object)->flags & flag) != 0 ? SA_AIS_OK : SA_AIS_ERR_ACCESS;
 }
 
 void *object_find(struct session *session, const struct kind *kind, SaUint64T handle) {
     pthread_mutex_lock(&table_lock);
     struct place *place = place_of(handle);
     struct object *object = place == NULL ? NULL : place->object;
-    if (object != NULL && (object->session != session || object->kind != kind)) object = NULL;
+    if (object != NULL && (object->session != session || (kind != NULL && object->kind != kind))) object = NULL;
     pthread_mutex_unlock(&table_lock);
     /* The pointer stays valid, because closing the object needs this session's lock. */
     return object;

@@ -1,74 +1,52 @@
-#include "opening.h"
+/* Opens and closes the objects of a library handle: checkpoints, channels, queues and lock resources. */
+#include "library.h"
 
-bool opening_create(struct opening *opening) {
-    struct object *object = object_create(opening->session, opening->kind);
-    if (object == NULL) return false;
-    opening->handle = object->handle;
-    opening->number = object->number;
-    return true;
-}
-
-static void notify_done(struct session *session, const struct kind *kind, SaUint64T handle,
-                      void (*done)(void *object, const void *reply), const void *reply) {
-    void *object = done == NULL ? NULL : object_find(session, kind, handle);
-    if (object != NULL) done(object, reply);
-}
-
-static void call_arrived(void *about, const void *reply) {
-    const struct opening *opening = about;
-    notify_done(opening->session, opening->kind, opening->handle, opening->done, reply);
-}
-
-SaAisErrorT opening_call(struct opening *opening, SaTimeT timeout, SaUint64T *handle) {
-    struct session *session = opening->session;
-    if (opening->handle == 0) return SA_AIS_ERR_NO_MEMORY;
-    SaAisErrorT error = session_call(session, opening->open, opening->request, timeout, call_arrived, opening);
-    if (error == SA_AIS_OK) *handle = opening->handle;
-    else object_close_handle(session, opening->kind, opening->handle);
-    if (error == SA_AIS_ERR_TIMEOUT && timeout > 0) session_call_background(session, opening->close, &opening->number);
-    return error;
-}
-
-struct opened_callback {
+struct pending_open {
     struct callback callback;
-    void (*opened)(SaInvocationT invocation, SaUint64T handle, SaAisErrorT error);
+    struct opening opening;
     const struct kind *kind;
-    void (*done)(void *object, const void *reply);
-    SaInvocationT invocation;
     SaUint64T handle;
-    SaAisErrorT error;
 };
 
-static void answered(struct callback *callback, SaAisErrorT error, const void *reply) {
-    struct opened_callback *open = (struct opened_callback *)callback;
-    open->error = error;
-    if (error == SA_AIS_OK) {
-        notify_done(callback->session, open->kind, open->handle, open->done, reply);
-    } else {
-        object_close_handle(callback->session, open->kind, open->handle);
-        open->handle = 0;
-    }
+static SaAisErrorT arrived(void *about, const void *reply) {
+    const struct pending_open *open = about;
+    struct object *object = object_find(open->callback.session, open->kind, open->handle);
+    if (object != NULL && open->kind->opened != NULL) open->kind->opened(object, reply);
+    return SA_AIS_OK;
+}
+
+static void answered(struct callback *callback, const void *reply) {
+    struct pending_open *open = (struct pending_open *)callback;
+    if (callback->error == SA_AIS_OK) arrived(open, reply);
+    else object_close_handle(callback->session, open->kind, open->handle);
 }
 
 static void run(struct callback *callback) {
-    const struct opened_callback *open = (struct opened_callback *)callback;
-    open->opened(open->invocation, open->handle, open->error);
+    const struct pending_open *open = (struct pending_open *)callback;
+    open->opening.callback(open->opening.invocation, callback->error == SA_AIS_OK ? open->handle : 0, callback->error);
 }
 
-SaAisErrorT opening_start(struct opening *opening, SaInvocationT invocation,
-                          void (*opened)(SaInvocationT invocation, SaUint64T handle, SaAisErrorT error)) {
-    struct session *session = opening->session;
-    if (opening->handle == 0) return SA_AIS_ERR_NO_MEMORY;
-    struct opened_callback *callback = callback_create(session, sizeof *callback, run);
-    if (callback != NULL) {
-        callback->callback.answered = answered;
-        callback->opened = opened;
-        callback->kind = opening->kind;
-        callback->done = opening->done;
-        callback->invocation = invocation;
-        callback->handle = opening->handle;
-    }
-    SaAisErrorT error = session_start(session, opening->open, opening->request, callback);
-    if (error != SA_AIS_OK) object_close_handle(session, opening->kind, opening->handle);
+SaAisErrorT object_open(struct session *session, const struct kind *kind, uint32_t flags, const void *request,
+                        uint32_t *number, struct opening opening) {
+    bool is_async = opening.handle == NULL;
+    if (is_async && opening.callback == NULL) return SA_AIS_ERR_INIT;
+    struct object *object = object_create(session, kind);
+    if (object == NULL) return SA_AIS_ERR_NO_MEMORY;
+    object->flags = flags;
+    *number = object->number;
+    struct pending_open open = {{.session = session, .answered = answered, .run = run}, opening, kind, object->handle};
+    SaAisErrorT error;
+    if (is_async) error = session_start(session, kind->open, request, callback_copy(session, &open, sizeof open));
+    else error = session_call(session, kind->open, request, opening.timeout, arrived, &open);
+    if (error != SA_AIS_OK) object_close_handle(session, kind, open.handle);
+    else if (!is_async) *opening.handle = open.handle;
+    /* The open may still succeed. */
+    if (error == SA_AIS_ERR_TIMEOUT && opening.timeout > 0) session_call_background(session, kind->close, number);
     return error;
+}
+
+SaAisErrorT handle_close(const struct kind *kind, SaUint64T handle) {
+    ENTER(struct object *object, object_enter(kind, handle));
+    object_close(object);
+    return object_call(object, kind->close, &object->number);
 }

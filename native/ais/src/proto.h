@@ -1,6 +1,5 @@
 /* Encodes and decodes the messages of the .proto files, using the structures and tables that `chorale proto --c` generates. */
-#ifndef AIS_PROTO_H
-#define AIS_PROTO_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -66,6 +65,8 @@ struct proto_memory {
 
 /* Allocates zeroed bytes, valid until proto_free. Returns NULL if memory runs out. */
 void *proto_alloc(struct proto_memory *memory, size_t size);
+/* The same with a copy of `bytes`, followed by a zero byte. */
+void *proto_copy(struct proto_memory *memory, struct proto_bytes bytes);
 void proto_free(struct proto_memory *memory);
 
 /* Decodes a message. Returns false for malformed input, or if memory runs out. */
@@ -87,7 +88,9 @@ struct proto_parts {
 bool proto_write(const struct proto_type *type, const void *message, size_t room, struct proto_parts *out);
 void proto_parts_free(struct proto_parts *out);
 
-/* The size of a field's value in the C structure; shared by proto_write and proto_read. */
-size_t proto_width(const struct proto_field *field);
+/* Copies parts into one buffer, and returns their length. */
+size_t proto_join(void *buffer, const struct iovec *parts, size_t count);
 
-#endif
+/* Shared by proto_write and proto_read: the wire type of a field's value, and its size in the C structure. */
+unsigned proto_wire_type(const struct proto_field *field);
+size_t proto_width(const struct proto_field *field);

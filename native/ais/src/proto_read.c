@@ -38,6 +38,12 @@ void *proto_alloc(struct proto_memory *memory, size_t size) {
     return memset(taken, 0, size);
 }
 
+void *proto_copy(struct proto_memory *memory, struct proto_bytes bytes) {
+    void *copy = proto_alloc(memory, bytes.length + 1);
+    if (copy != NULL && bytes.length > 0) memcpy(copy, bytes.data, bytes.length);
+    return copy;
+}
+
 void proto_free(struct proto_memory *memory) {
     while (memory->blocks != NULL) {
         struct proto_block *block = memory->blocks;
@@ -81,14 +87,14 @@ static bool skip(struct reader *reader, unsigned wire) {
     return wire == 5 && get_fixed(reader, 4, &ignored);
 }
 
-static unsigned wire_of(const struct proto_field *field) {
+unsigned proto_wire_type(const struct proto_field *field) {
     if (field->kind == PROTO_BYTES || field->kind == PROTO_MESSAGE) return 2;
     return field->kind == PROTO_FIXED32 ? 5 : field->kind == PROTO_FIXED64 ? 1 : 0;
 }
 
 static bool get_scalar(struct reader *reader, const struct proto_field *field, void *value) {
     uint64_t bits;
-    unsigned wire = wire_of(field);
+    unsigned wire = proto_wire_type(field);
     if (!(wire == 0 ? get_varint(reader, &bits) : get_fixed(reader, wire == 1 ? 8 : 4, &bits))) return false;
     if (field->kind == PROTO_SINT32) bits = (uint32_t)bits;
     if (field->kind == PROTO_SINT32 || field->kind == PROTO_SINT64) bits = (bits >> 1) ^ (0 - (bits & 1));
@@ -120,7 +126,7 @@ static bool get_message(struct reader *reader, const struct proto_type *type, vo
 
 static bool get_value(struct reader *reader, const struct proto_field *field, void *value) {
     struct reader block;
-    if (wire_of(field) != 2) return get_scalar(reader, field, value);
+    if (proto_wire_type(field) != 2) return get_scalar(reader, field, value);
     if (!get_block(reader, &block)) return false;
     if (field->kind == PROTO_MESSAGE) return get_message(&block, field->type, value);
     *(struct proto_bytes *)value = (struct proto_bytes){block.at, (size_t)(block.end - block.at)};
@@ -130,7 +136,7 @@ static bool get_value(struct reader *reader, const struct proto_field *field, vo
 static bool get_repeated(struct reader *reader, const struct proto_field *field, unsigned wire, void *list) {
     struct reader packed;
     struct reader *from = reader;
-    bool is_packed = wire == 2 && wire_of(field) != 2;
+    bool is_packed = wire == 2 && proto_wire_type(field) != 2;
     if (is_packed) {
         if (!get_block(reader, &packed)) return false;
         from = &packed;
@@ -169,7 +175,7 @@ static bool get_message(struct reader *reader, const struct proto_type *type, vo
         for (size_t i = 0; i < type->count && field == NULL; i++) {
             const struct proto_field *candidate = &type->fields[(next + i) % type->count];
             bool is_packed = candidate->repeated && wire == 2;
-            if (candidate->number == tag >> 3 && (wire_of(candidate) == wire || is_packed)) {
+            if (candidate->number == tag >> 3 && (proto_wire_type(candidate) == wire || is_packed)) {
                 field = candidate;
                 next = (next + i) % type->count;
             }

@@ -9,14 +9,14 @@
  */
 enum { LONG = 8192 };
 
-struct measure {
-    size_t parts;
-    size_t bytes;
-};
-
+/* A message is written twice. The first time `buffer` is NULL, and the writer only counts. */
 struct writer {
-    uint8_t *at;
-    uint8_t *part;
+    uint8_t *buffer;
+    /* The bytes in the buffer, and those of referenced fields. */
+    size_t copied;
+    size_t referenced;
+    /* The offset in the buffer at which the current part begins. */
+    size_t part;
     struct iovec *parts;
     size_t count;
 };
@@ -53,34 +53,21 @@ static uint64_t wire_value(const struct proto_field *field, const void *value) {
     return field->kind == PROTO_SINT64 ? (bits << 1) ^ (0 - (bits >> 63)) : bits;
 }
 
-static size_t varint_length(uint64_t value) {
-    size_t length = 1;
-    for (; value >= 0x80; value >>= 7) length++;
-    return length;
+static void put_byte(struct writer *writer, uint8_t byte) {
+    if (writer->buffer != NULL) writer->buffer[writer->copied] = byte;
+    writer->copied++;
 }
 
-static size_t scalar_length(const struct proto_field *field, uint64_t value) {
-    if (field->kind == PROTO_FIXED32) return 4;
-    return field->kind == PROTO_FIXED64 ? 8 : varint_length(value);
+static void put_varint(struct writer *writer, uint64_t value) {
+    for (; value >= 0x80; value >>= 7) put_byte(writer, (uint8_t)(value | 0x80));
+    put_byte(writer, (uint8_t)value);
 }
 
-static uint8_t *put_varint(uint8_t *at, uint64_t value) {
-    for (; value >= 0x80; value >>= 7) *at++ = (uint8_t)(value | 0x80);
-    *at++ = (uint8_t)value;
-    return at;
-}
-
-static uint8_t *put_scalar(uint8_t *at, const struct proto_field *field, uint64_t value) {
+static void put_scalar(struct writer *writer, const struct proto_field *field, const void *value) {
+    uint64_t bits = wire_value(field, value);
     size_t length = field->kind == PROTO_FIXED32 ? 4 : field->kind == PROTO_FIXED64 ? 8 : 0;
-    if (length == 0) return put_varint(at, value);
-    for (; length > 0; length--, value >>= 8) *at++ = (uint8_t)value;
-    return at;
-}
-
-static uint64_t tag_of(const struct proto_field *field) {
-    unsigned wire = field->kind == PROTO_FIXED32 ? 5 : field->kind == PROTO_FIXED64 ? 1 : 0;
-    if (field->repeated || field->kind == PROTO_BYTES || field->kind == PROTO_MESSAGE) wire = 2;
-    return (uint64_t)field->number << 3 | wire;
+    if (length == 0) put_varint(writer, bits);
+    for (; length > 0; length--, bits >>= 8) put_byte(writer, (uint8_t)bits);
 }
 
 static bool is_present(const struct proto_field *field, const void *message, const void *value) {
@@ -90,133 +77,98 @@ static bool is_present(const struct proto_field *field, const void *message, con
     return field->presence == PROTO_POINTER ? bytes->data != NULL : bytes->length > 0;
 }
 
-/* Returns the encoded length, and counts the referenced parts in `measure` unless it is NULL. */
-static size_t message_length(const struct proto_type *type, const void *message, struct measure *measure);
-
-static size_t block_length(const struct proto_field *field, const void *value, struct measure *measure) {
-    if (field->kind == PROTO_MESSAGE) return message_length(field->type, value, measure);
-    size_t length = ((const struct proto_bytes *)value)->length;
-    if (length >= LONG && measure != NULL) {
-        measure->parts++;
-        measure->bytes += length;
-    }
-    return length;
-}
-
-static size_t packed_length(const struct proto_field *field, const struct proto_list *list) {
-    size_t length = 0;
-    size_t width = proto_width(field);
-    for (size_t i = 0; i < list->count; i++) {
-        length += scalar_length(field, wire_value(field, (const char *)list->items + i * width));
-    }
-    return length;
-}
-
-static size_t with_length(size_t length) { return varint_length(length) + length; }
-
-static size_t field_length(const struct proto_field *field, const void *message, struct measure *measure) {
-    const void *value = (const char *)message + field->offset;
-    size_t tag = varint_length(tag_of(field));
-    bool is_block = field->kind == PROTO_BYTES || field->kind == PROTO_MESSAGE;
-    if (field->repeated) {
-        const struct proto_list *list = value;
-        if (list->count == 0) return 0;
-        if (!is_block) return tag + with_length(packed_length(field, list));
-        size_t length = 0;
-        for (size_t i = 0; i < list->count; i++) {
-            const void *item = (const char *)list->items + i * proto_width(field);
-            length += tag + with_length(block_length(field, item, measure));
-        }
-        return length;
-    }
-    if (field->kind == PROTO_MESSAGE) {
-        value = *(const void *const *)value;
-        return value == NULL ? 0 : tag + with_length(block_length(field, value, measure));
-    }
-    if (!is_present(field, message, value)) return 0;
-    if (is_block) return tag + with_length(block_length(field, value, measure));
-    return tag + scalar_length(field, wire_value(field, value));
-}
-
-static size_t message_length(const struct proto_type *type, const void *message, struct measure *measure) {
-    size_t length = 0;
-    for (size_t i = 0; i < type->count; i++) length += field_length(&type->fields[i], message, measure);
-    return length;
-}
-
 static void end_part(struct writer *writer) {
-    if (writer->at > writer->part) {
-        writer->parts[writer->count++] = (struct iovec){writer->part, (size_t)(writer->at - writer->part)};
+    if (writer->copied == writer->part) return;
+    writer->parts[writer->count++] = (struct iovec){writer->buffer + writer->part, writer->copied - writer->part};
+    writer->part = writer->copied;
+}
+
+static void put_bytes(struct writer *writer, struct proto_bytes bytes) {
+    put_varint(writer, bytes.length);
+    if (bytes.length < LONG) {
+        if (writer->buffer != NULL && bytes.length > 0) memcpy(writer->buffer + writer->copied, bytes.data, bytes.length);
+        writer->copied += bytes.length;
+        return;
     }
-    writer->part = writer->at;
+    if (writer->buffer != NULL) {
+        end_part(writer);
+        writer->parts[writer->count] = (struct iovec){(void *)(uintptr_t)bytes.data, bytes.length};
+    }
+    writer->count++;
+    writer->referenced += bytes.length;
 }
 
 static void put_message(struct writer *writer, const struct proto_type *type, const void *message);
 
-static void put_block(struct writer *writer, const struct proto_field *field, const void *value) {
-    size_t length = block_length(field, value, NULL);
-    writer->at = put_varint(put_varint(writer->at, tag_of(field)), length);
-    if (field->kind == PROTO_MESSAGE) {
-        put_message(writer, field->type, value);
-        return;
-    }
-    const void *data = ((const struct proto_bytes *)value)->data;
-    if (length >= LONG) {
-        end_part(writer);
-        writer->parts[writer->count++] = (struct iovec){(void *)(uintptr_t)data, length};
-    } else if (length > 0) {
-        memcpy(writer->at, data, length);
-        writer->at += length;
-    }
+static void put_nested(struct writer *writer, const struct proto_type *type, const void *message) {
+    /* A writer that only counts can count the length after the contents. */
+    struct writer *counter = writer->buffer == NULL ? writer : &(struct writer){0};
+    size_t before = counter->copied + counter->referenced;
+    put_message(counter, type, message);
+    put_varint(writer, counter->copied + counter->referenced - before);
+    if (counter != writer) put_message(writer, type, message);
+}
+
+static void put_field(struct writer *writer, const struct proto_field *field, const void *value) {
+    put_varint(writer, (uint64_t)field->number << 3 | proto_wire_type(field));
+    if (field->kind == PROTO_MESSAGE) put_nested(writer, field->type, value);
+    else if (field->kind == PROTO_BYTES) put_bytes(writer, *(const struct proto_bytes *)value);
+    else put_scalar(writer, field, value);
 }
 
 static void put_list(struct writer *writer, const struct proto_field *field, const struct proto_list *list) {
-    if (list->count == 0) return;
+    const char *items = list->items;
     size_t width = proto_width(field);
-    bool is_block = field->kind == PROTO_BYTES || field->kind == PROTO_MESSAGE;
-    if (!is_block) writer->at = put_varint(put_varint(writer->at, tag_of(field)), packed_length(field, list));
-    for (size_t i = 0; i < list->count; i++) {
-        const void *item = (const char *)list->items + i * width;
-        if (is_block) put_block(writer, field, item);
-        else writer->at = put_scalar(writer->at, field, wire_value(field, item));
+    if (field->kind == PROTO_BYTES || field->kind == PROTO_MESSAGE) {
+        for (size_t i = 0; i < list->count; i++) put_field(writer, field, items + i * width);
+    } else if (list->count > 0) {
+        struct writer packed = {0};
+        for (size_t i = 0; i < list->count; i++) put_scalar(&packed, field, items + i * width);
+        put_varint(writer, (uint64_t)field->number << 3 | 2);
+        put_varint(writer, packed.copied);
+        for (size_t i = 0; i < list->count; i++) put_scalar(writer, field, items + i * width);
     }
 }
 
 static void put_message(struct writer *writer, const struct proto_type *type, const void *message) {
-    for (size_t i = 0; i < type->count; i++) {
+    for (size_t i = 0; type != NULL && i < type->count; i++) {
         const struct proto_field *field = &type->fields[i];
         const void *value = (const char *)message + field->offset;
         if (field->repeated) {
             put_list(writer, field, value);
         } else if (field->kind == PROTO_MESSAGE) {
             const void *nested = *(const void *const *)value;
-            if (nested != NULL) put_block(writer, field, nested);
+            if (nested != NULL) put_field(writer, field, nested);
         } else if (is_present(field, message, value)) {
-            if (field->kind == PROTO_BYTES) {
-                put_block(writer, field, value);
-            } else {
-                writer->at = put_varint(writer->at, tag_of(field));
-                writer->at = put_scalar(writer->at, field, wire_value(field, value));
-            }
+            put_field(writer, field, value);
         }
     }
 }
 
 bool proto_write(const struct proto_type *type, const void *message, size_t room, struct proto_parts *out) {
-    struct measure measure = {0, 0};
-    out->length = room + (type == NULL ? 0 : message_length(type, message, &measure));
-    size_t max_parts = 2 * measure.parts + 1;
-    size_t bytes = out->length - measure.bytes;
-    bool fits = max_parts <= sizeof out->few / sizeof out->few[0] && bytes <= sizeof out->little;
-    out->memory = fits ? NULL : malloc(max_parts * sizeof(struct iovec) + bytes);
+    struct writer counter = {.copied = room};
+    put_message(&counter, type, message);
+    out->length = counter.copied + counter.referenced;
+    size_t max_parts = 2 * counter.count + 1;
+    bool fits = max_parts <= sizeof out->few / sizeof out->few[0] && counter.copied <= sizeof out->little;
+    out->memory = fits ? NULL : malloc(max_parts * sizeof(struct iovec) + counter.copied);
     if (!fits && out->memory == NULL) return false;
     out->parts = fits ? out->few : out->memory;
-    uint8_t *start = fits ? out->little : (uint8_t *)(out->parts + max_parts);
-    struct writer writer = {start + room, start, out->parts, 0};
-    if (type != NULL) put_message(&writer, type, message);
+    uint8_t *buffer = fits ? out->little : (uint8_t *)(out->parts + max_parts);
+    struct writer writer = {.buffer = buffer, .copied = room, .parts = out->parts};
+    put_message(&writer, type, message);
     end_part(&writer);
     out->count = writer.count;
     return true;
+}
+
+size_t proto_join(void *buffer, const struct iovec *parts, size_t count) {
+    size_t length = 0;
+    for (size_t i = 0; i < count; i++) {
+        memcpy((char *)buffer + length, parts[i].iov_base, parts[i].iov_len);
+        length += parts[i].iov_len;
+    }
+    return length;
 }
 
 void proto_parts_free(struct proto_parts *out) { free(out->memory); }

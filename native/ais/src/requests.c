@@ -1,5 +1,4 @@
 #include <stdlib.h>
-#include <string.h>
 
 #include "runtime.h"
 
@@ -34,10 +33,7 @@ static bool keep(struct session *session, const struct iovec *parts, size_t coun
     if (kept == NULL) return false;
     calls_retry_before(session, until);
     *kept = (struct kept){.call = call};
-    for (size_t i = 0; i < count; i++) {
-        memcpy((char *)kept->bytes + kept->length, parts[i].iov_base, parts[i].iov_len);
-        kept->length += parts[i].iov_len;
-    }
+    kept->length = proto_join(kept->bytes, parts, count);
     struct kept **last = &session->kept;
     while (*last != NULL) last = &(*last)->next;
     *last = kept;

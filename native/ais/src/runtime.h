@@ -1,6 +1,5 @@
 /* Internal declarations of the runtime. All functions need the session's lock unless noted otherwise. */
-#ifndef AIS_RUNTIME_H
-#define AIS_RUNTIME_H
+#pragma once
 
 #include "library.h"
 
@@ -8,7 +7,8 @@
 
 /* Without the lock: assigns a handle. Returns false if memory runs out. */
 bool object_register(struct object *object);
-void object_close_all(struct session *session);
+/* Closes the object's children, and frees its handle. */
+void object_invalidate(struct object *object);
 /* Without the lock: drops a reference, and frees the object with the last one. */
 void object_drop(struct object *object);
 /* Calls `each` for all sessions of this library, while nothing is opened or closed. Without any lock. */
@@ -99,5 +99,3 @@ void cancel_end(unsigned before);
 
 /* Without the lock. */
 void fork_prepare(void);
-
-#endif

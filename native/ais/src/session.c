@@ -27,6 +27,7 @@ static SaAisErrorT create_session(const struct library *library, SaUint64T *hand
     void *event = malloc(library->max_message);
     struct wire *wire = NULL;
     SaAisErrorT error = session == NULL || event == NULL ? SA_AIS_ERR_NO_MEMORY : SA_AIS_OK;
+    if (error == SA_AIS_OK && library->created != NULL) library->created(session);
     if (error == SA_AIS_OK) error = wire_connect(library->service, library->max_message, &wire);
     if (error != SA_AIS_OK) {
         free(event);
@@ -65,28 +66,22 @@ SaAisErrorT session_initialize(const struct library *library, SaUint64T *handle,
     return error;
 }
 
-SaAisErrorT session_enter(const struct library *library, SaUint64T handle, void *found) {
-    struct session *session;
-    SaAisErrorT error = object_enter(&SESSION, handle, &session);
-    if (error != SA_AIS_OK) return error;
-    if (session->library != library) return session_leave(session, SA_AIS_ERR_BAD_HANDLE);
-    *(struct session **)found = session;
-    return SA_AIS_OK;
+void *session_enter(const struct library *library, SaUint64T handle) {
+    struct session *session = object_enter(&SESSION, handle);
+    if (session == NULL || session->library == library) return session;
+    object_leave(session);
+    return NULL;
 }
-
-SaAisErrorT session_leave(void *session, SaAisErrorT error) { return object_leave(session, error); }
 
 uint32_t session_number(struct session *session) { return ++session->last_number; }
 
 SaAisErrorT session_selection_object_get(const struct library *library, SaUint64T handle, SaSelectionObjectT *object) {
     if (object == NULL) return SA_AIS_ERR_INVALID_PARAM;
-    struct session *session;
-    SaAisErrorT error = session_enter(library, handle, &session);
-    if (error != SA_AIS_OK) return error;
+    ENTER(struct session *session, session_enter(library, handle));
     int descriptor = selection_descriptor(session);
-    if (descriptor < 0) return session_leave(session, SA_AIS_ERR_NO_RESOURCES);
+    if (descriptor < 0) return SA_AIS_ERR_NO_RESOURCES;
     *object = (SaSelectionObjectT)descriptor;
-    return session_leave(session, SA_AIS_OK);
+    return SA_AIS_OK;
 }
 
 void session_alarm(struct session *session, enum wire_clock clock, int64_t at) {
@@ -96,13 +91,11 @@ void session_alarm(struct session *session, enum wire_clock clock, int64_t at) {
 }
 
 SaAisErrorT session_finalize(const struct library *library, SaUint64T handle) {
-    struct session *session;
-    SaAisErrorT error = session_enter(library, handle, &session);
-    if (error != SA_AIS_OK) return error;
+    if (library->finalizing != NULL) library->finalizing(handle);
+    ENTER(struct session *session, session_enter(library, handle));
     if (session->state == SESSION_OPEN) requests_send(session);
     session->state = SESSION_FINALIZED;
-    object_close_all(session);
-    if (library->finalized != NULL) library->finalized(session);
+    object_invalidate(&session->object);
     calls_drop(session);
     callbacks_drop(session);
     session_wake(session);
@@ -111,5 +104,5 @@ SaAisErrorT session_finalize(const struct library *library, SaUint64T handle) {
     wire_close(session->wire);
     session->wire = NULL;
     object_drop(&session->object);
-    return session_leave(session, SA_AIS_OK);
+    return SA_AIS_OK;
 }

@@ -75,13 +75,23 @@ static void lose(struct session *session) {
     calls_end(session);
 }
 
+/* Ignores an unknown or malformed notice. */
+static void take_notice(struct session *session, uint32_t id, const void *body, size_t length) {
+    for (const struct notice *notice = session->library->notices; notice != NULL && notice->id != 0; notice++) {
+        if (notice->id != id) continue;
+        max_align_t message[notice->type->size / sizeof(max_align_t) + 1];
+        struct proto_memory memory = {0};
+        if (proto_read(notice->type, body, length, &memory, message)) notice->take(session, message);
+        proto_free(&memory);
+    }
+}
+
 /* Returns false for a malformed event, which means that the service and this library do not match. */
 static bool take_event(struct session *session, size_t length) {
     const struct event_head *head = session->event;
     if (length < sizeof *head) return false;
     if (head->id != 0) {
-        const struct library *library = session->library;
-        if (library->noticed != NULL) library->noticed(session, head->id, head + 1, length - sizeof *head);
+        take_notice(session, head->id, head + 1, length - sizeof *head);
         return true;
     }
     const struct completion *completion = session->event;
@@ -223,7 +233,7 @@ static void wait_cancelled(void *cancelled) {
         pthread_cond_signal(&session->received);
     }
     end_waiting(self);
-    session_leave(session, SA_AIS_OK);
+    object_leave(session);
 }
 
 SaAisErrorT session_wait_cancellable(struct session *session, bool (*is)(void *about), void *about) {

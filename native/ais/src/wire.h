@@ -3,8 +3,7 @@
  * of the tests for simulated clusters on virtual time. No other library code reads the time, or sleeps except in pthread_cond_wait and
  * pthread_mutex_lock.
  */
-#ifndef AIS_WIRE_H
-#define AIS_WIRE_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -63,5 +62,3 @@ void wire_alarm_set(struct wire *wire, enum wire_clock clock, int64_t at);
  * notices the parent's exit.
  */
 void wire_close(struct wire *wire);
-
-#endif

@@ -1,9 +1,8 @@
 /* Internal declarations of libSaAmf. */
-#ifndef AIS_AMF_H
-#define AIS_AMF_H
+#pragma once
 
-#include "library.h"
-#include "messages/amf.h"
+#include "arguments.h"
+#include "messages/amf_operations.h"
 #include "saAmf.h"
 
 struct amf {
@@ -14,10 +13,7 @@ struct amf {
 };
 
 extern const struct library AMF;
-extern const struct kind GROUP;
 
 /* Handle the service's notices: a callback for a component, and a change of a protection group. */
-void amf_callback_notice(struct session *session, const void *body, size_t length);
-void amf_group_changed(struct session *session, const void *body, size_t length);
-
-#endif
+void amf_callback_notice(struct session *session, const void *message);
+void amf_group_changed(struct session *session, const void *message);

@@ -1,7 +1,15 @@
 #include <string.h>
 
 #include "amf.h"
-#include "arguments.h"
+
+/* openais has other names for two callbacks, and passes the CSI's descriptor by pointer. */
+#if AIS_OPENAIS
+#define saAmfProxiedComponentInstantiateCallback saAmfExternalComponentInstantiateCallback
+#define saAmfProxiedComponentCleanupCallback saAmfExternalComponentCleanupCallback
+#define DESCRIPTOR(work) (work)
+#else
+#define DESCRIPTOR(work) (*(work))
+#endif
 
 /* See CallbackKind in plugins/amf/operations.ts. */
 enum asked_kind {
@@ -17,7 +25,6 @@ struct asked {
     struct callback callback;
     enum asked_kind kind;
     SaAmfHandleT handle;
-    SaInvocationT invocation;
     SaNameT component;
     SaAmfHealthcheckKeyT key;
     SaAmfHAStateT ha;
@@ -31,7 +38,7 @@ static void freed(struct callback *callback) { proto_free(&((struct asked *)call
 static void run(struct callback *callback) {
     struct asked *asked = (struct asked *)callback;
     const SaAmfCallbacksT *callbacks = &((struct amf *)callback->session)->callbacks;
-    SaInvocationT invocation = asked->invocation;
+    SaInvocationT invocation = asked->callback.invocation;
     const SaNameT *component = &asked->component;
     SaAmfCSIDescriptorT *work = &asked->work;
     switch (asked->kind) {
@@ -44,19 +51,8 @@ static void run(struct callback *callback) {
     case ASKED_CSI_REMOVE:
         callbacks->saAmfCSIRemoveCallback(invocation, component, &work->csiName, work->csiFlags);
         break;
-#if AIS_OPENAIS
     case ASKED_CSI_SET:
-        callbacks->saAmfCSISetCallback(invocation, component, asked->ha, work);
-        break;
-    case ASKED_PROXIED_INSTANTIATE:
-        callbacks->saAmfExternalComponentInstantiateCallback(invocation, component);
-        break;
-    case ASKED_PROXIED_CLEANUP:
-        callbacks->saAmfExternalComponentCleanupCallback(invocation, component);
-        break;
-#else
-    case ASKED_CSI_SET:
-        callbacks->saAmfCSISetCallback(invocation, component, asked->ha, *work);
+        callbacks->saAmfCSISetCallback(invocation, component, asked->ha, DESCRIPTOR(work));
         break;
     case ASKED_PROXIED_INSTANTIATE:
         callbacks->saAmfProxiedComponentInstantiateCallback(invocation, component);
@@ -64,7 +60,6 @@ static void run(struct callback *callback) {
     case ASKED_PROXIED_CLEANUP:
         callbacks->saAmfProxiedComponentCleanupCallback(invocation, component);
         break;
-#endif
     }
 }
 
@@ -75,7 +70,7 @@ static void run(struct callback *callback) {
 static void answer_for_program(struct callback *callback) {
     struct asked *asked = (struct asked *)callback;
     SaAisErrorT result = asked->kind == ASKED_CSI_REMOVE ? SA_AIS_OK : SA_AIS_ERR_FAILED_OPERATION;
-    saAmfResponse(asked->handle, asked->invocation, result);
+    saAmfResponse(asked->handle, asked->callback.invocation, result);
 }
 
 /* Whether the program has given the callback. */
@@ -89,27 +84,13 @@ static bool is_given(const SaAmfCallbacksT *callbacks, uint32_t kind) {
         return callbacks->saAmfCSISetCallback != NULL;
     case ASKED_CSI_REMOVE:
         return callbacks->saAmfCSIRemoveCallback != NULL;
-#if AIS_OPENAIS
-    case ASKED_PROXIED_INSTANTIATE:
-        return callbacks->saAmfExternalComponentInstantiateCallback != NULL;
-    case ASKED_PROXIED_CLEANUP:
-        return callbacks->saAmfExternalComponentCleanupCallback != NULL;
-#else
     case ASKED_PROXIED_INSTANTIATE:
         return callbacks->saAmfProxiedComponentInstantiateCallback != NULL;
     case ASKED_PROXIED_CLEANUP:
         return callbacks->saAmfProxiedComponentCleanupCallback != NULL;
-#endif
     default:
         return false;
     }
-}
-
-/* Returns a NUL-terminated copy. */
-static SaUint8T *text_of(struct proto_memory *memory, struct proto_bytes bytes) {
-    SaUint8T *text = proto_alloc(memory, bytes.length + 1);
-    if (text != NULL && bytes.length > 0) memcpy(text, bytes.data, bytes.length);
-    return text;
 }
 
 static bool set_attributes(struct asked *asked, const struct amf_callback *notice) {
@@ -118,8 +99,8 @@ static bool set_attributes(struct asked *asked, const struct amf_callback *notic
     if (attributes == NULL) return false;
     for (size_t i = 0; i < count; i++) {
         const struct amf_attribute *attribute = &notice->attributes.items[i];
-        attributes[i].attrName = text_of(&asked->memory, attribute->name);
-        attributes[i].attrValue = text_of(&asked->memory, attribute->value);
+        attributes[i].attrName = proto_copy(&asked->memory, attribute->name);
+        attributes[i].attrValue = proto_copy(&asked->memory, attribute->value);
         if (attributes[i].attrName == NULL || attributes[i].attrValue == NULL) return false;
     }
     asked->work.csiAttr = (SaAmfCSIAttributeListT){attributes, (SaUint32T)count};
@@ -140,14 +121,16 @@ static void describe_work(struct asked *asked, const struct amf_callback *notice
     }
 }
 
-static void queue_asked(struct session *session, const struct amf_callback *notice) {
+/* If memory runs out the callback is never answered, which AMF treats as a component failure. */
+void amf_callback_notice(struct session *session, const void *message) {
+    const struct amf_callback *notice = message;
     bool has_callback = is_given(&((struct amf *)session)->callbacks, notice->kind);
     struct asked *asked = callback_create(session, sizeof *asked, has_callback ? run : answer_for_program);
     if (asked == NULL) return;
     asked->callback.freed = freed;
     asked->kind = (enum asked_kind)notice->kind;
     asked->handle = session->object.handle;
-    asked->invocation = notice->invocation;
+    asked->callback.invocation = notice->invocation;
     name_copy(&asked->component, notice->component);
     if (notice->key.length > 0 && notice->key.length <= SA_AMF_HEALTHCHECK_KEY_MAX) {
         memcpy(asked->key.key, notice->key.data, notice->key.length);
@@ -156,13 +139,4 @@ static void queue_asked(struct session *session, const struct amf_callback *noti
     describe_work(asked, notice);
     if (set_attributes(asked, notice)) session_queue(asked);
     else callback_drop(asked);
-}
-
-/* If memory runs out the callback is never answered, which AMF treats as a component failure. */
-void amf_callback_notice(struct session *session, const void *body, size_t length) {
-    struct amf_callback notice;
-    struct proto_memory memory = {0};
-    bool is_read = proto_read(&amf_callback_type, body, length, &memory, &notice);
-    if (is_read) queue_asked(session, &notice);
-    proto_free(&memory);
 }

@@ -1,35 +1,18 @@
-#include <string.h>
+#include <stdlib.h>
 
 #include "amf.h"
-#include "arguments.h"
-#include "messages/amf_operations.h"
 
-/* A tracked protection group. The program never sees its handle, and identifies it by the CSI. */
+/* A tracked protection group, which has the name of its CSI. */
 struct group {
-    struct object object;
-    SaNameT work;
-    /* SA_TRACK_CHANGES or SA_TRACK_CHANGES_ONLY. */
-    SaUint8T changes;
+    struct tracked tracked;
     /* The members as last reported to the program. */
     SaAmfProtectionGroupMemberT *members;
     size_t count;
-    struct proto_memory memory;
 };
 
-static void group_freed(struct object *object) { proto_free(&((struct group *)object)->memory); }
+static void group_freed(struct object *object) { free(((struct group *)object)->members); }
 
-const struct kind GROUP = {.size = sizeof(struct group), .freed = group_freed};
-
-static bool is_same(const SaNameT *a, const SaNameT *b) {
-    return a->length == b->length && memcmp(a->value, b->value, a->length) == 0;
-}
-
-static struct group *find_group(const struct session *session, const SaNameT *work) {
-    for (struct object *one = session->objects; one != NULL; one = one->next) {
-        if (one->kind == &GROUP && is_same(&((struct group *)one)->work, work)) return (struct group *)one;
-    }
-    return NULL;
-}
+static const struct kind GROUP = {.size = sizeof(struct group), .freed = group_freed};
 
 static void set_member(SaAmfProtectionGroupMemberT *member, const struct amf_member *from) {
     name_copy(&member->compName, from->component);
@@ -39,12 +22,10 @@ static void set_member(SaAmfProtectionGroupMemberT *member, const struct amf_mem
 
 /* Keeps the old members if memory runs out. */
 static void set_members(struct group *group, const struct amf_protection_group *now) {
-    struct proto_memory memory = {0};
-    SaAmfProtectionGroupMemberT *members = proto_alloc(&memory, (now->members.count + 1) * sizeof *members);
+    SaAmfProtectionGroupMemberT *members = calloc(now->members.count + 1, sizeof *members);
     if (members == NULL) return;
     for (size_t i = 0; i < now->members.count; i++) set_member(&members[i], &now->members.items[i]);
-    proto_free(&group->memory);
-    group->memory = memory;
+    free(group->members);
     group->members = members;
     group->count = now->members.count;
 }
@@ -73,10 +54,10 @@ static void run(struct callback *callback) {
 }
 
 /* Allocates room for `entries` entries. Returns NULL if memory runs out, and the program then misses this notification. */
-static struct report *create_report(struct session *session, const SaNameT *work, size_t members, size_t entries) {
+static struct report *create_report(struct session *session, struct proto_bytes work, size_t members, size_t entries) {
     struct report *report = callback_create(session, sizeof *report + entries * sizeof report->entries[0], run);
     if (report == NULL) return NULL;
-    report->work = *work;
+    name_copy(&report->work, work);
     report->members = (SaUint32T)members;
     report->buffer.notification = report->entries;
     return report;
@@ -86,88 +67,68 @@ static struct report *create_report(struct session *session, const SaNameT *work
 
 struct tracking {
     struct session *session;
-    const SaNameT *work;
+    struct proto_bytes work;
     struct track track;
     /* If NULL, the current members are reported by callback, provided that they were requested. */
     SaAmfProtectionGroupNotificationBufferT *buffer;
-    SaAisErrorT error;
 };
 
-static SaAisErrorT fill_buffer(SaAmfProtectionGroupNotificationBufferT *buffer,
-                               const struct amf_protection_group *now) {
-    void *entries = buffer->notification;
-    SaAisErrorT error = track_room(&buffer->numberOfItems, &entries, now->members.count, sizeof *buffer->notification);
-    if (error != SA_AIS_OK) return error;
-    buffer->notification = entries;
-    fill(entries, now);
-    return SA_AIS_OK;
-}
-
-static SaAisErrorT follow(const struct tracking *tracking, const struct amf_protection_group *now) {
-    struct group *group = find_group(tracking->session, tracking->work);
-    if (group == NULL) group = object_create(tracking->session, &GROUP);
-    if (group == NULL) return SA_AIS_ERR_NO_MEMORY;
-    group->work = *tracking->work;
-    group->changes = tracking->track.changes;
-    set_members(group, now);
-    return SA_AIS_OK;
-}
-
-static void arrived(void *about, const void *reply) {
+static SaAisErrorT arrived(void *about, const void *reply) {
     struct tracking *tracking = about;
     const struct amf_protection_group *now = reply;
-    if (tracking->buffer != NULL) tracking->error = fill_buffer(tracking->buffer, now);
-    if (tracking->error == SA_AIS_OK && tracking->track.changes != 0) tracking->error = follow(tracking, now);
-    if (tracking->error != SA_AIS_OK || tracking->buffer != NULL || !tracking->track.current) return;
     size_t count = now->members.count;
+    SaAmfProtectionGroupNotificationBufferT *buffer = tracking->buffer;
+    if (buffer != NULL) {
+        void *entries = buffer->notification;
+        TRY(track_room(&buffer->numberOfItems, &entries, count, sizeof *buffer->notification));
+        buffer->notification = entries;
+        fill(entries, now);
+    }
+    if (tracking->track.changes != 0) {
+        struct group *group = tracked_set(tracking->session, &GROUP, tracking->work, tracking->track.changes);
+        if (group == NULL) return SA_AIS_ERR_NO_MEMORY;
+        set_members(group, now);
+    }
+    if (buffer != NULL || !tracking->track.current) return SA_AIS_OK;
     struct report *report = create_report(tracking->session, tracking->work, count, count);
-    if (report == NULL) return;
+    if (report == NULL) return SA_AIS_OK;
     fill(report->entries, now);
     report->buffer.numberOfItems = (SaUint32T)count;
     session_queue(report);
+    return SA_AIS_OK;
 }
 
 SaAisErrorT saAmfProtectionGroupTrack(SaAmfHandleT amfHandle, const SaNameT *csiName, SaUint8T trackFlags,
                                       SaAmfProtectionGroupNotificationBufferT *notificationBuffer) {
-    struct tracking tracking = {.work = csiName, .error = SA_AIS_OK};
+    struct track track;
     struct amf_track_request request;
-    struct amf *amf;
-    SaAisErrorT error = name_bytes(csiName, &request.work);
-    if (error == SA_AIS_OK) error = track_flags(trackFlags, &tracking.track);
-    if (error != SA_AIS_OK) return error;
-    SaAmfProtectionGroupNotificationBufferT *buffer = tracking.track.current ? notificationBuffer : NULL;
+    TRY(name_bytes(csiName, &request.work));
+    TRY(track_flags(trackFlags, &track));
+    SaAmfProtectionGroupNotificationBufferT *buffer = track.current ? notificationBuffer : NULL;
     if (buffer != NULL && buffer->notification != NULL && buffer->numberOfItems == 0) return SA_AIS_ERR_INVALID_PARAM;
-    error = session_enter(&AMF, amfHandle, &amf);
-    if (error != SA_AIS_OK) return error;
-    bool needs_callback = tracking.track.changes != 0 || buffer == NULL;
-    if (needs_callback && amf->callbacks.saAmfProtectionGroupTrackCallback == NULL) {
-        return session_leave(amf, SA_AIS_ERR_INIT);
-    }
-    tracking.buffer = buffer;
-    tracking.session = &amf->session;
-    request.changes = tracking.track.changes != 0;
-    error = session_call(&amf->session, &AMF_TRACK, &request, SA_TIME_END, arrived, &tracking);
-    return session_leave(amf, error == SA_AIS_OK ? tracking.error : error);
+    ENTER(struct amf *amf, session_enter(&AMF, amfHandle));
+    bool needs_callback = track.changes != 0 || buffer == NULL;
+    if (needs_callback && amf->callbacks.saAmfProtectionGroupTrackCallback == NULL) return SA_AIS_ERR_INIT;
+    struct tracking tracking = {&amf->session, request.work, track, buffer};
+    request.changes = track.changes != 0;
+    return session_call(&amf->session, &AMF_TRACK, &request, SA_TIME_END, arrived, &tracking);
 }
 
 SaAisErrorT saAmfProtectionGroupTrackStop(SaAmfHandleT amfHandle, const SaNameT *csiName) {
     struct amf_track_request request = {0};
-    struct session *session;
-    SaAisErrorT error = name_bytes(csiName, &request.work);
-    if (error == SA_AIS_OK) error = session_enter(&AMF, amfHandle, &session);
-    if (error != SA_AIS_OK) return error;
-    struct group *group = find_group(session, csiName);
-    if (group == NULL) return session_leave(session, SA_AIS_ERR_NOT_EXIST);
+    TRY(name_bytes(csiName, &request.work));
+    ENTER(struct session *session, session_enter(&AMF, amfHandle));
+    struct group *group = tracked_find(session, &GROUP, request.work);
+    if (group == NULL) return SA_AIS_ERR_NOT_EXIST;
     object_close(group);
-    return session_leave(session, session_call(session, &AMF_TRACK_STOP, &request, SA_TIME_END, NULL, NULL));
+    return object_call(session, &AMF_TRACK_STOP, &request);
 }
 
 /* ---- Changes ---- */
 
-static const SaAmfProtectionGroupMemberT *find_member(const SaAmfProtectionGroupMemberT *members, size_t count,
-                                                      const SaNameT *name) {
-    for (size_t i = 0; i < count; i++) {
-        if (is_same(&members[i].compName, name)) return &members[i];
+static const SaAmfProtectionGroupMemberT *find_member(const struct group *group, struct proto_bytes name) {
+    for (size_t i = 0; i < group->count; i++) {
+        if (name_is(&group->members[i].compName, name)) return &group->members[i];
     }
     return NULL;
 }
@@ -180,14 +141,14 @@ static void add_entry(struct report *report, SaUint8T changes, const SaAmfProtec
 
 static void show_changes(struct group *group, const struct amf_protection_group *now) {
     size_t count = now->members.count;
-    struct report *report = create_report(group->object.session, &group->work, count, count + group->count);
+    struct report *report = create_report(group->tracked.object.session, now->work, count, count + group->count);
     if (report == NULL) return;
     for (size_t i = 0; i < count; i++) {
         SaAmfProtectionGroupMemberT member;
         set_member(&member, &now->members.items[i]);
-        const SaAmfProtectionGroupMemberT *known = find_member(group->members, group->count, &member.compName);
+        const SaAmfProtectionGroupMemberT *known = find_member(group, now->members.items[i].component);
         bool is_unchanged = known != NULL && known->haState == member.haState && known->rank == member.rank;
-        add_entry(report, group->changes, &member,
+        add_entry(report, group->tracked.changes, &member,
                   known == NULL  ? SA_AMF_PROTECTION_GROUP_ADDED
                   : is_unchanged ? SA_AMF_PROTECTION_GROUP_NO_CHANGE
                                  : SA_AMF_PROTECTION_GROUP_STATE_CHANGE);
@@ -195,26 +156,17 @@ static void show_changes(struct group *group, const struct amf_protection_group 
     for (size_t i = 0; i < group->count; i++) {
         bool is_gone = true;
         for (size_t j = 0; j < count && is_gone; j++) {
-            SaNameT name;
-            name_copy(&name, now->members.items[j].component);
-            is_gone = !is_same(&name, &group->members[i].compName);
+            is_gone = !name_is(&group->members[i].compName, now->members.items[j].component);
         }
-        if (is_gone) add_entry(report, group->changes, &group->members[i], SA_AMF_PROTECTION_GROUP_REMOVED);
+        if (is_gone) add_entry(report, group->tracked.changes, &group->members[i], SA_AMF_PROTECTION_GROUP_REMOVED);
     }
     session_queue(report);
 }
 
-void amf_group_changed(struct session *session, const void *body, size_t length) {
-    struct amf_protection_group now;
-    struct proto_memory memory = {0};
-    if (proto_read(&amf_protection_group_type, body, length, &memory, &now)) {
-        SaNameT work;
-        name_copy(&work, now.work);
-        struct group *group = find_group(session, &work);
-        if (group != NULL) {
-            show_changes(group, &now);
-            set_members(group, &now);
-        }
-    }
-    proto_free(&memory);
+void amf_group_changed(struct session *session, const void *message) {
+    const struct amf_protection_group *now = message;
+    struct group *group = tracked_find(session, &GROUP, now->work);
+    if (group == NULL) return;
+    show_changes(group, now);
+    set_members(group, now);
 }

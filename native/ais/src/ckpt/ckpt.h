@@ -1,10 +1,8 @@
 /* Internal declarations of libSaCkpt. docs/programming/ckpt.md describes the behaviour. */
-#ifndef AIS_CKPT_H
-#define AIS_CKPT_H
+#pragma once
 
-#include "../arguments.h"
-#include "../library.h"
-#include "../messages/ckpt_operations.h"
+#include "arguments.h"
+#include "messages/ckpt_operations.h"
 #include "saCkpt.h"
 
 extern const struct library CKPT;
@@ -17,27 +15,14 @@ struct ckpt {
 
 struct checkpoint {
     struct object object;
-    SaCkptCheckpointOpenFlagsT open_flags;
     SaCkptCheckpointCreationFlagsT creation_flags;
-    /* Open iterations, which are closed with the checkpoint. */
-    struct iteration *iterations;
 };
-
-/* Enters a checkpoint that was opened with the `needed` flags. May return ERR_BAD_HANDLE or ERR_ACCESS. */
-SaAisErrorT checkpoint_enter(SaCkptCheckpointHandleT handle, SaCkptCheckpointOpenFlagsT needed,
-                             struct checkpoint **checkpoint);
-
-/* Makes a call on an entered checkpoint, and leaves it. */
-SaAisErrorT checkpoint_call(struct checkpoint *checkpoint, const struct operation *operation, const void *request);
 
 /* Returns ERR_INVALID_PARAM for an invalid or empty name. */
 SaAisErrorT checkpoint_name(const SaNameT *name, struct proto_bytes *bytes);
 
 /* Whether a write returns only when all replicas have it. */
 bool checkpoint_writes_all(const struct checkpoint *checkpoint);
-
-/* Closes iterations. */
-void checkpoint_closed(struct object *object);
 
 /* Returns ERR_INVALID_PARAM for a NULL id, or for a length without bytes. */
 SaAisErrorT section_id(const SaCkptSectionIdT *id, struct proto_bytes *bytes);
@@ -49,11 +34,8 @@ SaAisErrorT long_call(struct session *session, const struct operation *operation
 /* Whether a request of this length goes in parts. */
 bool is_long(size_t length);
 
-/* The largest size that the service knows, and the longest section id. */
-#define MAX_SERVICE_SIZE ((UINT64_C(1) << 53) - 1)
+/* The longest section id. */
 #define MAX_ID 0xffff
 
 /* The maximum data size, which must also fit the address space. */
 #define MAX_DATA (SIZE_MAX < MAX_SERVICE_SIZE ? SIZE_MAX : MAX_SERVICE_SIZE)
-
-#endif

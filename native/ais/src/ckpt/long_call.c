@@ -1,6 +1,5 @@
 /* Requests that are too long for one message. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "ckpt.h"
 
@@ -10,25 +9,24 @@ struct whole {
     const struct operation *operation;
     session_arrived *arrived;
     void *about;
-    SaAisErrorT error;
 };
 
 bool is_long(size_t length) {
     return length > PART_BYTES;
 }
 
-static void whole_arrived(void *about, const void *message) {
+static SaAisErrorT whole_arrived(void *about, const void *message) {
     struct whole *whole = about;
     const struct ckpt_whole_reply *reply = message;
     const struct proto_type *type = whole->operation->reply;
-    if (type == NULL || whole->arrived == NULL) return;
+    if (type == NULL || whole->arrived == NULL) return SA_AIS_OK;
     struct proto_memory memory = {0};
-    void *inner = calloc(1, type->size);
-    if (inner != NULL && proto_read(type, reply->reply.data, reply->reply.length, &memory, inner))
-        whole->arrived(whole->about, inner);
-    else whole->error = inner == NULL ? SA_AIS_ERR_NO_MEMORY : SA_AIS_ERR_LIBRARY;
+    void *inner = proto_alloc(&memory, type->size);
+    if (inner == NULL) return SA_AIS_ERR_NO_MEMORY;
+    bool is_read = proto_read(type, reply->reply.data, reply->reply.length, &memory, inner);
+    SaAisErrorT error = is_read ? whole->arrived(whole->about, inner) : SA_AIS_ERR_LIBRARY;
     proto_free(&memory);
-    free(inner);
+    return error;
 }
 
 /* Encodes a message into one buffer. Returns NULL if memory runs out. */
@@ -36,11 +34,7 @@ static uint8_t *written(const struct proto_type *type, const void *message, size
     struct proto_parts parts;
     if (!proto_write(type, message, 0, &parts)) return NULL;
     uint8_t *body = malloc(parts.length);
-    *length = 0;
-    for (size_t i = 0; body != NULL && i < parts.count; i++) {
-        memcpy(body + *length, parts.parts[i].iov_base, parts.parts[i].iov_len);
-        *length += parts.parts[i].iov_len;
-    }
+    if (body != NULL) *length = proto_join(body, parts.parts, parts.count);
     proto_parts_free(&parts);
     return body;
 }
@@ -55,12 +49,11 @@ SaAisErrorT long_call(struct session *session, const struct operation *operation
     for (size_t at = 0; at < length && error == SA_AIS_OK; at += PART_BYTES) {
         size_t left = length - at;
         struct ckpt_part_request part = {transfer, {body + at, left < PART_BYTES ? left : PART_BYTES}};
-        error = session_call(session, &CKPT_PART, &part, SA_TIME_END, NULL, NULL);
+        error = object_call(session, &CKPT_PART, &part);
     }
     free(body);
     if (error != SA_AIS_OK) return error;
     struct ckpt_whole_request all = {transfer, operation->id};
-    struct whole whole = {operation, arrived, about, SA_AIS_OK};
-    error = session_call(session, &CKPT_WHOLE, &all, SA_TIME_END, whole_arrived, &whole);
-    return error == SA_AIS_OK ? whole.error : error;
+    struct whole whole = {operation, arrived, about};
+    return session_call(session, &CKPT_WHOLE, &all, SA_TIME_END, whole_arrived, &whole);
 }

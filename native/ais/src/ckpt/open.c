@@ -1,13 +1,5 @@
 /* Opening checkpoints. */
-#include "../opening.h"
 #include "ckpt.h"
-
-struct checkpoint_opening {
-    struct opening opening;
-    struct ckpt_open_request request;
-    struct ckpt_attributes attributes;
-    struct ckpt *ckpt;
-};
 
 static SaAisErrorT read_attributes(const SaCkptCheckpointCreationAttributesT *given, struct ckpt_attributes *attributes) {
     SaCkptCheckpointCreationFlagsT update = given->creationFlags & ~(SaUint32T)SA_CKPT_CHECKPOINT_COLLOCATED;
@@ -36,64 +28,42 @@ static SaAisErrorT read_attributes(const SaCkptCheckpointCreationAttributesT *gi
     return SA_AIS_OK;
 }
 
-static void opened(void *object, const void *reply) {
+static void opened(struct object *object, const void *reply) {
     ((struct checkpoint *)object)->creation_flags = ((const struct ckpt_open_reply *)reply)->creationFlags;
 }
 
-/* Validates the arguments, enters the library handle, and creates the checkpoint object and its request. */
-static SaAisErrorT begin(struct checkpoint_opening *opening, SaCkptHandleT handle, const SaNameT *name,
-                         const SaCkptCheckpointCreationAttributesT *attributes, SaCkptCheckpointOpenFlagsT flags,
-                         bool calls_back) {
+const struct kind CHECKPOINT = {
+    .size = sizeof(struct checkpoint), .open = &CKPT_OPEN, .close = &CKPT_CLOSE, .opened = opened};
+
+static SaAisErrorT open_checkpoint(SaCkptHandleT handle, const SaNameT *name,
+                                   const SaCkptCheckpointCreationAttributesT *attributes,
+                                   SaCkptCheckpointOpenFlagsT flags, struct opening opening) {
     const SaCkptCheckpointOpenFlagsT known =
         SA_CKPT_CHECKPOINT_READ | SA_CKPT_CHECKPOINT_WRITE | SA_CKPT_CHECKPOINT_CREATE;
     if (AIS_OPENAIS && flags == 0) flags = SA_CKPT_CHECKPOINT_READ;
-    *opening = (struct checkpoint_opening){.request.flags = flags};
-    SaAisErrorT error = checkpoint_name(name, &opening->request.name);
-    if (error != SA_AIS_OK) return error;
+    struct ckpt_attributes create;
+    struct ckpt_open_request request = {.flags = flags, .attributes = attributes == NULL ? NULL : &create};
+    TRY(checkpoint_name(name, &request.name));
     if (flags == 0 || (flags & ~known) != 0) return SA_AIS_ERR_BAD_FLAGS;
     if (((flags & SA_CKPT_CHECKPOINT_CREATE) != 0) != (attributes != NULL)) return SA_AIS_ERR_INVALID_PARAM;
-    if (attributes != NULL) {
-        opening->request.attributes = &opening->attributes;
-        error = read_attributes(attributes, &opening->attributes);
-    }
-    if (error == SA_AIS_OK) error = session_enter(&CKPT, handle, &opening->ckpt);
-    if (error != SA_AIS_OK) return error;
-    if (calls_back && opening->ckpt->callbacks.saCkptCheckpointOpenCallback == NULL)
-        return session_leave(opening->ckpt, SA_AIS_ERR_INIT);
-    opening->opening = (struct opening){
-        .session = &opening->ckpt->session,
-        .kind = &CHECKPOINT,
-        .open = &CKPT_OPEN,
-        .request = &opening->request,
-        .close = &CKPT_CLOSE,
-        .done = opened,
-    };
-    if (!opening_create(&opening->opening)) return session_leave(opening->ckpt, SA_AIS_ERR_NO_MEMORY);
-    opening->request.handle = opening->opening.number;
-    struct checkpoint *checkpoint = object_find(&opening->ckpt->session, &CHECKPOINT, opening->opening.handle);
-    checkpoint->open_flags = flags;
-    return SA_AIS_OK;
+    if (attributes != NULL) TRY(read_attributes(attributes, &create));
+    ENTER(struct ckpt *ckpt, session_enter(&CKPT, handle));
+    opening.callback = ckpt->callbacks.saCkptCheckpointOpenCallback;
+    return object_open(&ckpt->session, &CHECKPOINT, flags, &request, &request.handle, opening);
 }
 
 SaAisErrorT saCkptCheckpointOpen(SaCkptHandleT ckptHandle, const SaNameT *checkpointName,
                                  const SaCkptCheckpointCreationAttributesT *checkpointCreationAttributes,
                                  SaCkptCheckpointOpenFlagsT checkpointOpenFlags, SaTimeT timeout,
                                  SaCkptCheckpointHandleT *checkpointHandle) {
-    struct checkpoint_opening opening;
     if (checkpointHandle == NULL) return SA_AIS_ERR_INVALID_PARAM;
-    SaAisErrorT error =
-        begin(&opening, ckptHandle, checkpointName, checkpointCreationAttributes, checkpointOpenFlags, false);
-    if (error != SA_AIS_OK) return error;
-    return session_leave(opening.ckpt, opening_call(&opening.opening, lenient_timeout(timeout), checkpointHandle));
+    struct opening opening = {.handle = checkpointHandle, .timeout = lenient_timeout(timeout)};
+    return open_checkpoint(ckptHandle, checkpointName, checkpointCreationAttributes, checkpointOpenFlags, opening);
 }
 
 SaAisErrorT saCkptCheckpointOpenAsync(SaCkptHandleT ckptHandle, SaInvocationT invocation, const SaNameT *checkpointName,
                                       const SaCkptCheckpointCreationAttributesT *checkpointCreationAttributes,
                                       SaCkptCheckpointOpenFlagsT checkpointOpenFlags) {
-    struct checkpoint_opening opening;
-    SaAisErrorT error =
-        begin(&opening, ckptHandle, checkpointName, checkpointCreationAttributes, checkpointOpenFlags, true);
-    if (error != SA_AIS_OK) return error;
-    return session_leave(opening.ckpt, opening_start(&opening.opening, invocation,
-                                                     opening.ckpt->callbacks.saCkptCheckpointOpenCallback));
+    struct opening opening = {.invocation = invocation};
+    return open_checkpoint(ckptHandle, checkpointName, checkpointCreationAttributes, checkpointOpenFlags, opening);
 }

@@ -7,76 +7,64 @@
 /* Encoding overhead of an element, besides its id and data. */
 #define ELEMENT_BYTES 32
 
-/* The error of a vector operation, and the element that caused it. */
-struct outcome {
-    SaAisErrorT error;
-    uint32_t element;
-};
-
-/* Returns the call's error, or else the element's error along with its index. */
-static SaAisErrorT report_element(SaAisErrorT error, struct outcome outcome, SaUint32T *index) {
-    if (error != SA_AIS_OK || outcome.error == SA_AIS_OK) return error;
-    if (index != NULL) *index = outcome.element;
-    return outcome.error;
+/* Returns the result of a vector operation. An error also sets the program's index of the element that caused it. */
+static SaAisErrorT element_result(SaAisErrorT error, uint32_t element, SaUint32T *index) {
+    if (error != SA_AIS_OK && index != NULL) *index = element;
+    return error;
 }
 
-static bool is_range(const SaCkptIOVectorElementT *element) {
-    return element->dataSize <= MAX_DATA && element->dataOffset <= MAX_SERVICE_SIZE;
+/* Returns false if the element's id or range is invalid. */
+static bool element_id(const SaCkptIOVectorElementT *element, struct proto_bytes *id) {
+    bool is_range = element->dataSize <= MAX_DATA && element->dataOffset <= MAX_SERVICE_SIZE;
+    return is_range && section_id(&element->sectionId, id) == SA_AIS_OK;
 }
 
-static void write_arrived(void *about, const void *message) {
+static SaAisErrorT write_arrived(void *index, const void *message) {
     const struct ckpt_write_reply *reply = message;
-    *(struct outcome *)about = (struct outcome){reply->error, reply->element};
+    return element_result(reply->error, reply->element, index);
+}
+
+static SaAisErrorT write_all(SaCkptCheckpointHandleT handle, const SaCkptIOVectorElementT *vector, size_t count,
+                             struct ckpt_write_element *elements, SaUint32T *index) {
+    size_t length = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (!element_id(&vector[i], &elements[i].id) || (vector[i].dataSize > 0 && vector[i].dataBuffer == NULL))
+            return element_result(SA_AIS_ERR_INVALID_PARAM, i, index);
+        elements[i].offset = vector[i].dataOffset;
+        elements[i].data = (struct proto_bytes){vector[i].dataBuffer, vector[i].dataSize};
+        length += ELEMENT_BYTES + elements[i].id.length + elements[i].data.length;
+    }
+    ENTER(struct checkpoint *checkpoint, object_enter(&CHECKPOINT, handle));
+    TRY(object_allows(checkpoint, SA_CKPT_CHECKPOINT_WRITE));
+    const struct ckpt_write_request request = {checkpoint->object.number, {elements, count}};
+    bool for_all = is_long(length) || checkpoint_writes_all(checkpoint);
+    const struct operation *operation = for_all ? &CKPT_WRITE : &CKPT_WRITE_ACTIVE;
+    return long_call(checkpoint->object.session, operation, &request, length, write_arrived, index);
 }
 
 SaAisErrorT saCkptCheckpointWrite(SaCkptCheckpointHandleT checkpointHandle, const SaCkptIOVectorElementT *ioVector,
                                   SaUint32T numberOfElements, SaUint32T *erroneousVectorIndex) {
-    struct checkpoint *checkpoint;
     struct ckpt_write_element few[8];
     if (ioVector == NULL || numberOfElements == 0) return SA_AIS_ERR_INVALID_PARAM;
     struct ckpt_write_element *elements = few;
     if (numberOfElements > sizeof few / sizeof *few) elements = calloc(numberOfElements, sizeof *elements);
     if (elements == NULL) return SA_AIS_ERR_NO_MEMORY;
-    struct outcome outcome = {SA_AIS_OK, 0};
-    size_t length = 0;
-    for (; outcome.element < numberOfElements; outcome.element++) {
-        const SaCkptIOVectorElementT *given = &ioVector[outcome.element];
-        struct ckpt_write_element *element = &elements[outcome.element];
-        outcome.error = section_id(&given->sectionId, &element->id);
-        if (!is_range(given) || (given->dataSize > 0 && given->dataBuffer == NULL)) outcome.error = SA_AIS_ERR_INVALID_PARAM;
-        if (outcome.error != SA_AIS_OK) break;
-        element->offset = given->dataOffset;
-        element->data = (struct proto_bytes){given->dataBuffer, given->dataSize};
-        length += ELEMENT_BYTES + element->id.length + element->data.length;
-    }
-    SaAisErrorT error = SA_AIS_OK;
-    if (outcome.error == SA_AIS_OK) {
-        error = checkpoint_enter(checkpointHandle, SA_CKPT_CHECKPOINT_WRITE, &checkpoint);
-        if (error == SA_AIS_OK) {
-            const struct ckpt_write_request request = {checkpoint->object.number, {elements, numberOfElements}};
-            bool for_all = is_long(length) || checkpoint_writes_all(checkpoint);
-            error = object_leave(checkpoint,
-                                 long_call(checkpoint->object.session, for_all ? &CKPT_WRITE : &CKPT_WRITE_ACTIVE,
-                                           &request, length, write_arrived, &outcome));
-        }
-    }
+    SaAisErrorT error = write_all(checkpointHandle, ioVector, numberOfElements, elements, erroneousVectorIndex);
     if (elements != few) free(elements);
-    return report_element(error, outcome, erroneousVectorIndex);
+    return error;
 }
 
 SaAisErrorT saCkptSectionOverwrite(SaCkptCheckpointHandleT checkpointHandle, const SaCkptSectionIdT *sectionId,
                                    const void *dataBuffer, SaSizeT dataSize) {
-    struct checkpoint *checkpoint;
     struct ckpt_overwrite_request request = {.data = {dataBuffer, dataSize}};
-    SaAisErrorT error = section_id(sectionId, &request.id);
-    if (error == SA_AIS_OK && (dataBuffer == NULL || dataSize > MAX_DATA)) error = SA_AIS_ERR_INVALID_PARAM;
-    if (error == SA_AIS_OK) error = checkpoint_enter(checkpointHandle, SA_CKPT_CHECKPOINT_WRITE, &checkpoint);
-    if (error != SA_AIS_OK) return error;
+    TRY(section_id(sectionId, &request.id));
+    if (dataBuffer == NULL || dataSize > MAX_DATA) return SA_AIS_ERR_INVALID_PARAM;
+    ENTER(struct checkpoint *checkpoint, object_enter(&CHECKPOINT, checkpointHandle));
+    TRY(object_allows(checkpoint, SA_CKPT_CHECKPOINT_WRITE));
     request.handle = checkpoint->object.number;
     bool for_all = is_long(dataSize) || checkpoint_writes_all(checkpoint);
-    return object_leave(checkpoint,
-                        long_call(checkpoint->object.session, for_all ? &CKPT_OVERWRITE : &CKPT_OVERWRITE_ACTIVE,
-                                  &request, dataSize, NULL, NULL));
+    return long_call(checkpoint->object.session, for_all ? &CKPT_OVERWRITE : &CKPT_OVERWRITE_ACTIVE, &request,
+                     dataSize, NULL, NULL);
 }
 
 /* ---- Reading ---- */
@@ -98,7 +86,7 @@ struct reading {
     size_t filled;
     size_t come;
     uint32_t rest;
-    struct outcome outcome;
+    SaUint32T *index;
 };
 
 static bool read_is_over(const struct reading *reading) {
@@ -139,67 +127,52 @@ static SaAisErrorT prepare(struct reading *reading, const uint64_t *sizes, size_
     return SA_AIS_OK;
 }
 
-static void read_arrived(void *about, const void *message) {
+static SaAisErrorT read_arrived(void *about, const void *message) {
     const struct ckpt_read_reply *reply = message;
     struct reading *reading = about;
-    reading->outcome = (struct outcome){reply->error, reply->element};
-    if (reply->error != SA_AIS_OK) return;
     reading->rest = reply->rest;
-    reading->outcome.error = prepare(reading, reply->sizes.items, reply->sizes.count);
-    if (reading->outcome.error == SA_AIS_OK && !fill(reading, reply->data)) reading->outcome.error = SA_AIS_ERR_LIBRARY;
+    SaAisErrorT error = reply->error;
+    if (error == SA_AIS_OK) error = prepare(reading, reply->sizes.items, reply->sizes.count);
+    if (error == SA_AIS_OK && !fill(reading, reply->data)) error = SA_AIS_ERR_LIBRARY;
+    return element_result(error, reply->element, reading->index);
 }
 
-static void rest_arrived(void *about, const void *message) {
+static SaAisErrorT rest_arrived(void *reading, const void *message) {
     const struct ckpt_piece *piece = message;
-    struct reading *reading = about;
-    if (piece->data.length == 0 || !fill(reading, piece->data)) reading->outcome.error = SA_AIS_ERR_LIBRARY;
+    return piece->data.length > 0 && fill(reading, piece->data) ? SA_AIS_OK : SA_AIS_ERR_LIBRARY;
 }
 
-static SaAisErrorT read_all(struct checkpoint *checkpoint, const struct ckpt_read_request *request, size_t length,
-                            struct reading *reading) {
-    struct session *session = checkpoint->object.session;
-    SaAisErrorT error = long_call(session, &CKPT_READ, request, length, read_arrived, reading);
-    while (error == SA_AIS_OK && reading->outcome.error == SA_AIS_OK && !read_is_over(reading)) {
-        if (reading->rest == 0) return SA_AIS_ERR_LIBRARY;
-        struct ckpt_rest_request rest = {reading->rest, reading->come};
-        error = session_call(session, &CKPT_READ_REST, &rest, SA_TIME_END, rest_arrived, reading);
-    }
-    return error;
-}
-
-/* Without a buffer, a size of 0 requests all the data. */
-static SaAisErrorT read_elements(const SaCkptIOVectorElementT *vector, size_t count, struct ckpt_read_element *elements,
-                                 struct outcome *outcome, size_t *length) {
-    for (size_t i = 0; i < count; i++) {
-        outcome->element = i;
-        outcome->error = section_id(&vector[i].sectionId, &elements[i].id);
-        if (!is_range(&vector[i])) outcome->error = SA_AIS_ERR_INVALID_PARAM;
-        if (outcome->error != SA_AIS_OK) break;
+static SaAisErrorT read_all(SaCkptCheckpointHandleT handle, struct reading *reading, struct ckpt_read_element *elements) {
+    const SaCkptIOVectorElementT *vector = reading->vector;
+    size_t length = 0;
+    for (size_t i = 0; i < reading->count; i++) {
+        if (!element_id(&vector[i], &elements[i].id)) return element_result(SA_AIS_ERR_INVALID_PARAM, i, reading->index);
         elements[i].offset = vector[i].dataOffset;
+        /* Without a buffer, a size of 0 requests all the data. */
         elements[i].has_size = vector[i].dataBuffer != NULL || vector[i].dataSize > 0;
         elements[i].size = vector[i].dataSize;
-        *length += ELEMENT_BYTES + elements[i].id.length;
+        length += ELEMENT_BYTES + elements[i].id.length;
     }
-    return outcome->error;
+    ENTER(struct object *checkpoint, object_enter(&CHECKPOINT, handle));
+    TRY(object_allows(checkpoint, SA_CKPT_CHECKPOINT_READ));
+    const struct ckpt_read_request request = {checkpoint->number, {elements, reading->count}};
+    TRY(long_call(checkpoint->session, &CKPT_READ, &request, length, read_arrived, reading));
+    while (!read_is_over(reading)) {
+        if (reading->rest == 0) return SA_AIS_ERR_LIBRARY;
+        struct ckpt_rest_request rest = {reading->rest, reading->come};
+        TRY(session_call(checkpoint->session, &CKPT_READ_REST, &rest, SA_TIME_END, rest_arrived, reading));
+    }
+    return SA_AIS_OK;
 }
 
 SaAisErrorT saCkptCheckpointRead(SaCkptCheckpointHandleT checkpointHandle, SaCkptIOVectorElementT *ioVector,
                                  SaUint32T numberOfElements, SaUint32T *erroneousVectorIndex) {
-    struct checkpoint *checkpoint;
     if (ioVector == NULL || numberOfElements == 0) return SA_AIS_ERR_INVALID_PARAM;
     struct ckpt_read_element *elements = calloc(numberOfElements, sizeof *elements);
     struct place *places = calloc(numberOfElements, sizeof *places);
-    struct reading reading = {.vector = ioVector, .places = places, .count = numberOfElements};
-    size_t length = 0;
-    SaAisErrorT error = elements == NULL || places == NULL ? SA_AIS_ERR_NO_MEMORY : SA_AIS_OK;
-    if (error == SA_AIS_OK && read_elements(ioVector, numberOfElements, elements, &reading.outcome, &length) == SA_AIS_OK) {
-        error = checkpoint_enter(checkpointHandle, SA_CKPT_CHECKPOINT_READ, &checkpoint);
-        if (error == SA_AIS_OK) {
-            const struct ckpt_read_request request = {checkpoint->object.number, {elements, numberOfElements}};
-            error = object_leave(checkpoint, read_all(checkpoint, &request, length, &reading));
-        }
-    }
-    error = report_element(error, reading.outcome, erroneousVectorIndex);
+    struct reading reading = {ioVector, places, numberOfElements, .index = erroneousVectorIndex};
+    bool has_memory = elements != NULL && places != NULL;
+    SaAisErrorT error = has_memory ? read_all(checkpointHandle, &reading, elements) : SA_AIS_ERR_NO_MEMORY;
     for (size_t i = 0; places != NULL && i < numberOfElements; i++) {
         if (error == SA_AIS_OK) {
             ioVector[i].dataBuffer = places[i].data;
@@ -215,10 +188,8 @@ SaAisErrorT saCkptCheckpointRead(SaCkptCheckpointHandleT checkpointHandle, SaCkp
 
 #ifdef SA_AIS_OPENSAF
 SaAisErrorT saCkptIOVectorElementDataFree(SaCkptCheckpointHandleT checkpointHandle, void *data) {
-    struct checkpoint *checkpoint;
-    SaAisErrorT error = checkpoint_enter(checkpointHandle, 0, &checkpoint);
-    if (error != SA_AIS_OK) return error;
+    ENTER(struct checkpoint *checkpoint, object_enter(&CHECKPOINT, checkpointHandle));
     free(data);
-    return object_leave(checkpoint, SA_AIS_OK);
+    return SA_AIS_OK;
 }
 #endif

@@ -1,9 +1,8 @@
 /* Internal declarations of libSaClm. */
-#ifndef AIS_CLM_H
-#define AIS_CLM_H
+#pragma once
 
-#include "library.h"
-#include "messages/clm.h"
+#include "arguments.h"
+#include "messages/clm_operations.h"
 #include "saClm.h"
 
 struct clm {
@@ -19,6 +18,4 @@ extern const struct library CLM;
 void clm_node(SaClmClusterNodeT *node, const struct clm_member *member, bool is_member);
 
 /* Handles the service's notice of a membership change. */
-void clm_transition(struct session *session, const void *body, size_t length);
-
-#endif
+void clm_transition(struct session *session, const void *message);

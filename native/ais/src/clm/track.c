@@ -1,6 +1,4 @@
-#include "arguments.h"
 #include "clm.h"
-#include "messages/clm_operations.h"
 
 /* A view for the callback. */
 struct report {
@@ -36,13 +34,11 @@ struct tracking {
     struct track track;
     /* If NULL, the current view is reported by callback, provided that it was requested. */
     SaClmClusterNotificationBufferT *buffer;
-    SaAisErrorT error;
 };
 
 static SaAisErrorT fill_buffer(SaClmClusterNotificationBufferT *buffer, const struct clm_view *view) {
     void *entries = buffer->notification;
-    SaAisErrorT error = track_room(&buffer->numberOfItems, &entries, view->members.count, sizeof *buffer->notification);
-    if (error != SA_AIS_OK) return error;
+    TRY(track_room(&buffer->numberOfItems, &entries, view->members.count, sizeof *buffer->notification));
     buffer->notification = entries;
     buffer->viewNumber = view->number;
     fill(entries, view);
@@ -50,56 +46,49 @@ static SaAisErrorT fill_buffer(SaClmClusterNotificationBufferT *buffer, const st
 }
 
 /* Tracking starts here, because the next transition may immediately follow this reply. */
-static void arrived(void *about, const void *reply) {
+static SaAisErrorT arrived(void *about, const void *reply) {
     struct tracking *tracking = about;
     const struct clm_view *view = reply;
-    if (tracking->buffer != NULL) tracking->error = fill_buffer(tracking->buffer, view);
-    if (tracking->error != SA_AIS_OK) return;
+    if (tracking->buffer != NULL) TRY(fill_buffer(tracking->buffer, view));
     if (tracking->track.changes != 0) tracking->clm->changes = tracking->track.changes;
-    if (tracking->buffer != NULL || !tracking->track.current) return;
+    if (tracking->buffer != NULL || !tracking->track.current) return SA_AIS_OK;
     struct report *report = create_report(tracking->clm, view->number, view->members.count);
-    if (report == NULL) return;
+    if (report == NULL) return SA_AIS_OK;
     fill(report->entries, view);
     report->members = report->buffer.numberOfItems = (SaUint32T)view->members.count;
     session_queue(report);
+    return SA_AIS_OK;
 }
 
 SaAisErrorT saClmClusterTrack(SaClmHandleT clmHandle, SaUint8T trackFlags,
                               SaClmClusterNotificationBufferT *notificationBuffer) {
-    struct tracking tracking = {.error = SA_AIS_OK};
-    SaAisErrorT error = AIS_OPENAIS && trackFlags == 0 ? SA_AIS_OK : track_flags(trackFlags, &tracking.track);
-    if (error != SA_AIS_OK) return error;
-    SaClmClusterNotificationBufferT *buffer = tracking.track.current ? notificationBuffer : NULL;
+    struct track track = {0};
+    if (!AIS_OPENAIS || trackFlags != 0) TRY(track_flags(trackFlags, &track));
+    SaClmClusterNotificationBufferT *buffer = track.current ? notificationBuffer : NULL;
     if (buffer != NULL && buffer->notification != NULL && buffer->numberOfItems == 0) return SA_AIS_ERR_INVALID_PARAM;
-    tracking.buffer = buffer;
-    error = session_enter(&CLM, clmHandle, &tracking.clm);
-    if (error != SA_AIS_OK) return error;
-    struct clm *clm = tracking.clm;
-    if (trackFlags == 0) return session_leave(clm, SA_AIS_OK);
-    bool needs_callback = tracking.track.changes != 0 || buffer == NULL;
-    if (needs_callback && clm->callbacks.saClmClusterTrackCallback == NULL) return session_leave(clm, SA_AIS_ERR_INIT);
-    struct clm_track_request request = {tracking.track.changes != 0};
-    error = session_call(&clm->session, &CLM_TRACK, &request, SA_TIME_END, arrived, &tracking);
-    return session_leave(clm, error == SA_AIS_OK ? tracking.error : error);
+    ENTER(struct clm *clm, session_enter(&CLM, clmHandle));
+    if (trackFlags == 0) return SA_AIS_OK;
+    bool needs_callback = track.changes != 0 || buffer == NULL;
+    if (needs_callback && clm->callbacks.saClmClusterTrackCallback == NULL) return SA_AIS_ERR_INIT;
+    struct clm_track_request request = {track.changes != 0};
+    struct tracking tracking = {clm, track, buffer};
+    return session_call(&clm->session, &CLM_TRACK, &request, SA_TIME_END, arrived, &tracking);
 }
 
 SaAisErrorT saClmClusterTrackStop(SaClmHandleT clmHandle) {
-    struct clm *clm;
-    SaAisErrorT error = session_enter(&CLM, clmHandle, &clm);
-    if (error != SA_AIS_OK) return error;
-    if (clm->changes == 0) return session_leave(clm, SA_AIS_ERR_NOT_EXIST);
+    ENTER(struct clm *clm, session_enter(&CLM, clmHandle));
+    if (clm->changes == 0) return SA_AIS_ERR_NOT_EXIST;
     clm->changes = 0;
-    return session_leave(clm, session_call(&clm->session, &CLM_TRACK_STOP, NULL, SA_TIME_END, NULL, NULL));
+    return object_call(clm, &CLM_TRACK_STOP, NULL);
 }
 
-void clm_transition(struct session *session, const void *body, size_t length) {
+void clm_transition(struct session *session, const void *message) {
     struct clm *clm = (struct clm *)session;
-    struct clm_transition transition;
-    struct proto_memory memory = {0};
-    bool is_read = clm->changes != 0 && proto_read(&clm_transition_type, body, length, &memory, &transition);
-    struct report *report = is_read ? create_report(clm, transition.number, transition.changes.count) : NULL;
-    for (size_t i = 0; report != NULL && i < transition.changes.count; i++) {
-        const struct clm_change *change = &transition.changes.items[i];
+    const struct clm_transition *transition = message;
+    if (clm->changes == 0) return;
+    struct report *report = create_report(clm, transition->number, transition->changes.count);
+    for (size_t i = 0; report != NULL && i < transition->changes.count; i++) {
+        const struct clm_change *change = &transition->changes.items[i];
         bool is_member = change->change != SA_CLM_NODE_LEFT;
         if (is_member) report->members++;
         if (change->member == NULL) continue;
@@ -108,6 +97,5 @@ void clm_transition(struct session *session, const void *body, size_t length) {
         clm_node(&entry->clusterNode, change->member, is_member);
         entry->clusterChange = (SaClmClusterChangesT)change->change;
     }
-    if (report != NULL) session_queue(report);
-    proto_free(&memory);
+    session_queue(report);
 }

@@ -1,8 +1,4 @@
-#include <string.h>
-
-#include "arguments.h"
 #include "evt.h"
-#include "messages/evt_operations.h"
 
 enum {
     /* A quarter of the service's window per priority, so that the program never waits for the window to reopen. */
@@ -92,8 +88,8 @@ static void freed(struct callback *callback) {
 /* ---- Notices ---- */
 
 /* Creates an event to deliver, still without content. */
-static struct event *create_event(struct session *session) {
-    struct event *event = object_create(session, &EVENT);
+static struct event *create_event(struct session *session, const struct subscription *subscription) {
+    struct event *event = object_create(subscription == NULL ? &session->object : subscription->object.parent, &EVENT);
     if (event != NULL) event->is_delivered = true;
     return event;
 }
@@ -116,41 +112,37 @@ static void deliver(struct event *event, uint32_t number, int priority, size_t b
     delivery->size = event->content.data.length;
     delivery->bytes = bytes;
     if (subscription != NULL) {
-        event->channel = subscription->channel;
         delivery->id = subscription->id;
         if (event->content.retention > 0) {
-            delivery->retained = (struct evt_undelivered){subscription->channel, event->content.id};
+            delivery->retained = (struct evt_undelivered){event->object.parent->number, event->content.id};
         }
     }
     session_queue(delivery);
 }
 
-void evt_delivery(struct session *session, const void *body, size_t length) {
-    struct evt_delivery notice;
-    struct event *event = create_event(session);
+void evt_delivery(struct session *session, const void *message) {
+    const struct evt_delivery *notice = message;
+    struct event *event = create_event(session, object_numbered(session, &SUBSCRIPTION, notice->subscription));
     if (event == NULL) return;
     /* The decoded event points into these bytes, so it keeps a copy. */
-    void *copy = proto_alloc(&event->memory, length + 1);
-    if (copy != NULL) memcpy(copy, body, length);
-    bool is_read = copy != NULL && proto_read(&evt_delivery_type, copy, length, &event->memory, &notice) &&
-                   proto_read(&evt_published_event_type, notice.event.data, notice.event.length, &event->memory,
-                              &event->content);
-    if (is_read) deliver(event, notice.subscription, (int)event->content.priority, notice.event.length);
+    size_t length = notice->event.length;
+    void *copy = proto_copy(&event->memory, notice->event);
+    bool is_read = copy != NULL && proto_read(&evt_published_event_type, copy, length, &event->memory, &event->content);
+    if (is_read) deliver(event, notice->subscription, (int)event->content.priority, length);
     else object_close(event);
 }
 
-void evt_lost(struct session *session, const void *body, size_t length) {
+void evt_lost(struct session *session, const void *message) {
     static const struct proto_bytes pattern = {SA_EVT_LOST_EVENT, sizeof SA_EVT_LOST_EVENT - 1};
-    struct evt_lost notice;
-    if (!proto_read(&evt_lost_type, body, length, &(struct proto_memory){0}, &notice)) return;
-    const struct subscription *subscription = object_numbered(session, &SUBSCRIPTION, notice.subscription);
-    if (subscription != NULL && wire_now(WIRE_MONOTONIC) - notice.age < subscription->loss_read_at) {
-        acknowledge_loss((struct evt *)session, notice.subscription);
+    const struct evt_lost *notice = message;
+    const struct subscription *subscription = object_numbered(session, &SUBSCRIPTION, notice->subscription);
+    if (subscription != NULL && wire_now(WIRE_MONOTONIC) - notice->age < subscription->loss_read_at) {
+        acknowledge_loss((struct evt *)session, notice->subscription);
         return;
     }
-    struct event *event = create_event(session);
+    struct event *event = create_event(session, subscription);
     if (event == NULL) return;
     event->content = (struct evt_published_event){
         .id = SA_EVT_EVENTID_LOST, .patterns = {&pattern, 1}, .priority = SA_EVT_HIGHEST_PRIORITY};
-    deliver(event, notice.subscription, LOSS_PRIORITY, 0);
+    deliver(event, notice->subscription, LOSS_PRIORITY, 0);
 }

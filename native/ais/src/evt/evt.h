@@ -1,9 +1,8 @@
 /* Internal declarations of libSaEvt. */
-#ifndef AIS_EVT_H
-#define AIS_EVT_H
+#pragma once
 
-#include "library.h"
-#include "messages/evt.h"
+#include "arguments.h"
+#include "messages/evt_operations.h"
 #include "saEvt.h"
 
 /* Limits of events and subscriptions; see plugins/evt/operations.ts. */
@@ -16,16 +15,9 @@ struct evt {
     struct evt_taken_priority taken[SA_EVT_LOWEST_PRIORITY + 1];
 };
 
-struct channel {
-    struct object object;
-    SaEvtChannelOpenFlagsT flags;
-};
-
 /* The program never sees a subscription's handle, and identifies it by its own id. */
 struct subscription {
     struct object object;
-    /* Number of its channel. */
-    uint32_t channel;
     SaEvtSubscriptionIdT id;
     /* The time when the program read its last loss notice, which covers all earlier losses. */
     int64_t loss_read_at;
@@ -34,7 +26,6 @@ struct subscription {
 /* An event that the program has allocated for publishing, or one that was delivered to it. */
 struct event {
     struct object object;
-    uint32_t channel;
     bool is_delivered;
     struct evt_published_event content;
     /* Holds the data that `content` points to. */
@@ -43,12 +34,11 @@ struct event {
 };
 
 extern const struct library EVT;
+/* A channel is the parent of its subscriptions and events. */
 extern const struct kind CHANNEL;
 extern const struct kind SUBSCRIPTION;
 extern const struct kind EVENT;
 
 /* Handle the service's notices: a delivered event, and lost events. */
-void evt_delivery(struct session *session, const void *body, size_t length);
-void evt_lost(struct session *session, const void *body, size_t length);
-
-#endif
+void evt_delivery(struct session *session, const void *message);
+void evt_lost(struct session *session, const void *message);

@@ -1,14 +1,11 @@
 #include "evt.h"
-#include "messages/evt_operations.h"
 
 const struct kind SUBSCRIPTION = {.size = sizeof(struct subscription)};
 
 static struct subscription *find_subscription(const struct object *channel, SaEvtSubscriptionIdT id) {
-    for (struct object *one = channel->session->objects; one != NULL; one = one->next) {
+    for (struct object *one = channel->children; one != NULL; one = one->next) {
         struct subscription *subscription = (struct subscription *)one;
-        if (one->kind == &SUBSCRIPTION && subscription->channel == channel->number && subscription->id == id) {
-            return subscription;
-        }
+        if (one->kind == &SUBSCRIPTION && subscription->id == id) return subscription;
     }
     return NULL;
 }
@@ -33,36 +30,29 @@ static SaAisErrorT read_filters(const SaEvtEventFilterArrayT *filters, struct ev
 SaAisErrorT saEvtEventSubscribe(SaEvtChannelHandleT channelHandle, const SaEvtEventFilterArrayT *filters,
                                 SaEvtSubscriptionIdT subscriptionId) {
     struct evt_filter read[MAX_PATTERNS];
-    struct channel *channel;
-    SaAisErrorT error = read_filters(filters, read);
-    if (error == SA_AIS_OK) error = object_enter(&CHANNEL, channelHandle, &channel);
-    if (error != SA_AIS_OK) return error;
-    struct object *object = &channel->object;
-    struct session *session = object->session;
-    if (((struct evt *)session)->callbacks.saEvtEventDeliverCallback == NULL) error = SA_AIS_ERR_INIT;
-    else if ((channel->flags & SA_EVT_CHANNEL_SUBSCRIBER) == 0) error = SA_AIS_ERR_ACCESS;
-    else if (find_subscription(object, subscriptionId) != NULL) error = SA_AIS_ERR_EXIST;
-    if (error != SA_AIS_OK) return object_leave(channel, error);
+    TRY(read_filters(filters, read));
+    ENTER(struct object *channel, object_enter(&CHANNEL, channelHandle));
+    struct session *session = channel->session;
+    if (((struct evt *)session)->callbacks.saEvtEventDeliverCallback == NULL) return SA_AIS_ERR_INIT;
+    TRY(object_allows(channel, SA_EVT_CHANNEL_SUBSCRIBER));
+    if (find_subscription(channel, subscriptionId) != NULL) return SA_AIS_ERR_EXIST;
     /* Registered before the call, because events may arrive before the reply. */
-    struct subscription *subscription = object_create(session, &SUBSCRIPTION);
-    if (subscription == NULL) return object_leave(channel, SA_AIS_ERR_NO_MEMORY);
+    struct subscription *subscription = object_create(channel, &SUBSCRIPTION);
+    if (subscription == NULL) return SA_AIS_ERR_NO_MEMORY;
     SaUint64T handle = subscription->object.handle;
-    subscription->channel = object->number;
     subscription->id = subscriptionId;
-    struct evt_subscribe_request request = {object->number, subscription->object.number,
+    struct evt_subscribe_request request = {channel->number, subscription->object.number,
                                             {read, (size_t)filters->filtersNumber}, AIS_OPENAIS};
-    error = session_call(session, &EVT_SUBSCRIBE, &request, SA_TIME_END, NULL, NULL);
+    SaAisErrorT error = object_call(session, &EVT_SUBSCRIBE, &request);
     if (error != SA_AIS_OK) object_close_handle(session, &SUBSCRIPTION, handle);
-    return object_leave(channel, error);
+    return error;
 }
 
 SaAisErrorT saEvtEventUnsubscribe(SaEvtChannelHandleT channelHandle, SaEvtSubscriptionIdT subscriptionId) {
-    struct object *channel;
-    SaAisErrorT error = object_enter(&CHANNEL, channelHandle, &channel);
-    if (error != SA_AIS_OK) return error;
+    ENTER(struct object *channel, object_enter(&CHANNEL, channelHandle));
     struct subscription *subscription = find_subscription(channel, subscriptionId);
-    if (subscription == NULL) return object_leave(channel, SA_AIS_ERR_NOT_EXIST);
+    if (subscription == NULL) return SA_AIS_ERR_NOT_EXIST;
     struct evt_unsubscribe_request request = {subscription->object.number};
     object_close(subscription);
-    return object_leave(channel, session_call(channel->session, &EVT_UNSUBSCRIBE, &request, SA_TIME_END, NULL, NULL));
+    return object_call(channel, &EVT_UNSUBSCRIBE, &request);
 }

@@ -1,6 +1,4 @@
-#include "arguments.h"
 #include "lck.h"
-#include "messages/lck_operations.h"
 
 const struct kind LOCK = {.size = sizeof(struct lock)};
 
@@ -12,9 +10,9 @@ static SaAisErrorT check_request(SaLckLockModeT mode, SaLckLockFlagsT flags) {
 
 /* Creates a lock and fills in its request. The id is written at once, so that another thread can cancel the request with it. */
 static struct lock *create_lock(struct object *resource, struct lck_lock_request *request, SaLckLockIdT *id) {
-    struct lock *lock = object_create(resource->session, &LOCK);
+    struct lock *lock = object_create(resource, &LOCK);
     if (lock == NULL) return NULL;
-    lock->resource = request->resource = resource->number;
+    request->resource = resource->number;
     request->lock = lock->object.number;
     /* openais has no deadlock detection; its programs release locks in the waiter callback. */
     request->patient = AIS_OPENAIS;
@@ -43,28 +41,27 @@ struct asked {
     SaLckLockStatusT status;
 };
 
-static void decided(void *about, const void *reply) {
+static SaAisErrorT decided(void *about, const void *reply) {
     struct asked *asked = about;
     asked->status = (SaLckLockStatusT)((const struct lck_lock_reply *)reply)->status;
     if (asked->status != SA_LCK_LOCK_GRANTED) refuse(asked->session, asked->id, asked->status);
+    return SA_AIS_OK;
 }
 
 SaAisErrorT saLckResourceLock(SaLckResourceHandleT lockResourceHandle, SaLckLockIdT *lockId, SaLckLockModeT lockMode,
                               SaLckLockFlagsT lockFlags, SaLckWaiterSignalT waiterSignal, SaTimeT timeout,
                               SaLckLockStatusT *lockStatus) {
-    struct object *resource;
     if (lockId == NULL || lockStatus == NULL) return SA_AIS_ERR_INVALID_PARAM;
-    SaAisErrorT error = check_request(lockMode, lockFlags);
-    if (error == SA_AIS_OK) error = object_enter(&RESOURCE, lockResourceHandle, &resource);
-    if (error != SA_AIS_OK) return error;
+    TRY(check_request(lockMode, lockFlags));
+    ENTER(struct object *resource, object_enter(&RESOURCE, lockResourceHandle));
     struct lck_lock_request request = {.mode = lockMode, .flags = lockFlags, .signal = waiterSignal};
-    if (create_lock(resource, &request, lockId) == NULL) return object_leave(resource, SA_AIS_ERR_NO_MEMORY);
+    if (create_lock(resource, &request, lockId) == NULL) return SA_AIS_ERR_NO_MEMORY;
     struct session *session = resource->session;
     struct asked asked = {session, *lockId, SA_LCK_LOCK_GRANTED};
     /* With a timeout of 0 openais grants what is free, and times out otherwise. */
     bool is_try = AIS_OPENAIS && timeout == 0;
     if (is_try) request.flags |= SA_LCK_LOCK_NO_QUEUE;
-    error = session_call(session, &LCK_LOCK, &request, is_try ? SA_TIME_END : timeout, decided, &asked);
+    SaAisErrorT error = session_call(session, &LCK_LOCK, &request, is_try ? SA_TIME_END : timeout, decided, &asked);
     bool would_wait = asked.status == SA_LCK_LOCK_NOT_QUEUED && (lockFlags & SA_LCK_LOCK_NO_QUEUE) == 0;
     if (error == SA_AIS_OK && would_wait) error = SA_AIS_ERR_TIMEOUT;
     if (error == SA_AIS_OK) *lockStatus = asked.status;
@@ -73,162 +70,118 @@ SaAisErrorT saLckResourceLock(SaLckResourceHandleT lockResourceHandle, SaLckLock
     if (error == SA_AIS_ERR_TIMEOUT && timeout > 0) {
         session_call_background(session, &LCK_UNLOCK, &(struct lck_unlock_request){request.lock});
     }
-    return object_leave(resource, error);
+    return error;
 }
 
 struct grant {
     struct callback callback;
-    SaInvocationT invocation;
-    SaLckResourceHandleT resource;
     SaLckLockIdT lock;
     SaLckLockStatusT status;
-    SaAisErrorT error;
 };
 
-static void grant_answered(struct callback *callback, SaAisErrorT error, const void *reply) {
+static void grant_answered(struct callback *callback, const void *reply) {
     struct grant *grant = (struct grant *)callback;
-    grant->error = error;
     if (reply != NULL) grant->status = (SaLckLockStatusT)((const struct lck_lock_reply *)reply)->status;
     if (grant->status != SA_LCK_LOCK_GRANTED) refuse(callback->session, grant->lock, grant->status);
-}
-
-static bool grant_valid(struct callback *callback) {
-    return object_find(callback->session, &RESOURCE, ((struct grant *)callback)->resource) != NULL;
 }
 
 static void grant_run(struct callback *callback) {
     const struct grant *grant = (struct grant *)callback;
     const struct lck *lck = (struct lck *)callback->session;
-    lck->callbacks.saLckLockGrantCallback(grant->invocation, grant->status, grant->error);
+    lck->callbacks.saLckLockGrantCallback(callback->invocation, grant->status, callback->error);
 }
 
 SaAisErrorT saLckResourceLockAsync(SaLckResourceHandleT lockResourceHandle, SaInvocationT invocation,
                                    SaLckLockIdT *lockId, SaLckLockModeT lockMode, SaLckLockFlagsT lockFlags,
                                    SaLckWaiterSignalT waiterSignal) {
-    struct object *resource;
     if (lockId == NULL) return SA_AIS_ERR_INVALID_PARAM;
-    SaAisErrorT error = check_request(lockMode, lockFlags);
-    if (error == SA_AIS_OK) error = object_enter(&RESOURCE, lockResourceHandle, &resource);
-    if (error != SA_AIS_OK) return error;
+    TRY(check_request(lockMode, lockFlags));
+    ENTER(struct object *resource, object_enter(&RESOURCE, lockResourceHandle));
     struct session *session = resource->session;
     const SaLckCallbacksT *callbacks = &((struct lck *)session)->callbacks;
-    if (callbacks->saLckLockGrantCallback == NULL) return object_leave(resource, SA_AIS_ERR_INIT);
+    if (callbacks->saLckLockGrantCallback == NULL) return SA_AIS_ERR_INIT;
     struct lck_lock_request request = {.mode = lockMode, .flags = lockFlags, .signal = waiterSignal};
-    if (create_lock(resource, &request, lockId) == NULL) return object_leave(resource, SA_AIS_ERR_NO_MEMORY);
-    SaLckLockIdT id = *lockId;
-    struct grant *grant = callback_create(session, sizeof *grant, grant_run);
-    if (grant != NULL) {
-        grant->callback.answered = grant_answered;
-        grant->callback.valid = grant_valid;
-        grant->invocation = invocation;
-        grant->resource = lockResourceHandle;
-        grant->lock = id;
-    }
-    error = session_start(session, &LCK_LOCK, &request, grant);
-    if (error != SA_AIS_OK) object_close_handle(session, &LOCK, id);
-    return object_leave(resource, error);
+    if (create_lock(resource, &request, lockId) == NULL) return SA_AIS_ERR_NO_MEMORY;
+    struct grant grant = {
+        .callback = {.answered = grant_answered, .run = grant_run, .invocation = invocation, .object = resource->handle},
+        .lock = *lockId,
+    };
+    SaAisErrorT error = session_start(session, &LCK_LOCK, &request, callback_copy(session, &grant, sizeof grant));
+    if (error != SA_AIS_OK) object_close_handle(session, &LOCK, grant.lock);
+    return error;
 }
 
-/* ---- Unlocking ---- */
+/* ---- Unlocking. An invalid lock id cannot be traced to a library handle, so the error is ERR_NOT_EXIST. ---- */
 
-/* An invalid lock id cannot be traced to a library handle, so the error is ERR_NOT_EXIST. */
-static SaAisErrorT enter_lock(SaLckLockIdT id, struct lock **lock) {
-    return object_enter(&LOCK, id, lock) == SA_AIS_OK ? SA_AIS_OK : SA_AIS_ERR_NOT_EXIST;
-}
-
-static void unlocked(void *about, const void *reply) {
+static SaAisErrorT unlocked(void *about, const void *reply) {
     (void)reply;
     object_close(about);
+    return SA_AIS_OK;
 }
 
 SaAisErrorT saLckResourceUnlock(SaLckLockIdT lockId, SaTimeT timeout) {
-    struct lock *lock;
-    SaAisErrorT error = enter_lock(lockId, &lock);
-    if (error != SA_AIS_OK) return error;
+    ENTER_OR(SA_AIS_ERR_NOT_EXIST, struct lock *lock, object_enter(&LOCK, lockId));
     if (lock->is_refused) {
         object_close(lock);
-        return object_leave(lock, SA_AIS_OK);
+        return SA_AIS_OK;
     }
     struct lck_unlock_request request = {lock->object.number};
     timeout = lenient_timeout(timeout);
-    return object_leave(lock, session_call(lock->object.session, &LCK_UNLOCK, &request, timeout, unlocked, lock));
+    return session_call(lock->object.session, &LCK_UNLOCK, &request, timeout, unlocked, lock);
 }
 
 struct unlock {
     struct callback callback;
-    SaInvocationT invocation;
     SaLckLockIdT lock;
-    SaAisErrorT error;
 };
 
-static void unlock_answered(struct callback *callback, SaAisErrorT error, const void *reply) {
+static void unlock_answered(struct callback *callback, const void *reply) {
     (void)reply;
-    struct unlock *unlock = (struct unlock *)callback;
-    const struct lock *lock = object_find(callback->session, &LOCK, unlock->lock);
-    if (error == SA_AIS_ERR_NOT_EXIST && lock != NULL && lock->is_refused) error = SA_AIS_OK;
-    unlock->error = error;
-    if (error == SA_AIS_OK) object_close_handle(callback->session, &LOCK, unlock->lock);
+    struct lock *lock = object_find(callback->session, &LOCK, ((struct unlock *)callback)->lock);
+    if (lock == NULL) return;
+    if (callback->error == SA_AIS_ERR_NOT_EXIST && lock->is_refused) callback->error = SA_AIS_OK;
+    if (callback->error == SA_AIS_OK) object_close(lock);
 }
 
 static void unlock_run(struct callback *callback) {
-    const struct unlock *unlock = (struct unlock *)callback;
     const struct lck *lck = (struct lck *)callback->session;
-    lck->callbacks.saLckResourceUnlockCallback(unlock->invocation, unlock->error);
+    lck->callbacks.saLckResourceUnlockCallback(callback->invocation, callback->error);
 }
 
 SaAisErrorT saLckResourceUnlockAsync(SaInvocationT invocation, SaLckLockIdT lockId) {
-    struct lock *lock;
-    SaAisErrorT error = enter_lock(lockId, &lock);
-    if (error != SA_AIS_OK) return error;
+    ENTER_OR(SA_AIS_ERR_NOT_EXIST, struct lock *lock, object_enter(&LOCK, lockId));
     struct session *session = lock->object.session;
     const SaLckCallbacksT *callbacks = &((struct lck *)session)->callbacks;
-    if (callbacks->saLckResourceUnlockCallback == NULL) return object_leave(lock, SA_AIS_ERR_INIT);
-    struct unlock *unlock = callback_create(session, sizeof *unlock, unlock_run);
-    if (unlock != NULL) {
-        unlock->callback.answered = unlock_answered;
-        unlock->invocation = invocation;
-        unlock->lock = lockId;
-    }
+    if (callbacks->saLckResourceUnlockCallback == NULL) return SA_AIS_ERR_INIT;
+    struct unlock unlock = {{.answered = unlock_answered, .run = unlock_run, .invocation = invocation}, lockId};
     struct lck_unlock_request request = {lock->object.number};
-    return object_leave(lock, session_start(session, &LCK_UNLOCK, &request, unlock));
+    return session_start(session, &LCK_UNLOCK, &request, callback_copy(session, &unlock, sizeof unlock));
 }
 
 /* ---- Notices ---- */
 
 struct waiter_signal {
     struct callback callback;
-    SaLckLockIdT lock;
     struct lck_waiter notice;
 };
-
-static bool waiter_valid(struct callback *callback) {
-    return object_find(callback->session, &LOCK, ((struct waiter_signal *)callback)->lock) != NULL;
-}
 
 static void waiter_run(struct callback *callback) {
     const struct waiter_signal *signal = (struct waiter_signal *)callback;
     const struct lck *lck = (struct lck *)callback->session;
     const struct lck_waiter *notice = &signal->notice;
-    lck->callbacks.saLckLockWaiterCallback(notice->signal, signal->lock, (SaLckLockModeT)notice->held,
+    lck->callbacks.saLckLockWaiterCallback(notice->signal, callback->object, (SaLckLockModeT)notice->held,
                                            (SaLckLockModeT)notice->requested);
 }
 
-void lck_waiter(struct session *session, const void *body, size_t length) {
-    struct lck_waiter notice;
-    if (!proto_read(&lck_waiter_type, body, length, &(struct proto_memory){0}, &notice)) return;
-    const struct lock *lock = object_numbered(session, &LOCK, notice.lock);
+void lck_waiter(struct session *session, const void *message) {
+    const struct lck_waiter *notice = message;
+    const struct object *lock = object_numbered(session, &LOCK, notice->lock);
     if (lock == NULL || ((struct lck *)session)->callbacks.saLckLockWaiterCallback == NULL) return;
-    struct waiter_signal *signal = callback_create(session, sizeof *signal, waiter_run);
-    if (signal == NULL) return;
-    signal->callback.valid = waiter_valid;
-    signal->lock = lock->object.handle;
-    signal->notice = notice;
-    session_queue(signal);
+    struct waiter_signal signal = {{.run = waiter_run, .object = lock->handle}, *notice};
+    session_queue(callback_copy(session, &signal, sizeof signal));
 }
 
-void lck_stripped(struct session *session, const void *body, size_t length) {
-    struct lck_stripped notice;
-    if (!proto_read(&lck_stripped_type, body, length, &(struct proto_memory){0}, &notice)) return;
-    struct lock *lock = object_numbered(session, &LOCK, notice.lock);
+void lck_stripped(struct session *session, const void *message) {
+    struct lock *lock = object_numbered(session, &LOCK, ((const struct lck_stripped *)message)->lock);
     if (lock != NULL) object_close(lock);
 }

@@ -37,11 +37,6 @@ static bool is_closed(const struct queue *queue) { return queue->closing || queu
 
 static bool is_over(const struct getter *getter) { return getter->is_cancelled || is_closed(getter->queue); }
 
-static bool never(void *about) {
-    (void)about;
-    return false;
-}
-
 static void asked_freed(struct callback *callback) {
     struct getter *getter = ((struct asked *)callback)->getter;
     if (getter != NULL) getter->asked = NULL;
@@ -65,15 +60,15 @@ static struct queue *taken(struct asked *asked, const struct msg_take_reply *rep
     return queue;
 }
 
-static void wait_answered(struct callback *callback, SaAisErrorT error, const void *message) {
+static void wait_answered(struct callback *callback, const void *message) {
     const struct msg_wait_reply *reply = message;
     struct asked *asked = (struct asked *)callback;
     struct getter *getter = asked->getter;
-    bool is_ready = error == SA_AIS_OK && reply->ready;
+    bool is_ready = reply != NULL && reply->ready;
     bool has_to_take = is_ready && reply->taken == NULL;
     struct queue *queue = taken(asked, is_ready ? reply->taken : NULL, true);
     if (getter != NULL) {
-        getter->error = error;
+        getter->error = callback->error;
         getter->is_ready = is_ready;
         getter->has_to_take = has_to_take;
     } else if (queue != NULL && has_to_take) {
@@ -83,42 +78,34 @@ static void wait_answered(struct callback *callback, SaAisErrorT error, const vo
     }
 }
 
-static void take_answered(struct callback *callback, SaAisErrorT error, const void *reply) {
+static void take_answered(struct callback *callback, const void *reply) {
     struct asked *asked = (struct asked *)callback;
-    taken(asked, error == SA_AIS_OK ? reply : NULL, false);
-    if (asked->getter != NULL) asked->getter->error = error;
+    taken(asked, reply, false);
+    if (asked->getter != NULL) asked->getter->error = callback->error;
 }
 
-static SaAisErrorT ask_now(struct getter *getter, const struct operation *operation, const void *request, uint32_t wait,
-                           void (*answered)(struct callback *callback, SaAisErrorT error, const void *reply)) {
-    struct asked *asked = callback_create(getter->queue->object.session, sizeof *asked, NULL);
-    if (asked != NULL) {
-        asked->callback.answered = answered;
-        asked->callback.freed = asked_freed;
-        asked->callback.is_awaited = true;
-        asked->queue = getter->queue->object.handle;
-        asked->wait = wait;
-        asked->getter = getter;
-        getter->asked = asked;
-    }
+static SaAisErrorT ask_now(struct getter *getter, const struct operation *operation, const void *request, uint32_t wait) {
+    struct object *queue = &getter->queue->object;
+    struct asked asked = {{.freed = asked_freed, .is_awaited = true}, queue->handle, wait, getter};
+    asked.callback.answered = operation == &MSG_WAIT ? wait_answered : take_answered;
+    getter->asked = callback_copy(queue->session, &asked, sizeof asked);
     getter->error = SA_AIS_OK;
     getter->is_ready = getter->has_to_take = getter->is_short = false;
-    return session_start(getter->queue->object.session, operation, request, asked);
+    return session_start(queue->session, operation, request, getter->asked);
 }
 
 /* Requests a message, retrying while there is no room to send. */
 static SaAisErrorT ask(struct getter *getter, const struct operation *operation, const void *request, uint32_t wait,
-                       int64_t deadline,
-                       void (*answered)(struct callback *callback, SaAisErrorT error, const void *reply)) {
+                       int64_t deadline) {
     struct queue *queue = getter->queue;
     /* Closing the queue waits for outstanding requests, including those not yet sent. */
     queue->takes++;
     SaAisErrorT error;
     do {
-        error = ask_now(getter, operation, request, wait, answered);
+        error = ask_now(getter, operation, request, wait);
         int64_t now = wire_now(WIRE_MONOTONIC);
         if (error != SA_AIS_ERR_TRY_AGAIN || now >= deadline || is_over(getter)) break;
-        error = session_wait(queue->object.session, never, NULL, now + SA_TIME_ONE_MILLISECOND);
+        error = session_sleep(queue->object.session, now + SA_TIME_ONE_MILLISECOND);
     } while (error == SA_AIS_ERR_TIMEOUT);
     if (error == SA_AIS_OK) return SA_AIS_OK;
     queue->takes--;
@@ -172,9 +159,8 @@ static SaAisErrorT await_message(struct getter *getter, SaMsgMessageT *message, 
         .takes = true,
     };
     request.has_capacity = message_capacity(message, &request.capacity);
-    SaAisErrorT error = ask(getter, &MSG_WAIT, &request, request.wait, deadline, wait_answered);
-    if (error != SA_AIS_OK) return error;
-    error = await_answer(getter, deadline);
+    TRY(ask(getter, &MSG_WAIT, &request, request.wait, deadline));
+    SaAisErrorT error = await_answer(getter, deadline);
     if (abandon(getter)) {
         if (error == SA_AIS_OK || error == SA_AIS_ERR_TIMEOUT) session_call_background(session, &MSG_UNWAIT, &request);
         return error;
@@ -188,9 +174,8 @@ static SaAisErrorT await_message(struct getter *getter, SaMsgMessageT *message, 
 static SaAisErrorT take(struct getter *getter, SaMsgMessageT *message, int64_t deadline) {
     struct msg_take_request request = {.queue = getter->queue->object.number, .confirms = true};
     request.has_capacity = message_capacity(message, &request.capacity);
-    SaAisErrorT error = ask(getter, &MSG_TAKE, &request, 0, deadline, take_answered);
-    if (error != SA_AIS_OK) return error;
-    error = await_answer(getter, deadline);
+    TRY(ask(getter, &MSG_TAKE, &request, 0, deadline));
+    SaAisErrorT error = await_answer(getter, deadline);
     if (abandon(getter) || error != SA_AIS_OK) return error;
     return getter->is_short ? no_space(getter, message) : getter->error;
 }
@@ -200,8 +185,7 @@ static SaAisErrorT get(struct getter *getter, SaMsgMessageT *message, SaTimeT *s
     struct queue *queue = getter->queue;
     struct session *session = queue->object.session;
     bool is_poll = timeout == 0;
-    int64_t now = wire_now(WIRE_MONOTONIC);
-    int64_t deadline = is_poll || timeout >= WIRE_NEVER - now ? WIRE_NEVER : now + timeout;
+    int64_t deadline = is_poll ? WIRE_NEVER : deadline_of(timeout);
     for (SaAisErrorT error = SA_AIS_OK;;) {
         if (is_closed(queue)) return SA_AIS_ERR_BAD_HANDLE;
         if (queue->kept != NULL) return queue_give(queue, message, sendTime, senderId);
@@ -219,29 +203,23 @@ static SaAisErrorT get(struct getter *getter, SaMsgMessageT *message, SaTimeT *s
 
 SaAisErrorT saMsgMessageGet(SaMsgQueueHandleT queueHandle, SaMsgMessageT *message, SaTimeT *sendTime,
                             SaMsgSenderIdT *senderId, SaTimeT timeout) {
-    struct getter getter = {0};
     if (message == NULL || senderId == NULL || timeout < 0) return SA_AIS_ERR_INVALID_PARAM;
-    SaAisErrorT error = queue_enter(queueHandle, &getter.queue);
-    if (error != SA_AIS_OK) return error;
-    struct queue *queue = getter.queue;
-    getter.next = queue->getters;
+    ENTER(struct queue *queue, queue_enter(queueHandle));
+    struct getter getter = {.queue = queue, .next = queue->getters};
     queue->getters = &getter;
     queue->getters_count++;
-    error = get(&getter, message, sendTime, senderId, timeout);
+    SaAisErrorT error = get(&getter, message, sendTime, senderId, timeout);
     struct getter **link = &queue->getters;
     while (*link != &getter) link = &(*link)->next;
     *link = getter.next;
     queue->getters_count--;
     if (has_spare(queue)) session_wake(queue->object.session);
-    return object_leave(queue, error);
+    return error;
 }
 
 SaAisErrorT saMsgMessageCancel(SaMsgQueueHandleT queueHandle) {
-    struct queue *queue;
-    SaAisErrorT error = queue_enter(queueHandle, &queue);
-    if (error != SA_AIS_OK) return error;
-    if (queue->getters == NULL) error = SA_AIS_ERR_NOT_EXIST;
+    ENTER(struct queue *queue, queue_enter(queueHandle));
     for (struct getter *getter = queue->getters; getter != NULL; getter = getter->next) getter->is_cancelled = true;
     session_wake(queue->object.session);
-    return object_leave(queue, error);
+    return queue->getters == NULL ? SA_AIS_ERR_NOT_EXIST : SA_AIS_OK;
 }

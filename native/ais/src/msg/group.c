@@ -1,17 +1,9 @@
 /* Queue groups and their tracking. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "msg.h"
 
 /* ---- Membership ---- */
-
-static SaAisErrorT call_service(SaMsgHandleT handle, const struct operation *operation, const void *request) {
-    struct msg *msg;
-    SaAisErrorT error = session_enter(&MSG, handle, &msg);
-    if (error != SA_AIS_OK) return error;
-    return session_leave(msg, session_call(&msg->session, operation, request, SA_TIME_END, NULL, NULL));
-}
 
 SaAisErrorT saMsgQueueGroupCreate(SaMsgHandleT msgHandle, const SaNameT *queueGroupName,
                                   SaMsgQueueGroupPolicyT queueGroupPolicy) {
@@ -20,16 +12,16 @@ SaAisErrorT saMsgQueueGroupCreate(SaMsgHandleT msgHandle, const SaNameT *queueGr
         if (!AIS_OPENAIS) return SA_AIS_ERR_INVALID_PARAM;
         request.policy = SA_MSG_QUEUE_GROUP_ROUND_ROBIN;
     }
-    SaAisErrorT error = name_bytes(queueGroupName, &request.name);
-    return error == SA_AIS_OK ? call_service(msgHandle, &MSG_GROUP_CREATE, &request) : error;
+    TRY(name_bytes(queueGroupName, &request.name));
+    return library_call(&MSG, msgHandle, &MSG_GROUP_CREATE, &request);
 }
 
 static SaAisErrorT call_member(SaMsgHandleT handle, const struct operation *operation, const SaNameT *group,
                                const SaNameT *queue) {
     struct msg_member_request request;
-    SaAisErrorT error = name_bytes(group, &request.name);
-    if (error == SA_AIS_OK) error = name_bytes(queue, &request.queue);
-    return error == SA_AIS_OK ? call_service(handle, operation, &request) : error;
+    TRY(name_bytes(group, &request.name));
+    TRY(name_bytes(queue, &request.queue));
+    return library_call(&MSG, handle, operation, &request);
 }
 
 SaAisErrorT saMsgQueueGroupInsert(SaMsgHandleT msgHandle, const SaNameT *queueGroupName, const SaNameT *queueName) {
@@ -42,46 +34,13 @@ SaAisErrorT saMsgQueueGroupRemove(SaMsgHandleT msgHandle, const SaNameT *queueGr
 
 SaAisErrorT saMsgQueueGroupDelete(SaMsgHandleT msgHandle, const SaNameT *queueGroupName) {
     struct msg_name_request request;
-    SaAisErrorT error = name_bytes(queueGroupName, &request.name);
-    return error == SA_AIS_OK ? call_service(msgHandle, &MSG_GROUP_DELETE, &request) : error;
+    TRY(name_bytes(queueGroupName, &request.name));
+    return library_call(&MSG, msgHandle, &MSG_GROUP_DELETE, &request);
 }
 
 /* ---- Tracking ---- */
 
-struct tracked {
-    struct tracked *next;
-    /* SA_TRACK_CHANGES, or SA_TRACK_CHANGES_ONLY. */
-    SaUint8T changes;
-    SaNameT name;
-};
-
-static struct tracked **find(struct msg *msg, struct proto_bytes name) {
-    struct tracked **link = &msg->tracked;
-    for (; *link != NULL; link = &(*link)->next)
-        if ((*link)->name.length == name.length && memcmp((*link)->name.value, name.data, name.length) == 0) break;
-    return link;
-}
-
-static void forget(struct tracked **link) {
-    struct tracked *tracked = *link;
-    *link = tracked->next;
-    free(tracked);
-}
-
-void group_forget_all(struct msg *msg) {
-    while (msg->tracked != NULL) forget(&msg->tracked);
-}
-
-static bool track_group(struct msg *msg, struct proto_bytes name, SaUint8T changes) {
-    struct tracked **link = find(msg, name);
-    if (*link == NULL) {
-        *link = calloc(1, sizeof **link);
-        if (*link == NULL) return false;
-        name_copy(&(*link)->name, name);
-    }
-    (*link)->changes = changes;
-    return true;
-}
+static const struct kind GROUP = {.size = sizeof(struct tracked)};
 
 struct track_callback {
     struct callback callback;
@@ -103,8 +62,8 @@ static void add(SaMsgQueueGroupNotificationBufferT *buffer, struct proto_bytes q
     item->change = change;
 }
 
-static struct track_callback *create_track(struct msg *msg, struct proto_bytes name, uint32_t policy, size_t items) {
-    struct track_callback *track = callback_create(&msg->session, sizeof *track + items * sizeof *track->items, track_run);
+static struct track_callback *create_track(struct session *session, struct proto_bytes name, uint32_t policy, size_t items) {
+    struct track_callback *track = callback_create(session, sizeof *track + items * sizeof *track->items, track_run);
     if (track == NULL) return NULL;
     name_copy(&track->name, name);
     track->buffer.queueGroupPolicy = policy;
@@ -112,12 +71,13 @@ static struct track_callback *create_track(struct msg *msg, struct proto_bytes n
     return track;
 }
 
-void group_changed(struct msg *msg, const struct msg_group_changed *change) {
-    struct tracked **link = find(msg, change->name);
-    if (*link == NULL) return;
-    bool shows_all = (*link)->changes == SA_TRACK_CHANGES;
-    if (change->deleted) forget(link);
-    struct track_callback *track = create_track(msg, change->name, change->policy, change->changes.count);
+void group_changed(struct session *session, const void *message) {
+    const struct msg_group_changed *change = message;
+    struct tracked *group = tracked_find(session, &GROUP, change->name);
+    if (group == NULL) return;
+    bool shows_all = group->changes == SA_TRACK_CHANGES;
+    if (change->deleted) object_close(group);
+    struct track_callback *track = create_track(session, change->name, change->policy, change->changes.count);
     if (track == NULL) return;
     for (size_t i = 0; i < change->changes.count; i++) {
         const struct msg_change *one = &change->changes.items[i];
@@ -128,17 +88,16 @@ void group_changed(struct msg *msg, const struct msg_group_changed *change) {
 }
 
 struct tracking {
-    struct msg *msg;
-    struct msg_track_request request;
+    struct session *session;
+    struct proto_bytes name;
     struct track track;
     /* If NULL, the current members are reported by callback, provided that they were requested. */
     SaMsgQueueGroupNotificationBufferT *buffer;
-    SaAisErrorT error;
 };
 
 static SaAisErrorT show(struct tracking *tracking, const struct msg_group_view *view) {
     struct track_callback *track =
-        create_track(tracking->msg, tracking->request.name, view->policy, view->members.count);
+        create_track(tracking->session, tracking->name, view->policy, view->members.count);
     if (track == NULL) return SA_AIS_ERR_NO_MEMORY;
     for (size_t i = 0; i < view->members.count; i++)
         add(&track->buffer, view->members.items[i], SA_MSG_QUEUE_GROUP_NO_CHANGE);
@@ -150,8 +109,7 @@ static SaAisErrorT show(struct tracking *tracking, const struct msg_group_view *
 static SaAisErrorT fill(SaMsgQueueGroupNotificationBufferT *buffer, const struct msg_group_view *view) {
     size_t count = view->members.count;
     void *entries = buffer->notification;
-    SaAisErrorT error = track_room(&buffer->numberOfItems, &entries, count, sizeof *buffer->notification);
-    if (error != SA_AIS_OK) return error;
+    TRY(track_room(&buffer->numberOfItems, &entries, count, sizeof *buffer->notification));
     buffer->notification = entries;
     buffer->numberOfItems = 0;
     buffer->queueGroupPolicy = view->policy;
@@ -159,53 +117,46 @@ static SaAisErrorT fill(SaMsgQueueGroupNotificationBufferT *buffer, const struct
     return SA_AIS_OK;
 }
 
-static void track_arrived(void *about, const void *reply) {
+static SaAisErrorT track_arrived(void *about, const void *reply) {
     struct tracking *tracking = about;
-    if (tracking->buffer != NULL) tracking->error = fill(tracking->buffer, reply);
-    else if (tracking->track.current) tracking->error = show(tracking, reply);
-    if (tracking->error != SA_AIS_OK || tracking->track.changes == 0) return;
-    if (!track_group(tracking->msg, tracking->request.name, tracking->track.changes)) tracking->error = SA_AIS_ERR_NO_MEMORY;
+    if (tracking->buffer != NULL) TRY(fill(tracking->buffer, reply));
+    else if (tracking->track.current) TRY(show(tracking, reply));
+    if (tracking->track.changes == 0) return SA_AIS_OK;
+    bool is_set = tracked_set(tracking->session, &GROUP, tracking->name, tracking->track.changes) != NULL;
+    return is_set ? SA_AIS_OK : SA_AIS_ERR_NO_MEMORY;
 }
 
 SaAisErrorT saMsgQueueGroupTrack(SaMsgHandleT msgHandle, const SaNameT *queueGroupName, SaUint8T trackFlags,
                                  SaMsgQueueGroupNotificationBufferT *notificationBuffer) {
-    struct tracking tracking = {0};
-    SaAisErrorT error = name_bytes(queueGroupName, &tracking.request.name);
+    struct msg_track_request request;
+    struct track track = {0};
+    TRY(name_bytes(queueGroupName, &request.name));
     if (AIS_OPENAIS) trackFlags &= SA_TRACK_CURRENT | SA_TRACK_CHANGES | SA_TRACK_CHANGES_ONLY;
-    if (error == SA_AIS_OK && !(AIS_OPENAIS && trackFlags == 0)) error = track_flags(trackFlags, &tracking.track);
-    if (error != SA_AIS_OK) return error;
-    tracking.request.changes = tracking.track.changes != 0;
-    tracking.buffer = tracking.track.current ? notificationBuffer : NULL;
-    tracking.error = SA_AIS_OK;
-    if (tracking.buffer != NULL && tracking.buffer->notification != NULL && tracking.buffer->numberOfItems == 0)
-        return SA_AIS_ERR_INVALID_PARAM;
-    error = session_enter(&MSG, msgHandle, &tracking.msg);
-    if (error != SA_AIS_OK) return error;
-    if (trackFlags == 0) return session_leave(tracking.msg, SA_AIS_OK);
-    bool calls_back = tracking.track.changes != 0 || tracking.buffer == NULL;
-    if (calls_back && tracking.msg->callbacks.saMsgQueueGroupTrackCallback == NULL)
-        return session_leave(tracking.msg, SA_AIS_ERR_INIT);
-    error = session_call(&tracking.msg->session, &MSG_TRACK, &tracking.request, SA_TIME_END, track_arrived, &tracking);
-    return session_leave(tracking.msg, error == SA_AIS_OK ? tracking.error : error);
+    if (!AIS_OPENAIS || trackFlags != 0) TRY(track_flags(trackFlags, &track));
+    SaMsgQueueGroupNotificationBufferT *buffer = track.current ? notificationBuffer : NULL;
+    if (buffer != NULL && buffer->notification != NULL && buffer->numberOfItems == 0) return SA_AIS_ERR_INVALID_PARAM;
+    ENTER(struct msg *msg, session_enter(&MSG, msgHandle));
+    if (trackFlags == 0) return SA_AIS_OK;
+    request.changes = track.changes != 0;
+    bool needs_callback = request.changes || buffer == NULL;
+    if (needs_callback && msg->callbacks.saMsgQueueGroupTrackCallback == NULL) return SA_AIS_ERR_INIT;
+    struct tracking tracking = {&msg->session, request.name, track, buffer};
+    return session_call(&msg->session, &MSG_TRACK, &request, SA_TIME_END, track_arrived, &tracking);
 }
 
 SaAisErrorT saMsgQueueGroupTrackStop(SaMsgHandleT msgHandle, const SaNameT *queueGroupName) {
-    struct msg *msg;
     struct msg_name_request request;
-    SaAisErrorT error = name_bytes(queueGroupName, &request.name);
-    if (error == SA_AIS_OK) error = session_enter(&MSG, msgHandle, &msg);
-    if (error != SA_AIS_OK) return error;
-    struct tracked **link = find(msg, request.name);
-    if (*link == NULL) return session_leave(msg, SA_AIS_ERR_NOT_EXIST);
-    forget(link);
-    return session_leave(msg, session_call(&msg->session, &MSG_TRACK_STOP, &request, SA_TIME_END, NULL, NULL));
+    TRY(name_bytes(queueGroupName, &request.name));
+    ENTER(struct msg *msg, session_enter(&MSG, msgHandle));
+    struct tracked *group = tracked_find(&msg->session, &GROUP, request.name);
+    if (group == NULL) return SA_AIS_ERR_NOT_EXIST;
+    object_close(group);
+    return object_call(msg, &MSG_TRACK_STOP, &request);
 }
 
 SaAisErrorT saMsgQueueGroupNotificationFree(SaMsgHandleT msgHandle, SaMsgQueueGroupNotificationT *notification) {
-    struct msg *msg;
     if (notification == NULL) return SA_AIS_ERR_INVALID_PARAM;
-    SaAisErrorT error = session_enter(&MSG, msgHandle, &msg);
-    if (error != SA_AIS_OK) return error;
+    ENTER(struct msg *msg, session_enter(&MSG, msgHandle));
     free(notification);
-    return session_leave(msg, SA_AIS_OK);
+    return SA_AIS_OK;
 }

@@ -12,30 +12,25 @@ SaAisErrorT saMsgLimitGet(SaMsgHandleT msgHandle, SaMsgLimitIdT limitId, SaLimit
         [SA_MSG_MAX_MESSAGE_SIZE_ID] = MAX_MESSAGE,
         [SA_MSG_MAX_REPLY_SIZE_ID] = MAX_MESSAGE,
     };
-    struct msg *msg;
     if (limitValue == NULL || limitId < SA_MSG_MAX_PRIORITY_AREA_SIZE_ID || limitId > SA_MSG_MAX_REPLY_SIZE_ID)
         return SA_AIS_ERR_INVALID_PARAM;
-    SaAisErrorT error = session_enter(&MSG, msgHandle, &msg);
-    if (error != SA_AIS_OK) return error;
+    ENTER(struct msg *msg, session_enter(&MSG, msgHandle));
     limitValue->uint64Value = limits[limitId];
-    return session_leave(msg, SA_AIS_OK);
+    return SA_AIS_OK;
 }
 
 /* Only a message's data counts towards the queue size. */
 SaAisErrorT saMsgMetadataSizeGet(SaMsgHandleT msgHandle, SaUint32T *metadataSize) {
-    struct msg *msg;
     if (metadataSize == NULL) return SA_AIS_ERR_INVALID_PARAM;
-    SaAisErrorT error = session_enter(&MSG, msgHandle, &msg);
-    if (error != SA_AIS_OK) return error;
+    ENTER(struct msg *msg, session_enter(&MSG, msgHandle));
     *metadataSize = 0;
-    return session_leave(msg, SA_AIS_OK);
+    return SA_AIS_OK;
 }
 
 static SaAisErrorT not_supported(SaMsgQueueHandleT handle, const void *argument) {
-    struct queue *queue;
     if (argument == NULL) return SA_AIS_ERR_INVALID_PARAM;
-    SaAisErrorT error = queue_enter(handle, &queue);
-    return error == SA_AIS_OK ? object_leave(queue, SA_AIS_ERR_NOT_SUPPORTED) : error;
+    ENTER(struct queue *queue, queue_enter(handle));
+    return SA_AIS_ERR_NOT_SUPPORTED;
 }
 
 SaAisErrorT saMsgQueueCapacityThresholdsSet(SaMsgQueueHandleT queueHandle, const SaMsgQueueThresholdsT *thresholds) {

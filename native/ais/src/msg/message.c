@@ -44,10 +44,8 @@ void message_give(SaMsgMessageT *message, const struct msg_content *content, voi
 }
 
 SaAisErrorT saMsgMessageDataFree(SaMsgHandleT msgHandle, void *data) {
-    struct msg *msg;
     if (data == NULL) return SA_AIS_ERR_INVALID_PARAM;
-    SaAisErrorT error = session_enter(&MSG, msgHandle, &msg);
-    if (error != SA_AIS_OK) return error;
+    ENTER(struct msg *msg, session_enter(&MSG, msgHandle));
     free(data);
-    return session_leave(msg, SA_AIS_OK);
+    return SA_AIS_OK;
 }

@@ -1,10 +1,8 @@
 /* Internal declarations of libSaMsg. docs/programming/msg.md describes the behaviour. */
-#ifndef AIS_MSG_H
-#define AIS_MSG_H
+#pragma once
 
-#include "../arguments.h"
-#include "../library.h"
-#include "../messages/msg_operations.h"
+#include "arguments.h"
+#include "messages/msg_operations.h"
 #include "saMsg.h"
 
 extern const struct library MSG;
@@ -13,8 +11,6 @@ extern const struct kind QUEUE;
 struct msg {
     struct session session;
     SaMsgCallbacksT callbacks;
-    /* The tracked groups. */
-    struct tracked *tracked;
 };
 
 struct queue {
@@ -32,14 +28,11 @@ struct queue {
     size_t coming;
 };
 
-/* Returns ERR_BAD_HANDLE for an invalid handle, or while the queue is being closed. */
-SaAisErrorT queue_enter(SaMsgQueueHandleT handle, struct queue **queue);
+/* Returns NULL for an invalid handle, or while the queue is being closed. */
+struct queue *queue_enter(SaMsgQueueHandleT handle);
 
-/* Gives unreceived messages back to an entered queue, closes it, and leaves it. */
-SaAisErrorT queue_close(struct queue *queue);
-
-/* Like queue_close, but makes no call if there are no such messages: the service notices the end of the session. */
-SaAisErrorT queue_release(struct queue *queue);
+/* Gives unreceived messages back and closes the queue. Makes no call if there are none: the service notices the end of the session. */
+SaAisErrorT queue_release(SaMsgQueueHandleT handle);
 
 /* Whether a message was taken, or is being taken, that the program has not received. */
 bool queue_holds(const struct queue *queue);
@@ -74,14 +67,8 @@ bool message_capacity(const SaMsgMessageT *message, uint32_t *capacity);
 /* Fills in the program's message. If it has no buffer the program takes ownership of `data`; otherwise `data` is freed. */
 void message_give(SaMsgMessageT *message, const struct msg_content *content, void *data);
 
-void group_changed(struct msg *msg, const struct msg_group_changed *change);
-void group_forget_all(struct msg *msg);
+void group_changed(struct session *session, const void *message);
 
 enum { PRIORITIES = SA_MSG_MESSAGE_LOWEST_PRIORITY + 1 };
 
 #define MAX_MESSAGE (512 * 1024)
-
-/* The largest size that the service knows. */
-#define MAX_SERVICE_SIZE ((UINT64_C(1) << 53) - 1)
-
-#endif

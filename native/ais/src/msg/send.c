@@ -1,62 +1,27 @@
 /* Messages that are sent, requests that wait for a reply, and replies. */
 #include "msg.h"
 
-/* A message on its way to a queue or group, and the library handle that sends it. */
-struct sending {
-    struct msg *msg;
-    struct msg_send_request request;
-    struct msg_content content;
-};
-
-static SaAisErrorT begin(struct sending *sending, SaMsgHandleT handle, const SaNameT *destination,
-                         const SaMsgMessageT *message) {
-    SaAisErrorT error = name_bytes(destination, &sending->request.destination);
-    if (error == SA_AIS_OK) error = message_content(message, &sending->content);
-    sending->request.content = &sending->content;
-    return error == SA_AIS_OK ? session_enter(&MSG, handle, &sending->msg) : error;
-}
-
-SaAisErrorT saMsgMessageSend(SaMsgHandleT msgHandle, const SaNameT *destination, const SaMsgMessageT *message,
-                             SaTimeT timeout) {
-    struct sending sending;
-    SaAisErrorT error = begin(&sending, msgHandle, destination, message);
-    if (error != SA_AIS_OK) return error;
-    timeout = lenient_timeout(timeout);
-    return session_leave(sending.msg,
-                         session_call(&sending.msg->session, &MSG_SEND, &sending.request, timeout, NULL, NULL));
-}
-
-/* ---- Asynchronous sends ---- */
-
-struct delivered_callback {
-    struct callback callback;
+/* How a send or a reply ends: it waits until `timeout`, or is asynchronous, with a callback if `ack_flags` ask for one. */
+struct completion {
+    SaTimeT timeout;
+    bool is_async;
     SaInvocationT invocation;
-    SaAisErrorT error;
+    SaMsgAckFlagsT ack_flags;
 };
-
-static void delivered_answered(struct callback *callback, SaAisErrorT error, const void *reply) {
-    (void)reply;
-    ((struct delivered_callback *)callback)->error = error;
-}
 
 static void delivered_run(struct callback *callback) {
-    struct delivered_callback *delivered = (struct delivered_callback *)callback;
     struct msg *msg = (struct msg *)callback->session;
-    msg->callbacks.saMsgMessageDeliveredCallback(delivered->invocation, delivered->error);
+    msg->callbacks.saMsgMessageDeliveredCallback(callback->invocation, callback->error);
 }
 
-/* Starts the call, with a delivery callback if requested, and leaves the library handle. */
-static SaAisErrorT start(struct msg *msg, const struct operation *operation, const void *request,
-                         SaInvocationT invocation, SaMsgAckFlagsT ackFlags) {
-    bool wants_ack = (ackFlags & SA_MSG_MESSAGE_DELIVERED_ACK) != 0;
-    if (wants_ack && msg->callbacks.saMsgMessageDeliveredCallback == NULL) return session_leave(msg, SA_AIS_ERR_INIT);
-    struct delivered_callback *delivered =
-        callback_create(&msg->session, sizeof *delivered, wants_ack ? delivered_run : NULL);
-    if (delivered != NULL) {
-        delivered->callback.answered = delivered_answered;
-        delivered->invocation = invocation;
-    }
-    return session_leave(msg, session_start(&msg->session, operation, request, delivered));
+static SaAisErrorT transmit(SaMsgHandleT handle, const struct operation *operation, const void *request,
+                            struct completion how) {
+    ENTER(struct msg *msg, session_enter(&MSG, handle));
+    if (!how.is_async) return session_call(&msg->session, operation, request, lenient_timeout(how.timeout), NULL, NULL);
+    bool wants_ack = (how.ack_flags & SA_MSG_MESSAGE_DELIVERED_ACK) != 0;
+    if (wants_ack && msg->callbacks.saMsgMessageDeliveredCallback == NULL) return SA_AIS_ERR_INIT;
+    struct callback delivered = {.run = wants_ack ? delivered_run : NULL, .invocation = how.invocation};
+    return session_start(&msg->session, operation, request, callback_copy(&msg->session, &delivered, sizeof delivered));
 }
 
 static SaAisErrorT check_flags(SaMsgAckFlagsT ackFlags) {
@@ -64,13 +29,24 @@ static SaAisErrorT check_flags(SaMsgAckFlagsT ackFlags) {
     return (ackFlags & ~(SaUint32T)SA_MSG_MESSAGE_DELIVERED_ACK) == 0 ? SA_AIS_OK : SA_AIS_ERR_BAD_FLAGS;
 }
 
+static SaAisErrorT send_message(SaMsgHandleT handle, const SaNameT *destination, const SaMsgMessageT *message,
+                                struct completion how) {
+    struct msg_content content;
+    struct msg_send_request request = {.content = &content};
+    TRY(check_flags(how.ack_flags));
+    TRY(name_bytes(destination, &request.destination));
+    TRY(message_content(message, &content));
+    return transmit(handle, &MSG_SEND, &request, how);
+}
+
+SaAisErrorT saMsgMessageSend(SaMsgHandleT msgHandle, const SaNameT *destination, const SaMsgMessageT *message,
+                             SaTimeT timeout) {
+    return send_message(msgHandle, destination, message, (struct completion){.timeout = timeout});
+}
+
 SaAisErrorT saMsgMessageSendAsync(SaMsgHandleT msgHandle, SaInvocationT invocation, const SaNameT *destination,
                                   const SaMsgMessageT *message, SaMsgAckFlagsT ackFlags) {
-    struct sending sending;
-    SaAisErrorT error = check_flags(ackFlags);
-    if (error == SA_AIS_OK) error = begin(&sending, msgHandle, destination, message);
-    if (error != SA_AIS_OK) return error;
-    return start(sending.msg, &MSG_SEND, &sending.request, invocation, ackFlags);
+    return send_message(msgHandle, destination, message, (struct completion){.is_async = true, invocation, ackFlags});
 }
 
 /* ---- Requests and replies ---- */
@@ -79,86 +55,59 @@ SaAisErrorT saMsgMessageSendAsync(SaMsgHandleT msgHandle, SaInvocationT invocati
 struct answer {
     SaMsgMessageT *message;
     SaTimeT *time;
-    SaAisErrorT error;
 };
 
-static void reply_arrived(void *about, const void *reply) {
+static SaAisErrorT reply_arrived(void *about, const void *reply) {
     const struct msg_answer *came = reply;
     struct answer *answer = about;
     if (came->has_needed) {
         answer->message->size = came->needed;
-        answer->error = SA_AIS_ERR_NO_SPACE;
-        return;
+        return SA_AIS_ERR_NO_SPACE;
     }
-    if (came->content == NULL) {
-        answer->error = SA_AIS_ERR_LIBRARY;
-        return;
-    }
-    if (!message_fits(answer->message, came->content->data.length)) {
-        answer->error = SA_AIS_ERR_NO_SPACE;
-        return;
-    }
+    if (came->content == NULL) return SA_AIS_ERR_LIBRARY;
+    if (!message_fits(answer->message, came->content->data.length)) return SA_AIS_ERR_NO_SPACE;
     void *data = answer->message->data == NULL ? bytes_copy(came->content->data) : NULL;
-    if (answer->message->data == NULL && data == NULL) {
-        answer->error = SA_AIS_ERR_NO_MEMORY;
-        return;
-    }
+    if (answer->message->data == NULL && data == NULL) return SA_AIS_ERR_NO_MEMORY;
     message_give(answer->message, came->content, data);
     if (answer->time != NULL) *answer->time = came->time;
+    return SA_AIS_OK;
 }
 
 SaAisErrorT saMsgMessageSendReceive(SaMsgHandleT msgHandle, const SaNameT *destination,
                                     const SaMsgMessageT *sendMessage, SaMsgMessageT *receiveMessage,
                                     SaTimeT *replySendTime, SaTimeT timeout) {
-    struct sending sending;
+    struct msg_content content;
+    struct msg_send_receive_request request = {.content = &content};
     if (receiveMessage == NULL) return SA_AIS_ERR_INVALID_PARAM;
-    SaAisErrorT error = begin(&sending, msgHandle, destination, sendMessage);
-    if (error != SA_AIS_OK) return error;
-    struct session *session = &sending.msg->session;
-    struct msg_send_receive_request request = {
-        .destination = sending.request.destination,
-        .content = &sending.content,
-        .request = session_number(session),
-    };
+    TRY(name_bytes(destination, &request.destination));
+    TRY(message_content(sendMessage, &content));
+    ENTER(struct session *session, session_enter(&MSG, msgHandle));
+    request.request = session_number(session);
     request.has_capacity = message_capacity(receiveMessage, &request.capacity);
-    struct answer answer = {receiveMessage, replySendTime, SA_AIS_OK};
-    error = session_call(session, &MSG_SEND_RECEIVE, &request, timeout, reply_arrived, &answer);
+    struct answer answer = {receiveMessage, replySendTime};
+    SaAisErrorT error = session_call(session, &MSG_SEND_RECEIVE, &request, timeout, reply_arrived, &answer);
     if (error == SA_AIS_ERR_TIMEOUT && timeout > 0) {
         /* A late replier then learns that nobody is waiting. */
         session_call_background(session, &MSG_GIVE_UP, &(struct msg_give_up_request){request.request});
     }
-    return session_leave(sending.msg, error == SA_AIS_OK ? answer.error : error);
+    return error;
 }
 
-struct replying {
-    struct msg *msg;
-    struct msg_reply_request request;
+static SaAisErrorT send_reply(SaMsgHandleT handle, const SaMsgMessageT *message, const SaMsgSenderIdT *senderId,
+                              struct completion how) {
     struct msg_content content;
-};
-
-static SaAisErrorT begin_reply(struct replying *replying, SaMsgHandleT handle, const SaMsgMessageT *message,
-                               const SaMsgSenderIdT *senderId) {
+    TRY(check_flags(how.ack_flags));
     if (senderId == NULL || *senderId == 0) return SA_AIS_ERR_INVALID_PARAM;
-    replying->request = (struct msg_reply_request){*senderId, &replying->content};
-    SaAisErrorT error = message_content(message, &replying->content);
-    return error == SA_AIS_OK ? session_enter(&MSG, handle, &replying->msg) : error;
+    TRY(message_content(message, &content));
+    return transmit(handle, &MSG_REPLY, &(struct msg_reply_request){*senderId, &content}, how);
 }
 
 SaAisErrorT saMsgMessageReply(SaMsgHandleT msgHandle, const SaMsgMessageT *replyMessage, const SaMsgSenderIdT *senderId,
                               SaTimeT timeout) {
-    struct replying replying;
-    SaAisErrorT error = begin_reply(&replying, msgHandle, replyMessage, senderId);
-    if (error != SA_AIS_OK) return error;
-    timeout = lenient_timeout(timeout);
-    return session_leave(replying.msg,
-                         session_call(&replying.msg->session, &MSG_REPLY, &replying.request, timeout, NULL, NULL));
+    return send_reply(msgHandle, replyMessage, senderId, (struct completion){.timeout = timeout});
 }
 
 SaAisErrorT saMsgMessageReplyAsync(SaMsgHandleT msgHandle, SaInvocationT invocation, const SaMsgMessageT *replyMessage,
                                    const SaMsgSenderIdT *senderId, SaMsgAckFlagsT ackFlags) {
-    struct replying replying;
-    SaAisErrorT error = check_flags(ackFlags);
-    if (error == SA_AIS_OK) error = begin_reply(&replying, msgHandle, replyMessage, senderId);
-    if (error != SA_AIS_OK) return error;
-    return start(replying.msg, &MSG_REPLY, &replying.request, invocation, ackFlags);
+    return send_reply(msgHandle, replyMessage, senderId, (struct completion){.is_async = true, invocation, ackFlags});
 }

@@ -1,6 +1,5 @@
 /* Internal declarations of libSaTmr. */
-#ifndef AIS_TMR_H
-#define AIS_TMR_H
+#pragma once
 
 #include "library.h"
 #include "saTmr.h"
@@ -67,5 +66,3 @@ void timer_skip(struct timer *timer);
 SaTimeT timer_remaining(const struct timer *timer);
 /* Expires all due timers. */
 void timers_expire_due(struct session *session);
-
-#endif
