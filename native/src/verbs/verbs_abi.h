@@ -5,7 +5,7 @@
 
 /**
  * The part of the libibverbs ABI (rdma-core 32 and newer) that the addon uses. It is declared here so that the addon builds and loads
- * without the headers or the library. verbs_abi.cc checks the layouts where the real header is installed.
+ * without the headers or the library. spec-tests/lab/verbs/abi.cc compares the layouts with the real header.
  */
 namespace chorale::verbs {
 

@@ -1,6 +1,5 @@
-#include "verbs_abi.h"
+#include "../../../native/src/verbs/verbs_abi.h"
 
-#if __has_include(<infiniband/verbs.h>)
 #include <infiniband/verbs.h>
 
 /** Checks the declarations of verbs_abi.h against the installed libibverbs. */
@@ -17,7 +16,9 @@ static_assert(sizeof(DeviceAttributes) >= sizeof(ibv_device_attr), "room for ibv
 SAME_PLACE(DeviceAttributes, queuePairRequests, ibv_device_attr, max_qp_wr);
 SAME_PLACE(DeviceAttributes, scatterElements, ibv_device_attr, max_sge);
 SAME_PLACE(DeviceAttributes, completionQueueEntries, ibv_device_attr, max_cqe);
-SAME_SIZE(PortAttributes, ibv_port_attr);
+// Later versions of rdma-core append fields, which the exported ibv_query_port does not write.
+static_assert(sizeof(PortAttributes) <= sizeof(ibv_port_attr), "a prefix of ibv_port_attr");
+SAME_PLACE(PortAttributes, capabilities2, ibv_port_attr, port_cap_flags2);
 SAME_PLACE(PortAttributes, activeMtu, ibv_port_attr, active_mtu);
 SAME_PLACE(PortAttributes, lid, ibv_port_attr, lid);
 SAME_PLACE(PortAttributes, linkLayer, ibv_port_attr, link_layer);
@@ -71,8 +72,4 @@ static_assert(kInline == static_cast<unsigned>(IBV_SEND_INLINE));
 static_assert(kHasImmediate == static_cast<unsigned>(IBV_WC_WITH_IMM));
 static_assert(kNeedsGrh == IBV_QPF_GRH_REQUIRED);
 
-#undef SAME_SIZE
-#undef SAME_PLACE
-
 }  // namespace chorale::verbs
-#endif
