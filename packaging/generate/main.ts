@@ -25,6 +25,8 @@ for (const folder of FOLDERS) {
 
 // This module imports the codecs.
 const { SERVICES, filesOf } = await import('./c-messages.js');
-for (const service of SERVICES) {
-  for (const [name, text] of await filesOf(service)) update(join(ROOT, 'native/ais/src/messages', name), text);
-}
+const messages = join(ROOT, 'native/ais/src/messages');
+const files = new Map((await Promise.all(SERVICES.map(filesOf))).flatMap((ofService) => [...ofService]));
+for (const [name, text] of files) update(join(messages, name), text);
+// A stale file would still be compiled and packed.
+for (const name of readdirSync(messages)) if (!files.has(name)) rmSync(join(messages, name), { recursive: true });
