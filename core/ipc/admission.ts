@@ -1,10 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
-import { CsError, CsErrorCode } from '../base/errors.js';
+import { CsError, CsErrorCode, attempt } from '../base/errors.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../protocol/client-message.js';
 import { CONNECTION_RESPONSE_BYTES } from '../protocol/libqb/handshake.js';
 
 const { EAGAIN, EACCES, ENOSYS, EMFILE, ENOMEM, EIO } = constants.errno;
+const ERRNOS = new Map<number, number>([
+  [CsErrorCode.ERR_TRY_AGAIN, EAGAIN],
+  [CsErrorCode.ERR_ACCESS, EACCES],
+  [CsErrorCode.ERR_NOT_SUPPORTED, ENOSYS],
+  [CsErrorCode.ERR_NO_RESOURCES, EMFILE],
+  [CsErrorCode.ERR_NO_MEMORY, ENOMEM],
+]);
 
 /** Limits the message size that a client requests to the maximum of Corosync's libraries. */
 export function grantedSize(requested: number): number {
@@ -14,28 +21,11 @@ export function grantedSize(requested: number): number {
 /** The errno that the client's library maps back to this error. */
 export function errnoOf(error: unknown): number {
   if (!(error instanceof CsError)) return Math.abs((error as NodeJS.ErrnoException).errno ?? EIO);
-  switch (error.code) {
-    case CsErrorCode.ERR_TRY_AGAIN:
-      return EAGAIN;
-    case CsErrorCode.ERR_ACCESS:
-      return EACCES;
-    case CsErrorCode.ERR_NOT_SUPPORTED:
-      return ENOSYS;
-    case CsErrorCode.ERR_NO_RESOURCES:
-      return EMFILE;
-    case CsErrorCode.ERR_NO_MEMORY:
-      return ENOMEM;
-    default:
-      return EIO;
-  }
+  return ERRNOS.get(error.code) ?? EIO;
 }
 
 export function procnameOf(pid: number): string {
-  try {
-    return readFileSync(`/proc/${pid}/comm`, 'utf8').trimEnd();
-  } catch {
-    return 'unknown';
-  }
+  return attempt(() => readFileSync(`/proc/${pid}/comm`, 'utf8').trimEnd()) ?? 'unknown';
 }
 
 /** The process's soft limit of open files. */

@@ -17,17 +17,11 @@ interface Pending {
   credentials: Credentials | undefined;
 }
 
-export type HandshakeResult =
-  | { readonly kind: 'wait' }
-  | { readonly kind: 'close'; readonly why: string }
-  | {
-      readonly kind: 'request';
-      readonly service: string;
-      readonly maxMessage: number;
-      readonly credentials: Credentials;
-    };
-
-const WAIT: HandshakeResult = { kind: 'wait' };
+export interface ConnectionRequest {
+  readonly service: string;
+  readonly maxMessage: number;
+  readonly credentials: Credentials;
+}
 
 /** Tracks new connections until their connection request has arrived. Bounded in number and time. */
 export class Handshakes {
@@ -38,6 +32,8 @@ export class Handshakes {
   constructor(
     private readonly poller: NativeIpcPoller,
     private readonly log: (text: string) => void,
+    /** Takes over the socket of a complete handshake. */
+    private readonly requested: (socket: number, request: ConnectionRequest) => void,
   ) {}
 
   has(socket: number): boolean {
@@ -51,26 +47,26 @@ export class Handshakes {
     const request = new Uint8Array(CONNECTION_REQUEST_BYTES);
     this.pending.set(socket, { service, since: performance.now(), request, got: 0, credentials: undefined });
     this.timer ??= setInterval(() => this.expire(), TIMEOUT_MS / 4);
+    this.read(socket);
   }
 
-  /** Reads the available bytes. Any result but `wait` ends the handshake and passes the socket to the caller. */
-  read(socket: number): HandshakeResult {
+  /** Reads the available bytes. Closes the socket if the client has disconnected, or sent something other than a request. */
+  read(socket: number): void {
     const pending = this.pending.get(socket)!;
     while (pending.got < CONNECTION_REQUEST_BYTES) {
       const got = this.poller.receive(socket, pending.request.subarray(pending.got));
-      if (got === EAGAIN) return WAIT;
-      if (got <= 0) return this.finish(socket, { kind: 'close', why: 'the client has disconnected' });
+      if (got === EAGAIN) return;
+      if (got <= 0) break;
       // The sender of the first bytes counts as the client.
       const [known, pid, uid, gid] = this.poller.credentials;
       if (known === 1) pending.credentials ??= { pid: pid!, uid: uid! >>> 0, gid: gid! >>> 0 };
       pending.got += got;
     }
-    const maxMessage = readConnectionRequest(pending.request);
+    const maxMessage = readConnectionRequest(pending.request.subarray(0, pending.got));
     const { service, credentials } = pending;
-    if (maxMessage === undefined || credentials === undefined) {
-      return this.finish(socket, { kind: 'close', why: 'its first message is not a connection request' });
-    }
-    return this.finish(socket, { kind: 'request', service, maxMessage, credentials });
+    this.forget(socket);
+    if (maxMessage === undefined || credentials === undefined) this.poller.closeSocket(socket);
+    else this.requested(socket, { service, maxMessage, credentials });
   }
 
   /** Closes the pending handshakes of a service that is being unloaded. */
@@ -81,11 +77,6 @@ export class Handshakes {
   close(): void {
     for (const socket of this.pending.keys()) this.giveUp(socket);
     clearInterval(this.timer);
-  }
-
-  private finish(socket: number, result: HandshakeResult): HandshakeResult {
-    this.forget(socket);
-    return result;
   }
 
   private forget(socket: number): void {

@@ -1,6 +1,6 @@
 import { unlinkSync } from 'node:fs';
 import { freemem, totalmem } from 'node:os';
-import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
+import { CsError, attempt, isStarting, messageOf } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import type { ClientGate, ClientPort, Credentials } from '../host/client-hub.js';
 import { RateLimit } from '../base/log-limits.js';
@@ -23,7 +23,7 @@ import { makeDirectory, removeDirectory, removeLeftovers } from './directories.j
 import { CONNECTION_RESPONSE_BYTES, ConnectionType, writeConnectionResponse } from '../protocol/libqb/handshake.js';
 import type { Cpus } from '../platform/cpus.js';
 import { Handshakes } from './handshakes.js';
-import type { HandshakeResult } from './handshakes.js';
+import type { ConnectionRequest } from './handshakes.js';
 import { RecentClients } from './recent-clients.js';
 import { RateControl } from './rate-control.js';
 import { ShmCarrier } from './shm-carrier.js';
@@ -68,8 +68,6 @@ const SPARE_MEMORY = 1 / 50;
 /** Polling interval for a full send queue. */
 const RETRY_MS = 1;
 
-type Request = HandshakeResult & { readonly kind: 'request' };
-
 interface Entry {
   readonly connection: Connection;
   readonly directory: string;
@@ -107,7 +105,7 @@ export class LibqbServer implements ConnectionHost {
   private readonly wakeups: Wakeups;
   private readonly handshakes: Handshakes;
   /** Connects and disconnects share one queue, so a program that reconnects finds its old connection gone. */
-  private readonly turns = new TurnQueue<Request | Connection>((socket, who) =>
+  private readonly turns = new TurnQueue<ConnectionRequest | Connection>((socket, who) =>
     who instanceof Connection ? this.remove(who) : this.admit(socket, who),
   );
   private readonly rate = new RateControl();
@@ -138,7 +136,11 @@ export class LibqbServer implements ConnectionHost {
       },
       options.cpus,
     );
-    this.handshakes = new Handshakes(this.poller, (text) => this.options.log.log('warning', text));
+    this.handshakes = new Handshakes(
+      this.poller,
+      (text) => this.options.log.log('warning', text),
+      (socket, request) => this.turns.add(socket, request),
+    );
     const removed = removeLeftovers();
     if (removed > 0) options.log.log('info', `removed ${removed} stale client directories`);
     this.poller.start();
@@ -259,7 +261,7 @@ export class LibqbServer implements ConnectionHost {
     for (const [socket, { name }] of [...this.listening].filter(([, one]) => one.service === service)) {
       this.listening.delete(socket);
       this.poller.closeSocket(socket);
-      if (name.startsWith('/')) removeSocket(name);
+      if (name.startsWith('/')) attempt(() => unlinkSync(name));
     }
     this.handshakes.withdraw(service);
   }
@@ -273,7 +275,7 @@ export class LibqbServer implements ConnectionHost {
       const entry = this.bySocket.get(socket);
       if (entry !== undefined) this.handleReady(entry.connection, socket, what);
       else if (this.listening.has(socket)) this.accept(socket);
-      else if (this.handshakes.has(socket)) this.readHandshake(socket);
+      else if (this.handshakes.has(socket)) this.handshakes.read(socket);
       const gone = entry === undefined && (what & IPC_READY.HUNG_UP) !== 0;
       if (gone && this.turns.remove(socket)) this.poller.closeSocket(socket);
     }
@@ -352,18 +354,10 @@ export class LibqbServer implements ConnectionHost {
         return;
       }
       this.handshakes.begin(socket, service);
-      this.readHandshake(socket);
     }
   }
 
-  private readHandshake(socket: number): void {
-    const result = this.handshakes.read(socket);
-    if (result.kind === 'wait') return;
-    if (result.kind === 'close') this.poller.closeSocket(socket);
-    else this.turns.add(socket, result);
-  }
-
-  private admit(socket: number, { service, maxMessage, credentials }: Request): void {
+  private admit(socket: number, { service, maxMessage, credentials }: ConnectionRequest): void {
     this.poller.passCredentials(socket, false);
     const { log, gate } = this.options;
     const connection = new Connection(this, service, socket, credentials, procnameOf(credentials.pid));
@@ -384,7 +378,7 @@ export class LibqbServer implements ConnectionHost {
       port?.close();
       if (directory !== undefined) removeDirectory(directory);
       this.refuse(socket, error);
-      const severity = error instanceof CsError && error.code === CsErrorCode.ERR_TRY_AGAIN ? 'debug' : 'error';
+      const severity = isStarting(error) ? 'debug' : 'error';
       log.log(
         severity,
         `${connection.name} (uid ${credentials.uid}, gid ${credentials.gid}) is refused: ${messageOf(error)}`,
@@ -446,13 +440,5 @@ export class LibqbServer implements ConnectionHost {
     connection.close();
     this.poller.closeSocket(connection.socket);
     removeDirectory(entry.directory);
-  }
-}
-
-function removeSocket(path: string): void {
-  try {
-    unlinkSync(path);
-  } catch {
-    // Already removed.
   }
 }

@@ -9,7 +9,7 @@ import { expandEvents, RequestMerger } from './chunk-lists.js';
 import { ConnectionType } from '../protocol/libqb/handshake.js';
 import type { ConnectionResponse } from '../protocol/libqb/handshake.js';
 import { BAD_CHUNK, RingReader, RingWriter } from '../protocol/libqb/ring.js';
-import { RingFiles } from '../protocol/libqb/ring-files.js';
+import { RingFiles, mapRings } from '../protocol/libqb/ring-files.js';
 import type { EventList, RequestMerging } from '../protocol/list.js';
 
 /** Maximum size of an event into which consecutive events are merged. */
@@ -29,7 +29,6 @@ export class ShmCarrier implements Carrier {
   private readonly responder: RingWriter;
   private readonly eventer: RingWriter;
   private readonly wakeup: PeerWakeup;
-  private readonly maxMessage: number;
   private merger: RequestMerger | undefined;
   /** The client has sent a request, so it has opened all ring buffers. */
   private opened = false;
@@ -42,34 +41,16 @@ export class ShmCarrier implements Carrier {
     options: CarrierOptions,
   ) {
     const { directory, service, maxMessage, uid, gid } = options;
-    const made: RingFiles[] = [];
-    const create = (kind: string): RingFiles => {
-      const creation = { maxMessage, uid, gid, forClientsMessages: kind === 'request' };
-      const files = RingFiles.create(native, join(directory, `qb-${kind}-${service}`), creation);
-      made.push(files);
-      return files;
-    };
-    try {
-      this.requests = create('request');
-      this.responses = create('response');
-      this.events = create('event');
-    } catch (error) {
-      for (const files of made) files.close();
-      throw error;
-    }
+    const pathOf = (kind: string): string => join(directory, `qb-${kind}-${service}`);
+    const paths = { request: pathOf('request'), response: pathOf('response'), event: pathOf('event') };
+    this.offer = { error: 0, type: ConnectionType.SHM, maxMessage, ...paths };
+    [this.requests, this.responses, this.events] = mapRings((kind) =>
+      RingFiles.create(native, paths[kind], { maxMessage, uid, gid, forClientsMessages: kind === 'request' }),
+    );
     this.reader = new RingReader(this.requests);
     this.responder = new RingWriter(this.responses);
     this.eventer = new RingWriter(this.events);
     this.wakeup = new PeerWakeup(options.socket);
-    this.maxMessage = maxMessage;
-    this.offer = {
-      error: 0,
-      type: ConnectionType.SHM,
-      maxMessage,
-      request: join(directory, `qb-request-${service}`),
-      response: join(directory, `qb-response-${service}`),
-      event: join(directory, `qb-event-${service}`),
-    };
   }
 
   attach(merging: RequestMerging | undefined): void {
@@ -85,7 +66,7 @@ export class ShmCarrier implements Carrier {
     const { reader } = this;
     if (!reader.tryWait()) return NO_MESSAGE;
     if (!this.opened) this.open();
-    if (reader.peek(this.maxMessage) === BAD_CHUNK) return BAD_MESSAGE;
+    if (reader.peek(this.offer.maxMessage) === BAD_CHUNK) return BAD_MESSAGE;
     this.merged = this.merger?.merge(reader) ?? 0;
     return this.current.length;
   }

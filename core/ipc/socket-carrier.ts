@@ -1,6 +1,8 @@
 import { unlinkSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
+import { attempt } from '../base/errors.js';
+import { CONTROL_BYTES, ControlWord } from '../protocol/libqb/layout.js';
 import type { NativeAddon } from '../platform/native.js';
 import type { NativeIpcPoller, NativeSharedMemory } from '../platform/native-ipc.js';
 import { BAD_MESSAGE, NO_MESSAGE } from './carrier.js';
@@ -8,9 +10,6 @@ import type { Carrier, CarrierOptions, Scratch } from './carrier.js';
 import { ConnectionType } from '../protocol/libqb/handshake.js';
 import type { ConnectionResponse } from '../protocol/libqb/handshake.js';
 
-/** The control file has three records, each with a count of messages in flight. That of the requests also holds the flow control value. */
-const CONTROL_BYTES = 24;
-const ControlWord = { REQUESTS: 0, FLOW_CONTROL: 1, RESPONSES: 2, EVENTS: 4 } as const;
 const { EAGAIN, ENOBUFS, ECONNREFUSED } = constants.errno;
 const RETRYABLE: ReadonlySet<number> = new Set([EAGAIN, ENOBUFS, ECONNREFUSED]);
 
@@ -155,11 +154,8 @@ export class SocketCarrier implements Carrier {
 
   close(): void {
     for (const socket of this.sockets) this.poller.closeSocket(socket);
-    try {
-      unlinkSync(this.path);
-    } catch {
-      // The client removes it too.
-    }
+    // The client removes it too.
+    attempt(() => unlinkSync(this.path));
     this.control.close();
   }
 

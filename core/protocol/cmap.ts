@@ -1,3 +1,5 @@
+import { sameBytes } from '../base/bytes.js';
+
 /** Types of values; the numbers are those of the client protocol and of the ring. */
 export const ValueType = {
   I8: 1,
@@ -111,10 +113,7 @@ export function adjustedValue(value: CmapValue, step: number): CmapValue | undef
 }
 
 export function sameValue(a: CmapValue, b: CmapValue): boolean {
-  const { length } = a.bytes;
-  if (a.type !== b.type || b.bytes.length !== length) return false;
-  for (let i = 0; i < length; i++) if (a.bytes[i] !== b.bytes[i]) return false;
-  return true;
+  return a.type === b.type && sameBytes(a.bytes, b.bytes);
 }
 
 /**

@@ -185,7 +185,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
       const publication = { request, resolve, reject };
       this.publications.add(publication);
       if (this.backlog.length === 0 && this.send(publication)) return;
-      publication.request = { ...request, data: request.data.slice() };
+      publication.request = { ...request, data: new Uint8Array(request.data) };
       if (this.backlog.push(publication) === 1) void this.sendBacklog();
     });
   }

@@ -324,3 +324,13 @@ describe('CPG client: fragments', () => {
     expect(reassembly.add(part(3, 'def'))).to.equal(undefined);
   });
 });
+
+describe('overlapping calls of a CPG client', () => {
+  it('completes the first join and the first leave, and rejects the second', async () => {
+    const bench = new Bench();
+    const { client } = bench.connect(1);
+    const [, second] = await bench.until(Promise.all([client.join('a'), refusal(client.join('a'))]));
+    expect(second).to.equal('CS_ERR_EXIST');
+    await bench.until(Promise.all([client.leave(), refusal(client.leave())]));
+  });
+});

@@ -1,4 +1,4 @@
-import { toBytes } from '../../base/bytes.js';
+import { sameBytes, toBytes } from '../../base/bytes.js';
 import type { Bytes } from '../../base/bytes.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import { MalformedMessage } from '../../base/message-view.js';
@@ -72,8 +72,9 @@ export class CpgClient extends ServiceClient<CpgEvent> {
   private scratch = new Packet(4096);
   /** The view of `scratch` for the last multicast, reused because the next probably has the same length. */
   private request = this.scratch.bytes;
-  private joining: Awaited<CpgMembershipEvent> | undefined;
-  private leaving: Awaited<CpgMembershipEvent> | undefined;
+  /** The calls that wait for this client's join or leave. They may overlap, although the service accepts only one. */
+  private readonly joining: Awaited<CpgMembershipEvent>[] = [];
+  private readonly leaving: Awaited<CpgMembershipEvent>[] = [];
   /** True from an accepted join to an accepted leave; multicasts are allowed meanwhile. */
   private member = false;
   /** Whether the daemon supports message lists. */
@@ -105,40 +106,26 @@ export class CpgClient extends ServiceClient<CpgEvent> {
     const name = nameOf(group);
     if (this.left) throw this.refusal(CsErrorCode.ERR_EXIST, 'join a group after leaving one');
     this.nodeId ??= await this.localNode();
-    const joining = this.await<CpgMembershipEvent>();
-    this.joining = joining;
     const message = request(RequestId.JOIN, 168)
       .put(16, nameField(name))
       .u32(152, this.options.pid)
       .u32(160, this.options.ringAtJoin ? DELIVER_INITIAL_TOTEM_CONFIGURATION : 0);
-    joining.promise.catch(() => undefined);
-    try {
+    return this.untilDelivered(this.joining, async () => {
       this.check(await this.untilNotBusy(message.bytes, BUSY, options), 'join the group');
       this.member = true;
       this.group = name;
-    } catch (thrown) {
-      joining.cancel();
-      throw thrown;
-    }
-    return joining.promise;
+    });
   }
 
   /** Leaves the group. Resolves when the leave has been delivered, which is after all messages that this client sent before. */
   async leave(options?: CallOptions): Promise<void> {
     await this.waiting.tail;
-    const leaving = this.await<CpgMembershipEvent>();
-    this.leaving = leaving;
-    leaving.promise.catch(() => undefined);
-    try {
+    await this.untilDelivered(this.leaving, async () => {
       // Corosync reads the group from the request, not from the connection's state.
       const message = request(RequestId.LEAVE, 160).put(16, nameField(this.group)).u32(152, this.options.pid);
       this.check(await this.untilNotBusy(message.bytes, BUSY, options), 'leave the group');
       this.member = false;
-    } catch (thrown) {
-      leaving.cancel();
-      throw thrown;
-    }
-    await leaving.promise;
+    });
   }
 
   /**
@@ -189,7 +176,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
         this.check(answer, 'iterate');
         const name = nameAt(answer, 24);
         const last = groups.at(-1);
-        const group = last && sameName(last.name, name) ? last : { name, members: [] };
+        const group = last && sameBytes(last.name, name) ? last : { name, members: [] };
         if (group !== last) groups.push(group);
         group.members.push({ nodeId: answer.u32(160), pid: answer.u32(164) });
       }
@@ -204,6 +191,23 @@ export class CpgClient extends ServiceClient<CpgEvent> {
     const answer = await this.ask(message.bytes, 'read the node id');
     this.lists = answer.length >= Size.LOCAL_WITH_LISTS && answer.u32(32) === LISTS;
     return answer.u32(24);
+  }
+
+  /** Makes a request, and then waits for its membership change, which may arrive before the response. */
+  private async untilDelivered(
+    calls: Awaited<CpgMembershipEvent>[],
+    ask: () => Promise<void>,
+  ): Promise<CpgMembershipEvent> {
+    const call = this.await<CpgMembershipEvent>();
+    call.promise.catch(() => undefined);
+    calls.push(call);
+    try {
+      await ask();
+      return await call.promise;
+    } finally {
+      call.cancel();
+      calls.splice(calls.indexOf(call), 1);
+    }
   }
 
   private trySend(data: Uint8Array, guarantee: number): boolean {
@@ -274,11 +278,11 @@ export class CpgClient extends ServiceClient<CpgEvent> {
   /** The first membership change that a connection receives is its own join. */
   private membershipChanged(event: CpgMembershipEvent): void {
     for (const { nodeId, pid } of event.left) this.reassembly.drop(nodeId, pid);
-    this.joining?.resolve(event);
+    for (const call of this.joining) call.resolve(event);
     const { pid } = this.options;
     if (!event.left.some((gone) => gone.nodeId === this.nodeId && gone.pid === pid)) return;
     this.left = true;
-    this.leaving?.resolve(event);
+    for (const call of this.leaving) call.resolve(event);
   }
 }
 
@@ -288,10 +292,6 @@ function nameOf(group: GroupName): Uint8Array {
     throw new CsError('ERR_NAME_TOO_LONG', `the group's name has ${name.length} bytes: use at most ${NAME_LIMIT}.`);
   }
   return name;
-}
-
-function sameName(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, index) => byte === b[index]);
 }
 
 /** A join or leave also waits while the previous one is in flight. */

@@ -3,6 +3,7 @@ import { Slab } from '../../base/slab.js';
 import type { RingId } from '../../base/ring.js';
 import { Reason, ResponseId, Size } from '../../protocol/cpg.js';
 import { aligned } from '../../protocol/list.js';
+import { ringIdAt, u32sAt } from '../../protocol/packet.js';
 import type { Fragment } from './reassembly.js';
 
 /** A process of the cluster. */
@@ -78,10 +79,8 @@ export function readEvent(bytes: Uint8Array): CpgEvent | CpgFragmentEvent | unde
       };
     case ResponseId.CONFCHG_EVENT:
       return readMembership(message);
-    case ResponseId.TOTEM_CONFCHG_EVENT: {
-      const members = Array.from({ length: countAt(message, 40, 44, 4) }, (_, i) => message.u32(44 + 4 * i));
-      return { kind: 'ring', ringId: { representative: message.u32(24), seq: Number(message.u64(32)) }, members };
-    }
+    case ResponseId.TOTEM_CONFCHG_EVENT:
+      return { kind: 'ring', ringId: ringIdAt(message, 24), members: u32sAt(message, 44, message.u32(40)) };
     default:
       return undefined;
   }
@@ -139,9 +138,9 @@ export class MessageReader {
 }
 
 function readMembership(message: MessageView): CpgMembershipEvent {
-  const members = countAt(message, 160, Size.CONFCHG_EVENT, Size.ADDRESS);
-  const joined = countAt(message, 168, Size.CONFCHG_EVENT, Size.ADDRESS);
-  const left = countAt(message, 176, Size.CONFCHG_EVENT, Size.ADDRESS);
+  const [members, joined, left] = [message.u32(160), message.u32(168), message.u32(176)];
+  // Checks that so many entries fit in the message before anything is allocated.
+  message.subarray(Size.CONFCHG_EVENT, Math.min((members + joined + left) * Size.ADDRESS, message.length + 1));
   let at: number = Size.CONFCHG_EVENT;
   const take = (count: number): CpgMemberChange[] =>
     Array.from({ length: count }, () => {
@@ -153,11 +152,4 @@ function readMembership(message: MessageView): CpgMembershipEvent {
   const present = take(members).map(({ nodeId, pid }) => ({ nodeId, pid }));
   const gone = take(left);
   return { kind: 'membership', members: present, left: gone, joined: take(joined) };
-}
-
-/** Reads a count, and checks that so many elements fit in the message before anything is allocated. */
-function countAt(message: MessageView, at: number, list: number, size: number): number {
-  const count = message.u32(at);
-  message.subarray(list, Math.min(count * size, message.length + 1));
-  return count;
 }

@@ -1,3 +1,4 @@
+import { concat } from '../../base/bytes.js';
 import { FragmentType } from '../../protocol/cpg.js';
 
 /** A message fragment; the receiver owns `data`. */
@@ -34,14 +35,7 @@ export class Reassembly {
     message.parts.push(data);
     if (type !== FragmentType.LAST) return undefined;
     this.unfinished.delete(key);
-    if (message.length !== messageLength) return undefined;
-    const whole = new Uint8Array(messageLength);
-    let at = 0;
-    for (const part of message.parts) {
-      whole.set(part, at);
-      at += part.length;
-    }
-    return whole;
+    return message.length === messageLength ? concat(message.parts) : undefined;
   }
 
   /** Discards the partial message of a process that has left. */

@@ -38,10 +38,7 @@ class ClientPoller {
   close(socket: number): void {
     if (!this.listeners.delete(socket)) return;
     this.native.closeSocket(socket);
-    if (this.listeners.size === 0) {
-      this.idle();
-      this.native.close();
-    }
+    this.closeIfIdle();
   }
 
   /** Closes the poller if no socket is watched. */

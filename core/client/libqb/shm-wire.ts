@@ -14,7 +14,7 @@ import { LibqbWire, PollResult } from './wire.js';
 import type { ConnectionResponse } from '../../protocol/libqb/handshake.js';
 import { FlowControl } from '../../protocol/libqb/layout.js';
 import { BAD_CHUNK, RingReader, RingWriter } from '../../protocol/libqb/ring.js';
-import { RingFiles } from '../../protocol/libqb/ring-files.js';
+import { RingFiles, mapRings } from '../../protocol/libqb/ring-files.js';
 
 /** The result of the handshake. */
 export interface Offered {
@@ -54,21 +54,9 @@ export class ShmWire extends LibqbWire {
   ) {
     const { offer, socket } = offered;
     super(connection, offer.maxMessage);
-    const native = loadNative();
-    const opened: RingFiles[] = [];
-    const open = (base: string, withFlowControl: boolean): RingFiles => {
-      const files = RingFiles.open(native, base, offer.maxMessage, withFlowControl);
-      opened.push(files);
-      return files;
-    };
-    try {
-      this.requests = open(offer.request, true);
-      this.responses = open(offer.response, false);
-      this.events = open(offer.event, false);
-    } catch (error) {
-      for (const files of opened) files.close();
-      throw error;
-    }
+    [this.requests, this.responses, this.events] = mapRings((kind) =>
+      RingFiles.open(loadNative(), offer[kind], offer.maxMessage, kind === 'request'),
+    );
     this.writer = new RingWriter(this.requests);
     this.responseReader = new RingReader(this.responses);
     this.eventReader = new RingReader(this.events);
@@ -159,17 +147,14 @@ export class ShmWire extends LibqbWire {
   }
 
   private takeResponse(): void {
-    const response = this.take(this.responseReader);
-    if (response) this.connection.responded(response);
-    else this.broken('it sent a malformed response');
-  }
-
-  private take(reader: RingReader): Uint8Array | undefined {
-    if (reader.peek(this.maxBytes) === BAD_CHUNK) return undefined;
-    const { bytes, offset, length } = reader;
-    const message = this.slab.copy(bytes, offset, length);
+    const { responseReader: reader } = this;
+    if (reader.peek(this.maxBytes) === BAD_CHUNK) {
+      this.broken('it sent a malformed response');
+      return;
+    }
+    const response = this.slab.copy(reader.bytes, reader.offset, reader.length);
     reader.reclaim();
-    return message;
+    this.connection.responded(response);
   }
 
   /** A server that was killed leaves the files of its connections behind; their clients remove them, as libqb's do. */

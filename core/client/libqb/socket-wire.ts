@@ -10,11 +10,8 @@ import type { ClientPoller } from './poller.js';
 import { isHungUp } from './poller.js';
 import type { Offered } from './shm-wire.js';
 import { LibqbWire, PollResult } from './wire.js';
-import { FlowControl } from '../../protocol/libqb/layout.js';
+import { CONTROL_BYTES, ControlWord, FlowControl } from '../../protocol/libqb/layout.js';
 
-const CONTROL_BYTES = 24;
-/** Words of the control file: messages in flight for each direction, and the flow control value. */
-const ControlWord = { REQUESTS: 0, FLOW_CONTROL: 1, RESPONSES: 2, EVENTS: 4 } as const;
 const { EAGAIN, ENOBUFS, EMSGSIZE } = constants.errno;
 
 /** The client's side of a connection over datagram sockets. */

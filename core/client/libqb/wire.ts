@@ -38,7 +38,7 @@ export abstract class LibqbWire implements Wire {
       return true;
     }
     if (this.closed) return true;
-    this.held = { message: message.slice(), answered };
+    this.held = { message: new Uint8Array(message), answered };
     this.retry = setTimeout(this.again, RETRY_MS);
     return false;
   }

@@ -23,7 +23,7 @@ import { openQuorum } from '../quorum/index.js';
 import { ENVIRONMENT } from './channel.js';
 import type { Supervised } from './channel.js';
 import { SamProcess } from './process.js';
-import { Supervisor } from './supervisor.js';
+import { supervise } from './supervisor.js';
 import type { ProcessKeys, QuorumView, RecoveryPolicy } from './supervisor.js';
 
 export { CsError } from '../../base/errors.js';
@@ -63,7 +63,7 @@ export async function register(options: SamOptions = {}): Promise<SamProcess> {
   if (!Number.isFinite(intervalMs) || intervalMs < 0) {
     throw new CsError('ERR_INVALID_PARAM', `an interval of ${intervalMs} ms is invalid: use 0 or more.`);
   }
-  const supervisor = new Supervisor({
+  const exitCode = await supervise({
     program: process.argv[1]!,
     args: process.argv.slice(2),
     execArgv: process.execArgv,
@@ -72,7 +72,7 @@ export async function register(options: SamOptions = {}): Promise<SamProcess> {
     quorum: options.quorum ? await watchQuorum(options.daemon) : undefined,
     keys: options.cmap ? await openKeys(options.daemon) : undefined,
   });
-  return flushAndExit(await supervisor.run());
+  return flushAndExit(exitCode);
 }
 
 /** Losing the daemon counts as losing quorum. */

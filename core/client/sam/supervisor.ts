@@ -49,72 +49,47 @@ interface InstanceEnd {
   readonly failed: boolean;
 }
 
-/** Runs and monitors a program, and restarts it when it fails. */
-export class Supervisor {
-  private recovery: RecoveryPolicy;
-  private instance = 0;
-  private data: Uint8Array | undefined;
-  private warnSignal: NodeJS.Signals = 'SIGTERM';
-  private current: Instance | undefined;
+/** The settings that an instance can change, and that later instances inherit. */
+interface Settings {
+  recovery: RecoveryPolicy;
+  warnSignal: NodeJS.Signals;
+  data: Uint8Array | undefined;
+}
 
-  constructor(private readonly options: SupervisorOptions) {
-    this.recovery = options.recovery;
-    options.quorum?.onChange(() => this.current?.quorumChanged());
-  }
-
-  /** Resolves to the program's exit code once it is no longer restarted. Rejects with a CsError if it cannot be started. */
-  async run(): Promise<number> {
-    const { keys, quorum, intervalMs } = this.options;
-    try {
-      await keys?.recovery(this.recovery, intervalMs);
-      for (;;) {
-        await keys?.state('stopped');
-        const { exitCode, failed } = await this.runOnce();
-        if (failed && this.recovery === 'restart') continue;
-        if (failed) await keys?.state('failed');
-        else await keys?.remove();
-        return exitCode;
-      }
-    } finally {
-      keys?.close();
-      quorum?.close();
+/**
+ * Runs and monitors a program, and restarts it when it fails. Resolves to the program's exit code once it is no longer restarted.
+ * Rejects with a CsError if it cannot be started.
+ */
+export async function supervise(options: SupervisorOptions): Promise<number> {
+  const { keys, quorum, intervalMs, recovery } = options;
+  const settings: Settings = { recovery, warnSignal: 'SIGTERM', data: undefined };
+  let current: Instance | undefined;
+  quorum?.onChange(() => current?.quorumChanged());
+  try {
+    await keys?.recovery(recovery, intervalMs);
+    for (let instance = 1; ; instance++) {
+      await keys?.state('stopped');
+      const data = settings.data && { data: Buffer.from(settings.data).toString('base64') };
+      const child = launch(options, { instance, intervalMs, cmap: keys !== undefined, ...data });
+      current = new Instance(child, intervalMs, quorum, keys, settings);
+      const { exitCode, failed } = await current.ended().finally(() => (current = undefined));
+      if (failed && settings.recovery === 'restart') continue;
+      if (failed) await keys?.state('failed');
+      else await keys?.remove();
+      return exitCode;
     }
-  }
-
-  private async runOnce(): Promise<InstanceEnd> {
-    const { program, args, execArgv, intervalMs, keys, quorum } = this.options;
-    const supervised: Supervised = {
-      instance: ++this.instance,
-      intervalMs,
-      cmap: keys !== undefined,
-      ...(this.data === undefined ? {} : { data: Buffer.from(this.data).toString('base64') }),
-    };
-    const child = fork(program, args, {
-      execArgv: [...execArgv],
-      env: { ...process.env, [ENVIRONMENT]: JSON.stringify(supervised) },
-      serialization: 'advanced',
-    });
-    const instance = new Instance(child, intervalMs, quorum, keys, {
-      store: (data) => (this.data = data),
-      warnWith: (signal) => (this.warnSignal = signal),
-      warning: () => this.warnSignal,
-      giveUp: () => (this.recovery = 'quit'),
-    });
-    this.current = instance;
-    try {
-      return await instance.ended();
-    } finally {
-      this.current = undefined;
-    }
+  } finally {
+    keys?.close();
+    quorum?.close();
   }
 }
 
-interface InstanceEffects {
-  store(data: Uint8Array | undefined): void;
-  warnWith(signal: NodeJS.Signals): void;
-  warning(): NodeJS.Signals;
-  /** Disables restarts. */
-  giveUp(): void;
+function launch({ program, args, execArgv }: SupervisorOptions, supervised: Supervised): ChildProcess {
+  return fork(program, args, {
+    execArgv: [...execArgv],
+    env: { ...process.env, [ENVIRONMENT]: JSON.stringify(supervised) },
+    serialization: 'advanced',
+  });
 }
 
 /** One run of the program. */
@@ -130,7 +105,7 @@ class Instance {
     private readonly intervalMs: number,
     private readonly quorum: QuorumView | undefined,
     private readonly keys: ProcessKeys | undefined,
-    private readonly effects: InstanceEffects,
+    private readonly settings: Settings,
   ) {
     child.on('message', (message: ToSupervisor) => void this.handleMessage(message));
   }
@@ -177,13 +152,13 @@ class Instance {
         });
         return;
       case 'store':
-        await this.answering(message.call, () => this.effects.store(message.data));
+        await this.answering(message.call, () => (this.settings.data = message.data));
         return;
       case 'warn signal':
-        await this.answering(message.call, () => this.effects.warnWith(message.signal as NodeJS.Signals));
+        await this.answering(message.call, () => (this.settings.warnSignal = message.signal as NodeJS.Signals));
         return;
       case 'failed':
-        this.effects.giveUp();
+        this.settings.recovery = 'quit';
         this.kill();
     }
   }
@@ -207,7 +182,7 @@ class Instance {
       return;
     }
     this.warned = true;
-    this.child.kill(this.effects.warning());
+    this.child.kill(this.settings.warnSignal);
     clearTimeout(this.timer);
     this.timer = setTimeout(() => this.late(), this.intervalMs > 0 ? this.intervalMs : DEFAULT_GRACE_MS);
   }

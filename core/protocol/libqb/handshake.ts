@@ -1,3 +1,5 @@
+import { MessageView } from '../../base/message-view.js';
+import { request, response, textAt } from '../packet.js';
 import { PATH_BYTES } from './layout.js';
 
 /** The two messages of a connection's set-up. */
@@ -6,6 +8,7 @@ export const CONNECTION_REQUEST_BYTES = 24;
 export const CONNECTION_RESPONSE_BYTES = 12328;
 /** The id of both. */
 const AUTHENTICATE = -1;
+const nameAt = (index: number): number => 40 + index * PATH_BYTES;
 
 export const ConnectionType = { SOCKET: 0, SHM: 1 } as const;
 
@@ -22,51 +25,32 @@ export interface ConnectionResponse {
 }
 
 export function writeConnectionRequest(maxMessage: number): Uint8Array {
-  const bytes = new Uint8Array(CONNECTION_REQUEST_BYTES);
-  const view = new DataView(bytes.buffer);
-  view.setInt32(0, AUTHENTICATE, true);
-  view.setInt32(8, CONNECTION_REQUEST_BYTES, true);
-  view.setUint32(16, maxMessage, true);
-  return bytes;
+  return request(AUTHENTICATE, CONNECTION_REQUEST_BYTES).u32(16, maxMessage).bytes;
 }
 
 /** The requested maximum message size in bytes; undefined if this is not a connection request. */
 export function readConnectionRequest(bytes: Uint8Array): number | undefined {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (bytes.length !== CONNECTION_REQUEST_BYTES || view.getInt32(0, true) !== AUTHENTICATE) return undefined;
-  return view.getUint32(16, true);
+  const message = MessageView.over(bytes);
+  return bytes.length === CONNECTION_REQUEST_BYTES && message.i32(0) === AUTHENTICATE ? message.u32(16) : undefined;
 }
 
-export function writeConnectionResponse(response: ConnectionResponse): Uint8Array {
-  const bytes = new Uint8Array(CONNECTION_RESPONSE_BYTES);
-  const view = new DataView(bytes.buffer);
-  view.setInt32(0, AUTHENTICATE, true);
-  view.setInt32(8, CONNECTION_RESPONSE_BYTES, true);
-  view.setInt32(16, response.error, true);
-  if (response.error !== 0) return bytes;
-  view.setInt32(24, response.type, true);
-  view.setUint32(28, response.maxMessage, true);
-  [response.request, response.response, response.event].forEach((name, i) =>
-    bytes.set(Buffer.from(name), 40 + i * PATH_BYTES),
-  );
-  return bytes;
+export function writeConnectionResponse(offer: ConnectionResponse): Uint8Array {
+  const message = response(AUTHENTICATE, offer.error, CONNECTION_RESPONSE_BYTES);
+  if (offer.error !== 0) return message.bytes;
+  [offer.request, offer.response, offer.event].forEach((name, i) => message.text(nameAt(i), name, PATH_BYTES));
+  return message.u32(24, offer.type).u32(28, offer.maxMessage).bytes;
 }
 
 /** Undefined if this is not a connection response. */
 export function readConnectionResponse(bytes: Uint8Array): ConnectionResponse | undefined {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (bytes.length !== CONNECTION_RESPONSE_BYTES || view.getInt32(0, true) !== AUTHENTICATE) return undefined;
-  const text = (at: number): string => {
-    const field = bytes.subarray(at, at + PATH_BYTES);
-    const end = field.indexOf(0);
-    return Buffer.from(field.subarray(0, end < 0 ? field.length : end)).toString();
-  };
+  const message = MessageView.over(bytes);
+  if (bytes.length !== CONNECTION_RESPONSE_BYTES || message.i32(0) !== AUTHENTICATE) return undefined;
   return {
-    error: view.getInt32(16, true),
-    type: view.getInt32(24, true),
-    maxMessage: view.getUint32(28, true),
-    request: text(40),
-    response: text(40 + PATH_BYTES),
-    event: text(40 + 2 * PATH_BYTES),
+    error: message.i32(16),
+    type: message.i32(24),
+    maxMessage: message.u32(28),
+    request: textAt(message, nameAt(0), PATH_BYTES),
+    response: textAt(message, nameAt(1), PATH_BYTES),
+    event: textAt(message, nameAt(2), PATH_BYTES),
   };
 }

@@ -42,3 +42,7 @@ export const CHUNK_ROOM_BYTES = 12;
 
 /** Values of the flow control word. */
 export const FlowControl = { OPEN: 0, OFF: 1, LIMITED: 2 } as const;
+
+/** The control file of a socket connection. It counts the messages in flight in each direction, and has the flow control value. */
+export const CONTROL_BYTES = 24;
+export const ControlWord = { REQUESTS: 0, FLOW_CONTROL: 1, RESPONSES: 2, EVENTS: 4 } as const;

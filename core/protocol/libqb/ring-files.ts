@@ -156,6 +156,20 @@ export class RingFiles implements RingMemory {
   }
 }
 
+/** Maps the three rings of a connection. If one fails, it closes the others and throws. */
+export function mapRings(
+  map: (kind: 'request' | 'response' | 'event') => RingFiles,
+): [RingFiles, RingFiles, RingFiles] {
+  const rings: RingFiles[] = [];
+  try {
+    for (const kind of ['request', 'response', 'event'] as const) rings.push(map(kind));
+    return rings as [RingFiles, RingFiles, RingFiles];
+  } catch (error) {
+    for (const files of rings) files.close();
+    throw error;
+  }
+}
+
 function removeFiles(paths: readonly string[]): void {
   // The client may have removed them. Leftovers are removed with the directory.
   for (const path of paths) attempt(() => unlinkSync(path));
