@@ -130,10 +130,8 @@ struct library {
     const char *service;
     /* The maximum size of requests and events. */
     size_t max_message;
-    /* The version that Initialize returns, and the range of supported major versions. */
+    /* The version that Initialize returns. Lower major versions are supported too. */
     SaVersionT version;
-    unsigned char lowest_major;
-    unsigned char highest_major;
     /* The size of the service's structure, which begins with a struct session, and the offset and size of its callbacks. */
     size_t size;
     size_t callbacks;

@@ -18,8 +18,8 @@ const struct kind SESSION = {.freed = free_session};
 static bool negotiate(const struct library *library, SaVersionT *version) {
     SaVersionT asked = *version;
     *version = library->version;
-    return asked.releaseCode == library->version.releaseCode && asked.majorVersion >= library->lowest_major &&
-           asked.majorVersion <= library->highest_major;
+    return asked.releaseCode == library->version.releaseCode && (AIS_OPENAIS || asked.majorVersion > 0) &&
+           asked.majorVersion <= library->version.majorVersion;
 }
 
 static SaAisErrorT create_session(const struct library *library, SaUint64T *handle, const void *callbacks) {

@@ -21,8 +21,6 @@ const struct library AMF = {
     .service = "amf",
     .max_message = 262144,
     .version = {'B', 1, 1},
-    .lowest_major = AIS_OPENAIS ? 0 : 1,
-    .highest_major = 1,
     SESSION_TYPE(struct amf),
     .notices = NOTICES,
     .created = created,

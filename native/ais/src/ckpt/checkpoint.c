@@ -6,12 +6,8 @@ const struct library CKPT = {
     .max_message = 1024 * 1024,
 #ifdef SA_AIS_OPENSAF
     .version = {'B', 2, 2},
-    .lowest_major = 1,
-    .highest_major = 2,
 #else
     .version = {'B', 1, 1},
-    .lowest_major = 0,
-    .highest_major = 1,
 #endif
     SESSION_TYPE(struct ckpt),
 };

@@ -1,5 +1,4 @@
 /* Iterations over the sections of a checkpoint. */
-
 #include "ckpt.h"
 
 struct iteration {

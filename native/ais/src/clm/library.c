@@ -6,8 +6,6 @@ const struct library CLM = {
     .service = "clm",
     .max_message = 65536,
     .version = {'B', 1, 1},
-    .lowest_major = AIS_OPENAIS ? 0 : 1,
-    .highest_major = 1,
     SESSION_TYPE(struct clm),
     .notices = NOTICES,
 };

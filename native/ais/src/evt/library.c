@@ -10,8 +10,6 @@ const struct library EVT = {
     .service = "evt",
     .max_message = 1048576,
     .version = {'B', AIS_OPENAIS ? 1 : 3, 1},
-    .lowest_major = AIS_OPENAIS ? 0 : 1,
-    .highest_major = AIS_OPENAIS ? 1 : 3,
     SESSION_TYPE(struct evt),
     .notices = NOTICES,
 };

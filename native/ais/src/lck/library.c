@@ -16,8 +16,6 @@ const struct library LCK = {
     .service = "lck",
     .max_message = 65536,
     .version = {'B', 3, 1},
-    .lowest_major = AIS_OPENAIS ? 0 : 1,
-    .highest_major = 3,
     SESSION_TYPE(struct lck),
     .notices = NOTICES,
 };

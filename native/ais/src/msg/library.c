@@ -41,8 +41,6 @@ const struct library MSG = {
     .service = "msg",
     .max_message = 1024 * 1024,
     .version = {'B', 3, 1},
-    .lowest_major = AIS_OPENAIS ? 0 : 1,
-    .highest_major = 3,
     SESSION_TYPE(struct msg),
     .notices = NOTICES,
     .finalizing = finalizing,

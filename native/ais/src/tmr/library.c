@@ -13,8 +13,6 @@ const struct library TMR = {
     .service = "tmr",
     .max_message = 4096,
     .version = {'A', 1, 1},
-    .lowest_major = AIS_OPENAIS ? 0 : 1,
-    .highest_major = 1,
     SESSION_TYPE(struct tmr),
     .alarmed = timers_expire_due,
     .freed = freed,
