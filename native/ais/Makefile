@@ -80,6 +80,8 @@ install: all
 	done
 	$(if $(filter opensaf,$(FAMILY)),sed -i '/^#define SA_AIS_H/a #define SA_AIS_OPENSAF 1' $(DESTDIR)$(HEADERS)/saAis.h)
 
+# An earlier build may depend on a header that no longer exists.
+%.h: ;
 -include $(wildcard $(OUT)/*.d $(OUT)/*/*.d)
 
 endif

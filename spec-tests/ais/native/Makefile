@@ -22,4 +22,6 @@ $(BUILD)/%.o: %.c Makefile
 	@mkdir -p $(@D)
 	$(CC) $(FLAGS) $(CFLAGS) -c -o $@ $<
 
+# An earlier build may depend on a header that no longer exists.
+%.h: ;
 -include $(wildcard $(BUILD)/*.d $(BUILD)/*/*.d)
