@@ -91,6 +91,27 @@ void proto_parts_free(struct proto_parts *out);
 /* Copies parts into one buffer, and returns their length. */
 size_t proto_join(void *buffer, const struct iovec *parts, size_t count);
 
-/* Shared by proto_write and proto_read: the wire type of a field's value, and its size in the C structure. */
-unsigned proto_wire_type(const struct proto_field *field);
-size_t proto_width(const struct proto_field *field);
+/* The wire type of a field's value. */
+static inline unsigned proto_wire_type(const struct proto_field *field) {
+    if (field->kind == PROTO_BYTES || field->kind == PROTO_MESSAGE) return 2;
+    return field->kind == PROTO_FIXED32 ? 5 : field->kind == PROTO_FIXED64 ? 1 : 0;
+}
+
+/* The size of a field's value in the C structure. */
+static inline size_t proto_width(const struct proto_field *field) {
+    switch (field->kind) {
+    case PROTO_BOOL:
+        return sizeof(bool);
+    case PROTO_INT32:
+    case PROTO_UINT32:
+    case PROTO_SINT32:
+    case PROTO_FIXED32:
+        return 4;
+    case PROTO_BYTES:
+        return sizeof(struct proto_bytes);
+    case PROTO_MESSAGE:
+        return field->type->size;
+    default:
+        return 8;
+    }
+}

@@ -87,11 +87,6 @@ static bool skip(struct reader *reader, unsigned wire) {
     return wire == 5 && get_fixed(reader, 4, &ignored);
 }
 
-unsigned proto_wire_type(const struct proto_field *field) {
-    if (field->kind == PROTO_BYTES || field->kind == PROTO_MESSAGE) return 2;
-    return field->kind == PROTO_FIXED32 ? 5 : field->kind == PROTO_FIXED64 ? 1 : 0;
-}
-
 static bool get_scalar(struct reader *reader, const struct proto_field *field, void *value) {
     uint64_t bits;
     unsigned wire = proto_wire_type(field);

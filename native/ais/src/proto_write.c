@@ -21,26 +21,8 @@ struct writer {
     size_t count;
 };
 
-size_t proto_width(const struct proto_field *field) {
-    switch (field->kind) {
-    case PROTO_BOOL:
-        return sizeof(bool);
-    case PROTO_INT32:
-    case PROTO_UINT32:
-    case PROTO_SINT32:
-    case PROTO_FIXED32:
-        return 4;
-    case PROTO_BYTES:
-        return sizeof(struct proto_bytes);
-    case PROTO_MESSAGE:
-        return field->type->size;
-    default:
-        return 8;
-    }
-}
-
 /* The wire value of a scalar. */
-static uint64_t wire_value(const struct proto_field *field, const void *value) {
+static inline uint64_t wire_value(const struct proto_field *field, const void *value) {
     if (field->kind == PROTO_BOOL) return *(const bool *)value;
     if (proto_width(field) == 4) {
         uint32_t bits;
@@ -53,17 +35,17 @@ static uint64_t wire_value(const struct proto_field *field, const void *value) {
     return field->kind == PROTO_SINT64 ? (bits << 1) ^ (0 - (bits >> 63)) : bits;
 }
 
-static void put_byte(struct writer *writer, uint8_t byte) {
+static inline void put_byte(struct writer *writer, uint8_t byte) {
     if (writer->buffer != NULL) writer->buffer[writer->copied] = byte;
     writer->copied++;
 }
 
-static void put_varint(struct writer *writer, uint64_t value) {
+static inline void put_varint(struct writer *writer, uint64_t value) {
     for (; value >= 0x80; value >>= 7) put_byte(writer, (uint8_t)(value | 0x80));
     put_byte(writer, (uint8_t)value);
 }
 
-static void put_scalar(struct writer *writer, const struct proto_field *field, const void *value) {
+static inline void put_scalar(struct writer *writer, const struct proto_field *field, const void *value) {
     uint64_t bits = wire_value(field, value);
     size_t length = field->kind == PROTO_FIXED32 ? 4 : field->kind == PROTO_FIXED64 ? 8 : 0;
     if (length == 0) put_varint(writer, bits);
