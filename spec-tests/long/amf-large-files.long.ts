@@ -37,8 +37,11 @@ describe('AMF: the largest files, on three daemons with host_timeout 400', funct
     amf = await new AmfLibrary({ path }, undefined).initialize({}, B_01_01, { dispatch: 'automatic' });
   });
   afterEach(async () => {
-    await amf.finalize();
-    await cluster.close();
+    try {
+      await amf.finalize();
+    } finally {
+      await cluster.close();
+    }
   });
 
   for (const [what, fileOf] of Object.entries(LARGE_FILES)) {

@@ -32,3 +32,20 @@ describe('a ring with leases that a restarted node has just joined', () => {
     });
   }
 });
+
+describe('the first ring of a node with host_timeout', () => {
+  it('has leases, and is not formed a second time', async () => {
+    const parameters = { ...DEFAULT_RING_PARAMETERS, hostTimeoutMs: 500 };
+    const cluster = new SimulatedCluster({ nodes: [1, 2, 3], parameters });
+    try {
+      cluster.start(1);
+      const node = cluster.node(1);
+      let rings = 0;
+      node.onConfiguration(({ kind }) => (rings += Number(kind === 'regular')));
+      await cluster.run(5000);
+      expect([rings, node.leaseStatus?.leaseMs]).to.deep.equal([1, 500]);
+    } finally {
+      cluster.close();
+    }
+  });
+});

@@ -216,7 +216,8 @@ export class Leases {
 
   private get ownMs(): number {
     const { hostTimeoutMs = 0 } = this.ring.parameters;
-    return hostTimeoutMs > 0 && this.ballotOf(this.ring.members)?.obstacle === undefined ? hostTimeoutMs : 0;
+    // A node has no members before its first ring, and a ballot without votes counts as that of a failed provider.
+    return hostTimeoutMs > 0 && this.ballotOf([this.ring.nodeId])?.obstacle === undefined ? hostTimeoutMs : 0;
   }
 
   private neededVotes({ needed, votes }: Ballot): number {
