@@ -1,8 +1,7 @@
 import { openCmap } from '../client/cmap/index.js';
 import type { CmapClient } from '../client/cmap/index.js';
-import { CommandError, withService } from './context.js';
+import { usage, withService } from './context.js';
 import type { DaemonChoice } from './context.js';
-import { CommandExit } from './exit-codes.js';
 
 /** An entry of the nodelist. */
 export interface ClusterNode {
@@ -25,13 +24,13 @@ export async function nodeIdOf(choice: DaemonChoice, text: string): Promise<numb
   if (/^(\d+|0x[0-9a-f]+)$/i.test(text)) {
     const id = Number(text);
     if (id >= 1 && id <= 0xffff_ffff) return id;
-    throw new CommandError(CommandExit.USAGE, `${text} is not a valid node id: give 1 to 4294967295, or a node's name`);
+    throw usage(`${text} is not a valid node id: give 1 to 4294967295, or a node's name`);
   }
   const nodes = [...(await readNodes(choice)).values()];
   const found = nodes.find(({ name, addresses }) => name === text || addresses.includes(text));
   if (found !== undefined) return found.nodeId;
   const known = nodes.map(({ nodeId, name }) => (name === undefined ? `${nodeId}` : `${nodeId} (${name})`)).join(', ');
-  throw new CommandError(CommandExit.USAGE, `no node is named ${text}: the nodelist has ${known}`);
+  throw usage(`no node is named ${text}: the nodelist has ${known}`);
 }
 
 export async function nodesOf(cmap: CmapClient): Promise<Map<number, ClusterNode>> {

@@ -35,7 +35,11 @@ export class CommandError extends Error {
   }
 }
 
+export const failed = (text: string, code?: string): CommandError => new CommandError(CommandExit.FAILED, text, code);
+export const usage = (text: string): CommandError => new CommandError(CommandExit.USAGE, text);
+
 const DEFAULT_TIMEOUT_S = 10;
+const UNREACHABLE: readonly number[] = [CsErrorCode.ERR_LIBRARY, CsErrorCode.ERR_ACCESS, CsErrorCode.ERR_TIMEOUT];
 
 export function socketOf(choice: DaemonChoice): string {
   return choice.socket ?? instancePath(choice.instance);
@@ -96,7 +100,7 @@ function deadline(choice: DaemonChoice): { readonly passed: Promise<never>; canc
       const text =
         `the request timed out after ${seconds} s, probably because the daemon is forming a ring: see "chorale status", ` +
         'or wait longer with --timeout SECONDS';
-      reject(new CommandError(CommandExit.FAILED, text, 'CS_ERR_TIMEOUT'));
+      reject(failed(text, 'CS_ERR_TIMEOUT'));
     }, timeoutOf(choice));
   });
   passed.catch(() => undefined);
@@ -108,18 +112,12 @@ export function explained(error: unknown, choice: DaemonChoice, connected: boole
   // The two share their codes.
   if (error instanceof SaError) return explained(new CsError(error.code, error.advice), choice, connected);
   if (!(error instanceof CsError)) return error;
-  const failed = (exitCode: number, text = withoutCode(error)): CommandError =>
-    new CommandError(exitCode, text, error.spec);
-  if (connected) return failed(CommandExit.FAILED);
-  switch (error.code) {
-    case CsErrorCode.ERR_LIBRARY:
-      return failed(CommandExit.NO_DAEMON, `no daemon listens at ${socketOf(choice)}. ${remedyForNoDaemon(choice)}`);
-    case CsErrorCode.ERR_ACCESS:
-    case CsErrorCode.ERR_TIMEOUT:
-      return failed(CommandExit.NO_DAEMON);
-    default:
-      return failed(CommandExit.FAILED);
-  }
+  // Only scripts need the error code.
+  const text = error.message.replace(/^CS_\w+: /, '');
+  if (connected || !UNREACHABLE.includes(error.code)) return failed(text, error.spec);
+  if (error.code !== CsErrorCode.ERR_LIBRARY) return new CommandError(CommandExit.NO_DAEMON, text, error.spec);
+  const absent = `no daemon listens at ${socketOf(choice)}. ${remedyForNoDaemon(choice)}`;
+  return new CommandError(CommandExit.NO_DAEMON, absent, error.spec);
 }
 
 function remedyForNoDaemon({ instance, socket }: DaemonChoice): string {
@@ -129,11 +127,6 @@ function remedyForNoDaemon({ instance, socket }: DaemonChoice): string {
     'Start it with "choraled" (or "systemctl start choraled"); ' +
     'select another one with --instance NAME or --socket PATH; or try "chorale demo"'
   );
-}
-
-/** Strips the error code, which only scripts need. */
-function withoutCode(error: CsError): string {
-  return error.message.replace(/^CS_\w+: /, '');
 }
 
 /** The user who runs a family's command, for a service's history: `anna (chorale FAMILY)`. */

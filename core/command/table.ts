@@ -7,6 +7,9 @@ export interface Column {
   readonly right?: true;
 }
 
+/** A column of numbers. */
+export const right = (title: string): Column => ({ title, right: true });
+
 const NO_LINES = Object.fromEntries(
   [
     ...['top', 'top-mid', 'top-left', 'top-right', 'bottom', 'bottom-mid', 'bottom-left', 'bottom-right'],

@@ -22,19 +22,11 @@ export function withoutZone(address: string): string {
   return canonicalAddress(address).replace(/%.*$/, '');
 }
 
+const FAMILIES = { ipv4: [4], ipv6: [6], 'ipv4-6': [4, 6], 'ipv6-4': [6, 4] } as const;
+
 /** Selects the address that `ipVersion` prefers from a name's addresses, which are in the resolver's order. */
 export function chooseAddress(addresses: readonly NumericAddress[], ipVersion: IpVersion): NumericAddress | undefined {
-  const first = (family: 4 | 6) => addresses.find((address) => address.family === family);
-  switch (ipVersion) {
-    case 'ipv4':
-      return first(4);
-    case 'ipv6':
-      return first(6);
-    case 'ipv4-6':
-      return first(4) ?? first(6);
-    case 'ipv6-4':
-      return first(6) ?? first(4);
-  }
+  return FAMILIES[ipVersion].flatMap((wanted) => addresses.filter(({ family }) => family === wanted))[0];
 }
 
 /** An IPv4 address as a number, its first octet the most significant. */

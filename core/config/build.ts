@@ -12,22 +12,13 @@ import { quorumOf, withProvider } from './quorum.js';
 import { NameResolver } from './resolve.js';
 import { ringsOf } from './rings.js';
 import { satelliteNodeList, satelliteOf, satellitesOf } from './satellites.js';
+import { SectionReader } from './section-reader.js';
 import { systemOf } from './system.js';
 import { countForToken, tuningOf } from './tuning.js';
 import type { Collected, NamedId, ServiceSection } from './collect.js';
 import type { Environment } from './environment.js';
 import type { Origin, Report } from './errors.js';
-import type {
-  ClusterConfig,
-  InterfaceConfig,
-  IpVersion,
-  ServiceConfig,
-  TotemConfig,
-  TotemTuning,
-  TransportName,
-  UidGidConfig,
-} from './model.js';
-import type { NodeList } from './nodes.js';
+import type { ClusterConfig, IpVersion, ServiceConfig, TotemConfig, TransportName, UidGidConfig } from './model.js';
 import type { ConfigStore } from './store.js';
 
 /** knet fragments frames itself, so it accepts the maximum frame size. */
@@ -48,10 +39,13 @@ export async function buildConfig(
   const whole: Origin = { file, line: 0 };
   const logging = loggingOf(store, environment.workingDirectory, report);
   const system = systemOf(store, environment, report);
-  const host = system.instance === undefined ? environment : withInstance(environment, system.instance);
+  const host = system.instance === undefined ? environment : { ...environment, instance: system.instance };
   const resolver = new NameResolver(environment);
-  const satelliteSection = collected.sections.get('satellite');
-  const satellite = satelliteSection && satelliteOf(store, satelliteSection, collected.nodes, host, report);
+  const [satelliteSection, satellitesSection, ringsSection] = ['satellite', 'satellites', 'rings'].map((name) => {
+    const origin = collected.sections.get(name);
+    return origin && new SectionReader(name, origin, store, host, report);
+  });
+  const satellite = satelliteSection && satelliteOf(satelliteSection, collected.nodes);
   const transport = satellite === undefined ? transportOf(store) : 'udpu';
   // With a misspelled key the node would default to knet and form a cluster of its own.
   if (satellite === undefined && !store.has('totem.transport')) report.promoteSuggestion('totem', 'totem.transport');
@@ -61,13 +55,12 @@ export async function buildConfig(
     report.missing('totem', 'totem.version', { origin: whole, key: 'totem.version' }, text);
   }
   const uidgid = await uidGidOf(collected.namedIds, environment, report);
-  const list = satellite
-    ? satelliteNodeList(satellite)
-    : await nodeListOf(collected, transport, ipVersion, host, resolver, whole, report);
+  const reading = { store, report, transport, ipVersion, resolver, environment: host, file: whole };
+  const list = satellite ? satelliteNodeList(satellite) : await nodeListOf(reading, collected.nodes);
   const countedNodes = satellite ? 1 : countForToken(store, collected.nodes.length);
   const tuning = tuningOf(store, countedNodes, whole, report);
   const links = list && transport === 'knet' ? linksOf(store, list, report) : undefined;
-  const link = list && (links?.[0] ?? (await interfaceOf(store, transport, ipVersion, list, resolver, report)));
+  const link = list && (links?.[0] ?? (await interfaceOf(reading, list)));
   const encryption = encryptionOf(store, transport, report);
   if (satellite === undefined) checkManaged(store, encryption.keySource !== undefined, whole, report);
   warnOfLinkKeys(store, transport, report);
@@ -76,25 +69,28 @@ export async function buildConfig(
     collected.services.map((service) => serviceOf(service, file)),
   );
   const quorum = list && quorumOf(store, list, services, whole, report);
-  const satellitesSection = collected.sections.get('satellites');
   const ports = (links ?? (link ? [link] : [])).map(({ mcastPort }) => mcastPort);
-  const satellites =
-    satellitesSection && list && satellitesOf(store, satellitesSection, list, tuning.tokenMs, ports, host, report);
+  const satellites = satellitesSection && list && satellitesOf(satellitesSection, list, tuning.tokenMs, ports);
   const usedPorts = satellites ? [...ports, satellites.port] : ports;
-  const rings = list && !satellite ? ringsOf(collected, list, usedPorts, host, report) : undefined;
+  const rings =
+    ringsSection && list && !satellite ? ringsOf(ringsSection, collected.rings, list, usedPorts) : undefined;
   const hasFencing = services.some(({ name }) => isFenceService(name));
-  if (list !== undefined && !satellite) storeFencing(collected.fencing ?? [], list.nodes, hasFencing, store, report);
+  if (list !== undefined && !satellite) storeFencing(collected.fencing, list.nodes, hasFencing, store, report);
   report.throwIfFailed();
   if (list === undefined || link === undefined || quorum === undefined) {
     throw new Error('an unusable nodelist was not reported');
   }
-  const identity = identityOf(store, transport, ipVersion, list, link);
   const totem: TotemConfig = {
     ...tuning,
     ...(links && { links, netMtu: store.number('totem.netmtu') || KNET_NETMTU }),
     ...encryption,
     countedNodes,
-    ...identity,
+    version: 2,
+    transport,
+    configVersion: store.bigint('totem.config_version') ?? 0n,
+    ipVersion,
+    addressFamily: list.family,
+    interface: link,
   };
   return {
     file,
@@ -113,23 +109,6 @@ export async function buildConfig(
   };
 }
 
-function withInstance(environment: Environment, instance: string): Environment {
-  return {
-    instance,
-    ...(environment.nodeName !== undefined && { nodeName: environment.nodeName }),
-    ...(environment.anyHost === true && { anyHost: true }),
-    hostname: environment.hostname,
-    workingDirectory: environment.workingDirectory,
-    ...(environment.variables && { variables: environment.variables }),
-    hasDirectory: (path) => environment.hasDirectory(path),
-    localAddresses: () => environment.localAddresses(),
-    resolve: (name) => environment.resolve(name),
-    reverse: (address) => environment.reverse(address),
-    userId: (name) => environment.userId(name),
-    groupId: (name) => environment.groupId(name),
-  };
-}
-
 function transportOf(store: ConfigStore): TransportName {
   const word = store.string('totem.transport') as TransportName | 'verbs' | undefined;
   return word === 'verbs' ? 'iba' : (word ?? 'knet');
@@ -137,23 +116,6 @@ function transportOf(store: ConfigStore): TransportName {
 
 function ipVersionOf(store: ConfigStore, transport: TransportName): IpVersion {
   return (store.string('totem.ip_version') as IpVersion | undefined) ?? (transport === 'udp' ? 'ipv4' : 'ipv6-4');
-}
-
-function identityOf(
-  store: ConfigStore,
-  transport: TransportName,
-  ipVersion: IpVersion,
-  list: NodeList,
-  link: InterfaceConfig,
-): Omit<TotemConfig, keyof TotemTuning | 'countedNodes'> {
-  return {
-    version: 2,
-    transport,
-    configVersion: store.bigint('totem.config_version') ?? 0n,
-    ipVersion,
-    addressFamily: list.family,
-    interface: link,
-  };
 }
 
 async function numberOf({ kind, value }: NamedId, environment: Environment): Promise<number | undefined> {

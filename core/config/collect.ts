@@ -1,5 +1,5 @@
-import { findDirective, FREE_SECTIONS, isSection, nearestDirective, nearestSection } from './directives/index.js';
-import { joinPath } from './directive-tree.js';
+import { findDirective, isInFreeSection, isSection, nearestDirective, nearestSection } from './directives/index.js';
+import { assignmentsIn, joinPath, sectionsIn } from './directive-tree.js';
 import { isCmapKey } from '../base/cmap-key.js';
 import { isSecretParameter } from '../base/passwords.js';
 import { ConfigStore } from './store.js';
@@ -36,9 +36,9 @@ export interface Collected {
   /** The origins of the sections whose mere presence matters, by name. */
   readonly sections: ReadonlyMap<string, Origin>;
   /** Where each `ring` section of `rings` starts, by position. */
-  readonly rings?: readonly Origin[];
+  readonly rings: readonly Origin[];
   /** They are read when the nodes are known. */
-  readonly fencing?: readonly Section[];
+  readonly fencing: readonly Section[];
 }
 
 /** Keys of an interface section that belong to its link; others are stored without a link number, as Corosync does. */
@@ -86,7 +86,7 @@ export function collectUidGid(root: Section, report: Report): readonly NamedId[]
 
 /** A section named after a loaded plugin belongs to that plugin, and may repeat keys. */
 function sectionsOfPlugins(root: Section): ReadonlySet<string> {
-  const services = root.items.flatMap((item) => (item.kind === 'section' && item.name === 'service' ? item.items : []));
+  const services = sectionsIn(root.items, 'service').flatMap(({ items }) => items);
   const names = services.flatMap((item) => (item.kind === 'assignment' && item.key === 'name' ? [item.value] : []));
   const own = names.map((name) => /[a-z][a-z0-9-]*$/.exec(name)?.[0] ?? '');
   return new Set(own.filter((name) => !isSection(name)));
@@ -217,14 +217,7 @@ class Collector implements Collected {
     }
     const { isBytes } = raw;
     const entry: CmapEntry = { path: storage, type: 'str', value: raw.value, ...(isBytes && { isBytes }) };
-    if (
-      this.inUnknown ||
-      this.isOfPlugin(raw.key) ||
-      FREE_SECTIONS.some((section) => raw.key.startsWith(`${section}.`))
-    ) {
-      this.put(entry, raw);
-      return;
-    }
+    if (this.inUnknown || this.isOfPlugin(raw.key) || isInFreeSection(raw.key)) return this.put(entry, raw);
     const nearest = this.guesses++ < MAX_GUESSES ? nearestDirective(raw.key) : undefined;
     if (nearest === undefined && raw.key.startsWith('service.')) {
       // A setting of the plugin.
@@ -346,16 +339,10 @@ class Collector implements Collected {
   private subsystemSection(section: Section): void {
     const named = this.required(section, 'logging.logger_subsys', 'subsys');
     if (named === undefined) return;
-    const subsystem = {
-      ...named,
-      value: readBare('name', { ...named, key: 'logging.logger_subsys.subsys' }, this.report),
-    };
-    this.subsystemKeys(section, subsystem.value, ['subsys']);
-    const path = `logging.logger_subsys.${subsystem.value}.subsys`;
-    this.put(
-      { path, type: 'str', value: subsystem.value },
-      { origin: subsystem.origin, key: 'logging.logger_subsys.subsys' },
-    );
+    const key = 'logging.logger_subsys.subsys';
+    const value = readBare('name', { ...named, key }, this.report);
+    this.subsystemKeys(section, value, ['subsys']);
+    this.put({ path: `logging.logger_subsys.${value}.subsys`, type: 'str', value }, { origin: named.origin, key });
   }
 
   /** The keys of one subsystem. The first of two assignments wins here: Corosync stores them last to first. */
@@ -384,8 +371,7 @@ class Collector implements Collected {
     const own = daemon.value === 'corosync';
     const base = own ? 'logging' : joinPath(`logging.logging_daemon.${daemon.value}`, subsystem?.value ?? '');
     const storage = base.replace(/\.$/, '');
-    for (const item of [...section.items].reverse()) {
-      if (item.kind === 'section') continue;
+    for (const item of assignmentsIn(section.items).reverse()) {
       if (except.includes(item.key)) continue;
       const path = own ? `logging.${item.key}` : `logging.logging_daemon.${item.key}`;
       this.key(item, path, `${storage}.${item.key}`);
@@ -435,9 +421,7 @@ class Collector implements Collected {
     const storage = `service.${this.services.length}`;
     this.generic(section, 'service', storage);
     const version = this.store.number(`${storage}.ver`) ?? 0;
-    const own = section.items.filter(
-      (item): item is Assignment => item.kind === 'assignment' && findDirective(`service.${item.key}`) === undefined,
-    );
+    const own = assignmentsIn(section.items).filter(({ key }) => findDirective(`service.${key}`) === undefined);
     const settings = Object.fromEntries(own.map(({ key, value }) => [key, value]));
     this.services.push({ name: name.value, version, settings, origin: section.origin });
   }

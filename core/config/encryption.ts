@@ -26,8 +26,7 @@ export function encryptionOf(store: ConfigStore, transport: TransportName, repor
     return names;
   }
   const key = ['crypto_cipher', 'crypto_hash', 'secauth'].find((name) => store.has(`totem.${name}`))!;
-  const { entry, origin } = store.find(`totem.${key}`)!;
-  const at = { origin, key: `totem.${key}`, value: `${entry.value}` };
+  const at = store.placeOf(`totem.${key}`);
   if (isOwnCipher(cipher)) {
     if (hash !== 'none') report.problem('totem', at, `${cipher} includes authentication; remove crypto_hash`);
   } else if (transport !== 'knet') {
@@ -50,13 +49,9 @@ export function encryptionOf(store: ConfigStore, transport: TransportName, repor
 function warnOfUnusedKey(store: ConfigStore, transport: TransportName, report: Report): void {
   const line = transport === 'knet' ? 'secauth: on' : 'crypto_cipher: aes256-gcm';
   for (const key of ['totem.keyfile', 'totem.key']) {
-    const stored = store.find(key);
-    if (stored === undefined) continue;
-    const value = key === 'totem.key' ? HIDDEN : `${stored.entry.value}`;
-    report.warn(
-      { origin: stored.origin, key, value },
-      `is not used: packets are not encrypted; add "${line}" on every node`,
-    );
+    if (!store.has(key)) continue;
+    const at = { ...store.placeOf(key), ...(key === 'totem.key' && { value: HIDDEN }) };
+    report.warn(at, `is not used: packets are not encrypted; add "${line}" on every node`);
   }
 }
 

@@ -15,27 +15,22 @@ export function entriesOf(
   const entries = new Map(store.entries().map((entry) => [entry.path, entry]));
   const set = (entry: CmapEntry): unknown => entries.set(entry.path, entry);
   const setIfAbsent = (entry: CmapEntry): unknown => entries.has(entry.path) || set(entry);
-  if (list !== undefined) addRing(list, totem, set, setIfAbsent);
+  if (list !== undefined) {
+    for (const node of list.nodes) {
+      set({ path: `nodelist.node.${node.position}.nodeid`, type: 'u32', value: node.nodeId });
+    }
+    set({ path: 'nodelist.local_node_pos', type: 'u32', value: list.localNode.position });
+    for (const { link, bindNetAddr } of totem.links ?? [{ ...totem.interface, link: 0 }]) {
+      set({ path: `totem.interface.${link}.bindnetaddr`, type: 'str', value: bindNetAddr });
+    }
+    if (totem.interface.mcastAddress !== undefined) {
+      setIfAbsent({ path: 'totem.interface.0.mcastaddr', type: 'str', value: totem.interface.mcastAddress });
+      setIfAbsent({ path: 'totem.interface.0.mcastport', type: 'u16', value: totem.interface.mcastPort });
+    }
+  }
   for (const uid of uidgid.uids) set({ path: `uidgid.config.uid.${uid}`, type: 'u8', value: 1 });
   for (const gid of uidgid.gids) set({ path: `uidgid.config.gid.${gid}`, type: 'u8', value: 1 });
   return [...entries.values()];
-}
-
-type Add = (entry: CmapEntry) => unknown;
-
-/** Adds the node and link keys that Corosync derives. */
-function addRing(list: NodeList, totem: TotemConfig, set: Add, setIfAbsent: Add): void {
-  for (const node of list.nodes) {
-    set({ path: `nodelist.node.${node.position}.nodeid`, type: 'u32', value: node.nodeId });
-  }
-  set({ path: 'nodelist.local_node_pos', type: 'u32', value: list.localNode.position });
-  for (const { link, bindNetAddr } of totem.links ?? [{ ...totem.interface, link: 0 }]) {
-    set({ path: `totem.interface.${link}.bindnetaddr`, type: 'str', value: bindNetAddr });
-  }
-  if (totem.interface.mcastAddress !== undefined) {
-    setIfAbsent({ path: 'totem.interface.0.mcastaddr', type: 'str', value: totem.interface.mcastAddress });
-    setIfAbsent({ path: 'totem.interface.0.mcastport', type: 'u16', value: totem.interface.mcastPort });
-  }
 }
 
 /** The `runtime.config.` keys, as Corosync has them: the values in use, computed ones included. They change with every reload. */

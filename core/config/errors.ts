@@ -20,13 +20,8 @@ const MAX_WARNINGS = 100;
 const STAGES: readonly ProblemStage[] = ['parse', 'logging', 'totem', 'quorum'];
 
 /** One thing wrong with a configuration. */
-export interface ConfigProblem {
-  readonly origin: Origin;
+export interface ConfigProblem extends Place {
   readonly stage: ProblemStage;
-  /** Path of the key or section, or empty for a line that is neither. */
-  readonly key: string;
-  /** The value as written, if there is one. */
-  readonly value?: string;
   /** The cause and the remedy. */
   readonly text: string;
 }
@@ -58,7 +53,9 @@ export class ConfigError extends Error {
 /** The location, key and value that a message refers to. */
 export interface Place {
   readonly origin: Origin;
+  /** Path of the key or section, or empty for a line that is neither. */
   readonly key: string;
+  /** The value as written, if there is one. */
   readonly value?: string;
 }
 
@@ -121,12 +118,8 @@ export class Report {
    */
   missing(stage: ProblemStage, path: string, at: Place, text: string): void {
     if (this.unusable.has(path)) return;
-    const instead = this.warningSuggesting(path);
-    if (instead === undefined) this.problem(stage, at, text);
-    else if (instead.isPromoted !== true) {
-      instead.isPromoted = true;
-      this.problem(stage, instead.at, instead.text);
-    }
+    if (this.warningSuggesting(path) === undefined) this.problem(stage, at, text);
+    else this.promoteSuggestion(stage, path);
   }
 
   /** Promotes a warning that suggested this absent key to a problem, because the key's default would not be what was intended. */

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { ipBytes } from '../base/ip-address.js';
 import type { Report } from './errors.js';
-import type { HttpConfig, HttpTlsConfig } from './model.js';
+import type { HttpConfig } from './model.js';
 import type { ConfigStore } from './store.js';
 
 const PLACE = /^(?:\[([^\]]+)\]|([^:[\]]+)):(\d{1,5})$/;
@@ -9,12 +9,9 @@ const KEY = 'system.http';
 
 /** Reads and checks the HTTP settings. A non-loopback address requires authentication. */
 export function httpOf(store: ConfigStore, workingDirectory: string, report: Report): HttpConfig | undefined {
-  const stored = store.find(KEY);
   const value = store.string(KEY);
-  if (stored === undefined || value === undefined || value === 'no') return undefined;
-  const problem = (text: string): undefined => {
-    report.problem('parse', { origin: stored.origin, key: KEY, value }, text);
-  };
+  if (value === undefined || value === 'no') return undefined;
+  const problem = (text: string): undefined => void report.problem('parse', store.placeOf(KEY), text);
 
   const [, v6, name = '', digits] = PLACE.exec(value) ?? [];
   const host = v6 ?? (name === 'localhost' ? '127.0.0.1' : name);
@@ -31,8 +28,11 @@ export function httpOf(store: ConfigStore, workingDirectory: string, report: Rep
   if (adminTokenFile !== undefined && tokenFile === undefined) {
     return problem('http_admin_token_file needs http_token_file too: name a file with another token, for reading');
   }
-  const tls = tlsOf(fileOf('cert'), fileOf('key'), fileOf('ca'));
-  if (typeof tls === 'string') return problem(tls);
+  const [certFile, keyFile, caFile] = ['cert', 'key', 'ca'].map(fileOf);
+  const tls = certFile && keyFile ? { certFile, keyFile, ...(caFile && { caFile }) } : undefined;
+  if (tls === undefined && (certFile || keyFile || caFile)) {
+    return problem('certificates need both http_cert_file and http_key_file: add what is missing');
+  }
   if (!isLoopback(host) && tokenFile === undefined && tls?.caFile === undefined) {
     return problem(
       'other hosts can reach this address, so it needs authentication: set a bearer token (http_token_file) or a ' +
@@ -46,19 +46,6 @@ export function httpOf(store: ConfigStore, workingDirectory: string, report: Rep
     ...(adminTokenFile !== undefined && { adminTokenFile }),
     ...(tls !== undefined && { tls }),
   };
-}
-
-/** Returns an error text if a file is missing. */
-function tlsOf(
-  certFile: string | undefined,
-  keyFile: string | undefined,
-  caFile: string | undefined,
-): HttpTlsConfig | string | undefined {
-  if (certFile === undefined && keyFile === undefined && caFile === undefined) return undefined;
-  if (certFile === undefined || keyFile === undefined) {
-    return 'certificates need both http_cert_file and http_key_file: add what is missing';
-  }
-  return { certFile, keyFile, ...(caFile !== undefined && { caFile }) };
 }
 
 export function isLoopback(host: string): boolean {

@@ -1,24 +1,17 @@
 import { familyOf, isMulticast, multicastAddressFor, withoutZone } from './addresses.js';
 import { readFields } from './directives/fields.js';
 import { INTERFACE_DIRECTIVES } from './directives/interface.js';
-import type { Report } from './errors.js';
-import type { InterfaceConfig, IpVersion, TransportName } from './model.js';
-import type { NodeList } from './nodes.js';
-import type { NameResolver } from './resolve.js';
-import type { ConfigStore, StoredEntry } from './store.js';
+import type { Place, Report } from './errors.js';
+import type { InterfaceConfig, TransportName } from './model.js';
+import type { NodeList, RingReading } from './nodes.js';
+import type { ConfigStore } from './store.js';
 
 const BROADCAST_ADDRESS = '255.255.255.255';
 const LINK_0 = 'totem.interface.0';
 
 /** Reads and checks the interface sections. */
-export async function interfaceOf(
-  store: ConfigStore,
-  transport: TransportName,
-  ipVersion: IpVersion,
-  nodes: NodeList,
-  resolver: NameResolver,
-  report: Report,
-): Promise<InterfaceConfig> {
+export async function interfaceOf(reading: RingReading, nodes: NodeList): Promise<InterfaceConfig> {
+  const { store, transport, report } = reading;
   checkLinks(store, transport, report);
   const set = readFields(INTERFACE_DIRECTIVES, store, LINK_0);
   if (transport !== 'udp') warnUdpOnly(store, report);
@@ -35,14 +28,11 @@ export async function interfaceOf(
     ...set,
     broadcast: set.broadcast && transport === 'udp',
   };
-  const mcastAddress = await multicastAddress(store, transport, ipVersion, nodes, resolver, report);
+  const mcastAddress = await multicastAddress(reading, nodes);
   return transport === 'udp' && mcastAddress !== undefined ? { ...common, mcastAddress } : common;
 }
 
-function at(store: ConfigStore, key: string): { origin: StoredEntry['origin']; key: string; value: string } {
-  const stored = store.find(`${LINK_0}.${key}`)!;
-  return { origin: stored.origin, key: `totem.interface.${key}`, value: String(stored.entry.value) };
-}
+const at = (store: ConfigStore, key: string): Place => store.placeOf(`${LINK_0}.${key}`);
 
 /** Only knet has links other than 0. With udp, Corosync ignores a further link without bindnetaddr; here it is an error. */
 function checkLinks(store: ConfigStore, transport: TransportName, report: Report): void {
@@ -62,18 +52,12 @@ function warnUdpOnly(store: ConfigStore, report: Report): void {
   }
 }
 
-async function multicastAddress(
-  store: ConfigStore,
-  transport: TransportName,
-  ipVersion: IpVersion,
-  nodes: NodeList,
-  resolver: NameResolver,
-  report: Report,
-): Promise<string | undefined> {
+async function multicastAddress(reading: RingReading, nodes: NodeList): Promise<string | undefined> {
+  const { store, transport, ipVersion, resolver, report } = reading;
   const given = store.string(`${LINK_0}.mcastaddr`);
   let address: string | undefined;
   if (given !== undefined) {
-    if (await resolver.isForeign(at(store, 'mcastaddr'), report)) return given;
+    if (await resolver.isForeign({ ...at(store, 'mcastaddr'), value: given }, report)) return given;
     address = (await resolver.one(given, ipVersion))?.address;
     if (address === undefined) {
       const text = `is not an address that totem.ip_version (${ipVersion}) allows; write a multicast address`;

@@ -17,9 +17,8 @@ export function linksOf(store: ConfigStore, { localNode, links }: NodeList, repo
     const set = readFields(INTERFACE_DIRECTIVES, store, section);
     const { pingIntervalMs, pingTimeoutMs } = set;
     if (pingTimeoutMs > 0 && pingIntervalMs >= pingTimeoutMs) {
-      const { entry, origin } = store.find(`${section}.knet_ping_interval`)!;
       const text = `has to be shorter than knet_ping_timeout (${pingTimeoutMs}), or the link is never up`;
-      report.problem('totem', { origin, key: 'totem.interface.knet_ping_interval', value: `${entry.value}` }, text);
+      report.problem('totem', store.placeOf(`${section}.knet_ping_interval`), text);
     }
     return {
       ...set,
@@ -52,7 +51,6 @@ export function warnOfLinkKeys(store: ConfigStore, transport: TransportName, rep
     const place = path.startsWith('totem.interface.') ? `totem.interface.0.${key}` : path;
     const stored = store.find(place);
     if (stored === undefined || (type === 'u8' && stored.entry.value === 1)) continue;
-    const at = { origin: stored.origin, key: path, value: `${stored.entry.value}` };
-    report.warn(at, 'is ignored: only "transport: knet" uses it');
+    report.warn(store.placeOf(place), 'is ignored: only "transport: knet" uses it');
   }
 }

@@ -9,7 +9,7 @@ import { thisHost } from './host.js';
 import { parseCorosyncConf } from './parser.js';
 import { sourceOf } from './sources/choose.js';
 import { sectionsOf } from './sources/sections.js';
-import { readConfigText } from './text/read-file.js';
+import { readTextFile, warnOfEncoding } from './text/read-file.js';
 import type { NamedId } from './collect.js';
 import type { Environment } from './environment.js';
 import type { ClusterConfig, TransportName } from './model.js';
@@ -61,15 +61,12 @@ async function readUidGidDirectory(directory: string, report: Report): Promise<N
   const found: NamedId[] = [];
   for (const name of names.sort()) {
     const path = join(directory, name);
-    const isFile = await stat(path).then(
-      (stats) => stats.isFile(),
-      () => false,
-    );
-    if (!isFile) continue;
-    const read = await readConfigText(path, report).catch((error: Error) => {
+    if (!(await stat(path).catch(() => undefined))?.isFile()) continue;
+    const read = await readTextFile(path).catch((error: Error) => {
       report.warn({ origin: { file: path, line: 0 }, key: 'uidgid' }, `is skipped: ${error.message}`);
     });
     if (read === undefined) continue;
+    warnOfEncoding(read, path, report);
     found.push(...collectUidGid(parseCorosyncConf(read.text, path, report, read.byteLines), report));
   }
   return found;

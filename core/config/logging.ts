@@ -71,6 +71,5 @@ const severityOf = (word: (typeof PRIORITIES)[number]): Severity => (word === 'e
 function warnNoLogfile(store: ConfigStore, path: string, targets: LogTargets, report: Report): void {
   const stored = store.find(`${path}.to_logfile`) ?? store.find(`${path}.to_file`);
   if (stored === undefined || !targets.toLogfile || targets.logfile !== undefined) return;
-  const at = { origin: stored.origin, key: stored.entry.path, value: String(stored.entry.value) };
-  report.warn(at, 'has no effect without "logfile: PATH"');
+  report.warn(store.placeOf(stored.entry.path), 'has no effect without "logfile: PATH"');
 }

@@ -4,6 +4,7 @@ import type { FieldsOf } from './directives/fields.js';
 import type { INTERFACE_DIRECTIVES } from './directives/interface.js';
 import type { LOG_FORMAT, LOG_TARGETS } from './directives/logging.js';
 import type { RINGS_DIRECTIVES } from './directives/rings.js';
+import type { SATELLITES_DIRECTIVES } from './directives/satellites.js';
 import type { SYSTEM_DIRECTIVES } from './directives/system.js';
 import type { TOTEM_DIRECTIVES } from './directives/totem.js';
 import type { VotequorumOptions } from '../services/votequorum/options.js';
@@ -183,18 +184,13 @@ export interface ServiceConfig {
 }
 
 /** The `satellites` section of a ring node. Times are milliseconds. */
-export interface SatellitesConfig {
+export interface SatellitesConfig extends FieldsOf<typeof SATELLITES_DIRECTIVES> {
   /** Absolute path of the master key, from which satellite keys are derived. */
   readonly keyFile: string;
   /** Allowed node ids, as inclusive ranges. */
   readonly nodeIds: readonly (readonly [number, number])[];
   readonly refused: readonly (readonly [number, number])[];
-  readonly limit: number;
-  /** Size of the log of recent group messages kept for satellites. */
-  readonly tailMiB: number;
   readonly host: string;
-  readonly port: number;
-  readonly beatMs: number;
   readonly leaseMs: number;
   readonly goneMs: number;
 }

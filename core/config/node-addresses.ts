@@ -1,6 +1,6 @@
 import { familyOf, isBroadcastOf, scopeOf, withoutZone } from './addresses.js';
 import type { Environment } from './environment.js';
-import type { Origin, Report } from './errors.js';
+import type { Place, Report } from './errors.js';
 import type { NodeConfig } from './model.js';
 import type { NameResolver } from './resolve.js';
 import type { ConfigStore } from './store.js';
@@ -12,14 +12,12 @@ export interface PlacedAddress {
   readonly address: string;
   /** The name or address as written. */
   readonly written: string;
-  readonly key: string;
-  readonly origin: Origin;
+  readonly at: Place;
   /** Whether this is the local node. */
   readonly isOwn: boolean;
 }
 
 interface Checked extends PlacedAddress {
-  readonly at: { readonly origin: Origin; readonly key: string; readonly value: string };
   /** The subject for messages: "it", or the resolved address. */
   readonly it: string;
 }
@@ -36,10 +34,7 @@ export async function checkAddresses(
   resolver: NameResolver,
   report: Report,
 ): Promise<void> {
-  const all = placed.map((one): Checked => {
-    const { origin, key, written } = one;
-    return { ...one, at: { origin, key, value: written }, it: one.address === written ? 'it' : one.address };
-  });
+  const all = placed.map((one): Checked => ({ ...one, it: one.address === one.written ? 'it' : one.address }));
   const nodes = all.filter(({ address }) => familyOf(withoutZone(address)) !== undefined);
   const own = nodes.find(({ isOwn }) => isOwn);
   const before = report.problems.length;
@@ -57,10 +52,8 @@ export function checkOwnLinks({ position, addresses = [] }: NodeConfig, store: C
   for (const [link, address] of addresses.entries()) {
     const earlier = addresses.indexOf(address);
     if (address === undefined || earlier === link) continue;
-    const key = `ring${link}_addr`;
-    const { entry, origin } = store.find(`nodelist.node.${position}.${key}`)!;
     const text = `is this node's address on link ${earlier} already; each link needs one of its own, on another network`;
-    report.problem('totem', { origin, key: `nodelist.node.${key}`, value: `${entry.value}` }, text);
+    report.problem('totem', store.placeOf(`nodelist.node.${position}.ring${link}_addr`), text);
   }
 }
 

@@ -2,7 +2,6 @@ import { familyOf, withoutZone } from './addresses.js';
 import { addressOn } from './host-names.js';
 import { checkAddresses, checkOwnLinks } from './node-addresses.js';
 import { deriveNodeId, findLocalNode } from './resolve.js';
-import type { Collected } from './collect.js';
 import type { Environment } from './environment.js';
 import type { Origin, Report } from './errors.js';
 import type { IpVersion, NodeConfig, TransportName } from './model.js';
@@ -24,6 +23,17 @@ export interface NodeList {
   readonly links: readonly number[];
 }
 
+/** What the readers of the nodelist and of the interfaces work with. */
+export interface RingReading {
+  readonly store: ConfigStore;
+  readonly report: Report;
+  readonly transport: TransportName;
+  readonly ipVersion: IpVersion;
+  readonly environment: Environment;
+  readonly resolver: NameResolver;
+  readonly file: Origin;
+}
+
 interface NamedNode {
   readonly position: number;
   readonly origin: Origin;
@@ -35,36 +45,17 @@ interface NamedNode {
 }
 
 /** Reads, resolves and checks the nodelist. Returns undefined after reporting a problem. */
-export async function nodeListOf(
-  collected: Collected,
-  transport: TransportName,
-  ipVersion: IpVersion,
-  environment: Environment,
-  resolver: NameResolver,
-  file: Origin,
-  report: Report,
-): Promise<NodeList | undefined> {
-  const { store } = collected;
-  const named = namedNodes(collected, transport, file, report);
+export async function nodeListOf(reading: RingReading, origins: readonly Origin[]): Promise<NodeList | undefined> {
+  const { store, report, transport, ipVersion, environment, resolver, file } = reading;
+  const named = namedNodes(reading, origins);
   if (named === undefined) return undefined;
-  const clearHighBit = store.string('totem.clear_node_high_bit') === 'yes';
   await resolver.prepare(named.flatMap(({ written }) => written.filter((one) => one !== undefined)));
-  const position = (await findLocalNode(named, environment, resolver)) ?? firstNode(named, environment, file, report);
+  const position = (await findLocalNode(named, environment, resolver)) ?? firstNode(reading, named[0]!);
   const links = position === undefined ? [0] : LINKS.filter((link) => named[position]!.written[link] !== undefined);
   const nodes: NodeConfig[] = [];
   for (const node of named) {
     const isPeer = position !== undefined && node.position !== position;
-    const resolved = await resolveNode(
-      node,
-      isPeer,
-      links,
-      transport,
-      ipVersion,
-      clearHighBit,
-      store,
-      resolver,
-      report,
-    );
+    const resolved = await resolveNode(reading, node, isPeer, links);
     if (resolved !== undefined) nodes.push(resolved);
   }
   // A node whose address cannot be read may be this one.
@@ -75,15 +66,14 @@ export async function nodeListOf(
   const localNode = nodes.find((node) => node.position === position);
   if (nodes.length < named.length || localNode === undefined) return undefined;
   const before = report.problems.length;
-  checkIdentities(nodes, collected.nodes, report);
+  checkIdentities(nodes, origins, report);
   for (const link of links) {
     const resolved = nodes.filter((node) => addressOn(node, link) !== undefined);
     const placed = resolved.map((node) => ({
       nodeId: node.nodeId,
       address: addressOn(node, link)!,
       written: named[node.position]!.written[link]!,
-      key: `nodelist.node.ring${link}_addr`,
-      origin: store.find(`nodelist.node.${node.position}.ring${link}_addr`)!.origin,
+      at: store.placeOf(`nodelist.node.${node.position}.ring${link}_addr`),
       isOwn: node === localNode,
     }));
     await checkAddresses(placed, transport === 'knet', environment, resolver, report);
@@ -94,14 +84,8 @@ export async function nodeListOf(
 }
 
 /** Assumes the first node when checking another host's file. */
-function firstNode(
-  named: readonly NamedNode[],
-  { anyHost, instance }: Environment,
-  file: Origin,
-  report: Report,
-): number | undefined {
-  const [first] = named;
-  if (anyHost !== true || instance !== undefined || first === undefined) return undefined;
+function firstNode({ environment, file, report }: RingReading, first: NamedNode): number | undefined {
+  if (environment.anyHost !== true || environment.instance !== undefined) return undefined;
   const text = `no node is this host; the file is read as "${first.ring0Address}" would`;
   report.warn({ origin: file, key: 'nodelist' }, text);
   return first.position;
@@ -113,12 +97,9 @@ function addressList(environment: Environment): string {
 }
 
 function namedNodes(
-  collected: Collected,
-  transport: TransportName,
-  file: Origin,
-  report: Report,
+  { store, report, transport, file }: RingReading,
+  origins: readonly Origin[],
 ): NamedNode[] | undefined {
-  const origins = collected.nodes;
   if (origins.length === 0) {
     const text =
       'there are no nodes; add "nodelist { node { ring0_addr: ADDRESS } }" with a node section for each node';
@@ -132,12 +113,14 @@ function namedNodes(
   }
   const nodes: NamedNode[] = [];
   for (const [position, origin] of origins.entries()) {
-    const written = LINKS.map(
-      (link) => collected.store.string(`nodelist.node.${position}.ring${link}_addr`) || undefined,
-    );
-    if (transport !== 'knet') refuseFurtherLinks(written.splice(1), position, transport, collected.store, report);
+    const written = LINKS.map((link) => store.string(`nodelist.node.${position}.ring${link}_addr`) || undefined);
+    const further = transport === 'knet' ? -1 : written.splice(1).findIndex((address) => address !== undefined);
+    if (further >= 0) {
+      const text = `${transport} has one link only; remove it, bond the networks, or set "transport: knet" on every node`;
+      report.problem('totem', store.placeOf(`nodelist.node.${position}.ring${further + 1}_addr`), text);
+    }
     const ring0Address = written.find((address) => address !== undefined);
-    const name = collected.store.string(`nodelist.node.${position}.name`);
+    const name = store.string(`nodelist.node.${position}.name`);
     if (ring0Address === undefined) {
       const path = `nodelist.node.${position}.ring0_addr`;
       report.missing('totem', path, { origin, key: 'nodelist.node' }, 'the node needs "ring0_addr: ADDRESS"');
@@ -146,31 +129,11 @@ function namedNodes(
   return nodes.length === origins.length ? nodes : undefined;
 }
 
-function refuseFurtherLinks(
-  further: readonly (string | undefined)[],
-  position: number,
-  transport: TransportName,
-  store: ConfigStore,
-  report: Report,
-): void {
-  const place = further.findIndex((address) => address !== undefined);
-  if (place < 0) return;
-  const name = `ring${place + 1}_addr`;
-  const { origin } = store.find(`nodelist.node.${position}.${name}`)!;
-  const text = `${transport} has one link only; remove it, bond the networks, or set "transport: knet" on every node`;
-  report.problem('totem', { origin, key: `nodelist.node.${name}`, value: further[place]! }, text);
-}
-
 async function resolveNode(
+  { store, report, transport, ipVersion, resolver }: RingReading,
   node: NamedNode,
   isPeer: boolean,
   links: readonly number[],
-  transport: TransportName,
-  ipVersion: IpVersion,
-  clearHighBit: boolean,
-  store: ConfigStore,
-  resolver: NameResolver,
-  report: Report,
 ): Promise<NodeConfig | undefined> {
   const { position, ring0Address, written, name } = node;
   const path = `nodelist.node.${position}`;
@@ -204,8 +167,7 @@ async function resolveNode(
     addresses[link] = address.address;
   }
   if (given === 0) {
-    const at = { origin: store.find(`${path}.nodeid`)!.origin, key: 'nodelist.node.nodeid', value: '0' };
-    report.warn(at, 'is not a valid node id; the one derived from the address is used');
+    report.warn(store.placeOf(`${path}.nodeid`), 'is not a valid node id; the one derived from the address is used');
   }
   if (transport === 'knet' && (!given || given > MAX_KNET_NODE_ID)) {
     const at = { origin: store.find(`${path}.nodeid`)?.origin ?? node.origin, key: 'nodelist.node.nodeid' };
@@ -213,6 +175,7 @@ async function resolveNode(
     report.missing('totem', `${path}.nodeid`, at, text);
     return undefined;
   }
+  const clearHighBit = store.string('totem.clear_node_high_bit') === 'yes';
   const nodeId = given || (await deriveNodeId(ring0Address, clearHighBit, resolver));
   if (nodeId === undefined) {
     const at = { origin: node.origin, key: 'nodelist.node' };

@@ -1,6 +1,6 @@
 import { readOptions } from '../services/votequorum/options.js';
 import type { QuorumKeys } from '../services/votequorum/options.js';
-import type { Origin, Place, Report } from './errors.js';
+import type { Origin, Report } from './errors.js';
 import type { QuorumConfig, ServiceConfig } from './model.js';
 import type { NodeList } from './nodes.js';
 import type { ConfigStore } from './store.js';
@@ -22,11 +22,11 @@ export function quorumOf(
   const provider = hasCman ? 'quorum_cman' : (named ?? 'none');
   if (hasCman && named === 'corosync_votequorum') {
     const text = `and the service ${CMAN} would both provide quorum; remove one of them`;
-    report.problem('quorum', placeOf(store, 'quorum.provider', file), text);
+    report.problem('quorum', store.placeOf('quorum.provider', file), text);
   }
   const { options, problems } = readOptions(keysOf(store, list));
   for (const { key, text, isContradiction } of problems) {
-    const at = placeOf(store, `quorum.${key}`, file);
+    const at = store.placeOf(`quorum.${key}`, file);
     // Contradictions are harmless without votequorum.
     if (isContradiction === true && provider === 'corosync_votequorum') report.problem('quorum', at, text);
     else report.warn(at, text);
@@ -49,10 +49,4 @@ function keysOf(store: ConfigStore, list: NodeList): QuorumKeys {
     string: (key) => store.string(key),
     keys: (prefix) => [...store.under(prefix)].map(({ entry }) => entry.path),
   };
-}
-
-function placeOf(store: ConfigStore, key: string, file: Origin): Place {
-  const stored = store.find(key);
-  if (stored === undefined) return { origin: file, key };
-  return { origin: stored.origin, key, value: String(stored.entry.value) };
 }

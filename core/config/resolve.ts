@@ -134,7 +134,7 @@ function byHostName(nodes: readonly NodeNames[], hostname: string): number | und
 }
 
 function byNumericAddress(nodes: readonly NodeNames[], addresses: readonly string[]): number | undefined {
-  return firstOf(addresses, (address) => positionOf(nodes, address, withoutZone));
+  return addresses.map((address) => positionOf(nodes, address, withoutZone)).find((position) => position !== undefined);
 }
 
 /** Uses the ring addresses, which are already resolved. */
@@ -144,10 +144,9 @@ async function byKnownAddress(
   resolver: NameResolver,
 ): Promise<number | undefined> {
   const found = await Promise.all(nodes.map((node) => resolver.all(node.ring0Address)));
-  return firstOf(addresses, (address) => {
-    const position = found.findIndex((list) => list.some((one) => withoutZone(one.address) === address));
-    return position < 0 ? undefined : position;
-  });
+  return addresses
+    .map((address) => found.findIndex((list) => list.some((one) => withoutZone(one.address) === address)))
+    .find((position) => position >= 0);
 }
 
 /** Looks up the interfaces' addresses and the nodes' names in DNS, and takes the first match. */
@@ -169,14 +168,6 @@ function byFurtherNames(
     ...nodes.flatMap(({ name }, position) => (name === undefined ? [] : [byName(name, position)])),
     ...addresses.map(byAddressName),
   ]);
-}
-
-function firstOf<T>(list: readonly T[], find: (one: T) => number | undefined): number | undefined {
-  for (const one of list) {
-    const found = find(one);
-    if (found !== undefined) return found;
-  }
-  return undefined;
 }
 
 /** Resolves with the first defined result, without waiting for the others; undefined if there is none. */
@@ -206,6 +197,5 @@ function namesOf(node: NodeNames): string[] {
 }
 
 function withoutDomain(name: string): string {
-  const dot = name.indexOf('.');
-  return dot < 0 ? name : name.slice(0, dot);
+  return name.split('.')[0]!;
 }

@@ -1,4 +1,4 @@
-import type { Origin } from './errors.js';
+import type { Origin, Place } from './errors.js';
 import type { CmapEntry } from './model.js';
 
 /** A key with its typed value and origin. */
@@ -36,6 +36,16 @@ export class ConfigStore {
   bigint(path: string): bigint | undefined {
     const value = this.keys.get(path)?.entry.value;
     return typeof value === 'bigint' ? value : undefined;
+  }
+
+  /** A key with its value, for a message. A key that may be unset needs a `fallback`. */
+  placeOf(path: string, fallback?: Origin): Place {
+    const stored = this.keys.get(path);
+    // The file has no numbers in the names of these sections.
+    const key = path.replace(/^(nodelist\.node|totem\.interface)\.\d+/, '$1');
+    return stored === undefined
+      ? { origin: fallback!, key }
+      : { origin: stored.origin, key, value: `${stored.entry.value}` };
   }
 
   /** Every key that starts with `prefix`. */

@@ -17,10 +17,7 @@ const INSTANCE = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,31}$/;
 export function systemOf(store: ConfigStore, environment: Environment, report: Report): SystemConfig {
   const instance = environment.instance ?? store.string('system.instance');
   if (instance !== undefined && !INSTANCE.test(instance)) {
-    const at = {
-      origin: store.find('system.instance')?.origin ?? { file: 'command line', line: 0 },
-      key: 'system.instance',
-    };
+    const at = store.placeOf('system.instance', { file: 'command line', line: 0 });
     const text = 'must be 1 to 32 letters, digits, dots, dashes or underscores, the first a letter or digit';
     report.problem('parse', { ...at, value: instance }, text);
   }
@@ -49,13 +46,11 @@ function recordingOf(store: ConfigStore, stateDir: string): string | undefined {
 }
 
 function priorityOf(store: ConfigStore, report: Report): number | 'min' | 'max' | undefined {
-  const stored = store.find('system.priority');
-  if (stored === undefined) return undefined;
-  const value = String(stored.entry.value);
-  if (value === 'min' || value === 'max') return value;
+  const value = store.string('system.priority');
+  if (value === undefined || value === 'min' || value === 'max') return value;
   const number = parseInteger(value);
   if (number === undefined || number < -2147483648n || number > 2147483647n) {
-    const at = { origin: stored.origin, key: 'system.priority', value };
+    const at = store.placeOf('system.priority');
     report.problem('totem', at, 'must be "max", "min" or a nice value, -20 (most urgent) to 19');
     return undefined;
   }

@@ -28,10 +28,7 @@ export function countForToken(store: ConfigStore, nodeCount: number): number {
  * @param nodeCount the result of `countForToken`; the token timeout grows with it
  */
 export function tuningOf(store: ConfigStore, nodeCount: number, file: Origin, report: Report): TotemTuning {
-  const fail = (key: string, text: string): void => {
-    const set = store.find(`totem.${key}`);
-    report.problem('totem', { origin: set?.origin ?? file, key: `totem.${key}`, ...shown(set?.entry.value) }, text);
-  };
+  const fail = (key: string, text: string): void => report.problem('totem', store.placeOf(`totem.${key}`, file), text);
 
   const { tokenCoefficientMs, ...set } = readFields(TOTEM_DIRECTIVES, store, 'totem');
   const tokenMs = set.tokenMs + Math.max(0, nodeCount - 2) * tokenCoefficientMs;
@@ -63,5 +60,3 @@ export function tuningOf(store: ConfigStore, nodeCount: number, file: Origin, re
   }
   return { ...set, tokenMs, tokenRetransmitMs, holdMs, consensusMs, detectsExits };
 }
-
-const shown = (value: unknown): { value?: string } => (value === undefined ? {} : { value: String(value) });

@@ -16,13 +16,9 @@ const LOG_LINE = new RegExp(
 );
 
 /** Reads a blackbox file, or the output of `chorale log --json`: one record per line. */
-export async function* recordFile(
-  path: string,
-  lines: AsyncIterable<string>,
-  notice: Notice,
-): AsyncGenerator<PlacedEntry> {
+export function recordFile(path: string, lines: AsyncIterable<string>, notice: Notice): AsyncGenerator<PlacedEntry> {
   const reader = new RecordReader(path);
-  yield* entriesOf(path, lines, notice, (line) => {
+  return entriesOf(path, lines, notice, (line) => {
     const record = parseRecord(line);
     return record && reader.read(record);
   });
@@ -49,19 +45,12 @@ export function isLogLine(line: string): boolean {
 export function parseLogLine(line: string, source: string, writtenMs: number): LogEntry | undefined {
   const match = LOG_LINE.exec(line);
   if (match === null) return undefined;
-  const [, month, day, hours, minutes, seconds, milliseconds = '0', host, severity, subsystem, text] = match;
+  const month = match[1];
+  const [day, ...time] = match.slice(2, 7).map((digits = '0') => Number(digits));
+  const [host, severity, subsystem, text] = match.slice(7);
   const monthIndex = MONTHS.indexOf(month!) / 3;
   if (!Number.isInteger(monthIndex) || monthIndex < 0) return undefined;
-  const timeIn = (year: number): number =>
-    new Date(
-      year,
-      monthIndex,
-      Number(day),
-      Number(hours),
-      Number(minutes),
-      Number(seconds),
-      Number(milliseconds),
-    ).getTime();
+  const timeIn = (year: number): number => new Date(year, monthIndex, day, ...time).getTime();
   const year = new Date(writtenMs).getFullYear();
   const timeMs = timeIn(year) > writtenMs + DAY_MS ? timeIn(year - 1) : timeIn(year);
   return { timeMs, severity: severity as Severity, subsystem: subsystem!, text: text!, host: host!, source };

@@ -25,21 +25,22 @@ export async function* recordingLog(
   { plugins, severity, untilMs }: RecordingLogOptions,
   notice: Notice,
 ): AsyncGenerator<PlacedEntry> {
-  const recording = open(path);
-  const lines: PlacedEntry[] = [];
-  let node: OrderedNode | undefined;
-  const { nodeId } = recording.header.options;
-  const maxRank = SEVERITIES.indexOf(severity);
-  const logger = (subsystem: string, now: () => number): Logger => ({
-    enabled: (one) => SEVERITIES.indexOf(one) <= maxRank,
-    log: (one, text) => {
-      if (SEVERITIES.indexOf(one) > maxRank) return;
-      const entry = { timeMs: now(), severity: one, subsystem, text, nodeId, source: path };
-      const ring = node?.orderedRing;
-      lines.push(entryAt(entry, ring && { ring: ring.ringId, members: ring.members, sequence: node!.delivered }));
-    },
-  });
+  let recording: Recording | undefined;
   try {
+    recording = readRecording(path);
+    const lines: PlacedEntry[] = [];
+    let node: OrderedNode | undefined;
+    const { nodeId } = recording.header.options;
+    const maxRank = SEVERITIES.indexOf(severity);
+    const logger = (subsystem: string, now: () => number): Logger => ({
+      enabled: (one) => SEVERITIES.indexOf(one) <= maxRank,
+      log: (one, text) => {
+        if (SEVERITIES.indexOf(one) > maxRank) return;
+        const entry = { timeMs: now(), severity: one, subsystem, text, nodeId, source: path };
+        const ring = node?.orderedRing;
+        lines.push(entryAt(entry, ring && { ring: ring.ringId, members: ring.members, sequence: node!.delivered }));
+      },
+    });
     const { replay } = await ReplayedDaemon.create(recording, {
       verify: false,
       plugins,
@@ -61,16 +62,7 @@ export async function* recordingLog(
     if (error instanceof RecordingError) throw new LogError(error.message, { cause: error });
     throw error;
   } finally {
-    recording.close();
-  }
-}
-
-function open(path: string): Recording {
-  try {
-    return readRecording(path);
-  } catch (error) {
-    if (error instanceof RecordingError) throw new LogError(error.message, { cause: error });
-    throw error;
+    recording?.close();
   }
 }
 

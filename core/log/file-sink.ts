@@ -9,7 +9,6 @@ const writeFile = promisify(write);
 
 /** The delay before a write to a slow reader is retried. */
 const RETRY_MS = 20;
-const STDERR = 2;
 /** O_NONBLOCK: opening a pipe must not wait for a reader. */
 const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | constants.O_NONBLOCK;
 const NEW_LINE = 10;
@@ -18,7 +17,7 @@ const NEW_LINE = 10;
  * Writes through the thread pool, so that a slow disk or a blocked reader never stalls the ring. `process.stderr` would write
  * synchronously.
  */
-abstract class DescriptorSink implements Sink {
+export class DescriptorSink implements Sink {
   /** The current operation on the descriptor; the next one waits for it. */
   private last: Promise<void> = Promise.resolve();
   /** A full disk left a partial line. */
@@ -29,9 +28,6 @@ abstract class DescriptorSink implements Sink {
   write(lines: readonly string[]): Promise<void> {
     return this.inTurn(() => this.writeAll(Buffer.from(`${this.torn ? '\n' : ''}${lines.join('\n')}\n`)));
   }
-
-  abstract reopen(): Promise<void>;
-  abstract close(): Promise<void>;
 
   protected inTurn(action: () => Promise<void>): Promise<void> {
     const done = this.last.then(action);
@@ -61,7 +57,7 @@ export class FileSink extends DescriptorSink {
     super(openSync(path, APPEND));
   }
 
-  override reopen(): Promise<void> {
+  reopen(): Promise<void> {
     return this.inTurn(async () => {
       const old = this.descriptor;
       this.descriptor = await openFile(this.path, APPEND);
@@ -69,7 +65,7 @@ export class FileSink extends DescriptorSink {
     });
   }
 
-  override close(): Promise<void> {
+  close(): Promise<void> {
     return this.inTurn(() => closeFile(this.descriptor));
   }
 }
@@ -78,19 +74,4 @@ export class FileSink extends DescriptorSink {
 export async function tryFile(path: string): Promise<void> {
   const descriptor = await openFile(path, APPEND).catch(() => undefined);
   if (descriptor !== undefined) await closeFile(descriptor);
-}
-
-/** Standard error. */
-export class StderrSink extends DescriptorSink {
-  constructor() {
-    super(STDERR);
-  }
-
-  override reopen(): Promise<void> {
-    return Promise.resolve();
-  }
-
-  override close(): Promise<void> {
-    return this.inTurn(() => Promise.resolve());
-  }
 }

@@ -90,14 +90,14 @@ export class LogTarget {
     return this.pending === 0 ? Promise.resolve() : new Promise((resolve) => this.waiting.push(resolve));
   }
 
-  reopen(): Promise<void> {
-    return this.sink.reopen();
+  async reopen(): Promise<void> {
+    await this.sink.reopen?.();
   }
 
   async close(): Promise<void> {
     await this.flush();
     this.winston.close();
-    await this.sink.close();
+    await this.sink.close?.();
   }
 
   private schedule(): void {

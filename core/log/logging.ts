@@ -1,10 +1,10 @@
 import { RATE_LIMIT_PERIOD_MS, RateLimit } from '../base/log-limits.js';
 import { subsystemKey } from '../base/subsystems.js';
 import { ConfigError } from '../config/errors.js';
-import { FileSink, StderrSink, tryFile } from './file-sink.js';
+import { DescriptorSink, FileSink, tryFile } from './file-sink.js';
 import { formatLine, rankOf } from './line.js';
 import { LogTarget } from './log-target.js';
-import { FACILITY_NUMBERS, SyslogSink } from './syslog-sink.js';
+import { FACILITY_NAMES, SyslogSink } from './syslog-sink.js';
 import type { Logger, LoggerOf, Severity } from '../base/logger.js';
 import type { LoggingConfig, LogTargets } from '../config/model.js';
 import type { LineStyle, LogIdentity, LogLine } from './line.js';
@@ -65,7 +65,7 @@ export function createLogging(
 
 function hostSinks(identity: LogIdentity): SinkFactory {
   return {
-    stderr: () => new StderrSink(),
+    stderr: () => new DescriptorSink(STDERR_FD),
     syslog: () => new SyslogSink(identity),
     file: (path) => new FileSink(path),
   };
@@ -81,6 +81,7 @@ interface Route {
 /** Keys of the targets that are not files; a file's key is its path, which begins with a slash. */
 const STDERR = 'stderr';
 const SYSLOG = 'syslog';
+const STDERR_FD = 2;
 
 class TargetedLogging implements Logging {
   private targets = new Map<string, LogTarget>();
@@ -222,7 +223,7 @@ class TargetedLogging implements Logging {
 
   private routesOf(subsystem: string): Route[] {
     const settings = this.logging.subsystems.get(subsystemKey(subsystem)) ?? this.logging;
-    const facility = FACILITY_NUMBERS[settings.syslogFacility] ?? FACILITY_NUMBERS['daemon']!;
+    const facility = FACILITY_NAMES.indexOf(settings.syslogFacility);
     const route = (key: string, priority: Severity): Route[] => {
       const target = this.targets.get(key);
       return target === undefined ? [] : [{ target, rank: effectiveRank(settings, priority), facility }];
@@ -237,10 +238,10 @@ class TargetedLogging implements Logging {
 }
 
 function newLine(subsystem: string, rank: number, text: string): LogLine {
-  return { timeMs: Date.now(), rank, subsystem, text, facility: FACILITY_NUMBERS['daemon']! };
+  return { timeMs: Date.now(), rank, subsystem, text, facility: FACILITY_NAMES.indexOf('daemon') };
 }
 
-function effectiveRank(settings: LogTargets, priority: Severity): number {
+export function effectiveRank(settings: LogTargets, priority: Severity): number {
   if (settings.debug === 'off') return rankOf(priority);
   return rankOf(settings.debug === 'on' ? 'debug' : 'trace');
 }

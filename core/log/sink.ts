@@ -2,7 +2,7 @@
 export interface Sink {
   /** Writes lines, in order, each with its newline. Settles when they are out of this process; rejects if they are lost. */
   write(lines: readonly string[]): Promise<void>;
-  /** Reopens the file by name. Other sinks do nothing. */
-  reopen(): Promise<void>;
-  close(): Promise<void>;
+  /** Reopens the file by name. Only a file has it. */
+  reopen?(): Promise<void>;
+  close?(): Promise<void>;
 }

@@ -3,24 +3,11 @@ import { loadNative } from '../platform/native.js';
 import type { LogIdentity } from './line.js';
 import type { Sink } from './sink.js';
 
-/** syslog's numbers of facilities. */
-export const FACILITY_NUMBERS: Readonly<Record<string, number>> = {
-  ...{
-    kern: 0,
-    user: 1,
-    mail: 2,
-    daemon: 3,
-    auth: 4,
-    syslog: 5,
-    lpr: 6,
-    news: 7,
-    uucp: 8,
-    cron: 9,
-    authpriv: 10,
-    ftp: 11,
-  },
-  ...{ local0: 16, local1: 17, local2: 18, local3: 19, local4: 20, local5: 21, local6: 22, local7: 23 },
-};
+/** syslog's facilities, by their numbers. 12 to 15 have no names. */
+export const FACILITY_NAMES = [
+  ...['kern', 'user', 'mail', 'daemon', 'auth', 'syslog', 'lpr', 'news', 'uucp', 'cron', 'authpriv', 'ftp'],
+  ...['', '', '', '', 'local0', 'local1', 'local2', 'local3', 'local4', 'local5', 'local6', 'local7'],
+];
 
 /** Longer lines are truncated, because some syslog daemons drop them entirely. */
 const MAX_LINE = 8192;
@@ -47,14 +34,6 @@ export class SyslogSink implements Sink {
     for (const line of lines) {
       while (!this.trySend(this.messageOf(line), performance.now() < until)) await pause(RETRY_MS);
     }
-  }
-
-  reopen(): Promise<void> {
-    return Promise.resolve();
-  }
-
-  close(): Promise<void> {
-    return Promise.resolve();
   }
 
   /** Returns false if syslog's queue is full and the caller should retry. */

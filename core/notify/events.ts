@@ -63,7 +63,7 @@ export type ClusterEvent = NodeEvent | QuorumEvent | LinkEvent | ConnectionEvent
 export interface Target {
   notify(event: ClusterEvent): void;
   /** Flushes what it can within a short timeout. */
-  close(): Promise<void>;
+  close?(): Promise<void>;
 }
 
 /** Reports a problem to the user. */

@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { messageOf } from '../base/errors.js';
+import { printable } from '../base/printable.js';
 import type { ConnectOptions } from '../client/connect.js';
 import { loadNative } from '../platform/native.js';
 import type { Warn, Target } from './events.js';
-import { PrintTarget, SyslogTarget } from './line-target.js';
+import { lineOf } from './events.js';
+import { SyslogTarget } from './line-target.js';
 import { ClusterWatch } from './watch.js';
 
 /** The destinations of events; at least one must be given. */
@@ -25,55 +27,41 @@ export interface NotifyDependencies {
   readonly daemon: ConnectOptions;
   readonly print: (line: string) => void;
   readonly complain: Warn;
-  readonly signal: AbortSignal;
 }
 
 /** Forwards cluster events to the targets until it is aborted. */
-export class Notifier {
-  private cluster = '';
+export type Notifier = (signal: AbortSignal) => Promise<void>;
 
-  private constructor(
-    private readonly options: NotifyOptions,
-    private readonly dependencies: NotifyDependencies,
-    private readonly makers: readonly (() => Target)[],
-  ) {}
-
-  /** Validates the options and loads only the targets in use. Rejects with an Error that names the invalid option. */
-  static async create(options: NotifyOptions, dependencies: NotifyDependencies): Promise<Notifier> {
-    const { print, syslog, snmpManager, community = '', dbus, webhooks = [], secretFile } = options;
-    const { complain } = dependencies;
-    const makers: (() => Target)[] = [];
-    const notifier = new Notifier(options, dependencies, makers);
-    if (print) makers.push(() => new PrintTarget(dependencies.print));
-    if (syslog) makers.push(() => new SyslogTarget(complain));
-    if (snmpManager !== undefined) {
-      const { SnmpTarget, parseManager } = await import('./snmp/target.js');
-      const manager = parseManager(snmpManager);
-      makers.push(() => new SnmpTarget(manager, community, complain));
-    }
-    if (webhooks.length > 0) {
-      const { parseSecret, parseWebhook } = await import('./webhook/request.js');
-      const { WebhookTarget } = await import('./webhook/target.js');
-      const secret = secretFile === undefined ? undefined : fromFile(secretFile, parseSecret);
-      for (const text of webhooks) {
-        const url = text.startsWith('@')
-          ? fromFile(text.slice(1), (word) => parseWebhook(word.trim()))
-          : parseWebhook(text);
-        const cluster = (): string => notifier.cluster;
-        makers.push(() => new WebhookTarget({ url, cluster, complain, ...(secret && { secret }) }));
-      }
-    }
-    if (dbus) {
-      const { DbusTarget } = await import('./dbus/target.js');
-      makers.push(() => new DbusTarget(complain));
-    }
-    return notifier;
+/** Validates the options and loads only the targets in use. Rejects with an Error that names the invalid option. */
+export async function createNotifier(options: NotifyOptions, dependencies: NotifyDependencies): Promise<Notifier> {
+  const { print, syslog, snmpManager, community = '', dbus, webhooks = [], secretFile, names } = options;
+  const { daemon, complain } = dependencies;
+  const makers: (() => Target)[] = [];
+  let clusterName = '';
+  if (print) makers.push(() => ({ notify: (event) => dependencies.print(`[notice] ${printable(lineOf(event))}`) }));
+  if (syslog) makers.push(() => new SyslogTarget(complain));
+  if (snmpManager !== undefined) {
+    const { SnmpTarget, parseManager } = await import('./snmp/target.js');
+    const manager = parseManager(snmpManager);
+    makers.push(() => new SnmpTarget(manager, community, complain));
   }
-
-  async run(): Promise<void> {
-    const { daemon, complain, signal } = this.dependencies;
-    const { print, syslog, dbus, names } = this.options;
-    const targets = this.makers.map((make) => make());
+  if (webhooks.length > 0) {
+    const { parseSecret, parseWebhook } = await import('./webhook/request.js');
+    const { WebhookTarget } = await import('./webhook/target.js');
+    const secret = secretFile === undefined ? undefined : fromFile(secretFile, parseSecret);
+    for (const text of webhooks) {
+      const url = text.startsWith('@')
+        ? fromFile(text.slice(1), (word) => parseWebhook(word.trim()))
+        : parseWebhook(text);
+      makers.push(() => new WebhookTarget({ url, cluster: () => clusterName, complain, ...(secret && { secret }) }));
+    }
+  }
+  if (dbus) {
+    const { DbusTarget } = await import('./dbus/target.js');
+    makers.push(() => new DbusTarget(complain));
+  }
+  return async (signal) => {
+    const targets = makers.map((make) => make());
     let isReady = false;
     const watch = new ClusterWatch({
       daemon,
@@ -83,7 +71,7 @@ export class Notifier {
         for (const target of targets) target.notify(event);
       },
       connected: (cluster) => {
-        this.cluster = cluster;
+        clusterName = cluster;
         if (!isReady) loadNative().sdNotify('READY=1');
         isReady = true;
       },
@@ -91,8 +79,8 @@ export class Notifier {
       signal,
     });
     await watch.run();
-    await Promise.all(targets.map((target) => target.close()));
-  }
+    await Promise.all(targets.map((target) => target.close?.()));
+  };
 }
 
 function fromFile<T>(path: string, read: (text: string) => T): T {

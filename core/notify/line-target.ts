@@ -7,19 +7,6 @@ import type { ClusterEvent, Warn, Target } from './events.js';
 const EVENT = 3 * 8 + 5;
 const WARNING = 3 * 8 + 4;
 
-/** Prints one line per event, as corosync-notifyd does. */
-export class PrintTarget implements Target {
-  constructor(private readonly print: (line: string) => void) {}
-
-  notify(event: ClusterEvent): void {
-    this.print(`[notice] ${printable(lineOf(event))}`);
-  }
-
-  close(): Promise<void> {
-    return Promise.resolve();
-  }
-}
-
 /** The system log, under the name that corosync-notifyd has there. */
 export class SyslogTarget implements Target {
   private readonly sink = new SyslogSink({ program: 'notifyd', hostname: '', pid: process.pid });

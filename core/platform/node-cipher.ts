@@ -7,6 +7,7 @@ import {
   randomBytes,
 } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
+import { concat } from '../base/bytes.js';
 import { KEY_BYTES, TAG_BYTES } from '../base/cipher.js';
 import type { Cipher } from '../base/cipher.js';
 import { blake2b } from './blake2b.js';
@@ -76,11 +77,5 @@ function subkey(key: Uint8Array, count: number): Buffer {
 
 /** Unlike `Buffer.concat`, this shares no memory with other buffers, so that a thread can pass the result on. */
 function joined(...parts: readonly Uint8Array[]): Buffer {
-  const whole = Buffer.allocUnsafeSlow(parts.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
+  return Buffer.from(concat(parts).buffer);
 }

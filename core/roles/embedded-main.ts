@@ -48,11 +48,7 @@ class StartRefused extends Error {
 
 async function start(): Promise<Daemon> {
   const { config, warnings } = await embeddedConfig(settings);
-  const sink: Sink = {
-    write: async (lines) => post({ kind: 'log', lines }),
-    reopen: async () => undefined,
-    close: async () => undefined,
-  };
+  const sink: Sink = { write: async (lines) => post({ kind: 'log', lines }) };
   const recent = new RecentLines();
   const identity = { program: 'chorale', hostname: hostname(), pid: process.pid };
   logging = createLogging(

@@ -2,6 +2,7 @@ import { CsErrorCode } from '../base/errors.js';
 import { isPowerOfTwo } from '../base/log-limits.js';
 import type { Logger } from '../base/logger.js';
 import { MalformedMessage } from '../base/message-view.js';
+import type { MessageView } from '../base/message-view.js';
 import type { Client, RequestHandler } from '../host/service-engine.js';
 import type { MessageReceiver } from '../base/ring.js';
 import { response } from '../protocol/packet.js';
@@ -39,11 +40,14 @@ export function ringHandlers(refusals: Refusals, handlers: readonly RingHandler[
   });
 }
 
+/** The whole response, or a cs_error_t for one without a body. Nothing, if the handler responds by itself or not at all. */
+type Respond = (client: Client, request: MessageView) => Uint8Array | number | void;
+
 /**
  * A client request handler, with the minimum request length including the header, and the response id (undefined without a response).
  * A handler must read the whole request before it changes anything or responds.
  */
-export type ClientHandler = readonly [minimum: number, responseId: number | undefined, handle: RequestHandler];
+export type ClientHandler = readonly [minimum: number, responseId: number | undefined, handle: Respond];
 
 /** Wraps handlers so that a malformed request is counted and gets ERR_INVALID_PARAM. */
 export function requestHandlers(refusals: Refusals, handlers: readonly ClientHandler[]): RequestHandler[] {
@@ -58,7 +62,9 @@ export function requestHandlers(refusals: Refusals, handlers: readonly ClientHan
         return;
       }
       try {
-        handle(client, message);
+        const result = handle(client, message);
+        if (result === undefined) return;
+        client.respond([typeof result === 'number' ? response(responseId!, result).bytes : result]);
       } catch (thrown) {
         if (!(thrown instanceof MalformedMessage)) throw thrown;
         refuse(client, `is malformed: ${thrown.message}`);

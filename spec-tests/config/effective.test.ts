@@ -42,6 +42,11 @@ describe('the settings in effect', () => {
     ['system.instance', system('instance: a')],
     ['system.http', system(HTTP)],
     ['system.http_token_file', system(`${HTTP}\nhttp_token_file: /a`), system(HTTP)],
+    [
+      'system.http_admin_token_file',
+      system(`${HTTP}\nhttp_token_file: /a\nhttp_admin_token_file: /b`),
+      system(`${HTTP}\nhttp_token_file: /a`),
+    ],
     ['system.http_cert_file', system(`${HTTP}\nhttp_cert_file: /a\nhttp_key_file: /b`), system(HTTP)],
   ];
   for (const [key, after, before] of changes) {

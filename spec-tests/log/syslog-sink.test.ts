@@ -107,7 +107,6 @@ describe('the system log', () => {
     syslog = await FakeSyslog.start(path);
     await sink.write(['<30>after']);
     expect((await syslog.count(1))[0]).to.match(/ after$/);
-    await sink.close();
     await syslog.stop();
   });
 
@@ -144,7 +143,6 @@ describe('the system log', () => {
     const sink = new SyslogSink(IDENTITY, path);
     const count = 500;
     for (let i = 0; i < count; i++) await sink.write([`<30>line ${i}`]);
-    await sink.close();
     const messages = await syslog.count(count);
     expect(messages.map((message) => Number(message.split(' ').at(-1)))).to.deep.equal([...Array(count).keys()]);
     await syslog.stop();

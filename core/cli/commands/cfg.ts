@@ -2,14 +2,13 @@ import { CsError, CsErrorCode } from '../../base/errors.js';
 import { openCfg } from '../../client/cfg/index.js';
 import type { CfgClient, NodeState } from '../../client/cfg/index.js';
 import { nodeIdOf, readNodes } from '../../command/cluster-nodes.js';
-import { CommandError, withService } from '../../command/context.js';
+import { failed, usage, withService } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
 import { done, show, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import type { Style } from '../../command/style.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
-import { tableLines } from '../../command/table.js';
+import { right, tableLines } from '../../command/table.js';
 import type { Command } from 'commander';
 
 /** `chorale cfg`, the equivalent of corosync-cfgtool. */
@@ -46,7 +45,7 @@ function addQueries(cfg: Command, { io, daemon }: CommandContext): void {
     );
     if (found.length === 0 && wanted !== undefined) {
       const known = links.map(({ link, address }) => `${link} (${address})`).join(', ');
-      throw new CommandError(CommandExit.USAGE, `there is no link ${wanted}: this node has ${known}`);
+      throw usage(`there is no link ${wanted}: this node has ${known}`);
     }
     const data = found.map((link) => ({
       ...link,
@@ -107,10 +106,10 @@ function addActions(cfg: Command, { io, daemon }: CommandContext): void {
       .description('Kills the daemon of a node without a graceful leave. The other nodes see a failure.')
       .argument('<node>', 'node id or name')
       .option('--reason <text>', 'the reason that the node logs', 'Killed by chorale cfg kill'),
-  ).action(async (node: string, { reason, json }: JsonOption & { reason: string }) => {
+  ).action(async (node: string, { reason, ...json }: JsonOption & { reason: string }) => {
     const nodeId = await nodeIdOf(daemon(), node);
     await withService(daemon(), openCfg, (client) => client.killNode(nodeId, reason));
-    done(io, { ...(json && { json }) }, `node ${nodeId} is being killed`, { nodeId });
+    done(io, json, `node ${nodeId} is being killed`, { nodeId });
   });
   withJson(
     cfg
@@ -120,9 +119,9 @@ function addActions(cfg: Command, { io, daemon }: CommandContext): void {
         'Asks the programs that track cfg, such as Pacemaker, for permission, and shuts down the local daemon if none refuses.',
       )
       .option('--force', 'shut down even if a program refuses'),
-  ).action(async ({ force, json }: JsonOption & { force?: true }) => {
+  ).action(async ({ force, ...json }: JsonOption & { force?: true }) => {
     await withService(daemon(), openCfg, (client) => shutDown(client, force === true));
-    done(io, { ...(json && { json }) }, 'the daemon is leaving the ring and shutting down');
+    done(io, json, 'the daemon is leaving the ring and shutting down');
   });
 }
 
@@ -134,7 +133,7 @@ async function shutDown(client: CfgClient, force: boolean): Promise<void> {
   } catch (error) {
     if (!(error instanceof CsError) || error.code !== CsErrorCode.ERR_BUSY) throw error;
     const text = 'a program that tracks cfg refused the shutdown or timed out. Stop it first, or use --force';
-    throw new CommandError(CommandExit.FAILED, text, error.spec);
+    throw failed(text, error.spec);
   }
 }
 
@@ -150,7 +149,7 @@ async function readStates(client: CfgClient, choice: DaemonChoice): Promise<Name
 }
 
 function linkRows(link: number, nodes: readonly NamedNode[], style: Style): string[] {
-  const columns = [{ title: 'nodeid', right: true }, { title: 'name' }, { title: 'state' }] as const;
+  const columns = [right('nodeid'), 'name', 'state'];
   return tableLines(
     columns,
     nodes.map(({ nodeId, name, local, links }) => {
@@ -163,15 +162,7 @@ function linkRows(link: number, nodes: readonly NamedNode[], style: Style): stri
 }
 
 function nodeRows(nodes: readonly NamedNode[], style: Style): string[] {
-  const columns = [
-    { title: 'nodeid', right: true },
-    { title: 'name' },
-    { title: 'state' },
-    { title: 'link', right: true },
-    { title: 'address' },
-    { title: 'link state' },
-    { title: 'mtu', right: true },
-  ] as const;
+  const columns = [right('nodeid'), 'name', 'state', right('link'), 'address', 'link state', right('mtu')];
   const rows = nodes.flatMap((node) => {
     const { nodeId, name, local, reachable } = node;
     const state = local ? 'this node' : reachable ? style.green('reachable') : style.red('unreachable');

@@ -2,15 +2,14 @@ import { Option } from 'commander';
 import type { Command } from 'commander';
 import { openCmap } from '../../client/cmap/index.js';
 import type { OpenCmapOptions } from '../../client/cmap/index.js';
-import { clearStatistics, CLEARABLE } from './cmap/clear.js';
+import type { CommandError } from '../../command/context.js';
 import { entryJson, entryLine, valueText } from './cmap/entries.js';
 import { loadKeys, readKeyFile } from './cmap/load.js';
 import { removeKeys } from './cmap/remove.js';
 import { checkKeyType, inputOf, KEY_TYPES } from './cmap/input.js';
 import { watchKeys } from './cmap/watch.js';
 import type { WatchOptions } from './cmap/watch.js';
-import { CommandError, withService } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
+import { failed, followService, usage, withService } from '../../command/context.js';
 import { countOption, done, show, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
@@ -23,6 +22,8 @@ interface ReadOptions extends JsonOption, MapOption {
   readonly binary?: true;
 }
 
+/** Groups of counters that can be reset separately. */
+const CLEARABLE = ['knet', 'ipc', 'totem', 'schedmiss', 'all'];
 const KEY = 'a key name such as "totem.token": 3 to 255 characters of a-z A-Z 0-9 . _ - / :';
 
 /** `chorale cmap`, the equivalent of corosync-cmapctl. */
@@ -39,26 +40,15 @@ export const cmapFamily: CommandFamily = (program, context) => {
   addStatistics(cmap, context);
 };
 
-function addReading(cmap: Command, { io, daemon }: CommandContext): void {
-  const list = async (prefixes: readonly string[], options: ReadOptions): Promise<void> => {
-    await withService(daemon(), opener(options), async (client) => {
-      const entries: unknown[] = [];
-      for (const prefix of prefixes.length > 0 ? prefixes : ['']) {
-        for await (const [key, entry] of client.entries(prefix)) {
-          if (options.json) entries.push(entryJson(key, entry));
-          else io.out(entryLine(key, entry, options.binary === true));
-        }
-      }
-      if (options.json) show(io, options, entries, () => '');
-    });
-  };
+function addReading(cmap: Command, context: CommandContext): void {
+  const { io, daemon } = context;
   withReading(
     cmap
       .command('list')
       .summary('list keys with their types and values')
       .description('Prints keys in order, as "key (type) = value".')
       .argument('[prefix...]', 'only keys with these prefixes'),
-  ).action(list);
+  ).action((prefixes: string[], options: ReadOptions) => list(prefixes, options, context));
   withReading(
     cmap
       .command('get')
@@ -74,7 +64,7 @@ function addReading(cmap: Command, { io, daemon }: CommandContext): void {
         const entry = await client.get(key);
         if (entry === undefined) missing.push(key);
         else if (options.json) found.push(entryJson(key, entry));
-        else io.out(options.quiet ? valueText(entry, true) : entryLine(key, entry, options.binary === true));
+        else io.out(options.quiet ? valueText(entry) : entryLine(key, entry, options.binary === true));
       }
       if (options.json) show(io, options, found, () => '');
       if (missing.length > 0) throw noKey(missing, options);
@@ -86,9 +76,10 @@ function addReading(cmap: Command, { io, daemon }: CommandContext): void {
     .argument('<key...>', KEY)
     .option('-p, --prefix', 'treat each key as a prefix')
     .addOption(countOption('exit after this many changes'))
-    .action((keys: string[], options: WatchOptions & MapOption) =>
-      watchKeys(daemon(), opener(options), keys, options, io, io.untilInterrupted()),
-    );
+    .action((keys: string[], options: WatchOptions & MapOption) => {
+      const stop = io.untilInterrupted();
+      return followService(daemon(), opener(options), (client) => watchKeys(client, keys, options, io, stop));
+    });
 }
 
 function addWriting(cmap: Command, { io, daemon }: CommandContext): void {
@@ -115,10 +106,10 @@ function addWriting(cmap: Command, { io, daemon }: CommandContext): void {
       .description('delete keys')
       .argument('<key...>', KEY)
       .option('-p, --prefix', 'treat each key as a prefix'),
-  ).action(async (keys: string[], { prefix, json }: JsonOption & { prefix?: true }) => {
+  ).action(async (keys: string[], { prefix, ...json }: JsonOption & { prefix?: true }) => {
     const deleted = await withService(daemon(), openCmap, (client) => removeKeys(client, keys, prefix === true));
     const text = deleted.length === 1 ? `${deleted[0]!} is deleted` : `${deleted.length} keys are deleted`;
-    done(io, { ...(json && { json }) }, text, { keys: deleted });
+    done(io, json, text, { keys: deleted });
   });
   withJson(
     cmap
@@ -137,25 +128,15 @@ function addWriting(cmap: Command, { io, daemon }: CommandContext): void {
   });
 }
 
-function addStatistics(cmap: Command, { io, daemon }: CommandContext): void {
+function addStatistics(cmap: Command, context: CommandContext): void {
+  const { io, daemon } = context;
   withJson(
     cmap
       .command('stats')
       .summary('print ring and client statistics')
       .description('Prints the keys of the map "stats". The same as "cmap list --map stats".')
       .argument('[prefix...]', 'only keys with these prefixes, such as stats.srp'),
-  ).action(async (prefixes: string[], { json }: JsonOption) => {
-    await withService(daemon(), opener({ map: 'stats' }), async (client) => {
-      const entries: unknown[] = [];
-      for (const prefix of prefixes.length > 0 ? prefixes : ['']) {
-        for await (const [key, entry] of client.entries(prefix)) {
-          if (json) entries.push(entryJson(key, entry));
-          else io.out(entryLine(key, entry, false));
-        }
-      }
-      if (json) show(io, { json }, entries, () => '');
-    });
-  });
+  ).action((prefixes: string[], json: JsonOption) => list(prefixes, { ...json, map: 'stats' }, context));
   withJson(
     cmap
       .command('clear')
@@ -163,8 +144,22 @@ function addStatistics(cmap: Command, { io, daemon }: CommandContext): void {
       .description('Resets counters of the map "stats" to 0.')
       .argument('<what>', CLEARABLE.join(', ')),
   ).action(async (what: string, json: JsonOption) => {
-    await clearStatistics(daemon(), what);
+    if (!CLEARABLE.includes(what)) throw usage(`${what} cannot be cleared: use one of ${CLEARABLE.join(', ')}`);
+    await withService(daemon(), opener({ map: 'stats' }), (client) => client.set(`stats.clear.${what}`, 'u32', 1));
     done(io, json, `the counters (${what}) are reset`, { cleared: what });
+  });
+}
+
+async function list(prefixes: readonly string[], options: ReadOptions, { io, daemon }: CommandContext): Promise<void> {
+  await withService(daemon(), opener(options), async (client) => {
+    const entries: unknown[] = [];
+    for (const prefix of prefixes.length > 0 ? prefixes : ['']) {
+      for await (const [key, entry] of client.entries(prefix)) {
+        if (options.json) entries.push(entryJson(key, entry));
+        else io.out(entryLine(key, entry, options.binary === true));
+      }
+    }
+    if (options.json) show(io, options, entries, () => '');
   });
 }
 
@@ -184,9 +179,5 @@ function opener({ map }: MapOption) {
 
 function noKey(keys: readonly string[], { map }: MapOption): CommandError {
   const other = map === 'stats' ? 'chorale cmap stats' : 'chorale cmap list';
-  return new CommandError(
-    CommandExit.FAILED,
-    `no such key: ${keys.join(', ')}. "${other}" lists all keys`,
-    'CS_ERR_NOT_EXIST',
-  );
+  return failed(`no such key: ${keys.join(', ')}. "${other}" lists all keys`, 'CS_ERR_NOT_EXIST');
 }

@@ -5,12 +5,13 @@ import { openCpg } from '../../client/cpg/index.js';
 import { bashCompletion } from '../completion/bash.js';
 import { fishCompletion } from '../completion/fish.js';
 import { commandTree, LIVE_NAMES } from '../completion/tree.js';
-import type { CommandNode, LiveName } from '../completion/tree.js';
+import type { LiveName } from '../completion/tree.js';
 import { zshCompletion } from '../completion/zsh.js';
 import { readNodes } from '../../command/cluster-nodes.js';
 import { withControl, withService } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
 import type { CommandFamily } from '../../command/command-io.js';
+import { keysBelow } from './cmap/remove.js';
 
 const SHELLS = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion } as const;
 type Shell = keyof typeof SHELLS;
@@ -46,8 +47,7 @@ export const completionFamily: CommandFamily = (program, { io, daemon }) => {
 };
 
 export function completionScript(program: Command, shell: Shell): string {
-  const tree: CommandNode = commandTree(program);
-  return SHELLS[shell](program.name(), tree);
+  return SHELLS[shell](program.name(), commandTree(program));
 }
 
 type Lister = (choice: DaemonChoice, beginning: string) => Promise<string[]>;
@@ -73,10 +73,6 @@ function keys(choice: DaemonChoice, map: 'icmap' | 'stats', beginning: string): 
   return withService(
     choice,
     (where) => openCmap({ ...where, map }),
-    async (client) => {
-      const names: string[] = [];
-      for await (const { key } of client.keys(beginning)) names.push(key);
-      return names;
-    },
+    (client) => keysBelow(client, beginning),
   );
 }

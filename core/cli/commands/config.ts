@@ -1,7 +1,6 @@
 import type { Command } from 'commander';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
-import { CommandError } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
+import { usage } from '../../command/context.js';
 import { withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
@@ -21,7 +20,7 @@ export function addConfigCommand(program: Command, context: CommandContext, push
       .argument('[file...]', `one file (default: ${DEFAULT_CONFIG_FILE}), or two to compare`),
   ).action(async (files: string[], options: JsonOption) => {
     const [file = DEFAULT_CONFIG_FILE, other, ...more] = files;
-    if (more.length > 0) throw new CommandError(CommandExit.USAGE, 'name one file, or two to compare them');
+    if (more.length > 0) throw usage('name one file, or two to compare them');
     const { compareSettings, printSettings } = await import('./config/settings.js');
     if (other === undefined) await printSettings(file, options, context);
     else await compareSettings(file, other, options, context);

@@ -28,10 +28,7 @@ export const cpgFamily: CommandFamily = (program, { io, daemon }) => {
     .description('Joins a group and prints its messages and membership changes until Ctrl-C.')
     .argument('<group>', 'group name, up to 128 bytes')
     .addOption(countOption('exit after this many messages'))
-    .action(async (group: string, { json, count }: JsonOption & CountOption) => {
-      const options = { json: json === true, stop: io.untilInterrupted(), ...(count === undefined ? {} : { count }) };
-      await listen(daemon(), group, options, io);
-    });
+    .action((group: string, options: JsonOption & CountOption) => listen(daemon(), group, options, io));
   withJson(
     cpg
       .command('send')
@@ -42,7 +39,7 @@ export const cpgFamily: CommandFamily = (program, { io, daemon }) => {
       .option('--safe', 'safe delivery: deliver a message only when every node has received it'),
   ).action(async (group: string, texts: string[], { safe, json }: JsonOption & { safe?: true }) => {
     const messages = texts.length > 0 ? texts : await linesOf(io.stdin);
-    await send(daemon(), group, messages, { safe: safe === true });
+    await send(daemon(), group, messages, safe === true);
     if (json) show(io, { json }, { done: true, group, messages: messages.length }, () => '');
   });
 };

@@ -84,7 +84,7 @@ export async function loadFamilies(args: readonly string[] = []): Promise<Loaded
     const family = await thirdPartyFamily(subjectOf(args), args);
     if (family !== undefined) return [{ heading: SERVICES, family }];
   }
-  const needsAll = own.length === 0 || name === 'completion' || name === 'complete';
+  const needsAll = own.length === 0 || name === 'completion';
   const wanted = /^(-v|--version)$/.test(args.join(' ')) ? [] : needsAll ? FAMILIES : own;
   return Promise.all(wanted.map(async ({ heading, load }) => ({ heading, family: await load() })));
 }

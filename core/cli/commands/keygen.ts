@@ -1,14 +1,14 @@
-import { closeSync, existsSync, fchmodSync, mkdirSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, fchmodSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { InvalidArgumentError, Option } from 'commander';
+import { InvalidArgumentError } from 'commander';
 import { messageOf } from '../../base/errors.js';
 import { parseNodeIds } from '../../base/node-ids.js';
 import type { NodeIds } from '../../base/node-ids.js';
 import { satelliteKey } from '../../base/satellite-keys.js';
+import type { CommandError } from '../../command/context.js';
 import { MASTER_FILE, readMaster } from '../../config/satellite-keys.js';
 import { systemCipher } from '../../platform/system-cipher.js';
-import { CommandError } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
+import { failed } from '../../command/context.js';
 import { done, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import type { CommandFamily } from '../../command/command-io.js';
@@ -47,15 +47,12 @@ export const keygenFamily: CommandFamily = (program, { io }) => {
           'reads the same format.',
       )
       .option('-k, --key-file <file>', 'the file to write', DEFAULT_KEY_FILE)
-      .addOption(
-        new Option('-s, --size <bytes>', `${MIN_SIZE} to ${MAX_SIZE}`).argParser(keySize).default(DEFAULT_SIZE),
-      )
+      .option('-s, --size <bytes>', `${MIN_SIZE} to ${MAX_SIZE}`, keySize, DEFAULT_SIZE)
       .option('-f, --force', 'overwrite an existing key')
-      .addOption(
-        new Option(
-          '--satellites <ids>',
-          `derive the keys of these satellites (1001, or 1001-1100) from the master key in ${MASTER_FILE} or --key-file`,
-        ).argParser(nodeIds),
+      .option(
+        '--satellites <ids>',
+        `derive the keys of these satellites (1001, or 1001-1100) from the master key in ${MASTER_FILE} or --key-file`,
+        nodeIds,
       )
       .option('--out <dir>', 'the directory for the satellite keys, satellite-ID.key', '.'),
   ).action((options: KeygenOptions) => {
@@ -94,19 +91,14 @@ export function writeKey(file: string, size: number, force: boolean): void {
   }
 }
 
-/** Writes the keys of a range of satellite node ids. Throws a CommandError. */
+/** Writes the keys of a range of satellite node ids. */
 function writeSatelliteKeys(
   masterFile: string,
   [first, last]: readonly [number, number],
   directory: string,
   force: boolean,
 ): string[] {
-  let master: Uint8Array;
-  try {
-    master = readMaster(systemCipher(), masterFile, 'the key of the ring nodes');
-  } catch (error) {
-    throw new CommandError(CommandExit.FAILED, messageOf(error));
-  }
+  const master = readMaster(systemCipher(), masterFile, 'the key of the ring nodes');
   const ids = Array.from({ length: last - first + 1 }, (_, i) => first + i);
   const files = ids.map((nodeId) => join(directory, `satellite-${nodeId}.key`));
   const known = force ? undefined : files.find((file) => existsSync(file));
@@ -125,13 +117,13 @@ function writable(act: () => unknown, option = '--key-file'): void {
     act();
   } catch (error) {
     const text = `the key cannot be written: ${messageOf(error)}. Run as root, or name another ${option === '--out' ? 'directory' : 'file'} with ${option}`;
-    throw new CommandError(CommandExit.FAILED, text);
+    throw failed(text);
   }
 }
 
 function existing(file: string, option = '--key-file'): CommandError {
   const text = `${file} exists and was not touched: name another with ${option}, or replace it with --force`;
-  return new CommandError(CommandExit.FAILED, text);
+  return failed(text);
 }
 
 /** Fails if the file exists. The mode is set explicitly, so that it does not depend on the umask. */
@@ -139,7 +131,7 @@ function writeNew(file: string, key: Uint8Array, mode = KEY_MODE): void {
   const descriptor = openSync(file, 'wx', mode);
   try {
     fchmodSync(descriptor, mode);
-    for (let written = 0; written < key.length;) written += writeSync(descriptor, key, written);
+    writeFileSync(descriptor, key);
   } catch (error) {
     rmSync(file, { force: true });
     throw error;

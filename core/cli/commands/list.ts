@@ -2,8 +2,7 @@ import type { ControlClient } from '../../client/control-client.js';
 import type { ListView, ShownCell } from '../../protocol/lists.js';
 import type { NodeView } from '../../protocol/overview.js';
 import type { CommandFamily } from '../../command/command-io.js';
-import { CommandError, withControl } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
+import { failed, withControl } from '../../command/context.js';
 import { positive, show, withExamples, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import type { Style } from '../../command/style.js';
@@ -54,8 +53,7 @@ function chosen(lists: readonly ListView[], name: string | undefined): readonly 
   const found = lists.filter((list) => (name ?? list.name) === list.name);
   if (name === undefined || found.length > 0) return found;
   const names = [...new Set(lists.map((list) => list.name))].join(', ') || 'none';
-  throw new CommandError(
-    CommandExit.FAILED,
+  throw failed(
     `no service of this node has a list "${name}"; it has: ${names}. "chorale plugin list" shows the services`,
   );
 }
@@ -66,8 +64,7 @@ async function readList(control: ControlClient, list: ListView, search: string, 
   let more = true;
   while (more && rows.length < limit) {
     const [page] = await control.lists({ service, name, search, skip: rows.length, limit: limit - rows.length });
-    if (page === undefined)
-      throw new CommandError(CommandExit.FAILED, `service ${service} failed to list its ${name}: see "chorale status"`);
+    if (page === undefined) throw failed(`service ${service} failed to list its ${name}: see "chorale status"`);
     rows.push(...page.rows);
     more = page.more;
   }

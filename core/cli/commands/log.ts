@@ -2,34 +2,27 @@ import { basename } from 'node:path';
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { SEVERITIES } from '../../base/logger.js';
-import type { Severity } from '../../base/logger.js';
 import { CsError } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import { plainJson } from '../../base/plain-json.js';
 import { LogError, readLog } from '../../journal/index.js';
 import type { LogEntry, ReadLogOptions } from '../../journal/index.js';
 import { formatLine, rankOf } from '../../log/line.js';
-import { CommandError, explained, socketOf, timeoutOf } from '../../command/context.js';
-import type { DaemonChoice } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
+import { explained, failed, socketOf, timeoutOf } from '../../command/context.js';
 import { positive, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
-import type { CommandFamily, CommandIo } from '../../command/command-io.js';
+import type { CommandContext, CommandFamily, CommandIo } from '../../command/command-io.js';
 import { timeOf } from './times.js';
 
 /** Options shared by `log` and `blackbox`. */
-interface ShownLines extends JsonOption {
+interface ShownLines extends JsonOption, Omit<ReadLogOptions, 'follow'> {
   readonly lines?: number;
-  readonly severity?: Severity;
   readonly follow?: true;
 }
 
 interface LogOptions extends ShownLines {
   readonly subsystem?: readonly string[];
   readonly node?: readonly string[];
-  readonly since?: Date;
-  readonly until?: Date;
-  readonly plugins?: true;
 }
 
 interface BlackboxOptions extends ShownLines {
@@ -38,7 +31,7 @@ interface BlackboxOptions extends ShownLines {
 }
 
 /** `chorale log` reads the logs of one or more nodes, running or not. */
-export const logFamily: CommandFamily = (program, { io, daemon }) => {
+export const logFamily: CommandFamily = (program, context) => {
   shownLines(
     program
       .command('log')
@@ -59,21 +52,13 @@ export const logFamily: CommandFamily = (program, { io, daemon }) => {
       .option('--until <time>', 'only lines up to this time', time)
       .option('--node <nodes>', 'only lines of these nodes, such as 1,3; use host names for log files', listed)
       .option('--plugins', 'import the service engines that a recording names, and run them'),
-    'one JSON object per log line',
-  ).action((logs: string[], { subsystem, node, severity, since, until, plugins, ...shown }: LogOptions) =>
-    showLog(logs, shown, io, daemon(), {
-      ...(subsystem && { subsystems: subsystem }),
-      ...(node && { nodes: node }),
-      ...(severity && { severity }),
-      ...(since && { since }),
-      ...(until && { until }),
-      ...(plugins && { plugins }),
-    }),
+  ).action((logs: string[], { subsystem, node, ...options }: LogOptions) =>
+    showLog(logs, { ...options, ...(subsystem && { subsystems: subsystem }), ...(node && { nodes: node }) }, context),
   );
 };
 
 /** `chorale blackbox`, the equivalent of corosync-blackbox. */
-export const blackboxFamily: CommandFamily = (program, { io, daemon }) => {
+export const blackboxFamily: CommandFamily = (program, context) => {
   shownLines(
     program
       .command('blackbox')
@@ -85,21 +70,18 @@ export const blackboxFamily: CommandFamily = (program, { io, daemon }) => {
       )
       .option('--subsystem <name>', 'only lines of this subsystem, such as TOTEM')
       .addOption(new Option('--file <file>', 'read the blackbox file of a failed daemon').conflicts('follow')),
-    'one JSON object per log line',
-  ).action(({ subsystem, severity, file, ...shown }: BlackboxOptions) =>
-    showLog(file === undefined ? [] : [file], shown, io, daemon(), {
-      ...(subsystem !== undefined && { subsystems: [subsystem] }),
-      ...(severity && { severity }),
-    }),
-  );
+  ).action(({ subsystem, file, ...options }: BlackboxOptions) => {
+    const wanted = { ...options, ...(subsystem !== undefined && { subsystems: [subsystem] }) };
+    return showLog(file === undefined ? [] : [file], wanted, context);
+  });
 };
 
-function shownLines(command: Command, json: string): Command {
+function shownLines(command: Command): Command {
   command
     .addOption(new Option('-n, --lines <number>', 'print only this many of the newest lines').argParser(positive))
     .addOption(new Option('--severity <severity>', 'only lines of this severity or higher').choices(SEVERITIES))
     .option('-f, --follow', 'follow the log of a running daemon until Ctrl-C');
-  return withJson(command, json);
+  return withJson(command, 'one JSON object per log line');
 }
 
 const listed = (text: string): string[] => text.split(',').filter((name) => name !== '');
@@ -107,11 +89,10 @@ const time = (text: string): Date => timeOf(text);
 
 async function showLog(
   logs: readonly string[],
-  { lines, follow, json }: ShownLines,
-  io: CommandIo,
-  choice: DaemonChoice,
-  wanted: ReadLogOptions,
+  { lines, follow, json, ...wanted }: ShownLines,
+  { io, daemon }: CommandContext,
 ): Promise<void> {
+  const choice = daemon();
   const sources = logs.length > 0 ? logs : [socketOf(choice)];
   const print = printer(io, json === true, sources.length > 1);
   const options = {
@@ -134,7 +115,7 @@ async function showLog(
       if (entry.number === undefined || entry.number > number) print(entry);
     }
   } catch (error) {
-    if (error instanceof LogError) throw new CommandError(CommandExit.FAILED, error.message);
+    if (error instanceof LogError) throw failed(error.message);
     throw error instanceof CsError ? explained(error, choice, last !== undefined) : error;
   }
 }

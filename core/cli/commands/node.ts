@@ -26,12 +26,10 @@ export const nodeFamily: CommandFamily = (program, { io, daemon, finish }) => {
       )
       .option('-a, --all', 'show all clients and groups')
       .option('--check', 'exit with 4 if there is a warning, for monitoring'),
-  ).action(async ({ json, all, check }: StatusFlags) => {
+  ).action(async (options: StatusFlags) => {
     const overview = await withControl(daemon(), (control) => control.overview());
-    show(io, { ...(json && { json }) }, statusData(overview), () =>
-      statusText(overview, io.style, { ...(all && { all }) }),
-    );
-    if (check && warningsOf(overview).length > 0) finish(CommandExit.UNHEALTHY);
+    show(io, options, statusData(overview), () => statusText(overview, io.style, options));
+    if (options.check && warningsOf(overview).length > 0) finish(CommandExit.UNHEALTHY);
   });
   withJson(
     program

@@ -1,9 +1,8 @@
 import { spawn } from 'node:child_process';
 import { messageOf } from '../../base/errors.js';
-import { Notifier } from '../../notify/index.js';
+import { createNotifier } from '../../notify/index.js';
 import { SyslogTarget } from '../../notify/line-target.js';
-import { CommandError, socketOf, timeoutOf } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
+import { socketOf, timeoutOf, usage } from '../../command/context.js';
 import type { CommandFamily, CommandIo } from '../../command/command-io.js';
 
 interface NotifyFlags {
@@ -43,14 +42,12 @@ export const notifyFamily: CommandFamily = (program, { io, daemon }) => {
     .option('--webhook-secret-file <file>', 'sign webhook requests with the secret in this file')
     .action(async (flags: NotifyFlags) => {
       const { foreground, print, manager, community, webhook: webhooks = [], webhookSecretFile: secretFile } = flags;
-      const wrong = (text: string): CommandError => new CommandError(CommandExit.USAGE, text);
       const snmpManager = manager ?? (flags.snmp && 'localhost');
       if (!flags.log && !print && snmpManager === undefined && !flags.dbus && webhooks.length === 0) {
-        throw wrong('no notification target is selected: give -l, -o, -s, -m HOST, -d or --webhook URL');
+        throw usage('no notification target is selected: give -l, -o, -s, -m HOST, -d or --webhook URL');
       }
-      if (print && !foreground) throw wrong('-o cannot print in the background: add -f');
-      const stop = new AbortController();
-      const notifier = await Notifier.create(
+      if (print && !foreground) throw usage('-o cannot print in the background: add -f');
+      const notifier = await createNotifier(
         {
           print: print === true,
           syslog: flags.log === true || print === true,
@@ -65,17 +62,12 @@ export const notifyFamily: CommandFamily = (program, { io, daemon }) => {
           daemon: { path: socketOf(daemon()), timeoutMs: timeoutOf(daemon()) },
           print: (line) => io.out(line),
           complain: errorReporter(io),
-          signal: stop.signal,
         },
       ).catch((error: unknown) => {
-        throw wrong(messageOf(error));
+        throw usage(messageOf(error));
       });
-      if (!foreground) {
-        goToBackground();
-        return;
-      }
-      io.untilInterrupted().addEventListener('abort', () => stop.abort());
-      await notifier.run();
+      if (foreground) await notifier(io.untilInterrupted());
+      else goToBackground();
     });
 };
 

@@ -2,7 +2,7 @@ import { Option } from 'commander';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { VotequorumClient } from '../../client/votequorum/index.js';
 import { nodeIdOf } from '../../command/cluster-nodes.js';
-import { CommandError, withService } from '../../command/context.js';
+import { failed, withService } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 import { countOption, done, show, votes, withJson } from '../../command/options.js';
 import type { CountOption, JsonOption } from '../../command/options.js';
@@ -81,9 +81,9 @@ export const quorumFamily: CommandFamily = (program, { io, daemon, finish }) => 
           'because it may assume that its vote counts.',
       )
       .requiredOption('--force', 'confirm that the device is no longer running'),
-  ).action(async ({ json }: JsonOption) => {
+  ).action(async (json: JsonOption) => {
     const name = await removeQdevice(daemon());
-    done(io, { ...(json && { json }) }, `the quorum device ${name} is unregistered`, { name });
+    done(io, json, `the quorum device ${name} is unregistered`, { name });
   });
 };
 
@@ -96,7 +96,7 @@ async function expectVotes(client: VotequorumClient, number: number): Promise<vo
     const text =
       `${number} votes cannot be expected: there are ${totalVotes} (${expectedVotes} are expected). ` +
       `Give at least ${totalVotes}, and fewer than ${2 * totalVotes} to keep this partition quorate`;
-    throw new CommandError(CommandExit.FAILED, text, error.spec);
+    throw failed(text, error.spec);
   }
 }
 

@@ -1,7 +1,6 @@
 import { messageOf } from '../../base/errors.js';
 import { corosyncIsRunning, runningCorosync } from '../../platform/running-corosync.js';
-import { CommandError } from '../context.js';
-import { CommandExit } from '../exit-codes.js';
+import { failed } from '../context.js';
 import { EngineSwitch } from './switch-engine.js';
 import { journalSince, systemctl } from './systemctl.js';
 import { CHORALED, COROSYNC, UnitFiles } from './unit-files.js';
@@ -16,7 +15,7 @@ export { isSystemdRunning } from './systemctl.js';
  */
 export async function enableAndStartNode(say: Say): Promise<void> {
   const corosync = runningCorosync();
-  if (corosync !== undefined) throw new CommandError(CommandExit.FAILED, corosyncIsRunning(corosync));
+  if (corosync !== undefined) throw failed(corosyncIsRunning(corosync));
   const files = new UnitFiles('/', say);
   if (files.hasCorosync) await new EngineSwitch(say).replaceCorosync();
   else {
@@ -29,7 +28,7 @@ export async function enableAndStartNode(say: Say): Promise<void> {
     await systemctl('start', unit);
   } catch (error) {
     const log = await journalSince(began);
-    throw new CommandError(CommandExit.FAILED, log === '' ? messageOf(error) : `${unit} did not start:\n${log}`);
+    throw failed(log === '' ? messageOf(error) : `${unit} did not start:\n${log}`);
   }
   await systemctl('enable', unit);
   say(`Started ${unit}, and enabled it at boot.`);

@@ -3,8 +3,7 @@ import { join, resolve } from 'node:path';
 import { attempt } from '../../base/errors.js';
 import { packageFolder } from '../../platform/package-folder.js';
 import { runningCorosync } from '../../platform/running-corosync.js';
-import { CommandError } from '../context.js';
-import { CommandExit } from '../exit-codes.js';
+import { CommandError, failed } from '../context.js';
 import { isSystemdRunning, systemctl } from './systemctl.js';
 import { CHORALED, COROSYNC, UnitFiles } from './unit-files.js';
 import type { Say } from './unit-files.js';
@@ -22,8 +21,7 @@ export class EngineSwitch {
     private readonly say: Say,
     root = '/',
   ) {
-    if (!existsSync(join(root, 'etc')))
-      throw new CommandError(CommandExit.FAILED, `${root} is not the root directory of a system: it has no "etc"`);
+    if (!existsSync(join(root, 'etc'))) throw failed(`${root} is not the root directory of a system: it has no "etc"`);
     this.isThisSystem = resolve(root) === '/';
     this.isLive = this.isThisSystem && isSystemdRunning();
     this.files = new UnitFiles(root, (line) => {
@@ -86,7 +84,7 @@ export class EngineSwitch {
       if (code === undefined || error instanceof CommandError) throw error;
       const remedy =
         code === 'EACCES' || code === 'EPERM' ? 'Run the command as root' : 'Correct that, and run the command again';
-      throw new CommandError(CommandExit.FAILED, `the unit files cannot be changed: ${message}. ${remedy}.`);
+      throw failed(`the unit files cannot be changed: ${message}. ${remedy}.`);
     }
     // Also without a change: an earlier run may have been interrupted before the reload.
     if (this.isLive && (this.hasChanged || process.getuid?.() === 0)) await systemctl('daemon-reload');
@@ -113,8 +111,7 @@ async function refuseTwoUnits(): Promise<void> {
   units = await loaded();
   const [active] = units.find(([, , state]) => state !== 'inactive') ?? [];
   if (units.length < 2 || active === undefined) return;
-  throw new CommandError(
-    CommandExit.FAILED,
+  throw failed(
     `systemd has loaded both ${COROSYNC} and ${CHORALED}, and cannot merge them while one is active: run "systemctl stop ${active}" ` +
       'first. Nothing was changed.',
   );

@@ -1,7 +1,6 @@
 import { execFile } from 'node:child_process';
 import { existsSync, statSync } from 'node:fs';
-import { CommandError } from '../context.js';
-import { CommandExit } from '../exit-codes.js';
+import { failed } from '../context.js';
 
 /** Whether systemd manages this system. In a chroot it does not, even if /run is mounted there. */
 export function isSystemdRunning(): boolean {
@@ -36,7 +35,7 @@ function outputOf(program: string, words: readonly string[], shown: string): Pro
   return new Promise((resolve, reject) =>
     execFile(program, words, (error, stdout, stderr) => {
       if (error === null) resolve(stdout.trim());
-      else reject(new CommandError(CommandExit.FAILED, `"${shown}" failed: ${stderr.trim() || error.message}`));
+      else reject(failed(`"${shown}" failed: ${stderr.trim() || error.message}`));
     }),
   );
 }

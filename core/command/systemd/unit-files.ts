@@ -1,7 +1,6 @@
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { CommandError } from '../context.js';
-import { CommandExit } from '../exit-codes.js';
+import { failed } from '../context.js';
 import { corosyncDropIn, settingsOf } from './unit-text.js';
 
 export type Say = (line: string) => void;
@@ -110,7 +109,7 @@ export class UnitFiles {
   /** Throws if the administrator's own files would keep the drop-in from taking effect. */
   private refuseOverrides(): void {
     const refuse = (text: string): never => {
-      throw new CommandError(CommandExit.FAILED, `${text}. Nothing was changed.`);
+      throw failed(`${text}. Nothing was changed.`);
     };
     if (this.target(`${ETC}/${COROSYNC}`) === '/dev/null') {
       refuse(`${COROSYNC} is masked: run "systemctl unmask corosync" first`);

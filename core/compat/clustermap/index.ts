@@ -1,9 +1,9 @@
-import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import { COORDINATION_SERVICE } from '../../coordination/protocol/service.js';
 import type { SessionEngine } from '../../replication/sessions/session-engine.js';
 import type { CmapEngine } from '../../services/cmap/index.js';
 import { MapPart } from '../../coordination/engine/map/part.js';
+import { corePlugin } from '../../services/core-plugin.js';
 import type { QuorumEngine } from '../../services/quorum/index.js';
 import { CLUSTER_MAP_SERVICE_ID, ClusterMapEngine } from './engine.js';
 import type { ClusterMapDependencies } from './engine.js';
@@ -20,11 +20,7 @@ export interface ClusterMapOptions extends Pick<
 
 /** The plugin that replicates the cmap keys beginning with `cluster.` to all members. */
 export function clusterMapPlugin({ isDurable = false, ...options }: ClusterMapOptions): Plugin {
-  return definePlugin({
-    name: 'clustermap',
-    version: '1.0.0',
-    sdk: 1,
-    service: { id: CLUSTER_MAP_SERVICE_ID, name: 'clustermap' },
+  return corePlugin(CLUSTER_MAP_SERVICE_ID, 'clustermap', {
     requires: ['cmap', 'quorum', ...(isDurable ? [COORDINATION_SERVICE.name] : [])],
     ringExtensions: ['safeDelivery'],
     create: ({ ring, clock, store, log, entropy, capability }) => {

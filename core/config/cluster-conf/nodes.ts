@@ -1,6 +1,6 @@
-import { assignment, section } from '../directive-tree.js';
-import type { Assignment, Section } from '../directive-tree.js';
-import type { Report } from '../errors.js';
+import { section } from '../directive-tree.js';
+import type { Section } from '../directive-tree.js';
+import type { Place, Report } from '../errors.js';
 import { keyed } from './copies.js';
 import { childrenOf } from './element.js';
 import type { ClusterElement } from './element.js';
@@ -9,58 +9,33 @@ import type { ClusterElement } from './element.js';
 export function nodelistSection(cluster: ClusterElement, nodes: readonly ClusterElement[], report: Report): Section {
   const hasSecondRing = nodes.some((node) => childrenOf(node, 'altname').length > 0);
   const { origin } = childrenOf(cluster, 'clusternodes')[0]!;
-  return section(
-    'nodelist',
-    origin,
-    nodes.map((node, position) => {
-      const items = [
-        ...identityOf(node, position, report),
-        ...(hasSecondRing ? [secondAddress(node, position, report)] : []),
-      ];
-      return section(
-        'node',
-        node.origin,
-        items.filter((item) => item !== undefined),
-      );
-    }),
-  );
+  const sections = nodes.map((node, position) => nodeSection(node, position, hasSecondRing, report));
+  return section('nodelist', origin, sections);
 }
 
-function identityOf({ attributes, origin }: ClusterElement, position: number, report: Report): Assignment[] {
+function nodeSection(node: ClusterElement, position: number, hasSecondRing: boolean, report: Report): Section {
+  const { attributes, origin } = node;
   const name = attributes.get('name');
   const nodeId = attributes.get('nodeid');
-  const votes = attributes.get('votes');
-  if (name === undefined) {
-    report.problem(
-      'totem',
-      { origin, key: 'clusternode' },
-      'the node needs name="HOST", its name or address in the ring',
-    );
-    report.setUnusable(`nodelist.node.${position}.ring0_addr`);
-  }
+  const secondName = childrenOf(node, 'altname')[0]?.attributes.get('name');
+  const lacks = (key: string, text: string, at: Omit<Place, 'key'> = { origin }): void => {
+    report.problem('totem', { ...at, key: 'clusternode' }, text);
+    report.setUnusable(`nodelist.node.${position}.${key}`);
+  };
+  if (name === undefined) lacks('ring0_addr', 'the node needs name="HOST", its name or address in the ring');
   if (nodeId === undefined || /^0+$/.test(nodeId.value)) {
-    const text = 'the node needs nodeid="NUMBER", at least 1 and unique';
-    report.problem(
-      'totem',
-      { origin: nodeId?.origin ?? origin, key: 'clusternode', ...(name && { value: name.value }) },
-      text,
-    );
-    report.setUnusable(`nodelist.node.${position}.nodeid`);
+    const at = { origin: nodeId?.origin ?? origin, ...(name && { value: name.value }) };
+    lacks('nodeid', 'the node needs nodeid="NUMBER", at least 1 and unique', at);
   }
-  return [
+  if (hasSecondRing && secondName === undefined) {
+    lacks('ring1_addr', 'other nodes have a second ring, and this one needs <altname name="HOST"/> for it');
+  }
+  return section('node', origin, [
     ...keyed('name', name),
     // A Chorale extension, which avoids the DNS lookup.
     ...keyed('ring0_addr', attributes.get('ring0_addr') ?? name),
     ...keyed('nodeid', nodeId),
-    ...keyed('quorum_votes', votes),
-  ];
-}
-
-function secondAddress(node: ClusterElement, position: number, report: Report): Assignment | undefined {
-  const name = childrenOf(node, 'altname')[0]?.attributes.get('name');
-  if (name !== undefined) return assignment('ring1_addr', name.value, name.origin);
-  const text = 'other nodes have a second ring, and this one needs <altname name="HOST"/> for it';
-  report.problem('totem', { origin: node.origin, key: 'clusternode' }, text);
-  report.setUnusable(`nodelist.node.${position}.ring1_addr`);
-  return undefined;
+    ...keyed('quorum_votes', attributes.get('votes')),
+    ...keyed('ring1_addr', secondName),
+  ]);
 }

@@ -43,7 +43,8 @@ class Converter {
     }
     this.report.throwIfFailed();
     warnOfOmittedSections(this.root, this.report);
-    return this.element('cluster', this.picked(totem, { name: 'cluster_name', config_version: 'config_version' }), [
+    const identity = present({ name, config_version: totem.get('config_version') });
+    return this.element('cluster', identity, [
       this.cman(totem),
       this.element('clusternodes', new Map(), this.nodes()),
       this.totem(totem),
@@ -75,17 +76,13 @@ class Converter {
       const address = keys.get('ring0_addr');
       const second = keys.get('ring1_addr');
       const name = keys.get('name') ?? address;
-      const attributes: [string, Attribute | undefined][] = [
-        ['name', name],
-        ['nodeid', { value: `${nodeId}`, origin }],
-        ['votes', keys.get('quorum_votes')],
-        ['ring0_addr', address?.value === name?.value ? undefined : address],
-      ];
-      return this.element(
-        'clusternode',
-        new Map(attributes.filter((entry): entry is [string, Attribute] => entry[1] !== undefined)),
-        second === undefined ? [] : [this.element('altname', new Map([['name', second]]))],
-      );
+      const attributes = present({
+        name,
+        nodeid: { value: `${nodeId}`, origin },
+        votes: keys.get('quorum_votes'),
+        ring0_addr: address?.value === name?.value ? undefined : address,
+      });
+      return this.element('clusternode', attributes, second && [this.element('altname', present({ name: second }))]);
     });
   }
 
@@ -103,8 +100,7 @@ class Converter {
       attributes,
       interfaces.map(({ items }) => {
         const { linknumber, ...set } = Object.fromEntries(lastOf(items));
-        const ring = linknumber === undefined ? {} : { ringnumber: linknumber };
-        return this.element('interface', new Map(Object.entries({ ...ring, ...set })));
+        return this.element('interface', present({ ringnumber: linknumber, ...set }));
       }),
     );
   }
@@ -137,12 +133,6 @@ class Converter {
     return { name, origin: this.root.origin, attributes, children };
   }
 
-  private picked(keys: Attributes, names: Readonly<Record<string, string>>): Attributes {
-    return new Map(
-      Object.entries(names).flatMap(([as, key]) => (keys.has(key) ? [[as, keys.get(key)!] as const] : [])),
-    );
-  }
-
   private sections(name: string): readonly Section[] {
     return sectionsIn(this.root.items, name);
   }
@@ -153,12 +143,7 @@ class Converter {
 }
 
 /** The encryption settings, with all defaults made explicit. */
-function encryptionAttributes({
-  cryptoCipher,
-  cryptoHash,
-  keySource,
-  ipVersion,
-}: TotemConfig): Readonly<Record<string, string>> {
+function encryptionAttributes({ cryptoCipher, cryptoHash, keySource, ipVersion }: TotemConfig): Record<string, string> {
   const key = {
     ...(keySource && 'file' in keySource && { keyfile: keySource.file }),
     ...(keySource && 'text' in keySource && { key: keySource.text }),
@@ -174,3 +159,7 @@ function isDefaultCman(keys: Attributes): boolean {
 /** The last assignment wins, except in the sections of subsystems and daemons, where the first does. */
 const lastOf = (items: Section['items']): Attributes => new Map(assignmentsIn(items).map((item) => [item.key, item]));
 const firstOf = (items: Section['items']): Attributes => lastOf(assignmentsIn(items).reverse());
+
+function present(attributes: Record<string, Attribute | undefined>): Attributes {
+  return new Map(Object.entries(attributes).filter((entry): entry is [string, Attribute] => entry[1] !== undefined));
+}

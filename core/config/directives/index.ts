@@ -9,7 +9,6 @@ import { nearest, normalizeName } from '../text/words.js';
 import type { Directive } from './directive.js';
 
 export type { Directive, DirectiveStatus } from './directive.js';
-export { FREE_SECTIONS } from './other.js';
 
 /** Every directive of Corosync 3.1.7 and Chorale's own. */
 export const DIRECTIVES: readonly Directive[] = [
@@ -24,21 +23,17 @@ export const DIRECTIVES: readonly Directive[] = [
 ];
 
 const byPath = new Map(DIRECTIVES.map((directive) => [directive.path, directive]));
-const withWildcard = DIRECTIVES.filter((directive) => directive.path.includes('*')).map((directive) => ({
-  directive,
-  names: directive.path.split('.'),
-}));
+const withWildcard = DIRECTIVES.filter(({ path }) => path.includes('*'));
+
+/** In `pattern`, `*` stands for one name. */
+function matches(pattern: string, path: string): boolean {
+  const [known, names] = [pattern.split('.'), path.split('.')];
+  return known.length === names.length && known.every((name, index) => name === '*' || name === names[index]);
+}
 
 /** Looks up a directive by its dotted path. */
 export function findDirective(path: string): Directive | undefined {
-  const exact = byPath.get(path);
-  if (exact !== undefined) return exact;
-  const names = path.split('.');
-  return withWildcard.find(
-    (candidate) =>
-      candidate.names.length === names.length &&
-      candidate.names.every((name, index) => name === '*' || name === names[index]),
-  )?.directive;
+  return byPath.get(path) ?? withWildcard.find((directive) => matches(directive.path, path));
 }
 
 /** Every section that has directives, by its dotted path. */
@@ -51,14 +46,11 @@ function parentsOf(path: string): string[] {
 
 /** Whether the path is a known section, or one that is free for other programs. */
 export function isSection(path: string): boolean {
-  const names = path.split('.');
-  return (
-    FREE_SECTIONS.some((free) => path === free || path.startsWith(`${free}.`)) ||
-    SECTIONS.some((section) => {
-      const known = section.split('.');
-      return known.length === names.length && known.every((name, index) => name === '*' || name === names[index]);
-    })
-  );
+  return isInFreeSection(`${path}.`) || SECTIONS.some((section) => matches(section, path));
+}
+
+export function isInFreeSection(path: string): boolean {
+  return FREE_SECTIONS.some((section) => path.startsWith(`${section}.`));
 }
 
 /** The known section that a misspelled path most likely means. */

@@ -14,16 +14,6 @@ const WARNINGS: Readonly<Record<Oddity, string>> = {
     'ends its lines with a carriage return alone, which Corosync cannot read; save it with Unix line endings',
 };
 
-/**
- * Reads a configuration file, with warnings about encodings that Corosync cannot read.
- * @throws Error if the file cannot be read
- */
-export async function readConfigText(path: string, report: Report): Promise<DecodedText> {
-  const decoded = await readTextFile(path);
-  warnOfEncoding(decoded, path, report);
-  return decoded;
-}
-
 export function warnOfEncoding({ oddities, byteLines }: DecodedText, path: string, report: Report): void {
   for (const oddity of oddities) report.warn({ origin: { file: path, line: 0 }, key: '' }, WARNINGS[oddity]);
   const { size } = byteLines;

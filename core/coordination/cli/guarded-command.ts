@@ -7,8 +7,7 @@ import { getSystemErrorName } from 'node:util';
 import type { Command } from 'commander';
 import { attempt } from '../../base/errors.js';
 import { subreaperPath, subreaperRequest } from '../../platform/subreaper.js';
-import { CommandError } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
+import { CommandError, failed, usage } from '../../command/context.js';
 
 /** The exit codes of a shell. */
 const NOT_EXECUTABLE = 126;
@@ -83,10 +82,7 @@ export async function runGuarded(words: readonly string[], options: GuardOptions
   try {
     await new Promise<void>((resolve) => {
       subreaper.on('close', resolve).on('error', (error) => {
-        result = new CommandError(
-          CommandExit.FAILED,
-          `cannot start ${subreaperPath()}: ${error.message}; reinstall Chorale`,
-        );
+        result = failed(`cannot start ${subreaperPath()}: ${error.message}; reinstall Chorale`);
         resolve();
       });
       control.on('error', () => undefined).write(request);
@@ -109,7 +105,7 @@ export function checkSeparator(command: Command, words: readonly string[]): void
   if (command.parent !== null) return checkSeparator(command.parent, words);
   const { rawArgs } = command as Command & { rawArgs: string[] };
   if (rawArgs.includes('--') && rawArgs.length - rawArgs.indexOf('--') > words.length) return;
-  throw new CommandError(CommandExit.USAGE, 'put -- between the name and the command');
+  throw usage('put -- between the name and the command');
 }
 
 function trySignal(pid: number, signal: NodeJS.Signals): void {

@@ -4,7 +4,7 @@ import { printable } from '../../base/printable.js';
 import { ClusterError } from '../client/index.js';
 import type { Candidate, LockStatus } from '../client/index.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
-import { CommandError } from '../../command/context.js';
+import { CommandError, usage } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 import { checkSeparator, runGuarded } from './guarded-command.js';
 import { show, withExamples, withJson } from '../../command/options.js';
@@ -54,7 +54,7 @@ export const lockFamily: CommandFamily = (program, context) => {
     .action(async (name: string | undefined, words: string[], options: LockOptions, self: Command) => {
       if (options.list && words.length === 0) return list(context, name, options);
       if (options.list || name === undefined || words.length === 0) {
-        throw new CommandError(CommandExit.USAGE, 'use "chorale lock NAME -- COMMAND", or "chorale lock --list"');
+        throw usage('use "chorale lock NAME -- COMMAND", or "chorale lock --list"');
       }
       checkSeparator(self, words);
       context.finish(await run(context, name, words, options));

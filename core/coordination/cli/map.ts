@@ -4,8 +4,7 @@ import { plainJson } from '../../base/plain-json.js';
 import type { MapEntry, Value } from '../client/index.js';
 import { MAX_VALUE_BYTES } from '../protocol/values.js';
 import type { CommandContext, CommandFamily, CommandIo } from '../../command/command-io.js';
-import { CommandError } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
+import { failed, usage } from '../../command/context.js';
 import { countOption, done, show, withExamples, withJson } from '../../command/options.js';
 import type { CountOption, JsonOption } from '../../command/options.js';
 import { withCluster } from './with-cluster.js';
@@ -49,11 +48,7 @@ function addReading(map: Command, { io, daemon }: CommandContext): void {
       const entry = await withCluster(daemon(), (cluster) => cluster.map.get(key, { stale: options.stale }));
       const { value } = entry;
       if (value === undefined) {
-        throw new CommandError(
-          CommandExit.FAILED,
-          `no such key: ${word(key)}. "chorale map list" lists all keys`,
-          'NOT_FOUND',
-        );
+        throw failed(`no such key: ${word(key)}. "chorale map list" lists all keys`, 'NOT_FOUND');
       }
       // A script gets a string unchanged; a terminal must not interpret it.
       if (typeof value === 'string' && !options.json && io.terminal === undefined) io.write(`${value}\n`);
@@ -134,11 +129,7 @@ async function readInput({ stdin }: CommandIo): Promise<Uint8Array> {
     chunks.push(chunk);
     length += chunk.length;
     if (length > MAX_VALUE_BYTES) {
-      throw new CommandError(
-        CommandExit.FAILED,
-        'the input is larger than the limit of 1 MiB for a value: split it',
-        'LIMIT_EXCEEDED',
-      );
+      throw failed('the input is larger than the limit of 1 MiB for a value: split it', 'LIMIT_EXCEEDED');
     }
   }
   return Buffer.concat(chunks);
@@ -152,7 +143,7 @@ function valueOf(bytes: Uint8Array, type: InputType): unknown {
   } catch (error) {
     const [what, remedy] =
       error instanceof SyntaxError ? ['JSON', 'leave out --type for a string'] : ['UTF-8', 'use --type bytes'];
-    throw new CommandError(CommandExit.USAGE, `the value is not valid ${what}: correct it, or ${remedy}`);
+    throw usage(`the value is not valid ${what}: correct it, or ${remedy}`);
   }
 }
 

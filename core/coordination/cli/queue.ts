@@ -6,8 +6,7 @@ import { plainJson } from '../../base/plain-json.js';
 import { printable } from '../../base/printable.js';
 import type { Job, QueueStats, Value } from '../client/index.js';
 import type { CommandContext, CommandFamily, CommandIo } from '../../command/command-io.js';
-import { CommandError } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
+import { failed, usage } from '../../command/context.js';
 import { checkSeparator, runGuarded } from './guarded-command.js';
 import { countOption, done, positive, show, withExamples, withJson } from '../../command/options.js';
 import type { CountOption, JsonOption } from '../../command/options.js';
@@ -196,7 +195,7 @@ function addRepairing(queue: Command, { io, daemon }: CommandContext): void {
         const count = await withCluster(daemon(), (cluster) => cluster.queue(name)[action](id));
         if (count === 0 && id !== 'all') {
           const text = `the queue ${printable(name)} has no failed job ${id}: see "chorale queue failed"`;
-          throw new CommandError(CommandExit.FAILED, text, 'NOT_FOUND');
+          throw failed(text, 'NOT_FOUND');
         }
         done(io, options, `${counted(count)} ${result}`, { count });
       });
@@ -222,10 +221,7 @@ function parse(text: string, type: AddOptions['type']): Value {
     return type === 'json' ? (JSON.parse(text) as Value) : text;
   } catch {
     const shown = printable(text.slice(0, 60));
-    throw new CommandError(
-      CommandExit.USAGE,
-      `a job is not valid JSON (${shown}): correct it, or leave out --type for a string`,
-    );
+    throw usage(`a job is not valid JSON (${shown}): correct it, or leave out --type for a string`);
   }
 }
 

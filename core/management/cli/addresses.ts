@@ -4,10 +4,7 @@ import { familyOf, scopeOf, withoutZone } from '../../config/addresses.js';
 import { thisHost } from '../../config/host.js';
 import { isLocalAddress } from '../../config/node-addresses.js';
 import { NameResolver } from '../../config/resolve.js';
-import { CommandError } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
-
-const usage = (text: string): CommandError => new CommandError(CommandExit.USAGE, text);
+import { usage } from '../../command/context.js';
 
 function globalAddresses(): string[] {
   const all = thisHost().localAddresses();

@@ -52,9 +52,7 @@ export const setupFamily: CommandFamily = (program, context) => {
       "this host's address, once for each link (default: the one that reaches the node)",
       collect,
     )
-    .addOption(
-      new Option('--wait <seconds>', 'the time to get on the ring, at most 60').argParser(seconds).default(45),
-    );
+    .option('--wait <seconds>', 'the time to get on the ring, at most 60', seconds, 45);
   withHostOptions(join)
     .option('--no-start', 'leave it to a supervisor to start the daemon within that time')
     .action(async (host: string, options: JoinOptions) => (await import('./join.js')).join(host, options, context));

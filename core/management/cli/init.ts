@@ -4,12 +4,11 @@ import { ConfigText } from '../../config/config-text.js';
 import { findDirective } from '../../config/directives/index.js';
 import { HOST_DIRECTIVES } from '../../config/managed.js';
 import type { CommandContext } from '../../command/command-io.js';
-import { CommandError, withControl, withService } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
+import { failed, usage, withControl, withService } from '../../command/context.js';
 import { done } from '../../command/options.js';
 import { openQuorum } from '../../client/quorum/index.js';
 import { localAddressOf, onlyAddress } from './addresses.js';
-import { LocalNode, checkName, failed } from './local-node.js';
+import { LocalNode, checkName } from './local-node.js';
 import type { HostOptions } from './local-node.js';
 import { invitationOf, invitationText } from './manage.js';
 
@@ -26,7 +25,7 @@ export async function init(cluster: string, options: InitOptions, context: Comma
   checkName(cluster, "the cluster's name");
   const node = new LocalNode(options, context);
   const links = options.link === undefined ? [onlyAddress()] : await Promise.all(options.link.map(localAddressOf));
-  if (links.length > MAX_LINKS) throw new CommandError(CommandExit.USAGE, `a cluster has at most ${MAX_LINKS} links`);
+  if (links.length > MAX_LINKS) throw usage(`a cluster has at most ${MAX_LINKS} links`);
   const text = new ConfigText(Buffer.from(template(cluster, node.name, links)), node.file);
   for (const setting of options.set ?? []) text.set(...directiveOf(setting));
   await node.check();
@@ -58,7 +57,7 @@ function directiveOf(setting: string): [path: string, value: string] {
   const isOwn = path?.startsWith('nodelist.') || path === 'totem.key' || HOST_DIRECTIVES.some((one) => one === path);
   if (path !== undefined && !isOwn && findDirective(path) !== undefined) return [path, value!];
   const problem = isOwn ? 'is set by this command' : 'is not KEY=VALUE with a directive of choraled.conf(5)';
-  throw new CommandError(CommandExit.USAGE, `--set ${setting.split('=')[0]!} ${problem}`);
+  throw usage(`--set ${setting.split('=')[0]!} ${problem}`);
 }
 
 function template(cluster: string, name: string, links: readonly string[]): string {

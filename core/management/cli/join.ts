@@ -5,12 +5,11 @@ import type { ClusterConfig } from '../../config/model.js';
 import { parseToken } from '../protocol/join-channel.js';
 import type { JoinToken } from '../protocol/join-channel.js';
 import type { CommandContext, StandardInput } from '../../command/command-io.js';
-import { CommandError, timeoutOf } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
+import { failed, timeoutOf, usage } from '../../command/context.js';
 import { done } from '../../command/options.js';
 import { addressesFor, localAddressOf } from './addresses.js';
 import { POLL_MS, isRunning } from './local-daemon.js';
-import { LocalNode, failed } from './local-node.js';
+import { LocalNode } from './local-node.js';
 import type { HostOptions } from './local-node.js';
 import { readNodeRows } from './node-rows.js';
 import type { NodeRow } from './node-rows.js';
@@ -32,8 +31,7 @@ export interface JoinOptions extends HostOptions {
 export async function join(target: string, options: JoinOptions, context: CommandContext): Promise<void> {
   const { host, port } = endpointOf(target);
   const token = await tokenOf(options.token, context.io.stdin);
-  if (options.wait > 60)
-    throw new CommandError(CommandExit.USAGE, '--wait is at most 60: the cluster then undoes the join');
+  if (options.wait > 60) throw usage('--wait is at most 60: the cluster then undoes the join');
   const node = new LocalNode(options, context);
   const given = await Promise.all((options.link ?? []).map(localAddressOf));
   await node.check();
@@ -84,10 +82,7 @@ async function tokenOf(option: string, stdin: StandardInput): Promise<JoinToken>
   }
   const token = parseToken(text);
   if (token !== undefined) return token;
-  throw new CommandError(
-    CommandExit.USAGE,
-    'that is not a token: copy all of it, 8 hexadecimal digits, a dot and 32 more',
-  );
+  throw usage('that is not a token: copy all of it, 8 hexadecimal digits, a dot and 32 more');
 }
 
 /** Resolves when this node has its vote, and all members run the file that says so. */

@@ -19,9 +19,8 @@ import { StateDirectoryInUse, StateLock, isLocked, unlessMissing } from '../../s
 import { nodeIdOf } from '../../state/owner.js';
 import { disableAndStopNode, enableAndStartNode } from '../../command/systemd/node-unit.js';
 import type { CommandContext } from '../../command/command-io.js';
-import { CommandError } from '../../command/context.js';
+import { failed, usage } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
 import type { JsonOption } from '../../command/options.js';
 import { askDaemon, isRunning, isUnitOf, untilStopped } from './local-daemon.js';
 import { NewFiles } from './new-files.js';
@@ -38,12 +37,10 @@ export interface HostOptions extends JsonOption {
   readonly start: boolean;
 }
 
-export const failed = (text: string): CommandError => new CommandError(CommandExit.FAILED, text);
-
 export function checkName(name: string, what: string): void {
   if (isPlainName(name)) return;
   const text = `${what} must be 1 to 63 letters, digits, dots, dashes or underscores, the first a letter or digit`;
-  throw new CommandError(CommandExit.USAGE, text);
+  throw usage(text);
 }
 
 /** The files and the daemon of the node that `init` or `join` sets up on this host. */
@@ -67,7 +64,7 @@ export class LocalNode {
   ) {
     const { instance, socket } = daemon();
     if (socket !== undefined) {
-      throw new CommandError(CommandExit.USAGE, 'a new daemon has no --socket: use --instance, or set CHORALE_RUN_DIR');
+      throw usage('a new daemon has no --socket: use --instance, or set CHORALE_RUN_DIR');
     }
     this.daemon = { ...daemon(), socket: socketPath(instance === undefined ? 'choraled' : `choraled-${instance}`) };
     this.name = options.name ?? instance ?? hostname();

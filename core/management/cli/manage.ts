@@ -8,13 +8,12 @@ import type { ManageReplies, ManageRequest } from '../../protocol/management.js'
 import { disableAndStopNode } from '../../command/systemd/node-unit.js';
 import { nodeIdOf } from '../../command/cluster-nodes.js';
 import type { CommandContext } from '../../command/command-io.js';
-import { CommandError, withControl } from '../../command/context.js';
+import { CommandError, failed, withControl } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 import { done, show } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import { tableLines } from '../../command/table.js';
 import { isUnitOf, untilStopped } from './local-daemon.js';
-import { failed } from './local-node.js';
 import { readNodeRows } from './node-rows.js';
 
 /** Longer than the daemon takes to give up, so that the command reports a definite result. */

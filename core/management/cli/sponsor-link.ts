@@ -6,9 +6,7 @@ import { messageOf } from '../../base/errors.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
 import { DEFAULT_JOIN_PORT, TLS_OPTIONS, readLines, sendLine } from '../protocol/join-channel.js';
 import type { JoinToken, JoinerMessage, SponsorMessage } from '../protocol/join-channel.js';
-import { CommandError } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
-import { failed } from './local-node.js';
+import { failed, usage } from '../../command/context.js';
 
 const NEW_TOKEN = 'run "chorale node token" on a node of the cluster, and use the command that it prints';
 
@@ -18,7 +16,7 @@ export function endpointOf(text: string): { host: string; port: number } {
   const [, bracketed, plain, port = `${DEFAULT_JOIN_PORT}`] = /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(text) ?? [];
   const host = bracketed ?? plain;
   if (host !== undefined && Number(port) >= 1 && Number(port) <= 65535) return { host, port: Number(port) };
-  throw new CommandError(CommandExit.USAGE, 'name the node as HOST, HOST:PORT or [ADDRESS]:PORT');
+  throw usage('name the node as HOST, HOST:PORT or [ADDRESS]:PORT');
 }
 
 /** The joining host's end of the channel to the node that issued its token. */

@@ -2,6 +2,8 @@ import { link, open, readFile, readdir, realpath, rename, rm, stat } from 'node:
 import { basename, dirname } from 'node:path';
 import { modeFor, restrictIfSecret } from '../../config/file-mode.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
+import { syncDirectory } from '../../platform/directory-disk.js';
+import { using } from '../../platform/file-disk.js';
 
 /**
  * The configuration file of a managed node, and the files beside it: `FILE.VERSION.prepared` for each version that is prepared, and
@@ -27,18 +29,15 @@ export class ConfigFile {
     const { mode, uid, gid } = await stat(path);
     const prepared = preparedPath(path, version);
     await this.discard(version);
-    const file = await open(prepared, 'wx', 0o600);
-    try {
+    await using(await open(prepared, 'wx', 0o600), async (file) => {
       await file.writeFile(bytes);
       await file.chmod(modeFor(bytes, mode));
       if (process.getuid?.() === 0) await file.chown(uid, gid);
       await file.sync();
-    } finally {
-      await file.close();
-    }
+    });
     // Fails now where the rename would fail after the commit: for an immutable file, or one that is a mount point.
     await link(path, `${prepared}.old`);
-    await syncDirectory(path);
+    await syncDirectory(dirname(path));
     return prepared;
   }
 
@@ -46,7 +45,7 @@ export class ConfigFile {
     const path = await this.path();
     const prepared = preparedPath(path, version);
     await rename(prepared, path);
-    await syncDirectory(path);
+    await syncDirectory(dirname(path));
     // The version is installed, whether or not the rest succeeds.
     await restrictIfSecret(`${prepared}.old`);
     await rename(`${prepared}.old`, `${path}.previous`).catch(() => undefined);
@@ -62,7 +61,7 @@ export class ConfigFile {
   async setAside(): Promise<string> {
     const path = await this.path();
     await rename(path, `${path}.removed`);
-    await syncDirectory(path);
+    await syncDirectory(dirname(path));
     await restrictIfSecret(`${path}.removed`);
     for (const version of await preparedVersions(path)) {
       for (const end of ['', '.old']) await rm(`${preparedPath(path, version)}${end}`, { force: true });
@@ -87,13 +86,4 @@ async function preparedVersions(path: string): Promise<number[]> {
     const [, file, version] = /^(.*)\.(\d{1,16})\.prepared$/.exec(name) ?? [];
     return file === basename(path) && Number.isSafeInteger(Number(version)) ? [Number(version)] : [];
   });
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(dirname(path));
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
 }

@@ -174,7 +174,6 @@ export class NodeConfig implements ConfigWork {
     return { summary: summaryOf(next), notes: notApplied };
   }
 
-  /** Durable services take over one nodelist at a time, and need a leaving node for that. */
   /** The node takes part in no change before it knows which versions it has prepared. */
   private async promised(): Promise<number> {
     for (let attempt = 1; ; attempt++) {
@@ -189,6 +188,7 @@ export class NodeConfig implements ConfigWork {
     }
   }
 
+  /** Durable services take over one nodelist at a time, and need a leaving node for that. */
   private async settled(): Promise<void> {
     for (let waited = 0; waited < SETTLE_MS && !this.dependencies.isSettled(); waited += POLL_MS) await delay(POLL_MS);
   }

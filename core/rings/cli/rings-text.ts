@@ -2,7 +2,7 @@ import { ROLES } from '../../command/rings-field.js';
 import type { RingView, RingsView } from '../../protocol/control.proto.js';
 import { shortBytes, short } from '../../command/short-number.js';
 import type { Style } from '../../command/style.js';
-import { fieldLines, tableLines } from '../../command/table.js';
+import { fieldLines, right, tableLines } from '../../command/table.js';
 
 /** The output of `chorale rings`. */
 export function ringsText(view: RingsView, style: Style): string {
@@ -55,15 +55,15 @@ function majorityText({ majority }: RingsView, style: Style): string {
 
 function ringTable({ rings, activeGateway }: RingsView, style: Style): string[] {
   const columns = [
-    { title: 'ring' },
-    { title: 'state' },
-    { title: 'votes', right: true },
-    { title: 'quorate' },
-    { title: 'round trip', right: true },
-    { title: 'processes', right: true },
-    { title: 'gateways' },
-    { title: 'nodes' },
-  ] as const;
+    'ring',
+    'state',
+    right('votes'),
+    'quorate',
+    right('round trip'),
+    right('processes'),
+    'gateways',
+    'nodes',
+  ];
   const rows = rings.map((ring) => [
     style.bold(ring.name),
     ringState(ring, style),

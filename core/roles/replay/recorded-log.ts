@@ -1,8 +1,8 @@
-import { SEVERITIES } from '../../base/logger.js';
 import type { LoggerOf, Severity } from '../../base/logger.js';
 import { subsystemKey } from '../../base/subsystems.js';
-import type { LoggingConfig, LogTargets } from '../../config/model.js';
+import type { LoggingConfig } from '../../config/model.js';
 import { rankOf } from '../../log/line.js';
+import { effectiveRank } from '../../log/logging.js';
 
 /**
  * The loggers of a replayed node. They apply the recorded node's log file priority and debug settings, whether or not it had a log
@@ -15,7 +15,8 @@ export function recordedLog(
   return (subsystem) => {
     const shown = (severity: Severity): boolean => {
       const all = logging();
-      return rankOf(severity) <= lowestRank(all.subsystems.get(subsystemKey(subsystem)) ?? all);
+      const settings = all.subsystems.get(subsystemKey(subsystem)) ?? all;
+      return rankOf(severity) <= effectiveRank(settings, settings.logfilePriority);
     };
     return {
       enabled: shown,
@@ -24,9 +25,4 @@ export function recordedLog(
       },
     };
   };
-}
-
-function lowestRank({ debug, logfilePriority }: LogTargets): number {
-  if (debug === 'trace') return SEVERITIES.length - 1;
-  return Math.max(rankOf(logfilePriority), debug === 'on' ? rankOf('debug') : 0);
 }

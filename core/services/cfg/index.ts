@@ -1,6 +1,6 @@
-import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { CmapEngine } from '../cmap/engine.js';
+import { corePlugin } from '../core-plugin.js';
 import type { CfgEffects, CfgNetwork } from './effects.js';
 import { CfgEngine } from './engine.js';
 
@@ -10,16 +10,9 @@ export type { KeyId } from './key-store.js';
 export type { CfgEffects, CfgNetwork, NextKeys, NodeLinks, OwnLink, ReloadProgress } from './effects.js';
 
 export function cfgPlugin(effects: CfgEffects, network: CfgNetwork): Plugin {
-  return definePlugin({
-    name: 'cfg',
-    version: '1.0.0',
-    sdk: 1,
-    service: { id: 1, name: 'cfg' },
+  return corePlugin(1, 'cfg', {
     requires: ['cmap'],
-    create: (context) => {
-      const { ring, log, clock } = context;
-      const { map } = context.capability<CmapEngine>('cmap');
-      return new CfgEngine({ ring, logger: log, clock, map, network, effects });
-    },
+    create: ({ ring, log, clock, capability }) =>
+      new CfgEngine({ ring, logger: log, clock, map: capability<CmapEngine>('cmap').map, network, effects }),
   });
 }

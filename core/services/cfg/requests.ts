@@ -58,24 +58,20 @@ export class CfgRequests {
     private readonly awaitReload: (client: Client) => void,
   ) {
     this.vote = new ShutdownVote(dependencies.clock, (requester, outcome) => this.decided(requester, outcome));
-    const status =
-      (id: number, handle: (client: Client, request: MessageView) => number): RequestHandler =>
-      (client, request) =>
-        client.respond([response(id, handle(client, request)).bytes]);
-    const { effects } = dependencies;
+    const { effects, ring } = dependencies;
     this.handlers = requestHandlers(refusals, [
-      [16, ResponseId.RING_STATUS, (client) => client.respond([this.ringStatus()])],
-      [16, ResponseId.RING_RE_ENABLE, status(ResponseId.RING_RE_ENABLE, () => ERR_NOT_SUPPORTED)],
-      [288, ResponseId.KILL_NODE, status(ResponseId.KILL_NODE, (_client, request) => this.killNode(request))],
+      [16, ResponseId.RING_STATUS, () => this.ringStatus()],
+      [16, ResponseId.RING_RE_ENABLE, () => ERR_NOT_SUPPORTED],
+      [288, ResponseId.KILL_NODE, (_client, request) => this.killNode(request)],
       [24, ResponseId.TRY_SHUTDOWN, (client, request) => this.tryShutdown(client, request.u32(16))],
       [24, ResponseId.REPLY_TO_SHUTDOWN, (client, request) => this.replyToShutdown(client, request.u32(16) !== 0)],
-      [24, ResponseId.NODE_ADDRESSES, (client, request) => client.respond([this.addresses(request.u32(16))])],
-      [16, ResponseId.LOCAL_GET, (client) => client.respond([this.localGet()])],
+      [24, ResponseId.NODE_ADDRESSES, (_client, request) => this.addresses(request.u32(16))],
+      [16, ResponseId.LOCAL_GET, () => response(ResponseId.LOCAL_GET, OK, 32).u32(24, ring.nodeId).bytes],
       [16, ResponseId.RELOAD, (client) => this.reload(client)],
-      [16, ResponseId.REOPEN_LOGS, status(ResponseId.REOPEN_LOGS, () => effects.reopenLogs())],
-      [32, ResponseId.NODE_STATUS, (client, request) => client.respond([this.nodeStatus(request)])],
-      [24, ResponseId.TRACK_START, status(ResponseId.TRACK_START, (client) => this.trackStart(client))],
-      [16, ResponseId.TRACK_STOP, status(ResponseId.TRACK_STOP, (client) => this.trackStop(client))],
+      [16, ResponseId.REOPEN_LOGS, () => effects.reopenLogs()],
+      [32, ResponseId.NODE_STATUS, (_client, request) => this.nodeStatus(request)],
+      [24, ResponseId.TRACK_START, (client) => this.trackStart(client)],
+      [16, ResponseId.TRACK_STOP, (client) => this.trackStop(client)],
     ]);
   }
 
@@ -132,10 +128,10 @@ export class CfgRequests {
     if (timedOut) for (const client of this.following) client.event([shutdownEvent(ERR_TIMEOUT, flags)]);
   }
 
-  private replyToShutdown(client: Client, agrees: boolean): void {
-    const open = this.vote.requester !== undefined;
-    if (open) this.vote.answer(client, agrees);
-    client.respond([response(ResponseId.REPLY_TO_SHUTDOWN, open ? OK : ERR_ACCESS).bytes]);
+  private replyToShutdown(client: Client, agrees: boolean): number {
+    if (this.vote.requester === undefined) return ERR_ACCESS;
+    this.vote.answer(client, agrees);
+    return OK;
   }
 
   private addresses(asked: number): Uint8Array {
@@ -147,10 +143,6 @@ export class CfgRequests {
       .u32(28, addresses.length);
     addresses.forEach((address, index) => answer.put(32 + ADDRESS_BYTES * index, address));
     return answer.bytes;
-  }
-
-  private localGet(): Uint8Array {
-    return response(ResponseId.LOCAL_GET, OK, 32).u32(24, this.dependencies.ring.nodeId).bytes;
   }
 
   private reload(client: Client): void {

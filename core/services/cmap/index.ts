@@ -1,5 +1,5 @@
-import { definePlugin } from '../../host/plugin.js';
 import type { Plugin, PluginContext } from '../../host/plugin.js';
+import { corePlugin } from '../core-plugin.js';
 import { markReadOnlyKeys, setEntries } from './configuration.js';
 import type { ConfigurationEntry } from './configuration.js';
 import { CmapEngine } from './engine.js';
@@ -23,11 +23,7 @@ export interface CmapOptions extends Omit<CmapDependencies, 'ring' | 'logger'> {
 /** The plugin of the configuration map, filled with the configuration's keys. Its engine's `map` is for other services. */
 export function cmapPlugin(options: CmapOptions): Plugin {
   const { map, entries } = options;
-  return definePlugin({
-    name: 'cmap',
-    version: '1.0.0',
-    sdk: 1,
-    service: { id: 0, name: 'cmap' },
+  return corePlugin(0, 'cmap', {
     create: (context) => {
       const { ring, log } = context;
       options.begin?.(context);

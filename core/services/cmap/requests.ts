@@ -43,16 +43,13 @@ export class CmapRequests {
     private readonly statistics: KeyMap,
     private readonly refusals: Refusals,
   ) {
-    // A handler that returns undefined responds later.
-    type Handle = (connection: CmapConnection, request: MessageView, client: Client) => Uint8Array | undefined;
     const answer =
-      (handle: Handle): RequestHandler =>
-      (client, request) => {
+      (handle: (connection: CmapConnection, request: MessageView, client: Client) => Uint8Array | number | undefined) =>
+      (client: Client, request: MessageView) => {
         const connection = this.connections.get(client);
-        const response = connection && handle(connection, request, client);
-        if (response) client.respond([response]);
+        return connection && handle(connection, request, client);
       };
-    const change = (id: number, updateOf: (request: MessageView) => KeyUpdate): RequestHandler =>
+    const change = (id: number, updateOf: (request: MessageView) => KeyUpdate) =>
       answer(({ map }, request, client) => this.change(id, updateOf(request), map, client));
     this.handlers = requestHandlers(refusals, [
       [296, ResponseId.SET, change(ResponseId.SET, setUpdateOf)],
@@ -61,14 +58,7 @@ export class CmapRequests {
       [288, ResponseId.ADJUST, change(ResponseId.ADJUST, adjustUpdateOf)],
       [280, ResponseId.ITERATOR_INIT, answer((connection, request) => this.iterate(connection, request))],
       [24, ResponseId.ITERATOR_NEXT, answer(next)],
-      [
-        24,
-        ResponseId.ITERATOR_FINALIZE,
-        answer((connection, request) => {
-          const known = connection.iterators.delete(request.u64(16));
-          return status(ResponseId.ITERATOR_FINALIZE, known ? OK : ERR_BAD_HANDLE);
-        }),
-      ],
+      [24, ResponseId.ITERATOR_FINALIZE, answer(finalize)],
       [296, ResponseId.TRACK_ADD, answer((connection, request, client) => this.track(connection, request, client))],
       [24, ResponseId.TRACK_DELETE, answer(untrack)],
       [24, ResponseId.SET_MAP, answer((connection, request) => this.setMap(connection, request))],
@@ -87,19 +77,17 @@ export class CmapRequests {
   }
 
   /** Responds at once for a local key, and for a replicated one when all nodes have the change. */
-  private change(id: number, update: KeyUpdate, map: KeyMap, client: Client): Uint8Array | undefined {
+  private change(id: number, update: KeyUpdate, map: KeyMap, client: Client): number | undefined {
     const { key } = update;
     // A document names the fence agents, which run as the daemon's user and get the passwords.
-    if (map.isReadOnly(key) || (isDocumentKey(key) && client.uid !== 0)) return status(id, ERR_ACCESS);
-    if (update.kind === 'set' && map === this.icmap && !this.hasRightType(update, client)) {
-      return status(id, ERR_INVALID_PARAM);
-    }
+    if (map.isReadOnly(key) || (isDocumentKey(key) && client.uid !== 0)) return ERR_ACCESS;
+    if (update.kind === 'set' && map === this.icmap && !this.hasRightType(update, client)) return ERR_INVALID_PARAM;
     if (map === this.icmap && this.shared?.owns(key) === true) {
-      this.shared.change(update, (error) => client.respond([status(id, error)]));
+      this.shared.change(update, (error) => client.respond([response(id, error).bytes]));
       return undefined;
     }
-    if (update.kind === 'set') return status(id, map.set(key, update));
-    return status(id, update.kind === 'delete' ? map.delete(key) : map.adjust(key, update.step));
+    if (update.kind === 'set') return map.set(key, update);
+    return update.kind === 'delete' ? map.delete(key) : map.adjust(key, update.step);
   }
 
   private hasRightType({ key, type }: KeyUpdate & { kind: 'set' }, client: Client): boolean {
@@ -135,17 +123,17 @@ export class CmapRequests {
     }
   }
 
-  private setMap(connection: CmapConnection, request: MessageView): Uint8Array {
+  private setMap(connection: CmapConnection, request: MessageView): number {
     const map = request.u32(16);
-    if (connection.iterators.size > 0 || connection.trackers.size > 0) return status(ResponseId.SET_MAP, ERR_BUSY);
-    if (map > 1) return status(ResponseId.SET_MAP, ERR_NOT_EXIST);
+    if (connection.iterators.size > 0 || connection.trackers.size > 0) return ERR_BUSY;
+    if (map > 1) return ERR_NOT_EXIST;
     connection.map = map === 0 ? this.icmap : this.statistics;
-    return status(ResponseId.SET_MAP, OK);
+    return OK;
   }
 }
 
-function status(id: number, error: number): Uint8Array {
-  return response(id, error).bytes;
+function finalize({ iterators }: CmapConnection, request: MessageView): number {
+  return iterators.delete(request.u64(16)) ? OK : ERR_BAD_HANDLE;
 }
 
 /** The key of a request: text up to its zero byte; the length beside it is not used, as in Corosync. */

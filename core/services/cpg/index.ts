@@ -1,6 +1,6 @@
-import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { PluginMonitoring } from '../../host/plugin-monitoring.js';
+import { corePlugin } from '../core-plugin.js';
 import { CpgEngine } from './engine.js';
 import type { ZeroCopyMemory } from './zero-copy.js';
 
@@ -10,11 +10,7 @@ export type { ZeroCopyFile, ZeroCopyMapping, ZeroCopyMemory } from './zero-copy.
 export const cpgMonitoring: PluginMonitoring<CpgEngine> = { status: ({ holds }) => ({ warnings: holds.warnings }) };
 
 export function cpgPlugin(zeroCopy?: ZeroCopyMemory): Plugin {
-  return definePlugin({
-    name: 'cpg',
-    version: '1.0.0',
-    sdk: 1,
-    service: { id: 2, name: 'cpg' },
+  return corePlugin(2, 'cpg', {
     ringExtensions: ['safeDelivery'],
     monitoring: cpgMonitoring,
     create: ({ ring, clock, log }) => new CpgEngine({ ring, clock, logger: log, ...(zeroCopy && { zeroCopy }) }),

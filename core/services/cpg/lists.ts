@@ -1,3 +1,4 @@
+import { concat } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { Guarantee } from '../../base/ring.js';
@@ -102,11 +103,7 @@ export class Lists {
     const guarantee = list.u32(156) as Guarantee;
     for (let at: number = Size.MCAST; at < list.length; at = nextEntry(list, at)) {
       const data = entryData(list, at);
-      const head = connection.multicastHead(data.length);
-      const body = new Uint8Array(head.length + data.length);
-      body.set(head);
-      body.set(data, head.length);
-      this.outbox.send(RingFn.MCAST, body, guarantee);
+      this.outbox.send(RingFn.MCAST, concat([connection.multicastHead(data.length), data]), guarantee);
     }
   }
 

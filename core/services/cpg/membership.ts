@@ -54,7 +54,9 @@ export class Membership {
   disconnect(connection: CpgConnection): void {
     this.unlist(connection);
     this.byClient.delete(connection.client);
-    this.reset(connection);
+    const { group } = connection;
+    connection.reset();
+    if (group) this.table.close(group);
   }
 
   /** Handles a join message. A duplicate is ignored. */
@@ -68,10 +70,7 @@ export class Membership {
    * leaving state: it receives the group's events until it closes, and cannot join again.
    */
   leave(group: Group, nodeId: number, pid: number, reason: number): void {
-    const process = this.table.lookup(group, nodeId, pid);
-    if (process) this.table.remove(process);
-    this.announce(group, [], [{ nodeId, pid, reason }]);
-    this.table.close(group);
+    this.change(group, [], [{ nodeId, pid, reason }]);
   }
 
   /** Removes processes and notifies each group once, in name order. */
@@ -123,10 +122,10 @@ export class Membership {
     this.groupChanged(group);
   }
 
-  /** Applies a change that another node observed. */
+  /** Applies a change, which another node may have observed. */
   change(group: Group, joined: readonly Address[], left: readonly Address[]): void {
     for (const { nodeId, pid } of left) {
-      const process = this.table.lookup(group, nodeId, pid);
+      const process = group.find(nodeId, pid);
       if (process) this.table.remove(process);
     }
     for (const { nodeId, pid } of joined) this.table.add(group, nodeId, pid);
@@ -167,12 +166,6 @@ export class Membership {
   private ringEvent(): Uint8Array {
     const { ringId, members } = this.completed;
     return totemConfchgEvent(ringId.representative, ringId.seq, members);
-  }
-
-  private reset(connection: CpgConnection): void {
-    const { group } = connection;
-    connection.reset();
-    if (group) this.table.close(group);
   }
 }
 

@@ -162,13 +162,9 @@ export class ProcessTable {
     if (this.last === group) this.last = undefined;
   }
 
-  lookup(group: Group, nodeId: number, pid: number): Process | undefined {
-    return group.find(nodeId, pid);
-  }
-
   /** Adds a process; false if it is there already. */
   add(group: Group, nodeId: number, pid: number): boolean {
-    if (this.lookup(group, nodeId, pid)) return false;
+    if (group.find(nodeId, pid)) return false;
     const process = { nodeId, pid, group };
     insertOrdered(this.all, process);
     group.add(process);

@@ -77,21 +77,14 @@ export class CpgRequests {
   ) {
     this.lists = new Lists(sync, ring, outbox, (...message) => this.multicastData(...message));
     const answer =
-      (id: number, handle: (connection: CpgConnection, request: MessageView) => number): RequestHandler =>
-      (client, request) => {
+      (handle: (connection: CpgConnection, request: MessageView) => number) =>
+      (client: Client, request: MessageView) => {
         const connection = this.membership.connection(client);
-        if (connection) client.respond([response(id, handle(connection, request)).bytes]);
+        return connection && handle(connection, request);
       };
-    const withBuffers = (
-      id: number,
-      handle: (buffers: ZeroCopyBuffers, connection: CpgConnection, request: MessageView) => number,
-    ): RequestHandler =>
-      answer(id, (connection, request) =>
-        this.buffers?.supported ? handle(this.buffers, connection, request) : ERR_NOT_SUPPORTED,
-      );
     const handlers = requestHandlers(this.refusals, [
-      [168, ResponseId.JOIN, answer(ResponseId.JOIN, (connection, request) => this.join(connection, request))],
-      [160, ResponseId.LEAVE, answer(ResponseId.LEAVE, (connection) => this.leave(connection))],
+      [168, ResponseId.JOIN, answer((connection, request) => this.join(connection, request))],
+      [160, ResponseId.LEAVE, answer((connection) => this.leave(connection))],
       [Size.REQUEST_MCAST, undefined, (client, request) => this.multicast(client, request)],
       [152, ResponseId.MEMBERSHIP, (client, request) => this.members(client, request)],
       [16, ResponseId.LOCAL_GET, (client, request) => this.localNode(client, request)],
@@ -100,19 +93,17 @@ export class CpgRequests {
       [
         24,
         ResponseId.ITERATION_FINALIZE,
-        answer(ResponseId.ITERATION_FINALIZE, (connection, request) =>
-          connection.iterations.delete(request.u64(16)) ? OK : CsErrorCode.ERR_LIBRARY,
-        ),
+        answer((connection, request) => (connection.iterations.delete(request.u64(16)) ? OK : CsErrorCode.ERR_LIBRARY)),
       ],
-      [16, ResponseId.FINALIZE, answer(ResponseId.FINALIZE, (connection) => this.finalize(connection))],
-      [152, 0, answer(0, ({ client }, request) => this.buffers?.allocate(client, request) ?? ERR_NOT_SUPPORTED)],
-      [32, 0, withBuffers(0, (buffers, { client }, request) => buffers.free(client, request))],
-      [24, ResponseId.MCAST, withBuffers(ResponseId.MCAST, (...execute) => this.multicastBuffer(...execute))],
+      [16, ResponseId.FINALIZE, answer((connection) => this.finalize(connection))],
+      [152, 0, answer(({ client }, request) => this.buffers?.allocate(client, request) ?? ERR_NOT_SUPPORTED)],
       [
-        Size.REQUEST_PARTIAL_MCAST,
-        ResponseId.PARTIAL_SEND,
-        answer(ResponseId.PARTIAL_SEND, (connection, request) => this.multicastFragment(connection, request)),
+        32,
+        0,
+        answer(({ client }, request) => (buffers?.supported ? buffers.free(client, request) : ERR_NOT_SUPPORTED)),
       ],
+      [24, ResponseId.MCAST, answer((...execute) => this.multicastBuffer(...execute))],
+      [Size.REQUEST_PARTIAL_MCAST, ResponseId.PARTIAL_SEND, answer((...call) => this.multicastFragment(...call))],
     ]);
     const [multicasts] = requestHandlers(this.refusals, [
       [Size.MULTICASTS, undefined, (client, request) => this.multicasts(client, request)],
@@ -131,7 +122,7 @@ export class CpgRequests {
     const flags = request.u32(160);
     if (connections.some((other) => other.group?.key === key && other.pid === pid)) return ERR_EXIST;
     const known = table.find(request, 16);
-    if (known && table.lookup(known, nodeId, pid)) return ERR_TRY_AGAIN;
+    if (known && known.find(nodeId, pid)) return ERR_TRY_AGAIN;
     if (connection.state === 'leave started') return ERR_BUSY;
     if (connection.state !== 'unjoined') return ERR_EXIST;
     const group = table.open(name);
@@ -238,9 +229,10 @@ export class CpgRequests {
     return this.ring.multicast(RingFn.MCAST, this.mcastParts, guarantee);
   }
 
-  private multicastBuffer(buffers: ZeroCopyBuffers, connection: CpgConnection, request: MessageView): number {
+  private multicastBuffer(connection: CpgConnection, request: MessageView): number {
+    if (!this.buffers?.supported) return ERR_NOT_SUPPORTED;
     if (!connection.mayMulticast) return ERR_NOT_EXIST;
-    const message = buffers.message(connection.client, request);
+    const message = this.buffers.message(connection.client, request);
     if (typeof message === 'number') return message;
     if (connection.listsInFlight > 0) throw LATER;
     if (connection.quota?.isExhausted === true) return ERR_TRY_AGAIN;

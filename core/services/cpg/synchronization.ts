@@ -155,10 +155,10 @@ export class CpgSynchronization implements SyncParticipant {
     const key = identity(nodeId, pid, group.key);
     this.gone.add(key);
     this.announced.delete(key);
-    const { completed, table } = this.membership;
+    const { completed } = this.membership;
     // The node left and rejoined, so its processes from the completed ring have already been removed.
     const isDown = completed.members.includes(nodeId) && !this.survivors.has(nodeId);
-    return isDown && !table.lookup(group, nodeId, pid);
+    return isDown && !group.find(nodeId, pid);
   }
 
   /** A remote process that no join list named must have left during a partition. */

@@ -1,3 +1,4 @@
+import { sameBytes } from '../../base/bytes.js';
 import { CsErrorCode } from '../../base/errors.js';
 import { printableName } from '../../base/printable.js';
 import type { Logger } from '../../base/logger.js';
@@ -79,7 +80,7 @@ export class EvsEngine implements ServiceEngine {
       [GroupsAt.JOIN, ResponseId.JOIN, (client, request) => this.join(client, request)],
       [GroupsAt.JOIN, ResponseId.LEAVE, (client, request) => this.leave(client, request)],
       [GroupsAt.REQUEST_MCAST, undefined, (client, request) => this.multicast(client, request)],
-      [16, ResponseId.MEMBERSHIP_GET, (client) => client.respond([this.membership()])],
+      [16, ResponseId.MEMBERSHIP_GET, () => this.membership()],
     ]);
   }
 
@@ -116,14 +117,11 @@ export class EvsEngine implements ServiceEngine {
     };
   }
 
-  private join(client: Client, request: MessageView): void {
+  private join(client: Client, request: MessageView): number | void {
     const connection = this.connections.get(client);
     if (!connection) return;
     const count = request.u32(16);
-    if (count > GROUP_LIMIT) {
-      client.respond([response(ResponseId.JOIN, CsErrorCode.ERR_TOO_MANY_GROUPS).bytes]);
-      return;
-    }
+    if (count > GROUP_LIMIT) return CsErrorCode.ERR_TOO_MANY_GROUPS;
     for (const key of groupsAt(request, GroupsAt.JOIN, count)) {
       const group = this.find(key) ?? this.open(key);
       if (connection.groups.has(group)) continue;
@@ -132,17 +130,17 @@ export class EvsEngine implements ServiceEngine {
     }
     if (!connection.hasConfiguration && this.configuration) client.event([configurationEvent(this.configuration)]);
     connection.hasConfiguration = true;
-    client.respond([response(ResponseId.JOIN).bytes]);
+    return CsErrorCode.OK;
   }
 
   /** Leaves all the groups, or none if the client is not in one of them. */
-  private leave(client: Client, request: MessageView): void {
+  private leave(client: Client, request: MessageView): number | void {
     const connection = this.connections.get(client);
     if (!connection) return;
     const left = groupsAt(request, GroupsAt.JOIN, request.u32(16)).map((key) => this.find(key));
     const joined = left.every((group) => group !== undefined && connection.groups.has(group));
     if (joined) for (const group of new Set(left)) this.remove(connection, group!);
-    client.respond([response(ResponseId.LEAVE, joined ? CsErrorCode.OK : CsErrorCode.ERR_NOT_EXIST).bytes]);
+    return joined ? CsErrorCode.OK : CsErrorCode.ERR_NOT_EXIST;
   }
 
   /** The part of the request after the guarantee is the ring message. */
@@ -182,7 +180,7 @@ export class EvsEngine implements ServiceEngine {
   /** Delivers to the members of the group at offset `at`, unless they already got the message through another group. */
   private deliver(message: MessageView, at: number): void {
     for (const group of this.groups) {
-      if (!isAt(message, at, group.key)) continue;
+      if (!sameBytes(group.key, message.bytes, message.offset + at, GROUP_BYTES)) continue;
       for (const connection of group.connections) {
         if (connection.lastDelivered === this.delivered) continue;
         connection.lastDelivered = this.delivered;
@@ -193,7 +191,7 @@ export class EvsEngine implements ServiceEngine {
   }
 
   private find(key: Uint8Array): Group | undefined {
-    return this.groups.find((group) => group.key.every((byte, i) => byte === key[i]));
+    return this.groups.find((group) => sameBytes(group.key, key));
   }
 
   private open(key: Uint8Array): Group {
@@ -207,12 +205,6 @@ export class EvsEngine implements ServiceEngine {
     group.connections.splice(group.connections.indexOf(connection), 1);
     if (group.connections.length === 0) this.groups.splice(this.groups.indexOf(group), 1);
   }
-}
-
-/** Whether the key is at `at`, byte by byte, whatever the sender's byte order. */
-function isAt(message: MessageView, at: number, key: Uint8Array): boolean {
-  for (let i = 0; i < GROUP_BYTES; i++) if (message.u8(at + i) !== key[i]) return false;
-  return true;
 }
 
 function configurationEvent({ kind, ringId, members, left, joined }: Configuration): Uint8Array {

@@ -1,6 +1,6 @@
-import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { CmapEngine } from '../cmap/engine.js';
+import { corePlugin } from '../core-plugin.js';
 import { PloadEngine } from './engine.js';
 
 export { PloadEngine } from './engine.js';
@@ -11,11 +11,7 @@ export type { PloadReading } from './engine.js';
  * Corosync's load test, which ends the daemon.
  */
 export function ploadPlugin(made?: (engine: PloadEngine) => void, finished?: (result: string) => void): Plugin {
-  return definePlugin({
-    name: 'pload',
-    version: '1.0.0',
-    sdk: 1,
-    service: { id: 4, name: 'pload' },
+  return corePlugin(4, 'pload', {
     ...(finished === undefined ? {} : { requires: ['cmap'] }),
     create: ({ ring, log, clock, capability }) => {
       const finalLoad = finished && { map: capability<CmapEngine>('cmap').map, finished };

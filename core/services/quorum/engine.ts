@@ -80,10 +80,10 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
     this.decided = this.last.quorate;
     const kind = (): number => (dependencies.provided ? 1 : 0);
     this.requests = requestHandlers(this.refusals, [
-      [16, ResponseId.GET_QUORATE, (client) => client.respond([number(ResponseId.GET_QUORATE, Number(this.quorate))])],
+      [16, ResponseId.GET_QUORATE, () => number(ResponseId.GET_QUORATE, Number(this.quorate))],
       [24, ResponseId.TRACK_START, (client, request) => this.trackStart(client, request.u32(16))],
       [16, ResponseId.TRACK_STOP, (client) => this.trackStop(client)],
-      [16, ResponseId.GET_TYPE, (client) => client.respond([number(ResponseId.GET_TYPE, kind())])],
+      [16, ResponseId.GET_TYPE, () => number(ResponseId.GET_TYPE, kind())],
       [24, ResponseId.MODEL_GET_TYPE, (client, request) => this.modelGetType(client, request, kind())],
     ]);
   }
@@ -168,29 +168,26 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
     return { ...this.last, provided: this.dependencies.provided, trackers: this.trackers.length };
   }
 
-  private trackStart(client: Client, flags: number): void {
+  private trackStart(client: Client, flags: number): number {
     if ((flags & (Track.CURRENT | Track.CHANGES)) !== 0) {
       this.sendNodeList(client, this.members, [], []);
       this.sendQuorum(client);
     }
     const tracking = this.trackers.includes(client);
     if (!tracking && (flags & (Track.CHANGES | Track.CHANGES_ONLY)) !== 0) this.trackers = [client, ...this.trackers];
-    client.respond([response(ResponseId.TRACK_START, tracking ? CsErrorCode.ERR_EXIST : CsErrorCode.OK).bytes]);
+    return tracking ? CsErrorCode.ERR_EXIST : CsErrorCode.OK;
   }
 
-  private trackStop(client: Client): void {
+  private trackStop(client: Client): number {
     this.trackers = this.trackers.filter((tracker) => tracker !== client);
-    client.respond([response(ResponseId.TRACK_STOP).bytes]);
+    return CsErrorCode.OK;
   }
 
-  private modelGetType(client: Client, request: MessageView, kind: number): void {
+  private modelGetType(client: Client, request: MessageView, kind: number): Uint8Array {
     const model = request.u32(16);
-    if (model !== 0 && model !== 1) {
-      client.respond([response(ResponseId.MODEL_GET_TYPE, CsErrorCode.ERR_INVALID_PARAM, 32).bytes]);
-      return;
-    }
+    if (model !== 0 && model !== 1) return response(ResponseId.MODEL_GET_TYPE, CsErrorCode.ERR_INVALID_PARAM, 32).bytes;
     this.models.set(client, model);
-    client.respond([number(ResponseId.MODEL_GET_TYPE, kind)]);
+    return number(ResponseId.MODEL_GET_TYPE, kind);
   }
 
   private sendQuorum(client: Client): void {

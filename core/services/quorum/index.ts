@@ -1,5 +1,5 @@
-import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
+import { corePlugin } from '../core-plugin.js';
 import { QuorumEngine } from './engine.js';
 
 export { QuorumEngine } from './engine.js';
@@ -10,11 +10,7 @@ export type { QuorumReport, QuorumSeat } from './engine.js';
  * `isRemote` see QuorumDependencies.
  */
 export function quorumPlugin(provided: boolean, isRemote = false): Plugin {
-  return definePlugin({
-    name: 'quorum',
-    version: '1.0.0',
-    sdk: 1,
-    service: { id: 3, name: 'quorum' },
+  return corePlugin(3, 'quorum', {
     create: ({ log }) => new QuorumEngine({ logger: log, provided, isRemote }),
   });
 }

@@ -1,7 +1,7 @@
-import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { PluginHost } from '../../host/plugin-host.js';
 import type { RingId, RingTuning } from '../../base/ring.js';
+import { corePlugin } from '../core-plugin.js';
 import { TUNING_SERVICE_ID, TuningEngine } from './engine.js';
 import type { TunedNode } from './engine.js';
 
@@ -15,11 +15,7 @@ export function isChorale(host: PluginHost, member: number): boolean {
 
 /** The plugin that negotiates the ring's windows. `node` is called only once the node runs; `tuned` is called for each agreement. */
 export function tuningPlugin(node: () => TunedNode, tuned?: (ringId: RingId, tuning: RingTuning) => void): Plugin {
-  return definePlugin({
-    name: 'tuning',
-    version: '1.0.0',
-    sdk: 1,
-    service: { id: TUNING_SERVICE_ID, name: 'tuning' },
+  return corePlugin(TUNING_SERVICE_ID, 'tuning', {
     create: ({ ring, clock, log }) =>
       new TuningEngine({ ring, clock, logger: log, node, ...(tuned === undefined ? {} : { tuned }) }),
   });

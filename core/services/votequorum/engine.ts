@@ -108,7 +108,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     const quorateChanged = (): void => this.quorateChanged();
     const electorate = new Electorate(nodeId);
     this.electorate = electorate;
-    this.trackers = new Trackers(electorate);
+    this.trackers = new Trackers(() => electorate);
     this.counting = new Counting({ electorate, logger, store, map, expectedVotesRaised, quorateChanged }, options);
     this.reported = { quorate: this.counting.quorate, members: [], ringId: this.ringId };
     if (fixed.tieBreaker.kind !== 'none') this.counting.publishTieBreaker(options);
@@ -462,8 +462,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     const { map } = this.dependencies;
     const { ADD, DELETE, MODIFY, PREFIX } = TrackEvent;
     const follow = (key: string, events: number): void => {
-      const tracker = map.track(key, events, (change) => this.configurationKeyChanged(change.key));
-      if (tracker) this.tracking.push(tracker);
+      this.tracking.push(map.track(key, events, (change) => this.configurationKeyChanged(change.key)));
     };
     follow('nodelist.', ADD | DELETE | MODIFY | PREFIX);
     follow('quorum.', ADD | DELETE | MODIFY | PREFIX);

@@ -1,3 +1,4 @@
+import { u32At, u32Bytes } from '../../base/bytes.js';
 import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { Store } from '../../base/store.js';
@@ -20,7 +21,7 @@ export class ExpectedVotesBarrier {
   ) {
     if (!tracking) return;
     const bytes = store.load(FILE);
-    if (bytes?.length === 4) this.value = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0, true);
+    if (bytes?.length === 4) this.value = u32At(bytes, 0);
     else if (bytes !== undefined)
       logger.log(
         'warning',
@@ -42,10 +43,8 @@ export class ExpectedVotesBarrier {
 
   private keep(): void {
     this.map.setNumber('runtime.votequorum.ev_tracking_barrier', ValueType.U32, this.value);
-    const bytes = new Uint8Array(4);
-    new DataView(bytes.buffer).setUint32(0, this.value, true);
     try {
-      this.store.save(FILE, bytes);
+      this.store.save(FILE, u32Bytes(this.value));
     } catch (thrown) {
       const advice = 'after a restart this node may expect too few votes; make the state directory writable';
       this.logger.log('warning', `the expected votes could not be saved (${messageOf(thrown)}): ${advice}`);

@@ -1,6 +1,6 @@
-import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { CmapEngine } from '../cmap/engine.js';
+import { corePlugin } from '../core-plugin.js';
 import type { QuorumEngine } from '../quorum/engine.js';
 import { VotequorumEngine } from './engine.js';
 import { VotequorumObserver } from './observer.js';
@@ -11,22 +11,14 @@ export { flagNames } from './requests.js';
 
 /** The plugin for a node without a vote, which reports the ring's count. */
 export function votequorumObserverPlugin(): Plugin {
-  return definePlugin({
-    name: 'votequorum',
-    version: '1.0.0',
-    sdk: 1,
-    service: { id: 5, name: 'votequorum' },
+  return corePlugin(5, 'votequorum', {
     create: ({ nodeId, log }) => new VotequorumObserver(nodeId, log),
   });
 }
 
 /** The votequorum provider plugin. It reads its configuration from cmap. */
 export function votequorumPlugin(): Plugin {
-  return definePlugin({
-    name: 'votequorum',
-    version: '1.0.0',
-    sdk: 1,
-    service: { id: 5, name: 'votequorum' },
+  return corePlugin(5, 'votequorum', {
     requires: ['cmap', 'quorum'],
     ringExtensions: ['membershipHints'],
     create: (context) => {

@@ -1,13 +1,12 @@
 import { CsErrorCode } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
-import type { MessageView } from '../../base/message-view.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import type { Client, RequestHandler, ServiceEngine } from '../../host/service-engine.js';
-import { REQUEST_HEADER, response, Track } from '../../protocol/packet.js';
+import { REQUEST_HEADER } from '../../protocol/packet.js';
 import { InfoFlag, NodeState, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
 import { Refusals, requestHandlers } from '../handlers.js';
 import type { NodeRecord } from './electorate.js';
-import { ResponseId, infoMessage } from './requests.js';
+import { NO_INFO, ResponseId, infoMessage } from './requests.js';
 import { Trackers } from './trackers.js';
 
 /** The vote count of a remote ring. */
@@ -40,30 +39,20 @@ export class VotequorumObserver implements ServiceEngine {
 
   constructor(nodeId: number, logger: Logger) {
     this.us = { nodeId, votes: 0, expectedVotes: 0, flags: 0, state: NodeState.MEMBER };
-    // eslint-disable-next-line @typescript-eslint/no-this-alias -- its getters have to see the present count
-    const observer = this;
-    this.trackers = new Trackers({
+    this.trackers = new Trackers(() => ({
       us: this.us,
       qdevice: NOBODY,
-      get nodes() {
-        return observer.nodes;
-      },
-      get members() {
-        return observer.count?.members ?? [];
-      },
-    });
-    const status =
-      (handle: (client: Client, request: MessageView) => number): RequestHandler =>
-      (client, request) =>
-        client.respond([response(ResponseId.STATUS, handle(client, request)).bytes]);
+      nodes: this.nodes,
+      members: this.count?.members ?? [],
+    }));
     // Only ring nodes may change votes or the quorum device.
-    const refused = [REQUEST_HEADER, ResponseId.STATUS, status(() => CsErrorCode.ERR_ACCESS)] as const;
+    const refused = [REQUEST_HEADER, ResponseId.STATUS, () => CsErrorCode.ERR_ACCESS] as const;
     this.requests = requestHandlers(new Refusals(logger), [
-      [24, ResponseId.GET_INFO, (client, request) => this.getInfo(client, request.u32(16))],
+      [24, ResponseId.GET_INFO, (_client, request) => this.getInfo(request.u32(16))],
       refused,
       refused,
-      [32, ResponseId.STATUS, status((client, request) => this.trackStart(client, request.u64(16), request.u32(24)))],
-      [16, ResponseId.STATUS, status((client) => this.trackStop(client))],
+      [32, ResponseId.STATUS, (client, request) => this.trackers.start(client, request, this.count)],
+      [16, ResponseId.STATUS, (client) => this.trackers.remove(client)],
       refused,
       refused,
       refused,
@@ -100,30 +89,13 @@ export class VotequorumObserver implements ServiceEngine {
     return { ...this.count, nodes: this.nodes };
   }
 
-  private getInfo(client: Client, asked: number): void {
+  private getInfo(asked: number): Uint8Array {
     const { count, us } = this;
     const isOwn = asked === QDEVICE_NODE_ID || asked === us.nodeId;
     const node = isOwn ? us : this.nodes.find(({ nodeId }) => nodeId === asked);
-    if (count === undefined || node === undefined) {
-      client.respond([response(ResponseId.GET_INFO, CsErrorCode.ERR_NOT_EXIST, 320).bytes]);
-      return;
-    }
+    if (count === undefined || node === undefined) return NO_INFO;
     const { expected: highest, total, needed, quorate } = count;
     const flags = quorate ? count.flags | InfoFlag.QUORATE : count.flags & ~InfoFlag.QUORATE;
-    client.respond([infoMessage(node, { highest, total, needed, flags, deviceVotes: 0, deviceName: '' })]);
-  }
-
-  private trackStart(client: Client, context: bigint, flags: number): number {
-    if ((flags & (Track.CURRENT | Track.CHANGES)) !== 0 && this.count !== undefined) {
-      this.trackers.sendNodeList(this.count.ringId, [{ client, context }]);
-      this.trackers.sendQuorum(this.count.quorate, [{ client, context }]);
-    }
-    if (this.trackers.has(client)) return CsErrorCode.ERR_EXIST;
-    if ((flags & (Track.CHANGES | Track.CHANGES_ONLY)) !== 0) this.trackers.add(client, context);
-    return CsErrorCode.OK;
-  }
-
-  private trackStop(client: Client): number {
-    return this.trackers.remove(client) ? CsErrorCode.OK : CsErrorCode.ERR_NOT_EXIST;
+    return infoMessage(node, { highest, total, needed, flags, deviceVotes: 0, deviceName: '' });
   }
 }

@@ -149,17 +149,13 @@ export function readOptions(map: QuorumKeys, running?: Running): Reading | undef
     fromNodes += deviceVotes;
   }
   const options = {
+    ...fixed,
     votes: nodelist?.own ?? map.u32('quorum.votes') ?? 1,
     expectedVotes: configuredVotes > 0 ? configuredVotes : fromNodes,
     votesById: nodelist?.votesById ?? new Map<number, number>(),
     twoNode,
     waitForAll,
-    waitForAllAutomatic: fixed.waitForAllAutomatic,
-    lastManStanding: fixed.lastManStanding,
-    lastManStandingWindowMs: fixed.lastManStandingWindowMs,
     tieBreaker,
-    allowDownscale: fixed.allowDownscale,
-    expectedVotesTracking: fixed.expectedVotesTracking,
     device: {
       votes: deviceVotes,
       timeoutMs: map.u32('quorum.device.timeout') ?? 10000,

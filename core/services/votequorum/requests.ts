@@ -4,7 +4,7 @@ import type { Client, RequestHandler } from '../../host/service-engine.js';
 import { requestHandlers } from '../handlers.js';
 import type { Refusals } from '../handlers.js';
 import type { Outbox } from '../../host/outbox.js';
-import { response, textAt, Track } from '../../protocol/packet.js';
+import { response, textAt } from '../../protocol/packet.js';
 import type { NodeRecord } from './electorate.js';
 import type { VotequorumEngine } from './engine.js';
 import {
@@ -46,6 +46,8 @@ export interface VoteCount {
   readonly flags: number;
 }
 
+export const NO_INFO = response(ResponseId.GET_INFO, ERR_NOT_EXIST, 320).bytes;
+
 /** The GET_INFO response. */
 export function infoMessage(
   { nodeId, state, votes, expectedVotes }: Omit<NodeRecord, 'flags'>,
@@ -66,46 +68,28 @@ export class VotequorumRequests {
     private readonly outbox: Outbox,
     refusals: Refusals,
   ) {
-    /** A handler that returns undefined responds later. */
-    const status =
-      (handle: (request: MessageView, client: Client) => number | undefined): RequestHandler =>
-      (client, request) => {
-        const error = handle(request, client);
-        if (error !== undefined) client.respond([response(ResponseId.STATUS, error).bytes]);
-      };
-    const withName = (handle: (name: string, request: MessageView, client: Client) => number | undefined) =>
-      status((request, client) => handle(textAt(request, 16, QDEVICE_NAME_BYTES), request, client));
+    const { STATUS, GET_INFO } = ResponseId;
+    const nameIn = (request: MessageView, at = 16): string => textAt(request, at, QDEVICE_NAME_BYTES);
     this.handlers = requestHandlers(refusals, [
-      [24, ResponseId.GET_INFO, (client, request) => this.getInfo(client, request.u32(16))],
-      [24, ResponseId.STATUS, status((request) => this.setExpected(request.u32(16)))],
-      [24, ResponseId.STATUS, status((request) => this.setVotes(request.u32(20), request.u32(16)))],
-      [32, ResponseId.STATUS, status((request, client) => this.trackStart(client, request.u64(16), request.u32(24)))],
-      [16, ResponseId.STATUS, status((_request, client) => (this.engine.trackers.remove(client) ? OK : ERR_NOT_EXIST))],
-      [272, ResponseId.STATUS, withName((name, _request, client) => this.register(client, name))],
-      [272, ResponseId.STATUS, withName((name) => this.unregister(name))],
-      [
-        528,
-        ResponseId.STATUS,
-        withName((name, request) => this.rename(name, textAt(request, 271, QDEVICE_NAME_BYTES))),
-      ],
-      [296, ResponseId.STATUS, withName((name, request) => this.poll(name, request))],
-      [280, ResponseId.STATUS, withName((name, request) => this.masterWins(name, request.u32(272) !== 0))],
+      [24, GET_INFO, (_client, request) => this.getInfo(request.u32(16))],
+      [24, STATUS, (_client, request) => this.setExpected(request.u32(16))],
+      [24, STATUS, (_client, request) => this.setVotes(request.u32(20), request.u32(16))],
+      [32, STATUS, (client, request) => engine.trackers.start(client, request, engine)],
+      [16, STATUS, (client) => engine.trackers.remove(client)],
+      [272, STATUS, (client, request) => this.register(client, nameIn(request))],
+      [272, STATUS, (_client, request) => this.unregister(nameIn(request))],
+      [528, STATUS, (_client, request) => this.rename(nameIn(request), nameIn(request, 271))],
+      [296, STATUS, (_client, request) => this.poll(nameIn(request), request)],
+      [280, STATUS, (_client, request) => this.masterWins(nameIn(request), request.u32(272) !== 0)],
     ]);
   }
 
-  private getInfo(client: Client, asked: number): void {
+  private getInfo(asked: number): Uint8Array {
     const { electorate, qdevice } = this.engine;
     const node = electorate.find(asked === QDEVICE_NODE_ID ? electorate.us.nodeId : asked);
-    client.respond([
-      node === undefined
-        ? response(ResponseId.GET_INFO, ERR_NOT_EXIST, 320).bytes
-        : infoMessage(node, {
-            ...this.countOf(node),
-            needed: electorate.quorum,
-            deviceVotes: electorate.qdevice.votes,
-            deviceName: qdevice.name,
-          }),
-    ]);
+    if (node === undefined) return NO_INFO;
+    const device = { deviceVotes: electorate.qdevice.votes, deviceName: qdevice.name };
+    return infoMessage(node, { ...this.countOf(node), needed: electorate.quorum, ...device });
   }
 
   /** The total votes and flags, with the quorum device state of `node`. */
@@ -150,17 +134,6 @@ export class VotequorumRequests {
       return ERR_INVALID_PARAM;
     }
     this.outbox.send(RingFn.RECONFIGURE, reconfigureBody(Reconfigure.NODE_VOTES, nodeId, votes));
-    return OK;
-  }
-
-  private trackStart(client: Client, context: bigint, flags: number): number {
-    const { trackers, ringId, quorate } = this.engine;
-    if ((flags & (Track.CURRENT | Track.CHANGES)) !== 0) {
-      trackers.sendNodeList(ringId, [{ client, context }]);
-      trackers.sendQuorum(quorate, [{ client, context }]);
-    }
-    if (trackers.has(client)) return ERR_EXIST;
-    if ((flags & (Track.CHANGES | Track.CHANGES_ONLY)) !== 0) trackers.add(client, context);
     return OK;
   }
 

@@ -1,6 +1,8 @@
+import { CsErrorCode } from '../../base/errors.js';
+import type { MessageView } from '../../base/message-view.js';
 import type { Client } from '../../host/service-engine.js';
 import type { RingId } from '../../base/ring.js';
-import { event } from '../../protocol/packet.js';
+import { Track, event } from '../../protocol/packet.js';
 import type { Electorate } from './electorate.js';
 import { NodeFlag, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
 
@@ -19,26 +21,35 @@ export class Trackers {
   /** Newest first. */
   private list: readonly Tracking[] = [];
 
-  constructor(private readonly electorate: Voters) {}
+  constructor(private readonly voters: () => Voters) {}
 
-  has(client: Client): boolean {
+  private has(client: Client): boolean {
     return this.list.some((tracking) => tracking.client === client);
   }
 
-  add(client: Client, context: bigint): void {
-    this.list = [{ client, context }, ...this.list];
+  /** Handles a request to track, and returns a cs_error_t. `current` is missing while nothing has been counted. */
+  start(client: Client, request: MessageView, current?: { ringId: RingId; quorate: boolean }): number {
+    const tracking = { client, context: request.u64(16) };
+    const flags = request.u32(24);
+    if ((flags & (Track.CURRENT | Track.CHANGES)) !== 0 && current !== undefined) {
+      this.sendNodeList(current.ringId, [tracking]);
+      this.sendQuorum(current.quorate, [tracking]);
+    }
+    if (this.has(client)) return CsErrorCode.ERR_EXIST;
+    if ((flags & (Track.CHANGES | Track.CHANGES_ONLY)) !== 0) this.list = [tracking, ...this.list];
+    return CsErrorCode.OK;
   }
 
-  /** Returns false if the client was not tracking. */
-  remove(client: Client): boolean {
-    if (!this.has(client)) return false;
+  /** Returns a cs_error_t. */
+  remove(client: Client): number {
+    if (!this.has(client)) return CsErrorCode.ERR_NOT_EXIST;
     this.list = this.list.filter((tracking) => tracking.client !== client);
-    return true;
+    return CsErrorCode.OK;
   }
 
   /** Sends the quorum state, and the states of all nodes ever seen. */
   sendQuorum(quorate: boolean, to: readonly Tracking[] = this.list): void {
-    const { nodes, us, qdevice } = this.electorate;
+    const { nodes, us, qdevice } = this.voters();
     const shown = nodes.map(({ nodeId, state }) => [nodeId, state] as const);
     if ((us.flags & NodeFlag.QDEVICE_REGISTERED) !== 0) shown.push([QDEVICE_NODE_ID, qdevice.state]);
     for (const { client, context } of to) {
@@ -52,7 +63,7 @@ export class Trackers {
   }
 
   sendNodeList(ringId: RingId, to: readonly Tracking[] = this.list): void {
-    const { members } = this.electorate;
+    const { members } = this.voters();
     for (const { client, context } of to) {
       const message = event(EventId.NODE_LIST, 56 + 4 * members.length)
         .u64(24, context)
@@ -66,9 +77,7 @@ export class Trackers {
 
   sendExpectedVotes(): void {
     for (const { client, context } of this.list) {
-      client.event([
-        event(EventId.EXPECTED_VOTES, 40).u64(24, context).u32(32, this.electorate.us.expectedVotes).bytes,
-      ]);
+      client.event([event(EventId.EXPECTED_VOTES, 40).u64(24, context).u32(32, this.voters().us.expectedVotes).bytes]);
     }
   }
 }

@@ -54,12 +54,10 @@ export class WdEngine implements ServiceEngine {
     this.readTimeout();
     for (const key of [...map.keys('resources.')]) this.guard(key);
     const { ADD, MODIFY, PREFIX } = TrackEvent;
-    const follow = (key: string, events: number, listener: (key: string) => void): void => {
-      const tracker = map.track(key, events, (change) => listener(change.key));
-      if (tracker) this.trackers.push(tracker);
-    };
-    follow(TIMEOUT_KEY, MODIFY, () => this.readTimeout());
-    follow('resources.', ADD | PREFIX, (key) => this.guard(key));
+    this.trackers = [
+      map.track(TIMEOUT_KEY, MODIFY, () => this.readTimeout()),
+      map.track('resources.', ADD | PREFIX, ({ key }) => this.guard(key)),
+    ];
     const guarded = [...this.resources.values()].some((resource) => resource.guarded);
     if (!guarded) this.dependencies.logger.log('info', 'no resources configured.');
   }

@@ -17,17 +17,17 @@ export function typeText(type: CmapTypeName): string {
 /** Formats `totem.token (u32) = 1000`. A binary value is shown only if `binary` is set. */
 export function entryLine(key: string, entry: CmapEntry, binary: boolean): string {
   const head = `${key} (${typeText(entry.type)})`;
-  return entry.type === 'binary' && !binary ? head : `${head} = ${valueText(entry, true)}`;
+  return entry.type === 'binary' && !binary ? head : `${head} = ${valueText(entry)}`;
 }
 
 /** Bytes are formatted in hexadecimal. */
-export function valueText(entry: CmapEntry, binary: boolean): string {
+export function valueText(entry: CmapEntry): string {
   switch (entry.type) {
     case 'float':
     case 'double':
       return entry.value.toFixed(6);
     case 'binary':
-      return binary ? Buffer.from(entry.value).toString('hex') : '';
+      return Buffer.from(entry.value).toString('hex');
     case 'string': {
       const bytes = undecodedBytes.get(entry);
       return bytes === undefined ? printable(entry.value) : printableName(bytes);

@@ -2,8 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import type { CmapInput, CmapTypeName } from '../../../client/cmap/index.js';
 import { typeOfKey } from '../../../config/cmap-keys.js';
-import { CommandError } from '../../../command/context.js';
-import { CommandExit } from '../../../command/exit-codes.js';
+import { usage } from '../../../command/context.js';
 
 /** Type names accepted on the command line. */
 export const KEY_TYPES = ['i8', 'u8', 'i16', 'u16', 'i32', 'u32', 'i64', 'u64', 'flt', 'dbl', 'str', 'bin'] as const;
@@ -13,10 +12,7 @@ export interface TypedInput {
   readonly value: CmapInput[CmapTypeName];
 }
 
-const LONG: Readonly<Record<string, CmapTypeName>> = {
-  ...{ flt: 'float', dbl: 'double', str: 'string', bin: 'binary' },
-  ...{ float: 'float', double: 'double', string: 'string', binary: 'binary' },
-};
+const LONG: Readonly<Record<string, CmapTypeName>> = { flt: 'float', dbl: 'double', str: 'string', bin: 'binary' };
 
 /** Parses a value from the command line; for `bin`, `text` is a file name. Rejects with a CommandError. */
 export async function inputOf(typeText: string, text: string, stdin: AsyncIterable<Uint8Array>): Promise<TypedInput> {
@@ -67,8 +63,4 @@ function wholeNumber(text: string): bigint | undefined {
 
 function rangeOf(signed: boolean, bits: bigint): [min: bigint, max: bigint] {
   return signed ? [-(2n ** (bits - 1n)), 2n ** (bits - 1n) - 1n] : [0n, 2n ** bits - 1n];
-}
-
-function usage(text: string): CommandError {
-  return new CommandError(CommandExit.USAGE, text);
 }

@@ -4,8 +4,7 @@ import type { DecodedText } from '../../../base/text-encoding.js';
 import type { CmapClient } from '../../../client/cmap/index.js';
 import { readTextFile } from '../../../config/text/read-file.js';
 import { firstInvisible } from '../../../config/text/invisible.js';
-import { CommandError } from '../../../command/context.js';
-import { CommandExit } from '../../../command/exit-codes.js';
+import { CommandError, failed, usage } from '../../../command/context.js';
 import { checkKeyType, plainInput } from './input.js';
 import type { TypedInput } from './input.js';
 import { removeKeys } from './remove.js';
@@ -22,11 +21,11 @@ export async function readKeyFile(file: string, stdin: AsyncIterable<Uint8Array>
     content = file === '-' ? decodeText(await buffer(stdin)) : await readTextFile(file);
   } catch (error) {
     const text = `${file} cannot be read: ${(error as Error).message}. Name a file that can be read, or -`;
-    throw new CommandError(CommandExit.FAILED, text);
+    throw failed(text);
   }
   const name = file === '-' ? 'standard input' : file;
   const [unknown] = content.byteLines;
-  if (unknown !== undefined) throw new CommandError(CommandExit.USAGE, `${name}:${unknown}: save it as UTF-8`);
+  if (unknown !== undefined) throw usage(`${name}:${unknown}: save it as UTF-8`);
   return content.text.split('\n').flatMap((line, i) => parseLine(line, `${name}:${i + 1}`));
 }
 
@@ -50,17 +49,16 @@ function parseLine(line: string, where: string): KeyCommand[] {
   const words = line.trim();
   if (words === '' || words.startsWith('#')) return [];
   const [, carets, key] = /^(\^{0,2})(\S*)/.exec(words)!;
-  if (key === '') throw new CommandError(CommandExit.USAGE, `${where}: the key is missing`);
+  if (key === '') throw usage(`${where}: the key is missing`);
   // A delete ignores the rest of the line.
   if (carets !== '') return [{ kind: 'delete', key: key!, prefix: carets === '^^' }];
   // A string value may be empty or contain spaces.
   const [, type, value = ''] = /^\S+\s+(\S+)(?:\s(.*))?$/.exec(words) ?? [];
-  if (type === undefined)
-    throw new CommandError(CommandExit.USAGE, `${where}: write "KEY TYPE VALUE", or "^KEY" to delete`);
+  if (type === undefined) throw usage(`${where}: write "KEY TYPE VALUE", or "^KEY" to delete`);
   const unseen = firstInvisible(`${key!}${type}`);
   if (unseen !== undefined) {
     const text = `${where}: the key or its type contains an invisible character, ${unseen}; remove it`;
-    throw new CommandError(CommandExit.USAGE, text);
+    throw usage(text);
   }
   try {
     const input = plainInput(type, value);

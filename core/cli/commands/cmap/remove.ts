@@ -14,7 +14,7 @@ export async function removeKeys(client: CmapClient, keys: readonly string[], pr
 }
 
 /** Collects all names first, because an iteration may skip keys while others are deleted. */
-async function keysBelow(client: CmapClient, prefix: string): Promise<string[]> {
+export async function keysBelow(client: CmapClient, prefix: string): Promise<string[]> {
   const names: string[] = [];
   for await (const { key } of client.keys(prefix)) names.push(key);
   return names;

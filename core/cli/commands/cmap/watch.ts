@@ -1,6 +1,5 @@
-import type { CmapChange, CmapClient, openCmap } from '../../../client/cmap/index.js';
-import { followService } from '../../../command/context.js';
-import type { DaemonChoice, Output } from '../../../command/context.js';
+import type { CmapChange, CmapClient } from '../../../client/cmap/index.js';
+import type { Output } from '../../../command/context.js';
 import { show } from '../../../command/options.js';
 import type { CountOption, JsonOption } from '../../../command/options.js';
 import { entryLine, typeText, valueJson } from './entries.js';
@@ -11,17 +10,6 @@ export interface WatchOptions extends JsonOption, CountOption {
 
 /** Prints each change until `stop` is aborted or `options.count` is reached. */
 export async function watchKeys(
-  choice: DaemonChoice,
-  open: typeof openCmap,
-  keys: readonly string[],
-  options: WatchOptions,
-  output: Output,
-  stop: AbortSignal,
-): Promise<void> {
-  await followService(choice, open, (client) => follow(client, keys, options, output, stop));
-}
-
-async function follow(
   client: CmapClient,
   keys: readonly string[],
   options: WatchOptions,

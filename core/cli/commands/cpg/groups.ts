@@ -8,7 +8,7 @@ import { show } from '../../../command/options.js';
 import type { JsonOption } from '../../../command/options.js';
 import { printableName } from '../../../base/printable.js';
 import type { CommandIo } from '../../../command/command-io.js';
-import { tableLines } from '../../../command/table.js';
+import { right, tableLines } from '../../../command/table.js';
 
 export interface GroupsOptions extends JsonOption {
   /** Print only the names, one per line. */
@@ -48,13 +48,7 @@ function groupLines(
   );
   const { delimiter } = options;
   if (delimiter !== undefined) return rows.map(({ group, pid, nodeId }) => [group, pid, nodeId].join(delimiter));
-  const columns = [
-    { title: 'group' },
-    { title: 'pid', right: true },
-    { title: 'nodeid', right: true },
-    { title: 'node' },
-    { title: 'address' },
-  ] as const;
+  const columns = ['group', right('pid'), right('nodeid'), 'node', 'address'];
   return tableLines(
     columns,
     rows.map(({ group, pid, nodeId }, i) => [

@@ -3,21 +3,11 @@ import { Readable } from 'node:stream';
 import { printable } from '../../../base/printable.js';
 import { openCpg } from '../../../client/cpg/index.js';
 import type { CpgEvent, CpgMember, CpgMemberChange } from '../../../client/cpg/index.js';
+import type { CommandIo } from '../../../command/command-io.js';
 import { followService } from '../../../command/context.js';
-import type { DaemonChoice, Output } from '../../../command/context.js';
+import type { DaemonChoice } from '../../../command/context.js';
 import { plainJson } from '../../../base/plain-json.js';
-
-export interface SendOptions {
-  readonly safe: boolean;
-}
-
-export interface ListenOptions {
-  readonly json: boolean;
-  /** Exit after this many messages; unlimited if absent. */
-  readonly count?: number;
-  /** Aborting it leaves the group gracefully. */
-  readonly stop: AbortSignal;
-}
+import type { CountOption, JsonOption } from '../../../command/options.js';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -27,11 +17,11 @@ export async function send(
   choice: DaemonChoice,
   group: string,
   texts: readonly string[],
-  options: SendOptions,
+  safe: boolean,
 ): Promise<void> {
   await followService(choice, openCpg, async (client) => {
     await client.join(group);
-    for (const text of texts) await client.multicast(encoder.encode(text), { safe: options.safe });
+    for (const text of texts) await client.multicast(encoder.encode(text), { safe });
     await client.leave();
   });
 }
@@ -42,26 +32,27 @@ export async function linesOf(input: AsyncIterable<Uint8Array>): Promise<string[
   return lines;
 }
 
-/** Joins the group and prints one line per event. */
+/** Joins the group and prints one line per event. Ctrl-C leaves the group gracefully. */
 export async function listen(
   choice: DaemonChoice,
   group: string,
-  options: ListenOptions,
-  output: Output,
+  options: JsonOption & CountOption,
+  io: CommandIo,
 ): Promise<void> {
+  const stop = io.untilInterrupted();
   await followService(choice, openCpg, async (client) => {
     const events = client.events();
     const leave = (): void => void client.leave().then(() => events.return?.());
     await client.join(group);
-    if (options.stop.aborted) return;
-    options.stop.addEventListener('abort', leave, { once: true });
+    if (stop.aborted) return;
+    stop.addEventListener('abort', leave, { once: true });
     let messages = 0;
     for await (const event of events) {
-      output.out(options.json ? plainJson(plainEvent(event)) : eventText(event));
+      io.out(options.json ? plainJson(plainEvent(event)) : eventText(event));
       if (event.kind === 'message' && ++messages === options.count) break;
     }
-    options.stop.removeEventListener('abort', leave);
-    if (!options.stop.aborted) await client.leave();
+    stop.removeEventListener('abort', leave);
+    if (!stop.aborted) await client.leave();
   });
 }
 
@@ -71,7 +62,7 @@ function eventText(event: CpgEvent): string {
       return `${name(event.sender)}: ${printable(decoder.decode(event.data))}`;
     case 'membership': {
       const changes = [...event.joined, ...event.left].map((change) => `${name(change)} ${happened(change)}`);
-      return `-- ${changes.join(', ')}; members ${names(event.members) || 'none'}`;
+      return `-- ${changes.join(', ')}; members ${event.members.map(name).join(' ') || 'none'}`;
     }
     case 'ring':
       return `-- the ring has nodes ${event.members.join(' ')}`;
@@ -91,8 +82,4 @@ function happened({ reason }: CpgMemberChange): string {
 
 function name({ nodeId, pid }: CpgMember): string {
   return `${nodeId}.${pid}`;
-}
-
-function names(members: readonly CpgMember[]): string {
-  return members.map(name).join(' ');
 }

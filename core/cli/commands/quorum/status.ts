@@ -10,7 +10,7 @@ import type { ClusterNode } from '../../../command/cluster-nodes.js';
 import { CommandError, withService } from '../../../command/context.js';
 import type { DaemonChoice } from '../../../command/context.js';
 import type { Style } from '../../../command/style.js';
-import { fieldLines, tableLines } from '../../../command/table.js';
+import { fieldLines, right, tableLines } from '../../../command/table.js';
 
 export const NODE_ORDERS = ['id', 'name', 'address'] as const;
 
@@ -111,13 +111,13 @@ export function statusLines(status: QuorumStatus, options: QuorumStatusOptions, 
 export function nodeRows({ nodes, votes }: QuorumStatus, options: QuorumStatusOptions, style: Style): string[] {
   const device = nodes.some(({ nodeId, qdevice }) => nodeId === 0 || qdevice !== 'NR');
   const columns = [
-    { title: 'nodeid', right: true },
-    ...(votes === null ? [] : [{ title: 'votes', right: true } as const]),
-    ...(device ? [{ title: 'qdevice' }] : []),
-    { title: 'name' },
-    { title: 'address' },
-    { title: '' },
-  ] as const;
+    right('nodeid'),
+    ...(votes === null ? [] : [right('votes')]),
+    ...(device ? ['qdevice'] : []),
+    'name',
+    'address',
+    '',
+  ];
   const rows = [...nodes]
     .sort(order(options))
     .map((node) => [

@@ -1,16 +1,13 @@
 import type { LinkHostView } from '../../../protocol/control.proto.js';
 import type { Overview } from '../../../protocol/overview.js';
 import type { Style } from '../../../command/style.js';
-import { tableLines } from '../../../command/table.js';
+import { right, tableLines } from '../../../command/table.js';
 
 /** The state of each link to each other node. Empty for transports without per-node link state. */
 export function linkTable({ links, nodes }: Overview, style: Style): string[] {
   const reported = links.filter(({ hosts }) => hosts.length > 0);
   if (reported.length === 0) return [];
-  const columns = [
-    { title: 'nodeid', right: true },
-    ...reported.map(({ link }) => ({ title: `link ${link}` })),
-  ] as const;
+  const columns = [right('nodeid'), ...reported.map(({ link }) => `link ${link}`)];
   const rows = nodes
     .filter(({ local, addresses }) => !local && addresses.length > 0)
     .map(({ nodeId }) => [

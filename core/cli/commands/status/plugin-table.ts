@@ -1,17 +1,8 @@
 import type { PluginStatus } from '../../../protocol/node-status.js';
 import type { Style } from '../../../command/style.js';
-import { tableLines } from '../../../command/table.js';
+import { right, tableLines } from '../../../command/table.js';
 
-const COLUMNS = [
-  { title: 'service' },
-  { title: 'id', right: true },
-  { title: 'version' },
-  { title: 'state' },
-  { title: 'clients', right: true },
-  { title: 'received', right: true },
-  { title: 'sent', right: true },
-  { title: '' },
-] as const;
+const COLUMNS = ['service', right('id'), 'version', 'state', right('clients'), right('received'), right('sent'), ''];
 
 /** The table of services, with errors in the last column. */
 export function pluginTable(services: readonly PluginStatus[], style: Style): string[] {

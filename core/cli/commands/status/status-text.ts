@@ -8,7 +8,7 @@ import { formatTime } from '../../../log/line.js';
 import { ringsField } from '../../../command/rings-field.js';
 import { short, shortBytes } from '../../../command/short-number.js';
 import type { Style } from '../../../command/style.js';
-import { fieldLines, tableLines } from '../../../command/table.js';
+import { fieldLines, right, tableLines } from '../../../command/table.js';
 import { failoverField } from './failover-text.js';
 import { linkTable } from './link-table.js';
 import { warningsOf } from '../../../protocol/node-warnings.js';
@@ -215,13 +215,7 @@ function clientsText({ clients }: Overview): string {
 
 function nodeTable({ nodes }: Overview, style: Style): string[] {
   const voting = nodes.some(({ votes }) => votes !== undefined);
-  const columns = [
-    { title: 'nodeid', right: true },
-    { title: 'name' },
-    { title: 'address' },
-    ...(voting ? [{ title: 'votes', right: true } as const] : []),
-    { title: 'state' },
-  ] as const;
+  const columns = [right('nodeid'), 'name', 'address', ...(voting ? [right('votes')] : []), 'state'];
   const rows = nodes.map((node) => [
     style.bold(`${node.nodeId}`),
     node.name ?? '-',
@@ -237,15 +231,7 @@ function nodeTable({ nodes }: Overview, style: Style): string[] {
 }
 
 function clientTable({ clients }: Overview, style: Style, limit: number): string[] {
-  const columns = [
-    { title: 'service' },
-    { title: 'pid', right: true },
-    { title: 'program' },
-    { title: 'requests', right: true },
-    { title: 'events', right: true },
-    { title: 'queued', right: true },
-    { title: 'group' },
-  ] as const;
+  const columns = ['service', right('pid'), 'program', right('requests'), right('events'), right('queued'), 'group'];
   const rows = clients
     .slice(0, limit)
     .map((client) => [
@@ -261,7 +247,7 @@ function clientTable({ clients }: Overview, style: Style, limit: number): string
 }
 
 function groupTable({ groups }: Overview, style: Style, limit: number): string[] {
-  const columns = [{ title: 'group' }, { title: 'processes', right: true }, { title: 'on nodes' }] as const;
+  const columns = ['group', right('processes'), 'on nodes'];
   const rows = groups.slice(0, limit).map(({ name, processes, nodes }) => [name, `${processes}`, nodes.join(' ')]);
   return [...tableLines(columns, rows, style), ...more(groups.length - limit, 'groups', style)];
 }

@@ -1,0 +1,44 @@
+import { resolve } from 'node:path';
+import type { Environment } from './environment.js';
+import type { Origin, Report } from './errors.js';
+import type { ConfigStore } from './store.js';
+
+/** Reads the keys of a section that occurs once, and reports their problems. */
+export class SectionReader {
+  constructor(
+    private readonly name: string,
+    readonly origin: Origin,
+    readonly store: ConfigStore,
+    readonly host: Environment,
+    readonly report: Report,
+  ) {}
+
+  /** @param example makes the key required, and stands for its value in the message. A missing key is empty. */
+  text(key: string, example?: string): string {
+    const { name, origin } = this;
+    const value = `${this.store.find(`${name}.${key}`)?.entry.value ?? ''}`;
+    if (value === '' && example !== undefined) {
+      const text = `the ${name} section needs "${key}: ${example}"`;
+      this.report.missing('totem', `${name}.${key}`, { origin, key: name }, text);
+    }
+    return value;
+  }
+
+  words(key: string, example?: string): string[] {
+    return this.text(key, example)
+      .split(/[\s,]+/)
+      .filter(Boolean);
+  }
+
+  /** An absolute path, or empty. */
+  file(key: string, example?: string): string {
+    const path = this.text(key, example);
+    return path && resolve(this.host.workingDirectory, path);
+  }
+
+  /** @param word the part of the value that is wrong */
+  problem(key: string, text: string, word?: string): void {
+    const at = this.store.placeOf(`${this.name}.${key}`, this.origin);
+    this.report.problem('totem', { ...at, ...(word && { value: word }) }, text);
+  }
+}

@@ -1,0 +1,11 @@
+import type { Plugin } from '../host/plugin.js';
+import { definePlugin } from '../host/plugin.js';
+
+/** The manifest of a service that is part of the daemon, and so has no name or version of its own. */
+export function corePlugin(
+  id: number,
+  name: string,
+  manifest: Omit<Plugin, 'name' | 'version' | 'sdk' | 'service'>,
+): Plugin {
+  return definePlugin({ name, version: '1.0.0', sdk: 1, service: { id, name }, ...manifest });
+}
