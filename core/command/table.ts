@@ -43,6 +43,17 @@ export function tableLines(
     .map((line) => line.replace(/ +$/, ''));
 }
 
+/** A column, with the function that gives an item's cell. */
+export type ColumnOf<Item> = readonly [title: Column | string, cell: (item: Item) => string | number];
+
+/** `tableLines` with one row for each item. A column that is `false` is left out. */
+export function tableOf<Item>(items: readonly Item[], style: Style, all: (ColumnOf<Item> | false)[]): string[] {
+  const columns = all.filter((column) => column !== false);
+  const titles = columns.map(([title]) => title);
+  const rows = items.map((item) => columns.map(([, cell]) => `${cell(item)}`));
+  return tableLines(titles, rows, style);
+}
+
 /** Formats aligned `name  value` lines. */
 export function fieldLines(fields: readonly (readonly [name: string, value: string])[], style: Style): string[] {
   const width = Math.max(7, ...fields.map(([name]) => name.length)) + 2;

@@ -1,11 +1,9 @@
 import type { Clock } from '../base/clock.js';
-import type { Configuration } from '../base/ring.js';
 import type { FrameMemory } from '../net/frame-memory.js';
 import type { FrameBatch } from '../net/transport.js';
 import { BlockFile } from './block-file.js';
 import { OUTPUTS, Tag, toJson } from './format.js';
 import type { RecordingHeader, StopReason } from './format.js';
-import { hashConfiguration } from './membership.js';
 import { OutputDigest } from './output-digest.js';
 import { RecordingClock } from './recording-clock.js';
 
@@ -128,10 +126,13 @@ export class FlightRecorder {
   }
 
   /** Records an input outside the hot path. */
-  input<T>(tag: number, fields: () => void, call: () => T): T {
+  input<T>(tag: number, fields: readonly (number | string)[], call: () => T): T {
     this.begin(tag);
     try {
-      if (this.on) fields();
+      for (const field of this.on ? fields : []) {
+        if (typeof field === 'string') this.text(field);
+        else this.number(field);
+      }
       return call();
     } finally {
       this.end();
@@ -140,11 +141,7 @@ export class FlightRecorder {
 
   /** Records a command of the embedding program, as a name and plain data. */
   command<T>(name: string, data: unknown, call: () => T): T {
-    const fields = (): void => {
-      this.text(name);
-      this.text(toJson(data) ?? 'null');
-    };
-    return this.input(Tag.COMMAND, fields, call);
+    return this.input(Tag.COMMAND, this.on ? [name, toJson(data) ?? 'null'] : [], call);
   }
 
   /**
@@ -174,10 +171,6 @@ export class FlightRecorder {
     this.number(batch.count);
     for (let i = 0; i < batch.count; i++)
       this.field(memory.bytes, memory.offsetOf(batch.frames[i]!), batch.lengths[i]!);
-  }
-
-  configured(configuration: Configuration): void {
-    hashConfiguration(this.digest, configuration);
   }
 
   /** Records a clock reading from `readUs`. */

@@ -1,3 +1,4 @@
+import { concat } from '../base/bytes.js';
 import { MAX_FIELD_BYTES } from './format.js';
 
 /** A record is missing or malformed. `cut`: the data ends within it. */
@@ -103,15 +104,9 @@ export class RecordCursor {
       chunks.push(chunk);
       there += chunk.length;
     }
-    const joined = new Uint8Array(there);
-    let to = 0;
-    for (const chunk of chunks) {
-      joined.set(chunk, to);
-      to += chunk.length;
-    }
     this.passed += this.at;
     this.at = 0;
-    this.bytes = joined;
+    this.bytes = concat(chunks);
     return there >= length;
   }
 }

@@ -14,7 +14,6 @@ import { recordingLeases } from './recorded-leases.js';
 import { RecordingClients } from './recording-clients.js';
 import { RecordingEntropy, RecordingStore } from './recording-store.js';
 import { RecordingTransport } from './recording-transport.js';
-import { RecordingFailureDetector } from './recording-failure-detector.js';
 
 /**
  * A node whose inputs are recorded, built from the same bindings as any other. Calls through its own methods and `clients` are
@@ -35,7 +34,7 @@ export class RecordedNode extends ChoraleNode {
     this.recording = new RecordingClients(this.hub, recorder);
     this.outside = new ClockScope(bindings.clock);
     super.onConfiguration((configuration) => {
-      recorder.configured(configuration);
+      recorder.digest.configured(configuration);
       recorder.out(() => this.configurationListeners.forEach((listener) => listener(configuration)));
     });
     super.onSynchronized(() => recorder.out(() => this.synchronizedListeners.forEach((listener) => listener())));
@@ -43,11 +42,11 @@ export class RecordedNode extends ChoraleNode {
   }
 
   override start(): void {
-    this.entered(Tag.START, () => super.start());
+    this.recorder.input(Tag.START, [], () => super.start());
   }
 
   override leave(): Promise<void> {
-    return this.entered(Tag.LEAVE, () => super.leave());
+    return this.recorder.input(Tag.LEAVE, [], () => super.leave());
   }
 
   protected override farewell(): void {
@@ -57,17 +56,16 @@ export class RecordedNode extends ChoraleNode {
   }
 
   override crash(): void {
-    this.entered(Tag.CRASH, () => super.crash());
+    this.recorder.input(Tag.CRASH, [], () => super.crash());
     this.outside.close();
   }
 
   override reconfigure(peers: readonly Peer[], parameters: RingParameters): void {
-    const fields = (): void => this.recorder.text(toJson({ peers, parameters }));
-    this.recorder.input(Tag.RECONFIGURE, fields, () => super.reconfigure(peers, parameters));
+    this.recorder.input(Tag.RECONFIGURE, [toJson({ peers, parameters })], () => super.reconfigure(peers, parameters));
   }
 
   override reform(): void {
-    this.entered(Tag.REFORM, () => super.reform());
+    this.recorder.input(Tag.REFORM, [], () => super.reform());
   }
 
   override get clients(): ClientGate {
@@ -91,17 +89,14 @@ export class RecordedNode extends ChoraleNode {
   }
 
   private lastStep(): void {
-    this.entered(Tag.FAREWELL, () => super.farewell());
+    this.recorder.input(Tag.FAREWELL, [], () => super.farewell());
     this.outside.close();
-  }
-
-  private entered<T>(tag: number, call: () => T): T {
-    return this.recorder.input(tag, () => undefined, call);
   }
 }
 
 /** Wraps the bindings for recording. The recorder's `end` must be called once the node is constructed. */
 function recorded(bindings: NodeBindings, recorder: FlightRecorder): NodeBindings {
+  const { witness } = bindings;
   recorder.beginConstruction();
   return {
     ...bindings,
@@ -109,7 +104,10 @@ function recorded(bindings: NodeBindings, recorder: FlightRecorder): NodeBinding
     clock: recorder.clock satisfies Clock,
     entropy: new RecordingEntropy(bindings.entropy, recorder),
     store: new RecordingStore(bindings.store, recorder),
-    witness: bindings.witness && new RecordingFailureDetector(bindings.witness, recorder),
+    witness: witness && {
+      open: (ended) => witness.open((nodeId) => recorder.input(Tag.ENDED, [nodeId], () => ended(nodeId))),
+      close: () => witness.close(),
+    },
     leases: bindings.leases && recordingLeases(bindings.leases, recorder),
   };
 }

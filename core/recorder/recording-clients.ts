@@ -1,9 +1,10 @@
 import type { CsError } from '../base/errors.js';
 import type { ClientChannel, ClientGate, ClientPort, Credentials } from '../host/client-hub.js';
 import type { EventList, SharedEvent } from '../protocol/list.js';
-import { ClientDigest } from './client-digest.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { Tag } from './format.js';
+import { ToClient } from './output-digest.js';
+import type { OutputDigest } from './output-digest.js';
 
 /** Records connects, requests and disconnects of clients, and digests the node's output to them. */
 export class RecordingClients implements ClientGate {
@@ -17,23 +18,18 @@ export class RecordingClients implements ClientGate {
   open(service: string, credentials: Credentials, channel: ClientChannel): ClientPort {
     const { recorder, gate } = this;
     const number = this.connections++;
-    const digest = recorder.outside.has(service) ? undefined : new ClientDigest(recorder.digest);
+    const digest = recorder.outside.has(service) ? undefined : recorder.digest;
     const recording = new RecordingChannel(channel, recorder, digest, number);
-    const fields = (): void => {
-      recorder.text(service);
-      recorder.number(credentials.pid >>> 0);
-      recorder.number(credentials.uid >>> 0);
-      recorder.number(credentials.gid >>> 0);
-    };
+    const fields = [service, credentials.pid >>> 0, credentials.uid >>> 0, credentials.gid >>> 0];
     return recorder.input(Tag.OPEN, fields, () => {
       try {
         const port = gate.open(service, credentials, recording);
-        digest?.admitted(number);
+        digest?.toClient(ToClient.ADMITTED, number);
         return digest === undefined
           ? new OutsidePort(port, recorder, number)
-          : new RecordingPort(port, recorder, digest, number);
+          : new RecordingPort(port, recorder, number);
       } catch (error) {
-        digest?.refused(number);
+        digest?.toClient(ToClient.REFUSED, number);
         throw error;
       }
     });
@@ -69,8 +65,7 @@ class OutsidePort implements ClientPort {
   }
 
   close(): void {
-    const fields = (): void => this.recorder.number(this.number);
-    this.recorder.input(Tag.CLOSE, fields, () => this.port.close());
+    this.recorder.input(Tag.CLOSE, [this.number], () => this.port.close());
   }
 }
 
@@ -79,26 +74,12 @@ class RecordingPort extends OutsidePort {
   /** A request in shared memory is recorded and handled from this copy, since the client could modify the original. */
   private copy: Uint8Array | undefined;
 
-  constructor(
-    port: ClientPort,
-    recorder: FlightRecorder,
-    private readonly digest: ClientDigest,
-    number: number,
-  ) {
-    super(port, recorder, number);
-  }
-
   backlog(level: number): void {
-    const fields = (): void => {
-      this.recorder.number(this.number);
-      this.recorder.number(level);
-    };
-    this.recorder.input(Tag.BACKLOG, fields, () => this.port.backlog?.(level));
+    this.recorder.input(Tag.BACKLOG, [this.number, level], () => this.port.backlog?.(level));
   }
 
   exiting(): void {
-    const fields = (): void => this.recorder.number(this.number);
-    this.recorder.input(Tag.EXITING, fields, () => this.port.exiting?.());
+    this.recorder.input(Tag.EXITING, [this.number], () => this.port.exiting?.());
   }
 
   override request(bytes: Uint8Array, data: DataView, offset: number, length: number, shared = false): boolean {
@@ -118,7 +99,7 @@ class RecordingPort extends OutsidePort {
       }
       const done = this.port.request(bytes, data, offset, length, shared);
       this.waiting = !done;
-      if (!done && recorder.on) this.digest.held(this.number);
+      if (!done && recorder.on) recorder.digest.toClient(ToClient.HELD, this.number);
       return done;
     } finally {
       recorder.end();
@@ -130,17 +111,17 @@ class RecordingChannel implements ClientChannel {
   constructor(
     private readonly channel: ClientChannel,
     private readonly recorder: FlightRecorder,
-    private readonly digest: ClientDigest | undefined,
+    private readonly digest: OutputDigest | undefined,
     private readonly number: number,
   ) {}
 
   respond(parts: readonly Uint8Array[]): void {
-    if (this.recorder.on) this.digest?.responded(this.number, parts);
+    if (this.recorder.on) this.digest?.toClient(ToClient.RESPONSE, this.number, parts);
     this.channel.respond(parts);
   }
 
   event(parts: readonly Uint8Array[], joined?: boolean, shared?: SharedEvent): void {
-    if (this.recorder.on) this.digest?.event(this.number, parts);
+    if (this.recorder.on) this.digest?.toClient(ToClient.EVENT, this.number, parts);
     this.channel.event(parts, joined, shared);
   }
 
@@ -149,7 +130,7 @@ class RecordingChannel implements ClientChannel {
   }
 
   eventList(list: EventList): void {
-    if (this.recorder.on) list.forEach((parts) => this.digest?.event(this.number, parts));
+    if (this.recorder.on) list.forEach((parts) => this.digest?.toClient(ToClient.EVENT, this.number, parts));
     list.sendTo(this.channel);
   }
 
@@ -159,7 +140,7 @@ class RecordingChannel implements ClientChannel {
   }
 
   end(reason: CsError): void {
-    if (this.recorder.on) this.digest?.ended(this.number, reason.code);
+    if (this.recorder.on) this.digest?.toClient(ToClient.END, this.number, reason.code);
     this.channel.end(reason);
   }
 }

@@ -3,9 +3,6 @@ import type { Kept, Store } from '../base/store.js';
 import { messageOf } from '../base/errors.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { KEPT, Tag } from './format.js';
-import { Output } from './output-digest.js';
-
-const encoder = new TextEncoder();
 
 export class RecordingEntropy implements Entropy {
   constructor(
@@ -48,11 +45,7 @@ export class RecordingStore implements Store {
 
   save(key: string, bytes: Uint8Array): void {
     const { recorder } = this;
-    if (recorder.on) {
-      recorder.digest.begin(Output.STORE, bytes.length);
-      recorder.digest.bytes(Output.STORE, encoder.encode(key));
-      recorder.digest.bytes(Output.STORE, bytes);
-    }
+    if (recorder.on) recorder.digest.saved(key, bytes);
     try {
       this.inner.save(key, bytes);
     } catch (error) {

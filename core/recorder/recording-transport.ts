@@ -3,7 +3,6 @@ import { ForwardingTransport } from '../net/forwarding-transport.js';
 import type { FrameBatch, Transport } from '../net/transport.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { freeCapOf, Tag } from './format.js';
-import { Output } from './output-digest.js';
 
 /** The frame memory is shared with the driver, so a failed allocation has to be recorded. */
 class RecordingFrameMemory extends FrameMemory {
@@ -56,20 +55,16 @@ export class RecordingTransport extends ForwardingTransport {
   }
 
   override interfaceChanged(up: boolean): void {
-    this.recorder.input(
-      Tag.INTERFACE,
-      () => this.recorder.number(up ? 1 : 0),
-      () => super.interfaceChanged(up),
-    );
+    this.recorder.input(Tag.INTERFACE, [Number(up)], () => super.interfaceChanged(up));
   }
 
   override multicast(frame: number, length: number, toSelf: boolean): void {
-    if (this.recorder.on) this.sent(toSelf ? 1 : 0, frame, length);
+    if (this.recorder.on) this.recorder.digest.sent(toSelf ? 1 : 0, this.frames, frame, length);
     super.multicast(frame, length, toSelf);
   }
 
   override unicast(frame: number, length: number, nodeId: number): boolean {
-    if (this.recorder.on) this.sent(nodeId, frame, length);
+    if (this.recorder.on) this.recorder.digest.sent(nodeId, this.frames, frame, length);
     const taken = super.unicast(frame, length, nodeId);
     this.recorder.called();
     if (!taken && this.recorder.isInInput) this.recorder.unusual(0);
@@ -80,11 +75,5 @@ export class RecordingTransport extends ForwardingTransport {
     const discarded = super.discardPending();
     if (this.recorder.isInInput) this.recorder.value(Tag.DISCARDED, discarded);
     return discarded;
-  }
-
-  private sent(to: number, frame: number, length: number): void {
-    const { digest } = this.recorder;
-    digest.begin(Output.FRAMES, to);
-    digest.view(Output.FRAMES, this.frames.view, this.frames.offsetOf(frame), length);
   }
 }

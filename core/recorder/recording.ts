@@ -133,7 +133,8 @@ function scan(
         if (depth === 0) last = { end: at, durationUs: timeUs, inputs };
         inputs++;
       }
-      timeUs += skip(cursor, tag);
+      if (isInput(tag) || tag === Tag.NOW) timeUs += cursor.number();
+      skipFields(cursor, tag);
     }
     if (blocks.stop === 'closed' && depth === 0) return { end: cursor.position, durationUs: timeUs, inputs };
   } catch (error) {
@@ -151,83 +152,43 @@ export function isInput(tag: number): boolean {
   return tag >= Tag.RECEIVE && tag <= Tag.EXITING;
 }
 
-/** Skips a record's fields, and returns its time delta in microseconds. */
-function skip(cursor: RecordCursor, tag: number): number {
-  const passed = isInput(tag) || tag === Tag.NOW ? cursor.number() : 0;
-  skipFields(cursor, tag);
-  return passed;
+/** Reads and checks one field. */
+type Field = (cursor: RecordCursor) => unknown;
+const number: Field = (cursor) => cursor.number();
+const u32: Field = (cursor) => cursor.number(0xffffffff);
+const text: Field = (cursor) => cursor.text();
+
+/** A count, and these fields that many times. */
+function listOf(...fields: Field[]): Field {
+  return (cursor) => {
+    for (let left = cursor.number(MAX_BATCH_FRAMES); left > 0; left--) for (const field of fields) field(cursor);
+  };
 }
 
-/** Skips the fields that follow a record's tag and time delta. */
+/** The fields that follow a record's tag and time delta. */
+const LAYOUTS: readonly (readonly [tags: number[], fields: Field[]])[] = [
+  [[Tag.NOW, Tag.START, Tag.LEAVE, Tag.FAREWELL, Tag.CRASH, Tag.REFORM, Tag.OUT_END], []],
+  [[Tag.INTERFACE, Tag.ENDED, Tag.DISTURBED, Tag.TIMER, Tag.REQUEST_AGAIN, Tag.CLOSE, Tag.EXITING], [number]],
+  [[Tag.ENTROPY, Tag.DISCARDED, Tag.OUT], [number]],
+  [[Tag.BACKLOG], [number, number]],
+  [[Tag.UNUSUAL], [number, number]],
+  [[Tag.RECEIVE], [listOf((cursor) => cursor.field(LARGE_FRAME_BYTES))]],
+  [[Tag.OPEN], [text, u32, u32, u32]],
+  [[Tag.REQUEST], [number, (cursor) => cursor.field()]],
+  [[Tag.RECONFIGURE], [checkJson]],
+  [[Tag.COMMAND], [text, checkJson]],
+  [[Tag.LOADED], [(cursor) => cursor.number(2) > 0 && cursor.field()]],
+  [[Tag.SAVED], [(cursor) => cursor.number(1) === 0 && cursor.field()]],
+  [[Tag.KEPT], [(cursor) => cursor.number(KEPT.length - 1)]],
+  [[Tag.ANSWERS], [listOf(u32, number)]],
+  [[Tag.DIGEST], OUTPUTS.flatMap(() => [number, u32])],
+];
+const FIELDS = new Map(LAYOUTS.flatMap(([tags, fields]) => tags.map((tag) => [tag, fields] as const)));
+
 export function skipFields(cursor: RecordCursor, tag: number): void {
-  switch (tag) {
-    case Tag.RECEIVE:
-      for (let left = cursor.number(MAX_BATCH_FRAMES); left > 0; left--) cursor.field(LARGE_FRAME_BYTES);
-      break;
-    case Tag.OPEN:
-      cursor.text();
-      for (let i = 0; i < 3; i++) cursor.number(0xffffffff);
-      break;
-    case Tag.REQUEST:
-      cursor.number();
-      cursor.field();
-      break;
-    case Tag.INTERFACE:
-    case Tag.ENDED:
-    case Tag.DISTURBED:
-    case Tag.TIMER:
-    case Tag.REQUEST_AGAIN:
-    case Tag.CLOSE:
-    case Tag.EXITING:
-    case Tag.ENTROPY:
-    case Tag.DISCARDED:
-    case Tag.OUT:
-      cursor.number();
-      break;
-    case Tag.RECONFIGURE:
-      checkJson(cursor);
-      break;
-    case Tag.COMMAND:
-      cursor.text();
-      checkJson(cursor);
-      break;
-    case Tag.LOADED:
-      if (cursor.number(2) > 0) cursor.field();
-      break;
-    case Tag.KEPT:
-      cursor.number(KEPT.length - 1);
-      break;
-    case Tag.SAVED:
-      if (cursor.number(1) === 0) cursor.field();
-      break;
-    case Tag.BACKLOG:
-    case Tag.UNUSUAL:
-      cursor.number();
-      cursor.number();
-      break;
-    case Tag.ANSWERS:
-      for (let left = cursor.number(MAX_BATCH_FRAMES); left > 0; left--) {
-        cursor.number(0xffffffff);
-        cursor.number();
-      }
-      break;
-    case Tag.DIGEST:
-      for (let i = 0; i < OUTPUTS.length; i++) {
-        cursor.number();
-        cursor.number(0xffffffff);
-      }
-      break;
-    case Tag.NOW:
-    case Tag.START:
-    case Tag.LEAVE:
-    case Tag.FAREWELL:
-    case Tag.CRASH:
-    case Tag.REFORM:
-    case Tag.OUT_END:
-      break;
-    default:
-      throw new BadRecord(`unknown record type ${tag}`);
-  }
+  const fields = FIELDS.get(tag);
+  if (fields === undefined) throw new BadRecord(`unknown record type ${tag}`);
+  for (const field of fields) field(cursor);
 }
 
 function checkJson(cursor: RecordCursor): void {

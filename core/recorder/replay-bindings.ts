@@ -1,15 +1,12 @@
 import type { Clock, Timer } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
 import type { Kept, Store } from '../base/store.js';
-import type { Witness } from '../base/witness.js';
 import { FrameMemory } from '../net/frame-memory.js';
 import type { FrameReceiver, Transport } from '../net/transport.js';
 import { KEPT, freeCapOf, Tag } from './format.js';
 import type { RecordingHeader } from './format.js';
-import { Output } from './output-digest.js';
 import type { ReplayFeed } from './replay-feed.js';
 
-const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /** A clock whose readings and timer expiries come from the recording. */
@@ -82,9 +79,7 @@ export class ReplayStore implements Store {
 
   save(key: string, bytes: Uint8Array): void {
     const { feed } = this;
-    feed.digest.begin(Output.STORE, bytes.length);
-    feed.digest.bytes(Output.STORE, encoder.encode(key));
-    feed.digest.bytes(Output.STORE, bytes);
+    feed.digest.saved(key, bytes);
     if (!feed.isInInput || !feed.expect(Tag.SAVED, `saves "${key}"`)) return;
     if (feed.cursor.number() === 0) throw new Error(decoder.decode(feed.cursor.field()));
   }
@@ -94,22 +89,6 @@ export class ReplayStore implements Store {
     if (!feed.isInInput || feed.cursor.peek() !== Tag.KEPT) return 'yes';
     feed.cursor.at++;
     return KEPT[feed.cursor.number()] ?? 'yes';
-  }
-}
-
-export class ReplayFailureDetector implements Witness {
-  private ended: ((nodeId: number) => void) | undefined;
-
-  open(ended: (nodeId: number) => void): void {
-    this.ended = ended;
-  }
-
-  close(): void {
-    this.ended = undefined;
-  }
-
-  reportExit(nodeId: number): void {
-    this.ended?.(nodeId);
   }
 }
 
@@ -214,7 +193,6 @@ export class ReplayTransport implements Transport {
 
   private sent(to: number, frame: number, length: number): void {
     this.counters.sent++;
-    this.feed.digest.begin(Output.FRAMES, to);
-    this.feed.digest.view(Output.FRAMES, this.frames.view, this.frames.offsetOf(frame), length);
+    this.feed.digest.sent(to, this.frames, frame, length);
   }
 }

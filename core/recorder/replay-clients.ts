@@ -1,11 +1,12 @@
 import { CsError } from '../base/errors.js';
 import type { ClientChannel, ClientGate, ClientPort, Credentials } from '../host/client-hub.js';
-import { ClientDigest } from './client-digest.js';
+import { ToClient } from './output-digest.js';
+import type { OutputDigest } from './output-digest.js';
 import type { ReplayFeed } from './replay-feed.js';
 
 interface Connection {
   readonly port: ClientPort;
-  readonly digest: ClientDigest | undefined;
+  readonly digest: OutputDigest | undefined;
   /** The request that had to wait. */
   held: Uint8Array | undefined;
 }
@@ -29,20 +30,20 @@ export class ReplayClients {
 
   open(service: string, credentials: Credentials): void {
     const number = this.opened++;
-    const digest = this.outside.has(service) ? undefined : new ClientDigest(this.feed.digest);
+    const digest = this.outside.has(service) ? undefined : this.feed.digest;
     const channel: ClientChannel = {
-      respond: (parts) => digest?.responded(number, parts),
-      event: (parts) => digest?.event(number, parts),
+      respond: (parts) => digest?.toClient(ToClient.RESPONSE, number, parts),
+      event: (parts) => digest?.toClient(ToClient.EVENT, number, parts),
       resume: () => this.resume(),
-      end: (reason) => digest?.ended(number, reason.code),
+      end: (reason) => digest?.toClient(ToClient.END, number, reason.code),
     };
     try {
       const port = this.gate.open(service, credentials, channel);
-      digest?.admitted(number);
+      digest?.toClient(ToClient.ADMITTED, number);
       this.connections.set(number, { port, digest, held: undefined });
     } catch (error) {
       if (!(error instanceof CsError)) throw error;
-      digest?.refused(number);
+      digest?.toClient(ToClient.REFUSED, number);
     }
   }
 
@@ -57,7 +58,7 @@ export class ReplayClients {
     const data = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const done = connection.port.request(bytes, data, 0, bytes.length);
     connection.held = done ? undefined : bytes;
-    if (!done) connection.digest?.held(number);
+    if (!done) connection.digest?.toClient(ToClient.HELD, number);
   }
 
   backlog(number: number, level: number): void {

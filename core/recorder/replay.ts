@@ -1,6 +1,6 @@
-import type { Clock } from '../base/clock.js';
 import { silentLogger } from '../base/logger.js';
 import type { Logger, LoggerOf } from '../base/logger.js';
+import type { Witness } from '../base/witness.js';
 import type { Peer } from '../net/transport.js';
 import type { Configuration } from '../base/ring.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
@@ -8,12 +8,11 @@ import type { Capabilities } from '../host/capabilities.js';
 import type { ChoraleNode } from '../node/node.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { fromJson, OUTPUTS, Tag } from './format.js';
-import { hashConfiguration } from './membership.js';
 import { isInput, RecordingError } from './recording.js';
 import type { Recording } from './recording.js';
 import { BadRecord } from './record-cursor.js';
 import { replayedLeases } from './recorded-leases.js';
-import { ReplayClock, ReplayEntropy, ReplayStore, ReplayTransport, ReplayFailureDetector } from './replay-bindings.js';
+import { ReplayClock, ReplayEntropy, ReplayStore, ReplayTransport } from './replay-bindings.js';
 import { LocalService } from '../host/local-service.js';
 import { ReplayClients } from './replay-clients.js';
 import { ReplayFeed } from './replay-feed.js';
@@ -49,10 +48,9 @@ export interface ReplayOutcome {
  */
 export class Replay {
   private readonly feed: ReplayFeed;
-  private readonly replayClock: ReplayClock;
+  readonly clock: ReplayClock;
   private readonly transport: ReplayTransport;
-  /** Absent for recordings of older versions. */
-  private readonly witness: ReplayFailureDetector | undefined;
+  private reportExit: ((nodeId: number) => void) | undefined;
   private made: ReplayedNode | undefined;
   private clients: ReplayClients | undefined;
   private commands: NonNullable<ReplayBindings['commands']> = {};
@@ -66,14 +64,8 @@ export class Replay {
     private readonly verify: boolean,
   ) {
     this.feed = new ReplayFeed(recording);
-    this.replayClock = new ReplayClock(this.feed);
+    this.clock = new ReplayClock(this.feed);
     this.transport = new ReplayTransport(this.feed, recording.header);
-    const hadFailureDetector = recording.header.options.parameters?.hostTimeoutMs !== undefined;
-    if (hadFailureDetector) this.witness = new ReplayFailureDetector();
-  }
-
-  get clock(): Clock {
-    return this.replayClock;
   }
 
   /** The wall clock time of the current input, in milliseconds since 1970. */
@@ -92,17 +84,19 @@ export class Replay {
     const { header } = this.recording;
     this.commands = bindings.commands ?? {};
     this.log = bindings.loggerOf('REPLAY');
+    const witness: Witness = { open: (ended) => (this.reportExit = ended), close: () => (this.reportExit = undefined) };
     feed.depth++;
     const node = new ReplayedNode(
       {
         transport: this.transport,
-        clock: this.replayClock,
+        clock: this.clock,
         entropy: new ReplayEntropy(feed),
         store: new ReplayStore(feed),
         loggerOf: bindings.loggerOf,
         options: header.options,
         plugins: bindings.plugins,
-        witness: this.witness,
+        // Older versions had neither of these.
+        witness: header.options.parameters?.hostTimeoutMs === undefined ? undefined : witness,
         leases: header.options.parameters?.detectsExits === undefined ? undefined : replayedLeases(feed),
         capabilities: bindings.capabilities ?? {},
       },
@@ -113,7 +107,7 @@ export class Replay {
     this.clients = new ReplayClients(node.hub, feed, header.outside, () => this.out());
     for (const name of header.outside) node.hub.register(new LocalService(name));
     node.onConfiguration((configuration) => {
-      hashConfiguration(feed.digest, configuration);
+      feed.digest.configured(configuration);
       bindings.configured?.(configuration);
       this.out();
     });
@@ -196,21 +190,15 @@ export class Replay {
         return this.transport.interfaceChanged(cursor.number() === 1);
       case Tag.TIMER: {
         const number = cursor.number();
-        if (!this.replayClock.expire(number)) {
+        if (!this.clock.expire(number)) {
           this.feed.differ('inputs', `timer ${number} expires, but is not running in the replay`);
         }
         return;
       }
-      case Tag.OPEN: {
-        const service = cursor.text();
-        const pid = cursor.number();
-        const uid = cursor.number();
-        return clients.open(service, { pid, uid, gid: cursor.number() });
-      }
-      case Tag.REQUEST: {
-        const number = cursor.number();
-        return clients.request(number, cursor.field());
-      }
+      case Tag.OPEN:
+        return clients.open(cursor.text(), { pid: cursor.number(), uid: cursor.number(), gid: cursor.number() });
+      case Tag.REQUEST:
+        return clients.request(cursor.number(), cursor.field());
       case Tag.REQUEST_AGAIN:
         return clients.request(cursor.number(), undefined);
       case Tag.BACKLOG:
@@ -219,8 +207,10 @@ export class Replay {
         return clients.exiting(cursor.number());
       case Tag.CLOSE:
         return clients.close(cursor.number());
-      case Tag.ENDED:
-        return this.witness?.reportExit(cursor.number());
+      case Tag.ENDED: {
+        const nodeId = cursor.number();
+        return this.reportExit?.(nodeId);
+      }
       case Tag.DISTURBED:
         return this.feed.differ('inputs', 'the recording is of a version that probed hosts');
       case Tag.START:

@@ -43,7 +43,7 @@ export async function runPlain(
     print(cluster.elapsedMs, `the cluster has formed; each node sends ${options.rate} messages per second`);
     printRings(cluster, print);
     cluster.rate = options.rate;
-    await sending(phaseMs, stop);
+    await pause(phaseMs, stop);
     const victim = cluster.nodes.at(-1)!.rings?.activeGateway || VICTIM;
     const survivors = all.filter((id) => id !== victim);
     if (cluster.hasRings)
@@ -51,11 +51,11 @@ export async function runPlain(
     cluster.kill(victim);
     const mates = ringOf(victim).filter((id) => id !== victim);
     await until(cluster, () => cluster.isCluster(survivors), `nodes ${mates.join(' and ')} to form a new ring`, stop);
-    await sending(phaseMs, stop);
+    await pause(phaseMs, stop);
     printRings(cluster, print);
     cluster.restart(victim);
     await until(cluster, () => cluster.isCluster(all), `node ${victim} to rejoin`, stop);
-    await sending(phaseMs, stop);
+    await pause(phaseMs, stop);
     const verdict = await cluster.judge();
     print(cluster.elapsedMs, summary(cluster));
     return verdict;
@@ -129,8 +129,6 @@ async function until(cluster: DemoCluster, holds: () => boolean, what: string, s
     await pause(POLL_MS, stop);
   }
 }
-
-const sending = pause;
 
 async function pause(ms: number, stop: AbortSignal): Promise<void> {
   try {

@@ -40,7 +40,6 @@ export const LOG_TARGETS = directivesOf('logging', {
     replacedBy: 'to_logfile',
   },
   logfile: {
-    default: 'none',
     meaning:
       'Path of the log file, which must be writable at startup. SIGHUP or `chorale cfg reopen-logs` reopens it after log rotation.',
   },
@@ -135,7 +134,6 @@ export const LOGGING_DIRECTIVES: readonly Directive[] = [
       meaning: 'The daemon to configure. `corosync` means this one; others read their settings from cmap.',
     },
     subsys: {
-      default: 'none',
       meaning: 'The subsystem of that daemon.',
     },
   }),

@@ -35,7 +35,6 @@ export const OTHER_DIRECTIVES: readonly Directive[] = [
         'Unique id of the node. Required with IPv6, and with knet, where the maximum is 65535. 0 means the default.',
     },
     name: {
-      default: 'none',
       meaning: 'Name of the node, used to find the local node and shown by clients.',
     },
     quorum_votes: {
@@ -45,7 +44,6 @@ export const OTHER_DIRECTIVES: readonly Directive[] = [
     },
     state: {
       values: ['joining', 'leaving'],
-      default: 'none',
       meaning: 'Written by the cluster while `chorale join` or `chorale node remove` runs. Do not edit it.',
       own: true,
     },
@@ -167,7 +165,6 @@ export const OTHER_DIRECTIVES: readonly Directive[] = [
   }),
   ...directivesOf('resources', {
     watchdog_device: {
-      default: 'none',
       meaning: 'Watchdog device that resets the machine when the daemon hangs or a resource fails; `off` for none.',
     },
     watchdog_timeout: {
@@ -188,7 +185,6 @@ export const OTHER_DIRECTIVES: readonly Directive[] = [
         meaning: 'Limit of the resource: percent of memory, or load average. Without it the resource is not checked.',
       },
       recovery: {
-        default: 'none',
         values: ['none', 'watchdog', 'quit', 'reboot', 'shutdown'],
         lenient: true,
         meaning:

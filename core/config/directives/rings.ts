@@ -19,7 +19,6 @@ export const RINGS_DIRECTIVES = directivesOf('rings', {
     ...own,
   },
   second_keyfile: {
-    default: 'none',
     meaning: 'File with a key that is also accepted, during a key rotation.',
     ...own,
   },
@@ -30,7 +29,6 @@ export const RINGS_DIRECTIVES = directivesOf('rings', {
     ...own,
   },
   seed: {
-    default: 'none',
     meaning:
       'Host names or addresses of nodes of other rings, separated by spaces, for networks that multicast does not cross. A node that responds announces the gateways that it knows.',
     ...own,
@@ -76,7 +74,6 @@ export const RINGS_DIRECTIVES = directivesOf('rings', {
   },
   'ring.name': {
     form: 'name',
-    default: 'none',
     meaning:
       'Name of a ring of the cluster. One `ring` section for each ring, this one included, defines the majority of all rings.',
     ...own,

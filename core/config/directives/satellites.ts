@@ -17,7 +17,6 @@ export const SATELLITES_DIRECTIVES = directivesOf('satellites', {
     ...own,
   },
   refuse: {
-    default: 'none',
     meaning: 'Revoked satellites, which are disconnected and refused; written as in `nodeids`.',
     ...own,
   },

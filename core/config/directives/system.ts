@@ -85,7 +85,6 @@ export const SYSTEM_DIRECTIVES = directivesOf('system', {
   instance: {
     form: 'name',
     field: 'instance',
-    default: 'none',
     meaning:
       'Name of this node, where several run on one host. It selects the nodelist entry of that name, and separate run files and state directory.',
     own: true,
@@ -144,7 +143,6 @@ export const SYSTEM_DIRECTIVES = directivesOf('system', {
   },
   http_token_file: {
     form: 'name',
-    default: 'none',
     meaning: 'File with the bearer token for read access, at least 16 characters.',
     own: true,
   },
@@ -162,7 +160,6 @@ export const SYSTEM_DIRECTIVES = directivesOf('system', {
   },
   http_key_file: {
     form: 'name',
-    default: 'none',
     meaning: 'PEM file with the private key of `http_cert_file`.',
     own: true,
   },

@@ -8,7 +8,7 @@ import { show } from '../../../command/options.js';
 import type { JsonOption } from '../../../command/options.js';
 import { printableName } from '../../../base/printable.js';
 import type { CommandIo } from '../../../command/command-io.js';
-import { right, tableLines } from '../../../command/table.js';
+import { right, tableOf } from '../../../command/table.js';
 
 export interface GroupsOptions extends JsonOption {
   /** Print only the names, one per line. */
@@ -44,20 +44,15 @@ function groupLines(
   const text = (name: Uint8Array): string => (options.raw ? decoder.decode(name) : printableName(name));
   if (options.names) return groups.map(({ name }) => text(name));
   const rows = groups.flatMap(({ name, members }) =>
-    members.map(({ pid, nodeId }) => ({ group: text(name), pid: `${pid}`, nodeId })),
+    members.map(({ pid, nodeId }, at) => ({ group: text(name), isFirst: at === 0, pid, nodeId })),
   );
   const { delimiter } = options;
   if (delimiter !== undefined) return rows.map(({ group, pid, nodeId }) => [group, pid, nodeId].join(delimiter));
-  const columns = ['group', right('pid'), right('nodeid'), 'node', 'address'];
-  return tableLines(
-    columns,
-    rows.map(({ group, pid, nodeId }, i) => [
-      rows[i - 1]?.group === group ? '' : group,
-      pid,
-      `${nodeId}`,
-      nodes?.get(nodeId)?.name ?? '-',
-      nodes?.get(nodeId)?.addresses.join(' ') ?? '-',
-    ]),
-    io.style,
-  );
+  return tableOf(rows, io.style, [
+    ['group', ({ group, isFirst }) => (isFirst ? group : '')],
+    [right('pid'), ({ pid }) => pid],
+    [right('nodeid'), ({ nodeId }) => nodeId],
+    ['node', ({ nodeId }) => nodes?.get(nodeId)?.name ?? '-'],
+    ['address', ({ nodeId }) => nodes?.get(nodeId)?.addresses.join(' ') ?? '-'],
+  ]);
 }

@@ -6,11 +6,10 @@ import { openVotes } from './votes.js';
 import { decisions } from './decisions.js';
 import type { QuorumDecision } from './decisions.js';
 import { readNodes } from '../../../command/cluster-nodes.js';
-import type { ClusterNode } from '../../../command/cluster-nodes.js';
 import { CommandError, withService } from '../../../command/context.js';
 import type { DaemonChoice } from '../../../command/context.js';
 import type { Style } from '../../../command/style.js';
-import { fieldLines, right, tableLines } from '../../../command/table.js';
+import { fieldLines, right, tableOf } from '../../../command/table.js';
 
 export const NODE_ORDERS = ['id', 'name', 'address'] as const;
 
@@ -67,7 +66,11 @@ export async function statusOf(choice: DaemonChoice, decision: QuorumDecision): 
   ]);
   const infos = provided ? await readInfos(choice, members) : undefined;
   const own = infos?.find(({ nodeId }) => nodeId === local) ?? infos?.[0];
-  const nodes = members.map((nodeId) => nodeOf(nodeId, known.get(nodeId), infos ?? [], local));
+  const nodes = members.map((nodeId): QuorumNode => {
+    const { name = null, addresses = [] } = known.get(nodeId) ?? {};
+    const { votes = null, qdevice } = infos?.find((one) => one.nodeId === nodeId) ?? {};
+    return { nodeId, name, addresses, votes, local: nodeId === local, qdevice: deviceText(qdevice) };
+  });
   return {
     provider: !provided ? 'none' : infos === undefined ? 'quorum_cman' : 'corosync_votequorum',
     nodeId: local,
@@ -110,25 +113,14 @@ export function statusLines(status: QuorumStatus, options: QuorumStatusOptions, 
 
 export function nodeRows({ nodes, votes }: QuorumStatus, options: QuorumStatusOptions, style: Style): string[] {
   const device = nodes.some(({ nodeId, qdevice }) => nodeId === 0 || qdevice !== 'NR');
-  const columns = [
-    right('nodeid'),
-    ...(votes === null ? [] : [right('votes')]),
-    ...(device ? ['qdevice'] : []),
-    'name',
-    'address',
-    '',
-  ];
-  const rows = [...nodes]
-    .sort(order(options))
-    .map((node) => [
-      idText(node.nodeId, options),
-      ...(votes === null ? [] : [`${node.votes ?? '-'}`]),
-      ...(device ? [node.nodeId === 0 ? '' : node.qdevice] : []),
-      node.name ?? '-',
-      node.addresses.join(' ') || '-',
-      node.local ? 'this node' : node.nodeId === 0 ? 'quorum device' : '',
-    ]);
-  return tableLines(columns, rows, style);
+  return tableOf(nodes.toSorted(order(options)), style, [
+    [right('nodeid'), ({ nodeId }) => idText(nodeId, options)],
+    votes !== null && [right('votes'), (node) => node.votes ?? '-'],
+    device && ['qdevice', ({ qdevice }) => qdevice],
+    ['name', ({ name }) => name ?? '-'],
+    ['address', ({ addresses }) => addresses.join(' ') || '-'],
+    ['', ({ local, nodeId }) => (local ? 'this node' : nodeId === 0 ? 'quorum device' : '')],
+  ]);
 }
 
 /** Undefined if the provider is not votequorum. */
@@ -142,23 +134,6 @@ async function readInfos(choice: DaemonChoice, members: readonly number[]): Prom
     if (error instanceof CommandError && error.code === 'CS_ERR_NOT_SUPPORTED') return undefined;
     throw error;
   });
-}
-
-function nodeOf(
-  nodeId: number,
-  known: ClusterNode | undefined,
-  infos: readonly VotequorumInfo[],
-  local: number,
-): QuorumNode {
-  const info = infos.find((one) => one.nodeId === nodeId);
-  return {
-    nodeId,
-    name: known?.name ?? null,
-    addresses: known?.addresses ?? [],
-    votes: info?.votes ?? null,
-    local: nodeId === local,
-    qdevice: deviceText(info?.qdevice),
-  };
 }
 
 function deviceOf({ name, votes, castsVote }: NonNullable<VotequorumInfo['qdevice']>): QuorumNode {

@@ -8,7 +8,7 @@ import { formatTime } from '../../../log/line.js';
 import { ringsField } from '../../../command/rings-field.js';
 import { short, shortBytes } from '../../../command/short-number.js';
 import type { Style } from '../../../command/style.js';
-import { fieldLines, right, tableLines } from '../../../command/table.js';
+import { fieldLines, right, tableLines, tableOf } from '../../../command/table.js';
 import { failoverField } from './failover-text.js';
 import { linkTable } from './link-table.js';
 import { warningsOf } from '../../../protocol/node-warnings.js';
@@ -231,19 +231,16 @@ function nodeTable({ nodes }: Overview, style: Style): string[] {
 }
 
 function clientTable({ clients }: Overview, style: Style, limit: number): string[] {
-  const columns = ['service', right('pid'), 'program', right('requests'), right('events'), right('queued'), 'group'];
-  const rows = clients
-    .slice(0, limit)
-    .map((client) => [
-      client.service,
-      `${client.pid}`,
-      printable(client.program) || '-',
-      `${client.requests}`,
-      `${client.events}`,
-      `${client.queued}`,
-      client.group ?? '',
-    ]);
-  return [...tableLines(columns, rows, style), ...more(clients.length - limit, 'clients', style)];
+  const lines = tableOf(clients.slice(0, limit), style, [
+    ['service', ({ service }) => service],
+    [right('pid'), ({ pid }) => pid],
+    ['program', ({ program }) => printable(program) || '-'],
+    [right('requests'), ({ requests }) => requests],
+    [right('events'), ({ events }) => events],
+    [right('queued'), ({ queued }) => queued],
+    ['group', ({ group }) => group ?? ''],
+  ]);
+  return [...lines, ...more(clients.length - limit, 'clients', style)];
 }
 
 function groupTable({ groups }: Overview, style: Style, limit: number): string[] {

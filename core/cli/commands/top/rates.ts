@@ -6,6 +6,8 @@ export interface ClientRate {
   readonly events: number;
 }
 
+export const IDLE: ClientRate = { requests: 0, events: 0 };
+
 /** Per-second rates between two overviews; 0 for the first. */
 export interface Rates {
   readonly sent: number;
@@ -27,20 +29,19 @@ export function ratesBetween(before: Overview | undefined, now: Overview): Rates
   const growth = (name: keyof Overview['totals']): number =>
     same ? (now.totals[name] - before.totals[name]) / seconds : 0;
   const clients: Record<number, ClientRate> = {};
-  const groups: Record<string, { requests: number; events: number }> = {};
+  const groups: Record<string, ClientRate> = {};
   for (const client of now.clients) {
     const old = same ? before.clients.find(({ id }) => id === client.id) : undefined;
     // A connection opened since the last overview started at 0.
-    const base = old ?? (same ? { requests: 0, events: 0 } : client);
+    const base = old ?? (same ? IDLE : client);
     const rate = {
       requests: (client.requests - base.requests) / seconds,
       events: (client.events - base.events) / seconds,
     };
     clients[client.id] = rate;
     if (client.group === undefined) continue;
-    const group = (groups[client.group] ??= { requests: 0, events: 0 });
-    group.requests += rate.requests;
-    group.events += rate.events;
+    const { requests, events } = groups[client.group] ?? IDLE;
+    groups[client.group] = { requests: requests + rate.requests, events: events + rate.events };
   }
   return {
     sent: growth('sent'),

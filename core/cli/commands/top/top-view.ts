@@ -7,8 +7,9 @@ import { linkTable } from '../status/link-table.js';
 import { quorumText, stateText } from '../status/status-text.js';
 import { warningsOf } from '../../../protocol/node-warnings.js';
 import type { Style } from '../../../command/style.js';
-import { tableLines } from '../../../command/table.js';
-import type { Rates } from './rates.js';
+import { right, tableOf } from '../../../command/table.js';
+import type { ClientRate, Rates } from './rates.js';
+import { IDLE } from './rates.js';
 
 /** Sort keys of clients and groups. */
 export const SORTS = ['requests', 'events', 'name'] as const;
@@ -121,78 +122,38 @@ function packed(parts: readonly string[], width: number): string[] {
 }
 
 function nodeLines({ nodes }: Overview, style: Style): string[] {
-  const columns = [
-    { title: 'nodeid', right: true },
-    { title: 'name' },
-    { title: 'address' },
-    { title: 'state' },
-  ] as const;
-  return tableLines(
-    columns,
-    nodes.map((node) => [
-      `${node.nodeId}`,
-      node.name ?? '-',
-      node.addresses.join(' ') || '-',
-      node.member ? style.green('member') : style.red('not on the ring'),
-    ]),
-    style,
-  );
+  return tableOf(nodes, style, [
+    [right('nodeid'), ({ nodeId }) => nodeId],
+    ['name', ({ name }) => name ?? '-'],
+    ['address', ({ addresses }) => addresses.join(' ') || '-'],
+    ['state', ({ member }) => (member ? style.green('member') : style.red('not on the ring'))],
+  ]);
 }
 
 function groupLines({ groups }: Overview, rates: Rates, sort: Sort, style: Style): string[] {
-  const columns = [
-    { title: 'group' },
-    { title: 'processes', right: true },
-    { title: 'requests/s', right: true },
-    { title: 'events/s', right: true },
-  ] as const;
-  const rows = groups.map(({ name, processes }) => {
-    const { requests, events } = rates.groups[name] ?? { requests: 0, events: 0 };
-    return { name, processes, requests, events };
-  });
-  return tableLines(
-    columns,
-    rows.sort(by(sort)).map((row) => [row.name, `${row.processes}`, number(row.requests), number(row.events)]),
-    style,
-  );
+  const rows = groups.map((group) => ({ ...group, ...(rates.groups[group.name] ?? IDLE) }));
+  return tableOf(rows.sort(by(sort)), style, [
+    ['group', ({ name }) => name],
+    [right('processes'), ({ processes }) => processes],
+    [right('requests/s'), ({ requests }) => number(requests)],
+    [right('events/s'), ({ events }) => number(events)],
+  ]);
 }
 
 function clientLines({ clients }: Overview, rates: Rates, sort: Sort, style: Style): string[] {
-  const columns = [
-    { title: 'pid', right: true },
-    { title: 'program' },
-    { title: 'service' },
-    { title: 'requests/s', right: true },
-    { title: 'events/s', right: true },
-    { title: 'queued', right: true },
-    { title: 'group' },
-  ] as const;
-  const rows = clients.map((client) => {
-    const rate = rates.clients[client.id] ?? { requests: 0, events: 0 };
-    return { ...client, ...rate, name: printable(client.program) };
-  });
-  return tableLines(
-    columns,
-    rows
-      .sort(by(sort))
-      .map((row) => [
-        `${row.pid}`,
-        row.name || '-',
-        row.service,
-        number(row.requests),
-        number(row.events),
-        `${row.queued}`,
-        row.group ?? '',
-      ]),
-    style,
-  );
+  const rows = clients.map((one) => ({ ...one, ...(rates.clients[one.id] ?? IDLE), name: printable(one.program) }));
+  return tableOf(rows.sort(by(sort)), style, [
+    [right('pid'), ({ pid }) => pid],
+    ['program', ({ name }) => name || '-'],
+    ['service', ({ service }) => service],
+    [right('requests/s'), ({ requests }) => number(requests)],
+    [right('events/s'), ({ events }) => number(events)],
+    [right('queued'), ({ queued }) => queued],
+    ['group', ({ group }) => group ?? ''],
+  ]);
 }
 
-interface Sortable {
-  readonly name: string;
-  readonly requests: number;
-  readonly events: number;
-}
+type Sortable = ClientRate & { readonly name: string };
 
 function by(sort: Sort): (a: Sortable, b: Sortable) => number {
   return (a, b) => (sort === 'name' ? 0 : b[sort] - a[sort]) || (a.name < b.name ? -1 : a.name > b.name ? 1 : 0);
