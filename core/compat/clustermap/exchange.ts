@@ -66,7 +66,7 @@ export class Exchange {
   private isCorrupt = false;
   private records: Iterator<SharedEntry> | undefined;
   private waiting: Uint8Array | undefined;
-  private allSent = false;
+  private hasLastChunk = false;
 
   constructor(private readonly ring: ServiceRing) {}
 
@@ -147,7 +147,7 @@ export class Exchange {
     this.isCorrupt = false;
     this.records = undefined;
     this.waiting = undefined;
-    this.allSent = false;
+    this.hasLastChunk = false;
   }
 
   /** Identical on all members, because no offer arrives after this service's phase has begun. */
@@ -161,15 +161,19 @@ export class Exchange {
     return buckets.map((digest, at) => receivers.every((offer) => offer.buckets?.[at] === digest));
   }
 
+  private get allSent(): boolean {
+    return this.hasLastChunk && this.waiting === undefined;
+  }
+
   private nextChunk(records: Iterator<SharedEntry>): Uint8Array {
     const entries: Uint8Array[] = [];
-    for (let bytes = 0; bytes < CHUNK_BYTES && !this.allSent;) {
+    for (let bytes = 0; bytes < CHUNK_BYTES && !this.hasLastChunk;) {
       const { done, value } = records.next() as IteratorResult<SharedEntry, undefined>;
-      if (done === true) this.allSent = true;
+      if (done === true) this.hasLastChunk = true;
       else bytes += entries.push(value.record) && value.record.length;
     }
     const { representative, seq } = this.ringId!;
-    return Chunk.encode({ representative, seq, entries, last: this.allSent });
+    return Chunk.encode({ representative, seq, entries, last: this.hasLastChunk });
   }
 
   private isOfRing(representative: number, seq: number): boolean {
