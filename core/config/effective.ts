@@ -132,6 +132,7 @@ function httpSettings(http: HttpConfig | undefined): Record<string, SettingValue
   return {
     http: addressWithPort(http.host, http.port),
     http_token_file: http.tokenFile,
+    http_admin_token_file: http.adminTokenFile,
     http_cert_file: http.tls?.certFile,
     http_key_file: http.tls?.keyFile,
     http_ca_file: http.tls?.caFile,

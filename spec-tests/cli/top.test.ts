@@ -38,6 +38,12 @@ describe('cli: rates of chorale top', () => {
     expect(rates.groups).to.deep.equal({ g: { requests: 120, events: 300 }, h: { requests: 0, events: 0 } });
   });
 
+  it('are counted for a group with the name of an inherited property', () => {
+    const clients = after.clients.map((client) => ({ ...client, group: 'constructor' }));
+    const { groups } = ratesBetween(before, { ...after, clients });
+    expect(Object.entries(groups)).to.deep.equal([['constructor', { requests: 120, events: 300 }]]);
+  });
+
   it('are 0 at the first picture and after a restart of the daemon, never negative', () => {
     const restarted = overview({ startedMs: after.nowMs, nowMs: after.nowMs + 1, totals: before.totals });
     for (const rates of [ratesBetween(undefined, after), ratesBetween(after, restarted)]) {

@@ -29,7 +29,7 @@ export function ratesBetween(before: Overview | undefined, now: Overview): Rates
   const growth = (name: keyof Overview['totals']): number =>
     same ? (now.totals[name] - before.totals[name]) / seconds : 0;
   const clients: Record<number, ClientRate> = {};
-  const groups: Record<string, ClientRate> = {};
+  const groups = Object.create(null) as Record<string, ClientRate>;
   for (const client of now.clients) {
     const old = same ? before.clients.find(({ id }) => id === client.id) : undefined;
     // A connection opened since the last overview started at 0.
