@@ -23,7 +23,7 @@ export interface NodeList {
   readonly links: readonly number[];
 }
 
-/** What the readers of the nodelist and of the interfaces work with. */
+/** The inputs for reading the nodelist and the interface sections. */
 export interface RingReading {
   readonly store: ConfigStore;
   readonly report: Report;

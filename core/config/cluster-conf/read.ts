@@ -22,8 +22,8 @@ const OPENAIS_CHAIN = /(?:^|:)openaisserviceenable/;
 const OPENAIS = ['clm', 'evt', 'ckpt', 'msg', 'lck', 'tmr'].map((name) => `openais_${name}`);
 
 /**
- * Translates a cluster.conf into corosync.conf sections by cman's rules and with this host's overrides, keeping the origin of each value. The whole document is also
- * stored for clients under `cluster.document`.
+ * Translates a cluster.conf into corosync.conf sections by cman's rules and with this host's overrides, keeping the origin of each value.
+ * The whole document is also stored for clients under `cluster.document`.
  */
 export async function clusterSectionsOn(host: Environment, written: ClusterElement, report: Report): Promise<Section> {
   await override(written, host, report);

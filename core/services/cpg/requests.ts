@@ -122,7 +122,7 @@ export class CpgRequests {
     const flags = request.u32(160);
     if (connections.some((other) => other.group?.key === key && other.pid === pid)) return ERR_EXIST;
     const known = table.find(request, 16);
-    if (known && known.find(nodeId, pid)) return ERR_TRY_AGAIN;
+    if (known?.find(nodeId, pid)) return ERR_TRY_AGAIN;
     if (connection.state === 'leave started') return ERR_BUSY;
     if (connection.state !== 'unjoined') return ERR_EXIST;
     const group = table.open(name);
