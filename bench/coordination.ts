@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { Command, Option } from 'commander';
 import { flushAndExit } from '../core/platform/process-end.js';
 import { ChoraleNodes } from './coordination/chorale-nodes.js';
+import { measureDefined } from './coordination/defined.js';
 import { measure } from './coordination/measure.js';
 import { startEtcd, startNats } from './coordination/peers.js';
 import { Servers } from './coordination/system.js';
@@ -34,7 +35,11 @@ const interrupted = new Promise<never>((_resolve, reject) => {
 try {
   const system = await SYSTEMS[options.system](servers, directory, options.realTime);
   const values = await Promise.race([measure(system, servers, options.seconds), interrupted]);
-  console.log(JSON.stringify(rounded({ system: options.system, ...values })));
+  await servers.close();
+  const defined =
+    options.system === 'chorale' &&
+    (await Promise.race([measureDefined(servers, mkdtempSync(join(directory, 'd')), options), interrupted]));
+  console.log(JSON.stringify(rounded({ system: options.system, ...values, ...defined })));
 } catch (error) {
   console.error(`${(error as Error).message}\n${servers.output}`);
   process.exitCode = 1;

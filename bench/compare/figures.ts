@@ -55,6 +55,9 @@ export interface Values {
   readonly lockMicroseconds?: number;
   /** From `kill -9` of the leader until a write succeeds. */
   readonly outageMilliseconds?: number;
+  /** The rate of a defined service's changes as a percentage of the map's, with 100 keys and with 100,000. */
+  readonly smallServicePercent?: number;
+  readonly largeServicePercent?: number;
 }
 
 export interface Figure {
@@ -86,6 +89,8 @@ const COORDINATION = [
   figure('writesPerSecond', 'writes/s, 64 in flight', 'more'),
   figure('lockMicroseconds', 'lock and unlock, p50 µs', 'less'),
   figure('outageMilliseconds', 'ms until writes resume after kill -9', 'less'),
+  figure('smallServicePercent', 'defineService, 100 keys, % of map.set', 'more'),
+  figure('largeServicePercent', 'defineService, 100,000 keys, % of map.set', 'more'),
 ];
 
 /** The bound on the ratio of Chorale's median to that of each other product. */
@@ -174,6 +179,7 @@ export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better
   if (work.kind === 'call') {
     return key === 'requests' || key === 'ringMessages' ? below(2 * MIN_COSTS[work.call][key]) : undefined;
   }
+  if (key === 'smallServicePercent' || key === 'largeServicePercent') return { of: 'chorale', atLeast: 70 };
   if (work.kind === 'loaded ping' || work.kind === 'coordination') return undefined;
   if (key === 'percentOfBound') return { of: 'chorale', atLeast: 80 };
   if (work.kind === 'group flood') return work.size <= SHORT ? undefined : { of: 'ratio', atLeast: 5 };

@@ -8,7 +8,7 @@ import { inCheckout } from '../checkout.js';
 import { NODES } from './system.js';
 import type { Client, Servers, System } from './system.js';
 
-/** Three daemons of this build on loopback addresses, with votequorum and without a `service` section. */
+/** Three daemons of this build on loopback addresses, with votequorum. */
 export class ChoraleNodes implements System {
   private constructor(
     readonly servers: Servers,
@@ -16,11 +16,11 @@ export class ChoraleNodes implements System {
   ) {}
 
   /** With `realTime`, the daemons run at their default priority. */
-  static async start(servers: Servers, directory: string, realTime = false): Promise<ChoraleNodes> {
+  static async start(servers: Servers, directory: string, realTime = false, sections = ''): Promise<ChoraleNodes> {
     const nodes = new ChoraleNodes(servers, await makeLayout(directory));
     for (const node of NODES) {
       const file = configFile(nodes.layout, node);
-      const text = `${readFileSync(file, 'utf8')}quorum {\n  provider: corosync_votequorum\n}\n`;
+      const text = `${readFileSync(file, 'utf8')}quorum {\n  provider: corosync_votequorum\n}\n${sections}`;
       writeFileSync(file, realTime ? text.replace('sched_rr: no', 'sched_rr: yes') : text);
       nodes.start(node);
     }

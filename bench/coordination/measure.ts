@@ -3,9 +3,9 @@ import type { Values } from '../compare/figures.js';
 import { NODES } from './system.js';
 import type { Client, Servers, System } from './system.js';
 
-const VALUE = 'x'.repeat(100);
+export const VALUE = 'x'.repeat(100);
 const KEYS = 1000;
-const IN_FLIGHT = 64;
+export const IN_FLIGHT = 64;
 const PATIENCE_MS = 30_000;
 /** After a failure a new write begins this often, because some systems never answer the earlier ones. */
 const PROBE_MS = 20;
@@ -60,7 +60,7 @@ async function latency(call: Call, seconds: number): Promise<number> {
   return 1000 * times.sort((a, b) => a - b)[times.length >> 1]!;
 }
 
-async function rate(call: Call, inFlight: number, seconds: number): Promise<number> {
+export async function rate(call: Call, inFlight: number, seconds: number): Promise<number> {
   const began = performance.now();
   let count = 0;
   const loop = async (): Promise<void> => {
@@ -70,7 +70,7 @@ async function rate(call: Call, inFlight: number, seconds: number): Promise<numb
   return (1000 * count) / (performance.now() - began);
 }
 
-async function retried<T>(attempt: () => Promise<T>): Promise<T> {
+export async function retried<T>(attempt: () => Promise<T>): Promise<T> {
   for (const end = performance.now() + PATIENCE_MS; ; await sleep(200)) {
     try {
       return await attempt();

@@ -1,4 +1,4 @@
-import { freshUrl } from './fresh-url.js';
+import { freshUrl, ownContext } from './fresh-url.js';
 import type { FreshRules } from './fresh-url.js';
 
 /*
@@ -21,6 +21,8 @@ export async function resolve<Context extends { readonly parentURL?: string }>(
   context: Context,
   nextResolve: (specifier: string, context: Context) => Promise<Resolved>,
 ): Promise<Resolved> {
-  const found = await nextResolve(specifier, context);
+  const found = await nextResolve(specifier, context).catch((error: unknown) =>
+    nextResolve(specifier, ownContext(specifier, context, error)),
+  );
   return { ...found, url: freshUrl(specifier, context.parentURL, found.url, rules) };
 }

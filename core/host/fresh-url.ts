@@ -9,6 +9,13 @@ import { decodeText } from '../base/text-encoding.js';
  */
 
 const MARK = 'fresh';
+const CHORALE = /^chorale(\/|$)/;
+
+/** A plugin that has no Chorale of its own beside it imports the daemon's, as this file would. */
+export function ownContext<Context>(specifier: string, context: Context, error: unknown): Context {
+  if (!CHORALE.test(specifier)) throw error;
+  return { ...context, parentURL: import.meta.url };
+}
 
 export function markedUrl(url: string, mark: string): string {
   const marked = new URL(url);
@@ -35,7 +42,7 @@ export function freshUrl(
   url: string,
   { ownCode, sinceMs }: FreshRules,
 ): string {
-  if (parentUrl === undefined || !url.startsWith('file:') || /^chorale(\/|$)/.test(specifier)) return url;
+  if (parentUrl === undefined || !url.startsWith('file:') || CHORALE.test(specifier)) return url;
   const mark = URL.canParse(parentUrl) ? new URL(parentUrl).searchParams.get(MARK) : null;
   if (mark === null) return url;
   const file = fileURLToPath(url);

@@ -1,8 +1,9 @@
 import { existsSync, realpathSync } from 'node:fs';
 import module, { createRequire } from 'node:module';
 import { dirname, join, sep } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { changedMs, freshUrl, markedUrl, packageFolder } from './fresh-url.js';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { attempt } from '../base/errors.js';
+import { changedMs, freshUrl, markedUrl, ownContext, packageFolder } from './fresh-url.js';
 import type { FreshRules } from './fresh-url.js';
 
 interface Resolved {
@@ -35,6 +36,8 @@ let imports = 0;
 /** Imports a file through the module cache. */
 export async function importOnce(url: string): Promise<Exports> {
   rules ??= { ownCode: OWN_CODE, sinceMs: Date.now() };
+  // On Node.js 20 the hooks cost a thread, so only a plugin that may need them gets them.
+  if (url.startsWith('file:') && !findsChorale(url)) markModules(rules);
   return (await import(url)) as Exports;
 }
 
@@ -67,6 +70,12 @@ export async function importFresh(file: string): Promise<Exports> {
   }
 }
 
+/** `require.resolve` would also search NODE_PATH, which `import` ignores. */
+function findsChorale(url: string): boolean {
+  const found = attempt(() => createRequire(url).resolve('chorale/package.json'));
+  return found !== undefined && fileURLToPath(url).startsWith(found.replace(/(node_modules\/.*)?package\.json$/, ''));
+}
+
 /** The plugin's root: the nearest directory with a package.json, or else that of the entry file. */
 function projectOf(entry: string): string {
   for (let folder = dirname(entry); ; folder = dirname(folder)) {
@@ -85,8 +94,12 @@ function markModules(data: FreshRules): void {
   }
   registerHooks({
     resolve(specifier, context, nextResolve) {
-      const found = nextResolve(specifier, context);
-      return { ...found, url: freshUrl(specifier, context.parentURL, found.url, data) };
+      try {
+        const found = nextResolve(specifier, context);
+        return { ...found, url: freshUrl(specifier, context.parentURL, found.url, data) };
+      } catch (error) {
+        return nextResolve(specifier, ownContext(specifier, context, error));
+      }
     },
   });
 }

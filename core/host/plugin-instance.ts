@@ -81,7 +81,7 @@ export function createInstance(
     const disk = node.get(hostDependencies).capabilities?.['disk']?.(user) as ServiceDisk | undefined;
     container
       .bind(tokens.Context)
-      .toConstantValue({ ...contextOf(container, plugin, disk), cluster: clusterOf(node, user) });
+      .toConstantValue({ ...contextOf(container, request, disk), cluster: clusterOf(node, user) });
     if (plugin.module !== undefined) container.load(plugin.module);
     else container.bind(tokens.ServiceEngine).toConstantValue(plugin.create!(container.get(tokens.Context)));
     const engine = container.get(tokens.ServiceEngine);
@@ -163,7 +163,11 @@ function capabilitiesOf(container: Container, plugin: Plugin, engine: ServiceEng
   return found;
 }
 
-function contextOf(container: Container, plugin: Plugin, disk: ServiceDisk | undefined): PluginContext {
+function contextOf(
+  container: Container,
+  { plugin, before }: LoadRequest,
+  disk: ServiceDisk | undefined,
+): PluginContext {
   return {
     nodeId: container.get(tokens.NodeId),
     clock: container.get(tokens.Clock),
@@ -175,6 +179,7 @@ function contextOf(container: Container, plugin: Plugin, disk: ServiceDisk | und
     ring: container.get(tokens.ServiceRing),
     settings: container.get(tokens.Settings),
     quorum: container.get(tokens.Quorum),
+    replaced: before,
     capability: <T>(name: string): T => {
       if (!plugin.requires?.includes(name)) {
         throw new PluginError(

@@ -49,6 +49,8 @@ export interface PluginContext {
   readonly quorum: QuorumView;
   /** The votes of the nodes, for a durable engine. */
   readonly cluster?: ClusterView;
+  /** The manifest that `chorale plugin restart --fresh` has replaced with this one. */
+  readonly replaced?: object | undefined;
   /** Returns a capability of the node or of another plugin. The manifest must list it in `requires`. */
   capability<T>(name: string): T;
   /** The engine of a service that this one can do without; undefined while it is not loaded. Do not keep it: it may be restarted. */
@@ -125,7 +127,7 @@ export function defineModule(load: (options: Parameters<ContainerModule['load']>
 }
 
 const NAME = /^[a-z@][a-z0-9@/._-]*$/;
-const SERVICE_NAME = /^[a-z][a-z0-9_-]{0,31}$/;
+export const SERVICE_NAME = /^[a-z][a-z0-9_-]{0,31}$/;
 const SDK_RANGE = /^\^?(\d+)(?:\.(\d+))?(?:\.\d+)?$/;
 const FIELDS = [
   'name',

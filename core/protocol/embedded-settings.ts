@@ -22,5 +22,7 @@ export interface EmbeddedSettings {
   readonly totem: Readonly<Record<string, string>>;
   readonly services: readonly string[];
   readonly instance?: string;
+  /** For `chorale dev`: the node serves other programs like a daemon with this control socket. */
+  readonly socketPath?: string;
   readonly logLevel: Severity;
 }

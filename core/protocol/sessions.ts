@@ -17,6 +17,11 @@ export interface SessionOperation<Q, R, Kind extends CallKind = CallKind> {
 
 export type CallKind = 'change' | 'read' | 'query' | 'broadcast';
 
+/** The key of the definition in a plugin of `defineService`. It marks that plugin's engine too. */
+export const DEFINITION = Symbol.for('chorale.definition');
+/** A satellite's socket for all defined services of its parent. The first request is the name of one. No plugin can have this name. */
+export const SERVICE_BY_NAME = '_defined';
+
 /** Lower ids of operations and notices belong to the session protocol. */
 export const FIRST_PART_ID = 8;
 

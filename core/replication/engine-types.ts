@@ -35,6 +35,8 @@ export interface Activation {
   readonly revision?: number;
   /** In a durable engine, after a restore or an accepted loss: the time in microseconds, which is above all lost revisions. Else 0. */
   readonly minRevision?: number;
+  /** In a durable engine: the nodes whose disks decide about a commit, including absent ones. */
+  readonly voters?: readonly number[];
 }
 
 export interface EngineIdentity {

@@ -60,10 +60,20 @@ async function start(): Promise<Daemon> {
   if (config.nodes.length > 1) requireOwnAddress(config.localNode.address);
   for (const warning of warnings) logging.loggerOf('MAIN').log('warning', warning);
   await lockStateDirectory(settings.stateDir);
-  const role = embeddedNode(config, settings.hasAddress);
+  const role = embeddedNode(config, settings);
   const stateLock = await claimStateDirectory({ ...claimantOf(config), kind: 'embedded' }, logging.loggerOf('MAIN'));
   const reads = { readConfig: async () => config, readEncryption: async () => config.totem };
-  return createDaemonNode({ config, logging, recent, role, stateLock, ...reads, transport: { bindAttempts: 3 } });
+  const socket = settings.socketPath && { socketPath: settings.socketPath };
+  return createDaemonNode({
+    config,
+    logging,
+    recent,
+    role,
+    stateLock,
+    ...reads,
+    ...socket,
+    transport: { bindAttempts: 3 },
+  });
 }
 
 /** A daemon waits for its address, but a program that names another node's has made a mistake. */

@@ -6,6 +6,7 @@ import { failureDetectorPart } from '../daemon/parts/network.js';
 import { definePart } from '../daemon/parts/part.js';
 import type { PartDefinition } from '../daemon/parts/part.js';
 import { peerStatesPart } from '../daemon/parts/peer-states.js';
+import type { EmbeddedSettings } from '../protocol/embedded.js';
 import { encryptionNoticePart, ringNode, ringServices, ringServicesPart } from './ring-node.js';
 import type { Role } from '../daemon/parts/role.js';
 
@@ -13,13 +14,13 @@ import type { Role } from '../daemon/parts/role.js';
 const servicesPart = definePart(ringServicesPart, (daemon) => ringServices(daemon));
 
 /**
- * A ring node on a thread of a program. It has sockets for other programs only under an instance name. The only node needs no
+ * A ring node on a thread of a program. It has sockets for other programs only on request. The only node needs no
  * transport, but if it has an address it listens there, so that nodes that are added find it.
  */
-export function embeddedNode({ nodes, system }: ClusterConfig, hasAddress: boolean): Role {
+export function embeddedNode({ nodes, system }: ClusterConfig, { hasAddress, socketPath }: EmbeddedSettings): Role {
   const isAlone = nodes.length === 1;
   const omitted: PartDefinition[] = [
-    ...(system.instance === undefined ? [ipcPart] : []),
+    ...((system.instance ?? socketPath) === undefined ? [ipcPart] : []),
     ...(isAlone ? [encryptionNoticePart] : []),
     ...(hasAddress ? [] : [failureDetectorPart, peerStatesPart]),
   ];

@@ -1,6 +1,7 @@
 /**
  * The SDK for plugins and for programs that embed or connect to a node: `import ... from 'chorale/sdk'`.
  *
+ * - Services: `defineService`.
  * - Plugins: `definePlugin`, `tokens`, `capability`, the engine's contracts, messages and errors.
  * - Clients: `connect`, `ServiceConnection`, the headers of requests and responses.
  * - Embedding and tests: `ChoraleNode`.
@@ -15,6 +16,15 @@
 export * from './engine/index.js';
 export * from '../client/library.js';
 export { ContainerModule, inject, injectable } from '../host/container.js';
+
+export { defineService } from '../coordination/defined/define.js';
+export type { Service } from '../coordination/defined/define.js';
+export type {
+  ServiceContext,
+  ServiceDefinition,
+  ServiceReadContext,
+  ServiceStore,
+} from '../coordination/protocol/definition.js';
 
 // Embedding a node
 export { ChoraleNode } from '../node/node.js';

@@ -4,6 +4,7 @@ import type { Plugin } from '../host/plugin.js';
 import type { ChoraleNode } from '../node/node.js';
 import type { ClientConnection } from '../protocol/client-connection.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
+import { DEFINITION } from '../protocol/sessions.js';
 import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
 import type { Conditions, NetworkFault } from './conditions.js';
@@ -12,6 +13,7 @@ import { ProblemObserver } from './observer.js';
 import { SimulatedProgram } from './program.js';
 import { Random } from './random.js';
 import { Scheduler } from './scheduler.js';
+import { ServiceChecks } from './service-checks.js';
 import type { SimDisk } from './sim-disk.js';
 import type { SimNode } from './sim-node.js';
 import { SimSegment } from './sim-segment.js';
@@ -26,9 +28,11 @@ export interface SimulatedClusterOptions {
   readonly plugins: (nodeId: number) => readonly Plugin[];
   /**
    * Whether the nodes run the services of a daemon with votequorum: CPG, quorum, cmap and those of `connect()`. Default: true without
-   * `plugins`, or if a plugin requires one of them. Without them every partition is quorate.
+   * `plugins`, with a defined service, or if a plugin requires one of them. Without them every partition is quorate.
    */
   readonly coreServices?: boolean;
+  /** Whether a run ends when a handler of a defined service is not deterministic, or its replicas differ. Default: true. */
+  readonly checkServices?: boolean;
   /** The same seed gives the same run; 1 if not given. */
   readonly seed?: number;
   /** Missing: Corosync's defaults for three nodes. With `hostTimeoutMs` the ring has leases, and notices a killed node at once. */
@@ -81,9 +85,13 @@ export class SimulatedCluster {
     this.programs = new Random(options.seed ?? 1, 'programs');
     const latencyMs = options.latencyMs ?? 0.2;
     this.connections = new Map(options.nodes.map((nodeId) => [nodeId, []]));
+    const checks = new ServiceChecks((problem) => this.observer.problem('services', problem));
     const pluginsOf = (nodeId: number): readonly Plugin[] => {
-      const own = options.plugins?.(nodeId) ?? [];
-      const wanted = options.coreServices ?? (options.plugins === undefined || undefined);
+      const given = options.plugins?.(nodeId) ?? [];
+      const own = options.checkServices === false ? given : given.map((plugin) => checks.watched(plugin));
+      const wanted =
+        options.coreServices ??
+        (options.plugins === undefined || own.some((plugin) => DEFINITION in plugin) || undefined);
       return withCoreServices(own, nodeId, options.nodes, wanted);
     };
     const segment = new SimSegment({

@@ -8,3 +8,5 @@ export type { SimulatedClusterOptions } from './cluster.js';
 export { SimulatedProgram } from './program.js';
 export { SimulatedProcess, SimulatedProcesses } from './processes.js';
 export { SimulatedConnection, SimulatedSockets } from './sockets.js';
+export { runWithFaults } from './faults.js';
+export type { FaultRunOptions } from './faults.js';

@@ -2,6 +2,8 @@
 // @minutes 3
 import { expect } from 'chai';
 import type { Cluster, ClusterError } from 'chorale';
+import counter from '../defined/counter.js';
+import { defineService } from 'chorale/sdk';
 import { LONG } from '../support/effort.js';
 import { eventually } from '../support/wait.js';
 import { NODE_KINDS } from './node-kinds.js';
@@ -58,6 +60,16 @@ for (const [kind, deploy] of Object.entries(NODE_KINDS)) {
     beforeEach(connectBoth);
     afterEach(closeBoth);
     after(() => nodes.remove());
+
+    it('calls and watches a defined service, and reports a missing one', async () => {
+      const counts = here.service(counter).count.watch();
+      expect((await counts.next()).value).to.equal(0);
+      await elsewhere.service(counter).add();
+      expect(await first(1, counts)).to.deep.equal([1]);
+      expect(await here.service(counter).add('x'.repeat(MIB))).to.include({ value: 2, length: MIB });
+      const missing = defineService({ name: 'missing', id: 60, reads: { one: () => 1 } });
+      expect(await failureOf(here.service(missing).one)).to.match(/^NOT_SUPPORTED: .*"missing"/);
+    });
 
     it('returns values with their types', async () => {
       for (const value of ['', 'grün', 0, null, { list: [1.5, true] }, Uint8Array.of(0, 255)]) {

@@ -15,6 +15,8 @@ const { connect, startNode } = (await import(BUILT.href)) as typeof Chorale;
 const PATIENT = { timeoutMs: 120_000, sessionTimeoutMs: 120_000 };
 const TOKEN_MS = 10_000;
 
+const COUNTER = new URL('../../dist/spec-tests/defined/counter.js', import.meta.url);
+
 /** Real nodes on this host. */
 export interface Deployment {
   /** Starts all nodes, with what they have stored. */
@@ -28,7 +30,11 @@ export interface Deployment {
 }
 
 async function daemons(ring: readonly number[], here: number): Promise<Deployment> {
-  const cluster = await TestCluster.make({ nodes: ring.length, quorum: ['provider: corosync_votequorum'] });
+  const cluster = await TestCluster.make({
+    nodes: ring.length,
+    quorum: ['provider: corosync_votequorum'],
+    services: [COUNTER.href],
+  });
   for (const node of ring) cluster.configure(node, [`token: ${TOKEN_MS}`]);
   if (here === SATELLITE) await configureSatellite(cluster, ring);
   return {
@@ -52,7 +58,12 @@ function embedded(members: readonly StartNodeOptions[]): Deployment {
     async start() {
       for (const [i, options] of members.entries()) {
         running.push(
-          await startNode({ ...options, stateDir: join(directory, `${i}`), log: (line) => lines.push(line) }),
+          await startNode({
+            ...options,
+            services: [COUNTER],
+            stateDir: join(directory, `${i}`),
+            log: (line) => lines.push(line),
+          }),
         );
       }
       for await (const { length } of running[0]!.members.watch()) if (length === members.length) break;

@@ -4,14 +4,13 @@ import { execFile } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { SimulatedCluster } from 'chorale/testing';
 import { requestMessage } from '../../core/protocol/client-message.js';
 import { PLUGIN_ERROR_CODES } from '../../core/host/errors.js';
 import { importPlugin } from '../../core/host/import-plugin.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const TEXT = ['plugin-tutorial', 'plugins']
+const TEXT = ['plugin-tutorial', 'services', 'plugins']
   .map((page) => readFileSync(join(ROOT, `docs/programming/${page}.md`), 'utf8'))
   .join('\n');
 
@@ -85,6 +84,10 @@ describe('the plugin tutorial and reference', () => {
       install(folder);
       writeBlocks(folder);
       writePrograms(folder);
+      cpSync(join(ROOT, 'examples/baton'), join(folder, 'baton'), {
+        recursive: true,
+        filter: (path) => !path.endsWith('.test.ts'),
+      });
       writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
       // Every export and the declarations that it reaches, except `sdk/cli`: its API has Node's streams, as plugins.md says.
       const names = Object.keys(PACKAGE.exports).filter((name) => !name.endsWith('.json') && name !== './sdk/cli');
@@ -96,7 +99,7 @@ describe('the plugin tutorial and reference', () => {
       const [, settings] = /^npx tsc (--init .*)$/m.exec(TEXT)!;
       expect(await typescript(folder, ...settings!.split(' '))).to.match(/Created a new tsconfig/);
       expect(await typescript(folder, '--skipLibCheck', 'false')).to.equal('');
-      for (const name of ['baton/index.js', 'baton/baton.test.js']) {
+      for (const name of ['baton/index.js', 'seats.js']) {
         expect(existsSync(join(folder, 'dist', name)), name).to.equal(true);
       }
     } finally {
@@ -121,12 +124,6 @@ describe('the plugin tutorial and reference', () => {
     const boards = [1, 2].map((nodeId) => (cluster.node(nodeId).dump()['services'] as { board: string[] }).board);
     expect([...boards[0]!].sort()).to.deep.equal(['1: lost: one token', '2: found']);
     expect(boards[1]).to.deep.equal(boards[0]);
-  });
-
-  it('has a baton whose test works', async () => {
-    const file = pathToFileURL(join(directory, 'baton/baton.test.ts')).href;
-    const { test } = (await import(file)) as { test(): Promise<unknown[]> };
-    expect(await test()).to.deep.equal([['second'], [1, 1, 1]]);
   });
 
   it('names only error codes that there are', () => {

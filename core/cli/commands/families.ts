@@ -54,6 +54,7 @@ const FAMILIES: readonly Family[] = [
     const { pushFamily } = await import('../../management/cli/index.js');
     return (program, context) => addConfigCommand(program, context, pushFamily);
   }),
+  family(OFFLINE, 'dev', async () => (await import('./dev.js')).devFamily),
   family(OFFLINE, 'demo replay proto', async () => (await import('./offline.js')).offlineFamily),
   family(OFFLINE, 'systemd', async () => (await import('./systemd.js')).systemdFamily),
   family(OFFLINE, 'completion complete', async () => (await import('./completion.js')).completionFamily),

@@ -82,7 +82,7 @@ export class EmbeddedNode implements LibraryBindings {
   }
 
   /** @internal Resolves when the node runs, before it has formed a ring. */
-  static async start(options: StartNodeOptions): Promise<EmbeddedNode> {
+  static async start(options: StartNodeOptions, socketPath?: string): Promise<EmbeddedNode> {
     const settings = settingsOf(options);
     const file = threadFile();
     const { log = (line: string) => void process.stderr.write(`chorale ${settings.self.name}: ${line}\n`) } = options;
@@ -90,7 +90,7 @@ export class EmbeddedNode implements LibraryBindings {
     const cleanUp = async (): Promise<void> => {
       if (settings.stateDir === undefined) await rm(stateDir, { recursive: true, force: true }).catch(() => undefined);
     };
-    const node = new EmbeddedNode(file, { ...settings, stateDir }, log, cleanUp);
+    const node = new EmbeddedNode(file, { ...settings, stateDir, ...(socketPath && { socketPath }) }, log, cleanUp);
     await node.#started;
     return node;
   }

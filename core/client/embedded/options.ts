@@ -25,8 +25,8 @@ export interface StartNodeOptions {
   readonly port?: number;
   /** Directives of corosync.conf's `totem` section, such as `{ host_timeout: 2000 }`. */
   readonly totem?: Readonly<Record<string, string | number>>;
-  /** Plugins to load, as named in `service` sections. */
-  readonly services?: readonly string[];
+  /** Plugins to load, as named in `service` sections, or by the URLs of their files. */
+  readonly services?: readonly (string | URL)[];
   /** Also serves other programs on this host under this name, such as `chorale status -i NAME`. */
   readonly instance?: string;
   /** Receives each line of the node's log. Default: standard error. */
@@ -54,7 +54,10 @@ export function settingsOf(options: StartNodeOptions): Omit<EmbeddedSettings, 's
     if (options[name] !== undefined && !isText(options[name])) refuse(`"${name}" must be a string that is not empty`);
   }
   if (!isIntegerUpTo(port, 65_536 - MAX_LINKS)) refuse(`"port" must be a number from 1 to ${65_536 - MAX_LINKS}`);
-  if (!Array.isArray(services) || !services.every(isText)) refuse('"services" must be a list of plugin names');
+  if (!Array.isArray(services) || !services.every((one) => isText(one) || one instanceof URL))
+    refuse(
+      `"services" must be a list of plugin names or files, such as new URL('./service.js', import.meta.url): the node's thread imports them`,
+    );
   if (options.log !== undefined && typeof options.log !== 'function') refuse('"log" must be a function');
   const levels = SEVERITIES.filter((severity) => severity !== 'trace');
   if (!levels.some((level) => level === logLevel)) refuse(`"logLevel" must be one of ${levels.join(', ')}`);
@@ -67,7 +70,7 @@ export function settingsOf(options: StartNodeOptions): Omit<EmbeddedSettings, 's
   const totem = totemOf(options.totem ?? {});
   checkEncryption(totem, key !== undefined);
   return {
-    ...{ self, nodes, port, services, logLevel, totem, hasAddress: options.nodes !== undefined },
+    ...{ self, nodes, port, services: services.map(String), logLevel, totem, hasAddress: options.nodes !== undefined },
     ...(key !== undefined && { key }),
     ...(stateDir !== undefined && { stateDir: resolve(stateDir) }),
     ...(instance !== undefined && { instance }),

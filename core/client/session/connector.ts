@@ -8,6 +8,8 @@ import { causeOf, connectError } from './errors.js';
 
 const FIRST_DELAY_MS = 10;
 const MAX_DELAY_MS = 250;
+/** A daemon that is opening or closing its sockets seems to lack a service for a moment. */
+const MAX_REFUSALS = 6;
 
 /** Keeps a channel to a service open. The listener's `lost` is also called for each attempt that fails. */
 export class Connector {
@@ -15,7 +17,9 @@ export class Connector {
   private readonly timer: Timer;
   private delayMs = FIRST_DELAY_MS;
   private cause = 'the node does not answer: see its log';
-  private opening: { resolve(): void; reject(thrown: unknown): void } | undefined;
+  private opening:
+    { resolve(): void; reject(thrown: unknown): void; isPatient: boolean; errorOf: typeof connectError } | undefined;
+  private refusals = 0;
   private isClosed = false;
 
   constructor(
@@ -26,8 +30,8 @@ export class Connector {
     this.timer = bindings.clock.timer(() => void this.connect());
   }
 
-  /** Resolves at the first `established`. Until then only a node that is starting is waited for, so that a mistake shows at once. */
-  async open(timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
+  /** Resolves at the first `established`. With a timeout it waits only for a node that is starting, so that a mistake shows at once. */
+  async open(timeoutMs: number, signal: AbortSignal | undefined, errorOf = connectError): Promise<void> {
     signal?.throwIfAborted();
     const aborted = (): void => this.opening?.reject(signal!.reason);
     const timer = this.bindings.clock.timer(() =>
@@ -37,7 +41,9 @@ export class Connector {
     if (timeoutMs < Infinity) timer.start(timeoutMs);
     try {
       await new Promise<void>((resolve, reject) => {
-        this.opening = { resolve, reject };
+        this.opening = { resolve, reject, errorOf, isPatient: timeoutMs === Infinity };
+        this.refusals = 0;
+        this.timer.stop();
         void this.connect();
       });
     } finally {
@@ -74,7 +80,9 @@ export class Connector {
     if (this.isClosed) return;
     this.channel = undefined;
     this.cause = causeOf(thrown);
-    if (!isStarting(thrown)) this.opening?.reject(connectError(thrown));
+    const error = this.opening?.errorOf(thrown);
+    this.refusals = error?.code === 'UNAVAILABLE' ? 0 : this.refusals + 1;
+    if (this.opening?.isPatient ? this.refusals >= MAX_REFUSALS : !isStarting(thrown)) this.opening?.reject(error);
     this.timer.start(this.delayMs);
     this.delayMs = Math.min(MAX_DELAY_MS, 2 * this.delayMs);
     this.listener.lost(thrown);

@@ -11,7 +11,7 @@ const CODES = new Map<number, string>([
 export function causeOf(thrown: unknown): string {
   return messageOf(thrown)
     .replace(/^CS_\w+: /, '')
-    .replace('start choraled or corosync', 'start choraled')
+    .replace('start choraled or corosync', 'start choraled, or "chorale dev" for development')
     .replace(/[:;] connect again\.?$/, '');
 }
 
@@ -19,6 +19,14 @@ export function connectError(thrown: unknown): ClusterError {
   if (thrown instanceof ClusterError) return thrown;
   const code = thrown instanceof CsError ? CODES.get(thrown.code) : undefined;
   return new ClusterError(code ?? 'UNAVAILABLE', causeOf(thrown), { cause: thrown });
+}
+
+/** The error of a connection to one service of a node that is known to run. */
+export function serviceError(service: string, thrown: unknown): ClusterError {
+  const code = thrown instanceof CsError ? thrown.code : undefined;
+  if (code !== CsErrorCode.ERR_LIBRARY && code !== CsErrorCode.ERR_NOT_SUPPORTED) return connectError(thrown);
+  const remedy = 'load it with a "service" section, "chorale dev FILE" or the option "services" of startNode';
+  return new ClusterError('NOT_SUPPORTED', `the node does not serve "${service}": ${remedy}, or see "chorale status"`);
 }
 
 export function closedError(): ClusterError {

@@ -1,7 +1,17 @@
 import type { Clock, Timer } from '../../base/clock.js';
+import { requestMessage } from '../../protocol/client-message.js';
+import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { Nothing, viewed } from '../../protocol/operations.js';
 import type { Notice } from '../../protocol/operations.js';
-import { ClusterError, MAX_REQUEST_BYTES, Notices, Requests, SessionChange, change } from '../../protocol/sessions.js';
+import {
+  ClusterError,
+  MAX_REQUEST_BYTES,
+  Notices,
+  Requests,
+  SERVICE_BY_NAME,
+  SessionChange,
+  change,
+} from '../../protocol/sessions.js';
 import type { CallKind, SessionOperation } from '../../protocol/sessions.js';
 import { CallBatch, ChangeBatch, EntryKind } from '../../protocol/sessions.proto.js';
 import type { Attached, NodeState, OutputEntry } from '../../protocol/sessions.proto.js';
@@ -12,7 +22,7 @@ import type { CallOptions } from './call.js';
 import { ChangeQueue } from './change-queue.js';
 import type { Channel } from './channel.js';
 import { Connector } from './connector.js';
-import { causeOf, closedError } from './errors.js';
+import { causeOf, closedError, connectError, serviceError } from './errors.js';
 import { PendingCalls } from './pending-calls.js';
 
 export type { SessionBindings, SessionOptions } from './bindings.js';
@@ -60,6 +70,7 @@ export class SessionClient {
   private readonly retryTimer: Timer;
   private readonly listeners = new Map<SessionEvent, Set<(reason: string) => void>>();
   private readonly notices = new Map<number, (body: Uint8Array) => void>();
+  readonly #others = new Map<string, SessionClient>();
   private lastNumber = 0;
   private waits = 0;
   private isFlushDue = false;
@@ -121,6 +132,35 @@ export class SessionClient {
     }
   }
 
+  /** @internal The client of a defined service on the same node. It connects in the background, and is closed with this one. */
+  clientOf(service: string): SessionClient {
+    const known = this.isClosed ? this : this.#others.get(service);
+    if (known !== undefined) return known;
+    const { clock, entropy, afterMicrotasks, onKill } = this.bindings;
+    let release: (() => void) | undefined;
+    const keepAlive = (wanted: boolean): void => (wanted ? void (release = this.keepAlive()) : release?.());
+    const bindings = { connect: () => this.#connectTo(service), clock, entropy, afterMicrotasks, onKill, keepAlive };
+    const client = new SessionClient(service, bindings as SessionBindings, this.options);
+    this.#others.set(service, client);
+    // Neither a satellite nor the daemon of another user can say that it lacks a service, but this client knows that the node runs.
+    const errorOf = (thrown: unknown): ClusterError =>
+      this.isConnected ? serviceError(service, thrown) : connectError(thrown);
+    const open = (): void =>
+      void client.connector.open(Infinity, undefined, errorOf).catch(({ code, message }: ClusterError) => {
+        for (const call of client.pending.calls) call.giveUp(code, message);
+        open();
+      });
+    open();
+    return client;
+  }
+
+  async #connectTo(service: string): Promise<ServiceConnection> {
+    const isSatellite = this.localNodeId !== this.nodeId;
+    const connection = await this.bindings.connect(isSatellite ? SERVICE_BY_NAME : service);
+    if (isSatellite) connection.send(requestMessage(0, new TextEncoder().encode(service)));
+    return connection;
+  }
+
   /** Calls of one kind are sent in order. Rejects with a ClusterError, or with the signal's reason. */
   call<Q, R>(operation: SessionOperation<Q, R>, request: Q, options: CallOptions<R> = NO_OPTIONS): Promise<R> {
     return new Promise((resolve, reject) => {
@@ -177,7 +217,8 @@ export class SessionClient {
     const wasAttached = this.isAttached;
     const canEnd = this.isAvailable && this.attaching !== 'unused';
     const ended = canEnd ? this.call(END, {}, { timeoutMs: CLOSE_MS }).catch(() => undefined) : Promise.resolve();
-    this.closing = ended.then(() => this.end());
+    const others = Array.from(this.#others.values(), (other) => other.close());
+    this.closing = Promise.all([ended, ...others]).then(() => this.end());
     for (const call of this.pending.calls) {
       if (call.options.perAttachment === true) call.fail(closedError());
       else if (call.operation.kind !== 'change') call.giveUp('CLOSED', 'the client was closed');

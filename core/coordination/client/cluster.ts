@@ -12,6 +12,9 @@ import { Subscriptions, Topic } from './topics.js';
 import type { WaitOptions } from './options.js';
 import { Queue, listQueues } from './queue.js';
 import type { QueueStats, RetryOptions } from './queue.js';
+import type { Defined } from '../protocol/definition.js';
+import { Services } from './services.js';
+import type { ServiceClient } from './services.js';
 import { Shutdown } from './shutdown.js';
 import { Workers } from './workers.js';
 
@@ -55,6 +58,7 @@ export class Cluster extends Emitter implements AsyncDisposable {
   readonly #subscriptions: Subscriptions;
   readonly #locks: Locks;
   readonly #workers: Workers;
+  readonly #services: Services;
   readonly #shutdown: Shutdown;
 
   /** @internal */
@@ -67,6 +71,7 @@ export class Cluster extends Emitter implements AsyncDisposable {
     this.#shutdown = new Shutdown(link);
     this.#locks = new Locks(link, this.#shutdown);
     this.#workers = new Workers(link, this.#shutdown);
+    this.#services = new Services(link);
     // Deferred, so that a listener that throws cannot interrupt the client.
     for (const event of ['connected', 'available', 'expired'] as const) {
       link.on(event, () => queueMicrotask(() => this.emit(event)));
@@ -84,6 +89,11 @@ export class Cluster extends Emitter implements AsyncDisposable {
   /** The id of the node on which the program runs. */
   get nodeId(): number {
     return this.#link.localNodeId;
+  }
+
+  /** The client of a service from `defineService` that the nodes have loaded. `options` apply to each of its calls and watches. */
+  service<Changes, Reads>(service: Defined<Changes, Reads>, options?: WaitOptions): ServiceClient<Changes, Reads> {
+    return this.#services.clientOf(service, options) as ServiceClient<Changes, Reads>;
   }
 
   /** A topic needs no creation. `T` is the type of its messages, which nothing checks. */

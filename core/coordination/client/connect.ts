@@ -19,7 +19,7 @@ const MAX_SESSION_TIMEOUT_MS = 24 * 3600_000;
 /**
  * Connects to the daemon on this host, or to the node that `bindings` lead to, such as a program of a `SimulatedCluster`. It resolves
  * with or without quorum, and from then on the client reconnects by itself. Rejects with a ClusterError: UNAVAILABLE if no daemon
- * runs, ACCESS_DENIED, NOT_SUPPORTED if the daemon lacks the service, INVALID_ARGUMENT.
+ * runs (`timeoutMs: Infinity` waits for one), ACCESS_DENIED, NOT_SUPPORTED if the daemon lacks the service, INVALID_ARGUMENT.
  */
 export async function connect(options?: ConnectOptions): Promise<Cluster>;
 export async function connect(bindings: SessionBindings, options?: SessionOptions): Promise<Cluster>;

@@ -29,3 +29,4 @@ export type { WaitOptions } from './options.js';
 export type { AddOptions, FailedJob, Queue, QueueStats, RetryOptions, TakeOptions } from './queue.js';
 export type { Job } from './workers.js';
 export type { JsonValue, Value } from '../protocol/values.js';
+export type { ServiceClient } from './services.js';

@@ -144,6 +144,7 @@ export class DurableMode<S> implements ReplicationMode {
           replaced,
           revision,
           minRevision,
+          voters: start.voters.nodes,
         });
       },
       apply: (kind, node, body, revision) => {

@@ -17,12 +17,11 @@ import type { Sessions } from './table.js';
  */
 const REFUSED: Call = { operation: 7, body: new Uint8Array(0), number: 0 };
 const RECORDED = failureOf(unknownOperation(REFUSED.operation));
-const NO_SPACE = failureOf(
-  new ClusterError(
-    'LIMIT_EXCEEDED',
-    'the disks of too many nodes are nearly full, so the state may not grow: delete keys or jobs, or add space to the state directories',
-  ),
+export const DISKS_NEARLY_FULL = new ClusterError(
+  'LIMIT_EXCEEDED',
+  'the disks of too many nodes are nearly full, so the state may not grow: delete keys or jobs, or add space to the state directories',
 );
+const NO_SPACE = failureOf(DISKS_NEARLY_FULL);
 /**
  * These take the place of a refused change's fragments, which would fill the log and the snapshots. No request begins with this tag,
  * so the change fails even if the client sends its end to another node.

@@ -41,6 +41,17 @@ const REQUEST_BYTES = 1024;
 /** The prefix of the sessions' timers. Those of a part begin with its id. */
 const SESSION_TIMER = '0:';
 
+/** The key of an engine's internals. A symbol cannot collide with a member of a subclass. */
+export const SESSIONS = Symbol.for('chorale.sessions');
+
+/** Brings the clients' changes into the log in its own way. */
+interface Delegate {
+  /** Why it cannot, although the service is available. */
+  readonly obstacle: string | undefined;
+  /** Returns false if the batch has to wait. */
+  takeChanges(end: ClientEnd, batch: Uint8Array, attachment: number): boolean;
+}
+
 interface Forwarded {
   readonly end: ClientEnd;
   readonly operation: Operation<unknown, unknown>;
@@ -63,6 +74,14 @@ export class SessionEngine extends DurableEngine<SessionState> {
   private forwarded: Forwarded[] = [];
   private isWaitingForRoom = false;
   readonly #admission: Admission<SessionState>;
+  /** @internal */
+  readonly [SESSIONS] = {
+    ends: this.ends,
+    table: this.table,
+    sendState: (end: ClientEnd, resend: boolean): void => this.sendState(end, resend),
+    sendForwarded: (): void => this.sendForwarded(),
+    delegate: undefined as Delegate | undefined,
+  };
 
   constructor(context: PluginContext, identity: Omit<EngineIdentity, 'durable'>, factories: readonly PartFactory[]) {
     super(context, identity, emptyState([]));
@@ -269,8 +288,13 @@ export class SessionEngine extends DurableEngine<SessionState> {
       if (!this.canCommit) this.refuse({ owner, call: FORWARDED }, 'ERR_NO_SPACE', DISKS_FAIL);
       else {
         if (this.ring.synchronizing || this.#admission.mustWait) return false;
-        const admitted = batch === undefined ? request : this.#admission.admit(request as Uint8Array, batch, end);
-        if (!this.askFor(operation, admitted, owner, FORWARDED)) return false;
+        const { delegate } = this[SESSIONS];
+        if (batch !== undefined && delegate !== undefined) {
+          if (!delegate.takeChanges(end, request as Uint8Array, batch.attachment)) return false;
+        } else {
+          const admitted = batch === undefined ? request : this.#admission.admit(request as Uint8Array, batch, end);
+          if (!this.askFor(operation, admitted, owner, FORWARDED)) return false;
+        }
       }
     }
     this.ends.charge(end, -bytes);
@@ -279,10 +303,12 @@ export class SessionEngine extends DurableEngine<SessionState> {
 
   private sendState(end: ClientEnd, resend = false, available = this.mayServe): void {
     const { text, reason } = this.availability;
+    const obstacle = available ? this[SESSIONS].delegate?.obstacle : undefined;
     end.notify(Notices.state, {
       ...{ available, resend, nodeId: this.nodeId, satellite: end.satellite },
       reason: available || text !== '' ? text : 'the node has fallen behind, and has caught up from a snapshot',
       unsupported: reason === 'too-few-members',
+      ...(obstacle !== undefined && { available: false, reason: obstacle }),
     });
   }
 

@@ -119,7 +119,13 @@ export class SessionTable {
     effects.attached(next);
   }
 
-  changes(batch: ChangeBatch, owner: OwnerId, { node, time }: CommandContext): void {
+  /** @param results those of the new calls, if one node has computed them for all */
+  changes(
+    batch: ChangeBatch,
+    owner: OwnerId,
+    { node, time }: CommandContext,
+    results?: Iterator<Result, undefined>,
+  ): void {
     const { effects } = this;
     const session = effects.sessions().byOwner.get(owner);
     if (session?.attachment !== batch.attachment) {
@@ -139,7 +145,8 @@ export class SessionTable {
           effects.result(owner, number, DONE);
           return;
         }
-        session.results.push(this.apply(call, context));
+        const result = applyCall(call, session, effects.apply, context);
+        session.results.push(results?.next().value ?? result);
       }
       if (number > session.forgotten) effects.result(owner, number, session.results[number - session.forgotten - 1]!);
       number++;
@@ -171,26 +178,6 @@ export class SessionTable {
     if (session.ended) return this.remove(session);
     this.end(session);
     this.effects.startTimer(id, RESULT_RETENTION_MS);
-  }
-
-  private apply({ operation, body }: Call, context: ChangeContext & { session: SessionEntry }): Result {
-    const { session } = context;
-    const { fragments } = session;
-    const isTooLong = fragments.reduce((sum, { length }) => sum + length, body.length) > MAX_CHANGE_BYTES;
-    if (operation === SessionChange.FRAGMENT && !isTooLong) {
-      fragments.push(body.slice());
-      return DONE;
-    }
-    if (fragments.length > 0) session.fragments = [];
-    if (operation === SessionChange.SKIP) return DONE;
-    try {
-      if (isTooLong) throw new ClusterError('LIMIT_EXCEEDED', `a change may have ${MAX_CHANGE_BYTES} bytes`);
-      const request = fragments.length === 0 ? body : concat([...fragments, body]);
-      const reply = this.effects.apply(operation, request, context);
-      return reply.length === 0 ? DONE : { error: '', body: reply };
-    } catch (thrown) {
-      return failureOf(thrown);
-    }
   }
 
   private confirm({ attachment, incarnation, forgotten }: SessionEntry, owner: OwnerId): void {
@@ -229,6 +216,31 @@ export class SessionTable {
 }
 
 /** The number of the last change that the cluster has applied. */
-function lastNumber({ forgotten, results }: SessionEntry): number {
+export function lastNumber({ forgotten, results }: SessionEntry): number {
   return forgotten + results.length;
+}
+
+/** Keeps a fragment, or passes the whole request to `apply`. */
+export function applyCall<C>(
+  { operation, body }: Call,
+  session: Pick<SessionEntry, 'fragments'>,
+  apply: (operation: number, request: Uint8Array, context: C) => Uint8Array,
+  context: C,
+): Result {
+  const { fragments } = session;
+  const isTooLong = fragments.reduce((sum, { length }) => sum + length, body.length) > MAX_CHANGE_BYTES;
+  if (operation === SessionChange.FRAGMENT && !isTooLong) {
+    fragments.push(body.slice());
+    return DONE;
+  }
+  if (fragments.length > 0) session.fragments = [];
+  if (operation === SessionChange.SKIP) return DONE;
+  try {
+    if (isTooLong) throw new ClusterError('LIMIT_EXCEEDED', `a change may have ${MAX_CHANGE_BYTES} bytes`);
+    const request = fragments.length === 0 ? body : concat([...fragments, body]);
+    const reply = apply(operation, request, context);
+    return reply.length === 0 ? DONE : { error: '', body: reply };
+  } catch (thrown) {
+    return failureOf(thrown);
+  }
 }

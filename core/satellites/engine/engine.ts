@@ -176,7 +176,11 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       tell: (chunk) => this.order({ kind: 'ordered', chunk }),
       refuse: (link, number, why) => this.order({ kind: 'refused', link, number, why }),
     });
-    this.tunnels = new TunnelEnds(options.clients, (link, entry) => this.order({ kind: 'tunnel', link, entry }));
+    this.tunnels = new TunnelEnds(
+      options.clients,
+      (link, entry) => this.order({ kind: 'tunnel', link, entry }),
+      context.service,
+    );
     this.handover = new ProxyHandover({
       nodeId: this.nodeId,
       log: this.log,

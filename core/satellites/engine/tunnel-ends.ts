@@ -2,6 +2,7 @@ import { concat, u32Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
 import { MessageView } from '../../base/message-view.js';
 import type { ClientChannel, ClientGate, ClientPort } from '../../host/client-hub.js';
+import { DEFINITION } from '../../protocol/sessions.js';
 import { TunnelOp } from '../link/tunnel-entries.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
 import type { LinkName } from '../server/messages.js';
@@ -26,6 +27,7 @@ export class TunnelEnds {
   constructor(
     private readonly gate: () => ClientGate,
     private readonly send: (link: LinkName, entry: TunnelEntry) => void,
+    private readonly engineOf?: (service: string) => object | undefined,
   ) {}
 
   came(link: LinkName, { stream, op, bytes }: TunnelEntry): void {
@@ -80,7 +82,8 @@ export class TunnelEnds {
       () => ends.delete(stream),
     );
     try {
-      if (!allowed.has(service)) throw new CsError('ERR_NOT_SUPPORTED', 'satellites cannot use this service');
+      if (!allowed.has(service) && !(DEFINITION in (this.engineOf?.(service) ?? {})))
+        throw new CsError('ERR_NOT_SUPPORTED', `the parent has no service "${service}" that satellites can use`);
       end.port = this.gate().open(service, { pid, uid, gid, satellite: link.nodeId }, end);
       ends.set(stream, end);
     } catch (error) {

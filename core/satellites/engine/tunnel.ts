@@ -3,6 +3,8 @@ import { CsError } from '../../base/errors.js';
 import { MessageView } from '../../base/message-view.js';
 import type { ClientService } from '../../host/client-hub.js';
 import type { Client, RequestRoom } from '../../host/service-engine.js';
+import { REQUEST_HEADER_BYTES } from '../../protocol/client-message.js';
+import { SERVICE_BY_NAME } from '../../protocol/sessions.js';
 import { Writer } from '../../base/writer.js';
 import { TunnelOp } from '../link/tunnel-entries.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
@@ -15,7 +17,9 @@ const MAX_UNHANDLED_BYTES = 256 << 10;
 
 /** The satellite's end of the tunnel: offers the parent's services to local programs. Their connections end with the link. */
 export class Tunnel {
-  readonly services: readonly ClientService[] = TUNNELLED.map((name) => new TunnelledService(name, this));
+  readonly services: readonly ClientService[] = [...TUNNELLED, SERVICE_BY_NAME].map(
+    (name) => new TunnelledService(name, this),
+  );
   readonly room: RequestRoom = {
     synchronizing: false,
     canMulticast: () => this.unhandled < MAX_UNHANDLED_BYTES,
@@ -97,6 +101,8 @@ export class Tunnel {
 
 class TunnelledService implements ClientService {
   readonly alwaysOpen = false;
+  /** The clients that have yet to name their service. */
+  private readonly unnamed = new WeakSet<Client>();
 
   constructor(
     readonly name: string,
@@ -120,7 +126,8 @@ class TunnelledService implements ClientService {
   }
 
   clientConnected(client: Client): void {
-    this.tunnel.open(this.name, client);
+    if (this.name === SERVICE_BY_NAME) this.unnamed.add(client);
+    else this.tunnel.open(this.name, client);
   }
 
   clientDisconnected(client: Client): void {
@@ -128,7 +135,14 @@ class TunnelledService implements ClientService {
   }
 
   request(_id: number, client: Client, request: MessageView): void {
-    this.tunnel.request(client, request.copy(0, request.length));
+    const bytes = request.copy(0, request.length);
+    if (!this.unnamed.delete(client)) return this.tunnel.request(client, bytes);
+    try {
+      this.tunnel.open(new TextDecoder().decode(bytes.subarray(REQUEST_HEADER_BYTES)), client);
+    } catch (error) {
+      if (!(error instanceof CsError)) throw error;
+      client.end?.(error);
+    }
   }
 }
 

@@ -41,6 +41,7 @@ export interface Mutation {
     | 'durable'
     | 'authority'
     | 'sessions'
+    | 'defined'
     | 'locks'
     | 'programs'
     | 'management'

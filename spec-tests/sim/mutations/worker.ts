@@ -48,6 +48,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   map: async (seed) => (await import('./map-run.js')).runMap(seed),
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),
   authority: async (seed) => (await import('./authority-run.js')).runAuthority(seed),
+  defined: async (seed) => (await import('./defined-run.js')).runDefined(seed),
   sessions: async (seed) => (await import('./session-run.js')).runSessions(seed),
   programs: async (seed) => (await import('./program-run.js')).runPrograms(seed),
   locks: async (seed) => (await import('./lock-run.js')).runLocks(seed),

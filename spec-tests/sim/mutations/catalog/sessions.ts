@@ -9,7 +9,8 @@ export const sessionMutations: readonly Mutation[] = [
     breaks: 'a change that is sent again takes effect once',
     file: TABLE,
     find: '      if (number > session.forgotten) effects.result(',
-    replace: '      else this.apply(call, context);\n      if (number > session.forgotten) effects.result(',
+    replace:
+      '      else applyCall(call, session, effects.apply, context);\n      if (number > session.forgotten) effects.result(',
     properties: ['sessions: once and in order'],
     runs: 'sessions',
   },

@@ -1,0 +1,145 @@
+import { typeName } from '../../base/bytes.js';
+import type { SessionClient } from '../../client/session/session-client.js';
+import { ClusterError, DEFINITION } from '../../protocol/sessions.js';
+import {
+  DefinedOperations,
+  NOT_HERE,
+  THROWN,
+  decodeOptional,
+  hashOf,
+  invocationOf,
+  isThenable,
+  validatorsOf,
+} from '../protocol/defined.js';
+import type { Thrown } from '../protocol/defined.js';
+import type { Invocation } from '../protocol/defined.proto.js';
+import type { Defined, ServiceDefinition } from '../protocol/definition.js';
+import { WAIT_OPTIONS, checkOptions, invalid } from './options.js';
+import type { WaitOptions } from './options.js';
+import { untilStopped } from './until-stopped.js';
+
+type Arguments<Handler> = Handler extends (context: never, ...args: infer A) => unknown ? A : never;
+type Result<Handler> = Handler extends (...args: never) => infer R ? R : never;
+
+/** A method for each change and read of a service. */
+export type ServiceClient<Changes, Reads> = {
+  readonly [Name in keyof Changes]: (...args: Arguments<Changes[Name]>) => Promise<Result<Changes[Name]>>;
+} & {
+  readonly [Name in keyof Reads]: {
+    (...args: Arguments<Reads[Name]>): Promise<Result<Reads[Name]>>;
+    /** Yields the present result, and then the latest one whenever it differs. It continues through outages. */
+    watch(...args: Arguments<Reads[Name]>): AsyncIterableIterator<Result<Reads[Name]>> & AsyncDisposable;
+  };
+};
+
+const ERROR_CLASSES = [EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError];
+
+/** The clients of defined services. */
+export class Services {
+  /** Settles when the last change that waits for an asynchronous validator has been sent. */
+  private validating: Promise<unknown> | undefined;
+
+  constructor(private readonly main: SessionClient) {}
+
+  clientOf(service: Defined, options: WaitOptions = {}): object {
+    const code = service?.[DEFINITION];
+    if (code === undefined)
+      throw invalid(
+        `cluster.service needs the result of defineService, which the service's file exports as its default, not ${typeName(service)}`,
+      );
+    checkOptions('cluster.service', options, WAIT_OPTIONS);
+    const link = this.main.clientOf(code.name);
+    const client: Record<string, unknown> = {};
+    for (const name of Object.keys(code.changes ?? {})) {
+      client[name] = async (...args: unknown[]) => {
+        try {
+          return decodeOptional(await this.change(link, prepare(code, name, args), options));
+        } catch (error) {
+          throw rebuilt(error, code, name);
+        }
+      };
+    }
+    for (const name of Object.keys(code.reads ?? {})) {
+      const call = async (...args: unknown[]) =>
+        decodeOptional(await read(link, code, await prepare(code, name, args), options));
+      const watch = (...args: unknown[]) =>
+        untilStopped(link, options.signal, async function* (signal) {
+          const invocation = await prepare(code, name, args);
+          // Only the first read has a timeout, so that a service which cannot serve at all is reported.
+          for (let { timeoutMs } = options, known = -1; ; timeoutMs = Infinity) {
+            const result = await read(link, code, invocation, { signal, timeoutMs });
+            const hash = hashOf(result);
+            if (hash !== known) yield decodeOptional(result);
+            known = hash;
+            await link.call(DefinedOperations.wait, { ...invocation, known }, { signal, timeoutMs: Infinity });
+          }
+        });
+      client[name] = Object.assign(call, { watch });
+    }
+    return client;
+  }
+
+  /** Sends changes in the order of the calls, however long their validators take. */
+  private change(
+    link: SessionClient,
+    prepared: Invocation | Promise<Invocation>,
+    options: WaitOptions,
+  ): Promise<Uint8Array> {
+    const send = (invocation: Invocation) => link.call(DefinedOperations.change, invocation, options);
+    if (this.validating === undefined && !isThenable(prepared)) return send(prepared);
+    const ready = Promise.allSettled([this.validating, prepared]).then(() => prepared);
+    const result = ready.then(send);
+    const sent: Promise<unknown> = Promise.allSettled([ready]).then(() => {
+      if (this.validating === sent) this.validating = undefined;
+    });
+    this.validating = sent;
+    return result;
+  }
+}
+
+/** The node runs the validators again. It cannot await an asynchronous one, so it gets that one's output. */
+function prepare(code: ServiceDefinition, name: string, given: unknown[]): Invocation | Promise<Invocation> {
+  const invocation = invocationOf(name, given);
+  if (code.validate === undefined) return invocation;
+  const args = invocation.args.map(decodeOptional);
+  const pending: Promise<number>[] = [];
+  validatorsOf(code, name, invocation.args.map(decodeOptional)).forEach(({ run, accept }, at) => {
+    const validation = run();
+    if (!isThenable(validation)) return accept(validation, []);
+    pending.push(validation.then((outcome) => accept(outcome, args)).then(() => at));
+    // A later validator may throw before anything awaits this one.
+    pending.at(-1)!.catch(() => undefined);
+  });
+  if (pending.length === 0) return invocation;
+  return Promise.all(pending).then((validated) => ({ ...invocationOf(name, Array.from(args)), validated }));
+}
+
+async function read(
+  link: SessionClient,
+  code: ServiceDefinition,
+  invocation: Invocation,
+  options: WaitOptions,
+): Promise<Uint8Array> {
+  try {
+    return await link.call(DefinedOperations.read, invocation, options).catch((error: unknown) => {
+      if (!(error instanceof ClusterError) || error.code !== NOT_HERE) throw error;
+      return link.call(DefinedOperations.change, invocation, options);
+    });
+  } catch (error) {
+    throw rebuilt(error, code, invocation.name);
+  }
+}
+
+/** The error that a handler has thrown, with its place on top of the caller's stack. */
+function rebuilt(error: unknown, service: ServiceDefinition, operation: string): unknown {
+  if (!(error instanceof ClusterError) || error.code !== THROWN) return error;
+  const { name, message, code, at } = JSON.parse(error.message) as Thrown;
+  const Class = ERROR_CLASSES.find((one) => one.name === name) ?? Error;
+  const copy: Error = name === 'ClusterError' ? new ClusterError(String(code), message) : new Class(message);
+  Object.assign(copy, copy.name !== name && { name }, code !== undefined && { code });
+  copy.stack = String(copy.stack).replace(
+    /\n +at .*/,
+    () => `\n    at ${service.name}.${operation} (${at ?? 'in the node'})`,
+  );
+  return copy;
+}

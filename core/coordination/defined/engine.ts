@@ -1,0 +1,253 @@
+import { concat } from '../../base/bytes.js';
+import type { PluginContext } from '../../host/plugin.js';
+import { Nothing, ordered } from '../../protocol/operations.js';
+import { DEFINITION, Notices } from '../../protocol/sessions.js';
+import { ChangeBatch } from '../../protocol/sessions.proto.js';
+import { DURABLE } from '../../replication/durable/mode.js';
+import { LATER } from '../../replication/replicated-engine.js';
+import type { Activation, EngineIdentity, OrderedContext } from '../../replication/replicated-engine.js';
+import type { ClientEnd } from '../../replication/sessions/client-end.js';
+import { FOOTPRINT } from '../../replication/sessions/footprint.js';
+import type { Part, PartHost } from '../../replication/sessions/part.js';
+import { SESSIONS, SessionEngine } from '../../replication/sessions/session-engine.js';
+import { lastNumber } from '../../replication/sessions/table.js';
+import type { SessionEntry } from '../../replication/sessions/table.js';
+import { Entry } from '../engine/map/entry.js';
+import { Effects, Invocation, NodeCode, Piece, Submission } from '../protocol/defined.proto.js';
+import type { Defined } from '../protocol/definition.js';
+import { Executor } from './executor.js';
+import type { ExecutorHost } from './executor.js';
+import { Reads } from './reads.js';
+import { DefinedState, TIMER_PREFIX } from './state.js';
+import { Submissions } from './submissions.js';
+import type { SubmissionsHost } from './submissions.js';
+import { Transaction } from './transaction.js';
+import type { Input } from './transaction.js';
+import { obstacleOf } from './versions.js';
+
+const SUBMIT = ordered(32, Submission, Nothing);
+const PIECE = ordered(33, Piece, Nothing);
+/** The time does not go back with a change of executor, unless a clock was wrong by more than this. */
+const MAX_SKEW_MS = 60_000;
+
+class StatePart implements Part<DefinedState> {
+  readonly id = 1;
+  readonly [FOOTPRINT] = { size: () => this.host.state.keys.storedBytes, growth: () => 0 };
+  readonly stage = () => new DefinedState();
+  readonly snapshot = (state: DefinedState) => state.snapshot();
+  readonly load = (stage: DefinedState, record: Uint8Array) => stage.load(record);
+  readonly expired = (key: string) => void this.host.state.due.add(key);
+
+  constructor(readonly host: PartHost<DefinedState>) {}
+}
+
+/** The sessions of a defined service, whose log has the effects of calls and not the calls. See README.md. */
+export class DefinedEngine extends SessionEngine implements ExecutorHost, SubmissionsHost {
+  readonly [DEFINITION] = true;
+  candidates: readonly number[] = [];
+  obstacle: string | undefined;
+  /** For the simulator's checks. */
+  observer: { ran(transaction: Transaction): void; applied(revision: number): void } | undefined;
+  private readonly host = this.part(StatePart).host;
+  private readonly replica = this[DURABLE]!.replica;
+  private readonly reads = new Reads(this.host, this);
+  private readonly submissions = new Submissions(this.nodeId, this.clock, this);
+  private readonly executor: Executor;
+  private readonly previous: ExecutorHost['code'] | undefined;
+
+  constructor(
+    readonly context: PluginContext,
+    readonly installed: ExecutorHost['code'],
+    logLimits: EngineIdentity['logLimits'] = {},
+  ) {
+    super(context, { id: installed.id, name: installed.name, logLimits }, [(host) => new StatePart(host)]);
+    this.executor = new Executor(this);
+    const replaced = (context.replaced as Partial<Defined> | undefined)?.[DEFINITION];
+    if (replaced !== undefined && replaced.version < installed.version) this.previous = replaced;
+    this[SESSIONS].delegate = this;
+    this.serveVolatile(SUBMIT, (submission) => {
+      if (submission.executor === this.nodeId && this.availability.state !== 'unavailable')
+        this.executor.take(submission);
+      return LATER;
+    });
+    this.serve(PIECE, (piece, ordering) => {
+      this[SESSIONS].ends.batched(() => this.onPiece(piece, ordering));
+      return LATER;
+    });
+  }
+
+  /** After a reload the previous code serves until all voters have the new one. */
+  get code(): ExecutorHost['code'] {
+    return this.previous !== undefined && this.previous.version === this.current.agreedVersion
+      ? this.previous
+      : this.installed;
+  }
+
+  get current(): DefinedState {
+    return this.host.state;
+  }
+
+  get mayExecute(): boolean {
+    return this.availability.state === 'serving' && !this.replica.isReplaying && this.replica.requests.takesChanges;
+  }
+
+  get isInCharge(): boolean {
+    return this.submissions.executor === this.nodeId;
+  }
+
+  get hasDueWork(): boolean {
+    const { due, header, agreedVersion } = this.current;
+    return this.candidates.length > 0 && (due.size > 0 || header.version < agreedVersion);
+  }
+
+  get quota(): number {
+    return this.replica.quota ?? Infinity;
+  }
+
+  sessionOf(owner: string): SessionEntry | undefined {
+    return this.state.sessions.byOwner.get(owner);
+  }
+
+  timeAfter(last: number): number {
+    const now = Number(this.machine.epochNs() / 1_000_000n);
+    return now < last && last - now < MAX_SKEW_MS ? last : now;
+  }
+
+  transact(input: Input): Transaction {
+    const transaction = new Transaction(this.code, input, this.context);
+    this.observer?.ran(transaction);
+    return transaction;
+  }
+
+  propose(piece: Piece): void {
+    this.command(PIECE, piece);
+  }
+
+  takeChanges(end: ClientEnd, batch: Uint8Array, attachment: number): boolean {
+    const { submissions } = this;
+    if (submissions.isFull) return false;
+    if (this.sessionOf(end.owner)?.attachment !== attachment) end.notify(Notices.detached, { attachment });
+    else if (this.candidates.length > 0) {
+      const tag = submissions.add(end, batch.length);
+      const submission = { executor: submissions.executor!, owner: end.owner, tag, batch };
+      if (this.isInCharge) this.executor.take(submission);
+      else this.command(SUBMIT, submission);
+    }
+    return true;
+  }
+
+  resend(end: ClientEnd): void {
+    this[SESSIONS].sendState(end, true);
+  }
+
+  proceed(): void {
+    this.executor.wake();
+    this.submissions.expectProgress();
+    this[SESSIONS].sendForwarded();
+  }
+
+  protected override announcement(): Uint8Array {
+    const { version, changes, reads } = this.installed;
+    const previous = this.previous?.version ?? 0;
+    return NodeCode.encode({ node: this.nodeId, version, previous, operations: Object.keys({ ...changes, ...reads }) });
+  }
+
+  protected override activated(activation: Activation): void {
+    super.activated(activation);
+    const { participants, voters = [] } = activation;
+    const { header } = this.current;
+    const absent = header.voters.filter(({ node }) => voters.includes(node) && !participants.has(node));
+    const present = Array.from(participants.values(), ({ announcement }) => NodeCode.decode(announcement));
+    header.voters = [...present, ...absent];
+    header.failure = '';
+    header.version ||= this.current.agreedVersion;
+    this.restart();
+  }
+
+  protected override nodeStopped(): void {
+    this.restart();
+  }
+
+  protected override stateReplaced(): void {
+    super.stateReplaced();
+    this.restart();
+  }
+
+  protected override availabilityChanged(): void {
+    super.availabilityChanged();
+    if (this.availability.state === 'unavailable') this.executor.dropSubmissions();
+    this.proceed();
+  }
+
+  protected override expired(key: string): void {
+    super.expired(key);
+    this.proceed();
+  }
+
+  /** The members or the state have changed, so any submission may be lost. */
+  private restart(): void {
+    const { header, agreedVersion } = this.current;
+    // A member that has stopped serving has the run 0.
+    const fitting = header.voters.filter(
+      ({ node, version, previous }) => [version, previous].includes(agreedVersion) && this.participants.get(node)?.run,
+    );
+    const before = this.obstacle;
+    this.candidates = fitting.map(({ node }) => node);
+    this.obstacle = this.candidates.length > 0 ? undefined : obstacleOf(this.name, this.current);
+    this.executor.reset();
+    this.submissions.repeat();
+    if (this.obstacle !== before) super.availabilityChanged();
+    this.proceed();
+  }
+
+  private onPiece(piece: Piece, ordering: OrderedContext): void {
+    const { header } = this.current;
+    let isApplied = piece.base === header.head;
+    if (isApplied) {
+      if (piece.first) header.pieces = [];
+      header.pieces.push(piece.bytes);
+      if (piece.last)
+        isApplied = this.applyEffects(Effects.view(concat(header.pieces.splice(0))), piece.owner, ordering);
+    }
+    if (isApplied) header.head = piece.id;
+    this.executor.settled(piece.id, isApplied);
+    this.submissions.settled(piece, ordering.node, isApplied);
+    this.observer?.applied(ordering.revision);
+    this.proceed();
+  }
+
+  /** Returns false if the session or the agreed version has changed since the handlers ran. */
+  private applyEffects(effects: Effects, owner: string, ordering: OrderedContext): boolean {
+    const { header, keys, due, agreedVersion } = this.current;
+    const { results, version, failure } = effects;
+    if (version > agreedVersion || (failure && version === agreedVersion)) return false;
+    if (effects.batch !== undefined) {
+      const batch = ChangeBatch.view(effects.batch);
+      const session = this.sessionOf(owner);
+      if (session?.attachment !== batch.attachment) return false;
+      if (Math.max(0, batch.first + batch.calls.length - 1 - lastNumber(session)) !== results.length) return false;
+      this[SESSIONS].table.changes(batch, owner, ordering, results.values());
+    }
+    for (const { key, value } of effects.writes) {
+      keys.put(new Entry(key, value, 0));
+      this.reads.written(key);
+      if (!key.startsWith(TIMER_PREFIX)) continue;
+      due.delete(key);
+      if (value.length === 0) this.host.stopTimer(key);
+      else this.host.startTimer(key, Invocation.view(value).delayMs);
+    }
+    this.host.nextRevision();
+    header.time = effects.time;
+    if (failure !== undefined) this.migrated(version, failure);
+    return true;
+  }
+
+  private migrated(version: number, failure: string): void {
+    Object.assign(this.current.header, { version, failure });
+    this.reads.wakeAll();
+    this.restart();
+    if (this.replica.isReplaying) return;
+    if (failure === '') this.log.log('notice', `Service ${this.name} has migrated to version ${version}`);
+    else this.log.log('error', obstacleOf(this.name, this.current));
+  }
+}

@@ -1,0 +1,99 @@
+import { Entry, storedSize } from '../engine/map/entry.js';
+import { SortedKeys } from '../engine/map/sorted-keys.js';
+import { Header, Write } from '../protocol/defined.proto.js';
+import { valueSize } from '../protocol/map.js';
+
+/** Timers are stored under keys that begin with this, so that they are part of each transaction. */
+export const TIMER_PREFIX = '\0';
+
+/** Keys and values, or changes on top of another layer. An empty entry hides the key below. */
+export class Layer {
+  readonly entries = new Map<string, Entry>();
+  /** These three include the layers below: the number of keys, the size of their values, and their size in a snapshot. */
+  size: number;
+  bytes: number;
+  storedBytes: number;
+  /** Most transactions list nothing, so an upper layer sorts its keys on demand. */
+  private sorted: SortedKeys | undefined;
+
+  constructor(private readonly below?: Layer) {
+    this.size = below?.size ?? 0;
+    this.bytes = below?.bytes ?? 0;
+    this.storedBytes = below?.storedBytes ?? 0;
+    if (below === undefined) this.sorted = new SortedKeys();
+  }
+
+  get(key: string): Entry | undefined {
+    const entry = this.entries.get(key) ?? this.below?.get(key);
+    return entry?.length === 0 ? undefined : entry;
+  }
+
+  put(entry: Entry): void {
+    const { key, length } = entry;
+    const old = this.get(key);
+    if (length !== old?.length) {
+      this.size += Number(length > 0) - Number(old !== undefined);
+      this.bytes += valueSize(entry) - valueSize(old);
+      this.storedBytes += storedSize(key, length) - storedSize(key, old?.length ?? 0);
+    }
+    if (length === 0 && this.below === undefined) return this.forget(key);
+    const { size } = this.entries;
+    if (this.entries.set(key, entry).size > size) this.sorted?.add(key);
+  }
+
+  /** Drops this layer's entry, and leaves the sizes alone. */
+  forget(key: string): void {
+    if (this.entries.delete(key)) this.sorted?.delete(key);
+  }
+
+  /** The keys from `first` on, in order. They include those that an upper layer has deleted. */
+  *keysFrom(first: string): Generator<string, undefined> {
+    if (this.sorted === undefined) {
+      this.sorted = new SortedKeys();
+      for (const key of this.entries.keys()) this.sorted.add(key);
+    }
+    const lower = this.below?.keysFrom(first);
+    let next = lower?.next().value;
+    for (const key of this.sorted.from(first)) {
+      for (; next !== undefined && next <= key; next = lower!.next().value) if (next < key) yield next;
+      yield key;
+    }
+    for (; next !== undefined; next = lower!.next().value) yield next;
+  }
+}
+
+/** The replicated state of a defined service. */
+export class DefinedState {
+  readonly keys = new Layer();
+  header: Omit<Header, 'due'> = { head: 1, time: 0, version: 0, failure: '', voters: [], pieces: [] };
+  due = new Set<string>();
+  private hasHeader = false;
+
+  /** The version whose handlers serve: that of the state, until all voters have a higher one that migrates it. */
+  get agreedVersion(): number {
+    const { version, voters, failure } = this.header;
+    return voters.length === 0 || failure !== ''
+      ? version
+      : Math.max(version, Math.min(...voters.map((voter) => voter.version)));
+  }
+
+  snapshot(): Iterable<Uint8Array> {
+    const header = Header.encode({ ...this.header, due: [...this.due] });
+    const entries = [...this.keys.entries.values()];
+    return (function* () {
+      yield header;
+      for (const entry of entries) yield Write.encode(entry);
+    })();
+  }
+
+  load(record: Uint8Array): void {
+    if (this.hasHeader) {
+      const { key, value } = Write.view(record);
+      return this.keys.put(new Entry(key, value, 0));
+    }
+    const { due, ...header } = Header.decode(record);
+    this.header = header;
+    this.due = new Set(due);
+    this.hasHeader = true;
+  }
+}

@@ -1,0 +1,95 @@
+import type { Clock, Timer } from '../../base/clock.js';
+import type { ClientEnd } from '../../replication/sessions/client-end.js';
+import type { Piece } from '../protocol/defined.proto.js';
+
+/** Clients wait while this much of their changes has no result. */
+const MAX_BYTES = 4 * 1024 * 1024;
+/** An executor that shows no progress for this long is passed over. The time doubles, in case the disks are slow. */
+const STALL_MS = 1000;
+const MAX_STALL_MS = 16_000;
+/** A node takes over after this many consecutive batches of its own clients, which saves them a message. */
+const TAKEOVER_BATCHES = 32;
+
+export interface SubmissionsHost {
+  /** The members whose code fits the state. */
+  readonly candidates: readonly number[];
+  /** A timer or a migration waits for an executor. */
+  readonly hasDueWork: boolean;
+  resend(end: ClientEnd): void;
+  proceed(): void;
+}
+
+/** Chooses the executor for this node's clients, and has them repeat the changes that it loses. The choice affects only speed. */
+export class Submissions {
+  private readonly open = new Map<number, { readonly end: ClientEnd; readonly bytes: number }>();
+  private bytes = 0;
+  private lastTag = 0;
+  private preferred = 0;
+  private ownBatches = 0;
+  private stallMs = STALL_MS;
+  private readonly timer: Timer;
+
+  constructor(
+    private readonly nodeId: number,
+    clock: Clock,
+    private readonly host: SubmissionsHost,
+  ) {
+    this.timer = clock.timer(() => this.stalled());
+  }
+
+  get executor(): number | undefined {
+    const { candidates } = this.host;
+    return candidates.includes(this.preferred) ? this.preferred : candidates[0];
+  }
+
+  get isFull(): boolean {
+    return this.bytes >= MAX_BYTES;
+  }
+
+  /** Returns the tag. */
+  add(end: ClientEnd, bytes: number): number {
+    if (this.open.size === 0) {
+      if (this.ownBatches >= TAKEOVER_BATCHES && this.host.candidates.includes(this.nodeId))
+        this.preferred = this.nodeId;
+      this.timer.start(this.stallMs);
+    }
+    this.open.set(++this.lastTag, { end, bytes });
+    this.bytes += bytes;
+    return this.lastTag;
+  }
+
+  settled({ owner, tag }: Piece, executor: number, isApplied: boolean): void {
+    const submission = this.open.get(tag);
+    const isOwn = submission?.end.owner === owner;
+    if (!isApplied) return isOwn ? this.repeat() : undefined;
+    this.preferred = executor;
+    this.stallMs = STALL_MS;
+    if (tag !== 0) this.ownBatches = isOwn ? this.ownBatches + 1 : 0;
+    // The progress of other submissions must not hide one that is lost.
+    if (isOwn ? tag === this.open.keys().next().value : this.open.size === 0) this.timer.stop();
+    if (!isOwn) return;
+    this.open.delete(tag);
+    this.bytes -= submission.bytes;
+  }
+
+  repeat(): void {
+    const ends = new Set(Array.from(this.open.values(), ({ end }) => end));
+    this.open.clear();
+    this.bytes = 0;
+    for (const end of ends) this.host.resend(end);
+  }
+
+  expectProgress(): void {
+    if (this.open.size === 0 && !this.host.hasDueWork) this.timer.stop();
+    else if (!this.timer.running) this.timer.start(this.stallMs);
+  }
+
+  private stalled(): void {
+    const { candidates } = this.host;
+    const next = candidates[candidates.indexOf(this.executor!) + 1] ?? 0;
+    this.preferred = candidates.includes(this.nodeId) ? this.nodeId : next;
+    this.stallMs = Math.min(2 * this.stallMs, MAX_STALL_MS);
+    this.repeat();
+    this.host.proceed();
+  }
+}

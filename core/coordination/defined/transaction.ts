@@ -1,0 +1,226 @@
+import type { Entropy } from '../../base/entropy.js';
+import type { Logger } from '../../base/logger.js';
+import { describe } from '../../host/plugin.js';
+import { ClusterError, MAX_CHANGE_BYTES } from '../../protocol/sessions.js';
+import { Entry } from '../engine/map/entry.js';
+import {
+  NO_BYTES,
+  THROWN,
+  decodeOptional,
+  encodeOptional,
+  invocationOf,
+  isThenable,
+  own,
+  validatorsOf,
+} from '../protocol/defined.js';
+import type { Thrown } from '../protocol/defined.js';
+import { Invocation } from '../protocol/defined.proto.js';
+import type { ServiceCaller, ServiceContext, ServiceDefinition, ServiceStore } from '../protocol/definition.js';
+import { MAX_KEYS, MAX_STEPS, MAX_TOTAL_BYTES, checkSizes } from '../protocol/map.js';
+import { decodeValue, encodeValue, isWellFormed } from '../protocol/values.js';
+import { Layer, TIMER_PREFIX } from './state.js';
+
+export const SYNCHRONOUS =
+  'a handler must be synchronous, because it is one transaction: do the waiting in the caller, and pass the result as an argument';
+/** The work of touching a key, as bytes of a value. */
+const KEY_COST = 256;
+const MAX_MESSAGE_LENGTH = 4096;
+
+/** Everything that a handler may depend on. */
+export interface Input {
+  readonly kind: 'changes' | 'reads' | 'timers' | 'migrate';
+  readonly invocation: Invocation;
+  readonly keys: Layer;
+  readonly now: number;
+  readonly caller: ServiceCaller | undefined;
+  /** The results of `random` so far. A second run gets the same ones. */
+  readonly drawn: number[];
+}
+
+/** One run of a handler. Its writes stay in a layer of their own. */
+export class Transaction {
+  readonly writes: Layer;
+  /** An encoded value, or the error. */
+  readonly result: Uint8Array | ClusterError;
+  /** The keys and prefixes that a read has used, and whether it has used the time. */
+  readonly readKeys: string[] = [];
+  readonly readPrefixes: string[] = [];
+  usesTime = false;
+  cost = KEY_COST;
+  private writtenBytes = 0;
+  private draws = 0;
+  private isOver = false;
+
+  constructor(
+    private readonly code: ServiceDefinition,
+    readonly input: Input,
+    private readonly node: { readonly entropy: Entropy; readonly log: Logger },
+  ) {
+    this.writes = new Layer(input.keys);
+    try {
+      this.result = this.run();
+      this.cost += this.result.length;
+    } catch (thrown) {
+      this.writes = new Layer(input.keys);
+      this.result = errorOf(thrown);
+    }
+    this.isOver = true;
+  }
+
+  get name(): string {
+    return `${this.code.name}.${this.input.invocation.name}`;
+  }
+
+  private run(): Uint8Array {
+    const { code, input } = this;
+    const { kind, invocation } = input;
+    const table = kind === 'migrate' ? { migrate: code.migrate ?? (() => undefined) } : code[kind];
+    const handler = own<(context: ServiceContext, ...args: never[]) => unknown>(table, invocation.name);
+    if (handler === undefined) throw new ClusterError('NOT_SUPPORTED', `there is no handler ${this.name}`);
+    const args = invocation.args.map(decodeOptional);
+    if (code.validate !== undefined && input.caller !== undefined) this.validate(args);
+    const returned = handler.call(table, this.context(), ...(args as never[]));
+    if (isAbandoned(returned)) throw invalid(`${this.name} has returned a promise, but ${SYNCHRONOUS}`);
+    const { size, bytes } = this.writes;
+    if (size > Math.max(MAX_KEYS, input.keys.size) || bytes > Math.max(MAX_TOTAL_BYTES, input.keys.bytes)) {
+      throw new ClusterError(
+        'LIMIT_EXCEEDED',
+        `service ${code.name} may have 100,000 keys and timers, and 256 MiB of values: delete keys first`,
+      );
+    }
+    return input.caller === undefined ? NO_BYTES : encodeOptional(returned, `the result of ${this.name}`);
+  }
+
+  private validate(args: unknown[]): void {
+    const { name, validated } = this.input.invocation;
+    validatorsOf(this.code, name, args).forEach(({ run, accept }, at) => {
+      if (validated.includes(at)) return;
+      const validation = run();
+      if (!isAbandoned(validation)) return accept(validation, args);
+      throw invalid(
+        `${this.name} has an asynchronous validator, which runs in the client: update the client's copy of the service`,
+      );
+    });
+  }
+
+  private context(): ServiceContext {
+    const { kind, now, caller, drawn } = this.input;
+    const state: ServiceStore = {
+      get: (key) => {
+        if (kind === 'reads') this.readKeys.push(key);
+        return this.read(checkedKey(key)) as never;
+      },
+      list: (prefix = '', { after = '', limit = Infinity } = {}) => this.list(prefix, after, limit) as never,
+      set: (key, value) => this.write(checkedKey(key), encodeValue(value, `the value of "${key}"`)),
+      delete: (key) => this.delete(checkedKey(key)),
+    };
+    if (kind === 'reads') {
+      const get = (): number => {
+        this.usesTime = true;
+        return now;
+      };
+      return Object.defineProperty({ state, caller } as ServiceContext, 'now', { get, enumerable: true });
+    }
+    const { entropy } = this.node;
+    return {
+      state,
+      now,
+      caller: caller as ServiceContext['caller'],
+      random: () => (drawn[this.draws++] ??= (entropy.below(2 ** 26) * 2 ** 27 + entropy.below(2 ** 27)) / 2 ** 53),
+      timers: {
+        start: (key, delayMs, handler, ...args) => this.startTimer(checkedKey(key), delayMs, handler, args),
+        stop: (key) => this.delete(TIMER_PREFIX + checkedKey(key)),
+      },
+    };
+  }
+
+  private read(key: string): unknown {
+    const entry = this.writes.get(key);
+    this.cost += KEY_COST + (entry?.length ?? 0);
+    return entry && decodeValue(entry.value);
+  }
+
+  private list(prefix: string, after: string, limit: number): unknown[] {
+    this.readPrefixes.push(prefix === '' ? '' : checkedKey(prefix));
+    const found = [];
+    // The timers come before all other keys.
+    for (const key of this.writes.keysFrom(after > prefix ? checkedKey(after) : prefix || '\x01')) {
+      if (!key.startsWith(prefix) || found.length >= limit) break;
+      const value = key === after ? undefined : this.read(key);
+      if (value !== undefined) found.push({ key, value });
+    }
+    return found;
+  }
+
+  private delete(key: string): boolean {
+    const exists = this.writes.get(key) !== undefined;
+    if (exists || this.input.kind === 'reads') this.write(key, NO_BYTES);
+    return exists;
+  }
+
+  private startTimer(key: string, delayMs: number, handler: string, args: unknown[]): void {
+    const bad = (text: string): ClusterError => invalid(`timers.start(key, delayMs, handler, ...args): ${text}`);
+    if (typeof delayMs !== 'number' || !(delayMs >= 0 && delayMs <= Number.MAX_SAFE_INTEGER))
+      throw bad(`delayMs is ${describe(delayMs)}; give a number of milliseconds, 0 or more`);
+    if (typeof handler !== 'string' || own(this.code.timers, handler) === undefined)
+      throw bad(`handler is ${describe(handler)}; give the name of one of the service's "timers"`);
+    this.write(TIMER_PREFIX + key, Invocation.encode({ ...invocationOf(handler, args), delayMs: Math.ceil(delayMs) }));
+  }
+
+  private write(key: string, value: Uint8Array): void {
+    // An exception in the author's own callback would end the daemon.
+    if (this.isOver)
+      return this.node.log.log('warning', `A write after the end of ${this.name} is ignored: ${SYNCHRONOUS}`);
+    const { kind } = this.input;
+    if (kind === 'reads') throw invalid(`${this.name} is a read, and cannot write: move it to "changes"`);
+    const { entries } = this.writes;
+    const bytes = this.writtenBytes + value.length - (entries.get(key)?.length ?? 0);
+    if (kind !== 'migrate' && (bytes > MAX_CHANGE_BYTES || (entries.size >= MAX_STEPS && !entries.has(key))))
+      throw new ClusterError(
+        'LIMIT_EXCEEDED',
+        `${this.name} may write ${MAX_STEPS} keys and 4 MiB in one call: split it`,
+      );
+    this.writtenBytes = bytes;
+    this.cost += KEY_COST + value.length;
+    this.writes.put(new Entry(key, value, 0));
+  }
+}
+
+function invalid(message: string): ClusterError {
+  return new ClusterError('INVALID_ARGUMENT', message);
+}
+
+function checkedKey(key: unknown): string {
+  if (typeof key !== 'string' || key === '' || key.startsWith(TIMER_PREFIX) || !isWellFormed(key))
+    throw invalid(
+      `a key is ${describe(key)}; give a string of valid Unicode that is not empty and does not begin with U+0000`,
+    );
+  checkSizes(key);
+  return key;
+}
+
+/** Whether the value is a promise. Its rejection is then ignored, because it would end the daemon. */
+function isAbandoned(value: unknown): value is PromiseLike<unknown> {
+  if (isThenable(value)) value.then(undefined, () => undefined);
+  return isThenable(value);
+}
+
+function errorOf(thrown: unknown): ClusterError {
+  const { name, message, code, stack } = Object(thrown) as Record<string, unknown>;
+  const text = typeof message === 'string' ? message : typeof thrown === 'string' ? thrown : describe(thrown);
+  const place = typeof stack === 'string' && /\n +at .*\/([^/?\n]+)(?:\?\S*)?(:\d+:\d+)/.exec(stack);
+  const described: Thrown = {
+    name: typeof name === 'string' ? name : 'Error',
+    message: text.slice(0, MAX_MESSAGE_LENGTH),
+    code: typeof code === 'string' || typeof code === 'number' ? code : undefined,
+    at: place && name !== 'ClusterError' ? place[1]! + place[2]! : undefined,
+  };
+  return new ClusterError(THROWN, JSON.stringify(described));
+}
+
+/** The error of a transaction, for a log. */
+export function errorText(error: ClusterError): string {
+  if (error.code !== THROWN) return error.message;
+  const { name, message, at } = JSON.parse(error.message) as Thrown;
+  return `${name}: ${message}${at === undefined ? '' : ` (${at})`}`;
+}

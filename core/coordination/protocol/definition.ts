@@ -1,0 +1,76 @@
+/* eslint-disable @typescript-eslint/no-explicit-any -- a service without type annotations must compile, and so must its callers */
+import type { DEFINITION } from '../../protocol/sessions.js';
+
+export interface ReadonlyServiceStore {
+  /** A copy of the value, or undefined. A modification has no effect until it is `set`. */
+  get<T = any>(key: string): NoInfer<T> | undefined;
+  /** The keys that begin with the prefix, in order. */
+  list<T = any>(prefix?: string, options?: { after?: string; limit?: number }): { key: string; value: T }[];
+}
+
+/** A service's keys, with the values and limits of the map. */
+export interface ServiceStore extends ReadonlyServiceStore {
+  set(key: string, value: unknown): void;
+  /** Returns whether the key existed. */
+  delete(key: string): boolean;
+}
+
+export interface ServiceCaller {
+  /** The node or satellite on which the program runs. */
+  readonly nodeId: number;
+  readonly pid: number;
+}
+
+export interface ServiceReadContext {
+  readonly state: ReadonlyServiceStore;
+  /** The cluster's time in milliseconds since 1970. */
+  readonly now: number;
+  readonly caller: ServiceCaller;
+}
+
+export interface ServiceContext extends ServiceReadContext {
+  readonly state: ServiceStore;
+  /** With the `name` of its `connect`, and the id of its session. */
+  readonly caller: ServiceCaller & { readonly name: string; readonly session: string };
+  /** Like `Math.random`, from the node's entropy, which a simulation seeds. */
+  readonly random: () => number;
+  readonly timers: {
+    /** Sets or moves the timer `key`, which calls a handler of the service's `timers` once. */
+    start(key: string, delayMs: number, handler: string, ...args: unknown[]): void;
+    /** Returns whether the timer existed. */
+    stop(key: string): boolean;
+  };
+}
+
+export type Handlers<Context> = Readonly<Record<string, (context: Context, ...args: any[]) => unknown>>;
+
+/** A validator of Zod, Valibot, ArkType or any other library that implements Standard Schema. */
+export interface StandardSchema {
+  readonly '~standard': { readonly validate: (value: unknown) => Validation | Promise<Validation> };
+}
+
+export interface Validation {
+  readonly value?: unknown;
+  readonly issues?: readonly { readonly message: string; readonly path?: readonly unknown[] | undefined }[] | undefined;
+}
+
+export interface ServiceDefinition<Changes = unknown, Reads = unknown> {
+  readonly name: string;
+  /** From 51 to 63, and unique in the cluster. */
+  readonly id: number;
+  /** Each call is a transaction: if the handler throws, nothing changes. */
+  readonly changes?: Changes & Handlers<ServiceContext>;
+  readonly reads?: Reads & Handlers<ServiceReadContext>;
+  /** Changes that only timers call. */
+  readonly timers?: Handlers<Omit<ServiceContext, 'caller'>>;
+  /** By operation: a validator for each argument, or one for the array of them. The handler gets their output. */
+  readonly validate?: Readonly<Record<string, StandardSchema | readonly StandardSchema[]>>;
+  /** The handlers of a higher version take over when all voters have it. Default: 1. */
+  readonly version?: number;
+  /** Converts the state of the version `from`, in one transaction. */
+  readonly migrate?: (context: Omit<ServiceContext, 'caller'>, from: number) => void;
+}
+
+export interface Defined<Changes = unknown, Reads = unknown> {
+  readonly [DEFINITION]: ServiceDefinition<Changes, Reads> & { readonly version: number };
+}

@@ -1,0 +1,94 @@
+import { inspect, isDeepStrictEqual } from 'node:util';
+import type { DefinedEngine } from '../coordination/defined/engine.js';
+import { DefinedState, TIMER_PREFIX } from '../coordination/defined/state.js';
+import { Transaction, errorText } from '../coordination/defined/transaction.js';
+import { decodeOptional, hashOf, own } from '../coordination/protocol/defined.js';
+import type { Plugin } from '../host/plugin.js';
+import { DEFINITION } from '../protocol/sessions.js';
+
+/** Every field of a date differs after this time. */
+const LATER_MS = 401 * 86_400_000 + 3_661_001;
+/** A state is compared at every revision up to this size, and less often in proportion above. */
+const SMALL_STATE_BYTES = 4096;
+
+/** Checks that the handlers of defined services depend only on their context, and that the replicas are equal. */
+export class ServiceChecks {
+  /** By service and node. */
+  private readonly engines = new Map<string, DefinedEngine>();
+  /** By service, revision and last piece. A node that replays its log meets its own earlier digests too. */
+  private readonly digests = new Map<string, number>();
+
+  constructor(private readonly report: (problem: string) => void) {}
+
+  watched(plugin: Plugin): Plugin {
+    if (!(DEFINITION in plugin)) return plugin;
+    const create: Plugin['create'] = (context) => {
+      const engine = plugin.create!(context) as DefinedEngine;
+      this.engines.set(`${engine.name} ${context.nodeId}`, engine);
+      engine.observer = {
+        ran: (first) => this.runAgain(engine, first),
+        applied: (revision) => this.compare(engine, revision),
+      };
+      return engine;
+    };
+    return { ...plugin, create };
+  }
+
+  private runAgain(engine: DefinedEngine, first: Transaction): void {
+    const { kind, invocation } = first.input;
+    const expected = outcomeOf(first);
+    for (const { code, context } of this.engines.values()) {
+      if (code.name !== engine.name || code.version !== engine.code.version) continue;
+      if (kind !== 'migrate' && own<unknown>(code[kind], invocation.name) === undefined) continue;
+      const found = outcomeOf(later(() => new Transaction(code, first.input, engine.context)));
+      if (isDeepStrictEqual(found, expected)) continue;
+      return this.report(
+        `${first.name}(${invocation.args.map(decodeOptional).map(shown).join(', ')}) is not deterministic: node ${engine.context.nodeId} got ${shown(expected)}, ` +
+          `but a replay on node ${context.nodeId} differs, with ${shown(found)}. Use the context's now, random and state instead of Date, Math.random and outer variables`,
+      );
+    }
+  }
+
+  private compare({ name, current, context }: DefinedEngine, revision: number): void {
+    if (revision % Math.ceil((1 + current.keys.storedBytes) / SMALL_STATE_BYTES) !== 0) return;
+    const records = [...current.snapshot()];
+    const digest = hashOf(Buffer.concat(records));
+    const key = `${name} ${revision} ${current.header.head}`;
+    const where = `service ${name} on node ${context.nodeId} at revision ${revision}`;
+    if ((this.digests.get(key) ?? digest) !== digest) this.report(`${where} differs from another replica`);
+    this.digests.set(key, digest);
+    const loaded = new DefinedState();
+    for (const record of records) loaded.load(record);
+    if (!isDeepStrictEqual([loaded.keys.entries, loaded.due], [current.keys.entries, current.due]))
+      this.report(`${where} differs from its snapshot`);
+  }
+}
+
+function outcomeOf({ result, writes }: Transaction): object {
+  if (result instanceof Error) return { error: errorText(result).replace(/ \(\S+\)$/, '') };
+  const written = Array.from(writes.entries, ([key, { value }]) => [
+    key,
+    key.startsWith(TIMER_PREFIX) ? hashOf(value) : decodeOptional(value),
+  ]);
+  return { result: decodeOptional(result), writes: Object.fromEntries(written) };
+}
+
+function shown(value: unknown): string {
+  return inspect(value, { depth: 4, breakLength: Infinity, maxArrayLength: 10, maxStringLength: 80 }).slice(0, 500);
+}
+
+/** Runs `work` with another date, because two runs within a millisecond would hide a use of `Date`. */
+function later<T>(work: () => T): T {
+  const real = Date;
+  const now = (): number => real.now() + LATER_MS;
+  globalThis.Date = new Proxy(real, {
+    apply: () => new real(now()).toString(),
+    construct: (_, args, target) => Reflect.construct(real, args.length === 0 ? [now()] : args, target),
+    get: (_, name) => (name === 'now' ? now : Reflect.get(real, name)),
+  });
+  try {
+    return work();
+  } finally {
+    globalThis.Date = real;
+  }
+}

@@ -1,0 +1,13 @@
+// @simulation
+// @minutes 2
+import { expect } from 'chai';
+import { runDefined } from '../sim/mutations/defined-run.js';
+import { seeds } from '../support/effort.js';
+
+describe('a defined service under faults and a rolling upgrade', () => {
+  for (const seed of seeds(48)) {
+    it(`keeps its promises with seed ${seed}`, async () => {
+      expect((await runDefined(seed)).violations).to.deep.equal([]);
+    });
+  }
+});

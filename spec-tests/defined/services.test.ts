@@ -1,0 +1,305 @@
+import { rejects } from 'node:assert/strict';
+import { expect } from 'chai';
+import { connect } from 'chorale';
+import type { Cluster, ServiceClient } from 'chorale';
+import { defineService } from 'chorale/sdk';
+import type { Plugin, ServiceContext, ServiceDefinition, ServiceStore } from 'chorale/sdk';
+import { SimulatedCluster, runWithFaults } from 'chorale/testing';
+import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
+import { Entry } from '../../core/coordination/engine/map/entry.js';
+import type { Validation } from '../../core/coordination/protocol/definition.js';
+import { DEFINITION } from '../../core/protocol/sessions.js';
+import { counter } from './counter.js';
+
+const NAMED = { name: 'test', id: 56 };
+const MIB = 2 ** 20;
+const schema = (validate: (value: unknown) => Validation | Promise<Validation>) => ({ '~standard': { validate } });
+const doubled = (value: unknown): Validation =>
+  typeof value === 'number' ? { value: 2 * value } : { issues: [{ message: 'no number', path: [{ key: 'a' }, 0] }] };
+
+describe('defineService', () => {
+  let simulated: SimulatedCluster;
+  let cluster: Cluster;
+  const done = <T>(work: Promise<T>): Promise<T> => simulated.settled(work);
+  afterEach(() => simulated?.close());
+
+  async function start(pluginOf: (node: number) => Plugin, nodes = [1], checkServices = true): Promise<void> {
+    simulated = new SimulatedCluster({ nodes, plugins: (node) => [pluginOf(node)], checkServices });
+    simulated.start();
+    await simulated.formed(...nodes);
+    cluster = await done(connect(simulated.program(1), { name: 'tester' }));
+  }
+
+  async function served<C, R>(
+    definition: Omit<ServiceDefinition<C, R>, 'name' | 'id'>,
+  ): Promise<NoInfer<ServiceClient<C, R>>> {
+    const service = defineService<C, R>({ ...NAMED, ...definition });
+    await start(() => service);
+    return cluster.service(service);
+  }
+
+  /** A client that runs any function as a change. */
+  async function scripted(): Promise<(change: (context: ServiceContext) => unknown) => Promise<unknown>> {
+    const changes: ((context: ServiceContext) => unknown)[] = [];
+    const { run } = await served({
+      changes: { run: (context, at: number) => changes[at]!(context) },
+      timers: { set: ({ state, now }, key: string) => state.set(key, now) },
+    });
+    return (change) => done(run(changes.push(change) - 1));
+  }
+
+  function restart(node: number): void {
+    simulated.crash(node);
+    simulated.start(node);
+  }
+
+  it('explains each mistake in a definition', () => {
+    const mistakes: [object, RegExp][] = [
+      [{ changes: { take: async () => 1 } }, /changes.take is async, but a handler must be synchronous/],
+      [{ change: {} }, /no field "change"/],
+      [{ id: 43 }, /51 to 63/],
+      [{ name: 'Quota' }, /name is "Quota"/],
+      [{ version: '2' }, /version is "2"/],
+      [{ migrate: () => 1 }, /never run/],
+      [{ reads: { then: () => 1 } }, /promise/],
+      [{ changes: { a: () => 1 }, reads: { a: () => 1 } }, /a change and a read/],
+      [{ validate: { a: [] } }, /belongs to no/],
+      [{ changes: { a: () => 1 }, validate: { a: [Number] } }, /Standard Schema/],
+    ];
+    for (const [fields, text] of mistakes) expect(() => defineService({ ...NAMED, ...fields })).to.throw(text);
+  });
+
+  it('infers the types of the client, and passes bytes and undefined', async () => {
+    const client = await served({
+      reads: { size: (_, unit: number | undefined, bytes: Uint8Array) => bytes.length * (unit ?? 1) },
+    });
+    expect((await done(client.size(undefined, new Uint8Array(3)))) satisfies number).to.equal(3);
+    // @ts-expect-error -- the argument has another type
+    await rejects(client.size(new Date(), new Uint8Array(0)), /argument 1 of size .* class Date/);
+    // @ts-expect-error -- there is no such operation
+    expect(client.other).to.equal(undefined);
+  });
+
+  it('undoes a change that throws, and gives the caller its error', async () => {
+    const run = await scripted();
+    await run(({ state }) => ['a', 'b'].forEach((key) => state.set(key, [1])));
+    const failed = run(({ state, timers }) => {
+      state.get('a').push(2);
+      state.delete('b');
+      timers.start('t', 0, 'set', 'c');
+      throw Object.assign(new RangeError('no'), { code: 'MINE' });
+    });
+    await rejects(failed, { name: 'RangeError', message: 'no', code: 'MINE', stack: /at test.run \(services.test/ });
+    await rejects(
+      run(async ({ state }) => state.set('d', 1)),
+      /test.run has returned a promise/,
+    );
+    await rejects(
+      run(({ state }) => [state.set('e', 1)]),
+      /the result of test.run/,
+    );
+    await simulated.run(1000);
+    expect(await run(({ state }) => state.list().map(({ key, value }) => key + value))).to.deep.equal(['a1', 'b1']);
+  });
+
+  it('lists its own and earlier uncommitted writes in order', async () => {
+    const run = await scripted();
+    await run(({ state }) => ['a', 'b/1', 'b/3', 'b/5', 'c'].forEach((key) => state.set(key, 1)));
+    const [, keys] = await Promise.all([
+      run(({ state }) => (state.set('b/4', 1), state.delete('b/3'))),
+      run(({ state }) => {
+        for (const key of ['b/2', 'b/5']) state.set(key, 2);
+        return [{}, { after: 'b/1', limit: 2 }].map((options) =>
+          state
+            .list('b/', options)
+            .map(({ key }) => key)
+            .join(),
+        );
+      }),
+    ]);
+    expect(keys).to.deep.equal(['b/1,b/2,b/4,b/5', 'b/2,b/4']);
+  });
+
+  it('has the limits of the map', async () => {
+    const run = await scripted();
+    const fill = (count: number, bytes: number) =>
+      run(({ state }) => {
+        for (let key = 0; key < count; key++) state.set(`${key}`, 'x'.repeat(bytes));
+      });
+    for (const [count, bytes] of [
+      [1001, 1],
+      [1, MIB + 1],
+      [5, MIB],
+    ] as const)
+      await rejects(fill(count, bytes), { code: 'LIMIT_EXCEEDED' });
+    await rejects(
+      run(({ state }) => state.get(7 as never)),
+      /a key is the number 7/,
+    );
+    await fill(1000, 1);
+    await fill(1, MIB);
+    expect(await run(({ state }) => state.get('0'))).to.have.length(MIB);
+  });
+
+  it('keeps, moves and stops timers, also across a restart', async () => {
+    const run = await scripted();
+    const began = await run(({ timers, now }) => {
+      timers.start('failing', 0, 'set');
+      for (const key of ['kept', 'moved', 'stopped']) timers.start(key, 2000, 'set', key);
+      return now;
+    });
+    await run(({ timers }) => (timers.start('moved', 60_000, 'set', 'moved'), timers.stop('stopped')));
+    restart(1);
+    await simulated.run(5000);
+    const fired = await run(({ state, caller }) =>
+      state.list().map(({ key, value }) => [key, value - Number(began) >= 2000, caller.name]),
+    );
+    expect(fired).to.deep.equal([['kept', true, 'tester']]);
+  });
+
+  it('validates and transforms arguments once, and keeps the order of calls', async () => {
+    const append = ({ state }: ServiceContext, value: unknown) => (
+      state.set('all', [...(state.get('all') ?? []), value]),
+      state.get('all')
+    );
+    const changes = { now: append, later: append, whole: append };
+    const validate = {
+      now: [schema(doubled)],
+      later: [schema(async (value) => doubled(value))],
+      whole: schema((args) => ({ value: [(args as []).length] })),
+    };
+    const client = await served({ changes, validate });
+    const unchecked = cluster.service(defineService({ ...NAMED, changes }));
+    for (const call of [client.now, client.later, unchecked.now])
+      await rejects(done(call('x')), { code: 'INVALID_ARGUMENT', message: /argument 1 .* a.0: no number/ });
+    await rejects(done(unchecked.later(1)), /asynchronous validator/);
+    expect((await done(Promise.all([client.later(2), client.now(3), client.whole(9)])))[2]).to.deep.equal([4, 6, 1]);
+  });
+
+  it('watches a read, and runs it only when its keys change', async () => {
+    let runs = 0;
+    const { set, size, write } = await served({
+      changes: { set: ({ state }, key: string) => state.set(key, 1) },
+      reads: {
+        size: ({ state }) => (runs++, state.list('a').length),
+        write: ({ state }) => (state as ServiceStore).set('a', 1),
+      },
+    });
+    await rejects(done(write()), /is a read/);
+    const sizes = size.watch();
+    expect((await done(sizes.next())).value).to.equal(0);
+    const next = sizes.next();
+    await simulated.run(100);
+    runs = 0;
+    await done(set('b'));
+    expect(runs).to.equal(0);
+    await done(set('a1'));
+    expect((await done(next)).value).to.equal(1);
+    expect((await done(Promise.all([sizes.next(), cluster.close()])))[0].done).to.equal(true);
+    await rejects(set('c'), { code: 'CLOSED' });
+  });
+
+  it('reports a service that is not loaded, and finds it later', async () => {
+    await served({});
+    await rejects(done(cluster.service(counter(1)).add()), { code: 'NOT_SUPPORTED', message: /chorale dev FILE/ });
+    simulated.node(1).host.load([{ plugin: counter(1) }]);
+    expect((await done(cluster.service(counter(1)).add())).value).to.equal(1);
+  });
+
+  it('serves the old version until an absent voter has the new one', async () => {
+    let version: 1 | 2 = 1;
+    await start(() => counter(version), [1, 2, 3]);
+    const client = cluster.service(counter(2));
+    await done(client.add());
+    version = 2;
+    await simulated.leave(3);
+    restart(1);
+    simulated.node(2).host.restart('counter', counter(2));
+    expect(await done(client.add())).to.include({ value: 2, version: 1 });
+    await rejects(done(client.added()), { code: 'NOT_SUPPORTED', message: /"added" on node 3: upgrade/ });
+    restart(2);
+    await simulated.formed(1, 2);
+    await rejects(done(client.add()), { code: 'UNAVAILABLE', message: /needs version 1.* start node 3/ });
+    simulated.start(3);
+    expect(await done(client.add())).to.include({ value: 3, version: 2 });
+  });
+
+  it('survives a migration that throws, and refuses old code afterwards', async () => {
+    let plugin: Plugin = counter(1);
+    await start(() => plugin);
+    const addWith = async (next: Plugin) => {
+      plugin = next;
+      restart(1);
+      await simulated.run(1000);
+      return done(cluster.service(counter(1), { timeoutMs: 1000 }).add());
+    };
+    await addWith(counter(1));
+    const broken = defineService({
+      ...counter(2)[DEFINITION],
+      migrate: ({ state }) => state.delete('count') && state.get('count').value,
+    });
+    await rejects(addWith(broken), /from version 1 has failed with TypeError/);
+    expect(await addWith(counter(1))).to.include({ value: 2, version: 1 });
+    simulated.node(1).host.restart('counter', broken);
+    expect(await done(cluster.service(counter(1)).add())).to.include({ value: 3, version: 1 });
+    expect(await addWith(counter(2))).to.include({ value: 4, version: 2 });
+    await rejects(addWith(counter(1)), /needs version 2/);
+  });
+
+  it('names an operation that is not deterministic, whose replicas agree nevertheless', async () => {
+    let outer = 0;
+    const serviceOf = (source: () => number) =>
+      defineService({
+        ...NAMED,
+        changes: { stamp: ({ state }) => state.set('at', source()) },
+        reads: { at: ({ state }) => state.get('at') },
+      });
+    const random = serviceOf(Math.random);
+    for (const source of [
+      () => Date.now(),
+      () => new Date().getDay(),
+      Math.random,
+      () => outer++,
+      (node: number) => node,
+    ]) {
+      await start((node) => serviceOf(() => source(node)), [1, 2]);
+      await rejects(done(cluster.service(random).stamp()), /test.stamp\(\) is not deterministic/);
+      simulated.close();
+    }
+    await start(() => random, [1, 2], false);
+    await done(cluster.service(random).stamp());
+    restart(2);
+    const other = await done(connect(simulated.program(2)));
+    expect(await done(other.service(random).at())).to.equal(await done(cluster.service(random).at()));
+  });
+
+  it('notices a replica that differs', async () => {
+    await start(() => counter(1), [1, 2]);
+    (simulated.node(2).host.service('counter')!.engine as DefinedEngine).current.keys.put(
+      new Entry('x', Uint8Array.of(1), 0),
+    );
+    await rejects(
+      done(cluster.service(counter(1)).add()).then(() => simulated.run(100)),
+      /differs from another replica/,
+    );
+  });
+
+  it('runs a workload under faults, and names the seed of a failure', async () => {
+    const run = runWithFaults({
+      services: [counter(1)],
+      seeds: [7],
+      workload: (client) => client.service(counter(1)).add(),
+      check: async (client) => expect(await client.service(counter(1)).count()).to.equal(4),
+    });
+    await rejects(run, /seed 7 fails .*faults: (?!none).*expected 3 to equal 4/);
+  });
+
+  it('lets connect() wait for a node that has not started, only without a timeout', async () => {
+    simulated = new SimulatedCluster({ nodes: [1] });
+    await rejects(done(connect(simulated.program(1))), { code: 'UNAVAILABLE' });
+    const waiting = connect(simulated.program(1), { timeoutMs: Infinity });
+    await simulated.run(20_000);
+    simulated.start();
+    expect((await done(waiting)).nodeId).to.equal(1);
+  });
+});
