@@ -1,4 +1,5 @@
-// @minutes 12
+// @minutes 18
+// @parts 2
 // @needs micromamba x86_64-linux-gnu-g++ aarch64-linux-gnu-g++
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -28,5 +29,15 @@ describe('the package', () => {
     expect(status, `${stdout}${stderr}`).to.equal(0);
     expect(stdout.match(/^result: all nodes delivered the same order/gm), stdout).to.have.length(versions.length);
     expect(stdout.match(/^the client reads red$/gm), stdout).to.have.length(versions.length);
+  });
+
+  if (SLICE) return;
+
+  it('installs from a git URL, which has no generated files, and runs its demonstration', () => {
+    const script =
+      'mkdir user && cd user && npm init -y && npm install "git+file://$0" && node_modules/.bin/chorale demo --plain --seconds 4';
+    const { status, stdout, stderr } = spawnSync('sh', ['-ec', script, CHECKOUT], { cwd: folder, encoding: 'utf8' });
+    expect(status, `${stdout}${stderr}`).to.equal(0);
+    expect(stdout).to.match(/^result: all nodes delivered the same order/m);
   });
 });

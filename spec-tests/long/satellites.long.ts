@@ -198,9 +198,10 @@ describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and o
     one.start();
     await formed();
     await two.kill();
-    lab.heal();
     const uninformed = programs.filter(({ satellite }) => satellite.host === host);
     await eventually('their disconnection', () => uninformed.every(({ lost }) => lost !== undefined), PATIENCE_MS);
+    // Not earlier: the kernel would still deliver what the killed parent had written.
+    lab.heal();
     const isSettled = ({ lost, ring }: Program): boolean => lost !== undefined || ring.join() === '1,3';
     await eventually('all others to go on', () => programs.every(isSettled), PATIENCE_MS);
     const disconnected = programs.filter(({ lost }) => lost !== undefined);
