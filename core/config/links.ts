@@ -47,6 +47,8 @@ export function warnOfLinkKeys(store: ConfigStore, transport: TransportName, rep
   if (transport === 'knet') return;
   for (const { path, only, type } of DIRECTIVES) {
     if (only !== 'knet' || path.includes('crypto')) continue;
+    // The backbone always uses knet.
+    if (path === 'totem.relay' && store.has('rings.name')) continue;
     const key = path.slice(path.lastIndexOf('.') + 1);
     const place = path.startsWith('totem.interface.') ? `totem.interface.0.${key}` : path;
     const stored = store.find(place);

@@ -16,6 +16,7 @@ const SUSPECT_MS = 100;
 const WATCH_MS = 190;
 /** A failed link is pinged at that interval for this long, because the ring may survive a short outage. */
 const RECOVERY_MS = 10_000;
+const LOSS_SAMPLES = 32;
 
 /**
  * Failure detection for one link to one host: the link is up after several PONGs, and down after a timeout without any. A new or
@@ -38,6 +39,8 @@ export class LinkHealth {
   private backoffFrom = -Infinity;
   private limitMs = 0;
   private isBroken = false;
+  /** A bit for each of the last heartbeats since the link came up, the newest lowest: 1 if it has no answer. */
+  private unanswered = 0;
 
   constructor(private timing: LinkTiming) {
     this.updateTimeout();
@@ -54,6 +57,18 @@ export class LinkHealth {
     return this.nextPingAt + Math.max(0, pingTimeoutMs - pingIntervalMs) / 2;
   }
 
+  /** The share of recent heartbeats that were lost. Those since the last answer do not count: they are late, or the link is broken. */
+  get loss(): number {
+    let lost = 0;
+    for (let bits = this.unanswered & (this.unanswered + 1); bits !== 0; bits &= bits - 1) lost++;
+    return lost / LOSS_SAMPLES;
+  }
+
+  /** A heartbeat has been answered, however late. */
+  heartbeatAnswered(): void {
+    this.unanswered &= this.unanswered - 1;
+  }
+
   configure(timing: LinkTiming): void {
     this.timing = timing;
     this.updateTimeout();
@@ -67,6 +82,7 @@ export class LinkHealth {
     const isWatched = (this.isUp ? hasOthers : now - this.failedAt < RECOVERY_MS) && now - this.pingedAt >= WATCH_MS;
     if (now < this.nextPingAt && !this.isComingUp && !isWatched) return false;
     this.pingedAt = now;
+    this.unanswered = this.isUp ? (this.unanswered << 1) | 1 : 0;
     this.nextPingAt = now + this.timing.pingIntervalMs;
     this.askedAt = Math.min(this.askedAt, now);
     return true;

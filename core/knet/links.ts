@@ -6,7 +6,7 @@ import { HostLink } from './host-link.js';
 import { Link } from './link.js';
 import { routeTo } from './link-choice.js';
 import type { KnetLink, KnetOptions } from './options.js';
-import { PING_BYTES, PacketType, writePing, writePmtud } from './packet.js';
+import { PING_BYTES, PacketType, setTarget, writePing, writePmtud } from './packet.js';
 import type { KnetPacket } from './packet.js';
 import { RemoteHost } from './remote-host.js';
 import { payloadBytes, probeBytes } from './sizes.js';
@@ -27,6 +27,8 @@ export class Links {
   readonly hosts = new Map<number, RemoteHost>();
   /** The number of reachable hosts. */
   reachable = 0;
+  /** Those of them that are reached through a relay. */
+  relayed: readonly RemoteHost[] = [];
   /** Some link has started to answer, but is not up yet. */
   isComingUp = false;
   /** No tick is needed before this time while all links are healthy. -Infinity if a link is in trouble or a host has alternative links. */
@@ -169,14 +171,16 @@ export class Links {
     this.measure();
   }
 
-  /** Sends the reply that `frame` now holds. */
+  /** Sends the reply that `frame` now holds. It takes the relay, so that the host keeps using a link that works in its direction. */
   answer(over: HostLink, question: PacketType, frame: number, asked: number, bytes: number): void {
     const { received, sent } = over.traffic;
     const isPing = question === PacketType.PING;
     (isPing ? received.ping : received.pmtu).add(1, asked);
     (isPing ? sent.pong : sent.pmtu).add(1, bytes);
-    over.link.socket.queue(0, frame, 0, bytes, over.index);
-    over.link.socket.flush();
+    const hop = over.host.path.via ?? over;
+    if (hop !== over) setTarget(this.frames.view, this.frames.offsetOf(frame), over.host.nodeId);
+    hop.link.socket.queue(0, frame, 0, bytes, hop.index);
+    hop.link.socket.flush();
   }
 
   private linkFor(options: KnetLink, socket: LinkSocket | undefined): Link {
@@ -190,7 +194,9 @@ export class Links {
     const { socket, number } = one.link;
     // Until it has answered, a host may remember sequence numbers from before this node's restart. 0 makes it reset them.
     const seq = one.host.wasReached ? lastSeq : 0;
-    writePing(socket.heads, socket.headAt, { host: this.options().nodeId, link: number, sentAt: now, seq, timed });
+    const { nodeId: host, relay } = this.options();
+    const offersRelay = relay !== undefined;
+    writePing(socket.heads, socket.headAt, { host, link: number, sentAt: now, seq, timed, offersRelay });
     socket.queue(PING_BYTES, 0, 0, 0, one.index);
     one.traffic.sent.ping.add(1, PING_BYTES);
   }
@@ -257,20 +263,24 @@ export class Links {
   }
 
   /** Recomputes the links that messages take. */
-  private choose(): void {
+  choose(): void {
     const { linkMode, blockUnlistedIps } = this.options();
     this.reachable = 0;
     for (const host of this.hosts.values()) {
       const before = host.route;
       const isListed = this.listed?.has(host.nodeId) !== false;
       const wasAccepted = host.isAccepted;
-      host.isAccepted = host.links.some(({ isUp }) => isUp) && (isListed || !blockUnlistedIps);
-      host.route = isListed ? routeTo(linkMode, host.links) : [];
+      const direct = routeTo(linkMode, host.links);
+      host.isRelayed = isListed && host.path.via !== undefined;
+      host.isAccepted = (direct.length > 0 || host.isRelayed) && (isListed || !blockUnlistedIps);
+      host.route = isListed && !host.isRelayed ? direct : [];
+      host.directLinks = direct.length > 0 ? direct.slice(0, 1) : host.links;
       for (const one of host.links) one.getsBroadcasts = host.route.includes(one);
       if (host.isReachable) this.reachable++;
       if (wasAccepted && !host.isAccepted) host.forget();
       if (before.length !== host.route.length || before[0] !== host.route[0]) this.logRoute(host);
     }
+    this.relayed = [...this.hosts.values()].filter(({ isRelayed }) => isRelayed);
     for (const link of this.own) link.updateSocket();
     this.measure();
   }
@@ -285,13 +295,14 @@ export class Links {
     } else this.log.log('info', `host: host: ${nodeId} has ${route.length} active links`);
   }
 
-  /** Sets the fragment size from the smallest MTU of all links that are up. */
+  /** Sets the fragment size from the smallest MTU of all links that are up, and of the relays' links. */
   private measure(): void {
     const { mtu, overhead } = this.options();
     let payload = Infinity;
     for (const { hosts } of this.own) {
-      for (const { isUp, path, family } of hosts) {
-        if (isUp) payload = Math.min(payload, payloadBytes(mtu === 0 ? path.size : mtu, family, overhead));
+      for (const { isUp, path, family, host } of hosts) {
+        if (host.isRelayed) payload = Math.min(payload, host.path.payload);
+        else if (isUp) payload = Math.min(payload, payloadBytes(mtu === 0 ? path.size : mtu, family, overhead));
       }
     }
     if (payload === Infinity) payload = payloadBytes(mtu === 0 ? MIN_MTU : mtu, 4, overhead);

@@ -3,6 +3,9 @@ import type { LinkMode } from './link-choice.js';
 import type { LinkTiming } from './link-health.js';
 import type { CipherOverhead } from './sizes.js';
 
+/** The relay of a ring must find a path well within the shortest lease. */
+export const RING_RELAY = { probeMs: 20 } as const;
+
 /** One of this node's links. */
 export interface KnetLink extends LinkAddress {
   readonly priority: number;
@@ -29,6 +32,8 @@ export interface KnetOptions {
   readonly mtu: number;
   readonly overhead: CipherOverhead;
   readonly compression: Compression | undefined;
+  /** Enables the relay. A probe counts as lost after its round trip and `probeMs`. */
+  readonly relay?: { readonly probeMs: number };
 }
 
 /** Compression settings for messages longer than `threshold`. */

@@ -30,6 +30,25 @@ export interface LinkChange {
   readonly isUp: boolean;
 }
 
+/** The path between this node and another, over all links. */
+export interface PathStatus {
+  readonly nodeId: number;
+  /** The directions in which packets do not pass directly. Only the relay tells them apart. */
+  readonly broken: 'to' | 'from' | 'both' | undefined;
+  /** The share of recent heartbeats that the best link has lost. */
+  readonly loss: number;
+  /** The node that relays this node's packets. */
+  readonly via: number | undefined;
+}
+
+export interface RelayStatus {
+  readonly isInForce: boolean;
+  /** The reason why it is not. */
+  readonly obstacle: string | undefined;
+}
+
+/** A host that uses a relay says so in each probe, several times within this time. */
+const REVERSE_RELAYED_MS = 2000;
 const OWN_MTU = 65_535;
 const NO_LATENCY = 0xffffffff;
 
@@ -67,6 +86,18 @@ export function statusOf(links: Links, options: KnetOptions): LinkStatus[] {
   }));
 }
 
+export function pathsOf({ hosts }: Links, now: number): PathStatus[] {
+  return [...hosts.values()].map(({ nodeId, links, path }) => {
+    const via = path.via?.host.nodeId;
+    const losses = links.filter(({ isUp }) => isUp).map(({ health }) => health.loss);
+    const isSilent = via === undefined && losses.length === 0;
+    const to = isSilent || via !== undefined;
+    const from = isSilent || now - path.reverseRelayedAt < REVERSE_RELAYED_MS;
+    const broken = to ? (from ? 'both' : 'to') : from ? 'from' : undefined;
+    return { nodeId, broken, loss: losses.length === 0 ? 0 : Math.min(...losses), via };
+  });
+}
+
 /** Undefined where there is no such link or host. */
 export function statisticsOf(
   links: Links,
@@ -74,7 +105,7 @@ export function statisticsOf(
   nodeId: number,
   link: number,
 ): LinkStatistics | undefined {
-  const one = links.hosts.get(nodeId)?.links.find(({ link: { number } }) => number === link);
+  const one = links.hosts.get(nodeId)?.linkOf(link);
   if (one === undefined) return undefined;
   const { least, most, average, samples } = one.health.latency;
   const { sent, received } = one.traffic;
@@ -109,7 +140,7 @@ export function ownStatistics(looped: Count): LinkStatistics {
   };
 }
 
-function mtuOf({ path, family }: HostLink, { mtu, overhead }: KnetOptions): number {
+export function mtuOf({ path, family }: HostLink, { mtu, overhead }: KnetOptions): number {
   return payloadBytes(mtu === 0 ? path.size : mtu, family, overhead);
 }
 

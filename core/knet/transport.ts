@@ -16,15 +16,19 @@ import {
   KnetPacket,
   PacketType,
   answerInPlace,
+  offersRelay,
   sentAtOf,
+  setProbePayload,
+  setTarget,
   writeDataHeader,
 } from './packet.js';
 import type { DataHeader } from './packet.js';
 import type { Link } from './link.js';
+import { Relay } from './relay.js';
 import type { RemoteHost } from './remote-host.js';
 import { encryptedBytes } from './sizes.js';
-import { ownStatistics, statisticsOf, statusOf } from './status.js';
-import type { LinkStatistics, LinkStatus } from './status.js';
+import { mtuOf, ownStatistics, pathsOf, statisticsOf, statusOf } from './status.js';
+import type { LinkStatistics, LinkStatus, PathStatus, RelayStatus } from './status.js';
 import { Handling, Traffic } from './traffic.js';
 
 /**
@@ -90,8 +94,13 @@ export class KnetTransport implements Transport {
     sendNoPeer: 0,
     sendUnreachable: 0,
     sendTooLong: 0,
+    relaySent: 0,
+    relayForwarded: 0,
+    relayReceived: 0,
+    relayRefused: 0,
   };
   readonly links: Links;
+  readonly relay: Relay;
   readonly handling = new Handling();
   /** All sockets, including those of removed links, so that no counter goes back. */
   private readonly counted: LinkSocket[];
@@ -103,8 +112,8 @@ export class KnetTransport implements Transport {
   private readonly ticking: Timer;
   private readonly beginning: Timer;
   private readonly out = { count: 0, frames: new Int32Array(0), lengths: new Int32Array(0) };
-  /** Compressed messages that have not left yet. */
-  private readonly compressed: number[] = [];
+  /** The frames of compressed messages and forwarded packets that have not left yet. */
+  private readonly leaving: number[] = [];
   private receiver: FrameReceiver | undefined;
   private seq: number;
   /** Messages sent; in `rr` mode the next one takes the next link. */
@@ -130,6 +139,12 @@ export class KnetTransport implements Transport {
       () => this.ticking.start(0),
     );
     this.links.configure(sockets);
+    this.relay = new Relay(
+      dependencies,
+      this.links,
+      () => this.options,
+      () => this.seq,
+    );
     this.counted = [...sockets.values()];
     this.counters = this.describeCounters();
     this.ticking = dependencies.clock.timer(() => this.tick());
@@ -153,6 +168,7 @@ export class KnetTransport implements Transport {
     this.flush();
     this.options = options;
     this.links.configure(sockets);
+    this.relay.tick(this.dependencies.clock.now());
     this.counted.push(...sockets.values());
     for (const link of this.links.own) if (!known.has(link)) this.listen(link);
   }
@@ -191,7 +207,7 @@ export class KnetTransport implements Transport {
     this.targetAt = this.frames.offsetOf(frame) + TARGET_AT;
     this.overwritten = this.frames.view.getInt32(this.targetAt, true);
     this.frames.view.setUint32(this.targetAt, nodeId, true);
-    this.send(frame, length, host);
+    this.send(frame, length, host, this.relay.isLateToken(this.frames.offsetOf(frame)));
     return true;
   }
 
@@ -200,7 +216,7 @@ export class KnetTransport implements Transport {
     // The ring resends its token from the same frame, and a replay must see the same bytes without this transport.
     if (this.targetAt >= 0) this.frames.view.setInt32(this.targetAt, this.overwritten, true);
     this.targetAt = -1;
-    while (this.compressed.length > 0) this.frames.release(this.compressed.pop()!);
+    while (this.leaving.length > 0) this.frames.release(this.leaving.pop()!);
     this.loop.schedule();
   }
 
@@ -219,6 +235,7 @@ export class KnetTransport implements Transport {
     if (this.closed) return;
     this.flush();
     this.closed = true;
+    this.relay.close();
     this.ticking.stop();
     this.beginning.stop();
     this.loop.discard();
@@ -227,6 +244,15 @@ export class KnetTransport implements Transport {
 
   get status(): readonly LinkStatus[] {
     return statusOf(this.links, this.options);
+  }
+
+  get paths(): readonly PathStatus[] {
+    return pathsOf(this.links, this.dependencies.clock.now());
+  }
+
+  /** Undefined without `totem.relay`. */
+  get relayStatus(): RelayStatus | undefined {
+    return this.relay.status;
   }
 
   /** The statistics of a link to one host, or of the loopback link; undefined if there is no such link. */
@@ -254,6 +280,7 @@ export class KnetTransport implements Transport {
     const { links } = this;
     const now = this.dependencies.clock.now();
     links.tick(now, this.seq);
+    this.relay.tick(now);
     this.dependencies.onTick?.();
     if (this.beginning.running && links.reachable === links.hosts.size) this.beginning.start(0);
     const spareMs = Math.max(0, Math.min(IDLE_TICK_MS, links.idleUntil - now) - TICK_MS);
@@ -268,7 +295,7 @@ export class KnetTransport implements Transport {
   }
 
   /** Fragments a frame and queues the packets on the selected links. Without `only` it is a broadcast. */
-  private send(frame: number, length: number, only: RemoteHost | undefined): void {
+  private send(frame: number, length: number, only: RemoteHost | undefined, isLate = false): void {
     const { links, header } = this;
     // A broadcast with no reachable host does not count as a loss.
     if (only === undefined && links.reachable === 0) return;
@@ -290,39 +317,65 @@ export class KnetTransport implements Transport {
     header.toAll = only === undefined;
     header.fragments = fragments;
     this.turn++;
-    if (only !== undefined) this.sendTo(only, frame, length);
-    else if (this.options.linkMode === 'rr') this.sendInTurn(frame, length);
-    else
-      for (const link of links.own)
-        if (link.recipients > 0) this.queueFragments(link, ALL_HOSTS, link.toAll, frame, length);
+    if (only === undefined) this.sendToAll(frame, length);
+    else if (isLate) this.sendBothWays(only, frame, length);
+    else this.sendTo(only, frame, length);
     if (this.seq % SEQ_MARK === 0) links.mark(this.dependencies.clock.now(), this.seq);
+  }
+
+  private sendToAll(frame: number, length: number): void {
+    const { own, relayed } = this.links;
+    if (this.options.linkMode === 'rr') return this.sendInTurn(frame, length);
+    for (const link of own) if (link.recipients > 0) this.queueFragments(link, ALL_HOSTS, link.toAll, frame, length);
+    for (const host of relayed) this.sendTo(host, frame, length);
+  }
+
+  /** Sends directly and through relays, because the probes take a while to show which path works. */
+  private sendBothWays(host: RemoteHost, frame: number, length: number): void {
+    const { via } = host.path;
+    const hops = new Set([...host.links, ...(via ? [via] : []), ...this.relay.candidates(host)]);
+    for (const over of hops) this.sendOver(over, host, frame, length);
+    this.relay.suspect(host.nodeId);
   }
 
   private sendInTurn(frame: number, length: number): void {
     const { links, turn } = this;
     const used = links.own.filter(({ recipients }) => recipients > 0);
-    const link = used[turn % used.length]!;
+    const link = used[turn % used.length];
     // If all hosts are on this link, the packet is encrypted only once.
-    if (link.recipients === links.reachable) this.queueFragments(link, ALL_HOSTS, link.toAll, frame, length);
+    if (link?.recipients === links.reachable) this.queueFragments(link, ALL_HOSTS, link.toAll, frame, length);
     else for (const host of links.hosts.values()) if (host.isReachable) this.sendTo(host, frame, length);
   }
 
   private sendTo(host: RemoteHost, frame: number, length: number): void {
     const { route } = host;
-    if (this.options.linkMode === 'rr') return this.sendOver(route[this.turn % route.length]!, frame, length);
-    for (const over of route) this.sendOver(over, frame, length);
+    if (host.isRelayed) return this.sendOver(host.path.via!, host, frame, length);
+    if (this.options.linkMode === 'rr') return this.sendOver(route[this.turn % route.length]!, host, frame, length);
+    for (const over of route) this.sendOver(over, host, frame, length);
   }
 
-  private sendOver(over: HostLink, frame: number, length: number): void {
-    this.queueFragments(over.link, over.index, over.traffic.sent.data, frame, length);
+  private sendOver(over: HostLink, to: RemoteHost, frame: number, length: number): void {
+    this.queueFragments(over.link, over.index, over.traffic.sent.data, frame, length, over.host === to ? 0 : to.nodeId);
   }
 
-  private queueFragments({ socket }: Link, index: number, traffic: Traffic, frame: number, length: number): void {
+  /** With a `target`, the host at `index` forwards the packets to it. */
+  private queueFragments(
+    { socket }: Link,
+    index: number,
+    traffic: Traffic,
+    frame: number,
+    length: number,
+    target = 0,
+  ): void {
     const { header, options } = this;
     const fragmentBytes = this.links.payload;
     for (let offset = 0, fragment = 1; offset < length; offset += fragmentBytes, fragment++) {
       header.fragment = fragment;
       writeDataHeader(socket.heads, socket.headAt, header);
+      if (target !== 0) {
+        setTarget(socket.heads, socket.headAt, target);
+        this.counts.relaySent++;
+      }
       const bytes = Math.min(fragmentBytes, length - offset);
       socket.queue(DATA_HEADER_BYTES, frame, offset, bytes, index);
       const encrypted = encryptedBytes(DATA_HEADER_BYTES + bytes, options.overhead);
@@ -343,7 +396,7 @@ export class KnetTransport implements Transport {
     const bytes = codec.compress(method, level, frames.offsetOf(frame), length, frames.offsetOf(to), length - 1);
     if (bytes > 0) {
       count(this.handling.compressed, length, bytes);
-      this.compressed.push(to);
+      this.leaving.push(to);
       return { frame: to, length: bytes };
     }
     frames.release(to);
@@ -365,6 +418,8 @@ export class KnetTransport implements Transport {
     for (let i = 0; i < batch.count; i++) {
       this.take(link, batch.frames[i]!, batch.lengths[i]!, batch.sources[i]!, batch.fragmentBytes?.[i] ?? 0);
     }
+    // Forwarded packets leave before the token that may have come with them.
+    if (this.leaving.length > 0) this.flush();
     if (out.count > 0) this.receiver!.receive(out);
   }
 
@@ -373,23 +428,66 @@ export class KnetTransport implements Transport {
     const { frames, packet, counts } = this;
     const headerAt = fragmentBytes === 0 ? 0 : length - DATA_HEADER_BYTES;
     if (!packet.read(frames.view, frames.offsetOf(frame) + headerAt, length - headerAt)) counts.malformed++;
-    else {
+    else if (packet.target !== 0) {
+      if (this.takeTargeted(link.hosts[source], frame, length)) return;
+    } else {
       const over = this.links.senderOf(link, packet, source);
       if (over === undefined) counts.rejected++;
       else if (packet.type !== PacketType.DATA) this.control(over, frame, length);
-      else if (this.data(over, frame, length - DATA_HEADER_BYTES, fragmentBytes)) return;
+      else if (this.data(over.host, over, frame, length - DATA_HEADER_BYTES, fragmentBytes)) return;
     }
     frames.release(frame);
   }
 
+  /** Handles one of the relay's packets, whose last hop was `over`. Returns true if its frame was passed on. */
+  private takeTargeted(over: HostLink | undefined, frame: number, length: number): boolean {
+    const { packet, counts, relay } = this;
+    const host = this.links.hosts.get(packet.host);
+    if (over === undefined || host === undefined) {
+      counts.rejected++;
+      return false;
+    }
+    if (packet.type === PacketType.PROBE) host.path.isOffered = true;
+    if (packet.target !== this.options.nodeId) return this.forward(over, frame, length);
+    if (over.host !== host && !relay.isInForce) counts.relayRefused++;
+    else if (packet.type === PacketType.DATA) {
+      counts.relayReceived++;
+      return this.data(host, over, frame, length - DATA_HEADER_BYTES, 0);
+    } else if (packet.type === PacketType.PROBE || packet.type === PacketType.PROBE_REPLY) {
+      relay.receive(host, over, packet, this.frames.offsetOf(frame));
+    } else {
+      const asked = host.linkOf(packet.link);
+      if (asked !== undefined) this.control(asked, frame, length);
+    }
+    return false;
+  }
+
+  /** Only a packet that comes from its sender is forwarded, and only directly, so no loop can form. Returns false if it is dropped. */
+  private forward(over: HostLink, frame: number, length: number): boolean {
+    const { packet, counts, frames } = this;
+    const to = this.links.hosts.get(packet.target);
+    if (!this.relay.isInForce || over.host.nodeId !== packet.host || to?.path.isOffered !== true) {
+      counts.relayRefused++;
+      return false;
+    }
+    if (packet.type === PacketType.DATA) counts.relayForwarded++;
+    else if (packet.type === PacketType.PROBE) this.limitPayload(to, frames.offsetOf(frame));
+    for (const { link, index } of to.directLinks) link.socket.queue(0, frame, 0, length, index);
+    this.leaving.push(frame);
+    return true;
+  }
+
+  private limitPayload({ directLinks }: RemoteHost, probeAt: number): void {
+    setProbePayload(this.frames.view, probeAt, Math.min(...directLinks.map((one) => mtuOf(one, this.options))));
+  }
+
   /** Handles `length` bytes of payload. Returns true if their frame was passed on. */
-  private data(over: HostLink, frame: number, length: number, fragmentBytes: number): boolean {
+  private data(host: RemoteHost, over: HostLink, frame: number, length: number, fragmentBytes: number): boolean {
     const { frames, packet, counts } = this;
-    const { host } = over;
     const packets = fragmentBytes === 0 ? 1 : Math.ceil(length / fragmentBytes);
     over.traffic.received.data.add(packets, packets * DATA_HEADER_BYTES + length);
     this.handling.opened.packets += packets;
-    if (!host.isAccepted && !this.links.dataReceived(over)) {
+    if (!host.isAccepted && (over.host !== host || !this.links.dataReceived(over))) {
       counts.notReachable += packets;
       return false;
     }
@@ -467,6 +565,7 @@ export class KnetTransport implements Transport {
       case PacketType.PMTUD: {
         if (packet.type === PacketType.PING) {
           if (over.host.window.ping(packet.seq, packet.timed, over.link.number)) over.host.partials.reset();
+          over.host.path.isOffered = offersRelay(frames.view, offset);
           links.pinged(over, this.dependencies.clock.now());
         }
         const bytes = answerInPlace(frames.view, offset, this.options.nodeId);
@@ -474,6 +573,7 @@ export class KnetTransport implements Transport {
         return;
       }
       case PacketType.PONG:
+        if (packet.timed) over.health.heartbeatAnswered();
         links.pong(over, this.dependencies.clock.now(), sentAtOf(frames.view, offset), length);
         return;
       case PacketType.PMTUD_REPLY:

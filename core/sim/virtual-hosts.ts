@@ -1,6 +1,7 @@
 import type { Clock } from '../base/clock.js';
 import type { LeaseBinding, SharedCells } from '../base/leases.js';
 import type { Witness } from '../base/witness.js';
+import type { LeaseRelay } from '../net/lease-relay.js';
 import { LeaseAgent, type LeaseMessage } from '../totem/failure/lease-agent.js';
 import { Cell, LEASE_TABLE_CELLS, LeaseTable } from '../totem/failure/lease-table.js';
 import { PacketType } from './conditions.js';
@@ -21,11 +22,13 @@ export interface HostProcess {
 
 interface Life {
   ended(nodeId: number): void;
-  received(message: LeaseMessage): void;
+  received(message: LeaseMessage, isDirect: boolean): void;
 }
 
 /** The kernels and lease threads of the simulated hosts. Nodes are identified by their positions. */
 export class VirtualHosts {
+  /** Of the nodes whose transport has a relay. */
+  readonly relays = new Map<number, LeaseRelay>();
   private readonly lives = new Map<number, Life>();
   private readonly nodeIds: readonly number[];
 
@@ -45,18 +48,26 @@ export class VirtualHosts {
   begin(node: number, incarnation: number, clock: Clock, threadClock: VirtualClock): HostProcess {
     const cells = plainCells();
     cells.store(Cell.STARTED_AT, Math.ceil(clock.now()));
-    const send = (message: LeaseMessage): void => this.sendLease(node, message);
+    const send = (message: LeaseMessage): void => {
+      const via = this.relays.get(node)?.sending(message);
+      this.sendLease(node, message.to, message);
+      if (via !== undefined) this.sendLease(node, via, message);
+    };
     const agent = new LeaseAgent(new LeaseTable(cells), this.nodeIds[node]!, incarnation, threadClock, send);
-    const inbox: LeaseMessage[] = [];
+    const inbox: [LeaseMessage, isDirect: boolean][] = [];
     const thread = threadClock.timer(() => {
-      for (const grant of inbox.splice(0).map((message) => agent.receive(message))) if (grant) send(grant);
+      for (const [message, isDirect] of inbox.splice(0)) {
+        if (this.relays.get(node)?.arrived(message, isDirect)) this.sendLease(node, message.to, message);
+        const grant = agent.receive(message);
+        if (grant) send(grant);
+      }
     });
     const wakeUp = threadClock.timer(() => agent.poll());
     let report: ((nodeId: number) => void) | undefined;
     this.lives.set(node, {
       ended: (nodeId) => clock.timer(() => report?.(nodeId)).start(0),
-      received: (message) => {
-        inbox.push(message);
+      received: (message, isDirect) => {
+        inbox.push([message, isDirect]);
         thread.start(0);
       },
     });
@@ -81,11 +92,11 @@ export class VirtualHosts {
     return this.networks[0]!.scheduler.now;
   }
 
-  private sendLease(from: number, message: LeaseMessage): void {
-    const to = this.positionOf.get(message.to);
+  private sendLease(from: number, nextHop: number, message: LeaseMessage): void {
+    const to = this.positionOf.get(nextHop);
     if (to === undefined || this.mute.has(to)) return;
     const type = message.kind === 'request' ? PacketType.LEASE_REQUEST : PacketType.LEASE_GRANT;
-    this.pass(from, to, type, () => this.lives.get(to)?.received(message));
+    this.pass(from, to, type, () => this.lives.get(to)?.received(message, this.nodeIds[from] === message.from));
   }
 
   /** A daemon that runs again accepts the connection by which the peer verifies the report. */

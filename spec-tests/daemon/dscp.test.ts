@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import { loadConfig } from '../../core/config/load.js';
+import { LeaseRelay } from '../../core/net/lease-relay.js';
 import { LeaseSockets } from '../../core/daemon/leases/lease-sockets.js';
 import { failureDetectorOptionsOf } from '../../core/daemon/node-options.js';
 import { openNodeTransport } from '../../core/daemon/node-transport.js';
@@ -49,6 +50,7 @@ describe('the type of service of the ring’s sockets', () => {
     const leases = new LeaseSockets(
       () => undefined,
       (text) => expect.fail(text),
+      new LeaseRelay(1, () => undefined),
     );
     try {
       leases.configure({ links: [link!], peers: [], keys: [null] });

@@ -282,6 +282,14 @@ export const TOTEM_DIRECTIVES = directivesOf('totem', {
     meaning: '`passive` uses the link with the highest priority, `active` all links, and `rr` each in turn.',
     ...knet,
   },
+  relay: {
+    field: 'relay',
+    value: false,
+    own: true,
+    meaning:
+      'Send through a third node when the direct path to a member, or to a gateway of another ring, is broken. Programs with their own connections, such as DRBD, do not benefit. See docs/operating/links.md.',
+    ...followedKnet,
+  },
   knet_pmtud_interval: {
     type: 'u32',
     field: 'knetPmtudIntervalS',

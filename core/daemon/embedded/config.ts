@@ -30,8 +30,9 @@ function sectionsOf({ nodes, port, key, stateDir, totem, services, instance, log
     return of('node', { nodeid: id, name, ...byLink });
   });
   const defaults = { version: 2, cluster_name: 'chorale', transport: 'knet', host_timeout: 500 };
+  const relay = (totem['transport'] ?? 'knet') === 'knet' && { relay: 'yes' };
   return section('', ORIGIN, [
-    of('totem', { ...defaults, ...encryption, ...totem }, links),
+    of('totem', { ...defaults, ...relay, ...encryption, ...totem }, links),
     of('nodelist', {}, nodelist),
     of('quorum', { provider: 'corosync_votequorum' }),
     of('logging', { to_stderr: 'yes', to_syslog: 'no', timestamp: 'off', logfile_priority: logLevel }),

@@ -1,5 +1,6 @@
 import type { ClusterConfig } from '../../config/model.js';
 import { heartbeatOf } from '../../config/links.js';
+import { RING_RELAY } from '../../knet/options.js';
 import type { KnetOptions } from '../../knet/options.js';
 import type { CipherOverhead } from '../../knet/sizes.js';
 
@@ -25,6 +26,7 @@ export function knetOptionsOf({ totem, nodes, localNode }: ClusterConfig, overhe
     mtuSearchMs: 1000 * totem.knetPmtudIntervalS,
     mtu: totem.knetMtu,
     overhead,
+    ...(totem.relay && { relay: RING_RELAY }),
     compression:
       model === 'none' ? undefined : { method: METHODS[model], level, threshold: threshold || DEFAULT_THRESHOLD },
   };

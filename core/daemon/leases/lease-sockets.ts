@@ -5,6 +5,7 @@ import { messageOf } from '../../base/errors.js';
 import { LOW_DELAY, SOCKET_PRIORITY } from '../../net/options.js';
 import { canonicalAddress, withScope } from '../../net/failure-detector/options.js';
 import type { FailureDetectorLink, FailureDetectorOptions } from '../../net/failure-detector/options.js';
+import type { LeaseRelay, RelayRoutes } from '../../net/lease-relay.js';
 import { loadNative } from '../../platform/native.js';
 import type { LeaseMessage } from '../../totem/failure/lease-agent.js';
 import { decodePacket, encodePacket, PACKET_BYTES } from './packet.js';
@@ -14,6 +15,7 @@ import type { LeaseKey } from './packet.js';
 export interface LeaseNetwork extends FailureDetectorOptions {
   /** All accepted keys; packets are sent with the first. */
   readonly keys: readonly LeaseKey[];
+  readonly routes?: RelayRoutes;
 }
 
 interface Link {
@@ -31,9 +33,11 @@ export class LeaseSockets {
   constructor(
     private readonly receive: (message: LeaseMessage) => LeaseMessage | undefined,
     private readonly warn: (text: string) => void,
+    private readonly relay: LeaseRelay,
   ) {}
 
-  configure({ links, peers, keys }: LeaseNetwork): void {
+  configure({ links, peers, keys, routes }: LeaseNetwork): void {
+    this.relay.routes = routes;
     this.keys = keys;
     const old = this.links;
     this.links = new Map();
@@ -55,14 +59,23 @@ export class LeaseSockets {
   }
 
   sendOnAllLinks(message: LeaseMessage): void {
-    for (const link of this.links.values()) this.send(link, message);
+    this.send(message);
   }
 
-  private send({ socket, port, addresses }: Link, message: LeaseMessage): void {
-    const address = addresses.get(message.to);
+  private send(message: LeaseMessage, only?: Link): void {
+    const packet = encodePacket(message, this.keys[0]!);
+    const via = this.relay.sending(message);
+    for (const link of this.links.values()) {
+      if (link === (only ?? link)) this.transmit(link, packet, message.to);
+      if (via !== undefined) this.transmit(link, packet, via);
+    }
+  }
+
+  private transmit({ socket, port, addresses }: Link, packet: Buffer, to: number): void {
+    const address = addresses.get(to);
     // A full queue means that the link is stalled, and an old request is worthless.
     if (address === undefined || socket.getSendQueueCount() > addresses.size) return;
-    socket.send(encodePacket(message, this.keys[0]!), port, address.target, ignore);
+    socket.send(packet, port, address.target, ignore);
   }
 
   private open({ localAddress: address, port, dscp }: FailureDetectorLink, name: string): Link | undefined {
@@ -101,10 +114,20 @@ export class LeaseSockets {
   private arrived(link: Link, packet: Buffer, source: string): void {
     const message = decodePacket(packet, this.keys);
     if (message === undefined) return;
-    // Without a key, only the source address identifies the sender.
-    if (this.keys.includes(null) && link.addresses.get(message.from)?.source !== canonicalAddress(source)) return;
+    const address = canonicalAddress(source);
+    const isDirect = link.addresses.get(message.from)?.source === address;
+    // Without a key, only the source address identifies the sender, or a relay that has checked it.
+    if (this.keys.includes(null) && !isDirect && !this.mayRelay(link, address)) return;
+    if (this.relay.arrived(message, isDirect)) {
+      for (const next of this.links.values()) this.transmit(next, packet, message.to);
+      return;
+    }
     const grant = this.receive(message);
-    if (grant !== undefined) this.send(link, grant);
+    if (grant !== undefined) this.send(grant, isDirect ? link : undefined);
+  }
+
+  private mayRelay({ addresses }: Link, address: string): boolean {
+    return this.relay.routes !== undefined && [...addresses.values()].some(({ source }) => source === address);
   }
 }
 

@@ -26,6 +26,7 @@ export class LeaseThread implements LeaseBinding {
     private readonly nodeId: number,
     private readonly network: () => LeaseNetwork,
     private readonly log: Logger,
+    private readonly suspect?: (nodeId: number) => void,
   ) {
     // A daemon's clock begins with its process, but a program may have run an earlier embedded node until a moment ago.
     if (!isMainThread) this.cells.store(Cell.STARTED_AT, Math.ceil(nodeClock.now()));
@@ -42,7 +43,7 @@ export class LeaseThread implements LeaseBinding {
     this.reconfigure();
   }
 
-  /** Call when links, peers or keys have changed. */
+  /** Call when links, peers, keys or routes have changed. */
   reconfigure(): void {
     this.worker?.postMessage(this.network());
   }
@@ -62,7 +63,9 @@ export class LeaseThread implements LeaseBinding {
     try {
       const workerData = { nodeId: this.nodeId, fd: this.cells.fd };
       this.worker = new Worker(MAIN, { workerData, resourceLimits: MEMORY, name: 'leases' });
-      this.worker.on('message', (text: string) => this.log.log('warning', text));
+      this.worker.on('message', (message: string | number) =>
+        typeof message === 'string' ? this.log.log('warning', message) : this.suspect?.(message),
+      );
       this.worker.once('error', (error) => this.failed(error));
       this.worker.unref();
     } catch (error) {

@@ -1,6 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Clock } from '../../base/clock.js';
+import { LeaseRelay } from '../../net/lease-relay.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { LeaseAgent } from '../../totem/failure/lease-agent.js';
 import { LeaseTable } from '../../totem/failure/lease-table.js';
@@ -8,7 +9,10 @@ import { LeaseSockets } from './lease-sockets.js';
 import type { LeaseNetwork } from './lease-sockets.js';
 import { SharedTable } from './shared-table.js';
 
-/* The lease thread. Each message from the daemon is the present LeaseNetwork, or null to end; each message to it is a warning to log. */
+/*
+ * The lease thread. Each message from the daemon is the present LeaseNetwork, or null to end. Each message to it is a warning to log,
+ * or the id of a node that does not answer.
+ */
 
 const { nodeId, fd } = workerData as { readonly nodeId: number; readonly fd: number };
 const shared = new SharedTable(fd);
@@ -16,6 +20,7 @@ const clock: Clock = { now: () => shared.now(), timer: (onExpiry) => nodeClock.t
 const sockets: LeaseSockets = new LeaseSockets(
   (message) => agent.receive(message),
   (text) => parentPort!.postMessage(text),
+  new LeaseRelay(nodeId, (silent) => parentPort!.postMessage(silent)),
 );
 const agent = new LeaseAgent(new LeaseTable(shared), nodeId, randomInt(2 ** 47), clock, (request) =>
   sockets.sendOnAllLinks(request),

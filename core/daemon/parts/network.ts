@@ -3,6 +3,7 @@ import type { Answers } from '../../net/failure-detector/liveness-connections.js
 import { TcpFailureDetector } from '../../net/failure-detector/tcp-failure-detector.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import type { CfgEngine, KeyId } from '../../services/cfg/index.js';
+import type { CpgEngine } from '../../services/cpg/index.js';
 import { PacketWatch } from '../encryption/packet-watch.js';
 import type { NewSockets } from '../knet/knet-driver.js';
 import { LeaseThread } from '../leases/lease-thread.js';
@@ -18,6 +19,12 @@ const REPORT_REUSE_MS = 250;
 /** Undefined once the node has left. */
 export function cfgOf({ node }: Composition): CfgEngine | undefined {
   return node.host.service('cfg')?.engine as CfgEngine | undefined;
+}
+
+/** The DLM has its own connections, and would hang on a path that the relay hides, where otherwise a node is fenced. */
+function relayObstacle({ node }: Composition): string | undefined {
+  const [user] = (node.host.service('cpg')?.engine as CpgEngine | undefined)?.nodesOf('dlm:controld\0') ?? [];
+  return user === undefined ? undefined : `dlm_controld runs on node ${user}`;
 }
 
 /** The transport, with its links and encryption keys. */
@@ -70,7 +77,7 @@ export const networkPart = definePart('network', async (daemon) => {
 
 /** The nodes that may be on the ring, listed or not, and the thread that exchanges leases with them. */
 export const peersPart = definePart('peers', (daemon) => {
-  const { keys, bindings } = daemon.get(networkPart);
+  const { keys, bindings, links } = daemon.get(networkPart);
   const listeners: (() => void)[] = [];
   const unlisted = new UnlistedNodes(() => {
     for (const listener of listeners) listener();
@@ -79,8 +86,11 @@ export const peersPart = definePart('peers', (daemon) => {
   const leaseNetwork = () => ({
     ...failureDetectorOptionsOf(daemon.config, unlisted.discovered),
     keys: keys.leaseKeys,
+    routes: links?.relay.routes,
   });
-  const leases = new LeaseThread(daemon.config.localNode.nodeId, leaseNetwork, daemon.loggerOf('TOTEM'));
+  const leases = new LeaseThread(daemon.config.localNode.nodeId, leaseNetwork, daemon.loggerOf('TOTEM'), (nodeId) =>
+    links?.relay.suspect(nodeId),
+  );
   keys.keysChanged = () => leases.reconfigure();
   const peers = () => unlisted.peersWith(daemon.config);
   const reconfigureRing = (): void => {
@@ -92,6 +102,12 @@ export const peersPart = definePart('peers', (daemon) => {
     onUnlisted: (listener: () => void) => listeners.push(listener),
     bindings: { transport: unlisted.wrap(bindings.transport, daemon.config), leases },
     status: { peers },
+    attach: (node) =>
+      links?.relay.attach({
+        members: () => node.members,
+        obstacle: () => relayObstacle(daemon),
+        routesChanged: () => leases.reconfigure(),
+      }),
     commitReload: reconfigureRing,
     retune: () => daemon.get(recorderKey).out(reconfigureRing),
   };

@@ -72,6 +72,8 @@ totem {
   secauth: on
   # A node that is silent for this many milliseconds has failed.
   host_timeout: 500
+  # Nodes that lose each other send through a third one. Turn this off if you use DRBD.
+  relay: yes
 }
 
 # "chorale join" and "chorale node remove" maintain this list.

@@ -55,6 +55,7 @@ export class BackboneNode {
     private readonly end: BackboneEnd,
     private gateways: readonly GatewayPeer[],
     private parameters: RingParameters,
+    private hasRelay: boolean,
     private readonly bindings: BackboneBindings,
     private readonly listener: (event: BackboneEvent) => void,
   ) {
@@ -89,17 +90,23 @@ export class BackboneNode {
     const reached = [...(link?.transport.links.hosts ?? [])].flatMap(([nodeId, host]) =>
       host.isReachable ? nodeId : [],
     );
-    return { reached, stalledMs, ...(limit && { limit }) };
+    const relayed = link?.transport.links.relayed.map(({ nodeId }) => nodeId) ?? [];
+    return { reached, relayed, stalledMs, ...(limit && { limit }) };
   }
 
   send(parts: readonly Uint8Array[], isSafe: boolean): void {
     this.engine!.send(parts, isSafe);
   }
 
-  configure(gateways: readonly GatewayPeer[], parameters: RingParameters): void {
-    if (JSON.stringify([gateways, parameters]) === JSON.stringify([this.gateways, this.parameters])) return;
+  configure(gateways: readonly GatewayPeer[], parameters: RingParameters, hasRelay: boolean): void {
+    if (
+      JSON.stringify([gateways, parameters, hasRelay]) ===
+      JSON.stringify([this.gateways, this.parameters, this.hasRelay])
+    )
+      return;
     this.gateways = gateways;
     this.parameters = parameters;
+    this.hasRelay = hasRelay;
     this.apply();
   }
 
@@ -124,7 +131,7 @@ export class BackboneNode {
   }
 
   private get linkOptions(): KnetOptions {
-    return linkOptionsOf(this.end, this.gateways, this.parameters);
+    return linkOptionsOf(this.end, this.gateways, this.parameters, this.hasRelay);
   }
 
   private get peers(): Peer[] {
@@ -164,6 +171,7 @@ export class BackboneNode {
         netmtu: frameBytesOf(this.end),
       },
     });
+    link.transport.relay.attach({ members: () => node.members });
     this.problem = undefined;
     this.running = { link, transport, node };
     this.apply();

@@ -14,6 +14,7 @@ const REFUSALS_LOGGED = 8;
 
 export interface ConnectorSettings extends DiscoverySettings {
   readonly minTokenMs: number;
+  readonly hasRelay: boolean;
 }
 
 export interface ConnectorBindings extends BackboneBindings, Omit<DiscoveryBindings, 'found'> {
@@ -51,11 +52,19 @@ export class Connector implements RingLinks {
   }
 
   startBackbone(): void {
-    this.backbone ??= new BackboneNode(this.end, this.findings.gateways, this.parameters, this.bindings, (event) => {
-      if (event.kind === 'regular')
-        this.bindings.log.log('notice', `The backbone has the gateways ${event.members.join(' ')}`);
-      this.listeners?.backbone(event);
-    });
+    const { end, findings, settings, bindings } = this;
+    this.backbone ??= new BackboneNode(
+      end,
+      findings.gateways,
+      this.parameters,
+      settings.hasRelay,
+      bindings,
+      (event) => {
+        if (event.kind === 'regular')
+          this.bindings.log.log('notice', `The backbone has the gateways ${event.members.join(' ')}`);
+        this.listeners?.backbone(event);
+      },
+    );
     this.announceRole();
   }
 
@@ -94,7 +103,7 @@ export class Connector implements RingLinks {
     this.findings = findings;
     this.rotation.sample(this.backbone?.view.rotationMs ?? 0, findings, now);
     this.announceRole();
-    this.backbone?.configure(this.peers, this.parameters);
+    this.backbone?.configure(this.peers, this.parameters, this.settings.hasRelay);
     this.report(findings);
   }
 

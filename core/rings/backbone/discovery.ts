@@ -237,7 +237,9 @@ export class Discovery {
     const { nodeId, ring } = this.settings;
     for (const [incarnation, one] of this.neighbours) {
       const keptMs = one.last.isGateway && one.isVerified ? FORGET_GATEWAY_MS : FORGET_MS;
-      if (now - one.heardAt > keptMs) this.neighbours.delete(incarnation);
+      // Announcements are not relayed.
+      const isRelayed = this.role.paths?.reached.includes(one.nodeId) === true && one.last.isGateway;
+      if (now - one.heardAt > keptMs && !isRelayed) this.neighbours.delete(incarnation);
     }
     const all = [...this.neighbours.values()];
     const replying = all.filter((one) => one.isAlive(now));

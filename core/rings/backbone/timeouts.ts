@@ -91,7 +91,12 @@ export function frameBytesOf({ mtu }: Pick<BackboneEnd, 'mtu'>): number {
  * The options of the backbone's only link. It must outlast a burst of loss, so heartbeats are frequent and their timeout is long. The
  * MTU is fixed, because discovery would take lost probes for a smaller one.
  */
-export function linkOptionsOf(end: BackboneEnd, gateways: readonly Peer[], { tokenMs }: RingParameters): KnetOptions {
+export function linkOptionsOf(
+  end: BackboneEnd,
+  gateways: readonly Peer[],
+  { tokenMs }: RingParameters,
+  hasRelay = false,
+): KnetOptions {
   const timing = { pingIntervalMs: tokenMs / 10, pingTimeoutMs: tokenMs, pongCount: 1, precision: 64 };
   return {
     nodeId: end.nodeId,
@@ -103,5 +108,7 @@ export function linkOptionsOf(end: BackboneEnd, gateways: readonly Peer[], { tok
     mtu: end.mtu,
     overhead: OVERHEAD,
     compression: undefined,
+    // A queue or a burst of loss must not move a site's traffic to the lines of another.
+    ...(hasRelay && { relay: { probeMs: timing.pingIntervalMs } }),
   };
 }

@@ -92,6 +92,12 @@ function lineWarnings(wide: WideStatus | undefined, { paths, brokenLines }: Find
     const nodes = pairs.map((pair) => pair.join('-')).join(', ');
     return `the line between ring ${one} and ring ${other} is broken (gateways ${nodes}): every gateway must reach every other, so check routes and firewalls`;
   });
+  const relayed = paths.flatMap(({ nodeId, relayed }) => relayed.map((to) => `${nodeId} to ${to}`)).sort();
+  if (relayed.length > 0) {
+    warnings.push(
+      `the backbone relays around broken paths (gateways ${relayed.join(', ')}): check routes and firewalls`,
+    );
+  }
   // A ring that sends nothing learns of a stall only from its gateways, of which one may be cut off.
   const own = paths.filter(({ ring }) => ring === wide?.ring).map(({ stalledMs }) => stalledMs);
   const stalledMs = Math.max(wide?.stalledMs ?? 0, own.length === 0 ? 0 : Math.min(...own));

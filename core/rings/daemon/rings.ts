@@ -187,6 +187,7 @@ class Rings {
         ? nodes.filter((node) => node.nodeId !== localNode.nodeId).flatMap((node) => node.address || [])
         : [],
       minTokenMs: tokenMs,
+      hasRelay: totem.relay,
     };
   }
 

@@ -42,6 +42,7 @@ export interface WanOptions {
   readonly oneWayMs: number;
   /** The latency of the sites' own rings. */
   readonly localMs?: number;
+  readonly hasRelay?: boolean;
   readonly log?: (text: string) => void;
 }
 
@@ -263,7 +264,11 @@ export class Wan {
 
   private connectorOf(nodeId: number, ids: readonly number[], ring: string, clock: VirtualClock): Connector {
     const address = addressOf(nodeId);
-    const settings = { ...settingsOf(ring, ids, nodeId, addressOf, { seeds: [addressOf(1)] }), minTokenMs: 3000 };
+    const settings = {
+      ...settingsOf(ring, ids, nodeId, addressOf, { seeds: [addressOf(1)] }),
+      minTokenMs: 3000,
+      hasRelay: this.options.hasRelay === true,
+    };
     const connector: Connector = new Connector({ nodeId, address, port: 5416, mtu: 1280 }, settings, {
       ...this.announcements.bindingsOf(address, clock),
       ...{ store: memoryStore(), log: this.loggerOf(nodeId), isConnected: () => true },

@@ -1,6 +1,7 @@
 import type { HistoryEvent } from './checker/history.js';
 import { Names } from './checker/violation.js';
 import type { Property, Report } from './checker/violation.js';
+import { PAUSE_MS, majorityProgresses, nobodyWaits } from './connectivity.js';
 import { CLOCK_SPREAD, FORMED_MS } from './failover.js';
 import type { Plan } from './plan.js';
 
@@ -16,8 +17,11 @@ export function failoverProperty(plan: Plan): Property {
     name: `failover: ${failover ?? 'of any run'}`,
     check({ history }, report) {
       const names = new Names(history);
-      if (failover === 'busy') ringStays(history.events, names, report);
-      else if (failover === 'cuts') isolatedNodeLosesQuorumFirst(history.events, names, report);
+      if (failover === 'paths' || failover === 'relays') nobodyWaits(history, FORMED_MS, PAUSE_MS[failover], report);
+      if (failover === 'connectivity') majorityProgresses(history, plan, report);
+      if (failover === 'busy' || failover === 'paths') ringStays(history.events, names, report);
+      else if (failover === 'cuts' || failover === 'connectivity')
+        isolatedNodeLosesQuorumFirst(history.events, names, report);
       else if (failover === 'deaths') survivorsFormRing(history.events, names, report);
       else if (failover === 'defaults') noChangeBeforeTimeouts(history.events, names, plan, report);
     },

@@ -1,6 +1,7 @@
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
 import { FrameType } from '../../../core/totem/wire/header.js';
 import { PacketType, partition } from '../../../core/sim/conditions.js';
+import { drawConnectivity, drawPaths, drawRelayDeaths } from './connectivity.js';
 import { without } from './plan.js';
 import type { Episode, Fault, Plan } from './plan.js';
 import type { Random } from '../../../core/sim/random.js';
@@ -13,7 +14,15 @@ import type { Random } from '../../../core/sim/random.js';
  * `defaults`: without leases, no outage changes the membership sooner than Corosync's timeouts allow.
  */
 export const FAILOVER_KINDS = ['busy', 'cuts', 'deaths', 'defaults'] as const;
-export type FailoverKind = (typeof FAILOVER_KINDS)[number];
+/**
+ * The same with leases and the relay:
+ * `paths`: directed paths break that one hop can bypass, and the ring neither changes nor waits;
+ * `relays`: meanwhile a node dies, and the others stay together;
+ * `connectivity`: any paths break, and a quorum makes progress if a majority is fully connected.
+ */
+export const RELAY_KINDS = ['paths', 'relays', 'connectivity'] as const;
+type RelayKind = (typeof RELAY_KINDS)[number];
+export type FailoverKind = (typeof FAILOVER_KINDS)[number] | RelayKind;
 
 /** By then the nodes have long been one ring. */
 export const FORMED_MS = 8000;
@@ -25,6 +34,7 @@ const LEASE_TYPES = [PacketType.LEASE_REQUEST, PacketType.LEASE_GRANT];
 
 /** The same cluster with faults of that kind. */
 export function forFailover(plan: Plan, kind: FailoverKind, random: Random): Plan {
+  if (kind === 'paths' || kind === 'relays' || kind === 'connectivity') return forRelay(plan, kind, random);
   const count = Math.max(kind === 'defaults' ? 2 : 3, plan.nodes.length);
   const tokenMs = 3000 + 650 * (count - 2);
   const parameters = { ...DEFAULT_RING_PARAMETERS, tokenMs, consensusMs: 1.2 * tokenMs };
@@ -50,6 +60,22 @@ export function forFailover(plan: Plan, kind: FailoverKind, random: Random): Pla
       ? []
       : nodes.map((_, node) => ({ ...few, kind: 'steady', node, at: 0, until: plan.quietAt, everyMs: 20 })),
     services: nodes.map((_, node) => ({ ...few, service: 'quorum', node, at: 0, until: plan.quietAt, everyMs: 500 })),
+  };
+}
+
+function forRelay(drawn: Plan, kind: RelayKind, random: Random): Plan {
+  const count = random.between(kind === 'relays' ? 4 : 3, 6);
+  const quietAt = kind === 'connectivity' ? 70_000 : 36_000;
+  const plan = forFailover({ ...drawn, quietAt, nodes: Array(count).fill(drawn.nodes[0]) }, 'deaths', random);
+  const draw = { paths: drawPaths, relays: drawRelayDeaths, connectivity: drawConnectivity }[kind];
+  const boundMs = kind === 'connectivity' ? 4 * (plan.parameters.tokenMs + plan.parameters.consensusMs) : 2000;
+  const messages = { leastBytes: 12, mostBytes: random.pick([12, 4000]), safe: 0.5, everyMs: random.pick([200, 2000]) };
+  const mode = random.pick(['passive', 'active', 'rr'] as const);
+  return {
+    ...{ ...plan, boundMs, endAt: quietAt + boundMs + 2000, failover: kind, byzantine: false },
+    links: { count: random.pick([1, 1, 2]), mode, mtu: 1500, lastSeq: 0, relay: [...plan.nodes.keys()] },
+    episodes: draw(random, count, FORMED_MS, quietAt),
+    traffic: plan.nodes.map((_, node) => ({ ...messages, kind: 'steady', node, at: 0, until: quietAt })),
   };
 }
 

@@ -1,4 +1,4 @@
-import { FAILOVER_KINDS } from './failover.js';
+import { FAILOVER_KINDS, RELAY_KINDS } from './failover.js';
 import { PacketType } from '../../../core/sim/conditions.js';
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
 import { MAX_LINKS } from '../../../core/knet/packet.js';
@@ -51,7 +51,7 @@ export function readPlan(text: string): Plan {
   if (plan.has('apart')) checkGroups(plan, nodes.length);
   if (plan.has('unheard')) for (const i of [0, 1]) plan.place('unheard').position(`${i}`, nodes.length);
   if (plan.has('links')) checkLinks(plan.place('links'));
-  if (plan.has('failover')) plan.oneOf('failover', FAILOVER_KINDS);
+  if (plan.has('failover')) plan.oneOf('failover', [...FAILOVER_KINDS, ...RELAY_KINDS]);
   // Plans of released versions may have this field, which has no effect any more.
   if (plan.has('answers')) plan.number('answers', 0, 1);
   checkNetwork(plan.place('network'));

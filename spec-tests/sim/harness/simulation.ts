@@ -19,6 +19,8 @@ import { quorumService } from './services/quorum-load.js';
 import { ServicesInRun } from './services/services-in-run.js';
 import type { SimService } from './services/service-load.js';
 import { SimNode } from '../../../core/sim/sim-node.js';
+import type { LinkBindings } from '../../../core/sim/sim-node.js';
+import { LeaseRelay } from '../../../core/net/lease-relay.js';
 import { TuningWatch } from './tuning-watch.js';
 import { VirtualHosts } from '../../../core/sim/virtual-hosts.js';
 import { turn } from '../../../core/sim/turn.js';
@@ -123,17 +125,7 @@ export class Simulation {
           },
           {
             network: this.network,
-            ...(plan.links && {
-              openLinks: (host) =>
-                VirtualLinks.make({
-                  ...host,
-                  links: plan.links!,
-                  networks: this.links,
-                  node: position,
-                  nodeIds: [...positionOf.keys()],
-                  tokenMs: plan.parameters.tokenMs,
-                }),
-            }),
+            ...(plan.links && { openLinks: (host) => this.openLinks(position, host) }),
             hosts: this.hosts,
             recorder: this.recorder,
             random: this.random.split(`node ${position}`),
@@ -156,6 +148,26 @@ export class Simulation {
           },
         ),
     );
+  }
+
+  private openLinks(node: number, host: LinkBindings): VirtualLinks {
+    const { links, nodes, parameters } = this.plan;
+    const nodeIds = nodes.map(({ nodeId }) => nodeId);
+    const transport = VirtualLinks.make({
+      ...host,
+      links: links!,
+      networks: this.links,
+      node,
+      nodeIds,
+      tokenMs: parameters.tokenMs,
+    });
+    const leases = new LeaseRelay(nodeIds[node]!, (silent) => transport.relay.suspect(silent));
+    this.hosts.relays.set(node, leases);
+    transport.relay.attach({
+      members: () => this.nodes[node]!.node?.members ?? [],
+      routesChanged: (routes) => (leases.routes = routes),
+    });
+    return transport;
   }
 
   private linkNetwork(link: number): VirtualNetwork {

@@ -1,4 +1,5 @@
 import type { LinkMode } from '../../../core/knet/link-choice.js';
+import { RING_RELAY } from '../../../core/knet/options.js';
 import type { KnetOptions } from '../../../core/knet/options.js';
 import { DATA_HEADER_BYTES, PacketType } from '../../../core/knet/packet.js';
 import { KnetTransport } from '../../../core/knet/transport.js';
@@ -22,6 +23,8 @@ export interface PlannedLinks {
   readonly mtu: number;
   /** The packet sequence number that a node starts after. */
   readonly lastSeq: number;
+  /** The positions of the nodes that have `totem.relay`. */
+  readonly relay?: readonly number[];
 }
 
 const IP_BYTES = 28;
@@ -86,7 +89,7 @@ class VirtualLinkSocket implements LinkSocket, Endpoint {
     building.bytes.set(this.frames.bytes.subarray(at, at + length), headBytes);
     const packet = network.pool.capture(building, 0, total, this.node, false);
     // Faults select by frame type, which is read from the packet's payload.
-    packet.type = packet.bytes[1] === PacketType.DATA ? packet.bytes[DATA_HEADER_BYTES + TYPE_AT]! : -1;
+    packet.type = packet.bytes[1]! < PacketType.PING ? packet.bytes[DATA_HEADER_BYTES + TYPE_AT]! : -1;
     if (host < 0) network.multicast(packet, this.all);
     else network.unicast(packet, this.places[host]!);
   }
@@ -303,5 +306,6 @@ function optionsOf({ links, node, nodeIds, tokenMs }: VirtualLinksOptions): Knet
     mtu: 0,
     overhead: { isEncrypted: false, digestBytes: DIGEST_BYTES },
     compression: undefined,
+    ...(links.relay?.includes(node) && { relay: RING_RELAY }),
   };
 }

@@ -5,7 +5,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { decodeText } from '../../../../core/base/text-encoding.js';
 import { DiagramError, drawDiagram } from '../diagram.js';
 import { Digest } from '../digest.js';
-import { FAILOVER_KINDS } from '../failover.js';
+import { FAILOVER_KINDS, RELAY_KINDS } from '../failover.js';
 import type { FailoverKind } from '../failover.js';
 import { generatePlan } from '../generate.js';
 import type { PlanOptions } from '../generate.js';
@@ -60,7 +60,7 @@ await new Command('sim')
   .option('--shrink [file]', 'make a plan that fails smaller, and write it to the file')
   .addOption(
     new Option('--failover <kind>', 'only faults of this kind, with its stronger properties')
-      .choices(FAILOVER_KINDS)
+      .choices([...FAILOVER_KINDS, ...RELAY_KINDS])
       .conflicts('plan'),
   )
   .option('--log', 'print the logs of the nodes (with --seed or --plan)')

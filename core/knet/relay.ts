@@ -1,0 +1,221 @@
+import type { Clock, Timer } from '../base/clock.js';
+import type { Logger } from '../base/logger.js';
+import type { FrameMemory } from '../net/frame-memory.js';
+import type { RelayRoutes } from '../net/lease-relay.js';
+import type { HostLink } from './host-link.js';
+import type { Links } from './links.js';
+import type { KnetOptions } from './options.js';
+import { PROBE_BYTES, PacketType, readProbe, writeProbe } from './packet.js';
+import type { KnetPacket, Probe } from './packet.js';
+import type { RemoteHost } from './remote-host.js';
+import type { RelayStatus } from './status.js';
+
+/** The number of relays that are tried at once, as in memberlist. */
+const CANDIDATES = 3;
+/** With more hosts than this the probes slow down, so that they do not add to the load of a cluster in which all are late. */
+const FEW_HOSTS = 8;
+/** The offsets of a Totem frame's type, and of eight bytes that contain the sequence number of either kind of token. */
+const FRAME_TYPE_AT = 3;
+const TOKEN_SEQ_AT = 13;
+const ORF_TOKEN = 0;
+const COMMIT_TOKEN = 4;
+
+/** The node whose ring uses the relay. */
+export interface RelayOwner {
+  members(): readonly number[];
+  /** A reason not to hide a broken path from the ring. */
+  obstacle?(): string | undefined;
+  routesChanged?(routes: RelayRoutes): void;
+}
+
+/** Finds a one-hop path to each host that this node does not reach directly: see core/net/README.md. */
+export class Relay {
+  isInForce = false;
+  private owner: RelayOwner = { members: () => [] };
+  private obstacle: string | undefined;
+  private readonly timer: Timer;
+  /** The last token that this node passed on, and the time from which a copy of it counts as late. */
+  private readonly token = { first: 0, second: 0, lateAt: 0 };
+
+  constructor(
+    private readonly dependencies: { readonly frames: FrameMemory; readonly clock: Clock; readonly log: Logger },
+    private readonly links: Links,
+    private readonly options: () => KnetOptions,
+    private readonly lastSeq: () => number,
+  ) {
+    this.timer = dependencies.clock.timer(() => this.probeDue());
+  }
+
+  get status(): RelayStatus | undefined {
+    return this.options().relay && { isInForce: this.isInForce, obstacle: this.obstacle };
+  }
+
+  get routes(): RelayRoutes {
+    if (!this.isInForce) return undefined;
+    return new Map(this.links.relayed.map(({ nodeId, path }) => [nodeId, path.via!.host.nodeId]));
+  }
+
+  attach(owner: RelayOwner): void {
+    this.owner = owner;
+  }
+
+  close(): void {
+    this.isInForce = false;
+    this.timer.stop();
+  }
+
+  /** Call after each link check, and after a change of the options. */
+  tick(now: number): void {
+    if (this.options().relay === undefined && !this.isInForce) return;
+    this.reviewObstacle();
+    for (const host of this.links.hosts.values()) {
+      const { path } = host;
+      const { via } = path;
+      const isRemoved = via !== undefined && !this.links.own.some(({ hosts }) => hosts.includes(via));
+      if (!this.isInForce || isRemoved || path.hasExpired(now)) this.update(host, () => path.reset());
+      else if (via === undefined && !path.isSearching && !host.links.some(isSound)) this.suspect(host.nodeId);
+    }
+  }
+
+  /** Probes the path to a host at once, because something is late. */
+  suspect(nodeId: number): void {
+    const path = this.links.hosts.get(nodeId)?.path;
+    if (!this.isInForce || path === undefined || this.links.hosts.size < 2) return;
+    path.isSuspect = true;
+    this.timer.start(0);
+  }
+
+  /** Whether the unicast frame at `offset` is a token that the ring retransmits after more than a single loss explains. */
+  isLateToken(offset: number): boolean {
+    const { token } = this;
+    const { frames, clock } = this.dependencies;
+    const type = frames.bytes[offset + FRAME_TYPE_AT];
+    if (!this.isInForce || (type !== ORF_TOKEN && type !== COMMIT_TOKEN)) return false;
+    const first = frames.view.getInt32(offset + TOKEN_SEQ_AT, true);
+    const second = frames.view.getInt32(offset + TOKEN_SEQ_AT + 4, true);
+    const isCopy = first === token.first && second === token.second;
+    const now = clock.now();
+    if (isCopy && now < token.lateAt) return false;
+    token.first = first;
+    token.second = second;
+    token.lateAt = now + this.probeMs;
+    return isCopy;
+  }
+
+  /** The links to a few hosts that may reach `host`: others after each probe, and first those that answer directly. */
+  candidates(host: RemoteHost): HostLink[] {
+    const others = [...this.links.hosts.values()].filter((other) => other !== host && other.path.isOffered === true);
+    const answers = ({ route, path }: RemoteHost): boolean => route.length > 0 && !path.isSearching;
+    return [others.filter(answers), others.filter((other) => !answers(other))]
+      .flatMap((group) => group.map((_, i) => group[(i + CANDIDATES * host.path.probes) % group.length]!))
+      .slice(0, CANDIDATES)
+      .flatMap(({ directLinks }) => directLinks);
+  }
+
+  /** Handles the PROBE or PROBE_REPLY of `host` at `offset`, whose last hop was `over`. */
+  receive(host: RemoteHost, over: HostLink, { type }: KnetPacket, offset: number): void {
+    const { frames, clock } = this.dependencies;
+    const probe = readProbe(frames.view, offset);
+    if (type === PacketType.PROBE) this.reply(host, over, probe, clock.now());
+    else if (this.isInForce) this.answered(host, probe, clock.now());
+  }
+
+  private get probeMs(): number {
+    return this.options().relay!.probeMs * Math.max(1, this.links.hosts.size / FEW_HOSTS);
+  }
+
+  private reviewObstacle(): void {
+    const { owner, links } = this;
+    const lacking = owner.members().find((nodeId) => links.hosts.get(nodeId)?.path.isOffered === false);
+    this.obstacle =
+      lacking === undefined
+        ? owner.obstacle?.()
+        : `node ${lacking} is Corosync, an older Chorale, or has no totem.relay`;
+    const isInForce = this.options().relay !== undefined && this.obstacle === undefined;
+    if (isInForce === this.isInForce) return;
+    this.isInForce = isInForce;
+    const text = isInForce ? 'in force' : `not in force: ${this.obstacle ?? 'totem.relay is off'}`;
+    this.dependencies.log.log('info', `The relay is ${text}`);
+    if (!isInForce) this.timer.stop();
+    owner.routesChanged?.(this.routes);
+  }
+
+  private probeDue(): void {
+    const now = this.dependencies.clock.now();
+    let nextAt = Infinity;
+    for (const host of this.links.hosts.values()) {
+      const { path } = host;
+      const timeoutMs = this.probeMs + roundTripOf(host.directLinks[0]) + 2 * roundTripOf(path.via);
+      if (path.dueAt(timeoutMs) <= now) this.probe(host, now);
+      nextAt = Math.min(nextAt, path.dueAt(timeoutMs));
+    }
+    if (nextAt < Infinity) this.timer.start(Math.max(1, nextAt - now));
+  }
+
+  private probe(host: RemoteHost, sentAt: number): void {
+    const { path } = host;
+    path.probed(sentAt);
+    const { isSearching, via } = path;
+    const probe = { sentAt, isSearching, isRelayed: via !== undefined, seq: host.wasReached ? this.lastSeq() : 0 };
+    for (const hop of this.hopsTo(host)) {
+      this.send(PacketType.PROBE, host, hop, { ...probe, hop: hop.host.nodeId, link: hop.link.number, payload: 0 });
+    }
+  }
+
+  private reply(host: RemoteHost, over: HostLink, probe: Probe, now: number): void {
+    // The host's PINGs, which announce a restart and its sequence number, may not arrive.
+    if (host.window.ping(probe.seq, true, over.link.number)) host.partials.reset();
+    if (probe.isRelayed) host.window.ping(probe.seq, false, over.link.number);
+    host.path.reverseRelayedAt = probe.isRelayed ? now : -Infinity;
+    for (const hop of this.hopsTo(host).add(over)) this.send(PacketType.PROBE_REPLY, host, hop, probe);
+    // Perhaps it is this node's replies that are lost.
+    if (probe.isSearching) this.suspect(host.nodeId);
+  }
+
+  private answered(host: RemoteHost, { hop, link, sentAt, payload }: Probe, now: number): void {
+    const { links } = this;
+    const first = links.hosts.get(hop)?.linkOf(link);
+    if (first === undefined || !(sentAt <= now && now - sentAt <= first.link.options.timing.pingTimeoutMs)) return;
+    if (first.host === host) {
+      links.pong(first, now, sentAt, PROBE_BYTES);
+      this.update(host, () => host.path.answeredDirectly(now, first.isUp));
+    } else if (payload > 0) this.update(host, () => host.path.answeredVia(first, payload, now, host.isReachable));
+  }
+
+  /** Changes the path to a host, and applies the result. */
+  private update(host: RemoteHost, change: () => void): void {
+    const { path, nodeId } = host;
+    const before = path.via;
+    change();
+    if (path.via === before) return;
+    host.wasReached = true;
+    this.links.choose();
+    const text = path.via === undefined ? 'are no longer relayed' : `are relayed by node ${path.via.host.nodeId}`;
+    this.dependencies.log.log(before === undefined ? 'warning' : 'notice', `Packets to node ${nodeId} ${text}`);
+    this.owner.routesChanged?.(this.routes);
+    // One fault often breaks several paths, and the token takes only one of them.
+    if (path.via !== undefined) for (const other of this.links.hosts.keys()) this.suspect(other);
+  }
+
+  /** The first hops of probes and replies, the direct ones first. */
+  private hopsTo(host: RemoteHost): Set<HostLink> {
+    const { isOffered, via, isSearching } = host.path;
+    return new Set([
+      ...(isOffered ? host.links : []),
+      ...(via ? [via] : []),
+      ...(isSearching ? this.candidates(host) : []),
+    ]);
+  }
+
+  private send(type: PacketType, to: RemoteHost, { link: { socket }, index }: HostLink, probe: Probe): void {
+    writeProbe(socket.heads, socket.headAt, type, this.options().nodeId, to.nodeId, probe);
+    socket.queue(PROBE_BYTES, 0, 0, 0, index);
+    socket.flush();
+  }
+}
+
+const isSound = ({ isUp, isSuspect }: HostLink): boolean => isUp && !isSuspect;
+
+function roundTripOf(over: HostLink | undefined): number {
+  return over === undefined || over.health.latency.samples === 0 ? 0 : over.health.latency.least;
+}
