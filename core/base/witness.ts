@@ -10,3 +10,6 @@ export interface Witness {
   /** @deprecated Never called. */
   watch?(nodeIds: readonly number[], everyMs: number, disturbed: (lateMs: number) => void): void;
 }
+
+/** The departure reason of a node whose process is reported to have exited and that does not answer. */
+export const ENDED = 'its process has ended';

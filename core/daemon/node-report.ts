@@ -33,6 +33,8 @@ export interface NodeReport {
   /** The file or the key file cannot be used as it is now. */
   readonly isFileInvalid: boolean;
   readonly disk: DiskSpace;
+  /** The daemon's time of day, since 1970; missing from earlier releases. */
+  readonly nowMs?: number;
 }
 
 /** The nodelist has resolved addresses, which show the effect of `ip_version`. */
@@ -66,7 +68,14 @@ export async function encodedReport(config: ClusterConfig, keys: KeyRing): Promi
   const { file, localNode, system } = config;
   const settings = sharedSettings(config);
   const [changes, disk] = await Promise.all([pendingChanges(config, settings, keys), diskSpace(system.stateDir)]);
-  const text = JSON.stringify({ nodeId: localNode.nodeId, settings, file, disk, ...changes } satisfies NodeReport);
+  const text = JSON.stringify({
+    nodeId: localNode.nodeId,
+    settings,
+    file,
+    disk,
+    nowMs: Date.now(),
+    ...changes,
+  } satisfies NodeReport);
   const key = reportKey(keys);
   if (key === undefined) return text;
   const nonce = randomBytes(NONCE_BYTES);
@@ -96,7 +105,8 @@ function parsed(text: string): NodeReport | undefined {
     const report = JSON.parse(text) as NodeReport;
     const { nodeId, settings, file, pending, disk } = report;
     const texts = [file, disk.stateDir, disk.failure ?? '', ...pending.values(), ...Object.values(settings)];
-    return texts.every((one) => typeof one === 'string') && [nodeId, disk.freeBytes].every(Number.isFinite)
+    return texts.every((one) => typeof one === 'string') &&
+      [nodeId, disk.freeBytes, report.nowMs ?? 0].every(Number.isFinite)
       ? report
       : undefined;
   } catch {

@@ -8,6 +8,7 @@ export type Check =
   | 'tcp-port'
   | 'key'
   | 'settings'
+  | 'clock'
   | 'mtu'
   | 'round-trip';
 

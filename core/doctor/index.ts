@@ -22,7 +22,7 @@ import { socketPath } from '../protocol/socket-path.js';
 import { roleOf } from '../roles/index.js';
 import { ok, problem, unchecked, warning } from './finding.js';
 import type { Check, Finding } from './finding.js';
-import { diskFinding, fileFindings } from './node-findings.js';
+import { clockOffset, diskFinding, fileFindings } from './node-findings.js';
 import { peersFindings } from './peer-findings.js';
 import { askDaemon } from './ports.js';
 import { interfaceOf, ownLinks, surveyPeers, withLaterStatus } from './survey.js';
@@ -50,7 +50,7 @@ export interface Diagnosis {
 
 const ROOT_RUN_DIRECTORY = '/run/chorale';
 
-type LocalDaemon = Pick<Surveyor, 'overview' | 'isStopped'> & { readonly findings: Finding[] };
+type LocalDaemon = Pick<Surveyor, 'overview' | 'isStopped' | 'aheadMs'> & { readonly findings: Finding[] };
 
 export async function examine(options: DoctorOptions): Promise<Diagnosis> {
   const daemon = await localDaemon(options);
@@ -89,13 +89,15 @@ async function localDaemon({ socket: path, timeoutMs, instance }: DoctorOptions)
   const timer = setTimeout(() => control?.close(), 2 * timeoutMs);
   try {
     control = await ControlClient.connect({ path, timeoutMs });
+    const fromMs = Date.now();
     const overview = await control.overview();
+    const aheadMs = clockOffset(overview.nowMs, [fromMs, Date.now()]);
     const runs = ok(
       'daemon',
       `choraled ${overview.version} runs, on a ring of node ${overview.status.members.join(', ')}`,
     );
     const warnings = warningsOf(overview).map((text) => fromMessage(warning, 'daemon', text, 'see "chorale status"'));
-    return { overview, isStopped: false, findings: [runs, ...warnings] };
+    return { overview, aheadMs, isStopped: false, findings: [runs, ...warnings] };
   } catch (error) {
     if (!(error instanceof CsError)) throw error;
     const without = (finding: Finding, isStopped = false): LocalDaemon => ({

@@ -1,13 +1,15 @@
+import { duration } from '../base/duration.js';
 import type { ClusterConfig } from '../config/model.js';
 import { differingSettings, sharedSettings } from '../daemon/node-report.js';
 import type { DiskSpace, NodeReport } from '../daemon/node-report.js';
-import { ok, problem, warning } from './finding.js';
+import { ok, problem, unchecked, warning } from './finding.js';
 import type { Finding } from './finding.js';
 
 const MIB = 1024 * 1024;
 const FULL_BYTES = MIB;
 const LOW_BYTES = 64 * MIB;
 const MAX_LISTED = 8;
+const MAX_CLOCK_OFFSET_MS = 2000;
 
 export function diskFinding({ stateDir, freeBytes, failure }: DiskSpace): Finding {
   const directory = `the state directory ${stateDir}`;
@@ -49,6 +51,18 @@ export function settingsFinding(config: ClusterConfig, nodeId: number, report: N
   );
   if (differences.length === 0) return ok('settings', 'it uses the same settings');
   return problem('settings', `its settings differ: ${listed(differences)}`, remedy);
+}
+
+/** How far a clock that was read within this interval is ahead at least; negative: behind. A slow answer adds nothing. */
+export function clockOffset(nowMs: number, [fromMs, toMs]: readonly [number, number]): number {
+  return nowMs - Math.min(toMs, Math.max(fromMs, nowMs));
+}
+
+export function clockFinding(aheadMs: number | undefined): Finding {
+  if (aheadMs === undefined) return unchecked('clock', 'it does not tell its time', 'compare "date" on both nodes');
+  if (Math.abs(aheadMs) <= MAX_CLOCK_OFFSET_MS) return ok('clock', "its clock agrees with this node's");
+  const text = `its clock is ${duration(Math.round(Math.abs(aheadMs) / 1000) * 1000)} ${aheadMs > 0 ? 'ahead of' : 'behind'} this node's`;
+  return warning('clock', text, 'run NTP on all nodes: logs, and fencing tokens after a restore, rely on the clocks');
 }
 
 function listed(items: readonly string[]): string {

@@ -1,7 +1,7 @@
 import type { NodeReport } from '../daemon/node-report.js';
 import { ok, problem, unchecked, warning } from './finding.js';
 import type { Finding } from './finding.js';
-import { diskFinding, fileFindings, settingsFinding } from './node-findings.js';
+import { clockFinding, clockOffset, diskFinding, fileFindings, settingsFinding } from './node-findings.js';
 import { pathFindings } from './path-findings.js';
 import type { LinkSurvey, PeerSurvey, Surveyor } from './survey.js';
 
@@ -58,6 +58,14 @@ function ringPortFinding(
   const where = `UDP port ${port} of ${address}`;
   const open = `allow UDP port ${port} in both directions, in the firewalls of both nodes and between them`;
   const runs = peer.isMember || peer.links.some((one) => one.tcp === 'chorale' || works(one, peer));
+  if (peer.hasEnded) {
+    return problem('ring-port', `nothing listens on ${where}: its daemon has ended`, 'read its log, and start it');
+  }
+  const isStalled = (overview?.tokenAgeMs ?? 0) > config.totem.tokenMs / 3;
+  if (works(link, peer) && tcp === 'refused' && isStalled) {
+    const text = `${where} answered until the token stopped, and its daemon may have ended`;
+    return unchecked('ring-port', text, 'run this command again when the ring has formed');
+  }
   if (works(link, peer)) return ok('ring-port', `${where} answers`);
   if (isUnreachable(link, peer) && (link.echo === 'silent' || udp === 'unreachable')) {
     const remedy = `check that the host is up, its cable, the routes and the address in the nodelist; and ${open}`;
@@ -101,6 +109,14 @@ function ringPortFinding(
     );
   }
   if (runs) return problem('ring-port', `its daemon runs, but packets to or from ${where} are dropped`, open);
+  if (tcp === 'refused') {
+    const text = `${where} does not answer, and TCP is refused: its daemon is stopped, unless it is Corosync and a firewall drops the packets`;
+    return problem(
+      'ring-port',
+      text,
+      `start its daemon; if that runs, compare nodelist, transport and key, and ${open}`,
+    );
+  }
   const text = `${where} does not answer: a firewall drops the packets, or the node ignores this one`;
   return problem(
     'ring-port',
@@ -159,12 +175,18 @@ function keyFinding({ config, keys }: Surveyor, peer: PeerSurvey, report: NodeRe
   );
 }
 
-function reportFindings({ config }: Surveyor, { node, links }: PeerSurvey, report: NodeReport | undefined): Finding[] {
+function reportFindings(
+  { config, aheadMs = 0 }: Surveyor,
+  { node, links }: PeerSurvey,
+  report: NodeReport | undefined,
+): Finding[] {
   if (report !== undefined) {
-    return [settingsFinding(config, node.nodeId, report), ...fileFindings(report), diskFinding(report.disk)];
+    const { askedMs } = links.find((link) => link.report === report)!;
+    const clock = clockFinding(report.nowMs === undefined ? undefined : clockOffset(report.nowMs - aheadMs, askedMs));
+    return [settingsFinding(config, node.nodeId, report), ...fileFindings(report), diskFinding(report.disk), clock];
   }
   let why = 'no Chorale daemon answers on its TCP port, and Corosync does not tell them';
   if (links.some(({ tcp }) => tcp === 'chorale'))
     why = 'its daemon tells them only to nodes with its key, and older versions do not';
-  return [unchecked('settings', `its settings and its state directory are not known: ${why}`, SAME_FILE)];
+  return [unchecked('settings', `its settings, its clock and its state directory are not known: ${why}`, SAME_FILE)];
 }

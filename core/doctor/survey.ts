@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ENDED } from '../base/witness.js';
 import { scopeOf } from '../config/addresses.js';
 import { heartbeatOf } from '../config/links.js';
 import type { ClusterConfig, NodeConfig } from '../config/model.js';
@@ -22,6 +23,8 @@ export interface LinkSurvey extends Route {
   readonly interfaceMtu: number;
   readonly tcp: TcpAnswer['kind'];
   readonly report: NodeReport | 'other key' | undefined;
+  /** This host's time of day before and after it asked for the report. */
+  readonly askedMs: readonly [from: number, to: number];
   readonly echo: Path | 'silent' | 'not permitted';
   /** Missing if the link is known to work. */
   readonly udp: NoAnswer | undefined;
@@ -38,6 +41,8 @@ export interface PeerSurvey {
   readonly isMember: boolean;
   /** The local daemon gets packets from it that it cannot decrypt. */
   readonly isUndecryptable: boolean;
+  /** The local daemon has seen its process end, and its TCP port still refuses connections. */
+  readonly hasEnded?: boolean;
   readonly links: readonly LinkSurvey[];
 }
 
@@ -47,6 +52,8 @@ export interface Surveyor {
   readonly keys: KeyRing | undefined;
   /** Missing without a local daemon that answers. */
   readonly overview: Overview | undefined;
+  /** How far the clock of that daemon is certainly ahead of this command's, as in a container with its own. */
+  readonly aheadMs?: number;
   /** No daemon runs here, so its ports may be borrowed. */
   readonly isStopped: boolean;
 }
@@ -61,6 +68,16 @@ const DEFAULT_MTU = 1500;
 /** A ring that was just forming, or a link that was just coming up, is no fault: adds what a later status shows to work. */
 export function withLaterStatus(peer: PeerSurvey, later: Overview | undefined): PeerSurvey {
   const { nodeId } = peer.node;
+  // Linux limits the rate of ICMP errors, and a link stays up for a while, so the UDP port says little about a killed daemon.
+  const hasEnded = later?.nodes.find((node) => node.nodeId === nodeId)?.departure === ENDED;
+  if (
+    hasEnded &&
+    !peer.isUndecryptable &&
+    peer.links.some(({ tcp }) => tcp === 'refused') &&
+    peer.links.every(({ tcp }) => tcp !== 'chorale')
+  ) {
+    return { ...peer, hasEnded, isMember: false, links: peer.links.map((link) => ({ ...link, view: undefined })) };
+  }
   const links = peer.links.map((link) => {
     const view = linkView(later, link.link, nodeId);
     return view?.up === true ? { ...link, view } : link;
@@ -133,14 +150,15 @@ async function surveyLink(
       ? []
       : [undefined, await knockAtRingPort(route)];
   };
-  const [tcp, echo, [answered, udp]] = await Promise.all([
-    askDaemon(route),
+  const fromMs = Date.now();
+  const [[tcp, toMs], echo, [answered, udp]] = await Promise.all([
+    askDaemon(route).then((answer) => [answer, Date.now()] as const),
     echoPath(localAddress, address, interfaceMtu),
     ringProbes(),
   ]);
   const line = tcp.kind === 'chorale' ? tcp.line : undefined;
   const report = line === undefined || keys === undefined ? undefined : decodeReport(line, keys);
-  return { ...route, interfaceMtu, tcp: tcp.kind, report, echo, udp, view, heard, answered };
+  return { ...route, interfaceMtu, tcp: tcp.kind, report, askedMs: [fromMs, toMs], echo, udp, view, heard, answered };
 }
 
 /**

@@ -76,6 +76,8 @@ export interface DurabilityStatus {
   readonly unanimous: boolean;
   /** This node's disk counts towards commits. */
   readonly counts: boolean;
+  /** False while the disks of too many members fail. */
+  readonly canCommit?: boolean;
   readonly disk: 'ok' | 'slow' | 'failing';
   readonly logBytes: number;
   readonly snapshotBytes: number;

@@ -15,6 +15,8 @@ import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
 import { SingleRing } from '../totem/srp/single-ring.js';
 import type { RingStatistics } from '../totem/srp/statistics.js';
+import type { ServingState } from '../totem/wire/health-report.js';
+import type { QuorumView } from '../host/plugin.js';
 import type { Capabilities } from '../host/capabilities.js';
 import type { ClientGate, ClientHub, Credentials } from '../host/client-hub.js';
 import { ClockScope } from '../host/clock-scope.js';
@@ -118,6 +120,7 @@ export class ChoraleNode {
       witness: bindings.witness,
       leases: bindings.leases,
       ballotOf: (members) => this.host.ballot(members),
+      servingState: () => this.servingState(),
       littleEndian,
       ...(options.firstSeq === undefined ? {} : { firstSeq: options.firstSeq }),
       ...(options.firstTokenSeq === undefined ? {} : { firstTokenSeq: options.firstTokenSeq }),
@@ -290,6 +293,11 @@ export class ChoraleNode {
     return this.ring;
   }
 
+  /** @internal The faulty paths, and the nodes that are slow or wait. */
+  get health(): SingleRing['health'] {
+    return this.ring.health;
+  }
+
   get leaseStatus(): LeaseStatus | undefined {
     return this.ring.leaseStatus;
   }
@@ -347,6 +355,13 @@ export class ChoraleNode {
       clients: this.hub.clientCount(),
       services: Object.fromEntries(this.host.services.map((service) => [service.name, service.dump()])),
     };
+  }
+
+  private servingState(): ServingState {
+    if ((this.host.service('quorum')?.engine as QuorumView | undefined)?.quorate !== true) return 'inquorate';
+    const durable = this.host.services.flatMap(({ running, durability }) => (running && durability?.status) || []);
+    if (durable.some(({ state, canCommit }) => state === 'unavailable' || canCommit === false)) return 'blocked';
+    return durable.every(({ state }) => state === 'serving') ? 'serving' : 'recovering';
   }
 
   private nextToken(): Promise<void> {

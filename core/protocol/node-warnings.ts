@@ -7,6 +7,7 @@ import type { Overview } from './overview.js';
 const SLOW_ROTATION = 0.25;
 /** A membership change is reported for this long. */
 const RECENT_MS = 60_000;
+const MAX_LISTED_PATHS = 8;
 
 /** The node's warnings, the most severe first. Each includes a remedy. */
 export function warningsOf(overview: Overview): string[] {
@@ -15,6 +16,7 @@ export function warningsOf(overview: Overview): string[] {
     ...parentWarnings(overview),
     ...quorumWarnings(overview),
     ...packetWarnings(overview),
+    ...healthWarnings(overview),
     ...memberWarnings(overview),
     ...networkWarnings(overview),
     ...leaseWarnings(overview),
@@ -99,15 +101,55 @@ function packetWarnings(overview: Overview): string[] {
   return warnings;
 }
 
+/** The running nodes that the admission rule keeps out; this node may be among them. */
+export function waitingNodes({ health }: Overview): { nodeId: number; waitMs: number; reason: string }[] {
+  return [
+    ...(health?.nodes ?? []).filter(({ waitMs }) => waitMs > 0).map((node) => ({ ...node, reason: 'flapping' })),
+    ...(health?.backoffs ?? []).map((node) => ({ ...node, reason: 'backoff' })),
+  ];
+}
+
+function healthWarnings(overview: Overview): string[] {
+  const { paths = [], nodes = [] } = overview.health ?? {};
+  const percent = (share: number): string => `${Math.round(100 * share)} %`;
+  const ofPaths = (state: string, text: (list: string) => string): string[] => {
+    const all = paths
+      .filter((path) => path.state === state)
+      .sort((a, b) => a.from - b.from || a.to - b.to)
+      .map(({ from, to, loss, via }) => {
+        const detail = state === 'lossy' ? ` (${percent(loss)})` : via === undefined ? '' : ` through node ${via}`;
+        return `from node ${from} to node ${to}${detail}`;
+      });
+    const more = all.length > MAX_LISTED_PATHS ? ` and ${all.length - MAX_LISTED_PATHS} more` : '';
+    return all.length === 0 ? [] : [text(all.slice(0, MAX_LISTED_PATHS).join(', ') + more)];
+  };
+  return [
+    ...waitingNodes(overview).map(({ nodeId, waitMs, reason }) =>
+      reason === 'flapping'
+        ? `node ${nodeId} waits because it lost its lease twice within a minute, and rejoins after ${Math.ceil(waitMs / 1000)} s more without a fault; check its network and its CPU time`
+        : `node ${nodeId} waits because merges with it keep failing, for ${Math.ceil(waitMs / 1000)} s or until a path is repaired; run chorale doctor there`,
+    ),
+    ...ofPaths('broken', (list) => `the path is broken ${list}; check cables, routes and firewalls`),
+    ...ofPaths('relayed', (list) => `packets are relayed ${list}; repair the direct path`),
+    ...ofPaths('lossy', (list) => `the path is lossy ${list}; look for a bad cable or an overloaded network`),
+    ...nodes
+      .filter(({ slow }) => slow)
+      .map(
+        ({ nodeId, stalled }) =>
+          `node ${nodeId} delays the token: its daemon is stalled ${percent(stalled)} of the time; check its CPU time, priority and swapping`,
+      ),
+  ];
+}
+
 function memberWarnings(overview: Overview): string[] {
   const { nodes, status, lastChange, nowMs } = overview;
-  const running = nodesWithAnotherKey(overview);
+  const running = [...nodesWithAnotherKey(overview), ...waitingNodes(overview)].map(({ nodeId }) => nodeId);
   const missing = nodes
-    .filter((node) => !node.member && !node.local && !running.includes(node))
+    .filter((node) => !node.member && !node.local && !running.includes(node.nodeId))
     .map(({ nodeId, name }) => (name ? `${nodeId} (${name})` : nodeId));
   const unlisted = nodes.filter(({ member, addresses }) => member && addresses.length === 0);
   const warnings: string[] = [];
-  if (missing.length > 0 && status.ringId !== undefined) {
+  if (missing.length > 0 && status.ringId !== undefined && !running.includes(status.nodeId)) {
     warnings.push(`not on this ring: node ${missing.join(', ')}; check whether choraled or corosync runs there`);
   }
   if (unlisted.length > 0) {

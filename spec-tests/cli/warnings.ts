@@ -1,4 +1,4 @@
-import type { FailoverView } from '../../core/protocol/control.proto.js';
+import type { FailoverView, HealthView } from '../../core/protocol/control.proto.js';
 import type { Overview } from '../../core/protocol/overview.js';
 import { monitoring as amfMonitoring } from '../../plugins/amf/monitoring.js';
 import { client, overview } from './overviews.js';
@@ -43,6 +43,10 @@ const failed = { ...overview().status.services[0]!, state: 'failed' as const, fa
 const qdevice = { name: 'Qdevice', votes: 1, alive: false, castsVote: false, masterWins: false };
 const NOTHING_REJECTED = { undecryptablePackets: 0, undecryptable: [], unlistedPackets: 0, unlisted: [] };
 const sender = (address: string, persistent = true) => ({ address, persistent });
+const withHealth = (changes: Partial<HealthView>): Overview =>
+  overview({ health: { paths: [], nodes: [], backoffs: [], ...changes } });
+const third = { nodeId: 3, stalled: 0, slow: false, waitMs: 0, roundTripMs: 0 };
+const path = { from: 1, to: 3, loss: 0.3 };
 /** What a node sees that is worth attention, and its warning. */
 export const WARNED: readonly [what: string, overview: Overview, text: RegExp][] = [
   ['no ring', withStatus({ state: 'gather' }), /state gather/],
@@ -71,6 +75,16 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
     overview({ keys: { sending: 'a', wanted: 'b', accepted: ['a', 'b'], stalledBy: [2] } }),
     /key rotation waits for node 2/,
   ],
+  [
+    'a flapping node',
+    { ...withHealth({ nodes: [{ ...third, waitMs: 6500 }] }), nodes: missing },
+    /node 3 waits .* after 7 s/,
+  ],
+  ['failed merges', withHealth({ backoffs: [{ nodeId: 3, waitMs: 9000 }] }), /node 3 waits because merges .* 9 s/],
+  ['a slow node', withHealth({ nodes: [{ ...third, stalled: 0.8, slow: true }] }), /node 3 delays the token.* 80 %/],
+  ['a broken path', withHealth({ paths: [{ ...path, state: 'broken' }] }), /broken from node 1 to node 3;/],
+  ['a lossy path', withHealth({ paths: [{ ...path, state: 'lossy' }] }), /lossy from node 1 to node 3 \(30 %\)/],
+  ['a relayed path', withHealth({ paths: [{ ...path, state: 'relayed', via: 2 }] }), /to node 3 through node 2;/],
   ['a missing node', overview({ nodes: missing }), /not on this ring: node 3 \(n3\)/],
   ['a node that is not configured', overview({ nodes: foreign }), /not in the nodelist: node 9/],
   [

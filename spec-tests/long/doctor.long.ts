@@ -166,6 +166,30 @@ describe('chorale doctor on laboratory hosts', function () {
     expect(checks).to.include.members(['daemon', 'key', 'ring-port', 'mtu', 'settings']);
   });
 
+  for (const settings of [KNET, UDPU]) {
+    it(`recognizes a killed daemon on ${settings.transport} at once, and without ICMP errors`, async () => {
+      const [first, , third] = create(settings).start('chorale', 'chorale', 'chorale');
+      await lab.oneRing();
+      await eventually('the liveness connections', async () =>
+        (await overviewOf(first!)).failover!.members.every(({ process }) => process),
+      );
+      lab.firewall(1, 'icmp type destination-unreachable drop');
+      await third!.kill();
+      await first!.on([1, 2]);
+      expectFaults(await doctor(1), /^3 problem ring-port: .* its daemon has ended/);
+    });
+  }
+
+  it('finds a wrong clock from both sides', async () => {
+    create({ ...KNET, nodes: 2 }).start('chorale');
+    writeFileSync(lab.file('ahead.cjs'), 'const { now } = Date; Date.now = () => now() + 7_230_000;');
+    const environment = { NODE_OPTIONS: `--require ${lab.file('ahead.cjs')}` };
+    Object.assign(lab.daemon(2, 'chorale'), { environment }).start();
+    await lab.oneRing();
+    expectFaults(await doctor(1), /^2 warning clock: its clock is 2 h.* ahead of/);
+    expectFaults(await doctor(2), /^1 warning clock: its clock is 2 h.* behind/);
+  });
+
   it('tells a stopped daemon from a host that is down', async () => {
     await create(KNET).start('chorale')[0]!.on([1]);
     lab.cut(3, 0);

@@ -117,6 +117,7 @@ export class NodeOverview {
       ...(log.failure === undefined ? {} : { logFailure: log.failure }),
       ...(storeFailure === undefined ? {} : { storeFailure }),
       failover: this.failover(config),
+      health: node.health,
       ...(node.failover.changeTookMs === undefined ? {} : { changeTookMs: node.failover.changeTookMs }),
     });
   }
@@ -150,10 +151,15 @@ export class NodeOverview {
     const others = node.members.filter((nodeId) => !known.some((one) => one.nodeId === nodeId));
     const addressesOf = (nodeId: number): string[] =>
       this.dependencies.peers().flatMap((peer) => (peer.nodeId === nodeId ? [peer.address] : []));
+    const departures = new Map(
+      this.history.changes.flatMap(({ left }) => left.map(({ nodeId, why }) => [nodeId, why])),
+    );
+    for (const nodeId of node.members) departures.delete(nodeId);
     return [...known, ...others.map((nodeId) => ({ nodeId, addresses: addressesOf(nodeId) }))].map((one) => ({
       ...one,
       local: one.nodeId === node.nodeId,
       member: node.members.includes(one.nodeId),
+      ...(departures.has(one.nodeId) && { departure: departures.get(one.nodeId)! }),
       ...votesOf(node, one.nodeId),
     }));
   }

@@ -58,6 +58,7 @@ export function statusOf<S>({
     voters: voters?.nodes.filter((_, at) => voters.votes[at]! > 0) ?? [],
     unanimous: voters?.unanimous ?? false,
     counts: health.state === 'ok' && epoch?.durable.has(nodeId) === true && voters?.nodes.includes(nodeId) === true,
+    canCommit: epoch?.canCommit ?? true,
     disk: health.state,
     logBytes: sizes.entries,
     snapshotBytes: sizes.snapshot,

@@ -17,7 +17,7 @@ const POLL_MS = 1000;
 /** Lease events that the rest of the state machine acts on. */
 export interface LeaseListener {
   /** This node no longer holds leases from a quorum. */
-  leaseExpired(): void;
+  leaseExpired(deadline: number, leaseMs: number): void;
   /** This node's grants to these nodes have expired. */
   grantsExpired(nodes: readonly number[], silentMs: number): void;
   /** This node's lease offer differs from the one it made for the current ring. */
@@ -211,7 +211,7 @@ export class Leases {
     cells.store(Cell.NEEDED_VOTES, 0);
     cells.store(Cell.DEADLINE, (this.deadline = NEVER));
     this.grants.refuseAllBut([]);
-    this.listener.leaseExpired();
+    this.listener.leaseExpired(cells.load(Cell.EXPIRED_AT), this.ringMs);
   }
 
   private get ownMs(): number {

@@ -1,4 +1,5 @@
 import type { Timer } from '../../base/clock.js';
+import { FlapDamping } from '../failure/flap-damping.js';
 import { MCAST_HEADER_BYTES } from '../wire/mcast.js';
 import {
   encodeHoldCancel,
@@ -7,7 +8,7 @@ import {
   MERGE_DETECT_BYTES,
   type Join,
 } from '../wire/membership.js';
-import type { RingState } from './ring-state.js';
+import type { RingState, SingleRingOptions } from './ring-state.js';
 
 /** A running node that was failed by a member of this ring, or that failed one, because connectivity is not symmetric. */
 interface ExcludedNode {
@@ -33,7 +34,10 @@ const PROBE_MS = 1000;
 const ACCUSER_PROBES = 30;
 
 /**
- * Running nodes that cannot be on this ring, because one direction between them and a member is broken. Their frames arrive all the
+ * The admission rule: two rings do not merge while the merged ring would break again. A flapping node excludes all others
+ * (failure/flap-damping.ts), and sends them nothing that starts a merge.
+ *
+ * Other running nodes cannot be on this ring because one direction between them and a member is broken. Their frames arrive all the
  * time, and a ring that tried to merge at each would never stay operational. A merge is tried when connectivity has changed, which the
  * node that could not receive before is the one to detect. So each node sends periodic probes, but only to nodes that may not have
  * received its frames. This also spares Corosync members, which would enter GATHER at every foreign frame.
@@ -63,8 +67,16 @@ export class ExcludedNodes {
   /** Nodes that announced themselves and then sent no JOIN: how often in a row, and until when their frames start no merge. */
   private readonly unanswered = new Map<number, { count: number; until: number }>();
   private readonly timer: Timer;
+  readonly damping: FlapDamping;
 
-  constructor(private readonly ring: RingState) {
+  constructor(
+    private readonly ring: RingState,
+    options: SingleRingOptions,
+  ) {
+    this.damping = new FlapDamping(ring, options, () => {
+      ring.isSilenced = false;
+      this.probe();
+    });
     this.timer = ring.clock.timer(() => this.probe());
   }
 
@@ -75,6 +87,17 @@ export class ExcludedNodes {
   /** Whether any node is excluded. If so, this class sends the only MERGE frames. */
   get hasAny(): boolean {
     return this.known.size > 0;
+  }
+
+  /** The nodes whose frames start no merge, and the time until they do. */
+  get backoffs(): { nodeId: number; waitMs: number }[] {
+    const now = this.ring.clock.now();
+    const current = new Map(
+      [...this.unanswered, ...this.known]
+        .filter(([, { until }]) => until > now)
+        .map(([node, { until }]) => [node, until]),
+    );
+    return [...current].map(([nodeId, until]) => ({ nodeId, waitMs: until - now }));
   }
 
   /** The ring is left; GATHER begins. */
@@ -99,7 +122,7 @@ export class ExcludedNodes {
 
   joinReceived({ from, sender, failedList }: Join): void {
     const { ring, joinSenders } = this;
-    if (from === ring.nodeId) return;
+    if (from === ring.nodeId || ring.isWaiting) return;
     this.failedLists.set(from, failedList);
     this.unanswered.delete(from);
     if (sender === 0) {
@@ -126,7 +149,7 @@ export class ExcludedNodes {
   receivesAgain(): void {
     this.hasReceiveFailure = false;
     this.known.clear();
-    this.ring.isSilenced = false;
+    this.ring.isSilenced = this.ring.isWaiting;
   }
 
   /** This node has failed another by its own decision. */
@@ -145,7 +168,7 @@ export class ExcludedNodes {
     for (const node of joinSenders.keys())
       if (this.hasReceiveFailure || (failed.has(node) && this.rejectsRing(node))) this.exclude(node);
     this.noteUnanswered();
-    ring.isSilenced = known.size > 0 && ring.members.length === 1;
+    ring.isSilenced = ring.isWaiting || (known.size > 0 && ring.members.length === 1);
     if (ring.members.length < ring.nodes.size) this.timer.start(PROBE_MS);
     else this.timer.stop();
   }
@@ -155,6 +178,7 @@ export class ExcludedNodes {
    * answers, and each attempt would stop the ring until the consensus timeout. It sends a JOIN as soon as it receives a probe.
    */
   admitsForeign(node: number): boolean {
+    this.damping.foreign(node);
     if (this.ignores(node) || this.ring.clock.now() < (this.unanswered.get(node)?.until ?? -Infinity)) return false;
     this.announced.add(node);
     return true;
@@ -175,9 +199,10 @@ export class ExcludedNodes {
     this.announced.clear();
   }
 
-  /** Whether frames from this node are ignored: it is excluded and its backoff has not expired. */
+  /** Whether frames from this node are ignored: this node waits, or the other is excluded and its backoff has not expired. */
   ignores(node: number): boolean {
     const { ring } = this;
+    if (ring.isWaiting) return node !== ring.nodeId;
     const exclusion = this.known.get(node);
     if (exclusion === undefined || (ring.phase !== 'operational' && ring.procList.has(node))) return false;
     return ring.clock.now() < exclusion.until;
@@ -187,13 +212,14 @@ export class ExcludedNodes {
   ignoresJoin({ from, procList, failedList }: Join): boolean {
     const { nodeId } = this.ring;
     if (!this.ignores(from)) return false;
+    if (this.ring.isWaiting) return true;
     return !procList.includes(nodeId) || (failedList.includes(nodeId) && !this.known.get(from)!.accuses);
   }
 
   /** A node that this node itself failed is not excluded: any frame from it shows that connectivity has changed. */
   private exclude(node: number): void {
     const { known, failures, ring } = this;
-    if (known.has(node) || this.failedHere.has(node) || ring.members.includes(node)) return;
+    if (ring.isWaiting || known.has(node) || this.failedHere.has(node) || ring.members.includes(node)) return;
     const now = ring.clock.now();
     const hasReceiveFailure = this.receiveFailures.has(node);
     const detectionMs = ring.parameters.tokenMs + ring.parameters.consensusMs;
@@ -216,30 +242,20 @@ export class ExcludedNodes {
     const { ring, known, receiveFailures } = this;
     if (ring.stopped || ring.phase !== 'operational') return;
     this.timer.start(PROBE_MS);
-    if (this.hasReceiveFailure) return;
+    if (this.hasReceiveFailure || ring.isWaiting) return;
     const longest = ring.payloadBytes + MCAST_HEADER_BYTES;
     const isAccuserAsked = !this.hasSilentNode || ++this.probes % ACCUSER_PROBES === 0;
     for (const node of ring.nodes) {
       if (ring.members.includes(node)) continue;
       const probe = { sender: ring.nodeId, target: node, from: ring.nodeId, ringId: ring.ringId };
       const bytes = receiveFailures.has(node) ? longest : HOLD_CANCEL_BYTES;
-      this.send(node, bytes, (offset) => encodeHoldCancel(ring.view, offset, probe, ring.littleEndian));
+      ring.sendControl(node, bytes, (offset) => encodeHoldCancel(ring.view, offset, probe, ring.littleEndian));
       if (known.has(node) && !(isAccuserAsked && node === this.accuser)) continue;
       ring.statistics.mergesSent++;
       const merge = { ...probe, target: 0 };
-      this.send(node, MERGE_DETECT_BYTES, (offset) => encodeMergeDetect(ring.view, offset, merge, ring.littleEndian));
+      ring.sendControl(node, MERGE_DETECT_BYTES, (offset) =>
+        encodeMergeDetect(ring.view, offset, merge, ring.littleEndian),
+      );
     }
-  }
-
-  private send(node: number, bytes: number, encode: (offset: number) => void): void {
-    const { frames, transport } = this.ring;
-    const frame = frames.allocate(bytes);
-    if (frame < 0) return;
-    const offset = frames.offsetOf(frame);
-    frames.bytes.fill(0, offset, offset + bytes);
-    encode(offset);
-    transport.unicast(frame, bytes, node);
-    transport.flush();
-    frames.release(frame);
   }
 }

@@ -1,6 +1,7 @@
 import type { FrameBatch } from '../../net/transport.js';
 import { sameRing } from '../../base/ring.js';
 import { byteOrderOf, FrameType, frameTypeOf } from '../wire/header.js';
+import { decodeReport } from '../wire/health-report.js';
 import {
   isEncapsulated,
   MCAST_HEADER_BYTES,
@@ -169,6 +170,8 @@ export class FrameDispatcher {
       ring.statistics.malformed++;
       return;
     }
+    const report = cancel.ringId.representative === 0 && decodeReport(ring.view, offset, length, littleEndian);
+    if (report) return this.phases.health?.received(report);
     ring.statistics.holdCancelsReceived++;
     if (!sameRing(cancel.ringId, ring.ringId)) {
       if (cancel.target === ring.nodeId) this.foreign(cancel.sender, cancel.ringId.seq, 'a probe');

@@ -1,4 +1,5 @@
 import type { Timer } from '../../base/clock.js';
+import { ENDED } from '../../base/witness.js';
 import { EndedProcesses } from '../failure/ended-processes.js';
 import type { Leases } from '../failure/leases.js';
 import { MAX_MEMBERS } from '../wire/header.js';
@@ -24,8 +25,6 @@ export interface MembershipListener {
   processEnded(node: number): void;
 }
 
-/** The departure reason of a node whose process is reported to have exited and that does not answer. */
-const ENDED = 'its process has ended';
 /** The interval of checks whether the store has persisted the next ring sequence. */
 const STORE_POLL_MS = 1;
 

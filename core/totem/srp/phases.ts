@@ -2,6 +2,7 @@ import { invariant } from '../../base/invariant.js';
 import type { Timer } from '../../base/clock.js';
 import { sameRing } from '../../base/ring.js';
 import { Contact } from '../failure/contact.js';
+import { HealthReports } from '../failure/health-reports.js';
 import { Leases } from '../failure/leases.js';
 import type { CommitToken } from '../wire/membership.js';
 import { commitTarget, createCommitToken, fillEntry, isAcceptable, isConfirmation, sendCommitToken } from './commit.js';
@@ -32,6 +33,8 @@ export class RingPhases {
   readonly pause: PauseDetector;
   /** Undefined if this node has no lease agent. */
   readonly leases: Leases | undefined;
+  /** Undefined likewise: the backbone of several rings has its own diagnosis. */
+  readonly health: HealthReports | undefined;
   readonly contact: Contact;
   /** A commit token that waits until this node's grants to the nodes outside the new ring have expired. */
   private heldCommitToken: CommitToken | undefined;
@@ -48,11 +51,14 @@ export class RingPhases {
     // Recordings number the timers in the order of their creation, so the order of these parts is fixed.
     this.recovery = new Recovery(ring);
     this.sequences = new RingSequences(ring);
-    this.excluded = new ExcludedNodes(ring);
+    this.excluded = new ExcludedNodes(ring, options);
     this.leases =
       options.leases &&
       new Leases(ring, options.leases, options.ballotOf ?? (() => undefined), {
-        leaseExpired: () => this.membership.leaveAlone(),
+        leaseExpired: (deadline, leaseMs) => {
+          this.excluded.damping.leaseExpired(deadline, leaseMs);
+          this.membership.leaveAlone();
+        },
         grantsExpired: (nodes, silentMs) => {
           if (ring.phase === 'operational') ring.change.silentSince = ring.clock.now() - silentMs;
           this.membership.failNodes(nodes, `it has been silent for ${silentMs} ms`);
@@ -62,7 +68,10 @@ export class RingPhases {
     this.contact = new Contact(ring, this.leases);
     const forming = {
       abandonForming: () => this.abandonForming(),
-      gathering: () => this.timers.stop(),
+      gathering: () => {
+        this.timers.stop();
+        this.health?.suspect(ring.clock.now());
+      },
       formRing: (members: readonly number[], ringSeq: number) =>
         this.enterCommit(createCommitToken(ring, members, ringSeq)),
       awaitCommitToken: () => this.timers.awaitToken(),
@@ -81,6 +90,7 @@ export class RingPhases {
       tokenArrived: (now) => {
         this.leases?.tokenArrived(now);
         this.contact.tokenArrived(now);
+        this.health?.tokenArrived(now);
         this.membership.tokenArrived();
       },
       tokenAccepted: () => this.timers.tokenAccepted(),
@@ -98,6 +108,9 @@ export class RingPhases {
         if (ring.phase === 'operational' && ring.isRepresentative) this.membership.sendMergeDetect();
       },
     });
+    // A ring without leases keeps no node waiting.
+    const state = () => (this.leases?.leaseMs === 0 ? undefined : options.servingState?.()) ?? 'inquorate';
+    this.health = options.leases && new HealthReports(ring, this.excluded.damping, state);
   }
 
   begin(): void {
@@ -119,6 +132,7 @@ export class RingPhases {
     this.leases?.stop();
     this.ring.witness?.close();
     this.excluded.stop();
+    this.health?.stop();
     this.timers.stop();
     ring.transport.close();
   }

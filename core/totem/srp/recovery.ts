@@ -127,7 +127,7 @@ export class Recovery {
       const source = queue.offsetAt(old);
       ring.frames.bytes.copyWithin(offset + MCAST_HEADER_BYTES, source, source + bytes);
       ring.forming.insertOwn(token.seq, frame, bytes + MCAST_HEADER_BYTES);
-      ring.transport.multicast(frame, bytes + MCAST_HEADER_BYTES, false);
+      if (!ring.isWaiting) ring.transport.multicast(frame, bytes + MCAST_HEADER_BYTES, false);
       this.originated = old;
       this.waitingCount--;
       sent++;

@@ -7,6 +7,7 @@ import type { Witness } from '../../base/witness.js';
 import { LARGE_FRAME_BYTES, type FrameMemory } from '../../net/frame-memory.js';
 import type { Transport } from '../../net/transport.js';
 import type { RingId } from '../../base/ring.js';
+import type { ServingState } from '../wire/health-report.js';
 import { MCAST_OVERHEAD } from '../wire/mcast.js';
 import { ChangeCauses } from './change-causes.js';
 import { ChangeClock } from './change-times.js';
@@ -38,6 +39,8 @@ export interface SingleRingOptions {
   readonly leases?: LeaseBinding | undefined;
   /** The quorum provider's votes for these members; missing or undefined if there is no provider. */
   readonly ballotOf?: (members: readonly number[]) => Ballot | undefined;
+  /** Whether the services work with the present members. */
+  readonly servingState?: () => ServingState;
   /** Byte order of the frames this node writes; every node reads both. Default: little-endian. */
   readonly littleEndian?: boolean;
   /** Sequence numbers a new ring starts after, for tests of the wrap-around; all nodes must agree. Default 0. */
@@ -127,6 +130,8 @@ export class RingState {
   longestReceived = 0;
   /** New messages are not multicast: they would reach only excluded nodes and disturb their rings (excluded-nodes.ts). */
   isSilenced = false;
+  /** This node flaps and stays alone, so its control frames go only to itself (failure/flap-damping.ts). */
+  isWaiting = false;
   /** The token's seq at the previous visit. */
   seqAtLastVisit = 0;
   /** With leases the token is held for at most this long. */
@@ -200,6 +205,20 @@ export class RingState {
     return this.frames.free < FRAMES_FOR_CONTROL;
   }
 
+  /** Sends a control frame, padded with zeros, to one node or to all others. */
+  sendControl(node: number | undefined, bytes: number, encode: (offset: number) => void): void {
+    const { frames, transport } = this;
+    const frame = frames.allocate(bytes);
+    if (frame < 0) return;
+    const offset = frames.offsetOf(frame);
+    frames.bytes.fill(0, offset, offset + bytes);
+    encode(offset);
+    if (node === undefined) transport.multicast(frame, bytes, false);
+    else transport.unicast(frame, bytes, node);
+    transport.flush();
+    frames.release(frame);
+  }
+
   /** Encodes a short control frame into a frame of its own, multicasts it (to itself too) and flushes. */
   multicastControl(bytes: number, encode: (offset: number) => number): void {
     const frame = this.frames.allocate(bytes);
@@ -208,7 +227,8 @@ export class RingState {
       return;
     }
     const length = encode(this.frames.offsetOf(frame));
-    this.transport.multicast(frame, length, true);
+    if (this.isWaiting) this.transport.unicast(frame, length, this.nodeId);
+    else this.transport.multicast(frame, length, true);
     this.transport.flush();
     this.frames.release(frame);
   }

@@ -134,6 +134,12 @@ export class SingleRing implements RingPort, FrameReceiver {
       .map((nodeId) => ({ nodeId, host: roundTripsMs?.has(nodeId) === true, givesUp: leaseMs > 0 }));
   }
 
+  /** @internal The faulty paths, and the nodes that are slow or wait. */
+  get health() {
+    const { health, excluded } = this.phases;
+    return { paths: [], nodes: [], ...health?.diagnosis, backoffs: excluded.backoffs };
+  }
+
   /** The duration of the last membership change; undefined before the second ring. */
   get changeTookMs(): number | undefined {
     return this.ring.change.lastMs;

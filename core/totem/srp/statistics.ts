@@ -4,6 +4,8 @@ export class RingStatistics {
   tokensSent = 0;
   /** First tokens of rings that this node sent as their representative. */
   tokensOriginated = 0;
+  /** Times that a token was overdue for retransmission. */
+  tokensLate = 0;
   messagesSent = 0;
   messagesReceived = 0;
   messagesDelivered = 0;

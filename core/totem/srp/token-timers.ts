@@ -109,6 +109,7 @@ export class TokenTimers {
 
   private retransmitToken(): void {
     if (this.ring.phase === 'gather') return;
+    this.ring.statistics.tokensLate++;
     const delayMs = this.delays.again();
     // Otherwise a rotation that load has lengthened would make every member retransmit, and wake its successor, many times.
     if (this.visit.hasMovedOn) return;

@@ -40,6 +40,8 @@ export interface Mutation {
     | 'map'
     | 'durable'
     | 'authority'
+    | 'flapping'
+    | 'diagnosis'
     | 'sessions'
     | 'defined'
     | 'locks'

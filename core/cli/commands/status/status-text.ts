@@ -11,7 +11,7 @@ import type { Style } from '../../../command/style.js';
 import { fieldLines, right, tableLines, tableOf } from '../../../command/table.js';
 import { failoverField } from './failover-text.js';
 import { linkTable } from './link-table.js';
-import { warningsOf } from '../../../protocol/node-warnings.js';
+import { waitingNodes, warningsOf } from '../../../protocol/node-warnings.js';
 
 const MEANING: Readonly<Record<NodeState, string>> = {
   new: 'not started yet',
@@ -27,6 +27,9 @@ const MEANING: Readonly<Record<NodeState, string>> = {
 
 /** Rows of clients and of groups that are shown without --all. */
 const MAX_ROWS = 8;
+
+/** A member with such a round trip slows the token noticeably. It may be meant to be far away, so this is no warning. */
+const DISTANT_MS = 40;
 
 export interface StatusOptions {
   /** Show all clients and groups. */
@@ -158,10 +161,13 @@ function changeField({ lastChange, nowMs, changeTookMs }: Overview): [string, st
   return [['change', `${text}, ${ago}${took}; ${count} since the start`]];
 }
 
-function tokenText({ status, tokenAgeMs, tokenTimeoutMs, totals }: Overview): string {
+function tokenText({ status, tokenAgeMs, tokenTimeoutMs, totals, health }: Overview): string {
   if (tokenAgeMs === undefined) return 'not seen yet';
   const rotation = status.rotationMs > 0 ? `rotation ${status.rotationMs.toFixed(2)} ms, ` : '';
-  return `${rotation}seen ${Math.round(tokenAgeMs)} ms ago, timeout ${tokenTimeoutMs} ms (${totals.tokensLost} lost so far)`;
+  const distant = (health?.nodes ?? [])
+    .filter(({ nodeId, roundTripMs }) => roundTripMs >= DISTANT_MS && status.members.includes(nodeId))
+    .map(({ nodeId, roundTripMs }) => `; round trip to node ${nodeId} ${Math.round(roundTripMs)} ms`);
+  return `${rotation}seen ${Math.round(tokenAgeMs)} ms ago, timeout ${tokenTimeoutMs} ms (${totals.tokensLost} lost so far)${distant.join('')}`;
 }
 
 function encryptionField({ links, keys }: Overview, style: Style): [string, string][] {
@@ -213,7 +219,9 @@ function clientsText({ clients }: Overview): string {
   return [...counts].map(([service, count]) => `${count} of ${service}`).join(', ');
 }
 
-function nodeTable({ nodes }: Overview, style: Style): string[] {
+function nodeTable(overview: Overview, style: Style): string[] {
+  const { nodes } = overview;
+  const waiting = waitingNodes(overview).map(({ nodeId }) => nodeId);
   const voting = nodes.some(({ votes }) => votes !== undefined);
   const columns = [right('nodeid'), 'name', 'address', ...(voting ? [right('votes')] : []), 'state'];
   const rows = nodes.map((node) => [
@@ -225,7 +233,7 @@ function nodeTable({ nodes }: Overview, style: Style): string[] {
       ? 'satellite, this node'
       : node.member
         ? style.green(node.local ? 'member, this node' : 'member')
-        : style.red('not on the ring'),
+        : style.red(waiting.includes(node.nodeId) ? 'not on the ring, waits' : 'not on the ring'),
   ]);
   return tableLines(columns, rows, style);
 }

@@ -1,4 +1,5 @@
 import type { NodeState } from '../../../protocol/node-status.js';
+import { waitingNodes } from '../../../protocol/node-warnings.js';
 import type { Overview } from '../../../protocol/overview.js';
 import type { NodeSnapshot } from '../queries.js';
 import type { Metric } from './exposition.js';
@@ -94,6 +95,27 @@ const TRAFFIC: readonly Metric<NodeSnapshot>[] = [
   ),
 ];
 
+const HEALTH: readonly Metric<NodeSnapshot>[] = [
+  gauge('path_fault', '1 for each direction between two nodes whose state is broken, lossy or relayed', ({ health }) =>
+    health?.paths.map(({ from, to, state, via }) => [{ from, to, state, via: via ?? '' }, 1]),
+  ),
+  gauge('path_loss_ratio', 'Share of the packets that such a path loses', ({ health }) =>
+    health?.paths.map(({ from, to, loss }) => [{ from, to }, loss]),
+  ),
+  gauge('node_slow', 'Whether a node delays the token, because its daemon stalls', ({ nodes, health }) =>
+    nodes.map(({ nodeId }) => [
+      { node_id: nodeId },
+      Number(health?.nodes.find((one) => one.nodeId === nodeId)?.slow ?? 0),
+    ]),
+  ),
+  gauge('node_round_trip_seconds', 'Round-trip time to a node, while a fault is suspected', ({ health }) =>
+    health?.nodes.map(({ nodeId, roundTripMs }) => [{ node_id: nodeId }, roundTripMs / 1000]),
+  ),
+  gauge('node_wait_seconds', 'Remaining wait of a node outside the ring; the reason is flapping or backoff', (it) =>
+    waitingNodes(it).map(({ nodeId, reason, waitMs }) => [{ node_id: nodeId, reason }, waitMs / 1000]),
+  ),
+];
+
 const SERVICES: readonly Metric<NodeSnapshot>[] = [
   gauge('quorate', 'Whether this node is quorate', ({ quorum }) => Number(quorum.quorate)),
   gauge('quorum_votes', 'Total votes present', ({ quorum }) => votes(quorum, quorum.totalVotes)),
@@ -132,4 +154,4 @@ function votes({ provider }: Overview['quorum'], count: number): number | undefi
   return provider === 'none' ? undefined : count;
 }
 
-export const NODE_METRICS: readonly Metric<NodeSnapshot>[] = [...RING, ...TRAFFIC, ...SERVICES];
+export const NODE_METRICS: readonly Metric<NodeSnapshot>[] = [...RING, ...TRAFFIC, ...HEALTH, ...SERVICES];

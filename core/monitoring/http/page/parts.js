@@ -8,6 +8,9 @@ const STATES = {
   waiting: ['bad', 'has no network'],
 };
 
+/** A round trip from this length on is shown. */
+const DISTANT_MS = 40;
+
 export function summary({ overview }) {
   const { quorum, status, nodes } = overview;
   const [kind, text] = STATES[status.state] ?? ['bad', `is looking for other nodes (${status.state})`];
@@ -35,6 +38,12 @@ export function nodesPart(snapshot) {
 }
 
 function nodeState({ overview, history, plainMembers }, { nodeId, member, local }) {
+  const own = (list) => list?.find((one) => one.nodeId === nodeId);
+  const { waitMs, slow, roundTripMs } = own(overview.health?.nodes) ?? {};
+  if (waitMs > 0) return [state('warning', 'waits'), el('small', {}, ' it lost its lease twice within a minute')];
+  if (own(overview.health?.backoffs)) return [state('warning', 'waits'), el('small', {}, ' merges keep failing')];
+  if (member && slow) return state('warning', 'delays the token');
+  if (member && roundTripMs >= DISTANT_MS) return [state('good', 'on the ring'), ` ${shortTime(roundTripMs)} away`];
   if (local) return [state(member ? 'good' : 'bad', member ? 'on the ring' : 'not on a ring'), ' this node'];
   if (member) {
     const older = plainMembers.includes(nodeId) ? ' Corosync, or an older version' : '';

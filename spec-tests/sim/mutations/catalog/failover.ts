@@ -135,7 +135,7 @@ export const failoverMutations: readonly Mutation[] = [
     id: 'cut-off-node-keeps-its-ring',
     breaks: 'a node whose lease has expired leaves the ring at once',
     file: LEASES,
-    find: 'this.listener.leaseExpired();',
+    find: 'this.listener.leaseExpired(cells.load(Cell.EXPIRED_AT), this.ringMs);',
     replace: '',
     ...scenario('cuts', ...unheard()),
   },

@@ -1,0 +1,201 @@
+import type { Timer } from '../../base/clock.js';
+import type { RingState } from '../srp/ring-state.js';
+import { encodeReport, reportBytes } from '../wire/health-report.js';
+import type { HealthReport, Reception, ServingState } from '../wire/health-report.js';
+import { isSlow, LOSSY, pathFaults } from './diagnosis.js';
+import type { FlapDamping } from './flap-damping.js';
+
+/** A node reports at every tick, or in a larger cluster so that each receives this many reports per tick. */
+const TICK_MS = 200;
+const REPORTS_PER_TICK = 5;
+/** The interval while the only symptom is a missing node. */
+const SLOW_TICK_MS = 1000;
+/** A waiting node reports this many times per lease. */
+const REPORTS_PER_LEASE = 5;
+/** A node asks for reports for this long after a symptom. */
+const ASK_MS = 4000;
+/** Tokens are also retransmitted on a busy ring, so that is a symptom only after this long without reports. */
+const REST_MS = 10_000;
+/** A token or a timer that is this late shows a stall. */
+const LATE_MS = 50;
+/** Stalls are averaged over this time. The limits keep one pause or outage from making a node slow, or a path lossy. */
+const STALL_WINDOW_MS = 10_000;
+const MAX_STALL_MS = 1500;
+const MAX_BURST = 3;
+/** A longer gap in the sequence is a partition or a restart. */
+const MAX_GAP = 12;
+const LOSS_SMOOTHING = 0.02;
+
+interface Peer {
+  report: HealthReport;
+  at: number;
+  seq: number;
+  steadySince: number;
+  loss: number;
+  roundTripMs: number;
+}
+
+/**
+ * Exchanges health reports with all configured nodes, members or not, while any of them suspects a fault. A healthy ring sends none.
+ * They travel like the ring's messages, so they measure what the ring suffers, on every transport.
+ */
+export class HealthReports {
+  /** This node is among them. */
+  private readonly peers = new Map<number, Peer>();
+  private readonly timer: Timer;
+  private readonly startedAt: number;
+  private dueAt = Infinity;
+  private tickAt = 0;
+  private ticks = 0;
+  private seq = 0;
+  private stalled = 0;
+  private stalledAt = -Infinity;
+  private asksUntil = -Infinity;
+  private reportsUntil = -Infinity;
+  /** As of the last token visit. */
+  private visitAt = Infinity;
+  private requests = 0;
+  private tokensLate = 0;
+
+  constructor(
+    private readonly ring: RingState,
+    private readonly damping: FlapDamping,
+    private readonly state: () => ServingState,
+  ) {
+    this.timer = ring.clock.timer(() => this.tick());
+    this.startedAt = ring.clock.now();
+  }
+
+  /** The faulty paths, and the nodes that report. */
+  get diagnosis() {
+    const now = this.ring.clock.now();
+    const peers = [...this.peers.values()].filter(({ at }) => now - at < this.silenceMs);
+    const reports = peers.map(({ report }) => report);
+    const nodes = peers.map(({ report, roundTripMs }) => {
+      const { from: nodeId, stalled, waitMs } = report;
+      return { nodeId, stalled, slow: isSlow(report, reports), waitMs, roundTripMs };
+    });
+    return { paths: pathFaults(this.ring.nodeId, reports, this.silenceMs), nodes };
+  }
+
+  stop(): void {
+    this.timer.stop();
+  }
+
+  tokenArrived(now: number): void {
+    const { retransmitRequests, tokensLate, rotationMs } = this.ring.statistics;
+    const isLate = now - this.visitAt > this.ring.holdMs + 2 * LATE_MS || rotationMs > LATE_MS;
+    const wasRetransmitted = tokensLate !== this.tokensLate && now > this.reportsUntil + REST_MS;
+    if (isLate || wasRetransmitted || retransmitRequests !== this.requests) this.suspect(now);
+    this.visitAt = now;
+    this.requests = retransmitRequests;
+    this.tokensLate = tokensLate;
+  }
+
+  suspect(now: number): void {
+    this.asksUntil = now + ASK_MS;
+    this.reportFor(ASK_MS, now);
+  }
+
+  received(report: HealthReport): void {
+    const { nodeId, nodes, members, clock } = this.ring;
+    if (report.from === nodeId || !nodes.has(report.from)) return;
+    const now = clock.now();
+    this.record(report, now);
+    if (!members.includes(report.from)) this.suspect(now);
+    else if (report.asks) this.reportFor(this.silenceMs / 2, now);
+    if (report.waitMs > 0 && report.seq > 0) this.send(this.report(0, now), report.from);
+    this.damping.reportReceived(report, now);
+  }
+
+  private get ticksPerReport(): number {
+    return Math.ceil(this.ring.nodes.size / REPORTS_PER_TICK);
+  }
+
+  /** A longer silence is not chance. */
+  private get silenceMs(): number {
+    return 3 * Math.max(SLOW_TICK_MS, this.ticksPerReport * TICK_MS);
+  }
+
+  private reportFor(ms: number, now: number): void {
+    this.reportsUntil = Math.max(this.reportsUntil, now + ms);
+    if (this.dueAt > now + TICK_MS) this.schedule(0, now);
+  }
+
+  private schedule(delayMs: number, now: number): void {
+    this.dueAt = now + delayMs;
+    this.timer.start(delayMs);
+  }
+
+  private tick(): void {
+    const { ring, damping } = this;
+    const now = ring.clock.now();
+    const isLate = now - this.dueAt >= LATE_MS;
+    if (isLate) this.stalledAt = now;
+    // A daemon that has just started is loading its code and its state.
+    const stallMs = isLate && now - this.startedAt > STALL_WINDOW_MS ? Math.min(now - this.dueAt, MAX_STALL_MS) : 0;
+    this.stalled = this.stalled * Math.exp((this.tickAt - now) / STALL_WINDOW_MS) + stallMs / STALL_WINDOW_MS;
+    this.tickAt = now;
+    const isLossy = [...this.peers.values()].some(({ at, loss }) => now - at < this.silenceMs && loss > LOSSY / 3);
+    const isBroken = this.diagnosis.paths.length > 0;
+    if (stallMs > 2 * LATE_MS || isLossy || isBroken || ring.phase !== 'operational') this.suspect(now);
+    const isActive = now < this.reportsUntil;
+    if (ring.isWaiting) this.schedule(Math.min(TICK_MS, damping.leaseMs / REPORTS_PER_LEASE), now);
+    else if (isActive) this.schedule(TICK_MS, now);
+    else if (ring.members.length < ring.nodes.size) this.schedule(this.silenceMs / 3, now);
+    else this.dueAt = Infinity;
+    if (isActive && !ring.isWaiting && stallMs === 0 && this.ticks++ % this.ticksPerReport !== 0) return;
+    const report = this.report(++this.seq, now);
+    this.record(report, now);
+    this.send(report);
+  }
+
+  private record(report: HealthReport, now: number): void {
+    let peer = this.peers.get(report.from);
+    if (peer === undefined || now - peer.at > this.silenceMs) {
+      peer = { report, at: now, seq: report.seq, steadySince: now, loss: 0, roundTripMs: 0 };
+      this.peers.set(report.from, peer);
+    }
+    // A node that did not run may have dropped reports itself.
+    const hasRun = now - this.dueAt < LATE_MS && this.stalledAt < peer.at - TICK_MS;
+    peer.report = report;
+    peer.at = now;
+    const own = report.receptions.find(({ nodeId }) => nodeId === this.ring.nodeId);
+    if (own !== undefined && own.steadyMs > 0 && own.silentMs < this.silenceMs) {
+      const sampleMs = Math.max(0, (now - own.echo - own.silentMs) | 0);
+      // The estimate falls at once and rises slowly, because a stall is no distance.
+      peer.roundTripMs = Math.min(sampleMs, peer.roundTripMs + (sampleMs - peer.roundTripMs) / 8);
+    }
+    const missing = report.seq - peer.seq - 1;
+    if (report.seq === 0 || (missing < 0 && missing > -MAX_GAP)) return;
+    const lost = hasRun && missing > 0 && missing <= MAX_GAP && peer.seq > 0 ? Math.min(missing, MAX_BURST) : 0;
+    peer.loss = (1 - (1 - peer.loss) * (1 - LOSS_SMOOTHING) ** lost) * (1 - LOSS_SMOOTHING);
+    peer.seq = report.seq;
+  }
+
+  private report(seq: number, now: number): HealthReport {
+    const { ring, damping } = this;
+    const receptionOf = (nodeId: number): Reception => {
+      const { at = this.startedAt, steadySince = at, loss = 0, report } = this.peers.get(nodeId) ?? {};
+      const isMember = ring.members.includes(nodeId);
+      return { nodeId, isMember, loss, silentMs: now - at, steadyMs: at - steadySince, echo: report?.sentAt ?? 0 };
+    };
+    return {
+      from: ring.nodeId,
+      seq,
+      sentAt: now >>> 0,
+      sinceExpiryMs: now - damping.expiredAt,
+      waitMs: damping.waitMs,
+      asks: now < this.asksUntil,
+      state: this.state(),
+      stalled: Math.min(1, this.stalled),
+      receptions: [...ring.nodes].filter((_, i) => reportBytes(i + 1) <= ring.payloadBytes).map(receptionOf),
+    };
+  }
+
+  private send(report: HealthReport, to?: number): void {
+    const { ring } = this;
+    const bytes = reportBytes(report.receptions.length);
+    ring.sendControl(to, bytes, (offset) => encodeReport(ring.view, offset, report, ring.littleEndian));
+  }
+}
