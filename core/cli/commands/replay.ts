@@ -79,7 +79,8 @@ async function run(recording: Recording, options: ReplayOptions, output: Output)
     }
   }
   const { timeMs, node } = daemon.replay;
-  const dump = node.dump();
+  // As with `chorale dump`, the format is not stable.
+  const dump: unknown = node.dump();
   report({ kind: 'state', timeMs, dump }, noteAt(timeMs, `the state:\n${plainJson(dump, 2)}`));
   const equal = verified ? `; outputs equal at all of ${outcome.compared} comparisons` : '';
   const summary = `-- replayed ${outcome.inputs} inputs, ${(outcome.timeUs / 1e6).toFixed(3)} s${equal}`;
