@@ -79,9 +79,7 @@ async function run(recording: Recording, options: ReplayOptions, output: Output)
     }
   }
   const { timeMs, node } = daemon.replay;
-  // As with `chorale dump`, the format is not stable.
-  const dump: unknown = node.dump();
-  report({ kind: 'state', timeMs, dump }, noteAt(timeMs, `the state:\n${plainJson(dump, 2)}`));
+  report(...state(timeMs, node.dump()));
   const equal = verified ? `; outputs equal at all of ${outcome.compared} comparisons` : '';
   const summary = `-- replayed ${outcome.inputs} inputs, ${(outcome.timeUs / 1e6).toFixed(3)} s${equal}`;
   report({ kind: 'end', timeMs, stop, verified, ...outcome }, outcome.difference === undefined ? summary : '');
@@ -92,6 +90,11 @@ async function run(recording: Recording, options: ReplayOptions, output: Output)
 type Shown = [event: object, text: string];
 
 const noteAt = (timeMs: number, text: string): string => `${formatTime(timeMs, 'hires')} -- ${text}`;
+
+/** As with `chorale dump`, the format of the state is not stable. */
+function state(timeMs: number, dump: unknown): Shown {
+  return [{ kind: 'state', timeMs, dump }, noteAt(timeMs, `the state:\n${plainJson(dump, 2)}`)];
+}
 
 function logged(timeMs: number, rank: number, subsystem: string, text: string): Shown {
   const event = { kind: 'log', timeMs, severity: SEVERITIES[rank]!, subsystem, text };
