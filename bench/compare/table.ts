@@ -166,13 +166,15 @@ function coordinationCells(rows: readonly Row[]): Omit<Cells, 'title'> {
     head: ['', 'Chorale, synced', 'etcd, synced', 'NATS KV, not synced', 'ratio', 'goal', 'met'],
     rows: rows.map((row) => {
       const { figure, better, systems, besidePeers: goals = [] } = row;
+      const verdicts = goals.length > 0 ? goals : [row];
       const limit = better === 'more' ? 'more' : 'less';
       return [
         figure,
         ...COORDINATION_PEERS.map((peer) => (systems[peer] ? spreadText(systems[peer]) : medianText(row, peer))),
         goals.map(({ ratio }) => ratio?.toFixed(2) ?? NONE).join(', '),
-        goals.map(({ peer, bound }) => `${Number(bound.toFixed(2))}x ${PEER_NAMES[peer]} or ${limit}`).join(', '),
-        goals.some(({ met }) => met === undefined) ? '' : yesOrNo(goals.every(({ met }) => met)),
+        row.goal ||
+          goals.map(({ peer, bound }) => `${Number(bound.toFixed(2))}x ${PEER_NAMES[peer]} or ${limit}`).join(', '),
+        verdicts.some(({ met }) => met === undefined) ? '' : yesOrNo(verdicts.every(({ met }) => met)),
       ];
     }),
   };

@@ -133,6 +133,8 @@ async function serve(daemon: Daemon): Promise<FromNode> {
   );
   post({ kind: 'started' });
   const end = await Promise.race([asked, daemon.ended]);
+  // `chorale leave` is a regular end for a development node, as for a daemon.
+  if (end !== undefined && end.reason === undefined && settings.socketPath !== undefined) return { kind: 'ended' };
   if (end !== undefined) return { kind: 'ended', reason: end.reason ?? 'it was told to shut down' };
   await Promise.race([daemon.leave(), sleep(LEAVE_DEADLINE_MS, undefined, { ref: false })]);
   return { kind: 'ended' };

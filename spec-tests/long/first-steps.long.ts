@@ -19,7 +19,7 @@ function checked(line: string): string {
   if (/ &( +#.*)?$/.test(line)) return `${line}\nnode=$!`;
   if (command === undefined) return line.includes(' && ') ? `${line} || exit` : line;
   return isEndless
-    ? `grep -qx '${output}' < <(exec ${command}); kill $!`
+    ? `exec 3< <(exec ${command}); grep -qx '${output}' <&3; kill $!`
     : `output=$(${command}); test "$output" = '${output}'`;
 }
 

@@ -53,6 +53,7 @@ async function develop(
   const node = await EmbeddedNode.start({ ...options, services: places, log: io.err }, path);
   let isRunning = true;
   void node.ended.then(() => (isRunning = false));
+  process.once('SIGHUP', () => (isRunning = false));
   const loaded = services.map(({ name }) => name).join(', ');
   io.out(
     `The development node is ready${loaded && `, with ${loaded}`}. Ctrl-C stops it${options.stateDir ? '' : ', and deletes its state'}.`,

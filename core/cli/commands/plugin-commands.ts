@@ -8,6 +8,7 @@ import type { CommandFamily } from '../../command/command-io.js';
 import { CommandError, withControl } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
+import { importOnce } from '../../host/import-module.js';
 import { daemonOptions } from './program.js';
 
 /**
@@ -30,7 +31,7 @@ export async function findPluginCommand(
     // A loader may map the URL to a TypeScript source.
     const file = realpathSync(fileURLToPath(import.meta.resolve(url)));
     checkOwners(file);
-    const { default: family } = (await import(pathToFileURL(file).href)) as { default: unknown };
+    const { default: family } = await importOnce(pathToFileURL(file).href);
     if (typeof family !== 'function') throw new Error('its default export is not a function');
     return family as CommandFamily;
   } catch (error) {

@@ -20,6 +20,8 @@ import { checkAgreed } from './versions.js';
 
 /** The work of one turn of the event loop; see `Transaction.cost`. */
 const TURN_COST = 1024 * 1024;
+/** Slow handlers end a turn after this time, so that a batch of them does not hold the token. */
+const TURN_MS = 20;
 const SKIP: Call = { operation: SessionChange.SKIP, body: NO_BYTES, number: 0 };
 
 /** The engine as its executor sees it. */
@@ -63,6 +65,7 @@ export class Executor {
   /** The writes of the next effects. */
   private writes = new Map<string, Entry>();
   private cost = 0;
+  private began = 0;
   private readonly timer: Timer;
 
   constructor(private readonly host: ExecutorHost) {
@@ -115,6 +118,7 @@ export class Executor {
     });
     draft.time = host.timeAfter(draft.time);
     this.cost = 0;
+    this.began = host.context.clock.now();
     const isAgreed = host.code.version === agreedVersion;
     if (isAgreed && draft.version < agreedVersion && draft.failure === '' && (host.isInCharge || inbox.length > 0))
       this.migrate(draft);
@@ -209,7 +213,7 @@ export class Executor {
   ): Transaction['result'] {
     const { keys, time: now } = draft;
     const { result, writes, cost } = this.host.transact({ kind, invocation, keys, now, caller, drawn: [] });
-    this.cost += cost;
+    this.cost = Math.max(this.cost + cost, ((this.host.context.clock.now() - this.began) / TURN_MS) * TURN_COST);
     // No client could repeat a timer.
     if (kind !== 'timers' && writes.storedBytes > keys.storedBytes && writes.storedBytes > this.host.quota)
       return DISKS_NEARLY_FULL;

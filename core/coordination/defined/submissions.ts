@@ -66,7 +66,8 @@ export class Submissions {
     this.stallMs = STALL_MS;
     if (tag !== 0) this.ownBatches = isOwn ? this.ownBatches + 1 : 0;
     // The progress of other submissions must not hide one that is lost.
-    if (isOwn ? tag === this.open.keys().next().value : this.open.size === 0) this.timer.stop();
+    const [oldest] = this.open.values();
+    if (oldest === undefined || oldest.end.owner === owner) this.timer.stop();
     if (!isOwn) return;
     this.open.delete(tag);
     this.bytes -= submission.bytes;

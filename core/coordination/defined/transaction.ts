@@ -1,4 +1,5 @@
 import type { Entropy } from '../../base/entropy.js';
+import { attempt } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { describe } from '../../host/plugin.js';
 import { ClusterError, MAX_CHANGE_BYTES } from '../../protocol/sessions.js';
@@ -62,7 +63,7 @@ export class Transaction {
       this.cost += this.result.length;
     } catch (thrown) {
       this.writes = new Layer(input.keys);
-      this.result = errorOf(thrown);
+      this.result = attempt(() => errorOf(thrown)) ?? errorOf('the handler has thrown a value that cannot be read');
     }
     this.isOver = true;
   }

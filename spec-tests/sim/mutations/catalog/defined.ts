@@ -9,8 +9,8 @@ export const definedMutations: readonly Mutation[] = [
     'keeps-the-writes-of-a-failed-call',
     'a change is a transaction',
     'transaction.ts',
-    'this.writes = new Layer(input.keys);\n      this.result = errorOf',
-    'this.result = errorOf',
+    'this.writes = new Layer(input.keys);\n      this.result = attempt',
+    'this.result = attempt',
   ),
   mutation(
     'applies-stale-effects',
