@@ -246,6 +246,25 @@ describe('defineService', () => {
     await rejects(addWith(counter(1)), /needs version 2/);
   });
 
+  it('does not repeat a migration that outlasts a ring and takes seconds', async () => {
+    await start(() => counter(1), [1, 2, 3], false);
+    const other = await done(connect(simulated.program(2), { timeoutMs: Infinity }));
+    await done(other.service(counter(1)).add());
+    let runs = 0;
+    const migrate: ServiceDefinition['migrate'] = ({ state }) => {
+      state.set('count', { value: 1 });
+      if (runs++ === 0) for (const node of [1, 2, 3]) simulated.disk(node).trouble = 'hangs';
+    };
+    for (const node of [1, 2, 3])
+      simulated.node(node).host.restart('counter', defineService({ ...counter(2)[DEFINITION], migrate }));
+    await simulated.until(() => runs > 0, 'the migration');
+    await simulated.run(3000);
+    simulated.node(1).reform();
+    for (const node of [1, 2, 3]) simulated.disk(node).trouble = undefined;
+    expect(await done(other.service(counter(1)).add())).to.include({ value: 2, version: 2 });
+    expect(runs).to.equal(1);
+  });
+
   it('names an operation that is not deterministic, whose replicas agree nevertheless', async () => {
     let outer = 0;
     const serviceOf = (source: () => number) =>

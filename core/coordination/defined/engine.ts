@@ -96,8 +96,11 @@ export class DefinedEngine extends SessionEngine implements ExecutorHost, Submis
   }
 
   get hasDueWork(): boolean {
-    const { due, header, agreedVersion } = this.current;
-    return this.candidates.length > 0 && (due.size > 0 || header.version < agreedVersion);
+    return this.candidates.length > 0 && (this.current.due.size > 0 || this.isMigrating);
+  }
+
+  get isMigrating(): boolean {
+    return this.current.header.version < this.current.agreedVersion;
   }
 
   get quota(): number {
@@ -169,6 +172,7 @@ export class DefinedEngine extends SessionEngine implements ExecutorHost, Submis
   }
 
   protected override stateReplaced(): void {
+    this.executor.reset();
     super.stateReplaced();
     this.restart();
   }
@@ -194,8 +198,7 @@ export class DefinedEngine extends SessionEngine implements ExecutorHost, Submis
     const before = this.obstacle;
     this.candidates = fitting.map(({ node }) => node);
     this.obstacle = this.candidates.length > 0 ? undefined : obstacleOf(this.name, this.current);
-    this.executor.reset();
-    this.submissions.repeat();
+    this.submissions.restart(header.pieces.length > 0);
     if (this.obstacle !== before) super.availabilityChanged();
     this.proceed();
   }

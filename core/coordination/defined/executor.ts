@@ -30,6 +30,7 @@ export interface ExecutorHost {
   readonly code: ServiceDefinition & { readonly version: number };
   readonly current: DefinedState;
   readonly mayExecute: boolean;
+  readonly hasDueWork: boolean;
   /** Whether this node is the one to run timers and migrations. */
   readonly isInCharge: boolean;
   /** The size up to which the disks let the state grow. */
@@ -79,9 +80,7 @@ export class Executor {
 
   /** Looks for work in a later turn. */
   wake(): void {
-    const { due, header, agreedVersion } = this.host.current;
-    const hasWork = this.inbox.length > 0 || due.size > 0 || header.version < agreedVersion;
-    if (hasWork && !this.timer.running) this.timer.start(0);
+    if ((this.inbox.length > 0 || this.host.hasDueWork) && !this.timer.running) this.timer.start(0);
   }
 
   /** A piece of any node has been applied, or was void. */
@@ -94,6 +93,7 @@ export class Executor {
     } else if (isOwn || isApplied) this.draft = undefined;
   }
 
+  /** Only a snapshot ends the draft. Proposals outlast a change of the ring, and a long migration may well cause one. */
   reset(): void {
     this.draft = undefined;
   }
@@ -130,6 +130,7 @@ export class Executor {
       // A void piece makes the client's node submit again.
       host.propose({ ...submission, base: 0, id: 0, first: true, last: true, bytes: NO_BYTES });
     }
+    if (draft.proposed.size === 0) this.draft = undefined;
     if (this.cost >= TURN_COST) this.timer.start(0);
   }
 

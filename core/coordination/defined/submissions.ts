@@ -15,6 +15,7 @@ export interface SubmissionsHost {
   readonly candidates: readonly number[];
   /** A timer or a migration waits for an executor. */
   readonly hasDueWork: boolean;
+  readonly isMigrating: boolean;
   resend(end: ClientEnd): void;
   proceed(): void;
 }
@@ -51,7 +52,7 @@ export class Submissions {
     if (this.open.size === 0) {
       if (this.ownBatches >= TAKEOVER_BATCHES && this.host.candidates.includes(this.nodeId))
         this.preferred = this.nodeId;
-      this.timer.start(this.stallMs);
+      this.timer.start(this.timeoutMs);
     }
     this.open.set(++this.lastTag, { end, bytes });
     this.bytes += bytes;
@@ -73,7 +74,19 @@ export class Submissions {
     this.bytes -= submission.bytes;
   }
 
-  repeat(): void {
+  /** All nodes choose the same executor again, unless one is in the middle of its pieces. */
+  restart(keepsExecutor: boolean): void {
+    if (!keepsExecutor) this.preferred = 0;
+    this.ownBatches = 0;
+    this.timer.stop();
+    this.repeat();
+  }
+
+  private get timeoutMs(): number {
+    return this.host.isMigrating ? MAX_STALL_MS : this.stallMs;
+  }
+
+  private repeat(): void {
     const ends = new Set(Array.from(this.open.values(), ({ end }) => end));
     this.open.clear();
     this.bytes = 0;
@@ -82,7 +95,7 @@ export class Submissions {
 
   expectProgress(): void {
     if (this.open.size === 0 && !this.host.hasDueWork) this.timer.stop();
-    else if (!this.timer.running) this.timer.start(this.stallMs);
+    else if (!this.timer.running) this.timer.start(this.timeoutMs);
   }
 
   private stalled(): void {

@@ -3,7 +3,10 @@ import type { NodeCode } from '../protocol/defined.proto.js';
 import type { DefinedState } from './state.js';
 
 export function nodesText(voters: readonly NodeCode[]): string {
-  return voters.map(({ node }) => `node ${node}`).join(', ');
+  return voters
+    .toSorted((a, b) => a.node - b.node)
+    .map(({ node }) => `node ${node}`)
+    .join(', ');
 }
 
 /** Throws unless all voters have the operation. A version that has not taken over yet may have removed it. */
