@@ -73,6 +73,8 @@ export type KeySource = { readonly file: string } | { readonly text: string } | 
 export type TotemTuning = Omit<FieldsOf<typeof TOTEM_DIRECTIVES>, 'tokenCoefficientMs' | 'transport'> & {
   /** False if `host_timeout: 0` is written: a killed daemon is then noticed by timeouts only. */
   readonly detectsExits: boolean;
+  /** False if `seqno_unchanged_const` is written. */
+  readonly tokenOnDemand?: boolean;
 };
 
 export interface LinkConfig extends InterfaceConfig {

@@ -58,5 +58,6 @@ export function tuningOf(store: ConfigStore, nodeCount: number, file: Origin, re
     const text = `consensus (${consensusMs} ms) may not be shorter than join (${set.joinMs} ms); raise totem.consensus`;
     fail('consensus', text);
   }
-  return { ...set, tokenMs, tokenRetransmitMs, holdMs, consensusMs, detectsExits };
+  const tokenOnDemand = !store.has('totem.seqno_unchanged_const');
+  return { ...set, tokenMs, tokenRetransmitMs, holdMs, consensusMs, detectsExits, tokenOnDemand };
 }

@@ -90,6 +90,7 @@ describe('a recorded node', () => {
       if (leaves) void node.leave();
     });
     await cluster.formed(1, 2, 3);
+    await cluster.clock.advance(20_000);
     leaves = true;
     cluster.node(1).reform();
     await cluster.formed(1, 3);

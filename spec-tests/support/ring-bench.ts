@@ -95,7 +95,7 @@ export class RingBench {
       entropy: { below: options.below ?? (() => 0) },
       store,
       logger: { enabled: () => true, log: (severity, line) => void this.log.push(`${severity} ${line}`) },
-      parameters: { ...DEFAULT_RING_PARAMETERS, ...options.parameters },
+      parameters: { ...DEFAULT_RING_PARAMETERS, tokenOnDemand: false, ...options.parameters },
       netmtu: options.netmtu ?? 1500,
       nodes: this.nodes,
       witness: options.witness ?? options.witnessOf?.(this.nodeId),

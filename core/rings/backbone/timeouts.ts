@@ -71,6 +71,8 @@ export function backboneParameters(rotationMs: number, minTokenMs: number): Ring
     cancelTokenHoldOnRetransmit: true,
     detectsExits: true,
     sharesRecovery: true,
+    // On a long line, a request would cost more time than a circulating token.
+    tokenOnDemand: false,
   };
 }
 

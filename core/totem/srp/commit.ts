@@ -18,6 +18,7 @@ export function createCommitToken(ring: RingState, members: readonly number[], r
     members,
     entries: members.map(() => ({ ringId: none, aru: 0, highDelivered: 0, receivedFlag: 0 })),
     leases: { timeoutMs: 0, allBound: true },
+    features: ring.offeredFeatures,
   };
 }
 
@@ -61,6 +62,7 @@ export function fillEntry(ring: RingState, token: CommitToken): void {
   const peers = token.entries.slice(0, token.filled + 1).filter((entry) => sameRing(entry.ringId, mine.ringId));
   const highest = peers.reduce((high, entry) => later(high, entry.aru), mine.aru);
   for (const entry of peers) if (before(entry.aru, highest)) entry.receivedFlag = 0;
+  token.features = (token.features ?? 0) & ring.offeredFeatures;
   token.filled++;
   token.sender = ring.nodeId;
 }

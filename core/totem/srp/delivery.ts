@@ -5,7 +5,7 @@ import { MCAST_HEADER_BYTES, isEncapsulated, mcastGuarantee, mcastOriginator } f
 import { checkHeader } from './invariants.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
-import { before, next } from './sequence.js';
+import { before, later, next } from './sequence.js';
 
 /**
  * Delivers messages in order up to the first gap, or the first safe message that a member may still lack. A message is safe when the
@@ -24,6 +24,16 @@ export function deliverInOrder(ring: RingState, order: RingOrder): void {
     order.highDelivered = seq;
     deliver(ring, order, seq, offset, littleEndian);
   }
+}
+
+/** Whether a received message cannot be delivered before the token shows that every member has it. */
+export function awaitsSafety({ view }: RingState, order: RingOrder): boolean {
+  for (let seq = later(order.highDelivered, order.safeThrough); before(seq, order.aru);) {
+    seq = next(seq);
+    const offset = order.queue.offsetAt(seq);
+    if (mcastGuarantee(view, offset, byteOrderOf(view, offset, MCAST_HEADER_BYTES)!) === Guarantee.SAFE) return true;
+  }
+  return false;
 }
 
 /**

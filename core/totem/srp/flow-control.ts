@@ -118,6 +118,11 @@ export class FlowControl {
     this.backlogBefore = this.backlog;
   }
 
+  /** Counts frames that were sent while the token rested here. */
+  add(token: OrfToken, sent: number): void {
+    this.update(token, this.sentBefore + sent);
+  }
+
   private tuned(others: number, { windowSize, maxMessages }: RingTuning): number {
     const burst = this.isAlone ? maxMessages : Math.max(SHORT_BURST, SHORT_BURST_FACTOR * others);
     return Math.min(maxMessages, burst, Math.max(MIN_ALLOWED, windowSize - others));

@@ -179,6 +179,7 @@ export class FrameDispatcher {
       this.longFrame(length);
       return;
     }
+    if (ring.isOnDemand) return this.phases.tokenCalled(cancel);
     ring.seqUnchanged = 0;
     if (ring.phase !== 'gather') this.phases.timers.holdCancelled();
   }

@@ -4,7 +4,7 @@ export interface RingParameters {
   readonly tokenMs: number;
   /** The time without a token after which the last one is retransmitted; several must fit in `tokenMs`. */
   readonly tokenRetransmitMs: number;
-  /** The time for which the representative of an idle ring holds the token; shorter than `tokenRetransmitMs`. */
+  /** The time for which the token of an idle ring is held; shorter than `tokenRetransmitMs`. */
   readonly holdMs: number;
   /** The interval of JOINs in GATHER. */
   readonly joinMs: number;
@@ -38,6 +38,8 @@ export interface RingParameters {
   readonly detectsExits?: boolean;
   /** In recovery, this node leaves an old message to another member that is known to have it. Missing: all retransmit it, as in Corosync. */
   readonly sharesRecovery?: boolean;
+  /** Whether this node offers to move the token only on demand. Missing, as in old recordings: it also retransmits tokens as those releases did. */
+  readonly tokenOnDemand?: boolean;
 }
 
 /** Corosync's defaults for three nodes. */
@@ -58,4 +60,5 @@ export const DEFAULT_RING_PARAMETERS: RingParameters = {
   maxMessages: 17,
   missCountConst: 5,
   cancelTokenHoldOnRetransmit: false,
+  tokenOnDemand: true,
 };

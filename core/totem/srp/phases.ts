@@ -4,7 +4,7 @@ import { sameRing } from '../../base/ring.js';
 import { Contact } from '../failure/contact.js';
 import { HealthReports } from '../failure/health-reports.js';
 import { Leases } from '../failure/leases.js';
-import type { CommitToken } from '../wire/membership.js';
+import type { CommitToken, HoldCancel } from '../wire/membership.js';
 import { commitTarget, createCommitToken, fillEntry, isAcceptable, isConfirmation, sendCommitToken } from './commit.js';
 import { install } from './install.js';
 import { Membership } from './membership.js';
@@ -75,7 +75,12 @@ export class RingPhases {
       formRing: (members: readonly number[], ringSeq: number) =>
         this.enterCommit(createCommitToken(ring, members, ringSeq)),
       awaitCommitToken: () => this.timers.awaitToken(),
-      callToken: () => this.wantToken(),
+      callToken: () => {
+        // It takes two visits to show that every member runs.
+        let visits = 0;
+        if (ring.isOnDemand) this.tokenListeners.add(() => ++visits < 2);
+        this.wantToken();
+      },
       processEnded: (node: number) => {
         this.contact.processEnded(node);
         // A commit token may be waiting for the grant to that node, which has been released.
@@ -94,11 +99,15 @@ export class RingPhases {
         this.membership.tokenArrived();
       },
       tokenAccepted: () => this.timers.tokenAccepted(),
-      ringIsIdle: () => this.timers.ringIsIdle(),
+      tokenReleased: () => this.timers.tokenReleased(),
+      checkLease: () => this.leases?.check(),
+      awaitsVisit: () => !this.tokenListeners.isEmpty,
+      ringIsIdle: (isHeld) => this.timers.ringIsIdle(isHeld),
       ringIsBusy: () => this.timers.ringIsBusy(),
       tokenLost: () => this.tokenLost(),
       tokenPassed: () => {
         if (ring.phase === 'operational') this.tokenListeners.run();
+        if (ring.isOnDemand && !this.tokenListeners.isEmpty && !ring.isStagnant) this.callToken();
       },
     });
     this.pause = new PauseDetector(ring);
@@ -138,10 +147,26 @@ export class RingPhases {
   }
 
   wantToken(): void {
+    if (this.ring.isOnDemand) this.ring.seqUnchanged = 0;
+    this.callToken();
+  }
+
+  /** Handles a HOLD CANCEL of a ring whose token moves on demand. */
+  tokenCalled({ sender, request }: HoldCancel): void {
+    const { ring, visit } = this;
+    if (ring.phase === 'gather' || sender === ring.nodeId) return;
+    if (request === undefined) {
+      if (!visit.hasMovedOn) visit.resend();
+    } else if (request.lastSender !== ring.nodeId) this.callToken();
+    else if (visit.demand.requested(request.forwardedSeq)) visit.resume();
+  }
+
+  private callToken(): void {
     const { ring } = this;
     if (!ring.tokenHeld || ring.phase !== 'operational' || ring.stopped) return;
     ring.tokenHeld = false;
-    this.timers.callToken();
+    if (this.visit.demand.isResting) this.visit.resumeSoon();
+    else this.timers.callToken();
   }
 
   onCommitToken(token: CommitToken): void {
@@ -185,6 +210,7 @@ export class RingPhases {
     ring.ringId = token.ringId;
     ring.highestRingSeq = token.ringId.seq;
     this.sequences.entered(token.ringId.seq, this.leases?.isOffered === true);
+    ring.features = 0;
     ring.phase = 'commit';
     ring.change.entered('commit');
     ring.statistics.commitEntered++;
@@ -197,6 +223,7 @@ export class RingPhases {
 
   private enterRecovery(token: CommitToken): void {
     const { ring } = this;
+    ring.features = token.features ?? 0;
     ring.phase = 'recovery';
     ring.change.entered('recovery');
     ring.discardTokens = false;

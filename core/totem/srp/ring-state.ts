@@ -9,6 +9,7 @@ import type { Transport } from '../../net/transport.js';
 import type { RingId } from '../../base/ring.js';
 import type { ServingState } from '../wire/health-report.js';
 import { MCAST_OVERHEAD } from '../wire/mcast.js';
+import { Feature } from '../wire/membership.js';
 import { ChangeCauses } from './change-causes.js';
 import { ChangeClock } from './change-times.js';
 import { FlowControl } from './flow-control.js';
@@ -123,7 +124,9 @@ export class RingState {
   waitingTransitionalAck = false;
   /** The packing layer has paused the active queue. */
   sendingPaused = false;
-  /** This node believes that the representative holds the token. */
+  /** The `Feature` bits that all members of the ring offer, from RECOVERY on. */
+  features = 0;
+  /** This node believes that the token is held, and does not come unless it is called. */
   tokenHeld = false;
   seqUnchanged = 0;
   /** The size of the longest message received since this node began to miss one. */
@@ -187,7 +190,20 @@ export class RingState {
     return this.parameters.detectsExits ?? (this.parameters.hostTimeoutMs ?? 0) > 0;
   }
 
-  /** How long the representative of an idle ring holds the token. */
+  get offeredFeatures(): number {
+    return this.parameters.tokenOnDemand === true ? Feature.TOKEN_ON_DEMAND : 0;
+  }
+
+  get isOnDemand(): boolean {
+    return (this.features & Feature.TOKEN_ON_DEMAND) !== 0;
+  }
+
+  /** So many rotations have carried no new message that the token is held, whatever this node waits for. */
+  get isStagnant(): boolean {
+    return this.seqUnchanged >= this.parameters.seqnoUnchangedConst;
+  }
+
+  /** How long the token of an idle ring is held. */
   get holdMs(): number {
     return Math.min(this.parameters.holdMs, this.maxHoldMs);
   }

@@ -107,9 +107,9 @@ export class SingleRing implements RingPort, FrameReceiver {
     if (ring.phase === 'operational' && sameRing(ringId, ring.ringId)) ring.flow.tune(tuning);
   }
 
-  /** Whether the representative holds the token because no member has sent anything for a while. */
+  /** Whether the token is held because no member has sent anything for a while. */
   get isIdle(): boolean {
-    return this.ring.tokenHeld;
+    return this.ring.tokenHeld && (!this.ring.isOnDemand || this.ring.seqUnchanged > 0);
   }
 
   /** The duration of this ring's leases; 0: it has none. */

@@ -2,6 +2,10 @@
 export class TokenListeners {
   private readonly listeners: (() => boolean)[] = [];
 
+  get isEmpty(): boolean {
+    return this.listeners.length === 0;
+  }
+
   add(listener: () => boolean): void {
     this.listeners.push(listener);
   }

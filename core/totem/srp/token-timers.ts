@@ -1,5 +1,5 @@
 import type { Timer } from '../../base/clock.js';
-import { encodeHoldCancel, HOLD_CANCEL_BYTES } from '../wire/membership.js';
+import { encodeHoldCancel, HOLD_CANCEL_BYTES, TOKEN_REQUEST_BYTES } from '../wire/membership.js';
 import type { RingState } from './ring-state.js';
 import { TokenRetransmit } from './token-retransmit.js';
 import type { TokenVisit } from './token-visit.js';
@@ -52,28 +52,41 @@ export class TokenTimers {
     const { ring } = this;
     this.cancelsHold = this.isTokenDue = false;
     this.awaitToken();
-    this.retransmit.start(this.delays.accepted());
+    this.retransmit.start(this.delays.accepted(this.visit.rotationMs));
     const { heartbeatFailuresAllowed, tokenRetransmitMs, maxNetworkDelayMs, tokenMs } = ring.parameters;
     if (heartbeatFailuresAllowed === 0) return;
     const heartbeatMs = heartbeatFailuresAllowed * tokenRetransmitMs + maxNetworkDelayMs;
-    const kept = ring.tokenHeld && ring.isRepresentative;
+    const kept = ring.isOnDemand ? this.visit.demand.isResting : ring.tokenHeld && ring.isRepresentative;
     if (heartbeatMs < tokenMs && !kept) this.heartbeat.start(heartbeatMs);
     else this.heartbeat.stop();
   }
 
+  /** The token has rested at this node, and begins a rotation. */
+  tokenReleased(): void {
+    this.retransmit.start(this.delays.delayMs);
+  }
+
   /** While the token is held, a MERGE may follow it at once: the members are awake then. */
-  ringIsIdle(): void {
-    const { parameters, tokenHeld, holdMs } = this.ring;
+  ringIsIdle(isHeld: boolean): void {
+    const { parameters, holdMs, isOnDemand, isRepresentative } = this.ring;
+    if (isOnDemand && !isRepresentative) return;
     const { mergeMs } = parameters;
-    if (!this.merge.running) this.merge.start(mergeMs, Math.min(mergeMs, tokenHeld ? holdMs : 0));
+    if (!this.merge.running) this.merge.start(mergeMs, Math.min(mergeMs, isHeld ? holdMs : 0));
   }
 
   ringIsBusy(): void {
-    this.merge.stop();
+    const { isOnDemand, isRepresentative, parameters } = this.ring;
+    // On demand, no idle rotation follows the last message.
+    if (isOnDemand && isRepresentative) this.merge.start(parameters.mergeMs);
+    else this.merge.stop();
   }
 
-  /** Asks the representative for the token that it holds. */
+  /** Asks for the held token. */
   callToken(): void {
+    if (this.ring.isOnDemand) {
+      this.sendRequest(this.visit.demand.lastSender);
+      return this.retransmit.start(this.delays.delayMs);
+    }
     this.cancelsHold = true;
     this.sendHoldCancel();
   }
@@ -100,6 +113,32 @@ export class TokenTimers {
     );
   }
 
+  private sendRequest(to: number): void {
+    const { ring } = this;
+    ring.statistics.holdCancelsSent++;
+    ring.sendControl(to, TOKEN_REQUEST_BYTES, this.encodeRequest);
+  }
+
+  private readonly encodeRequest = (offset: number): number => {
+    const { view, nodeId, ringId, littleEndian } = this.ring;
+    return encodeHoldCancel(
+      view,
+      offset,
+      { sender: nodeId, target: 0, ringId, request: this.visit.demand },
+      littleEndian,
+    );
+  };
+
+  /** Only the last sender knows that the token does not rest, so it tells the others to retransmit theirs. */
+  private callAgain(): void {
+    const { nodeId, tokenTarget } = this.ring;
+    const { lastSender } = this.visit.demand;
+    if (lastSender === nodeId) return this.sendHoldCancel();
+    this.sendRequest(lastSender);
+    // A ring works without the path to the last sender: the successor then asks in its turn.
+    if (this.delays.isBackingOff && tokenTarget !== lastSender) this.sendRequest(tokenTarget);
+  }
+
   private tokenIsLate(): void {
     const { ring } = this;
     if (ring.phase !== 'operational') return;
@@ -108,12 +147,15 @@ export class TokenTimers {
   }
 
   private retransmitToken(): void {
-    if (this.ring.phase === 'gather') return;
-    this.ring.statistics.tokensLate++;
+    if (this.ring.phase === 'gather' || this.visit.demand.isResting) return;
+    // On demand, the first retransmissions come so soon that a busy host causes them too.
+    if (!this.ring.isOnDemand || this.delays.isBackingOff) this.ring.statistics.tokensLate++;
     const delayMs = this.delays.again();
     // Otherwise a rotation that load has lengthened would make every member retransmit, and wake its successor, many times.
     if (this.visit.hasMovedOn) return;
-    if (this.cancelsHold) this.sendHoldCancel();
+    if (!this.ring.isOnDemand) {
+      if (this.cancelsHold) this.sendHoldCancel();
+    } else if (this.ring.statistics.lastTokenAt > 0) this.callAgain();
     this.visit.resend();
     this.retransmit.start(delayMs);
   }

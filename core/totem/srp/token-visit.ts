@@ -9,6 +9,7 @@ import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 import { before, distance, earlier, next, notAfter } from './sequence.js';
 import { WINDOW } from './sort-queue.js';
+import { TokenDemand } from './token-demand.js';
 import type { ReceiveStall } from './receive-stall.js';
 
 /** Token events that the rest of the state machine acts on. */
@@ -22,16 +23,24 @@ export interface TokenVisitListener {
   /** The token was handled: start the timers that wait for its next visit. */
   tokenAccepted(): void;
   /** The rotation carried no message: a MERGE may be needed for two rings to find each other. */
-  ringIsIdle(): void;
+  ringIsIdle(isHeld: boolean): void;
   ringIsBusy(): void;
   /** The token was forwarded: run the token listeners. */
   tokenPassed(): void;
   /** The token arrived after the token timeout. */
   tokenLost(): void;
+  /** The token has rested here, and was forwarded. */
+  tokenReleased(): void;
+  /** Leaves the ring if this node's lease has expired. */
+  checkLease(): void;
+  /** Whether a token listener is waiting. */
+  awaitsVisit(): boolean;
 }
 
 /** Rotations without a message after which the transport stops polling for the token. */
 const QUIET_ROTATIONS = 4;
+/** A resting token follows a message after this time, like a delayed acknowledgement: one rotation serves all messages until then. */
+const ACKNOWLEDGE_MS = 2;
 const ROTATION_SMOOTHING = 0.1;
 /** One in this many visits is measured. */
 const WORKLOAD_SAMPLES = 16;
@@ -39,7 +48,15 @@ const WORKLOAD_SAMPLES = 16;
 /** Handles the ORF token, which orders the ring's messages. */
 export class TokenVisit {
   private readonly token = new OrfToken();
+  readonly demand: TokenDemand;
+  /** The time of the latest rotation; 0 if it is unknown. */
+  rotationMs = 0;
   private myTokenSeq = 0;
+  /** The new frames of the current visit, and how many flow control allows. */
+  private sent = 0;
+  private allowed = 0;
+  /** Created on first use, because recordings number the timers. */
+  private resumeTimer: Timer | undefined;
   /** The `seq` of the stored token. */
   private passedSeq = 0;
   private readonly holdTimer: Timer;
@@ -53,6 +70,7 @@ export class TokenVisit {
     private readonly listener: TokenVisitListener,
   ) {
     this.holdTimer = ring.clock.timer(() => this.holdExpired());
+    this.demand = new TokenDemand(ring, this.token);
     this.retransmission = new Retransmission(ring, this.token);
     this.newMessages = new NewMessages(ring, this.token);
   }
@@ -64,10 +82,12 @@ export class TokenVisit {
     this.retransmission.reset();
     this.ring.seqUnchanged = 0;
     this.ring.statistics.lastTokenAt = 0;
-    this.holdTimer.stop();
+    this.token.hasTrailer = this.ring.isOnDemand;
+    this.stopTimers();
   }
 
   stopTimers(): void {
+    this.demand.reset();
     this.holdTimer.stop();
   }
 
@@ -96,9 +116,10 @@ export class TokenVisit {
       this.listener.tokenLost();
       return;
     }
+    const gapMs = now - ring.statistics.lastTokenAt;
     this.noteRotation(now);
     this.listener.tokenArrived(now);
-    this.noteIdleness();
+    this.noteIdleness(gapMs);
     const forward = !(ring.tokenHeld && ring.isRepresentative);
 
     const everywhere = earlier(token.aru, order.lastAru);
@@ -115,7 +136,8 @@ export class TokenVisit {
 
     const passOn = this.sendAndRequest(order, forward);
     if (ring.stopped || ring.discardTokens) return;
-    this.updateAru(order, lastAru);
+    this.updateAru(order);
+    this.stall.visit(token.aruAddr, token.aru === lastAru && token.aruAddr !== 0);
     if (this.stall.hasTimedOut && token.aruAddr === ring.nodeId) {
       ring.transport.flush();
       this.listener.failedToReceive(order);
@@ -126,14 +148,52 @@ export class TokenVisit {
     token.tokenSeq = next(token.tokenSeq);
     if (ring.phase === 'recovery' && this.recovery.visit(token)) this.listener.install();
     if (ring.stopped) return;
-    this.pass(passOn);
+    this.pass(ring.isOnDemand ? this.demand.forwards(order, this.sent, now) : passOn);
     this.noteWorkload();
     if (ring.phase === 'operational') deliverInOrder(ring, ring.order);
     // A delivered message may have stopped this node or started a new ring.
     if (ring.stopped || ring.discardTokens) return;
     this.listener.tokenAccepted();
-    if (ring.isRepresentative && ring.tokenHeld) this.holdTimer.start(ring.holdMs);
+    if (this.demand.isResting) this.holdTimer.start(this.sent > 0 ? ACKNOWLEDGE_MS : ring.holdMs);
+    else if (!ring.isOnDemand && ring.isRepresentative && ring.tokenHeld) this.holdTimer.start(ring.holdMs);
     this.listener.tokenPassed();
+  }
+
+  /** Resumes at the end of this turn: its messages share a frame, and none is delivered inside the call that sends it. */
+  resumeSoon(): void {
+    (this.resumeTimer ??= this.ring.clock.timer(() => this.resume())).start(0);
+  }
+
+  /** Continues the visit of a token that rests here: sends the queued messages, and forwards the token if it `isDue` or wanted. */
+  resume(isDue = false): void {
+    const { ring, token, demand, listener } = this;
+    if (demand.isResting) listener.checkLease();
+    if (!demand.isResting) return;
+    const now = ring.clock.now();
+    if (this.isTooLate(now)) return listener.tokenLost();
+    // A duplicate may have been read since.
+    token.read(ring.view, ring.frames.offsetOf(ring.storedToken), ring.storedTokenBytes, ring.littleEndian);
+    const isOperational = ring.phase === 'operational';
+    const sent = isOperational ? this.sendAtRest() : 0;
+    const forward = demand.forwards(ring.order, sent, now, isDue || !isOperational || listener.awaitsVisit());
+    this.pass(forward);
+    if (forward) listener.tokenReleased();
+    else if (sent > 0 && this.sent === sent) this.holdTimer.start(ACKNOWLEDGE_MS);
+    if (isOperational) deliverInOrder(ring, ring.order);
+  }
+
+  private sendAtRest(): number {
+    const { ring, token } = this;
+    const { order } = ring;
+    ring.tokenHeld = false;
+    ring.listener.tokenReceived();
+    const sent = this.newMessages.number(order, this.allowed - this.sent);
+    this.sent += sent;
+    order.advanceAru();
+    ring.flow.add(token, sent);
+    this.updateAru(order);
+    checkOrder(ring, order, token);
+    return sent;
   }
 
   /** The first token of a ring whose members all confirmed it; its representative sends it. */
@@ -147,7 +207,9 @@ export class TokenVisit {
     token.aruAddr = ring.nodeId;
     token.representative = ring.ringId.representative;
     token.ringSeq = ring.ringId.seq;
-    token.backlog = token.fcc = token.retransFlag = token.requests = 0;
+    token.backlog = token.fcc = token.retransFlag = token.requests = token.rotationUs = 0;
+    token.lastSender = ring.nodeId;
+    token.isWanted = true;
     this.recovery.markInitialToken(token);
     ring.statistics.tokensOriginated++;
     this.pass(true);
@@ -162,6 +224,8 @@ export class TokenVisit {
   /** Retransmits the stored token (an ORF or a commit token). */
   resend(): void {
     const { ring } = this;
+    // This node may yet change a resting token, and two versions would number different messages alike.
+    if (this.demand.isResting) return;
     ring.transport.unicast(ring.storedToken, ring.storedTokenBytes, ring.tokenTarget);
     ring.transport.flush();
   }
@@ -202,9 +266,9 @@ export class TokenVisit {
     const { ring } = this;
     const { statistics } = ring;
     statistics.tokensReceived++;
-    if (statistics.lastTokenAt > 0 && !ring.tokenHeld) {
-      statistics.rotationMs += ROTATION_SMOOTHING * (now - statistics.lastTokenAt - statistics.rotationMs);
-    }
+    const isMeasured = statistics.lastTokenAt > 0 && (ring.isOnDemand || !ring.tokenHeld);
+    this.rotationMs = ring.isOnDemand ? this.demand.arrived(now) : isMeasured ? now - statistics.lastTokenAt : 0;
+    if (isMeasured) statistics.rotationMs += ROTATION_SMOOTHING * (this.rotationMs - statistics.rotationMs);
     statistics.lastTokenAt = now;
   }
 
@@ -216,7 +280,7 @@ export class TokenVisit {
   }
 
   /** Counts rotations without a message: after enough of them the representative holds the token. */
-  private noteIdleness(): void {
+  private noteIdleness(gapMs: number): void {
     const { ring, token } = this;
     const isIdle = token.seq === ring.seqAtLastVisit;
     if (isIdle) ring.seqUnchanged++;
@@ -226,11 +290,9 @@ export class TokenVisit {
       this.listener.ringIsBusy();
     }
     ring.seqAtLastVisit = token.seq;
-    const { seqnoUnchangedConst } = ring.parameters;
-    ring.tokenHeld = ring.isRepresentative
-      ? ring.seqUnchanged > seqnoUnchangedConst
-      : ring.seqUnchanged >= seqnoUnchangedConst;
-    if (isIdle) this.listener.ringIsIdle();
+    const isHeld = ring.isRepresentative ? ring.seqUnchanged > ring.parameters.seqnoUnchangedConst : ring.isStagnant;
+    ring.tokenHeld = isHeld && !ring.isOnDemand;
+    if (isIdle) this.listener.ringIsIdle(ring.isOnDemand ? gapMs > ring.holdMs / 2 : isHeld);
     const isBusy = ring.seqUnchanged < QUIET_ROTATIONS || ring.queueInUse.length > 0;
     ring.transport.expect?.(isBusy ? ring.members.length : 0);
   }
@@ -256,17 +318,20 @@ export class TokenVisit {
       ring.phase === 'recovery' ? recovery.sendOldMessages(token, allowed) : this.newMessages.number(order, allowed);
     order.advanceAru();
     flow.update(token, retransmitted + sent);
+    this.sent = sent;
+    this.allowed = allowed;
     return forward;
   }
 
-  /** Lowers the token's aru to this node's, or raises it if this node had lowered it, and tracks whether it is stalled. */
-  private updateAru(order: RingOrder, lastAru: number): void {
+  /** Lowers the token's aru to this node's, or raises it if this node had lowered it. */
+  private updateAru(order: RingOrder): void {
     const { ring, token } = this;
     if (before(order.aru, token.aru) || token.aruAddr === ring.nodeId || token.aruAddr === 0) {
       token.aru = order.aru;
       token.aruAddr = token.aru === token.seq ? 0 : ring.nodeId;
     }
-    this.stall.visit(token.aruAddr, token.aru === lastAru && token.aruAddr !== 0);
+    // An aru that returns undiminished has passed every member, so a message is safe one rotation sooner than by Corosync's count.
+    if (ring.isOnDemand && ring.phase === 'operational') order.lastAru = token.aru;
   }
 
   /** Stores the token and, unless it is held here, forwards it after the messages of this visit. */
@@ -284,6 +349,7 @@ export class TokenVisit {
   }
 
   private holdExpired(): void {
-    if (this.ring.phase === 'operational' || this.ring.phase === 'recovery') this.resend();
+    if (this.ring.isOnDemand) this.resume(true);
+    else if (this.ring.phase === 'operational' || this.ring.phase === 'recovery') this.resend();
   }
 }

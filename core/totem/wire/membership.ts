@@ -77,6 +77,15 @@ export interface LeaseOffer {
 const LEASE_OFFER_MAGIC = 0x4c454131;
 const LEASE_OFFER_BYTES = 12;
 
+/**
+ * Extensions that a ring uses if all its members offer them. They follow the commit token and its lease offer as {u32 FEATURES_MAGIC, u32
+ * bits}, and are dropped in the same way.
+ */
+export const Feature = { TOKEN_ON_DEMAND: 1 } as const;
+
+const FEATURES_MAGIC = 0x46454131;
+const FEATURES_BYTES = 8;
+
 /** COMMIT token, type 4: 41 bytes and 28 for each member. */
 export interface CommitToken {
   sender: number;
@@ -92,6 +101,7 @@ export interface CommitToken {
   /** One for each member; zeros until filled. */
   readonly entries: CommitEntry[];
   leases?: LeaseOffer | undefined;
+  features?: number;
 }
 
 const COMMIT_FIXED_BYTES = 41;
@@ -128,6 +138,9 @@ export function decodeCommitToken(
   const ringId = readRingId(view, offset + 17, littleEndian);
   if (Number.isNaN(ringId.seq) || members.includes(0)) return undefined;
   if (entries.some((entry) => Number.isNaN(entry.ringId.seq))) return undefined;
+  const offer = offset + length - at >= LEASE_OFFER_BYTES ? readLeaseOffer(view, at, littleEndian) : {};
+  if (offer.leases !== undefined) at += LEASE_OFFER_BYTES;
+  const hasFeatures = offset + length - at >= FEATURES_BYTES && view.getUint32(at, littleEndian) === FEATURES_MAGIC;
   return {
     sender: senderOf(view, offset, littleEndian),
     target: view.getUint32(offset + 9, littleEndian),
@@ -137,7 +150,8 @@ export function decodeCommitToken(
     filled,
     members,
     entries,
-    ...(offset + length - at >= LEASE_OFFER_BYTES && readLeaseOffer(view, at, littleEndian)),
+    ...offer,
+    ...(hasFeatures && { features: view.getUint32(at + 4, littleEndian) }),
   };
 }
 
@@ -162,11 +176,16 @@ export function encodeCommitToken(view: DataView, offset: number, token: CommitT
     view.setUint32(at + 20, entry.receivedFlag, littleEndian);
     at += COMMIT_ENTRY_BYTES;
   }
-  if (token.leases === undefined) return at - offset;
-  view.setUint32(at, LEASE_OFFER_MAGIC, littleEndian);
-  view.setUint32(at + 4, token.leases.timeoutMs, littleEndian);
-  view.setUint32(at + 8, Number(token.leases.allBound), littleEndian);
-  return at + LEASE_OFFER_BYTES - offset;
+  if (token.leases !== undefined) {
+    view.setUint32(at, LEASE_OFFER_MAGIC, littleEndian);
+    view.setUint32(at + 4, token.leases.timeoutMs, littleEndian);
+    view.setUint32(at + 8, Number(token.leases.allBound), littleEndian);
+    at += LEASE_OFFER_BYTES;
+  }
+  if (!token.features) return at - offset;
+  view.setUint32(at, FEATURES_MAGIC, littleEndian);
+  view.setUint32(at + 4, token.features, littleEndian);
+  return at + FEATURES_BYTES - offset;
 }
 
 /** MERGE detect, type 2, 29 bytes: lets two idle rings find each other. */
@@ -204,14 +223,20 @@ export function encodeMergeDetect(view: DataView, offset: number, merge: MergeDe
   return MERGE_DETECT_BYTES;
 }
 
-/** HOLD CANCEL, type 5, 25 bytes: a member wants to send while the representative holds the token. */
+/**
+ * HOLD CANCEL, type 5, 25 bytes: a member wants to send while the representative holds the token. With `Feature.TOKEN_ON_DEMAND` it reports
+ * that the token is late, and a token request has 8 more bytes.
+ */
 export interface HoldCancel {
   readonly sender: number;
   readonly target: number;
   readonly ringId: RingId;
+  /** From the token that the requester forwarded last. */
+  readonly request?: { readonly lastSender: number; readonly forwardedSeq: number };
 }
 
 export const HOLD_CANCEL_BYTES = 25;
+export const TOKEN_REQUEST_BYTES = 33;
 
 export function decodeHoldCancel(
   view: DataView,
@@ -226,13 +251,22 @@ export function decodeHoldCancel(
     sender: senderOf(view, offset, littleEndian),
     target: view.getUint32(offset + 9, littleEndian),
     ringId,
+    ...(length === TOKEN_REQUEST_BYTES && {
+      request: {
+        lastSender: view.getUint32(offset + 25, littleEndian),
+        forwardedSeq: view.getUint32(offset + 29, littleEndian),
+      },
+    }),
   };
 }
 
 export function encodeHoldCancel(view: DataView, offset: number, cancel: HoldCancel, littleEndian: boolean): number {
   writeHeader(view, offset, FrameType.HOLD_CANCEL, 0, cancel.sender, littleEndian, cancel.target);
   writeRingId(view, offset + HEADER_BYTES, cancel.ringId, littleEndian);
-  return HOLD_CANCEL_BYTES;
+  if (cancel.request === undefined) return HOLD_CANCEL_BYTES;
+  view.setUint32(offset + 25, cancel.request.lastSender, littleEndian);
+  view.setUint32(offset + 29, cancel.request.forwardedSeq, littleEndian);
+  return TOKEN_REQUEST_BYTES;
 }
 
 function readRingId(view: DataView, offset: number, littleEndian: boolean): RingId {

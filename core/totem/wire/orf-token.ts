@@ -5,7 +5,8 @@ export const MAX_RETRANSMIT_ENTRIES = 30;
 
 const FIXED_BYTES = 57;
 const ENTRY_BYTES = RING_ID_BYTES + 4;
-export const MAX_ORF_TOKEN_BYTES = FIXED_BYTES + MAX_RETRANSMIT_ENTRIES * ENTRY_BYTES;
+const TRAILER_BYTES = 9;
+export const MAX_ORF_TOKEN_BYTES = FIXED_BYTES + MAX_RETRANSMIT_ENTRIES * ENTRY_BYTES + TRAILER_BYTES;
 
 /**
  * ORF token, type 0: 57 bytes and 16 for each retransmit request. One object is reused for every token.
@@ -22,6 +23,8 @@ export const MAX_ORF_TOKEN_BYTES = FIXED_BYTES + MAX_RETRANSMIT_ENTRIES * ENTRY_
  * | 49      | i32  | retrans_flg: a member has old messages to retransmit  |
  * | 53      | i32  | number of retransmit requests                         |
  * | 57+16i  | 16   | ring id and u32 seq of each                           |
+ *
+ * With `Feature.TOKEN_ON_DEMAND` a trailer follows: {u32 last sender, u32 rotation time in µs, u8 wanted}.
  */
 export class OrfToken {
   sender = 0;
@@ -36,6 +39,12 @@ export class OrfToken {
   fcc = 0;
   retransFlag = 0;
   requests = 0;
+  hasTrailer = false;
+  /** The member at which the token may rest. */
+  lastSender = 0;
+  rotationUs = 0;
+  /** A member needs another rotation. */
+  isWanted = false;
   readonly requestRepresentative = new Uint32Array(MAX_RETRANSMIT_ENTRIES);
   readonly requestRingSeq = new Float64Array(MAX_RETRANSMIT_ENTRIES);
   readonly requestSeq = new Uint32Array(MAX_RETRANSMIT_ENTRIES);
@@ -67,6 +76,11 @@ export class OrfToken {
       this.requestRingSeq[i] = ringSeq;
       this.requestSeq[i] = view.getUint32(at + RING_ID_BYTES, littleEndian);
     }
+    if (!this.hasTrailer) return sane;
+    const isComplete = at + TRAILER_BYTES <= offset + length;
+    this.lastSender = isComplete ? view.getUint32(at, littleEndian) : 0;
+    this.rotationUs = isComplete ? view.getUint32(at + 4, littleEndian) : 0;
+    this.isWanted = isComplete && view.getUint8(at + 8) !== 0;
     return sane;
   }
 
@@ -89,7 +103,11 @@ export class OrfToken {
       writeU64(view, at + 4, this.requestRingSeq[i]!, littleEndian);
       view.setUint32(at + RING_ID_BYTES, this.requestSeq[i]!, littleEndian);
     }
-    return at - offset;
+    if (!this.hasTrailer) return at - offset;
+    view.setUint32(at, this.lastSender, littleEndian);
+    view.setUint32(at + 4, this.rotationUs, littleEndian);
+    view.setUint8(at + 8, Number(this.isWanted));
+    return at + TRAILER_BYTES - offset;
   }
 
   /** Adds a request; the caller has checked that there is room. */

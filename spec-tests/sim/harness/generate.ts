@@ -210,6 +210,7 @@ function drawParameters(random: Random, nodes: number): RingParameters {
     maxMessages: random.pick([17, 17, 1, 50]),
     cancelTokenHoldOnRetransmit: random.chance(0.2),
     heartbeatFailuresAllowed: random.chance(0.1) ? 3 : 0,
+    tokenOnDemand: random.chance(0.75),
   };
 }
 

@@ -1,0 +1,75 @@
+import type { OrfToken } from '../wire/orf-token.js';
+import { awaitsSafety } from './delivery.js';
+import type { RingOrder } from './ring-order.js';
+import type { RingState } from './ring-state.js';
+import { before } from './sequence.js';
+
+/** Decides whether the token of a ring with `Feature.TOKEN_ON_DEMAND` moves on. core/totem/README.md has the rules. */
+export class TokenDemand {
+  /** The token is at this node, and stays until a member needs it. */
+  isResting = false;
+  /** The last sender and the token_seq of the token that this node forwarded last. A request names both. */
+  lastSender = 0;
+  forwardedSeq = 0;
+  /** Another member needs the next rotation. */
+  private isRequested = false;
+  /** The start of the current rotation; NaN if it may include a rest. */
+  private rotationAt = NaN;
+
+  constructor(
+    private readonly ring: RingState,
+    private readonly token: OrfToken,
+  ) {}
+
+  reset(): void {
+    this.isResting = this.isRequested = false;
+    this.forwardedSeq = this.ring.firstTokenSeq;
+    this.rotationAt = NaN;
+  }
+
+  /** Returns the time of the latest rotation. A member that cannot tell it from a rest takes it from the token. */
+  arrived(now: number): number {
+    const { ring, token } = this;
+    // A damaged token would never rest.
+    if (!ring.formingMembers.includes(token.lastSender)) token.lastSender = ring.nodeId;
+    if (!Number.isNaN(this.rotationAt)) token.rotationUs = Math.ceil(1000 * (now - this.rotationAt));
+    return token.rotationUs / 1000;
+  }
+
+  /** Records a request, which may overtake the token. Returns false if the token has left for that member since. */
+  requested(tokenSeq: number): boolean {
+    if (!before(this.forwardedSeq, tokenSeq)) return false;
+    return (this.isRequested = true);
+  }
+
+  /** This node has sent `sent` new frames. Completes the token, and returns whether to forward it. */
+  forwards(order: RingOrder, sent: number, now: number, isDue = false): boolean {
+    const { ring, token } = this;
+    const isLastSender = token.lastSender === ring.nodeId;
+    // A burst is acknowledged at once, so that flow control paces it.
+    const isWanted = isDue || sent > 1 || token.isWanted || this.isRequested;
+    ring.tokenHeld = this.isResting = isLastSender && !isWanted && !this.needsVisit(order);
+    if (this.isResting) return false;
+    if (isLastSender || sent > 0) {
+      token.lastSender = ring.nodeId;
+      token.isWanted = false;
+    } else {
+      token.isWanted ||= this.needsVisit(order);
+      ring.tokenHeld = !token.isWanted;
+    }
+    this.isRequested = false;
+    this.lastSender = token.lastSender;
+    this.forwardedSeq = token.tokenSeq;
+    this.rotationAt = ring.tokenHeld ? NaN : now;
+    return true;
+  }
+
+  private needsVisit(order: RingOrder): boolean {
+    const { ring, token } = this;
+    const lacksMessages = order.aru !== token.seq;
+    if (ring.isStagnant) return lacksMessages && ring.parameters.cancelTokenHoldOnRetransmit;
+    // A reload may have brought a `seqno_unchanged_const`.
+    if (ring.phase !== 'operational' || ring.waitingTransitionalAck || !ring.parameters.tokenOnDemand) return true;
+    return lacksMessages || ring.queueInUse.length > 0 || awaitsSafety(ring, order);
+  }
+}
