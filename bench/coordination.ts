@@ -5,6 +5,7 @@ import { Command, Option } from 'commander';
 import { flushAndExit } from '../core/platform/process-end.js';
 import { ChoraleNodes } from './coordination/chorale-nodes.js';
 import { measureDefined } from './coordination/defined.js';
+import { digestPercent } from './coordination/digests.js';
 import { measure } from './coordination/measure.js';
 import { startEtcd, startNats } from './coordination/peers.js';
 import { Servers } from './coordination/system.js';
@@ -39,7 +40,8 @@ try {
   const defined =
     options.system === 'chorale' &&
     (await Promise.race([measureDefined(servers, mkdtempSync(join(directory, 'd')), options), interrupted]));
-  console.log(JSON.stringify(rounded({ system: options.system, ...values, ...defined })));
+  const digests = options.system === 'chorale' && { digestPercent: await digestPercent() };
+  console.log(JSON.stringify(rounded({ system: options.system, ...values, ...defined, ...digests })));
 } catch (error) {
   console.error(`${(error as Error).message}\n${servers.output}`);
   process.exitCode = 1;

@@ -53,6 +53,8 @@ export interface Values {
   readonly writeMicroseconds?: number;
   readonly writesPerSecond?: number;
   readonly lockMicroseconds?: number;
+  /** The share of a daemon's time that the map's digests take. */
+  readonly digestPercent?: number;
   /** From `kill -9` of the leader until a write succeeds. */
   readonly outageMilliseconds?: number;
   /** The rate of a defined service's changes as a percentage of the map's, with 100 keys and with 100,000. */
@@ -88,6 +90,7 @@ const COORDINATION = [
   figure('writeMicroseconds', 'one write, p50 µs', 'less'),
   figure('writesPerSecond', 'writes/s, 64 in flight', 'more'),
   figure('lockMicroseconds', 'lock and unlock, p50 µs', 'less'),
+  figure('digestPercent', "digests of the map, % of a daemon's time", 'less'),
   figure('outageMilliseconds', 'ms until writes resume after kill -9', 'less'),
   figure('smallServicePercent', 'defineService, 100 keys, % of map.set', 'more'),
   figure('largeServicePercent', 'defineService, 100,000 keys, % of map.set', 'more'),
@@ -175,6 +178,7 @@ export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better
     if (key === 'wideOverLocal') return below(4);
     return better === 'more' ? { of: 'ratio', atLeast: 2 } : { of: 'ratio', atMost: 1 };
   }
+  if (key === 'digestPercent') return below(5);
   if (work.kind === 'first pings') return { of: 'ratio', atMost: 2 };
   if (work.kind === 'call') {
     return key === 'requests' || key === 'ringMessages' ? below(2 * MIN_COSTS[work.call][key]) : undefined;

@@ -15,6 +15,9 @@ import {
   LogRequest,
   OverviewReply,
   AcceptLossRequest,
+  DurableStateRequest,
+  RepairRequest,
+  SkipRequest,
   ServiceRequest,
   StatusReply,
   TextReply,
@@ -88,6 +91,16 @@ export class ControlClient {
     return this.command(ControlRequest.ACCEPT_LOSS, AcceptLossRequest.encode({ service, keep }));
   }
 
+  /** Has all nodes skip the log entry that has isolated a durable service. */
+  skip(service: string, revision: number): Promise<string> {
+    return this.command(ControlRequest.SKIP, SkipRequest.encode({ service, revision }));
+  }
+
+  /** Replaces this node's diverged state with that of the majority or of node `from`, or with `keep` accepts it. */
+  repair(service: string, options: { readonly from?: number; readonly keep?: boolean } = {}): Promise<string> {
+    return this.command(ControlRequest.REPAIR, RepairRequest.encode({ keep: false, ...options, service }));
+  }
+
   leave(): Promise<string> {
     return this.command(ControlRequest.LEAVE);
   }
@@ -101,9 +114,10 @@ export class ControlClient {
     return this.command(ControlRequest.STATE_DIR);
   }
 
-  /** Waits until the node has applied every acknowledged change. */
-  async durableState(): Promise<DurableState> {
-    return JSON.parse(await this.command(ControlRequest.DURABLE_STATE)) as DurableState;
+  /** Waits until the node has applied every acknowledged change. With `waitMs`, a service that has not by then is `missing`. */
+  async durableState(waitMs = 0): Promise<DurableState> {
+    const request = DurableStateRequest.encode({ waitMs });
+    return JSON.parse(await this.command(ControlRequest.DURABLE_STATE, request)) as DurableState;
   }
 
   close(): void {

@@ -6,7 +6,7 @@
  */
 
 // Operations, shared by library and engine
-export { Nothing, local, notice, ordered } from '../protocol/operations.js';
+export { Nothing, jsonCodec, local, notice, ordered } from '../protocol/operations.js';
 export type { Codec, Notice, Operation, OrderedOptions } from '../protocol/operations.js';
 
 export { SERVICE_IDS, USER_SERVICE_IDS } from '../base/service-table.js';

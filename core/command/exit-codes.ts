@@ -7,7 +7,7 @@ export const CommandExit = {
   USAGE: 2,
   /** No daemon responds. */
   NO_DAEMON: 3,
-  /** The command succeeded, but the node is not quorate or a status command or `doctor` found a warning. */
+  /** The command succeeded, but the node is not quorate, a backup lacks a service, or a status command or `doctor` found a warning. */
   UNHEALTHY: 4,
 } as const;
 
@@ -17,5 +17,8 @@ export const EXIT_MEANINGS: readonly (readonly [code: number, meaning: string])[
   [CommandExit.FAILED, 'the request was refused or failed'],
   [CommandExit.USAGE, 'usage error'],
   [CommandExit.NO_DAEMON, 'no daemon responds'],
-  [CommandExit.UNHEALTHY, 'the node is not quorate, or a status command or "doctor" found a warning'],
+  [
+    CommandExit.UNHEALTHY,
+    'the node is not quorate, a backup lacks a service, or a status command or "doctor" found a warning',
+  ],
 ];

@@ -1,14 +1,23 @@
+import type { Durability } from '../host/durability.js';
+import type { HostedService } from '../host/hosted-service.js';
 import type { PluginHost } from '../host/plugin-host.js';
+
+type DurableService = HostedService & { readonly durability: Durability };
+
+/** Throws if the node has no durable service of this name. */
+export function durableService(host: PluginHost, name: string): DurableService {
+  const durable = host.services.filter((service): service is DurableService => service.durability !== undefined);
+  const found = durable.find((service) => service.name === name);
+  if (found !== undefined) return found;
+  const names = durable.map((service) => service.name).join(', ');
+  throw new Error(`this node has no durable service "${name}" (it has: ${names || 'none'})`);
+}
 
 /** Lets a durable service go on without the nodes that it waits for. Resolves when it serves again. */
 export function acceptLoss(host: PluginHost, name: string, keep = false): Promise<string> {
   return new Promise((resolve, reject) => {
-    const service = host.service(name);
-    const durability = service?.durability;
-    if (service === undefined || durability === undefined) {
-      const durable = host.services.filter((other) => other.durability !== undefined).map((other) => other.name);
-      throw new Error(`this node has no durable service "${name}" (it has: ${durable.join(', ') || 'none'})`);
-    }
+    const service = durableService(host, name);
+    const { durability } = service;
     if (!service.running) throw new Error(`service ${name} has failed; first run: chorale plugin restart ${name}`);
     service.runCallback('accepting a loss', () =>
       durability.acceptLoss((error) => {

@@ -6,6 +6,7 @@ import { responseMessage } from '../protocol/client-message.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
 import type { MessageView } from '../base/message-view.js';
+import type { RepairOptions } from '../host/durability.js';
 import { LocalService } from '../host/local-service.js';
 import type { NodeStatus } from '../protocol/node-status.js';
 import type { Client } from '../host/service-engine.js';
@@ -17,6 +18,9 @@ import {
   LogRequest,
   OverviewReply,
   AcceptLossRequest,
+  DurableStateRequest,
+  RepairRequest,
+  SkipRequest,
   ServiceRequest,
   StatusReply,
   TextReply,
@@ -40,13 +44,15 @@ export interface ControlActions {
   unload(service: string): Promise<string>;
   /** Recreates the service's engine; `fresh` also rereads the plugin's file. */
   restart(service: string, fresh: boolean): Promise<string>;
+  skip(service: string, revision: number): Promise<string>;
+  repair(service: string, options: RepairOptions): Promise<string>;
   acceptLoss(service: string, keep: boolean): Promise<string>;
   /** Changes the cluster's nodes or configuration. Resolves to the reply. */
   manage(request: ManageRequest): Promise<unknown>;
   /** Leaves the ring gracefully and exits. Resolves before the shutdown begins. */
   leave(): Promise<string>;
   stateDirIdentity(): Promise<string>;
-  durableState(): Promise<DurableState>;
+  durableState(waitMs: number): Promise<DurableState>;
 }
 
 /** The daemon's own service, for `chorale status` and the like. Only the socket's owner can connect to it. */
@@ -79,6 +85,14 @@ export class ControlService extends LocalService {
         const { service, keep } = decode(AcceptLossRequest, request);
         return this.answer(client, id, this.actions.acceptLoss(service, keep));
       }
+      case ControlRequest.SKIP: {
+        const { service, revision } = decode(SkipRequest, request);
+        return this.answer(client, id, this.actions.skip(service, revision));
+      }
+      case ControlRequest.REPAIR: {
+        const { service, ...options } = decode(RepairRequest, request);
+        return this.answer(client, id, this.actions.repair(service, options));
+      }
       case ControlRequest.OVERVIEW: {
         const { status, ...rest } = this.actions.overview();
         return client.respond([responseMessage(id, OverviewReply.encode({ ...rest, status: statusReply(status) }))]);
@@ -94,7 +108,11 @@ export class ControlService extends LocalService {
       case ControlRequest.MANAGE:
         return this.answer(client, id, this.manage(decode(TextReply, request).text));
       case ControlRequest.DURABLE_STATE:
-        return this.answer(client, id, this.actions.durableState().then(JSON.stringify));
+        return this.answer(
+          client,
+          id,
+          this.actions.durableState(decode(DurableStateRequest, request).waitMs).then(JSON.stringify),
+        );
       case ControlRequest.STATE_DIR:
         return this.answer(client, id, this.actions.stateDirIdentity());
       default:

@@ -1,23 +1,39 @@
+import type { HostedService } from '../host/hosted-service.js';
 import type { PluginHost } from '../host/plugin-host.js';
 import type { DurableState } from '../protocol/control.js';
 
-/** Resolves when each durable service has applied all that the cluster has acknowledged so far. Rejects if one cannot. */
-export function currentIndices(host: PluginHost): Promise<DurableState['services']> {
-  const indices = host.services.flatMap((service) => {
-    const { name, durability } = service;
-    if (durability === undefined) return [];
-    return new Promise<DurableState['services'][number]>((resolve, reject) => {
-      const refuse = (cause: string): void =>
-        reject(
-          new Error(`the state of ${name} may be out of date on this node: ${cause}. Use another node, or --state-dir`),
-        );
-      if (!service.running) return refuse('the service has failed');
-      service.runCallback('a backup', () =>
-        durability.barrier((error) =>
-          error === undefined ? resolve({ service: name, index: durability.applied }) : refuse(error),
-        ),
-      );
-    });
+export type CurrentIndices = Required<Pick<DurableState, 'services' | 'missing'>>;
+
+/**
+ * Resolves when each durable service has applied all that the cluster has acknowledged so far.
+ *
+ * @param waitMs a service that cannot do so in this time is reported as missing. With 0 there is no limit, and such a service rejects
+ */
+export async function currentIndices(host: PluginHost, waitMs = 0): Promise<CurrentIndices> {
+  const durable = host.services.filter(({ durability }) => durability !== undefined);
+  const results = await Promise.all(durable.map((service) => currentIndex(service, waitMs)));
+  const services = results.filter((result) => 'index' in result);
+  const missing = results.filter((result) => 'reason' in result);
+  if (missing.length === 0 || (waitMs > 0 && services.length > 0)) return { services, missing };
+  const { service, reason } = missing[0]!;
+  throw new Error(
+    `the state of ${service} may be out of date on this node: ${reason}. Use another node, or --state-dir`,
+  );
+}
+
+function currentIndex(hosted: HostedService, waitMs: number): Promise<CurrentIndices[keyof CurrentIndices][number]> {
+  const { name: service, failure } = hosted;
+  const durability = hosted.durability!;
+  return new Promise((resolve) => {
+    if (!hosted.running)
+      return resolve({ service, reason: failure ? `it has failed in ${failure}` : 'it is starting' });
+    const late = (): void => resolve({ service, reason: durability.status.text || 'it did not answer in time' });
+    const limit = waitMs > 0 ? setTimeout(late, waitMs).unref() : undefined;
+    hosted.runCallback('a backup', () =>
+      durability.barrier((reason) => {
+        clearTimeout(limit);
+        resolve(reason === undefined ? { service, index: durability.applied } : { service, reason });
+      }),
+    );
   });
-  return Promise.all(indices);
 }

@@ -56,6 +56,10 @@ export interface DaemonCommands {
   keysSeen: { readonly wanted: KeyId; readonly seen: readonly KeyId[] };
   /** The operator lets a durable service go on. */
   acceptLoss: { readonly service: string; readonly keep: boolean };
+  skip: { readonly service: string; readonly revision: number };
+  repair: { readonly service: string; readonly from?: number; readonly keep?: boolean };
+  /** A durable service is about to get new code. */
+  checkpoint: { readonly service: string };
   /** A graceful shutdown begins. */
   prepareStop: null;
   /** A backup asks the durable services for a barrier. */

@@ -1,6 +1,8 @@
 import { dirname } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterConfig, ServiceConfig } from '../config/model.js';
+import type { RepairOptions } from '../host/durability.js';
 import { ExitCode, StartError } from '../host/errors.js';
 import { attempt, messageOf } from '../base/errors.js';
 import { importPlugin } from '../host/import-plugin.js';
@@ -8,6 +10,7 @@ import { locatePlugin } from '../host/locate-plugin.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { describePlugin } from '../host/plugin-instance.js';
 import { CORE_SERVICE_NAMES } from '../base/core-services.js';
+import { repairState, skipEntry } from './durable-repair.js';
 import type { Composition, NodeAccess } from './parts/part.js';
 
 /** An optional service and its origin. */
@@ -31,6 +34,8 @@ export interface PluginChanges {
 
 /** Maximum time that a command waits for its service to synchronize. The client gives up after 10 s. */
 const SERVING_MS = 4000;
+const POLL_MS = 20;
+const CHECKPOINT_MS = 1000;
 
 export function sameService(a: ServiceConfig, b: ServiceConfig): boolean {
   return isDeepStrictEqual([a.specifier, a.version, a.settings], [b.specifier, b.version, b.settings]);
@@ -61,7 +66,6 @@ export async function importServices(
 
 /** The plugins of a running daemon, both configured and loaded by an operator. */
 export class NodePlugins {
-  private readonly waiting = new Set<() => void>();
   private plugins: readonly NodePlugin[];
 
   constructor(
@@ -69,11 +73,6 @@ export class NodePlugins {
     private readonly command: NodeAccess['command'],
   ) {
     this.plugins = daemon.configured.map(({ plugin }) => plugin);
-  }
-
-  /** Call when all services are synchronized. */
-  synchronized(): void {
-    for (const check of this.waiting) check();
   }
 
   /** Loads a plugin, given the operator's working directory `typedIn`. Resolves to a message for the operator once it serves. */
@@ -113,7 +112,7 @@ export class NodePlugins {
     const { host } = this.daemon.node;
     if (!fresh) {
       this.command('restart', { service }, () => host.restart(service));
-      return `service ${service} restarted: it ${await this.outcome(service)}`;
+      return this.checked(service, `service ${service} restarted: it ${await this.outcome(service)}`);
     }
     const place = this.plugins.find((one) => one.service === service)?.place;
     if (place === undefined) {
@@ -126,17 +125,40 @@ export class NodePlugins {
     }
     const old = host.service(service)?.plugin;
     host.rehearse([service], [{ ...host.requestOf(service), plugin }]);
+    await this.checkpoint(service);
+    const hadDiverged = host.service(service)?.durability?.status.diverged === true;
     this.command('restart', { service, specifier: place }, () => host.restart(service, plugin));
     const outcome = await this.outcome(service);
     const failure = host.service(service)?.failure;
-    if (failure === undefined || old === undefined) {
-      return `service ${service} restarted: ${describePlugin(plugin)} ${outcome}`;
+    const changesHistory = !hadDiverged && this.hasStoppedForDivergence(service);
+    if ((failure === undefined && !changesHistory) || old === undefined) {
+      return this.checked(service, `service ${service} restarted: ${describePlugin(plugin)} ${outcome}`);
     }
+    const problem = changesHistory
+      ? 'gives a different state when it replays the log. Keep the old rules for the old generation'
+      : `failed in ${failure}. Correct it`;
     this.command('revert', { service }, () => host.revert(service));
     throw new Error(
-      `${describePlugin(plugin)} of service ${service} failed in ${failure}. Correct it. ${describePlugin(old)} is restored: it ` +
+      `${describePlugin(plugin)} of service ${service} ${problem}. ${describePlugin(old)} is restored: it ` +
         (await this.outcome(service)),
     );
+  }
+
+  async skip(service: string, revision: number): Promise<string> {
+    this.command('skip', { service, revision }, () => skipEntry(this.daemon.node.host, service, revision));
+    return this.checked(
+      service,
+      `service ${service} skips revision ${revision}: it ${await this.outcome(service, true)}`,
+    );
+  }
+
+  async repair(service: string, options: RepairOptions): Promise<string> {
+    await new Promise((settle) =>
+      this.command('repair', { service, ...options }, () =>
+        settle(repairState(this.daemon.node.host, service, options)),
+      ),
+    );
+    return `service ${service} is repaired: it ${await this.outcome(service)}`;
   }
 
   /** Computes the changes for the next configuration without applying them. Rejects if any would fail. */
@@ -196,24 +218,38 @@ export class NodePlugins {
     return this.daemon.node.host.service(service)?.engine.version;
   }
 
-  /** Describes a loaded service once it has synchronized or failed, or after a timeout. */
-  private outcome(name: string): Promise<string> {
-    return new Promise((resolve) => {
-      const check = (): void => {
-        const service = this.daemon.node.host.service(name);
-        if (service !== undefined && service.state !== 'failed' && !service.ready) return;
-        clearTimeout(limit);
-        this.waiting.delete(check);
-        if (service === undefined) resolve('was unloaded meanwhile');
-        else resolve(service.failure === undefined ? 'serves' : `failed in ${service.failure}`);
-      };
-      const limit = setTimeout(() => {
-        this.waiting.delete(check);
-        resolve('serves when the ring has formed again');
-      }, SERVING_MS);
-      limit.unref();
-      this.waiting.add(check);
-      check();
-    });
+  /** Waits at most `CHECKPOINT_MS`, because the disk may hang. */
+  private async checkpoint(service: string): Promise<void> {
+    const hosted = this.daemon.node.host.service(service);
+    if (hosted?.durability === undefined) return;
+    const stored = new Promise<void>((done) => this.command('checkpoint', { service }, () => hosted.checkpoint(done)));
+    await Promise.race([stored, delay(CHECKPOINT_MS, undefined, { ref: false })]);
+  }
+
+  /** Describes a loaded service once it serves or cannot do so, or after a timeout. With `awaitsPeers`, it may be unavailable at first. */
+  private async outcome(name: string, awaitsPeers = false): Promise<string> {
+    for (const deadline = performance.now() + SERVING_MS; ; await delay(POLL_MS)) {
+      const service = this.daemon.node.host.service(name);
+      if (service === undefined) return 'was unloaded meanwhile';
+      const { failure, remedy, ready, durability } = service;
+      if (failure !== undefined) return `failed in ${failure}${remedy === undefined ? '' : `; ${remedy}`}`;
+      const { state = 'serving', text, diverged, warnings } = durability?.status ?? {};
+      const isLate = performance.now() > deadline;
+      if (ready && state === 'serving') return diverged ? `serves, but ${warnings!.join('; ')}` : 'serves';
+      if (ready && state === 'unavailable' && (isLate || !awaitsPeers)) return `does not serve: ${text}`;
+      if (isLate) return ready ? `does not serve yet: ${text}` : 'serves when the ring has formed again';
+    }
+  }
+
+  /** Returns the message, or throws it if the service will not serve without help. */
+  private checked(name: string, message: string): string {
+    const service = this.daemon.node.host.service(name);
+    if (service?.failure !== undefined || service?.durability?.status.state === 'unavailable') throw new Error(message);
+    return message;
+  }
+
+  private hasStoppedForDivergence(name: string): boolean {
+    const status = this.daemon.node.host.service(name)?.durability?.status;
+    return status?.diverged === true && status.state === 'unavailable';
   }
 }

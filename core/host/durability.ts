@@ -1,3 +1,4 @@
+import type { MessageView } from '../base/message-view.js';
 import type { PeerStates } from '../base/peer-states.js';
 import type { Configuration } from '../base/ring.js';
 
@@ -81,7 +82,30 @@ export interface DurabilityStatus {
   readonly disk: 'ok' | 'slow' | 'failing';
   readonly logBytes: number;
   readonly snapshotBytes: number;
+  /** This node's state is known or suspected to differ from that of other members, or from what it was before a restart. */
+  readonly diverged?: boolean;
+  /** The revision of this node's last stored digest. */
+  readonly checkedRevision?: number;
   readonly warnings: readonly string[];
+}
+
+export interface RepairOptions {
+  /** The node whose state is taken. Default: one of the majority. */
+  readonly from?: number;
+  /** This node's state is accepted as it is. */
+  readonly keep?: boolean;
+}
+
+/** The part of a replica that still works after an entry of the log has isolated its engine. Its changes affect the next engine. */
+export interface EntryFailures {
+  /** Undefined unless an entry has failed. */
+  readonly remedy: string | undefined;
+  inherit(previous: EntryFailures): void;
+  /** These two return the reason if they refuse. */
+  skip(revision: number): string | undefined;
+  discardState(): string | undefined;
+  /** Reads a message for the isolated engine. Returns true if another node skips the failed entry. */
+  observe(fn: number, message: MessageView): boolean;
 }
 
 /** The replica of a durable engine. The host calls it directly, so that no method of a subclass can hide an event from it. */
@@ -99,10 +123,16 @@ export interface Durability {
    * @param keep among states of different clusters, none of which can serve, chooses that of this node
    */
   acceptLoss(done: (error?: string) => void, keep?: boolean): void;
-  /** These two are missing in a plugin that brings the SDK of release 9951e65b. */
+  /** The optional members are missing in a plugin that brings the SDK of release 9951e65b. */
   readonly lease?: AuthorityLease;
   prepareStop?(done: () => void): void;
-  start(): void;
+  readonly failures?: EntryFailures;
+  /** Stores a digest of the state, against which the next engine checks its replay. */
+  checkpoint?(done: () => void): void;
+  /** Ends a divergence of this node's state. */
+  repair?(options: RepairOptions, done: (error?: string) => void): void;
+  /** @param version of the plugin */
+  start(version?: string): void;
   configurationChanged(configuration: Configuration): void;
   ringLeft(survivors: readonly number[]): void;
 }

@@ -16,6 +16,7 @@ import type { FunctionCounters, MessageTarget } from './router.js';
 import type { Client, RequestRoom, ServiceEngine } from './service-engine.js';
 import type { WorkWatch } from './work-watch.js';
 
+const TRACE_LINES = 12;
 const NONE: ReadonlySet<number> = new Set();
 
 /**
@@ -36,6 +37,8 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   /** The number of unexpected exceptions from the engine. */
   bugs = 0;
   failure: string | undefined;
+  /** Called when another node skips the log entry that has isolated this engine. */
+  onSkipped: (() => void) | undefined;
   readonly counters: FunctionCounters;
   readonly id: number;
   readonly name: string;
@@ -97,6 +100,11 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     return this.state === 'running';
   }
 
+  /** The remedy for `failure`, if a restart alone would not help. */
+  get remedy(): string | undefined {
+    return this.state === 'failed' ? this.durability?.failures?.remedy : undefined;
+  }
+
   get hasClients(): boolean {
     return this.requests.length > 0;
   }
@@ -125,7 +133,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.state = 'running';
     this.log.log('debug', `Service ${this.name} starts, plugin ${this.plugin.name} ${this.plugin.version}`);
     this.guarded('start', () => this.engine.start?.());
-    if (this.durability !== undefined) this.guarded('start', () => this.durability!.start());
+    if (this.durability !== undefined) this.guarded('start', () => this.durability!.start(this.plugin.version));
   }
 
   stop(): void {
@@ -145,7 +153,13 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
       if (part?.prepareStop) this.guarded('prepareStop', () => part.prepareStop?.(next));
       if (!part?.prepareStop || this.state !== 'running') next();
     };
-    prepare(this.engine, () => prepare(this.durability, done));
+    prepare(this.engine, () => prepare(this.durability, () => this.checkpoint(done)));
+  }
+
+  /** Lets a durable engine store what the next one needs to check its replay. */
+  checkpoint(done: () => void): void {
+    this.guarded('a checkpoint', () => this.durability?.checkpoint?.(done));
+    if (this.durability?.checkpoint === undefined || !this.running) done();
   }
 
   /** Releases the engine's resources without calling the engine. */
@@ -154,7 +168,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   deliver(fn: number, message: MessageView, sender: number): void {
-    if (this.state !== 'running') return;
+    if (this.state !== 'running') return this.observe(fn, message);
     try {
       if (this.synchronizing) this.handleWatched(fn, message, sender);
       else this.handle(fn, message, sender);
@@ -295,6 +309,10 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.runCallback(what, callback);
   }
 
+  private observe(fn: number, message: MessageView): void {
+    if (this.state === 'failed' && this.durability?.failures?.observe(fn, message) === true) this.onSkipped?.();
+  }
+
   private handle(fn: number, message: MessageView, sender: number): void {
     this.messages[fn]!.call(this.engine, message, sender);
   }
@@ -318,6 +336,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   private isolate(what: string, error: unknown): void {
+    if (isEntryFailure(error)) return this.isolate(error.entry, error.cause);
     this.bug(what, error);
     this.state = 'failed';
     this.failure = `${what}: ${messageOf(error)}`;
@@ -325,7 +344,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
       'crit',
       `service ${this.name} is isolated on this node (${this.nodeId}) for a bug in ${this.failure}. It gets no more ` +
         'messages, its clients are disconnected, and the other nodes release their resources. ' +
-        `Restart it: chorale plugin restart ${this.name}`,
+        (this.remedy === undefined ? `Restart it: chorale plugin restart ${this.name}` : `To go on, ${this.remedy}`),
     );
     this.resources.close();
     try {
@@ -340,13 +359,20 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     rethrowViolation(error);
     this.bugs++;
     const trace = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    this.log.log('error', `bug in plugin ${this.plugin.name} ${this.plugin.version}, ${what}: ${trace}`);
+    // A log record is one line.
+    const line = trace.split(/\n\s*/, TRACE_LINES).join(' | ');
+    this.log.log('error', `bug in plugin ${this.plugin.name} ${this.plugin.version}, ${what}: ${line}`);
   }
 }
 
 /** Also compares by name, because a plugin may have its own copy of the SDK. */
 function isMalformed(error: unknown): boolean {
   return error instanceof MalformedMessage || (error instanceof Error && error.name === 'MalformedMessage');
+}
+
+/** A handler has thrown `cause` for the log entry that `entry` describes. */
+function isEntryFailure(error: unknown): error is Error & { readonly entry: string } {
+  return error instanceof Error && error.name === 'EntryFailure';
 }
 
 function isForeignCsError(error: unknown): error is CsError {

@@ -1,5 +1,6 @@
 import type { Container } from './container.js';
-import { CsError } from '../base/errors.js';
+import { CsError, messageOf } from '../base/errors.js';
+import { rethrowViolation } from '../base/invariant.js';
 import type { Logger } from '../base/logger.js';
 import type { SyncParticipant } from '../sync/participant.js';
 import type { Ballot } from '../base/leases.js';
@@ -72,6 +73,7 @@ export class PluginHost {
       state: service.state,
       bugs: service.bugs,
       ...(service.failure === undefined ? {} : { failure: service.failure }),
+      ...(service.remedy !== undefined && { remedy: service.remedy }),
       ...(service.running && service.engine.isTransferring === true && { transferring: true }),
       clients: this.hub.clientCount(service),
       rx: [...service.counters.rx],
@@ -163,9 +165,11 @@ export class PluginHost {
    * PluginError and the old plugins stay loaded.
    */
   restart(name: string, plugin?: Plugin): void {
-    const { request } = this.find(name);
+    const { request, service } = this.find(name);
     const next = plugin === undefined ? request : { ...request, plugin, before: request.plugin };
     this.exchange([name], [next], 'is being restarted');
+    const failures = service.durability?.failures;
+    if (failures !== undefined) this.service(name)?.durability?.failures?.inherit(failures);
   }
 
   /** Restores the plugin that `restart` replaced. */
@@ -228,15 +232,31 @@ export class PluginHost {
       service,
       new CsError(
         'ERR_LIBRARY',
-        `service ${service.name} has failed on this node; see its log, then run: chorale plugin restart ${service.name}`,
+        service.remedy === undefined
+          ? `service ${service.name} has failed on this node; see its log, then run: chorale plugin restart ${service.name}`
+          : `service ${service.name} has failed in ${service.failure!}; see chorale status`,
       ),
     );
+    service.onSkipped = () => this.restartLater(service);
     if (!service.synchronizes || !this.started) return;
     // Otherwise the other members would expect its hello, and send their whole state at every membership change.
     this.listener.participantRemoved(service);
     this.hasUnannouncedFailure = true;
     this.listener.reformNeeded();
   };
+
+  /** Services cannot be exchanged while a message is delivered. */
+  private restartLater(service: HostedService): void {
+    const timer = this.container.get(hostDependencies).clock.timer(() => {
+      try {
+        if (this.service(service.name) === service) this.restart(service.name);
+      } catch (error) {
+        rethrowViolation(error);
+        this.log.log('error', `service ${service.name} cannot be restarted to skip an entry: ${messageOf(error)}`);
+      }
+    });
+    timer.start(0);
+  }
 
   /** Capabilities of the node itself. */
   private get ofNode(): readonly string[] {

@@ -28,7 +28,11 @@ export const ControlRequest = {
   MANAGE: 12,
   /** AcceptLossRequest; TextReply. */
   ACCEPT_LOSS: 13,
-  /** TextReply: DurableState as JSON. */
+  /** SkipRequest; TextReply. */
+  SKIP: 20,
+  /** RepairRequest; TextReply. */
+  REPAIR: 21,
+  /** DurableStateRequest; TextReply: DurableState as JSON. */
   DURABLE_STATE: 10,
   /** TextReply: `DurableState.identity`, also without quorum. */
   STATE_DIR: 11,
@@ -41,4 +45,6 @@ export interface DurableState {
   /** Its device and inode: the path may mean another directory outside the daemon's container. */
   readonly identity: string;
   readonly services: readonly { readonly service: string; readonly index: number }[];
+  /** The services that have no current state on this node. */
+  readonly missing?: readonly { readonly service: string; readonly reason: string }[];
 }

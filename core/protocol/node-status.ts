@@ -57,6 +57,8 @@ export interface PluginStatus {
   readonly bugs: number;
   /** The reason why it is isolated; missing if it is not. */
   readonly failure?: string;
+  /** The remedy for that, if a restart alone would not help. */
+  readonly remedy?: string;
   /** It is exchanging its state with other nodes, and its requests wait; only if it is. */
   readonly transferring?: boolean;
   readonly clients: number;

@@ -230,8 +230,8 @@ function serviceWarnings({ status, logLinesLost, logFailure }: Overview): string
   const warnings = status.services
     .filter(({ state }) => state === 'failed')
     .map(
-      ({ service, failure }) =>
-        `service ${service} has failed (${failure ?? 'no reason'}): chorale plugin restart ${service}`,
+      ({ service, failure, remedy = `chorale plugin restart ${service}` }) =>
+        `service ${service} has failed (${failure ?? 'no reason'}): ${remedy}`,
     );
   for (const { service, bugs, state } of status.services) {
     if (bugs > 0 && state !== 'failed') warnings.push(`service ${service} had ${bugs} bugs: see the log`);

@@ -41,6 +41,21 @@ export const Nothing: Codec<Nothing> = {
   decode: () => ({}),
 };
 
+/** A codec for JSON. It does not check the type: see an operation's `validate`. */
+export function jsonCodec<T>(): Codec<T> {
+  const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
+  return {
+    encode: (message) => encoder.encode(JSON.stringify(message)),
+    decode: (bytes) => {
+      try {
+        return (bytes.length === 0 ? undefined : JSON.parse(decoder.decode(bytes))) as T;
+      } catch (error) {
+        throw new MalformedMessage((error as Error).message);
+      }
+    },
+  };
+}
+
 /** An operation of a service: declared once, served by the engine, called by the client library. */
 export interface Operation<Q, R> {
   /** Its request id: whole numbers from 0 without gaps. */
@@ -56,6 +71,8 @@ export interface Operation<Q, R> {
   readonly safe?: boolean;
   /** Byte fields of the request are not copied, so the handler must copy what it keeps. For operations with much data. */
   readonly inPlace?: boolean;
+  /** For an ordered operation: runs on the client's node before the request is multicast or logged, and throws to refuse it. */
+  validate?(request: Q): void;
 }
 
 export type OrderedOptions = Pick<Operation<unknown, unknown>, 'safe' | 'inPlace'>;
@@ -64,9 +81,9 @@ export function ordered<Q, R>(
   id: number,
   request: Codec<Q>,
   reply: Codec<R>,
-  { safe = false, inPlace = false }: OrderedOptions = {},
+  { safe = false, inPlace = false, validate }: OrderedOptions & Pick<Operation<Q, R>, 'validate'> = {},
 ): Operation<Q, R> {
-  return { id, kind: 'ordered', request, reply, safe, inPlace };
+  return { id, kind: 'ordered', request, reply, safe, inPlace, ...(validate && { validate }) };
 }
 
 export function local<Q, R>(id: number, request: Codec<Q>, reply: Codec<R>): Operation<Q, R> {

@@ -1,6 +1,7 @@
 import { concat } from '../base/bytes.js';
 import type { Clock } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
+import { messageOf } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import { DURABILITY } from '../host/durability.js';
 import type { Durability } from '../host/durability.js';
@@ -186,17 +187,20 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   ): void {
     if (operation.kind !== 'ordered') throw new Error(`operation ${operation.id} is local: use serveLocal`);
     this.flowControlled.add(operation.id);
+    this[DURABLE]?.operations.own.operations.push(operation.id);
     const { request } = operation;
     this.ordered[operation.id] = {
       guarantee: guaranteeOf(operation),
       apply: (body, context) => {
         const reply = handle(operation.inPlace === true ? viewed(request, body) : request.decode(body), context);
-        if (reply !== LATER) this.reply(context, operation, reply);
+        if (reply === LATER) return;
+        this[DURABLE]?.replied(operation.reply, reply);
+        this.reply(context, operation, reply);
       },
     };
     this.answer(operation.id, (owner, call, body) => {
       // A malformed request is refused here, so that it is never multicast.
-      viewed(request, body);
+      validate(operation, viewed(request, body));
       const suffix = this.orderedRequestSuffix?.(this.#clients.byOwner.get(owner)!, operation.id);
       if (!this.send(operation, call, owner, suffix === undefined ? body : concat([body, suffix]))) {
         throw new SaError('ERR_TRY_AGAIN', 'the ring is busy');
@@ -208,6 +212,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected serveLocal<Q, R>(operation: Operation<Q, R>, handle: (request: Q, to: ReplyTo) => R | typeof LATER): void {
     if (operation.kind !== 'local') throw new Error(`operation ${operation.id} is ordered: use serve`);
     this.answer(operation.id, (owner, call, body) => {
+      this[DURABLE]?.checkReadable();
       const to = { owner, call };
       const reply = handle(operation.request.decode(body), to);
       if (reply !== LATER) this.reply(to, operation, reply);
@@ -407,6 +412,14 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 }
 
 const nothing = new Uint8Array(0);
+
+function validate<Q>(operation: Operation<Q, unknown>, request: Q): void {
+  try {
+    operation.validate?.(request);
+  } catch (thrown) {
+    throw thrown instanceof SaError ? thrown : new SaError('ERR_INVALID_PARAM', messageOf(thrown));
+  }
+}
 
 function guaranteeOf({ safe }: Pick<Operation<unknown, unknown>, 'safe'>): Guarantee {
   return safe === true ? Guarantee.SAFE : Guarantee.AGREED;

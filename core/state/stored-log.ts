@@ -64,7 +64,9 @@ export async function releaseFromVoters(directory: string): Promise<void> {
     await perform(disk, log.run());
     if (log.problem !== undefined) throw new Error(log.problem);
     const writer = new SegmentWriter(log.segments, log.end);
-    const body = bodyOf([encodeRecord(Kind.METADATA, ORIGIN, restoredMetadata(promisedEpochOf(log.metadata)))]);
+    const body = bodyOf([
+      encodeRecord(Kind.METADATA, ORIGIN, restoredMetadata(promisedEpochOf(log.metadata), log.metadata)),
+    ]);
     const isWritten =
       (await perform(disk, writer.resume(log.tails))) && (await perform(disk, writer.append(body, log.committed)));
     if (!isWritten) throw new Error(last.error);

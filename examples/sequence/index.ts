@@ -1,12 +1,9 @@
-import { DurableEngine, Nothing, definePlugin, local, ordered } from 'chorale/sdk';
-import type { Codec, PluginContext } from 'chorale/sdk';
+import { DurableEngine, Nothing, definePlugin, jsonCodec, local, ordered } from 'chorale/sdk';
+import type { PluginContext } from 'chorale/sdk';
 
 export const SERVICE = { id: 59, name: 'sequence' } as const;
 
-const number: Codec<number> = {
-  encode: (value) => new TextEncoder().encode(String(value)),
-  decode: (bytes) => Number(new TextDecoder().decode(bytes)),
-};
+const number = jsonCodec<number>();
 
 export const Operations = {
   next: ordered(0, Nothing, number),

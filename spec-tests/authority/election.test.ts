@@ -18,7 +18,7 @@ function report(node: number, fields: Partial<Report>): Report {
     round: { representative: 1, seq: 4, number: 0 },
     member: { node, run: 1, announcement: new Uint8Array(0) },
     configured: equalVoters([1, 2], false),
-    metadata: { promised: 0, intact: true, restored: false, backup: 0 },
+    metadata: { promised: 0, intact: true, restored: false, backup: 0, skipped: [], stopped: '' },
     last: { epoch: 1, index: 1 },
     history: { id: 1, replaces: [] },
     ...{ quorate: true, disjointQuorums: true, used: true, ownVotes: 1 },

@@ -180,7 +180,7 @@ describe('locks and elections', () => {
   const FAULTS: [string, (run: Scenario) => unknown, timeoutsMs: number, leasesMs: number][] = [
     ['is cut off', ({ cluster }) => cluster.partition([1], [2, 3]), 12_000, 1400],
     ['cannot send', ({ cluster }) => cluster.block([1], [2, 3]), 12_000, 1400],
-    ['cannot receive', ({ cluster }) => cluster.block([2, 3], [1]), 12_500, 1900],
+    ['cannot receive', ({ cluster }) => cluster.block([2, 3], [1]), 12_700, 1900],
     ['is stopped', ({ cluster }) => cluster.pause(1), 12_000, 1400],
     ['is killed', ({ cluster }) => cluster.crash(1), 450, 450],
     ['shuts down', ({ cluster }) => void cluster.node(1).leave(), 450, 450],

@@ -25,6 +25,8 @@ export interface JournalClusterOptions {
   readonly quorum?: QuorumKeys;
   /** The nodelist's votes as a node sees them, or an empty map for no nodelist. Without a provider they may change at any time. */
   readonly votes?: (node: number) => ReadonlyMap<number, number>;
+  /** Takes the place of the journal. */
+  readonly plugin?: (node: number) => Plugin;
   /** Undefined: the node does not run the service. */
   readonly journal?: (node: number) => JournalOptions | undefined;
 }
@@ -120,7 +122,7 @@ export class JournalCluster extends SimulatedCluster {
 function pluginsOf(node: number, options: JournalClusterOptions): Plugin[] {
   const { nodes, quorum, votes, journal = () => ({}) } = options;
   const own = journal(node);
-  const plugins = own === undefined ? [] : [journalPlugin(own)];
+  const plugins = own === undefined ? [] : [options.plugin?.(node) ?? journalPlugin(own)];
   if (quorum === undefined) return votes === undefined ? plugins : [rulesPlugin(() => votes(node)), ...plugins];
   return [...votequorumPlugins(node, quorum, votes?.(node) ?? new Map(nodes.map((id) => [id, 1]))), ...plugins];
 }

@@ -113,6 +113,8 @@ describe('control service', () => {
       lists: () => Promise.resolve([]),
       reload: refuse,
       manage: refuse,
+      skip: async () => '',
+      repair: async () => '',
       acceptLoss: async (service) => service,
       durableState: () => Promise.reject(new Error('no durable state')),
       stateDirIdentity: refuse,

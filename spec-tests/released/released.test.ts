@@ -38,6 +38,7 @@ export type Proofs =
 
 /** Types of arguments that were replaced by one that accepts more. */
 const WIDER: Readonly<Record<string, string>> = {
+  '?OrderedOptions': "?OrderedOptions & Pick<Operation<Q, R>, 'validate'>",
   LibraryBindings: 'LibraryOptions',
   ConnectOptions: 'LibraryOptions',
   'NodeJS.Signals': 'SignalName',

@@ -60,6 +60,14 @@ describe('a backup', () => {
     expect([loaded, entries, log.committed]).to.deep.equal([['state', ''], ['two', 'three'], 3]);
   });
 
+  it('has what can be saved, and names the services that it lacks', async () => {
+    for (const name of ['behind', 'unloaded']) mkdirSync(join(source, `${name}.node1.durable`));
+    const services = ['behind', 'test'].map((service) => ({ service, index: 2 }));
+    const { missing } = await take({ services, missing: [{ service: 'failed', reason: 'a mistake' }] });
+    expect(missing!.map(({ service }) => service)).to.deep.equal(['failed', 'unloaded', 'behind']);
+    expect(await restore()).to.deep.include({ missing, services: [{ service: 'test', index: 3 }] });
+  });
+
   it('of a stopped node also has the changes that may have been acknowledged', async () => {
     await take();
     await restore();

@@ -1,5 +1,6 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
+import type { DurableState } from '../../protocol/control.js';
 import {
   BLOCK_HEADER_BYTES,
   blockSize,
@@ -29,10 +30,12 @@ export interface ServiceHeader {
   readonly hasSnapshot: boolean;
   /** The index of the last entry. */
   readonly index: number;
+  /** The log's metadata in base64, with its digest and its skipped entries. */
+  readonly metadata?: string;
 }
 
 /** The one record of the END block, as JSON. */
-export interface BackupTrailer {
+export interface BackupTrailer extends Pick<DurableState, 'missing'> {
   readonly takenAt: string;
   readonly version: string;
 }

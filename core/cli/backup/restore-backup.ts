@@ -100,7 +100,13 @@ async function readBackup(
     }
     const trailer = reader.json<BackupTrailer | null>(Section.END);
     if (trailer === null || reader.offset !== reader.size) throw reader.damaged();
-    return { takenAt: String(trailer.takenAt), version: String(trailer.version), services };
+    const { missing } = trailer;
+    return {
+      takenAt: String(trailer.takenAt),
+      version: String(trailer.version),
+      services,
+      ...(Array.isArray(missing) && { missing }),
+    };
   } finally {
     reader.close();
   }
@@ -141,7 +147,8 @@ async function stage(
       );
       if ('size' in written) snapshot = { ...header.snapshot, file: 1, size: written.size };
     }
-    const checkpoint = { last: snapshot, snapshot, metadata: restoredMetadata() };
+    const metadata = restoredMetadata(0, Buffer.from(header.metadata ?? '', 'base64'));
+    const checkpoint = { last: snapshot, snapshot, metadata };
     const bodies = bodiesOfEntries(reader.records(Section.ENTRIES));
     if (problem === undefined)
       await perform(disk, new SegmentWriter().begin({ generation: 1, file: 1 }, checkpoint, bodies, header.index));

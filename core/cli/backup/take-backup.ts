@@ -17,7 +17,7 @@ import { explainedAs, failed, namesIn } from './files.js';
 /** A running node may compact its log during each attempt, however long the attempt takes. */
 const MIN_ATTEMPTS = 3;
 
-export interface BackupOptions {
+export interface BackupOptions extends Pick<DurableState, 'missing'> {
   readonly file: string;
   readonly stateDir: string;
   readonly nodeId: number;
@@ -27,7 +27,7 @@ export interface BackupOptions {
   readonly progress: (bytes: number) => void;
 }
 
-export interface BackupSummary {
+export interface BackupSummary extends Pick<DurableState, 'missing'> {
   readonly bytes: number;
   readonly services: DurableState['services'];
 }
@@ -42,6 +42,11 @@ export async function takeBackup(options: BackupOptions): Promise<BackupSummary>
   const services = options.services ?? found.map((service) => ({ service, index: undefined }));
   if (services.length === 0)
     throw failed(`there is no durable state of node ${nodeId} in ${stateDir}: check the state directory`);
+  const missing = [...(options.missing ?? [])];
+  for (const service of found) {
+    const reason = `it is not loaded on this node; load it, or remove ${join(stateDir, service + suffix)} if it is no longer used`;
+    if (![...services, ...missing].some((known) => known.service === service)) missing.push({ service, reason });
+  }
   const temporary = `${file}.${process.pid}.new`;
   try {
     if ((await stat(file).catch(() => undefined))?.isFile() === false) {
@@ -50,10 +55,15 @@ export async function takeBackup(options: BackupOptions): Promise<BackupSummary>
     const summary = await using(await open(temporary, 'wx', 0o600), async (handle) => {
       const writer = new BackupWriter(handle);
       const copied = [];
-      for (const { service, index } of services)
-        copied.push({ service, index: await copy(service, index, writer, options) });
-      await writer.finish({ takenAt: new Date().toISOString(), version: packageVersion() });
-      return { bytes: writer.size, services: copied };
+      for (const { service, index } of services) {
+        const result = await copy(service, index, writer, options);
+        if (typeof result === 'number') copied.push({ service, index: result });
+        else missing.push({ service, reason: result });
+      }
+      if (copied.length === 0) throw failed(missing.at(-1)!.reason);
+      const lacks = missing.length > 0 && { missing };
+      await writer.finish({ takenAt: new Date().toISOString(), version: packageVersion(), ...lacks });
+      return { bytes: writer.size, services: copied, ...lacks };
     });
     await rename(temporary, file);
     await syncDirectory(dirname(file));
@@ -64,13 +74,13 @@ export async function takeBackup(options: BackupOptions): Promise<BackupSummary>
   }
 }
 
-/** Returns the index of the last change in the copy. */
+/** Returns the index of the last change in the copy, or the reason why there is no copy. */
 async function copy(
   service: string,
   wanted: number | undefined,
   writer: BackupWriter,
   options: BackupOptions,
-): Promise<number> {
+): Promise<number | string> {
   const directory = join(options.stateDir, diskDirectoryOf(service, options.nodeId));
   const disk = new DirectoryDisk(directory);
   const start = writer.size;
@@ -91,7 +101,8 @@ async function copy(
     problem ??= await write(service, log, index, disk, writer, options);
     if (problem === undefined) return index;
     if (wanted === undefined || (attempt >= MIN_ATTEMPTS && performance.now() > deadline)) {
-      throw failed(`${directory} cannot be backed up: ${problem}. Take the backup on another node`);
+      writer.size = start;
+      return `${directory} cannot be backed up: ${problem}. Take the backup on another node`;
     }
     await delay(COMMIT_DELAY_MS);
   }
@@ -100,14 +111,20 @@ async function copy(
 /** Returns the problem, if the snapshot cannot be read. */
 async function write(
   service: string,
-  { snapshot, entries }: Recovery,
+  { snapshot, entries, metadata }: Recovery,
   index: number,
   disk: DirectoryDisk,
   writer: BackupWriter,
   { progress }: BackupOptions,
 ): Promise<string | undefined> {
   const position = { epoch: snapshot.epoch, index: snapshot.index };
-  await writer.writeJson(Section.SERVICE, { service, snapshot: position, hasSnapshot: snapshot.file > 0, index });
+  await writer.writeJson(Section.SERVICE, {
+    service,
+    snapshot: position,
+    hasSnapshot: snapshot.file > 0,
+    index,
+    metadata: Buffer.from(metadata).toString('base64'),
+  });
   for (const cursor = new SnapshotCursor(snapshot); !cursor.isAtEnd;) {
     const block = await perform(disk, cursor.next());
     if ('error' in block) return block.error;

@@ -32,8 +32,12 @@ interface Target {
 
 const NODE_OPTION = 'with --state-dir: the node, unless exactly one has used the directory';
 
-export const backupFamily: CommandFamily = (program, { io, daemon }) => {
+export const backupFamily: CommandFamily = (program, { io, daemon, finish }) => {
   const progress = progressOf((line) => io.err(line));
+  const warnOfMissing = ({ missing = [] }: Pick<DurableState, 'missing'>): boolean => {
+    for (const { service, reason } of missing) io.err(printable(`the backup lacks service ${service}: ${reason}`));
+    return missing.length > 0;
+  };
   const backup = withJson(
     program
       .command('backup')
@@ -41,7 +45,8 @@ export const backupFamily: CommandFamily = (program, { io, daemon }) => {
       .description(
         'Writes the durable state of the cluster to one file: the map, the queues, and the state of every durable plugin. The file ' +
           'has each change that was acknowledged before the command began, and the cluster keeps serving. Run it on any ring ' +
-          'node, as root or as the user of the daemon. The file is not encrypted, and only its owner can read it.',
+          'node, as root or as the user of the daemon. The file is not encrypted, and only its owner can read it. ' +
+          'If a service has failed or is not loaded, the file has the others, and the exit code is 4.',
       )
       .argument('<file>', 'the file to write; an existing one is replaced when the new one is complete')
       .option(
@@ -55,6 +60,7 @@ export const backupFamily: CommandFamily = (program, { io, daemon }) => {
     const summary = await takeBackup({ file, ...source, timeoutMs: timeoutOf(daemon()), progress });
     const text = `wrote ${file}, ${summary.bytes} bytes: ${servicesText(summary.services)}`;
     done(io, options, text, { file, ...summary });
+    if (warnOfMissing(summary)) finish(CommandExit.UNHEALTHY);
   });
   withExamples(backup, [
     ['Take a backup, and verify it', ['chorale backup cluster.backup', 'chorale restore --check cluster.backup']],
@@ -78,7 +84,7 @@ export const backupFamily: CommandFamily = (program, { io, daemon }) => {
     const { checkBackup, restoreBackup } = await import('../backup/restore-backup.js');
     if (options.check) {
       const contents = await checkBackup(file);
-      const text = `${file} is a complete backup of ${printable(contents.takenAt)}: ${servicesText(contents.services)}`;
+      const text = `${file} is ${warnOfMissing(contents) ? 'a partial' : 'a complete'} backup of ${printable(contents.takenAt)}: ${servicesText(contents.services)}`;
       return done(io, options, text, { file, ...contents });
     }
     const { stateDir, nodeId, instance }: Target =
@@ -87,6 +93,7 @@ export const backupFamily: CommandFamily = (program, { io, daemon }) => {
     const restored = await whileLocked(stateDir, nodeId, () =>
       restoreBackup({ file, stateDir, nodeId, replace: options.replace === true, progress }),
     );
+    warnOfMissing(restored);
     const lines = [
       `restored the backup of ${printable(restored.takenAt)} to ${stateDir}: ${servicesText(restored.services)}`,
       ...restored.kept.map((directory) => `the previous state is in ${directory}`),
@@ -107,7 +114,9 @@ function servicesText(services: DurableState['services']): string {
 }
 
 async function currentState(choice: DaemonChoice): Promise<DurableState> {
-  const state = await withControl(choice, (control) => control.durableState());
+  // The answer has to come before the command's own timeout.
+  const waitMs = Math.min(Math.ceil(0.8 * timeoutOf(choice)), 2 ** 30);
+  const state = await withControl(choice, (control) => control.durableState(waitMs));
   if (state.services.length === 0) throw failed('this node runs no durable service: take the backup on a ring node');
   if (state.identity === (await identityOf(state.stateDir).catch(() => undefined))) return state;
   throw failed(

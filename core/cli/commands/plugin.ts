@@ -1,5 +1,6 @@
+import { InvalidArgumentError, Option } from 'commander';
 import { withControl } from '../../command/context.js';
-import { done, show, withJson } from '../../command/options.js';
+import { done, positive, show, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import { pluginTable } from './status/plugin-table.js';
 import type { CommandFamily } from '../../command/command-io.js';
@@ -8,7 +9,7 @@ export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
   const plugin = program
     .command('plugin')
     .summary('manage the services of the running node')
-    .description('Shows, loads, unloads and restarts the services of the running node.');
+    .description('Shows, loads, unloads, restarts and repairs the services of the running node.');
   withJson(plugin.command('list').description('list the services with their state, clients and message counts')).action(
     async (json: JsonOption) => {
       const { services } = await withControl(daemon(), (control) => control.status());
@@ -44,4 +45,29 @@ export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
       await withControl(daemon(), (control) => control.restart(name, fresh === true)),
     );
   });
+  withJson(
+    plugin
+      .command('skip')
+      .description('have all nodes skip the log entry on which a durable service has failed')
+      .argument('<service>', 'service name')
+      .argument('<revision>', 'the revision that "chorale status" names', revisionOf),
+  ).action(async (name: string, revision: number, json: JsonOption) => {
+    done(io, json, await withControl(daemon(), (control) => control.skip(name, revision)));
+  });
+  withJson(
+    plugin
+      .command('repair')
+      .description("replace this node's diverged state of a durable service with that of the majority")
+      .argument('<service>', 'service name')
+      .option('--from <node>', 'take the state of the node with this id', positive)
+      .addOption(new Option('--keep', "accept this node's state as it is").conflicts('from')),
+  ).action(async (name: string, options: JsonOption & { from?: number; keep?: true }) => {
+    done(io, options, await withControl(daemon(), (control) => control.repair(name, options)));
+  });
 };
+
+/** A revision exceeds 32 bits after a restore. */
+function revisionOf(text: string): number {
+  if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
+  throw new InvalidArgumentError('It must be a whole number.');
+}

@@ -12,9 +12,9 @@ import { loadNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import type { Overview } from '../../protocol/overview.js';
 import { acceptLoss } from '../accept-loss.js';
-import type { DurableState } from '../../protocol/control.js';
 import { ControlService } from '../control-service.js';
 import { currentIndices } from '../durable-state.js';
+import type { CurrentIndices } from '../durable-state.js';
 import { openLibqbServer } from '../libqb-server.js';
 import { LocalMachine } from '../machine/local-machine.js';
 import { ipcKey, dependencies } from './dependencies.js';
@@ -61,6 +61,8 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
         load: (specifier, typedIn) => plugins.load(specifier, typedIn),
         unload: async (name) => plugins.unload(name),
         restart: (name, fresh) => plugins.restart(name, fresh),
+        skip: (name, revision) => plugins.skip(name, revision),
+        repair: (name, options) => plugins.repair(name, options),
         acceptLoss: (service, keep) =>
           new Promise((settle) =>
             daemon
@@ -69,12 +71,12 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
           ),
         manage: () => Promise.reject(new Error(NOT_MANAGED)),
         stateDirIdentity: () => identityOf(daemon.config.system.stateDir),
-        durableState: async () => {
-          const services = await new Promise<DurableState['services']>((settle) =>
-            daemon.get(recorderPart).command('backup', null, () => settle(currentIndices(node.host))),
+        durableState: async (waitMs) => {
+          const indices = await new Promise<CurrentIndices>((settle) =>
+            daemon.get(recorderPart).command('backup', null, () => settle(currentIndices(node.host, waitMs))),
           );
           const stateDir = resolve(daemon.config.system.stateDir);
-          return { nodeId: node.nodeId, stateDir, identity: await identityOf(stateDir), services };
+          return { nodeId: node.nodeId, stateDir, identity: await identityOf(stateDir), ...indices };
         },
         leave: async () => {
           // Delayed so that the response is sent before the sockets close.

@@ -19,7 +19,6 @@ export const pluginsPart = definePart('plugins', (daemon): Part<PluginChanges> &
   const plugins = new NodePlugins(daemon, (...command) => daemon.get(recorderPart).command(...command));
   return {
     plugins,
-    attach: (node) => node.onSynchronized(() => plugins.synchronized()),
     checkReload: (next) => plugins.changesFor(next),
     prepareReload: (next) => plugins.changesFor(next),
     commitReload: (_next, changes) => plugins.apply(changes),

@@ -24,6 +24,16 @@ export const DURABLE_METRICS: readonly DurableMetric[] = [
   gauge('counts', "Whether this node's disk counts towards the commits of a durable service", ({ counts }) =>
     Number(counts),
   ),
+  gauge(
+    'diverged',
+    "Whether this node's state of a durable service differs from that of others, or has changed in a replay",
+    ({ diverged }) => Number(diverged === true),
+  ),
+  gauge(
+    'checked_revision',
+    'The last revision of which this node has stored a digest',
+    ({ checkedRevision = 0 }) => checkedRevision,
+  ),
   gauge('epoch', 'The latest epoch in the log of a durable service; it grows with each election', ({ epoch }) => epoch),
   gauge('revision', 'The last revision that this node has applied', ({ revision }) => revision),
   gauge('unsynced_entries', "Log entries that are not on this node's disk yet", ({ unsynced }) => unsynced),

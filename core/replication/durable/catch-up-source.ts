@@ -38,7 +38,7 @@ export class CatchUpSource<S> {
     const { nodeId, log, machine, transfers } = this.context;
     const { last, committed, through, needsSnapshot, resumeFrom, resumeAfter } = fetch;
     if (resumeFrom !== nodeId) transfers.forget(node);
-    if ((resumeFrom ?? this.plan.source) !== nodeId) return;
+    if ((resumeFrom ?? fetch.source ?? this.plan.source) !== nodeId) return;
     if (this.waiting !== undefined) return void this.waiting.set(node, fetch);
     if (resumeFrom !== undefined) return this.begin(node, this.resumed(node, last, resumeAfter));
     const shared = [last, committed].find((position) => logHas(log, position));

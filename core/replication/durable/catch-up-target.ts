@@ -49,14 +49,12 @@ export class CatchUpTarget<S> {
   }
 
   /** Returns true when the log has all entries of the epoch so far. */
-  receive({ snapshot, records, cut, last }: Part, source: number): boolean {
+  receive(part: Part, source: number): boolean {
+    const { snapshot, records, last } = part;
     const incoming = snapshot && this.incoming(source, snapshot);
     const pieces = incoming?.pieces ?? this.pieces;
-    for (const [at, piece] of records.entries()) {
-      this.bytes += piece.length;
-      pieces.push(piece);
-      if (cut && at === records.length - 1) break;
-      const record = joined(pieces.splice(0));
+    for (const { length } of records) this.bytes += length;
+    for (const record of wholeRecords(part, pieces)) {
       if (incoming === undefined) this.takeEntry(this.context.log, record);
       else incoming.staged.load(record);
     }
@@ -151,6 +149,14 @@ export class CatchUpTarget<S> {
       `Service ${service.name} ${isDone ? 'has caught up' : 'is catching up'} with node ${this.plan.source}: ${amount}`,
     );
     return isDone;
+  }
+}
+
+/** The records that end in this part. `pieces` has the beginning of the first, and keeps that of the next. */
+export function* wholeRecords({ records, cut }: Part, pieces: Uint8Array[]): Generator<Uint8Array, void> {
+  for (const [at, piece] of records.entries()) {
+    pieces.push(piece);
+    if (!cut || at < records.length - 1) yield joined(pieces.splice(0));
   }
 }
 

@@ -19,6 +19,8 @@ export abstract class DurableEngine<S> extends ReplicatedEngine<S> {
   constructor(context: PluginContext, identity: Omit<EngineIdentity, 'durable'>, initial: S) {
     super(context, { ...identity, durable: true }, initial);
     this.#mode = this[DURABLE]!;
+    // The method stays abstract, because existing subclasses would otherwise need the modifier `override`.
+    this.ownersGone ??= () => undefined;
     this.#mode.hooks = {
       stableSnapshot: () => this.stableSnapshot?.(this.state),
       stateReplaced: () => this.stateReplaced?.(),

@@ -4,7 +4,7 @@ import type { Availability } from './availability.js';
 import { foundingDelay, isDamaged } from './founding.js';
 import type { History, LogPosition, Voters } from './messages.proto.js';
 import { allOf, among, equalVoters, isQuorum, meetsEveryMajority, nodeOf, sameVoters, votersOf } from './voters.js';
-import { EPOCH_STEP, comparePositions, includes } from './wire.js';
+import { EPOCH_STEP, STOPPED_RUN, comparePositions, includes } from './wire.js';
 import type { EpochStart, Report } from './wire.js';
 
 /** A history remembers this many of those that it replaces. */
@@ -207,7 +207,7 @@ function planOf(holder: Report, members: readonly Report[], all: readonly Report
   const earlier = first ? [] : holder.voters.map((voters) => withoutRemoved(voters, members));
   return {
     epoch: (Math.floor(promised / EPOCH_STEP) + 1) * EPOCH_STEP + (nonce % EPOCH_STEP),
-    source: nodeOf(holder),
+    source: nodeOf(sourceOf(holder, members)),
     last: holder.last,
     committed: holder.committed,
     loggedGeneration: holder.loggedGeneration,
@@ -225,6 +225,13 @@ function planOf(holder: Report, members: readonly Report[], all: readonly Report
     isNewCluster: occasion === 'new',
     latecomers: isDeferred ? members.filter((report) => !isNear(report, holder)).map(nodeOf) : [],
   };
+}
+
+/** A member that has diverged leaves the catch-ups to one with the same log. Release 9951e65b would not know that it was chosen. */
+function sourceOf(holder: Report, members: readonly Report[]): Report {
+  const canReplace = ({ member, last }: Report): boolean =>
+    member.run !== STOPPED_RUN && member.code !== undefined && comparePositions(last, holder.last) === 0;
+  return holder.member.run === STOPPED_RUN ? (members.find(canReplace) ?? holder) : holder;
 }
 
 function newHistory(id: number, members: readonly Report[]): History {

@@ -4,13 +4,18 @@ import type { Logger } from '../../base/logger.js';
 import type { ServiceDisk } from '../../base/service-disk.js';
 import { DurableLog } from '../storage/durable-log.js';
 import type { LogLimits, OpenedLog } from '../storage/durable-log.js';
+import { DigestReader } from './digest.js';
 import { Metadata } from './messages.proto.js';
 import { promisedEpochOf } from './metadata.js';
+import { ReplayCheck } from './replay-check.js';
 import type { DurableService } from './service.js';
 import { StagedSnapshot } from './snapshots.js';
 import { StateMachine } from './state-machine.js';
 import type { StateMachineListener } from './state-machine.js';
 import type { Report } from './wire.js';
+
+/** A node that has diverged compacts no log below this size, so that the log can be examined, or replayed by other code. */
+const KEPT_LOG_BYTES = 64 * 1024 * 1024;
 
 export interface LocalCopyOptions extends StateMachineListener {
   readonly nodeId: number;
@@ -31,6 +36,7 @@ type LogReport = Pick<
 export class LocalCopy<S> {
   readonly log: DurableLog;
   readonly machine: StateMachine<S>;
+  readonly replay: ReplayCheck<S>;
   metadata: Metadata = Metadata.decode(new Uint8Array(0));
   /** The problem with the files, until they are replaced. */
   damage: string | undefined;
@@ -58,11 +64,38 @@ export class LocalCopy<S> {
     this.machine = new StateMachine(service, this.log, nodeId, clock, {
       ownEntry: (number) => options.ownEntry(number),
       progressed: () => this.progressed(),
+      mayCompact: () => this.mayCompact(),
     });
+    this.replay = new ReplayCheck(service, this, new DigestReader(service, this.machine, clock, logger), logger);
   }
 
   get isLoading(): boolean {
     return this.phase !== 'loaded';
+  }
+
+  /** Why the state has diverged. */
+  get stopped(): string | undefined {
+    return this.machine.stopped;
+  }
+
+  stop(reason: string): void {
+    const { nodeId, logger } = this.options;
+    this.machine.stopped ??= reason;
+    logger.log(
+      'crit',
+      `Service ${this.service.name} stops on node ${nodeId} and keeps its files: ${reason}; see chorale status`,
+    );
+  }
+
+  /** The present state counts as right. A snapshot replaces the log, which would lead to the old one again. */
+  accept(done: (error?: string) => void): void {
+    this.machine.stopped = this.replay.doubt = undefined;
+    this.service.failures.isDiscarding = false;
+    this.machine.save((error) => {
+      if (error !== undefined) return done(`it serves, but its state cannot be stored (${error}); check the disk`);
+      this.store({ stopped: this.stopped ?? '' });
+      this.log.sync(done);
+    });
   }
 
   open(): void {
@@ -76,7 +109,7 @@ export class LocalCopy<S> {
   /** Changes the metadata, after all earlier writes to the log. */
   store(change: Partial<Metadata>): void {
     invariant((change.promised ?? Infinity) > this.metadata.promised, 'promises rise', change.promised);
-    this.metadata = { ...this.metadata, ...change };
+    this.metadata = { ...this.metadata, ...change, skipped: this.service.failures.skipped };
     this.log.setMetadata(Metadata.encode(this.metadata));
     if (this.damage === undefined) return;
     // The metadata now says that the log is not intact, so the files need not show the damage any longer.
@@ -87,8 +120,9 @@ export class LocalCopy<S> {
 
   report(): LogReport {
     const { metadata, machine } = this;
+    const { promised, intact, restored, backup } = metadata;
     const common = {
-      metadata,
+      metadata: { promised, intact, restored, backup, skipped: [], stopped: '' },
       damaged: this.damage !== undefined,
       last: this.log.last,
       committed: machine.committed,
@@ -118,11 +152,23 @@ export class LocalCopy<S> {
     }
     this.phase = 'replaying';
     if (log.snapshot.index > 0) machine.install(staged, log.snapshot.index);
+    const { failures } = this.service;
+    failures.adopt(this.metadata.skipped);
+    if (this.metadata.stopped !== '') this.stop(this.metadata.stopped);
+    else if (failures.isDiscarding) this.stop('an entry has failed that other nodes have applied');
+    else this.replay.begin(() => this.progressed());
     machine.commit(log.committed);
     this.progressed();
   }
 
+  private mayCompact(): boolean {
+    const { health, durableIndex, sizes } = this.log;
+    const canWait = health.state === 'ok' && durableIndex > 0 && sizes.entries < KEPT_LOG_BYTES;
+    return !this.replay.isPending && (this.stopped === undefined || !canWait);
+  }
+
   private progressed(): void {
+    if (this.replay.isPending) return;
     if (this.phase === 'replaying' && this.machine.applied === this.machine.committed) this.phase = 'loaded';
     this.options.progressed();
   }

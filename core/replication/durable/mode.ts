@@ -1,7 +1,10 @@
+import type { Logger } from '../../base/logger.js';
 import type { Guarantee, MessageReceiver, RingId } from '../../base/ring.js';
 import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { ServiceRing } from '../../host/service-engine.js';
+import { SaError } from '../../protocol/ais/error.js';
+import type { Codec } from '../../protocol/operations.js';
 import { bodyOf } from '../../protocol/packet.js';
 import { refusalOf } from '../engine-types.js';
 import type { ReplyTo } from '../engine-types.js';
@@ -14,6 +17,9 @@ import { ServiceClock } from '../service-clock.js';
 import type { SnapshotRecord } from '../snapshot-blocks.js';
 import type { Participant } from '../state-transfer.js';
 import type { LogLimits } from '../storage/durable-log.js';
+import { FailedEntries } from './failed-entries.js';
+import { Operations } from './operations.js';
+import type { AgreedOperations } from './operations.js';
 import { Replica } from './replica.js';
 import type { DurableService } from './service.js';
 import { EntryKind } from './wire.js';
@@ -44,7 +50,12 @@ export class DurableMode<S> implements ReplicationMode {
   readonly dropsMalformed = false;
   /** Ids of the ordered operations that are not logged. */
   readonly volatile = new Set<number>();
+  readonly operations: AgreedOperations;
   hooks: DurableHooks<S> | undefined;
+  /** Set by a SessionEngine: the records that are equal on all nodes. That engine also tells its clients itself when it does not serve. */
+  sessions: { digestRecords(): Iterable<Uint8Array> } | undefined;
+  private readonly log: Logger;
+  private lastDropped = '';
   private readonly outbox: Outbox;
 
   constructor(
@@ -53,9 +64,11 @@ export class DurableMode<S> implements ReplicationMode {
     limits: Partial<LogLimits> = {},
   ) {
     this.ring = context.ring;
+    this.log = context.log;
+    const operations = (this.operations = new Operations(engine.name, engine.generation));
     this.outbox = new Outbox(this.ring, true);
     this.expiries = new Expiries({ ...engine, clock: new ServiceClock(context.clock, () => this.replica) });
-    this.replica = new Replica(context, this.service(), limits);
+    this.replica = new Replica(context, this.service(context, operations), limits);
     const onVolatile: MessageReceiver = (message, sender) => {
       const body = bodyOf(message);
       if (body.length >= OPERATION_BYTES && this.volatile.has(operationOf(body))) engine.onOperation(body, sender, 0);
@@ -74,6 +87,8 @@ export class DurableMode<S> implements ReplicationMode {
 
   submit(parts: readonly Uint8Array[], guarantee: Guarantee, owner: OwnerId, call: number): boolean {
     if (this.volatile.has(operationOf(parts[0]!))) return this.ring.multicast(Fn.OPERATION, parts, guarantee);
+    const refusal = this.unsupported(parts[0]!);
+    if (refusal !== undefined) throw new SaError('ERR_NOT_SUPPORTED', refusal);
     this.replica.requests.change(parts, { owner, call });
     this.engine.clients.known.add(owner);
     return true;
@@ -117,16 +132,51 @@ export class DurableMode<S> implements ReplicationMode {
     const { requests, isReplaying } = this.replica;
     // An expiry is announced again until it has been applied.
     if (isReplaying || (kind === EntryKind.EXPIRED && !(requests.mayServe && requests.takesChanges))) return;
+    // What a node derives from a wrong state must not reach the others.
+    if (kind === EntryKind.OPERATION && this.replica.divergenceText !== undefined) return;
+    const refusal = kind === EntryKind.OPERATION ? this.unsupported(body) : undefined;
+    if (refusal !== undefined) return this.dropped(refusal);
     requests.proposals.add(kind, [body]);
   }
 
-  private service(): DurableService<S> {
+  dropped(refusal: string): void {
+    if (refusal !== this.lastDropped)
+      this.log.log('warning', `The engine's own commands are dropped, because ${refusal}`);
+    this.lastDropped = refusal;
+  }
+
+  /** Throws an SaError if the state has diverged, so that not even a local operation may read it. */
+  checkReadable(): void {
+    const refusal = this.replica.divergenceText;
+    if (refusal !== undefined && this.sessions === undefined)
+      throw new SaError('ERR_TRY_AGAIN', `service ${this.engine.name} is unavailable: ${refusal}`);
+  }
+
+  /** A handler has returned this reply, which a replay has to reproduce. */
+  replied<R>(codec: Codec<R>, reply: R): void {
+    try {
+      this.replica.currentEntry.replied(codec.encode(reply));
+    } catch {
+      // A reply that is not sent from this node need not be valid.
+    }
+  }
+
+  /** Between epochs the members are not known, and `Proposals` asks later. */
+  private unsupported(header: Uint8Array): string | undefined {
+    if (this.replica.requests.availability.state !== 'serving') return undefined;
+    return this.operations.refusal('operations', operationOf(header));
+  }
+
+  private service({ quorum }: PluginContext, operations: Operations): DurableService<S> {
     const { engine, expiries } = this;
     return {
       ...engine,
       expiries,
-      snapshot: () => {
-        const stable = this.hooks?.stableSnapshot();
+      operations,
+      failures: new FailedEntries(engine.name, quorum),
+      recordsOf: (stage) => engine.snapshot(stage),
+      snapshot: (isForDigest) => {
+        const stable = isForDigest && this.sessions ? this.sessions.digestRecords() : this.hooks?.stableSnapshot();
         return { records: stable ?? engine.snapshot(engine.state()), stable: stable !== undefined };
       },
       replace: (state, start) => {
@@ -153,7 +203,15 @@ export class DurableMode<S> implements ReplicationMode {
         // Skipping it would make this node's state differ from the others' for good.
         if (kind !== EntryKind.OPERATION || engine.guaranteeOf(operationOf(body)) === undefined)
           throw new Error(`revision ${revision} has an operation that this version does not know; upgrade this node`);
+        operations.applied(operationOf(body));
         engine.onOperation(body, node, revision);
+      },
+      skip: (kind, body, revision) => {
+        this.log.log('warning', `Service ${engine.name} skips revision ${revision}, as the operator has asked`);
+        if (kind !== EntryKind.EXPIRED) return;
+        // Otherwise the expiry would be announced again.
+        const { key, stamp } = Expired.decode(body);
+        expiries.take(key, stamp);
       },
       refuse: (to, error, cause) => engine.clients.refuse(to, error, cause),
       availabilityChanged: () => this.hooks?.availabilityChanged(),

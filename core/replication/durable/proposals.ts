@@ -2,8 +2,9 @@ import { invariant } from '../../base/invariant.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import type { SaErrorName } from '../../protocol/ais/error.js';
 import type { ReplyTo } from '../engine-types.js';
+import { operationOf } from '../engine-wire.js';
 import type { DurableService } from './service.js';
-import { EPOCH_BYTES, EntryKind, Fn, entryOf, setDouble } from './wire.js';
+import { ENTRY_HEADER_BYTES, EPOCH_BYTES, EntryKind, Fn, entryOf, setDouble } from './wire.js';
 
 /** Clients wait while this much of the node's own changes is not applied yet. */
 const MAX_PROPOSALS = 4096;
@@ -37,7 +38,7 @@ export class Proposals {
 
   constructor(
     private readonly ring: ServiceRing,
-    private readonly service: Pick<DurableService<unknown>, 'run' | 'refuse'>,
+    private readonly service: Pick<DurableService<unknown>, 'run' | 'refuse' | 'operations'>,
   ) {}
 
   get isFull(): boolean {
@@ -58,8 +59,19 @@ export class Proposals {
   open(epoch: number): void {
     setDouble(this.parts[0], 0, epoch);
     this.sent = 0;
+    this.refuseUnsupported();
     this.isOpen = true;
     this.flush();
+  }
+
+  /** The members may have changed since an operation was admitted. */
+  private refuseUnsupported(): void {
+    const causeOf = ({ kind, entry }: Proposal): string | undefined =>
+      kind === EntryKind.OPERATION
+        ? this.service.operations.refusal('operations', operationOf(entry.subarray(ENTRY_HEADER_BYTES)))
+        : undefined;
+    for (const cause of new Set(this.queue.map(causeOf)))
+      if (cause !== undefined) this.remove((proposal) => causeOf(proposal) === cause, 'ERR_NOT_SUPPORTED', cause);
   }
 
   close(): void {

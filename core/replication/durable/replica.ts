@@ -1,7 +1,14 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { Guarantee } from '../../base/ring.js';
 import type { Configuration, MessageReceiver, RingContact, RingId } from '../../base/ring.js';
-import type { AuthorityLease, ClusterView, Durability, DurabilityStatus } from '../../host/durability.js';
+import type {
+  AuthorityLease,
+  ClusterView,
+  Durability,
+  DurabilityStatus,
+  EntryFailures,
+  RepairOptions,
+} from '../../host/durability.js';
 import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { bodyOf } from '../../protocol/packet.js';
@@ -10,6 +17,7 @@ import { TieRule, blocksOthers, needsDevice, trustsQuorum } from './authority.js
 import { CATCHING_UP, ELECTING, LOADING, NO_QUORUM, SERVING, foreignState, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
 import { Continuity } from './continuity.js';
+import { Divergence } from './divergence.js';
 import { elect } from './election.js';
 import type { Plan } from './election.js';
 import { Epoch } from './epoch.js';
@@ -22,9 +30,10 @@ import { Rounds } from './rounds.js';
 import type { DurableService } from './service.js';
 import { areConfigured, standingOf } from './standing.js';
 import type { Standing } from './standing.js';
+import type { CurrentEntry } from './state-machine.js';
 import { needsOperator, statusOf } from './status.js';
 import { Transfers } from './transfers.js';
-import { EPOCH_BYTES, Fn, decodeFetch, decodeReport, doubleAt, pair } from './wire.js';
+import { COMPARISON, EPOCH_BYTES, Fn, STOPPED_RUN, decodeFetch, decodeReport, doubleAt, pair } from './wire.js';
 
 /** The interval at which the configuration is compared with the last report. Unanimous voters also watch for their own pauses. */
 const CHECK_MS = 1000;
@@ -43,6 +52,7 @@ export class Replica<S> implements Durability {
   readonly requests: Requests;
   private readonly epochLease: EpochLease;
   private readonly contact: RingContact;
+  private readonly divergence: Divergence<S>;
   private readonly copy: LocalCopy<S>;
   private readonly cluster: ClusterView;
   private readonly outbox: Outbox;
@@ -86,6 +96,13 @@ export class Replica<S> implements Durability {
       progressed: () => this.progressed(),
       diskChanged: () => this.epoch?.acknowledge(),
     });
+    this.divergence = new Divergence(context, service, this.copy, this.outbox, {
+      changed: () => {
+        this.checkStanding();
+        this.update();
+      },
+      replacing: () => this.requests.proposals.forgetSent(),
+    });
     this.founding = new Founding({
       nodeId,
       peers: cluster.peerStates,
@@ -112,6 +129,8 @@ export class Replica<S> implements Durability {
       inEpoch((epoch, body) => epoch.onEntry(body)),
       inEpoch((epoch, body, sender) => this.onAcknowledgement(epoch, body, sender)),
       inEpoch((epoch, body, sender) => {
+        if (doubleAt(body, EPOCH_BYTES) === COMPARISON)
+          return this.divergence.onComparison(body, sender, this.isServing);
         if (sender === nodeId) this.requests.reads.delivered(doubleAt(body, EPOCH_BYTES), epoch.committed);
         this.requests.reads.proceed(this.applied);
       }),
@@ -119,12 +138,28 @@ export class Replica<S> implements Durability {
         const fetch = decodeFetch(bodyOf(message));
         if (this.epoch?.plan.epoch === fetch.epoch) this.epoch.onFetch(fetch, sender);
       },
-      inEpoch((epoch, body, sender) => epoch.onPart(body, sender)),
+      inEpoch((epoch, body, sender) => {
+        this.divergence.onPart(body, sender);
+        epoch.onPart(body, sender);
+      }),
     ];
   }
 
   get lease(): AuthorityLease {
     return this.epochLease;
+  }
+
+  get failures(): EntryFailures {
+    return this.service.failures;
+  }
+
+  get currentEntry(): CurrentEntry {
+    return this.copy.machine;
+  }
+
+  /** Why this node's state may not be used, if it has diverged. */
+  get divergenceText(): string | undefined {
+    return this.divergence.refusal?.text;
   }
 
   get logged(): number {
@@ -168,6 +203,7 @@ export class Replica<S> implements Durability {
       nodeId: context.nodeId,
       copy,
       epoch,
+      divergence: this.divergence,
       isUsed,
       isTwoNode: this.isTwoNode,
       availability: requests.availability,
@@ -183,6 +219,7 @@ export class Replica<S> implements Durability {
     const { state, reason, text } = this.requests.availability;
     if (state === 'serving') return done('it is serving, so there is no loss to accept');
     if (state === 'recovering' || reason === 'disks' || reason === 'no-quorum') return done(text);
+    if (text === this.divergenceText) return done(text);
     // Discarding this node's state and imposing it are opposites, and the ring may have changed since the operator looked.
     const isForeign = text === foreignState(this.service.name, this.context.nodeId).text;
     if (keep && isForeign)
@@ -194,7 +231,16 @@ export class Replica<S> implements Durability {
     this.requestRound();
   }
 
-  start(): void {
+  repair(options: RepairOptions, done: (error?: string) => void): void {
+    this.divergence.repair(options, done);
+  }
+
+  checkpoint(done: () => void): void {
+    this.copy.replay.storeNow(done);
+  }
+
+  start(version = ''): void {
+    this.service.operations.own.version = version;
     this.cluster.followQuorum(() => this.quorumChanged());
     this.tick();
     this.copy.open();
@@ -206,7 +252,8 @@ export class Replica<S> implements Durability {
     const voters = this.copy.machine.start?.voters;
     const others = voters?.nodes.filter((node) => node !== this.context.nodeId) ?? [];
     const isNeeded = voters?.unanimous && others.length > 0 && !blocksOthers(voters, (node) => others.includes(node));
-    if (!isNeeded || this.isTwoNode || !this.requests.mayServe) return done();
+    if (!isNeeded || this.isTwoNode || !(this.requests.mayServe || (this.isServing && this.reported!.hasDiverged)))
+      return done();
     this.isStopping = true;
     this.resigned = done;
     this.checkStanding();
@@ -249,7 +296,8 @@ export class Replica<S> implements Durability {
 
   private standing(): Standing {
     const { nodeId, quorum } = this.context;
-    const own = { nodeId, acceptsLoss: this.accepted !== undefined, isStopping: this.isStopping };
+    const hasDiverged = this.divergence.refusal !== undefined;
+    const own = { nodeId, hasDiverged, acceptsLoss: this.accepted !== undefined, isStopping: this.isStopping };
     return standingOf(this.cluster.rules(), quorum.quorate, this.copy, own);
   }
 
@@ -270,7 +318,14 @@ export class Replica<S> implements Durability {
       ...this.copy.report(),
       ...this.founding.report(),
       round: this.rounds.current!,
-      member: { node: context.nodeId, run: service.run, announcement: service.announcement() },
+      member: {
+        node: context.nodeId,
+        run: standing.hasDiverged ? STOPPED_RUN : service.run,
+        announcement: service.announcement(),
+        code: service.operations.own,
+      },
+      skipped: service.failures.skipped,
+      applied: standing.hasDiverged ? 0 : this.applied,
       unbroken:
         this.continuity.report(standing.resigns) && (this.epochLease.isUncontested || this.hasOnlyLostEndedVoters),
       tieVote: this.reportedVote,
@@ -287,6 +342,7 @@ export class Replica<S> implements Durability {
     this.transfers.forgetUnused();
     this.founding.poll();
     this.checkStanding();
+    if (this.isServing && !this.wantsRound) this.divergence.proceed();
   }
 
   private checkStanding(): void {
@@ -322,6 +378,7 @@ export class Replica<S> implements Durability {
 
   private endRound(): void {
     this.epoch?.close();
+    this.divergence.endEpoch();
     this.epoch = this.reported = undefined;
     this.wantsRound = false;
     this.outbox.forget();
@@ -331,6 +388,10 @@ export class Replica<S> implements Durability {
   private decide(): void {
     const { service, context } = this;
     const reports = this.rounds.close();
+    for (const report of reports) {
+      service.failures.onReport(report);
+      service.failures.adopt(report.skipped.filter(({ index }) => index > this.applied));
+    }
     const outcome = elect(service.name, this.rounds.ringMembers, reports);
     const plan = 'epoch' in outcome ? outcome : undefined;
     const before = this.verdict;
@@ -360,6 +421,7 @@ export class Replica<S> implements Durability {
       const origin = plan.isNewCluster ? 'a backup or a change of its id' : 'an accepted loss';
       logger.log('warning', `Service ${service.name} goes on with the state of node ${plan.source}, after ${origin}`);
     }
+    this.divergence.beginEpoch(plan);
     const wasTwoNode = copy.machine.start?.voters.tieRule === TieRule.fencing;
     this.epoch = new Epoch(
       {
@@ -424,6 +486,7 @@ export class Replica<S> implements Durability {
     proposals.open(epoch.plan.epoch);
     reads.open((barrier) => this.outbox.send(Fn.BARRIER, pair(epoch.plan.epoch, barrier), Guarantee.SAFE));
     this.endAcceptance(undefined);
+    this.copy.machine.saveIfSkipped();
   }
 
   private endAcceptance(error: string | undefined): void {
@@ -435,13 +498,17 @@ export class Replica<S> implements Durability {
 
   private update(): void {
     const { epoch, requests } = this;
+    if (this.verdict?.state === 'unavailable') this.divergence.giveUp(this.verdict.text);
     const canCommit = epoch?.canCommit ?? true;
     let availability = this.copy.isLoading ? LOADING : ELECTING;
     if (this.verdict !== undefined) availability = this.verdict;
     else if (this.isServing) availability = SERVING;
     else if (!canCommit) availability = unavailable('disks', DISKS_FAIL);
     else if (epoch?.isCatchingUp === true) availability = CATCHING_UP;
-    requests.update(availability, canCommit);
+    // After a repair, clients can own something only from the next epoch on.
+    const isRejoining = availability === SERVING && this.reported!.hasDiverged;
+    const refusal = availability.state === 'unavailable' ? undefined : this.divergence.refusal;
+    requests.update(refusal ?? (isRejoining ? ELECTING : availability), canCommit);
     requests.reads.proceed(this.applied);
     if (availability.state !== 'unavailable' && !(this.isServing && this.reported!.resigns)) return;
     this.resigned?.();

@@ -31,7 +31,10 @@ export class Requests {
 
   constructor(
     ring: ServiceRing,
-    private readonly service: Pick<DurableService<unknown>, 'name' | 'run' | 'refuse' | 'availabilityChanged'>,
+    private readonly service: Pick<
+      DurableService<unknown>,
+      'name' | 'run' | 'refuse' | 'operations' | 'availabilityChanged'
+    >,
   ) {
     this.proposals = new Proposals(ring, service);
     this.reads = new Reads(this.proposals);

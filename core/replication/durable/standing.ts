@@ -9,13 +9,18 @@ export type Standing = Pick<
   Report,
   'loading' | 'quorate' | 'ownVotes' | 'disjointQuorums' | 'tieRule' | 'tieRank' | 'resigns' | 'acceptsLoss'
 > &
-  Required<Pick<Report, 'configured'>>;
+  Required<Pick<Report, 'configured'>> & { hasDiverged: boolean };
 
 export function standingOf<S>(
   rules: QuorumRules,
   quorate: boolean,
   copy: LocalCopy<S>,
-  { nodeId, acceptsLoss, isStopping }: { nodeId: number; acceptsLoss: boolean; isStopping: boolean },
+  {
+    nodeId,
+    acceptsLoss,
+    isStopping,
+    hasDiverged,
+  }: { nodeId: number; acceptsLoss: boolean; isStopping: boolean; hasDiverged: boolean },
 ): Standing {
   const { votes, ownVotes, expectedVotes, disjoint, tieBreaker = LOWEST_NODE } = rules;
   return {
@@ -29,6 +34,7 @@ export function standingOf<S>(
     // A majority goes on without a disk. Only unanimous voters have to be replaced.
     resigns: isStopping || (disjoint && copy.log.health.state !== 'ok'),
     acceptsLoss,
+    hasDiverged,
   };
 }
 

@@ -1,10 +1,12 @@
 import { u32At } from '../../base/bytes.js';
 import type { Clock, Timer } from '../../base/clock.js';
-import { invariant } from '../../base/invariant.js';
+import { invariant, rethrowViolation } from '../../base/invariant.js';
 import { encoded } from '../snapshot-blocks.js';
 import type { DurableLog, Position } from '../storage/durable-log.js';
+import { hashOf } from './digest.js';
 import { SnapshotHeader } from './messages.proto.js';
-import type { History, Voters } from './messages.proto.js';
+import type { History, Member, Voters } from './messages.proto.js';
+import { absentVoters } from './operations.js';
 import type { DurableService } from './service.js';
 import { concatenated } from './snapshots.js';
 import type { StagedSnapshot } from './snapshots.js';
@@ -35,6 +37,14 @@ export interface LogSummary {
   readonly epochs: Position[];
 }
 
+/** The entry whose handler is running. */
+export interface CurrentEntry {
+  /** A replay has to reproduce this reply. */
+  replied(reply: Uint8Array): void;
+  /** Whether the operator has skipped this call of the entry that is being applied. Call 0 is the whole entry. */
+  skips(call: number): boolean;
+}
+
 export interface StateMachineListener {
   /** An entry of this engine's run is about to be applied. */
   ownEntry(number: number): void;
@@ -50,7 +60,7 @@ interface Copying {
 }
 
 /** Applies the committed entries of the log to the engine, and takes its snapshots, both in bounded steps. */
-export class StateMachine<S> {
+export class StateMachine<S> implements CurrentEntry {
   /** The last index that is known to be committed. The log has that entry. */
   committed = 0;
   applied = 0;
@@ -58,7 +68,14 @@ export class StateMachine<S> {
   isApplying = false;
   /** As of the last applied entry. */
   start: EpochStart | undefined;
-  private header: SnapshotHeader = { revisionOffset: 0, used: false, epochs: [], generation: 0, deadlines: 0 };
+  /** Why the state has diverged. */
+  stopped: string | undefined;
+  /** See `at`. */
+  breakpoint: { readonly index: number; reached(): void } | undefined;
+  private header: SnapshotHeader = SnapshotHeader.decode(new Uint8Array(0));
+  private holds = 0;
+  /** The log has a skipped entry, which an earlier release would apply. */
+  private hasSkipped = false;
   private replaced = false;
   private copying: Copying | undefined;
   private isSaveRequested = false;
@@ -69,7 +86,7 @@ export class StateMachine<S> {
     private readonly log: DurableLog,
     private readonly nodeId: number,
     clock: Clock,
-    private readonly listener: StateMachineListener,
+    private readonly listener: StateMachineListener & { mayCompact(): boolean },
   ) {
     this.timer = clock.timer(() => this.step());
   }
@@ -81,6 +98,36 @@ export class StateMachine<S> {
 
   get isUsed(): boolean {
     return this.header.used;
+  }
+
+  /** The hash of all replies so far. */
+  get replies(): number {
+    return this.header.replies;
+  }
+
+  replied(reply: Uint8Array): void {
+    if (this.isApplying) this.header.replies = hashOf(reply, this.header.replies);
+  }
+
+  skips(call: number): boolean {
+    const { failures } = this.service;
+    if (failures.skipped.length === 0 || !failures.has(this.log.epochAt(this.applied), this.applied, call))
+      return false;
+    return (this.hasSkipped = true);
+  }
+
+  /** Calls `reached` when the entry at `index` is the last one applied. */
+  at(index: number, reached: () => void): void {
+    if (index === this.applied) reached();
+    else this.breakpoint = { index, reached };
+  }
+
+  /** No entry is applied until the result is called. */
+  hold(): () => void {
+    this.holds++;
+    return () => {
+      if (--this.holds === 0) this.timer.start(0);
+    };
   }
 
   commit(index: number): void {
@@ -121,10 +168,13 @@ export class StateMachine<S> {
   install({ header, state, deadlines }: StagedSnapshot<S>, index: number): void {
     const waiting = this.copying?.waiting ?? [];
     this.copying = undefined;
-    this.header = header!;
+    const { stopped, ...rest } = header!;
+    this.header = rest;
+    this.stopped ??= stopped;
     this.start = header!.start && checkedStart(header!.start);
     this.applied = this.committed = index;
     this.replaced = true;
+    if (this.start !== undefined) this.service.operations.epochBegan(this.nodes, this.start.generation);
     this.service.expiries.merge([deadlines]);
     this.service.replace(state, this.start);
     for (const done of waiting) this.capture(done);
@@ -140,6 +190,8 @@ export class StateMachine<S> {
       ...this.header,
       ...(start && { start: { ...start, members: start.members.filter(({ node }) => participants.has(node)) } }),
       deadlines: expiries.size,
+      absent: this.nodes.filter(({ node }) => !participants.has(node)),
+      ...(this.stopped !== undefined && { stopped: this.stopped }),
     });
     const { records, stable } = this.service.snapshot();
     const source = concatenated([header], expiries.stableRecords(), encoded(records));
@@ -150,30 +202,56 @@ export class StateMachine<S> {
 
   /** Stores a snapshot if the log asks for one. */
   saveIfDue(): void {
-    if (this.isSaveRequested || !this.log.wantsSnapshot) return;
+    if (!this.isSaveRequested && this.log.wantsSnapshot && this.listener.mayCompact()) this.save();
+  }
+
+  saveIfSkipped(): void {
+    if (this.hasSkipped && this.listener.mayCompact()) this.save();
+  }
+
+  save(done?: (error?: string) => void): void {
+    this.hasSkipped = false;
     this.isSaveRequested = true;
     this.capture(({ position, records }) => {
       this.isSaveRequested = false;
-      this.log.saveSnapshot(position.index, records);
+      this.log.saveSnapshot(position.index, records, done);
     });
   }
 
-  private get position(): Position {
+  get position(): Position {
     return { epoch: this.log.epochAt(this.applied), index: this.applied };
+  }
+
+  private get nodes(): Member[] {
+    return [...(this.start?.members ?? []), ...this.header.absent];
   }
 
   private step(): void {
     if (this.copying !== undefined && !this.copy(this.copying)) return this.timer.start(0);
     invariant(this.applied <= this.committed, 'only committed entries are applied', this.applied, this.committed);
     invariant(this.committed <= this.log.lastIndex, 'no committed entry leaves the log', this.committed);
+    if (this.holds > 0) return;
+    const { breakpoint } = this;
+    const { failures } = this.service;
     this.isApplying = true;
     for (let cost = 0; this.applied < this.committed && cost < TURN_COST;) {
       const entry = this.log.entry(++this.applied);
       cost += entry.length + ITEM_COST;
-      this.apply(entry);
+      try {
+        this.apply(entry);
+      } catch (thrown) {
+        rethrowViolation(thrown);
+        if (!failures.isDiscarding) throw failures.fail(entry, this.position, this.revision, thrown);
+      }
+      if (this.applied === breakpoint?.index) break;
     }
     this.isApplying = false;
     this.log.commit(this.applied);
+    if (this.applied >= (failures.failed?.skip.index ?? Infinity)) failures.failed = undefined;
+    if (this.applied === breakpoint?.index) {
+      this.breakpoint = undefined;
+      breakpoint.reached();
+    }
     if (this.applied < this.committed) this.timer.start(0);
     this.listener.progressed();
     this.saveIfDue();
@@ -202,12 +280,15 @@ export class StateMachine<S> {
     if (node === this.nodeId && u32At(entry, EntryField.RUN) === this.service.run)
       this.listener.ownEntry(u32At(entry, EntryField.NUMBER));
     this.header.used = true;
+    if (this.skips(0)) return this.service.skip(kind, entry.subarray(ENTRY_HEADER_BYTES), this.revision);
     this.service.apply(kind, node, entry.subarray(ENTRY_HEADER_BYTES), this.revision);
   }
 
   private begin(start: EpochStart): void {
     const { header, replaced } = this;
+    header.absent = absentVoters(start, this.nodes);
     this.start = start;
+    this.service.operations.epochBegan(this.nodes, start.generation);
     this.replaced = false;
     header.revisionOffset = Math.max(header.revisionOffset, start.minRevision - this.applied);
     header.generation = Math.max(header.generation, start.generation);

@@ -1,5 +1,7 @@
 import type { DurabilityStatus } from '../../host/durability.js';
+import { nodeList } from './availability.js';
 import type { Availability } from './availability.js';
+import type { Divergence } from './divergence.js';
 import type { Epoch } from './epoch.js';
 import type { LocalCopy } from './local-copy.js';
 import { DISKS_FAIL } from './requests.js';
@@ -9,6 +11,7 @@ export interface StatusSources<S> {
   readonly name: string;
   readonly nodeId: number;
   readonly copy: LocalCopy<S>;
+  readonly divergence: Divergence<S>;
   readonly epoch: Epoch<S> | undefined;
   readonly availability: Availability;
   /** Some member's state has had a change. */
@@ -25,6 +28,7 @@ export function statusOf<S>({
   name,
   nodeId,
   copy,
+  divergence,
   epoch,
   availability,
   isUsed,
@@ -33,7 +37,21 @@ export function statusOf<S>({
   const { log, machine, damage } = copy;
   const { health, sizes } = log;
   const voters = machine.start?.voters;
+  const { stoppedNodes, difference } = divergence;
+  const { doubt } = copy.replay;
   const warnings = [];
+  if (stoppedNodes.length > 0)
+    warnings.push(
+      `service ${name} has diverged on ${nodeList(stoppedNodes)}; run there: chorale plugin repair ${name}`,
+    );
+  if (difference !== undefined)
+    warnings.push(
+      `service ${name} has diverged, since ${difference}; choose one, and run on the others: chorale plugin repair ${name} --from NODE`,
+    );
+  if (doubt !== undefined)
+    warnings.push(
+      `service ${name} may have diverged, since ${doubt}; restore the previous code, or run: chorale plugin repair ${name} --keep`,
+    );
   if (needsOperator(availability, isUsed)) warnings.push(`service ${name} is unavailable: ${availability.text}`);
   else if (epoch?.canCommit === false && isUsed) warnings.push(`service ${name} refuses changes: ${DISKS_FAIL}`);
   if (isUsed && !isTwoNode && availability.state === 'serving' && voters?.unanimous && voters.tieRule === undefined)
@@ -62,6 +80,8 @@ export function statusOf<S>({
     disk: health.state,
     logBytes: sizes.entries,
     snapshotBytes: sizes.snapshot,
+    diverged: divergence.isSuspect,
+    checkedRevision: copy.metadata.checkpoint?.revision ?? 0,
     warnings,
   };
 }

@@ -18,13 +18,18 @@ export const Fn = {
   ENTRY: 8,
   /** The epoch, the last index on the sender's disk or 0, and a u8 that is 1 if that disk fails. */
   ACK: 9,
-  /** The epoch and the sender's number for the barrier. */
+  /** The epoch and the sender's number for the barrier; or the epoch, `COMPARISON` and a `Comparison`. */
   BARRIER: 10,
   /** A `Fetch`. */
   FETCH: 11,
   /** The epoch, the id of the receiver, then a `Part`. */
   PART: 12,
 } as const;
+
+/** Release 9951e65b ignores the barriers of other nodes, whereas it would warn of a new function. */
+export const COMPARISON = -1;
+/** A member that has diverged reports this run, which no engine has. All releases then release what its clients own. */
+export const STOPPED_RUN = 0;
 
 export const EPOCH_BYTES = 8;
 /** Two doubles. */

@@ -52,6 +52,7 @@ export class Admission<S> {
     private readonly replica: Replica<S>,
     private readonly parts: Parts,
     private readonly sessions: () => Sessions,
+    private readonly supported: (call: Call) => Call,
   ) {
     if (parts.all.some((part) => part[FOOTPRINT] !== undefined)) replica.storage.space.stateBytes = () => parts.size();
   }
@@ -80,7 +81,9 @@ export class Admission<S> {
     for (let at = 0; at < calls.length; at++, stream.next++) {
       const call = calls[at]!;
       const result =
-        call.operation === SessionChange.FRAGMENT ? this.fragment(call, stream) : this.change(call, stream);
+        call.operation === SessionChange.FRAGMENT
+          ? this.fragment(call, stream)
+          : this.change(this.supported(call), stream);
       if (result !== call) (admitted ??= [...calls])[at] = result;
     }
     stream.sent = Math.max(stream.sent, stream.next - 1);

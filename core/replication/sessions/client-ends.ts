@@ -17,6 +17,8 @@ const CALL_BYTES = 128;
 /** The connections of this node's clients. */
 export class ClientEnds implements EndHost {
   readonly byOwner = new Map<OwnerId, ClientEnd>();
+  /** Reads and queries wait, because the state has diverged. */
+  isPaused = false;
   private readonly unflushed = new Set<ClientEnd>();
   /** The nesting of `batched`. */
   private depth = 0;
@@ -70,7 +72,7 @@ export class ClientEnds implements EndHost {
   /** Answers waiting calls while the client keeps up with its output, so that many large replies do not pile up. */
   answer(end: ClientEnd): void {
     const { query, read } = end.waiting;
-    while (end.isOpen && end.backlog < FRAGMENT_BYTES) {
+    while (!this.isPaused && end.isOpen && end.backlog < FRAGMENT_BYTES) {
       const kind = query.length > 0 ? 'query' : 'read';
       const call = query.shift() ?? read.shift();
       if (call === undefined) return;

@@ -61,6 +61,11 @@ export class Parts {
     this.served.set(id, { kind, request, reply, handle });
   }
 
+  /** The ids of the operations that are logged. */
+  get logged(): number[] {
+    return [...this.served].flatMap(([id, { kind }]) => (kind === 'change' || kind === 'command' ? id : []));
+  }
+
   /** Returns the encoded reply. Throws a ClusterError if the change is refused. */
   change(operation: number, body: Uint8Array, context: ChangeContext): Uint8Array {
     const { request, reply, handle } = this.find<ChangeHandler<unknown, unknown>>('change', operation);
@@ -134,11 +139,15 @@ export class Parts {
   }
 
   /** Every part is asked at once, so that all records show the same revision. */
-  snapshot({ counters, sessions, parts }: SessionState, spareBytes = Infinity): Iterable<Uint8Array> {
+  snapshot(
+    { counters, sessions, parts }: SessionState,
+    spareBytes = Infinity,
+    isForDigest = false,
+  ): Iterable<Uint8Array> {
     spareBytes -= sessions.fragmentBytes;
     return tagged([
       [Tag.COUNTERS, [Counters.encode(counters)]],
-      [Tag.SESSION, sessions.snapshot()],
+      [Tag.SESSION, sessions.snapshot(isForDigest)],
       ...this.all.map((part, at) => [part.id!, part.snapshot?.(parts[at], spareBytes) ?? []] as const),
     ]);
   }

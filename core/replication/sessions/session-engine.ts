@@ -17,6 +17,7 @@ import { Admission, explained } from './admission.js';
 import { BroadcastPieces } from './broadcasts.js';
 import type { ClientEnd } from './client-end.js';
 import { ClientEnds } from './client-ends.js';
+import { LoggedCalls } from './logged-calls.js';
 import { Broadcast, Command, Exited } from './messages.proto.js';
 import type { Part, PartFactory, PartHost } from './part.js';
 import { Parts, emptyState } from './parts.js';
@@ -73,6 +74,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
   /** Changes wait here for the log and not in the client's connection, where they would delay its queries. */
   private forwarded: Forwarded[] = [];
   private isWaitingForRoom = false;
+  readonly #calls = new LoggedCalls(this[DURABLE]!, this.parts, this.nodeId);
   readonly #admission: Admission<SessionState>;
   /** @internal */
   readonly [SESSIONS] = {
@@ -87,7 +89,15 @@ export class SessionEngine extends DurableEngine<SessionState> {
     super(context, identity, emptyState([]));
     factories.forEach((create, at) => this.parts.add(create(this.hostOf(context, at) as PartHost<never>)));
     this.state = this.stage();
-    this.#admission = new Admission(this[DURABLE]!.replica, this.parts, () => this.state.sessions);
+    const mode = this[DURABLE]!;
+    mode.operations.own.calls = this.parts.logged;
+    mode.sessions = { digestRecords: () => this.parts.snapshot(this.state, 0, true) };
+    this.#admission = new Admission(
+      mode.replica,
+      this.parts,
+      () => this.state.sessions,
+      (call) => this.#calls.supported(call),
+    );
     this.serveClients();
     this.serveRing();
   }
@@ -164,9 +174,12 @@ export class SessionEngine extends DurableEngine<SessionState> {
   }
 
   protected override availabilityChanged(): void {
+    const wasPaused = this.ends.isPaused;
+    this.ends.isPaused = this[DURABLE]!.replica.divergenceText !== undefined;
     this.ends.batched(() => {
       for (const end of this.ends.byOwner.values()) this.sendState(end);
       this.each((part) => part.statusChanged?.());
+      if (wasPaused) for (const end of this.ends.byOwner.values()) this.ends.answer(end);
     });
     this.sendForwarded();
   }
@@ -246,7 +259,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
     serve(Ordered.attach, (request, { owner, node }) => table.attach(request, owner, node));
     serve(Ordered.changes, (batch, context) => table.changes(ChangeBatch.view(batch), context.owner, context));
     serve(Ordered.exited, ({ owner }) => table.exited(owner));
-    serve(Ordered.command, ({ operation, body }, context) => parts.command(operation, body, context));
+    serve(Ordered.command, ({ operation, body }, context) => this.#calls.command(operation, body, context));
     this.serveVolatile(Ordered.broadcast, (piece, _to, sender) => {
       const batch = this.pieces.join(piece, sender);
       if (batch === undefined) return LATER;
@@ -323,13 +336,14 @@ export class SessionEngine extends DurableEngine<SessionState> {
   private effects(): SessionEffects {
     return {
       sessions: () => this.state.sessions,
-      apply: (operation, body, context) => this.parts.change(operation, body, context),
+      apply: (operation, body, context) => this.#calls.change(operation, body, context),
       attached: (session) => this.each((part) => part.attached?.(session)),
       detached: (session, cause) => this.each((part) => part.detached?.(session, cause)),
       ended: (session) => this.each((part) => part.sessionEnded?.(session)),
       startTimer: (session, delayMs) => this.startTimer(SESSION_TIMER + session, delayMs),
       stopTimer: (session) => this.expiries.stop(SESSION_TIMER + session),
-      result: (owner, number, result) => this.ends.byOwner.get(owner)?.changeResult(number, explained(result)),
+      result: (owner, number, result) =>
+        this.ends.byOwner.get(owner)?.changeResult(number, this.#calls.explained(explained(result))),
       notify: (owner, what, body) => this.ends.byOwner.get(owner)?.notify(what, body),
       resend: (owner) => {
         const end = this.ends.byOwner.get(owner);
@@ -369,7 +383,9 @@ export class SessionEngine extends DurableEngine<SessionState> {
       serveBroadcast: (operation, handle) => parts.serve('broadcast', operation, handle),
       divertBroadcast: ({ id }, take) => void (take ? parts.diversions.set(id, take) : parts.diversions.delete(id)),
       serveCommand: (operation, handle) => parts.serve('command', operation, handle),
-      command: ({ id, request }, body) => this.command(Ordered.command, { operation: id, body: request.encode(body) }),
+      command: ({ id, request }, body) => {
+        if (this.#calls.admitsCommand(id)) this.command(Ordered.command, { operation: id, body: request.encode(body) });
+      },
       notify: (to, what, body) => {
         if (!('id' in to)) return (to as ClientEnd).notify(what, body);
         const owner = this.state.sessions.byId.get(to.id)?.owner;

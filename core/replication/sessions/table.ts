@@ -42,11 +42,11 @@ export class Sessions {
     return bytes;
   }
 
-  /** The sessions as they are now, whenever the records are read. */
-  snapshot(): Iterable<Uint8Array> {
+  /** The sessions as they are now, whenever the records are read. A digest omits the texts of errors, which vary between releases. */
+  snapshot(isForDigest = false): Iterable<Uint8Array> {
     const copies = [...this.byId.values()].map((one) => ({
       ...one,
-      results: one.results.slice(),
+      results: one.results.map((result) => (isForDigest && result.error ? { ...DONE, error: result.error } : result)),
       fragments: one.fragments.slice(),
     }));
     return (function* () {

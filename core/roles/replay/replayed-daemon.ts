@@ -12,6 +12,7 @@ import { KeyIds } from '../../services/cfg/index.js';
 import type { CfgEffects, ReloadProgress } from '../../services/cfg/index.js';
 import { acceptLoss } from '../../daemon/accept-loss.js';
 import type { Configuration } from '../../base/ring.js';
+import { repairState, skipEntry } from '../../daemon/durable-repair.js';
 import { currentIndices } from '../../daemon/durable-state.js';
 import type { DaemonCommands, DaemonComposition } from '../../daemon/flight-recorder.js';
 import { importServices, sameService } from '../../daemon/node-plugins.js';
@@ -131,6 +132,10 @@ export class ReplayedDaemon {
     reloadFinished: ({ error, problem }) => this.progress?.finished(error, problem),
     addresses: (changes) => void (this.daemon.config = changes.reduce(withAddress, this.daemon.config)),
     acceptLoss: ({ service, keep }) => void acceptLoss(this.replay.node.host, service, keep).catch(() => undefined),
+    skip: ({ service, revision }) => skipEntry(this.replay.node.host, service, revision),
+    repair: ({ service, ...options }) =>
+      void repairState(this.replay.node.host, service, options).catch(() => undefined),
+    checkpoint: ({ service }) => this.replay.node.host.service(service)!.checkpoint(() => undefined),
     prepareStop: () => void this.replay.node.host.prepareStop(),
     backup: () => void currentIndices(this.replay.node.host).catch(() => undefined),
     outside: (event) => this.daemon.get(portsPart).ports.dispatch(event),

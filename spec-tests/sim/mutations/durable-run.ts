@@ -265,6 +265,7 @@ export class DurableRun extends ClusterRun {
     for (const node of nodeIds) {
       const client = cluster.client(node);
       if (!(await cluster.settled(this.append(client)))) throw new Error(`${when}, node ${node} refuses a change`);
+      if (stateOf(node).diverged) throw new Error(`${when}, node ${node} reports a divergence`);
       history.settled(node, cluster.engine(node).texts);
     }
     await cluster.run(200);

@@ -39,6 +39,7 @@ export interface Mutation {
     | 'upgrade'
     | 'map'
     | 'durable'
+    | 'mistakes'
     | 'authority'
     | 'flapping'
     | 'diagnosis'

@@ -47,6 +47,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   upgrade: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed, 'upgraded'),
   map: async (seed) => (await import('./map-run.js')).runMap(seed),
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),
+  mistakes: async (seed) => (await import('./mistakes-run.js')).runMistakes(seed),
   authority: async (seed) => (await import('./authority-run.js')).runAuthority(seed),
   defined: async (seed) => (await import('./defined-run.js')).runDefined(seed),
   flapping: async (seed) => (await import('./flapping-run.js')).runFlapping(seed),

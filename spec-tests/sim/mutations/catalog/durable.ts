@@ -121,8 +121,8 @@ export const durableMutations: readonly Mutation[] = [
     'repeats-a-change-after-a-snapshot',
     'a change that a snapshot may include is not sent again',
     'replica.ts',
-    'this.requests.proposals.forgetSent()',
-    'undefined',
+    'this.requests.proposals.forgetSent(),\n        joined',
+    'undefined, joined',
   ),
   mutation(
     'resumes-a-snapshot-past-lost-parts',
@@ -143,8 +143,8 @@ export const durableMutations: readonly Mutation[] = [
     'drops-changes-of-an-ended-epoch',
     'a change that did not reach the log is sent again',
     'proposals.ts',
-    'this.sent = 0;\n    this.isOpen',
-    'this.isOpen',
+    'this.sent = 0;\n    this.refuseUnsupported',
+    'this.refuseUnsupported',
     LIVENESS,
   ),
   mutation(

@@ -1,0 +1,97 @@
+import type { Clock, Timer } from '../../base/clock.js';
+import { messageOf } from '../../base/errors.js';
+import { rethrowViolation } from '../../base/invariant.js';
+import type { Logger } from '../../base/logger.js';
+import { encoded } from '../snapshot-blocks.js';
+import type { Checkpoint } from './messages.proto.js';
+import { codeName } from './operations.js';
+import type { DurableService } from './service.js';
+import type { StateMachine } from './state-machine.js';
+
+/** The work of one step, about a millisecond, in bytes of records, each of which also has a fixed cost. */
+const STEP_COST = 256 * 1024;
+const RECORD_COST = 512;
+const MAX_SAMPLE_BYTES = 256;
+const NO_SAMPLE = new Uint8Array(0);
+
+/** A 32-bit hash that continues from `seed`. It detects accidents, and is not cryptographic. */
+export function hashOf(bytes: Uint8Array, seed = 0): number {
+  let hash = seed ^ 0x811c9dc5;
+  for (let at = 0; at < bytes.length; at++) {
+    hash = Math.imul(hash ^ bytes[at]!, 0x5bd1e995);
+    hash ^= hash >>> 15;
+  }
+  hash = Math.imul(hash ^ bytes.length, 0x85ebca6b);
+  return (hash ^ (hash >>> 13)) >>> 0;
+}
+
+interface Reading {
+  readonly steps: Iterator<void, Checkpoint>;
+  readonly pauseMs: number;
+  readonly done: (checkpoint: Checkpoint | undefined) => void;
+}
+
+/** Computes the digest of a state in short steps. It is the sum of the records' hashes, so their order does not matter. */
+export class DigestReader<S> {
+  private reading: Reading | undefined;
+  /** Set while the state must not change. */
+  private release: (() => void) | undefined;
+  private hasFailed = false;
+  private readonly timer: Timer;
+
+  constructor(
+    private readonly service: DurableService<S>,
+    private readonly machine: StateMachine<S>,
+    clock: Clock,
+    private readonly logger: Logger,
+  ) {
+    this.timer = clock.timer(() => this.step());
+  }
+
+  /** Reads the present state. The result is undefined if the engine's snapshot throws. */
+  read(pauseMs: number, done: Reading['done']): void {
+    this.cancel();
+    this.reading = { steps: this.steps(), pauseMs, done };
+    this.step();
+  }
+
+  cancel(): void {
+    this.timer.stop();
+    this.release?.();
+    this.reading = this.release = undefined;
+  }
+
+  private step(): void {
+    const { steps, pauseMs, done } = this.reading!;
+    let checkpoint: Checkpoint | undefined;
+    try {
+      const next = steps.next();
+      if (next.done !== true) return this.timer.start(this.release === undefined ? pauseMs : 0);
+      checkpoint = next.value;
+    } catch (thrown) {
+      rethrowViolation(thrown);
+      const text = `The state of service ${this.service.name} is not checked, because its snapshot fails: ${messageOf(thrown)}`;
+      if (!this.hasFailed) this.logger.log('error', `${text}. Correct the plugin before its log is compacted`);
+      this.hasFailed = true;
+    }
+    this.cancel();
+    done(checkpoint);
+  }
+
+  private *steps(): Generator<void, Checkpoint> {
+    const { position, revision, replies } = this.machine;
+    const { records, stable } = this.service.snapshot(true);
+    let [digest, cost, pauseAt] = [0, 0, STEP_COST];
+    let last: Uint8Array = NO_SAMPLE;
+    for (last of encoded(records)) {
+      digest = (digest + hashOf(last)) >>> 0;
+      cost += RECORD_COST + last.length;
+      if (cost < pauseAt) continue;
+      pauseAt = cost + STEP_COST;
+      if (!stable) this.release ??= this.machine.hold();
+      yield;
+    }
+    const sample = last.length > MAX_SAMPLE_BYTES ? NO_SAMPLE : new Uint8Array(last);
+    return { ...position, revision, digest, replies, cost, sample, code: codeName(this.service.operations.own) };
+  }
+}

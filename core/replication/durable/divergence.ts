@@ -1,0 +1,201 @@
+import type { RepairOptions } from '../../host/durability.js';
+import type { Outbox } from '../../host/outbox.js';
+import type { PluginContext } from '../../host/plugin.js';
+import { nodeList, unavailable } from './availability.js';
+import type { Availability } from './availability.js';
+import { wholeRecords } from './catch-up-target.js';
+import { Comparisons } from './comparisons.js';
+import { DigestReader } from './digest.js';
+import type { Plan } from './election.js';
+import type { LocalCopy } from './local-copy.js';
+import { Comparison, Fetch, Part } from './messages.proto.js';
+import type { DurableService } from './service.js';
+import { StagedSnapshot } from './snapshots.js';
+import { COMPARISON, EPOCH_BYTES, Fn, PAIR_BYTES, STOPPED_RUN, doubleAt, pair } from './wire.js';
+
+/** No log has this position, so the answer to a Fetch is a snapshot. */
+const NOWHERE = { epoch: 1, index: 0 };
+
+export interface DivergenceListener {
+  /** `refusal` has changed. */
+  changed(): void;
+  /** A snapshot is about to replace the state. */
+  replacing(): void;
+}
+
+interface Transfer<S> {
+  readonly source: number;
+  readonly staged: StagedSnapshot<S>;
+  readonly pieces: Uint8Array[];
+  readonly release: () => void;
+}
+
+/**
+ * Stops a node whose state differs from the majority's, and repairs it. Its log is still right, so it stays a member and a voter:
+ * only its clients are refused, and a repair replaces only the state.
+ */
+export class Divergence<S> {
+  /** The result of the last comparison, if it has found a difference and no majority. */
+  difference: string | undefined;
+  private majority: readonly number[] = [];
+  private plan: Plan | undefined;
+  private comparisons: Comparisons<S> | undefined;
+  private repairing: (RepairOptions & { readonly done: (error?: string) => void }) | undefined;
+  private transfer: Transfer<S> | undefined;
+  private readonly reader: DigestReader<S>;
+
+  constructor(
+    private readonly context: PluginContext,
+    private readonly service: DurableService<S>,
+    private readonly copy: LocalCopy<S>,
+    private readonly outbox: Outbox,
+    private readonly listener: DivergenceListener,
+  ) {
+    this.reader = new DigestReader(service, copy.machine, context.clock, context.log);
+  }
+
+  /** Why this node refuses its clients. */
+  get refusal(): Availability | undefined {
+    const { stopped } = this.copy;
+    const { nodeId } = this.context;
+    if (this.repairing !== undefined) return unavailable('conflict', `the state of node ${nodeId} is being repaired`);
+    if (stopped === undefined) return undefined;
+    return unavailable('conflict', `node ${nodeId} has diverged, since ${stopped}; run there: ${this.command}`);
+  }
+
+  /** This node's state is known or suspected to differ. */
+  get isSuspect(): boolean {
+    return (this.copy.stopped ?? this.copy.replay.doubt ?? this.difference) !== undefined;
+  }
+
+  /** The other members that have diverged. */
+  get stoppedNodes(): number[] {
+    return this.others.filter(({ run }) => run === STOPPED_RUN).map(({ node }) => node);
+  }
+
+  beginEpoch(plan: Plan): void {
+    const { copy, reader, outbox } = this;
+    const { nodeId, clock } = this.context;
+    this.plan = plan;
+    this.comparisons = new Comparisons({
+      ...{ nodeId, clock, copy, reader, members: plan.start.members },
+      send: (comparison) => outbox.send(Fn.BARRIER, pair(plan.epoch, COMPARISON, Comparison.encode(comparison))),
+      compared: (difference, outvotedBy) => this.compared(difference, outvotedBy),
+    });
+  }
+
+  endEpoch(): void {
+    this.comparisons?.close();
+    this.plan = this.comparisons = undefined;
+    this.endTransfer();
+  }
+
+  /** Call it periodically while the epoch serves. */
+  proceed(): void {
+    if (this.refusal === undefined) this.comparisons!.requestIfDue();
+    else if (this.repairing !== undefined && this.transfer === undefined) this.fetch();
+  }
+
+  onComparison(message: Uint8Array, sender: number, isServing: boolean): void {
+    const comparison = Comparison.decode(message.subarray(PAIR_BYTES));
+    this.comparisons!.receive(comparison, sender, isServing && this.refusal === undefined);
+  }
+
+  repair(options: RepairOptions, done: (error?: string) => void): void {
+    const { isDiscarding } = this.service.failures;
+    if (this.repairing !== undefined) return done('a repair is running already');
+    if (!this.isSuspect && !isDiscarding && options.from === undefined) return done('this node has not diverged');
+    if (options.keep !== true) this.repairing = { ...options, done };
+    else if (isDiscarding || this.copy.isLoading || this.copy.damage !== undefined)
+      return done('the state of this node is incomplete, so leave out --keep');
+    else if ((this.copy.stopped ?? this.copy.replay.doubt) === undefined)
+      return done(`to keep this state, run on the other nodes: ${this.command} --from ${this.context.nodeId}`);
+    else this.accept(done);
+    this.listener.changed();
+  }
+
+  /** Ends a repair, if one is running. */
+  giveUp(error: string): void {
+    const { repairing } = this;
+    if (repairing === undefined) return;
+    this.repairing = undefined;
+    this.endTransfer();
+    this.listener.changed();
+    repairing.done(error);
+  }
+
+  onPart(message: Uint8Array, sender: number): void {
+    if (this.transfer?.source !== sender || doubleAt(message, EPOCH_BYTES) !== this.context.nodeId) return;
+    const { staged, pieces } = this.transfer;
+    const { machine } = this.copy;
+    const part = Part.decode(message.subarray(PAIR_BYTES));
+    for (const record of wholeRecords(part, pieces)) staged.load(record);
+    if (!part.last) return;
+    if (staged.header!.stopped !== undefined) return this.giveUp(`node ${sender} has diverged too`);
+    // No entry is applied twice. This node applies none meanwhile, so the source overtakes it.
+    if (part.snapshot!.index < machine.applied) return this.fetch();
+    const { done } = this.repairing!;
+    const { committed } = machine;
+    this.listener.replacing();
+    machine.install(staged, part.snapshot!.index);
+    this.accept(done);
+    this.endTransfer();
+    machine.commit(committed);
+    this.listener.changed();
+  }
+
+  private get command(): string {
+    return `chorale plugin repair ${this.service.name}`;
+  }
+
+  private get others(): Plan['start']['members'] {
+    return this.plan?.start.members.filter(({ node }) => node !== this.context.nodeId) ?? [];
+  }
+
+  private compared(difference: string | undefined, outvotedBy: readonly number[] | undefined): void {
+    if (outvotedBy !== undefined) {
+      this.difference = undefined;
+      this.majority = outvotedBy;
+      this.copy.stop(difference!);
+      this.copy.store({ stopped: difference! });
+      return this.listener.changed();
+    }
+    if (difference !== undefined && this.difference === undefined)
+      this.context.log.log('error', `Service ${this.service.name} has diverged: ${difference}; see chorale status`);
+    this.difference = difference;
+  }
+
+  private fetch(): void {
+    const { epoch, source: elected } = this.plan!;
+    // A node of release 9951e65b answers only if its log was adopted.
+    const able = this.others.filter(({ node, run, code }) => run !== STOPPED_RUN && (code ?? node === elected));
+    const nodes = able.map(({ node }) => node);
+    const isAmbiguous = this.difference !== undefined && nodes.length > 1;
+    const preferred = nodes.find((node) => this.majority.includes(node)) ?? nodes[0];
+    const source = this.repairing!.from ?? (isAmbiguous ? undefined : preferred);
+    if (nodes.length === 0)
+      return this.giveUp(
+        'no other node serves it; start one, restore the previous code, or accept this state with --keep',
+      );
+    if (source === undefined || !nodes.includes(source))
+      return this.giveUp(`choose the state of ${nodes.length > 1 ? 'one of ' : ''}${nodeList(nodes)} with --from`);
+    const release = this.transfer?.release ?? this.copy.machine.hold();
+    this.transfer = { source, staged: new StagedSnapshot(this.service), pieces: [], release };
+    const fetch = { epoch, source, last: NOWHERE, committed: NOWHERE, through: 0, needsSnapshot: true, resumeAfter: 0 };
+    this.outbox.send(Fn.FETCH, Fetch.encode(fetch));
+  }
+
+  private accept(done: (error?: string) => void): void {
+    this.context.log.log(
+      'notice',
+      `Service ${this.service.name} is repaired at revision ${this.copy.machine.revision}`,
+    );
+    this.repairing = this.difference = undefined;
+    this.copy.accept(done);
+  }
+
+  private endTransfer(): void {
+    this.transfer?.release();
+    this.transfer = undefined;
+  }
+}

@@ -1,0 +1,75 @@
+import { nodeList } from './availability.js';
+import type { Code, Member } from './messages.proto.js';
+import type { EpochStart } from './wire.js';
+
+/** The voters that are not members of an epoch, as they were last seen. */
+export function absentVoters({ members, voters }: EpochStart, before: readonly Member[]): Member[] {
+  const isAbsent = ({ node }: Member): boolean =>
+    voters.nodes.includes(node) && !members.some((member) => member.node === node);
+  return before.filter(isAbsent);
+}
+
+/** `Operations` as an engine sees it. */
+export interface AgreedOperations {
+  readonly own: { operations: number[]; calls: number[] };
+  /** The reason for which the operation may not be logged, if there is one. */
+  refusal(kind: 'operations' | 'calls', id: number): string | undefined;
+  /** Whether that node has this change or command, and this one does not. */
+  isOnlyOn(node: number, call: number): boolean;
+}
+
+/** Keeps an operation out of the log while a node that would have to apply it lacks it. */
+export class Operations implements AgreedOperations {
+  readonly own: Code;
+  /** The operations that this node has applied under a generation before its own. */
+  private readonly earlier = new Set<number>();
+  /** The nodes that lack some operation, or that do not say which they have. */
+  private others: readonly Member[] = [];
+  private nodes: readonly Member[] = [];
+  private isAhead = false;
+
+  constructor(
+    private readonly service: string,
+    generation: number,
+  ) {
+    this.own = { version: '', generation, operations: [], calls: [] };
+  }
+
+  epochBegan(nodes: readonly Member[], generation: number): void {
+    const hasAll = ({ operations, calls }: Code): boolean =>
+      this.own.operations.every((id) => operations.includes(id)) && this.own.calls.every((id) => calls.includes(id));
+    this.nodes = nodes;
+    this.others = nodes.filter(({ code }) => code === undefined || !hasAll(code));
+    // The ordered operations of a SessionEngine are the same in all releases.
+    this.isAhead = generation < this.own.generation && this.own.calls.length === 0;
+  }
+
+  isOnlyOn(node: number, call: number): boolean {
+    if (this.own.calls.includes(call)) return false;
+    for (const member of this.nodes) if (member.node === node) return member.code?.calls.includes(call) === true;
+    return false;
+  }
+
+  applied(id: number): void {
+    if (this.isAhead) this.earlier.add(id);
+  }
+
+  refusal(kind: 'operations' | 'calls', id: number): string | undefined {
+    return this.others.length > 0 && this.own[kind].includes(id) ? this.explain(kind, id) : undefined;
+  }
+
+  private explain(kind: 'operations' | 'calls', id: number): string | undefined {
+    // Release 9951e65b reports only its generation, so the log has to show that an operation is not new.
+    const mayBeNew = this.isAhead && !this.earlier.has(id);
+    const lacking = this.others.filter(({ code }) => (code === undefined ? mayBeNew : !code[kind].includes(id)));
+    if (lacking.length === 0) return undefined;
+    const nodes = nodeList(lacking.map(({ node }) => node).sort((a, b) => a - b));
+    const verb = lacking.every(({ code }) => code !== undefined) ? 'is' : 'may be';
+    return `operation ${id} of service ${this.service} ${verb} missing on ${nodes}: upgrade the plugin there`;
+  }
+}
+
+/** Equal for engines that are expected to serialize a state to the same records. */
+export function codeName({ version, generation, operations, calls }: Code): string {
+  return `version ${version} (generation ${generation}, ${operations.length + calls.length} operations)`;
+}

@@ -1,0 +1,103 @@
+import { mutationsOf } from '../mutation.js';
+import type { Mutation } from '../mutation.js';
+
+const AGREED = ['mistakes: an operation'];
+const DETECTED = ['mistakes: a node that differs'];
+const REPAIRED = ['mistakes: a repair'];
+const NO_ALARM = ['mistakes: equal states'];
+const HISTORY = ['mistakes: new code'];
+const SKIPPED = ['mistakes: a skipped'];
+
+const mutation = mutationsOf('mistakes', 'core/replication/durable', 'mistakes');
+
+/** Bugs in the defences against a plugin's mistakes (docs/operating/diverged-state.md). */
+export const mistakeMutations: readonly Mutation[] = [
+  mutation(
+    'digest-depends-on-order',
+    'the order of the records does not matter',
+    'digest.ts',
+    '(digest + hashOf(last)) >>> 0',
+    'hashOf(last, digest)',
+    NO_ALARM,
+  ),
+  mutation(
+    'compares-other-versions',
+    'a new format of the records stops no node',
+    'comparisons.ts',
+    'codes.get(node) === own.code',
+    'codes.has(node)',
+    [...NO_ALARM, ...AGREED],
+  ),
+  mutation(
+    'logs-unknown-operations',
+    'an operation that a member lacks is not logged',
+    'operations.ts',
+    'this.others.length > 0 &&',
+    'false &&',
+    AGREED,
+  ),
+  mutation(
+    'forgets-absent-voters',
+    'a voter that is down keeps its say about operations',
+    'operations.ts',
+    'before.filter(isAbsent)',
+    '[]',
+    AGREED,
+  ),
+  mutation(
+    'minority-serves',
+    'a node that differs from the majority stops',
+    'comparisons.ts',
+    'majority?.includes(nodeId) === false',
+    'false',
+    DETECTED,
+  ),
+  mutation(
+    'restart-ends-the-stop',
+    'a node stays stopped until it is repaired',
+    'divergence.ts',
+    'this.copy.store({ stopped: difference! });',
+    '',
+    DETECTED,
+  ),
+  mutation(
+    'repair-keeps-the-state',
+    'a repair replaces the state',
+    'divergence.ts',
+    'machine.install(staged, part.snapshot!.index);',
+    '',
+    REPAIRED,
+  ),
+  mutation(
+    'repair-is-not-stored',
+    'a repair outlasts a restart',
+    'local-copy.ts',
+    "this.store({ stopped: this.stopped ?? '' });",
+    '',
+    REPAIRED,
+  ),
+  mutation(
+    'replay-is-not-checked',
+    'a replay reproduces the state',
+    'replay-check.ts',
+    'replayed.digest !== stored.digest',
+    'false',
+    HISTORY,
+  ),
+  mutation(
+    'no-checkpoint-before-new-code',
+    'the last changes before an upgrade are checked too',
+    'replay-check.ts',
+    'if (checkpoint !== undefined) this.store(checkpoint);',
+    '',
+    HISTORY,
+  ),
+  mutation(
+    'skip-stays-local',
+    'one command has all nodes skip an entry',
+    'replica.ts',
+    'skipped: service.failures.skipped,',
+    'skipped: [],',
+    SKIPPED,
+  ),
+];
