@@ -162,6 +162,7 @@ function satellitesSettings(config: SatellitesConfig): Record<string, SettingVal
   return {
     ...fieldSettings(SATELLITES_DIRECTIVES, config),
     keyfile: config.keyFile,
+    second_keyfile: config.secondKeyFile,
     nodeids: rangesOf(config.nodeIds),
     refuse: rangesOf(config.refused),
     listen: config.host,

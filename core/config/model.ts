@@ -189,6 +189,8 @@ export interface ServiceConfig {
 export interface SatellitesConfig extends FieldsOf<typeof SATELLITES_DIRECTIVES> {
   /** Absolute path of the master key, from which satellite keys are derived. */
   readonly keyFile: string;
+  /** A master key that is also accepted. */
+  readonly secondKeyFile?: string;
   /** Allowed node ids, as inclusive ranges. */
   readonly nodeIds: readonly (readonly [number, number])[];
   readonly refused: readonly (readonly [number, number])[];

@@ -36,6 +36,7 @@ export function satellitesOf(
 ): SatellitesConfig {
   const { store } = section;
   const keyFile = section.file('keyfile', 'FILE');
+  const secondKeyFile = section.file('second_keyfile');
   const nodeIds = rangesOf(section, 'nodeids');
   if (!store.has('satellites.nodeids')) section.text('nodeids', '1000-99999');
   const member = nodes.find(({ nodeId }) => isAmong(nodeIds, nodeId));
@@ -60,6 +61,7 @@ export function satellitesOf(
   }
   return {
     keyFile,
+    ...(secondKeyFile && { secondKeyFile }),
     nodeIds,
     refused: rangesOf(section, 'refuse'),
     ...fields,

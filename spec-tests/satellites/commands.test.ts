@@ -141,6 +141,17 @@ describe('cli: a ring node and its satellites', function () {
     await reader.finalize();
   });
 
+  it('keep their links when a reload makes their master key the second one', async () => {
+    await testProgram().run('keygen', '-k', file('next.key'));
+    const keys = `keyfile: ${file('next.key')}\nsecond_keyfile: ${file('ring.key')}`;
+    const text = readFileSync(cluster.configFile(1), 'utf8');
+    writeFileSync(cluster.configFile(1), text.replace(`keyfile: ${file('ring.key')}`, keys));
+    expect(await chorale(1, 'cfg', 'reload')).to.include({ code: 0 });
+    // The parent answers this over the link.
+    await using satellites = await openSatellites({ path: socketOf(1001) });
+    expect((await satellites.list())[0]).to.include({ nodeId: 1001, state: 'attached' });
+  });
+
   it('are told that they may not count on quorum when the last ring node has died', async () => {
     const quorum = await openQuorum({ path: socketOf(1001) });
     const events = await quorum.track({ current: false });

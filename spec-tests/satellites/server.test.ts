@@ -1,13 +1,15 @@
 import { expect } from 'chai';
-import { satelliteKey } from '../../core/base/satellite-keys.js';
+import { masterKey, satelliteKey } from '../../core/base/satellite-keys.js';
 import type { Stream } from '../../core/base/streams.js';
 import { CsErrorCode } from '../../core/base/errors.js';
 import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
 import { EntryWriter } from '../../core/satellites/link/entries.js';
 import { Wish, encryptHello } from '../../core/satellites/link/handshake.js';
 import { NOWHERE } from '../../core/relay/place.js';
-import { MASTER, PORT, World, hostOf, word } from './world.js';
+import { MASTER, PORT, RULES, World, hostOf, word } from './world.js';
 import type { TestParent } from './world.js';
+
+const NEXT_MASTER = masterKey(sodiumCipher, new Uint8Array(256).fill(0x42));
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const key = (name: string, value?: string) => ({
@@ -149,6 +151,53 @@ describe('the server of satellites', () => {
     expect(satellites[0]!.log.join()).to.contain("this nodeid is in the parent's satellites.refuse");
     expect(third.satellite.linkStatus.state).to.equal('live');
   });
+
+  it('accepts a satellite while idle connections fill the table of handshakes', () => {
+    const world = new World();
+    const { server } = world.parent(1);
+    const idle = Array.from({ length: 64 }, (_, i) => foreign(world, 1, new Uint8Array(0), `10.8.0.${i}`));
+    world.run(100);
+    world.satellite(1001, [1]);
+    world.run(50);
+    expect(server.count).to.equal(1);
+    expect(idle.filter(({ ended }) => ended !== '')).to.have.length(1);
+  });
+
+  it('accepts both master keys during a rotation, and closes the links of a key that is removed', () => {
+    const world = new World();
+    const parent = world.parent(1);
+    const old = world.satellite(1001, [1]);
+    world.run(100);
+    parent.server.setRules({ ...RULES, master: NEXT_MASTER, secondMaster: MASTER });
+    const renewed = world.satellite(1002, [1], { key: satelliteKey(sodiumCipher, NEXT_MASTER, 1002) });
+    const all = [old, renewed, world.satellite(1003, [1])];
+    const states = (): string[] => all.map(({ satellite }) => satellite.linkStatus.state);
+    world.run(100);
+    expect(states()).to.deep.equal(['live', 'live', 'live']);
+    expect(logOf(parent)).to.equal('');
+    parent.server.setRules({ ...RULES, master: NEXT_MASTER.slice() });
+    world.run(3000);
+    expect(states()).to.deep.equal(['seeking', 'live', 'seeking']);
+    expect(renewed.log).to.have.length(1);
+    expect(logOf(parent)).to.contain('its master key is no longer configured');
+  });
+
+  for (const [what, change] of Object.entries({
+    id: { refused: [[1001, 1001]] as const },
+    key: { master: NEXT_MASTER },
+  })) {
+    it(`sends nothing to a satellite whose ${what} is revoked during its handshake`, () => {
+      const world = new World();
+      const { server, reports } = world.parent(1);
+      const { keys, satellite } = world.satellite(1001, [1]);
+      for (let step = 0; step < 10_000 && satellite.linkStatus.state !== 'live'; step++) world.run(0.01);
+      expect([satellite.linkStatus.state, server.count]).to.deep.equal(['live', 0]);
+      server.setRules({ ...RULES, ...change });
+      world.run(1000);
+      expect(reports.map(({ kind }) => kind)).to.not.include('attach');
+      expect(keys.size).to.equal(0);
+    });
+  }
 
   it("has the others give up the feed's key at once when one is refused, also without news", () => {
     const world = new World();

@@ -12,6 +12,7 @@ import { VirtualStreams } from '../../core/sim/virtual-streams.js';
 
 export const PORT = 5405;
 export const MASTER = masterKey(sodiumCipher, new Uint8Array(256).fill(0x41));
+export const RULES: ServerRules = { master: MASTER, nodeIds: [[1000, 9999]], refused: [], limit: 1000 };
 export const TIMES = { tokenMs: 1000, beatMs: 1000, leaseMs: 3000, goneMs: 4500 };
 const PULSE_MS = 250;
 
@@ -52,7 +53,7 @@ export class World {
       streams: this.streams.of(hostOf(nodeId)),
       nodeId,
       listen: { host: hostOf(nodeId), port: PORT },
-      rules: { master: MASTER, nodeIds: [[1000, 9999]], refused: [], limit: 1000, ...rules },
+      rules: { ...RULES, ...rules },
       report: (report) => {
         reports.push(report);
         if (report.kind === 'attach') clock.timer(() => attached(report.link)).start(1);

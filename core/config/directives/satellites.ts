@@ -11,6 +11,11 @@ export const SATELLITES_DIRECTIVES = directivesOf('satellites', {
       'File with the master key from which satellite keys are derived, the same on every ring node. This section makes the node accept satellites; see docs/operating/satellites.md.',
     ...own,
   },
+  second_keyfile: {
+    default: 'none',
+    meaning: 'File with a master key that is also accepted, during a key rotation.',
+    ...own,
+  },
   nodeids: {
     default: 'none; required',
     meaning: 'Node ids that satellites may use: numbers and ranges such as `1000-99999`, separated by spaces.',

@@ -67,8 +67,9 @@ export class ServerThread {
   }
 }
 
-/** The server's admission rules. Throws if the master key is unusable. */
-export function rulesOf({ keyFile, tailMiB, nodeIds, refused, limit }: SatellitesConfig): ServerRules {
+/** The server's admission rules. Throws if a master key is unusable. */
+export function rulesOf({ keyFile, secondKeyFile, tailMiB, nodeIds, refused, limit }: SatellitesConfig): ServerRules {
   const master = readMaster(systemCipher(), keyFile, 'satellites.keyfile');
-  return { master, nodeIds, refused, limit, tail: tailMiB * 2 ** 20 };
+  const secondMaster = secondKeyFile && readMaster(systemCipher(), secondKeyFile, 'satellites.second_keyfile');
+  return { master, ...(secondMaster && { secondMaster }), nodeIds, refused, limit, tail: tailMiB * 2 ** 20 };
 }

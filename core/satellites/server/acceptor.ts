@@ -15,6 +15,10 @@ import { SatelliteLink } from './satellite-link.js';
 
 /** Timeout from the connection to the satellite's first frame. */
 const HANDSHAKE_MS = 2000;
+/** Concurrent handshakes. A further one displaces the oldest, so that idle connections keep no satellite out. */
+const MAX_HANDSHAKES = 64;
+/** After a valid HELLO, a handshake is not displaced for this long. Otherwise none might complete when many satellites fail over. */
+const PROTECTED_MS = 500;
 
 export interface AcceptorOptions {
   readonly clock: Clock;
@@ -30,6 +34,8 @@ export interface AcceptorOptions {
 /** Accepts satellites, and rejects unauthenticated peers as cheaply as possible. */
 export class Acceptor {
   private readonly admission: Admission;
+  /** The oldest first. */
+  private readonly handshakes = new Set<Handshake>();
   private rejected = 0;
 
   constructor(private readonly options: AcceptorOptions) {
@@ -39,14 +45,24 @@ export class Acceptor {
   /** Handles a new connection. */
   taken(stream: Stream): StreamListener | undefined {
     const { address } = stream;
-    if (!this.admission.begin(address)) {
+    if (!this.admission.begin(address) || !this.makeRoom()) {
       this.reject(`${address} was rejected: it connects too often, or too many handshakes are in progress`);
       return undefined;
     }
-    return new Handshake(stream, this.options, (why) => {
-      this.admission.done();
+    const handshake = new Handshake(stream, this.options, (why) => {
+      this.handshakes.delete(handshake);
       if (why !== undefined) this.reject(`${address} connected but is not a satellite of this cluster: ${why}`);
     });
+    this.handshakes.add(handshake);
+    return handshake;
+  }
+
+  private makeRoom(): boolean {
+    if (this.handshakes.size < MAX_HANDSHAKES) return true;
+    const now = this.options.clock.now();
+    const oldest = [...this.handshakes].find(({ protectedUntil }) => protectedUntil <= now);
+    oldest?.fail(undefined);
+    return oldest !== undefined;
   }
 
   private reject(text: string): void {
@@ -56,6 +72,7 @@ export class Acceptor {
 
 /** One handshake. Afterwards it forwards the stream's events to the link's listener. */
 class Handshake implements StreamListener {
+  protectedUntil = -Infinity;
   private readonly queue = new ByteQueue();
   private readonly limit: Timer;
   private link: SatelliteLink | undefined;
@@ -94,13 +111,14 @@ class Handshake implements StreamListener {
     if (typeof encrypted === 'string') return this.fail(encrypted);
     const { cipher, rules } = this.options;
     const { nodeId } = encrypted;
-    const { master, nodeIds } = rules();
+    const { master: first, secondMaster, nodeIds } = rules();
     if (!isAmong(nodeIds, nodeId)) {
       return this.fail(`node id ${nodeId} is not among satellites.nodeids`);
     }
-    const key = satelliteKey(cipher, master, nodeId);
-    const hello = checkedHello(cipher, key, encrypted);
-    if (typeof hello === 'string') return this.fail(`it claims node id ${nodeId}, but ${hello}`);
+    const masters = secondMaster === undefined ? [first] : [first, secondMaster];
+    const sender = authenticate(cipher, masters, encrypted);
+    if (typeof sender === 'string') return this.fail(`it claims node id ${nodeId}, but ${sender}`);
+    const { master, key, hello } = sender;
     const answer = this.options.answer(nodeId, hello);
     const welcome = encryptWelcome(cipher, key, encrypted, answer);
     if (welcome === undefined) return this.fail('its public key is invalid');
@@ -108,7 +126,9 @@ class Handshake implements StreamListener {
     if (!isTaken(answer.answer)) return this.fail(undefined);
     const resumes = answer.answer === Answer.RESUMED;
     const id = { nodeId, run: hello.run, link: hello.link };
-    this.link = new SatelliteLink(cipher, id, resumes, printable(hello.name), this.stream, this.queue, welcome.keys);
+    const name = printable(hello.name);
+    this.link = new SatelliteLink(cipher, id, resumes, name, this.stream, this.queue, welcome.keys, master);
+    this.protectedUntil = this.options.clock.now() + PROTECTED_MS;
   }
 
   /** Only a peer that has decrypted the WELCOME can produce a valid frame. */
@@ -120,7 +140,7 @@ class Handshake implements StreamListener {
     this.next = this.options.begun(link, frame);
   }
 
-  private fail(why: string | undefined): void {
+  fail(why: string | undefined): void {
     if (this.over) return;
     this.stream.close();
     this.finish(why);
@@ -134,9 +154,15 @@ class Handshake implements StreamListener {
   }
 }
 
-function checkedHello(cipher: Cipher, key: Uint8Array, encrypted: EncryptedHello): Hello | string {
+/** The HELLO with the keys that open it, or the reason why none does. */
+function authenticate(cipher: Cipher, masters: readonly Uint8Array[], encrypted: EncryptedHello) {
   try {
-    return decryptHello(cipher, key, encrypted) ?? "it does not have that satellite's key";
+    for (const master of masters) {
+      const key = satelliteKey(cipher, master, encrypted.nodeId);
+      const hello = decryptHello(cipher, key, encrypted);
+      if (hello !== undefined) return { master, key, hello };
+    }
+    return "it does not have that satellite's key";
   } catch {
     return 'its handshake is malformed';
   }

@@ -1,33 +1,25 @@
 import type { Clock } from '../../base/clock.js';
 
-/** Concurrent handshakes. */
-const MAX_HANDSHAKES = 64;
 /** Handshakes per second from one address. This is also the burst size. */
 const PER_SECOND = 10;
 /** When this many addresses are tracked, idle ones are dropped. */
 const MAX_ADDRESSES = 10_000;
 
-/** Rate-limits handshakes, so that unauthenticated peers cannot starve satellites. */
+/** Rate-limits the handshakes of each address, so that unauthenticated peers cannot starve satellites. */
 export class Admission {
   /** By address: the time in milliseconds until which its allowance is used up. */
   private readonly busyUntil = new Map<string, number>();
-  private handshakes = 0;
 
   constructor(private readonly clock: Clock) {}
 
-  /** Whether a handshake may start now. If so, the caller must call `done` later. */
+  /** Whether a handshake may start now. */
   begin(address: string): boolean {
     const now = this.clock.now();
     const busyUntil = Math.max(now, this.busyUntil.get(address) ?? now) + 1000 / PER_SECOND;
-    if (this.handshakes >= MAX_HANDSHAKES || busyUntil > now + 1000) return false;
+    if (busyUntil > now + 1000) return false;
     if (this.busyUntil.size >= MAX_ADDRESSES) this.forgetQuiet(now);
     this.busyUntil.set(address, busyUntil);
-    this.handshakes++;
     return true;
-  }
-
-  done(): void {
-    this.handshakes--;
   }
 
   private forgetQuiet(now: number): void {

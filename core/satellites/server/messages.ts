@@ -119,6 +119,8 @@ export type ServerReport =
 export interface ServerRules {
   /** The key from which satellite keys are derived. */
   readonly master: Uint8Array;
+  /** It is accepted too, during a key rotation. */
+  readonly secondMaster?: Uint8Array;
   readonly nodeIds: readonly NodeIds[];
   readonly refused: readonly NodeIds[];
   readonly limit: number;

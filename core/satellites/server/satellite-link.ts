@@ -29,6 +29,8 @@ export class SatelliteLink {
     readonly stream: Stream,
     readonly queue: ByteQueue,
     keys: LinkKeys,
+    /** The master key of the satellite's own key. */
+    readonly master: Uint8Array,
   ) {
     this.reader = new FrameReader(cipher, queue, keys.up);
     this.encryptor = new FrameEncryptor(cipher, keys.down);

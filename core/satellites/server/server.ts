@@ -1,3 +1,4 @@
+import { sameBytes } from '../../base/bytes.js';
 import type { Cipher } from '../../base/cipher.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import { CsErrorCode } from '../../base/errors.js';
@@ -137,8 +138,10 @@ export class SatelliteServer {
   /** The new rules also apply to satellites that are already linked. */
   setRules(rules: ServerRules): void {
     this.rules = rules;
-    const refused = [...this.links.values()].filter(({ id }) => !this.isAllowed(id.nodeId));
-    for (const link of refused) this.end(link, 'it is refused now');
+    for (const link of [...this.links.values()]) {
+      const why = this.revocationOf(link);
+      if (why !== undefined) this.end(link, why);
+    }
     // Satellites that are refused now, connected or not, may know the old key.
     this.changeKey();
   }
@@ -223,6 +226,12 @@ export class SatelliteServer {
     return isAmong(nodeIds, nodeId) && !isAmong(refused, nodeId);
   }
 
+  private revocationOf({ id, master }: SatelliteLink): string | undefined {
+    if (!this.isAllowed(id.nodeId)) return 'it is refused now';
+    const hasKey = [this.rules.master, this.rules.secondMaster].some((key) => key && sameBytes(key, master));
+    return hasKey ? undefined : 'its master key is no longer configured';
+  }
+
   private answer(nodeId: number, hello: Hello): Welcome {
     return { answer: this.decide(nodeId, hello), parent: this.options.nodeId, parents: this.parents };
   }
@@ -258,7 +267,8 @@ export class SatelliteServer {
     const { id, name, stream, queue } = link;
     // The older of two links is obsolete, and its end need not be reported.
     const before = this.links.get(id.nodeId);
-    if (before !== undefined && isNewer(before.id, id)) {
+    // A reload may have changed the rules since the HELLO.
+    if (this.revocationOf(link) !== undefined || (before !== undefined && isNewer(before.id, id))) {
       stream.close();
       return { received: () => undefined, ended: () => undefined };
     }
