@@ -203,7 +203,6 @@ function begin(nodeId: number): Receiver {
   const receiver = new Receiver(nodeId);
   const { outgoing } = receiver;
   receiver.satellite = new Satellite({
-    outgoing,
     clock: nodeClock,
     cipher: systemCipher(),
     // A parent accepts ten handshakes per second from one address.
@@ -219,9 +218,16 @@ function begin(nodeId: number): Receiver {
       cluster: () => undefined,
       keys: () => undefined,
       moved: () => undefined,
-      ordered: (entries) => receiver.ordered(entries),
-      groups: () => (receiver.isMember ? [GROUP.subarray(8, 8 + GROUP[0]!)] : []),
-      restarted: () => receiver.restarts++,
+    },
+    cpg: {
+      outgoing,
+      get groups() {
+        return receiver.isMember ? [GROUP.subarray(8, 8 + GROUP[0]!)] : [];
+      },
+      apply: (entry) => receiver.apply(entry),
+      mayResumeAt: () => true,
+      messageRefused: () => undefined,
+      restart: () => receiver.restarts++,
     },
   });
   satellites.push(receiver);

@@ -35,20 +35,17 @@ export class Receiver {
     this.outgoing.send(RingFn.MCAST, [head], false);
   }
 
-  ordered(entries: readonly Entry[]): void {
-    const now = performance.now();
-    for (const { type, fn, body } of entries) {
-      if (type === EntryType.GROUP) this.isMember = true;
-      if (type !== EntryType.MESSAGE) continue;
-      const { nodeId, run, number } = readMessage(body, fn);
-      this.digest = (Math.imul(this.digest ^ nodeId, 16_777_619) + number) | 0;
-      if (nodeId === this.nodeId) {
-        this.own++;
-        this.outgoing.cameBack(run, number);
-      }
-      // Only a sample is timed, to keep the overhead low.
-      const delivered = this.delivered[this.received++] ?? 0;
-      if (this.received % 100 === 1) this.lateness.push(delivered === 0 ? 0 : now - delivered);
+  apply({ type, fn, body }: Entry): void {
+    if (type === EntryType.GROUP) this.isMember = true;
+    if (type !== EntryType.MESSAGE) return;
+    const { nodeId, run, number } = readMessage(body, fn);
+    this.digest = (Math.imul(this.digest ^ nodeId, 16_777_619) + number) | 0;
+    if (nodeId === this.nodeId) {
+      this.own++;
+      this.outgoing.cameBack(run, number);
     }
+    // Only a sample is timed, to keep the overhead low.
+    const delivered = this.delivered[this.received++] ?? 0;
+    if (this.received % 100 === 1) this.lateness.push(delivered === 0 ? 0 : performance.now() - delivered);
   }
 }

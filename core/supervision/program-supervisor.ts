@@ -89,11 +89,7 @@ export class ProgramSupervisor {
     const isGone = (): void =>
       this.whenEnded(program, () => {
         suspend();
-        this.end(
-          program.name,
-          () => finish(true),
-          (reason) => finish(false, reason),
-        );
+        this.end(program.name, finish);
       });
     if (stopCommand.length === 0) {
       begin();
@@ -112,11 +108,7 @@ export class ProgramSupervisor {
   /** Waits for a program that was asked to exit by other means, and kills it after its stop timeout. */
   awaitExit(program: SupervisedProgram, done: ActionDone): void {
     const { finish, begin } = this.within(program.stopTimeoutMs, () => {
-      this.kill(
-        program.name,
-        () => done(true),
-        (reason) => done(false, reason),
-      );
+      this.kill(program.name, done);
       return true;
     });
     begin();
@@ -137,19 +129,12 @@ export class ProgramSupervisor {
       hasTimedOut = true;
       ignore(cause);
       suspend();
-      this.end(
-        program.name,
-        () => finish(true),
-        (reason) => finish(false, reason),
-      );
+      this.end(program.name, finish);
     };
     let isDenied = false;
-    const killed = (): void => {
-      if (isDenied) return;
-      if (cleanupCommand.length === 0) {
-        finish(true);
-        return;
-      }
+    this.kill(program.name, (isGone, reason) => {
+      isDenied ||= !isGone;
+      if (isDenied || cleanupCommand.length === 0) return void finish(!isDenied, reason);
       this.spawn(program, cleanupCommand, (event) => {
         if (event.kind === 'started') begin(isPrecaution ? abort : undefined);
         if (event.kind !== 'ended' || hasTimedOut) return;
@@ -157,10 +142,6 @@ export class ProgramSupervisor {
         if (isPrecaution && event.exitCode !== 0) ignore(outcome);
         finish(event.exitCode === 0 || isPrecaution, outcome);
       });
-    };
-    this.kill(program.name, killed, (reason) => {
-      isDenied = true;
-      finish(false, reason);
     });
   }
 
@@ -179,28 +160,29 @@ export class ProgramSupervisor {
     if (left === 0) gone();
     this.runs.clear();
     for (const { main } of runs) main?.signal('SIGKILL');
-    const ended = (): void => {
-      if (--left === 0) gone();
-    };
     for (const name of names) {
-      this.end(name, ended, (reason) => this.log.log('error', `${name} still runs: ${reason}. Kill it by hand`));
+      this.end(name, (isGone, reason) => {
+        if (!isGone) this.log.log('error', `${name} still runs: ${reason}. Kill it by hand`);
+        else if (--left === 0) gone();
+      });
     }
   }
 
-  private kill(name: string, gone: () => void, failed: (reason: string) => void): void {
+  private kill(name: string, done: (isGone: boolean, reason?: string) => void): void {
     const run = this.runs.get(name);
     this.runs.delete(name);
     run?.main?.signal('SIGKILL');
-    this.end(name, gone, failed);
+    this.end(name, done);
   }
 
-  private end(name: string, gone: () => void, failed: (reason: string) => void): void {
+  /** After a failure, `done` is called again if the processes exit after all. */
+  private end(name: string, done: (isGone: boolean, reason?: string) => void): void {
     const last = this.started.get(name);
     const ended = (): void => {
       if (this.started.get(name) === last) this.started.delete(name);
-      gone();
+      done(true);
     };
-    this.processes.end(name, ended, failed);
+    this.processes.end(name, ended, (reason) => done(false, reason));
   }
 
   private spawn(

@@ -54,7 +54,12 @@ function serveChanges({ change, model, hasOlderMembers }: Dependencies): void {
 
 /** Operations that the client's own node answers. */
 function serveLocalOperations({ serveLocal, model, duty, groups, machine }: Dependencies): void {
-  serveLocal(Operations.healthcheckStart, (request, { owner }) => {
+  const act = <Q>(operation: Operation<Q, Nothing>, handle: (request: Q, to: ReplyTo) => void): void =>
+    serveLocal(operation, (request, to) => {
+      handle(request, to);
+      return {};
+    });
+  act(Operations.healthcheckStart, (request, { owner }) => {
     checkRecovery(request.recovery);
     const { configuration, state, isProxied, name } = componentOf(model(), request.component);
     const key = decoder.decode(request.key);
@@ -64,33 +69,21 @@ function serveLocalOperations({ serveLocal, model, duty, groups, machine }: Depe
       throw new SaError('ERR_NOT_EXIST', `${name} is another process`);
     }
     duty.healthChecks.start(owner, request, found);
-    return {};
   });
-  serveLocal(Operations.healthcheckConfirm, (request) => {
-    duty.healthChecks.confirm(request);
-    return {};
-  });
-  serveLocal(Operations.healthcheckStop, (request) => {
-    duty.healthChecks.stop(request);
-    return {};
-  });
-  serveLocal(Operations.healthcheckAnswer, ({ invocation, ok }) => {
-    duty.healthChecks.answer(invocation, ok);
-    return {};
-  });
-  serveLocal(Operations.pmStart, (request, { owner }) => {
+  act(Operations.healthcheckConfirm, (request) => duty.healthChecks.confirm(request));
+  act(Operations.healthcheckStop, (request) => duty.healthChecks.stop(request));
+  act(Operations.healthcheckAnswer, ({ invocation, ok }) => duty.healthChecks.answer(invocation, ok));
+  act(Operations.pmStart, (request, { owner }) => {
     checkRecovery(request.recovery);
     componentOf(model(), request.component);
     if (machine.processName(request.pid) === '') {
       throw new SaError('ERR_NOT_EXIST', `there is no process ${request.pid} on this node`);
     }
     duty.monitors.start(owner, request);
-    return {};
   });
-  serveLocal(Operations.pmStop, (request) => {
+  act(Operations.pmStop, (request) => {
     componentOf(model(), request.component);
     duty.monitors.stop(request);
-    return {};
   });
   serveLocal(Operations.haStateGet, ({ component, work }) => {
     const ha = componentOf(model(), component).state.held[work];
@@ -103,10 +96,7 @@ function serveLocalOperations({ serveLocal, model, duty, groups, machine }: Depe
     if (changes) groups.follow(owner, group);
     return group;
   });
-  serveLocal(Operations.trackStop, ({ work }, { owner }) => {
-    groups.unfollow(owner, work);
-    return {};
-  });
+  act(Operations.trackStop, ({ work }, { owner }) => groups.unfollow(owner, work));
 }
 
 function componentOf({ cluster }: AmfModel, name: string): Component {

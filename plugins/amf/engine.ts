@@ -1,4 +1,3 @@
-import type { RecordDisk } from 'chorale/sdk/agents';
 import {
   LATER,
   LeasedQuorum,
@@ -21,8 +20,6 @@ import type {
   OrderedContext,
   OwnerId,
   PluginContext,
-  Power,
-  Processes,
   Severity,
   Workers,
 } from 'chorale/sdk/engine';
@@ -45,7 +42,7 @@ import { outlastsProcesses } from './node/resource.js';
 import { Operations, SERVICE, callback, change, protectionGroup } from './operations.js';
 import { ProtectionGroups } from './protection-groups.js';
 import { AmfState } from './replicated-state.js';
-import type { Callback } from './messages.proto.js';
+import { Callback } from './messages.proto.js';
 
 /** Operations that change which programs run. */
 const COMMANDS: readonly number[] = [Operations.configure.id, Operations.administer.id];
@@ -154,11 +151,11 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   }
 
   get stopTimeoutMs(): number {
-    return this.duty.stopTimeoutMs;
+    return this.duty.resources.stopTimeoutMs;
   }
 
   override stop(): void {
-    this.duty.stop();
+    this.duty.resources.abandon();
     super.stop();
   }
 
@@ -223,7 +220,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   protected override clientGone(owner: OwnerId): void {
     this.followers.delete(owner);
     this.groups.ownerGone(owner);
-    this.duty.healthChecks.ownersGone((one) => one === owner);
+    this.duty.healthChecks.ownerGone(owner);
   }
 
   protected override expired(key: string): void {
@@ -438,21 +435,12 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   }
 
   private newDuty(): NodeDuty {
-    const { context, clock, log, nodeId } = this;
-    return new NodeDuty({
-      nodeId,
-      clock,
-      log,
+    const { context, nodeId } = this;
+    return new NodeDuty(context, {
       quorum: this.quorum,
-      followQuorum: (listener) => context.cluster?.followQuorum(listener),
       fencing: () => this.fencing,
       crashLoops: this.crashLoops,
-      hostName: this.machine.name,
-      processes: context.capability<Processes>('processes'),
-      disk: context.capability<RecordDisk>('recordDisk'),
-      store: context.store,
       leftovers: () => this.state.leftovers.nodes.get(nodeId),
-      power: context.settings['reboot'] === 'yes' ? context.capability<Power>('power') : undefined,
       folder: this.files.configuration.replace(/\/[^/]*$/, '') || '/',
       hasOlderMembers: () => this.generation === 0,
       isServing: () => this.state.serving.has(nodeId),
@@ -460,10 +448,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       isSynchronizing: () => this.ring.synchronizing,
       isLocal: (owner) => this.isLocal(owner),
       ask: (owner, asked) => this.notify(owner, callback, { ...NO_CALLBACK, ...asked }),
-      serve: (on, life) => this.command(Operations.serving, { on, life }),
-      report: (reports, leftovers) => this.command(Operations.reported, { reports, ...(leftovers && { leftovers }) }),
-      failed: (report) => this.command(Operations.failed, report),
-      late: (invocation) => this.command(Operations.late, { invocation, ok: false }),
+      command: (operation, request) => this.command(operation, request),
     });
   }
 
@@ -486,16 +471,4 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   }
 }
 
-const NO_CALLBACK: Callback = {
-  kind: 0,
-  invocation: 0,
-  component: '',
-  key: new Uint8Array(0),
-  ha: 0,
-  flags: 0,
-  work: '',
-  attributes: [],
-  transition: 0,
-  active: '',
-  rank: 0,
-};
+const NO_CALLBACK = Callback.decode(new Uint8Array(0));

@@ -49,8 +49,8 @@ export class Reconfiguration {
     private readonly model: AmfModel,
     private readonly next: ClusterConfiguration,
   ) {
-    this.groups = new Map(model.cluster.groups().map((group) => [group.configuration, group]));
-    this.units = new Map(model.cluster.units().map((unit) => [unit.configuration, unit]));
+    this.groups = new Map(model.cluster.groups.map((group) => [group.configuration, group]));
+    this.units = new Map(model.cluster.units.map((unit) => [unit.configuration, unit]));
   }
 
   step(): Step {

@@ -1,6 +1,5 @@
 import type { ClusterConfiguration } from './configuration/types.js';
 import { Leftovers } from './leftovers.js';
-import type { NodeLeftovers } from './leftovers.js';
 import type { Proposal } from './loader.js';
 import type { Effects } from './model/effects.js';
 import { AmfModel } from './model/index.js';
@@ -30,13 +29,10 @@ export class AmfState {
   lastId = 0;
 
   configure(configuration: ClusterConfiguration, effects: Effects): void {
-    const before = this.model?.cluster.all();
+    const states = this.model?.states;
     this.configuration = configuration;
     this.model = new AmfModel(configuration, effects);
-    if (before === undefined) return;
-    const states = new Map<string, object>();
-    for (const { name, state } of before) states.set(name, state);
-    this.model.restore((name) => states.get(name));
+    if (states !== undefined) this.model.restore(states);
   }
 
   /** Applies as much of the next configuration as is possible now. Returns whether anything changed. */
@@ -46,10 +42,10 @@ export class AmfState {
     const isOther = !isSameJson(configuration, this.configuration);
     if (isOther) {
       this.configure(configuration, effects);
-      for (const unit of this.model.cluster.units()) if (renewed.has(unit.name)) this.model.renew(unit);
+      for (const unit of this.model.cluster.units) if (renewed.has(unit.name)) this.model.renew(unit);
     }
     let changed = isOther;
-    for (const { name, state } of [...this.model.cluster.units(), ...this.model.cluster.instances.values()]) {
+    for (const { name, state } of [...this.model.cluster.units, ...this.model.cluster.instances.values()]) {
       if ((state.leaves === true) === leaving.has(name)) continue;
       changed = true;
       if (leaving.has(name)) state.leaves = true;
@@ -62,7 +58,7 @@ export class AmfState {
     return changed;
   }
 
-  toJSON(): object {
+  toJSON() {
     const { configuration, next, proposals, serving, lastId, model } = this;
     const leftovers = this.leftovers.nodes.size > 0 ? [...this.leftovers.nodes] : undefined;
     return { configuration, next, proposals, serving: [...serving], leftovers, lastId, states: model?.states };
@@ -70,23 +66,8 @@ export class AmfState {
 
   /** Loads the output of another node's `toJSON`. */
   load(text: string, effects: Effects): void {
-    const {
-      configuration,
-      next,
-      proposals = [],
-      serving,
-      leftovers,
-      lastId,
-      states,
-    } = JSON.parse(text) as {
-      readonly configuration?: ClusterConfiguration;
-      readonly next?: ClusterConfiguration;
-      readonly proposals?: Proposal[];
-      readonly serving: readonly (readonly [number, Serving])[];
-      readonly leftovers?: readonly (readonly [number, NodeLeftovers])[];
-      readonly lastId: number;
-      readonly states?: Readonly<Record<string, object>>;
-    };
+    const loaded = JSON.parse(text) as ReturnType<AmfState['toJSON']>;
+    const { configuration, next, proposals = [], serving, leftovers, lastId, states } = loaded;
     this.serving = new Map(serving);
     this.leftovers = new Leftovers(leftovers);
     this.lastId = lastId;
@@ -94,6 +75,6 @@ export class AmfState {
     this.proposals = proposals;
     if (configuration === undefined) return;
     this.configure(configuration, effects);
-    this.model!.restore((name) => states?.[name]);
+    this.model!.restore(states ?? {});
   }
 }

@@ -1,10 +1,10 @@
 import { connect, messageId, requestMessage, responseBody, toBytes } from 'chorale/sdk/library';
 import type { Bytes, ConnectOptions, ServiceConnection } from 'chorale/sdk/library';
-import { Fields } from './libcman/fields.js';
+import { Fields, numbers } from './libcman/fields.js';
 import { packet, PacketReader } from './libcman/packet.js';
 import type { Packet } from './libcman/packet.js';
-import { Command, DEVICE_ID, Errno, Reason, REPLY, ShutdownFlag, VERSION } from './libcman/protocol.js';
-import { decodeCluster, decodeExtra, decodeNode, NODE_BYTES } from './libcman/records.js';
+import { Command, DEVICE_ID, Errno, Reason, REPLY, ShutdownFlag } from './libcman/protocol.js';
+import { NODE_BYTES, decodeCluster, decodeExtra, decodeNode, encodeVersion } from './libcman/records.js';
 import type { ClusterRecord, ExtraRecord, NodeRecord } from './libcman/records.js';
 
 export type { ClusterRecord, ExtraRecord, NodeRecord } from './libcman/records.js';
@@ -138,8 +138,7 @@ export class CmanClient {
 
   /** Reloads the configuration on all nodes. It must have a newer version. */
   async reload(): Promise<void> {
-    const { major, minor, patch } = VERSION;
-    await this.ask(Command.SET_VERSION, numbers(major, minor, patch, 0)).catch((error: unknown) => {
+    await this.ask(Command.SET_VERSION, encodeVersion(0)).catch((error: unknown) => {
       if (!(error instanceof CmanError) || error.status !== -2) throw error;
       const text = 'the configuration cannot be read, or has no newer config_version: see the daemon’s log';
       throw new CmanError(error.status, text);
@@ -248,12 +247,6 @@ export class CmanClient {
       this.listener?.({ kind: 'port', nodeId: argument, isOpen: reason === PORT_OPENED });
     }
   }
-}
-
-function numbers(...values: number[]): Uint8Array {
-  const fields = new Fields(4 * values.length);
-  values.forEach((value, i) => fields.set32(4 * i, value));
-  return fields.bytes;
 }
 
 function device(name: string, votes: number): Uint8Array {

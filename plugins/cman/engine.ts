@@ -20,8 +20,9 @@ import type {
 } from 'chorale/sdk/engine';
 import { SERVICE_IDS, responseMessage } from 'chorale/sdk/library';
 import type { MessageView } from 'chorale/sdk/library';
-import { CcsServer } from './ccs/server.js';
-import { confchgPacket, eventPacket, PacketReader } from './libcman/packet.js';
+import { serveCcs } from './ccs/server.js';
+import { hasBit } from './libcman/fields.js';
+import { confchgPacket, eventPacket } from './libcman/packet.js';
 import { Reason } from './libcman/protocol.js';
 import { commonPartOf, readConfiguration } from './model/configuration.js';
 import type { CmanConfiguration } from './model/configuration.js';
@@ -34,7 +35,6 @@ import {
   decodeTransition,
   encodeAddress,
   encodeLeave,
-  encodePortStatus,
   encodeTransition,
   Notice,
   Parameter,
@@ -46,7 +46,7 @@ import { RingLink } from './ring-link.js';
 import { Barriers } from './server/barriers.js';
 import { Commands } from './server/commands.js';
 import { Ports } from './server/ports.js';
-import { ProgramSockets } from './server/program-sockets.js';
+import { servePrograms } from './server/program-sockets.js';
 import { Program } from './server/program.js';
 import { Shutdown } from './server/shutdown.js';
 
@@ -81,7 +81,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
   private readonly commands: Commands;
   private readonly updates: ConfigurationUpdates;
   private readonly programs = new Set<Program>();
-  private readonly clients = new Map<Client, readonly [Program, PacketReader]>();
+  private readonly clients = new Map<Client, Program>();
   private readonly portHolders = new Set<() => boolean>();
   private configuration: CmanConfiguration;
   /** The newest configuration version seen on another node. */
@@ -116,12 +116,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       nowUs,
     });
     this.ports = new Ports(this.link);
-    this.barriers = new Barriers({
-      nodeId,
-      clock,
-      members: () => this.membership.nodes.members.map(({ id }) => id),
-      send: (body) => this.link.sendSafe(body),
-    });
+    this.barriers = new Barriers(this.membership, this.link, clock);
     this.shutdown = new Shutdown({
       clock,
       listeners: () => [...this.programs].filter(({ listens }) => listens),
@@ -133,12 +128,10 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       nodeId,
       clock,
       log,
-      members: () => this.membership.nodes.members.map(({ id }) => id),
-      isQuorate: () => this.membership.isQuorate,
-      ring: () => this.membership.messageRing,
+      membership: this.membership,
+      link: this.link,
       inUse: () => ({ version: this.configuration.version, text: commonPartOf(this.configuration) }),
       read: (done) => this.read(done),
-      send: (body) => this.link.sendSafe(body),
     });
     this.commands = new Commands({
       clock,
@@ -151,10 +144,8 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       hasRing: () => this.hasRing,
       addressesOf: (id) => this.addressesOf(id),
       multicastAddress: () => ipBytes(String(this.keys.get('totem.interface.0.mcastaddr'))) ?? BROADCAST,
-      send,
-      sendSafe: (body) => this.link.sendSafe(body),
-      whenDone: (done) => this.link.whenDone(done),
-      reload: (done) => this.updates.request(done),
+      link: this.link,
+      updates: this.updates,
       end: (cause) => this.end(cause),
       nowUs,
     });
@@ -166,18 +157,17 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     const { log, settings } = this.context;
     const directory = settings['run_dir'] ?? RUN_DIRECTORY;
     const sockets = this.context.capability<Sockets>('sockets');
-    const programs = new ProgramSockets(sockets, log, {
+    servePrograms(sockets, directory, log, {
       opened: (program) => void this.programs.add(program),
       asked: (program, request) => this.commands.do(program, request),
       closed: (program) => this.gone(program),
     });
-    programs.open(directory);
-    new CcsServer(sockets, () => this.clusterConf.read(), log).listen(`${directory}/chorale-ccs`);
+    serveCcs(sockets, `${directory}/chorale-ccs`, () => this.clusterConf.read(), log);
   }
 
   stop(): void {
     this.control.takeReloads(undefined);
-    this.updates.close();
+    this.updates.end();
     this.shutdown.close();
     this.membership.device?.close();
     this.retry.stop();
@@ -236,12 +226,12 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
   clientConnected(client: Client): void {
     const mayCommand = isPrivileged(client.uid, this.context.capability<Machine>('machine'));
     const program = new Program(mayCommand, true, (bytes) => client.event([responseMessage(0, bytes)]));
-    this.clients.set(client, [program, new PacketReader()]);
+    this.clients.set(client, program);
     this.programs.add(program);
   }
 
   clientDisconnected(client: Client): void {
-    const [program] = this.clients.get(client)!;
+    const program = this.clients.get(client)!;
     this.clients.delete(client);
     this.gone(program);
   }
@@ -262,7 +252,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     const unknown = others.filter(({ ports }) => ports === undefined);
     for (const { id } of unknown) this.link.send(Uint8Array.of(Notice.PORT_ENQUIRY), id);
     if (unknown.length > 0) return undefined;
-    return others.filter(({ ports }) => (ports![port >> 3]! >> (port & 7)) & 1).map(({ id }) => id);
+    return others.filter(({ ports }) => hasBit(ports!, port)).map(({ id }) => id);
   }
 
   dump(): unknown {
@@ -279,8 +269,9 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
   }
 
   private asked(client: Client, request: MessageView): void {
-    const [program, reader] = this.clients.get(client)!;
-    for (const one of reader.read(request.copy(HEADER, request.length - HEADER))) this.commands.do(program, one);
+    const program = this.clients.get(client)!;
+    for (const one of program.reader.read(request.copy(HEADER, request.length - HEADER)))
+      this.commands.do(program, one);
   }
 
   private gone(program: Program): void {
@@ -322,7 +313,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
         return;
       }
       case Notice.PORT_ENQUIRY:
-        this.link.send(encodePortStatus(ports.bitmap));
+        this.link.send(Uint8Array.of(Notice.PORT_STATUS, ...ports.bitmap));
         return;
       case Notice.PORT_STATUS:
         node.ports = message.copy(at + 1, ports.bitmap.length);
@@ -360,7 +351,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       case Notice.FENCE_STATUS: {
         const fenced = membership.nodes.seen(message.u32(at + 4));
         const isFenced = message.u8(at + 1) !== 0;
-        const agent = textAt(message, at + 16, message.length - at - 16);
+        const agent = textAt(message, at + 16);
         membership.fenced(fenced, isFenced, message.u64(at + 8), agent);
       }
     }

@@ -1,8 +1,7 @@
-import type { AgentWork, Agents } from './agents/agents.js';
-import type { Inventory } from './agents/inventory.js';
+import type { AgentWork } from './agents/agents.js';
 import { fencingUsesOf, monitorDevice } from './agents/queries.js';
-import type { FenceConfiguration } from './configuration/types.js';
-import type { Monitored } from './messages.proto.js';
+import type { Dependencies } from './dependencies.js';
+import { NodeOperations } from './operations.js';
 
 /** A failing device is checked at least this often, so that its warning ends soon after the repair. */
 const MAX_RECHECK_MS = 60_000;
@@ -12,14 +11,9 @@ const STAGGER_MS = 2000;
 const MIN_REREAD_MS = 30_000;
 const MAX_REREAD_MS = 3_600_000;
 
-export interface MonitorDependencies {
-  readonly nodeId: number;
-  readonly agents: Agents;
-  readonly inventory: Inventory;
-  configuration(): FenceConfiguration;
+export interface MonitorDependencies extends Dependencies {
   /** The error that the cluster knows of; empty for a working device. */
   errorOf(device: string): string;
-  report(message: Monitored): void;
 }
 
 /** Monitors the devices in turn, which one node does for the cluster, and fills the inventory, which every node does. */
@@ -70,13 +64,14 @@ export class DeviceMonitor {
   }
 
   private *check(): AgentWork<never> {
-    const { inventory, configuration, errorOf, report } = this.dependencies;
+    const { inventory, configuration, errorOf, command } = this.dependencies;
     const { devices, nodes, monitorIntervalMs } = configuration();
     for (;;) {
       let waitMs = monitorIntervalMs;
       for (const device of devices) {
         const { ok, text } = yield* monitorDevice(device, nodes, inventory);
-        if (ok !== (errorOf(device.name) === '')) report({ device: device.name, error: text });
+        if (ok !== (errorOf(device.name) === ''))
+          command(NodeOperations.monitored, { device: device.name, error: text });
         if (!ok) waitMs = Math.min(waitMs, MAX_RECHECK_MS);
       }
       yield { waitMs };

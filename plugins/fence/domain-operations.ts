@@ -28,7 +28,7 @@ export function serveNodes(server: OperationServer, local: LocalNode, { nodeId, 
     if (reporter === nodeId) local.executor.began(node);
   });
   serve(NodeOperations.result, (result, domain, cause) =>
-    domain.finish(result.node, result.attempt, { ...result, text: limited(result.text) }, cause),
+    domain.finish({ ...result, text: limited(result.text) }, cause),
   );
   serve(NodeOperations.expired, ({ ring, node, caseId }, domain, cause) => {
     if (ring === domain.ring && domain.state.records.get(node)?.case?.id === caseId)

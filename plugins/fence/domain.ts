@@ -1,5 +1,5 @@
 import type { ReplyTo } from 'chorale/sdk/engine';
-import type { Membership } from './messages.proto.js';
+import type { Membership, Result } from './messages.proto.js';
 import type { Attempt, Case, DomainNode, DomainState, FenceEvent, FencedBy, NodeRecord } from './state.js';
 
 /** After this many failed attempts the next node becomes the executor: a device may be unreachable from one node only. */
@@ -96,17 +96,11 @@ export class Domain {
   }
 
   /** Ends an attempt. The result of any other attempt is ignored: the node may have been back since that began. */
-  finish(
-    nodeId: number,
-    attemptId: number,
-    result: { ok: boolean; cancelled: boolean; text: string },
-    cause: Cause,
-  ): void {
+  finish({ node: nodeId, attempt: attemptId, ok, cancelled, text }: Result, cause: Cause): void {
     const record = this.state.records.get(nodeId);
     const one = record?.case;
     if (one?.attempt?.id !== attemptId || one.attempt.executor !== cause.reporter) return;
     delete one.attempt;
-    const { ok, cancelled, text } = result;
     if (ok) return this.fenced(nodeId, 'agent', text, cause);
     if (!cancelled) {
       one.failures++;

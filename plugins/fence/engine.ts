@@ -24,7 +24,7 @@ import { Announcement } from './messages.proto.js';
 import { NodeOperations, Operations, SERVICE, event } from './operations.js';
 import type { OperationServer } from './server.js';
 import { DomainState } from './state.js';
-import type { FenceEvent } from './state.js';
+import type { DomainNode, FenceEvent } from './state.js';
 import type { FenceStatus } from './status.js';
 
 /** It starts before the services that wait for it, and stops after them. */
@@ -170,12 +170,9 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   }
 
   protected override activated({ ringId, participants }: Activation): void {
-    const nodes = new Map(
-      [...participants].map(([nodeId, { run, announcement }]) => [
-        nodeId,
-        { run, ...Announcement.decode(announcement) },
-      ]),
-    );
+    const nodes = new Map<number, DomainNode>();
+    for (const [id, { run, announcement }] of participants)
+      nodes.set(id, { run, ...Announcement.decode(announcement) });
     const { members } = this.ringChange!;
     // Each side of a merge sees other nodes join, so the states decide.
     const hasJoins = members.some((nodeId) => this.state.records.get(nodeId)?.run !== (nodes.get(nodeId)?.run ?? 0));

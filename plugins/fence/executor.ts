@@ -1,31 +1,18 @@
-import type { Clock, DeviceVote, Logger, QuorumRules, QuorumView, Timer } from 'chorale/sdk/engine';
+import type { DeviceVote, QuorumRules, Timer } from 'chorale/sdk/engine';
 import { fenceNode } from './agents/actions.js';
-import type { Agents } from './agents/agents.js';
-import type { Inventory } from './agents/inventory.js';
-import type { FenceConfiguration } from './configuration/types.js';
+import type { Dependencies } from './dependencies.js';
 import type { Domain } from './domain.js';
-import type { Begin, Confirm, Result } from './messages.proto.js';
+import { NodeOperations } from './operations.js';
 import { Race } from './race.js';
 import type { Case } from './state.js';
 
 /** A quorum device's poll has no notice. */
 const VOTE_POLL_MS = 100;
 
-export interface ExecutorDependencies {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly quorum: QuorumView;
-  readonly agents: Agents;
-  readonly inventory: Inventory;
-  configuration(): FenceConfiguration;
+export interface ExecutorDependencies extends Dependencies {
   /** The configured time within which a watchdog resets a node. */
   watchdogMs(): number;
   rules(): QuorumRules | undefined;
-  // These multicast ordered messages.
-  confirm(message: Confirm): void;
-  begin(message: Begin): void;
-  result(message: Result): void;
 }
 
 /** The time at which this node may begin a case's next attempt. */
@@ -101,7 +88,7 @@ export class Executor {
       if (waitMs > 0) nextMs = Math.min(nextMs, waitMs);
       if (waitMs > 0 || schedule.askedOn === domain.ring) continue;
       schedule.askedOn = domain.ring;
-      this.dependencies.begin({ ring: domain.ring, node: nodeId, caseId: one.id });
+      this.dependencies.command(NodeOperations.begin, { ring: domain.ring, node: nodeId, caseId: one.id });
     }
     if (nextMs < Infinity) this.timer.start(Math.ceil(nextMs));
   }
@@ -119,11 +106,10 @@ export class Executor {
   private confirm({ ring }: Domain): void {
     const watchdogMs = this.dependencies.watchdogMs();
     const { cleanStart, skipUndefined, nodes } = this.dependencies.configuration();
-    const startup = cleanStart
-      ? []
-      : nodes.filter(({ methods }) => methods.length > 0 || watchdogMs > 0 || !skipUndefined);
+    const wanted = nodes.filter(({ methods }) => methods.length > 0 || watchdogMs > 0 || !skipUndefined);
+    const startup = cleanStart ? [] : wanted.map(({ nodeId }) => nodeId);
     this.isConfirming = true;
-    this.dependencies.confirm({ ring, watchdogMs, startup: startup.map(({ nodeId }) => nodeId) });
+    this.dependencies.command(NodeOperations.confirm, { ring, watchdogMs, startup });
   }
 
   private schedule({ state }: Domain): void {
@@ -211,7 +197,7 @@ export class Executor {
     const report = ({ ok, text }: { ok: boolean; text: string }, cancelled = false): void => {
       isOver = true;
       entry.cancel = undefined;
-      this.dependencies.result({ node: nodeId, attempt, ok, text, cancelled });
+      this.dependencies.command(NodeOperations.result, { node: nodeId, attempt, ok, text, cancelled });
     };
     const node = configuration().nodes.find((one) => one.nodeId === nodeId);
     if (!quorum.quorate) return report({ ok: false, text: '' }, true);
@@ -228,7 +214,8 @@ export class Executor {
       entry.cancel();
       entry.cancel = undefined;
       this.dependencies.log.log('warning', `fencing of node ${entry.nodeId} is cancelled: ${cause}`);
-      this.dependencies.result({ node: entry.nodeId, attempt, ok: false, text: '', cancelled: true });
+      const result = { node: entry.nodeId, attempt, ok: false, text: '', cancelled: true };
+      this.dependencies.command(NodeOperations.result, result);
     }
   }
 }

@@ -66,41 +66,25 @@ export class LocalNode {
     const agents = new Agents(context.capability<Processes>('processes'), clock, () => configuration().agentTimeoutMs);
     const contact = ringExtension(context.ring, 'contact');
     const inventory = new Inventory(clock);
-    const common = {
-      nodeId,
-      clock,
-      log,
-      quorum,
-      contact,
-      agents,
-      inventory,
-      configuration,
-      changed: () => this.update(),
-    };
+    const changed = (): void => this.update();
+    const common = { nodeId, clock, log, quorum, contact, agents, inventory, configuration, command, changed };
     this.agents = agents;
     this.inventory = inventory;
-    this.settling = clock.timer(common.changed);
+    this.settling = clock.timer(changed);
     this.executor = new Executor({
       ...common,
       watchdogMs: () => this.watchdog.configuredMs,
       rules: () => context.cluster?.rules(),
-      confirm: (message) => command(NodeOperations.confirm, message),
-      begin: (message) => command(NodeOperations.begin, message),
-      result: (message) => command(NodeOperations.result, message),
     });
     this.unfencing = new Unfencing(common);
-    this.monitor = new DeviceMonitor({
-      ...common,
-      errorOf: (device) => replica.state().deviceErrors.get(device) ?? '',
-      report: (message) => command(NodeOperations.monitored, message),
-    });
+    this.monitor = new DeviceMonitor({ ...common, errorOf: (name) => replica.state().deviceErrors.get(name) ?? '' });
     this.watchdog = new SelfFencing({
       ...common,
       power: context.capability<Power>('power'),
       obstacle: () => watchdogObstacleOf(context),
       isQuorateMember: () => this.isSettled && quorum.quorate && this.isMember,
     });
-    this.wait = new WatchdogWait({ ...common, expired: (message) => command(NodeOperations.expired, message) });
+    this.wait = new WatchdogWait(common);
   }
 
   get mayStartWork(): boolean {

@@ -1,22 +1,14 @@
-import type { Clock } from 'chorale/sdk/engine';
 import type { AgentWork } from './agents/agents.js';
 import { delayMsOf, switchesOff, valueOf } from './agents/arguments.js';
-import type { Inventory } from './agents/inventory.js';
 import { hasAction } from './agents/metadata.js';
 import { isAnswer } from './agents/queries.js';
-import type { FenceConfiguration, Method } from './configuration/types.js';
+import type { Method } from './configuration/types.js';
+import type { Dependencies } from './dependencies.js';
 
 /** The share of `two_node_delay` by which the preferred node may be late for its slot. */
 const TOLERANCE = 0.2;
 /** The same if it asks for the status first. The other node's own question delays that node too. */
 const STATUS_TOLERANCE = 0.4;
-
-export interface RaceDependencies {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly inventory: Inventory;
-  configuration(): FenceConfiguration;
-}
 
 /** A part of each period, from the period's start. */
 type Slot = readonly [fromMs: number, toMs: number];
@@ -47,7 +39,7 @@ export class Race {
   private readonly durations = new Map<string, number>();
 
   constructor(
-    private readonly dependencies: RaceDependencies,
+    private readonly dependencies: Dependencies,
     victim: number,
   ) {
     const { nodes, twoNodeDelayMs } = dependencies.configuration();

@@ -1,4 +1,5 @@
 import type { FenceState, ReplyTo } from 'chorale/sdk/engine';
+import type { Announcement } from './messages.proto.js';
 
 const MAX_HISTORY = 500;
 
@@ -65,15 +66,7 @@ export interface NodeRecord {
 }
 
 /** A ring member that runs the service. */
-export interface DomainNode {
-  readonly run: number;
-  joined: boolean;
-  ready: boolean;
-  watchdogMs: number;
-  readonly served: boolean;
-  readonly bootId: string;
-  readonly hasKernelState: boolean;
-}
+export type DomainNode = Announcement & { readonly run: number };
 
 /** The replicated state of the fence service. */
 export class DomainState {

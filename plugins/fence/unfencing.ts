@@ -1,18 +1,6 @@
-import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
+import type { Timer } from 'chorale/sdk/engine';
 import { unfenceNode } from './agents/actions.js';
-import type { Agents } from './agents/agents.js';
-import type { Inventory } from './agents/inventory.js';
-import type { FenceConfiguration } from './configuration/types.js';
-
-export interface UnfencingDependencies {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly agents: Agents;
-  readonly inventory: Inventory;
-  configuration(): FenceConfiguration;
-  changed(): void;
-}
+import type { Dependencies } from './dependencies.js';
 
 /** Enables this node's fabric ports before it takes work, and retries until that succeeds. */
 export class Unfencing {
@@ -22,7 +10,7 @@ export class Unfencing {
   private cancel: (() => void) | undefined;
   private readonly pause: Timer;
 
-  constructor(private readonly dependencies: UnfencingDependencies) {
+  constructor(private readonly dependencies: Dependencies) {
     this.pause = dependencies.clock.timer(dependencies.changed);
   }
 
@@ -36,19 +24,16 @@ export class Unfencing {
     }
     if (this.isDone || this.cancel !== undefined || this.pause.running) return;
     const node = configuration().nodes.find((one) => one.nodeId === nodeId);
-    if (node?.unfenceProblem !== undefined) {
-      this.error = node.unfenceProblem;
-      return;
-    }
-    this.isDone = node === undefined || node.unfence.length === 0;
-    if (this.isDone) {
-      this.error = '';
+    // A node with an error in its unfence devices has none.
+    if (node === undefined || node.unfence.length === 0) {
+      this.error = node?.unfenceProblem ?? '';
+      this.isDone = this.error === '';
       return;
     }
     let isOver = false;
-    const cancel = agents.run(unfenceNode(node!, inventory), ({ ok, text }) => {
-      if (ok) log.log('notice', `unfence ${node!.name} success`);
-      else if (text !== this.error) log.log('error', `unfence ${node!.name} failed, so it takes no work: ${text}`);
+    const cancel = agents.run(unfenceNode(node, inventory), ({ ok, text }) => {
+      if (ok) log.log('notice', `unfence ${node.name} success`);
+      else if (text !== this.error) log.log('error', `unfence ${node.name} failed, so it takes no work: ${text}`);
       isOver = true;
       this.cancel = undefined;
       this.isDone = ok;

@@ -13,23 +13,21 @@ export function warningsOf(status: FenceStatus): string[] {
   const outside = namesOf(({ state, isOnRing }) => isOnRing && state === 'outside');
   const fenced = namesOf(({ nodeId }) => status.otherFencers.fenced.includes(nodeId));
   const pacemaker = namesOf(({ nodeId }) => status.otherFencers.pacemaker.includes(nodeId));
-  return [
-    ...nodes.flatMap((node) => nodeWarnings(node, status)),
-    ...(unfenceError === '' ? [] : [`this node cannot unfence itself, and takes no work: ${unfenceError}`]),
-    ...watchdogWarnings(watchdog),
-    ...devices.flatMap(({ name, error }) => (error === '' ? [] : `fence device ${name} fails: ${error}`)),
-    ...problems.map((problem) => `fencing is misconfigured: ${problem}`),
-    ...(unprotected === ''
-      ? []
-      : [`no fence method for ${unprotected}: after a failure, work waits for "chorale fence ack"`]),
-    ...(outside === '' ? [] : [`not in the fence domain: ${outside}; load chorale/fence there`]),
-    ...(fenced === '' ? [] : [`the original fenced runs on ${fenced}: stop it, or a failed node is fenced twice`]),
-    ...(pacemaker === ''
-      ? []
-      : [
-          `Pacemaker's fencer runs on ${pacemaker}: give the devices to only one of the two, or a failed node is fenced twice`,
-        ]),
-  ];
+  const warnings = nodes.flatMap((node) => nodeWarnings(node, status));
+  const warn = (text: string): number => warnings.push(text);
+  const twice = 'or a failed node is fenced twice';
+  if (unfenceError) warn(`this node cannot unfence itself, and takes no work: ${unfenceError}`);
+  if (watchdog.state === 'failed') warn(`this node cannot arm its watchdog, and takes no work: ${watchdog.error}`);
+  if (watchdog.state === 'unsafe')
+    warn(`the watchdog is not used, because both sides of a partition could be quorate: ${watchdog.error}`);
+  if (watchdog.state === 'expiring') warn('this node no longer feeds its watchdog, and is about to be reset');
+  for (const { name, error } of devices) if (error) warn(`fence device ${name} fails: ${error}`);
+  for (const problem of problems) warn(`fencing is misconfigured: ${problem}`);
+  if (unprotected) warn(`no fence method for ${unprotected}: after a failure, work waits for "chorale fence ack"`);
+  if (outside) warn(`not in the fence domain: ${outside}; load chorale/fence there`);
+  if (fenced) warn(`the original fenced runs on ${fenced}: stop it, ${twice}`);
+  if (pacemaker) warn(`Pacemaker's fencer runs on ${pacemaker}: give the devices to only one of the two, ${twice}`);
+  return warnings;
 }
 
 /** A node that is down and no victim gets the configured watchdog when it starts. */
@@ -39,13 +37,6 @@ export function isUnprotected(
 ): boolean {
   const willArm = !isOnRing && state !== 'victim' && watchdog.state === 'armed';
   return methods.length === 0 && watchdogMs === 0 && !willArm;
-}
-
-function watchdogWarnings({ state, error }: FenceStatus['watchdog']): string[] {
-  if (state === 'failed') return [`this node cannot arm its watchdog, and takes no work: ${error}`];
-  if (state === 'unsafe')
-    return [`the watchdog is not used, because both sides of a partition could be quorate: ${error}`];
-  return state === 'expiring' ? ['this node no longer feeds its watchdog, and is about to be reset'] : [];
 }
 
 function nodeWarnings(node: FenceNodeStatus, status: FenceStatus): string[] {

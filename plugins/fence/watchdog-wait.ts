@@ -1,19 +1,12 @@
-import type { Clock, QuorumView, RingContact, Timer } from 'chorale/sdk/engine';
+import type { Timer } from 'chorale/sdk/engine';
+import type { Dependencies } from './dependencies.js';
 import type { Domain } from './domain.js';
-import type { Expired } from './messages.proto.js';
+import { NodeOperations } from './operations.js';
 
 /** The margin covers clocks that run at different rates, and the time that a reset takes. */
 const MARGIN = 1.1;
 const MARGIN_MS = 1000;
 const RECHECK_MS = 50;
-
-export interface WaitDependencies {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly quorum: QuorumView;
-  readonly contact: RingContact;
-  expired(message: Expired): void;
-}
 
 /** Watchdog self-fencing as the other nodes see it: the time after which an absent victim must have been reset. */
 export class WatchdogWait {
@@ -22,7 +15,7 @@ export class WatchdogWait {
   private readonly timer: Timer;
   private domain: Domain | undefined;
 
-  constructor(private readonly dependencies: WaitDependencies) {
+  constructor(private readonly dependencies: Dependencies) {
     this.timer = dependencies.clock.timer(() => this.update());
   }
 
@@ -39,7 +32,7 @@ export class WatchdogWait {
 
   update(): void {
     const { domain, waits } = this;
-    const { clock, quorum, contact, nodeId: self } = this.dependencies;
+    const { clock, quorum, contact, command, nodeId: self } = this.dependencies;
     if (domain === undefined || !quorum.quorate) return waits.clear();
     const cases = domain.state.cases.filter(
       ([nodeId, one]) => one.isConfirmed && domain.watchdogMsOf(nodeId) > 0 && !domain.members.includes(nodeId),
@@ -53,7 +46,7 @@ export class WatchdogWait {
       if (wait.isReported || domain.executors[0] !== self) continue;
       // This node may itself have been cut off or paused while it waited, and the victim may be back in the quorum.
       wait.isReported = contact.confirmedAt() >= wait.until;
-      if (wait.isReported) this.dependencies.expired({ ring: domain.ring, node: nodeId, caseId: id });
+      if (wait.isReported) command(NodeOperations.expired, { ring: domain.ring, node: nodeId, caseId: id });
       else nextMs = Math.min(nextMs, Math.max(RECHECK_MS, wait.until - clock.now()));
     }
     if (nextMs < Infinity) this.timer.start(Math.ceil(nextMs));

@@ -1,5 +1,5 @@
-import type { Clock, Logger, Power, RingContact, Timer, Watchdog } from 'chorale/sdk/engine';
-import type { FenceConfiguration } from './configuration/types.js';
+import type { Power, Timer, Watchdog } from 'chorale/sdk/engine';
+import type { Dependencies } from './dependencies.js';
 
 /*
  * A node feeds its watchdog only within a grace time after it was last certain to be a member of a quorate domain. That moment lies
@@ -8,17 +8,12 @@ import type { FenceConfiguration } from './configuration/types.js';
 
 const MAX_FEED_INTERVAL_MS = 1000;
 
-export interface WatchdogDependencies {
-  readonly clock: Clock;
-  readonly log: Logger;
+export interface WatchdogDependencies extends Dependencies {
   readonly power: Power;
-  readonly contact: RingContact;
-  configuration(): FenceConfiguration;
   /** The reason why two sides of a partition could both be quorate; empty if they cannot. */
   obstacle(): string;
   /** This node is a member of a quorate, synchronized domain. */
   isQuorateMember(): boolean;
-  changed(): void;
 }
 
 interface Plan {

@@ -1,5 +1,5 @@
 import { moduleFile } from 'chorale/sdk/engine';
-import type { PluginEvent, PluginMonitoring, ServiceEngine } from 'chorale/sdk/engine';
+import type { PluginEvent, PluginMetric, PluginMonitoring, ServiceEngine } from 'chorale/sdk/engine';
 import { nodeNameOf, placeText } from './service-text.js';
 import { STATE_NUMBERS } from './types.js';
 import type { Manager, ManagerEvent, ManagerStatus, ServiceState, ServiceStatus } from './types.js';
@@ -13,12 +13,12 @@ const NOTIFIED: readonly ServiceState[] = ['started', 'stopped', 'recovering', '
 
 const STATES = Object.keys(STATE_NUMBERS) as ServiceState[];
 
-const perService = (name: string, help: string, value: (service: ServiceStatus) => number) => ({
-  name,
-  type: 'gauge' as const,
-  help,
-  samples: ({ status }: Manager) => status.services.map((one) => [{ service: one.name }, value(one)] as const),
-});
+function gauge(name: string, help: string, samples: PluginMetric<Manager & ServiceEngine>['samples']) {
+  return { name, type: 'gauge', help, samples } as const;
+}
+
+const perService = (name: string, help: string, value: (service: ServiceStatus) => number) =>
+  gauge(name, help, ({ status }) => status.services.map((one) => [{ service: one.name }, value(one)]));
 
 export const monitoring: PluginMonitoring<Manager & ServiceEngine> = {
   status: ({ status, history }) => ({
@@ -27,22 +27,15 @@ export const monitoring: PluginMonitoring<Manager & ServiceEngine> = {
     events: history.flatMap((event) => notificationOf(event, status)).slice(-MAX_EVENTS),
   }),
   metrics: [
-    {
-      name: 'services',
-      type: 'gauge',
-      help: 'Services in each state',
-      samples: ({ status }) => STATES.map((state) => [{ state }, countOf(status, state)]),
-    },
-    {
-      name: 'service_state',
-      type: 'gauge',
-      help: "1, with the service's state and its owner, if any",
-      samples: ({ status }) =>
-        status.services.map(({ name, state, owner }) => [
-          { service: name, state, owner: owner === undefined ? '' : nodeNameOf(status, owner) },
-          1,
-        ]),
-    },
+    gauge('services', 'Services in each state', ({ status }) =>
+      STATES.map((state) => [{ state }, countOf(status, state)]),
+    ),
+    gauge('service_state', "1, with the service's state and its owner, if any", ({ status }) =>
+      status.services.map(({ name, state, owner }) => [
+        { service: name, state, owner: owner === undefined ? '' : nodeNameOf(status, owner) },
+        1,
+      ]),
+    ),
     perService('service_up', '1 while the service runs', ({ state }) =>
       Number(state === 'started' || state === 'migrating'),
     ),
@@ -56,12 +49,7 @@ export const monitoring: PluginMonitoring<Manager & ServiceEngine> = {
       "The time of the service's last change of state",
       ({ lastTransitionMs }) => lastTransitionMs / 1000,
     ),
-    {
-      name: 'locked',
-      type: 'gauge',
-      help: '1 while no service may start',
-      samples: ({ status }) => [Number(status.locked)],
-    },
+    gauge('locked', '1 while no service may start', ({ status }) => [Number(status.locked)]),
   ],
   page: moduleFile('./page.js', import.meta.url),
 };

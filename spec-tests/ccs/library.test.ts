@@ -14,7 +14,7 @@ import { silentLogger } from '../../core/base/logger.js';
 import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
 import { LocalSockets } from '../../core/daemon/capabilities/local-sockets.js';
 import { endOf } from '../../core/platform/child-end.js';
-import { CcsServer } from '../../plugins/cman/ccs/server.js';
+import { serveCcs } from '../../plugins/cman/ccs/server.js';
 import type { ClusterElement } from '../../core/base/cluster-document.js';
 import { EngineUser } from '../daemon/engine-user.js';
 import { execFileSync, spawnSync } from '../support/commands.js';
@@ -95,7 +95,7 @@ for (const [how, flags] of BUILDS) {
         document ??= later;
         return now;
       };
-      new CcsServer(sockets, present, silentLogger).listen(path());
+      serveCcs(sockets, path(), present, silentLogger);
     }
     beforeEach(() => {
       document = cluster(7);

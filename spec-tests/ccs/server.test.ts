@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { SimulatedSockets } from '../../core/sim/sockets.js';
-import { CcsServer } from '../../plugins/cman/ccs/server.js';
+import { serveCcs } from '../../plugins/cman/ccs/server.js';
 import { packed } from '../../plugins/cman/ccs/words.js';
 import type { ClusterElement } from '../../core/base/cluster-document.js';
 import { EngineUser } from '../daemon/engine-user.js';
@@ -17,7 +17,7 @@ describe('the server of ccs', () => {
     complaints = [];
     sockets = new SimulatedSockets();
     const log = { enabled: () => true, log: (_severity: string, text: string) => void complaints.push(text) };
-    new CcsServer(sockets.capability(new EngineUser()), () => document, log).listen(PATH);
+    serveCcs(sockets.capability(new EngineUser()), PATH, () => document, log);
   });
 
   const textOf = (bytes: Uint8Array): readonly string[] =>
@@ -90,7 +90,7 @@ describe('the server of ccs', () => {
         user.heard();
       },
     };
-    new CcsServer(sockets.capability(user), () => document, log).listen(PATH);
+    serveCcs(sockets.capability(user), PATH, () => document, log);
     await user.until(() => complaints[0]);
     expect(complaints).to.deep.equal([
       "Cannot serve the configuration to the cluster suite's programs: /run/ccs is taken",

@@ -74,6 +74,7 @@ export class FenceCluster {
   private readonly watchdogs = new Map<number, SimulatedWatchdog>();
   /** By node and path, as in `1 @fenced_sock`. */
   readonly sockets = new Map<string, { readonly emit: (event: SocketEvent) => void; readonly written: Uint8Array[] }>();
+  readonly endedConnections: number[] = [];
   /** Called when a watchdog has reset a node. */
   wasReset: (nodeId: number) => void = () => undefined;
   behaviour: (run: AgentRun) => AgentBehaviour = () => 'works';
@@ -245,7 +246,7 @@ export class FenceCluster {
           this.sockets.set(`${nodeId} ${path}`, socket);
           return {
             write: (_to, bytes) => void socket.written.push(bytes),
-            end() {},
+            end: (connection) => void this.endedConnections.push(connection),
             close: () => void this.sockets.delete(`${nodeId} ${path}`),
           };
         },

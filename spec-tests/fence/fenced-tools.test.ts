@@ -39,6 +39,14 @@ function ask(world: FenceCluster, command: number, options?: Call): number[] {
 }
 
 describe("fence: fenced's sockets and FIFO", () => {
+  it("keeps only the 64 newest connections of other users, and all of root's", async () => {
+    const world = await FenceCluster.started();
+    const { emit } = world.sockets.get('1 @fenced_query_sock')!;
+    for (let connection = 0; connection <= 66; connection++)
+      emit({ kind: 'connected', connection, ...{ uid: connection === 0 ? 0 : 1000 } });
+    expect(world.endedConnections).to.deep.equal([1, 2]);
+  });
+
   it('shows a stuck victim, and takes its name from the FIFO, which exists only then', async () => {
     const world = await FenceCluster.started();
     expect(ask(world, DOMAIN_INFO, { uid: 1000 })).to.deep.equal([0, 3, 3, 0, 1, 0, 0]);

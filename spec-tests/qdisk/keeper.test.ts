@@ -98,7 +98,7 @@ describe('qdisk: keepers on one disk', () => {
     const [first] = cluster.nodes;
     first!.path.trouble = 'hangs';
     await cluster.run(20_000);
-    first!.cman.members = () => Promise.reject(new Error('the connection has ended'));
+    first!.cman.nodes = () => Promise.reject(new Error('the connection has ended'));
     first!.path.trouble = undefined;
     await cluster.run(3000);
     expect(first!.restarts).to.deep.equal(['node 2 has evicted this node']);

@@ -1,5 +1,6 @@
 import type { ClusterManager } from '../../plugins/cman/qdisk/engine/contracts.js';
 import type { Clock, Timer } from '../../core/base/clock.js';
+import { NodeState } from '../../plugins/cman/libcman/protocol.js';
 
 export interface CmanDependencies {
   readonly node: number;
@@ -63,11 +64,11 @@ export class SimulatedCman implements ClusterManager {
     return Promise.resolve();
   }
 
-  reportHung(): void {
+  sendData(): void {
     this.about.reportHung();
   }
 
-  members(): Promise<readonly number[]> {
-    return Promise.resolve(this.about.members());
+  nodes(): ReturnType<ClusterManager['nodes']> {
+    return Promise.resolve(this.about.members().map((id) => ({ id, state: NodeState.MEMBER })));
   }
 }

@@ -94,7 +94,7 @@ export abstract class Satellites {
       return new CpgClient(connection, { clock, pid });
     };
     const satellite = new Satellite({
-      outgoing: cpg.outgoing,
+      cpg,
       clock,
       cipher: sodiumCipher,
       streams: streams.of(hostOf(nodeId)),
@@ -109,11 +109,6 @@ export abstract class Satellites {
         cluster: (_ringId, members, _word, quorate) => words.push({ at: streams.scheduler.now, quorate, members }),
         keys: () => undefined,
         moved: () => undefined,
-        ordered: (entries) => entries.forEach((entry) => cpg.apply(entry)),
-        groups: () => cpg.groups,
-        mayResumeAt: (parent) => cpg.mayResumeAt(parent),
-        refused: (number, why) => cpg.messageRefused(number, why),
-        restarted: (why) => cpg.restart(why),
       },
       ...options,
     });

@@ -146,7 +146,7 @@ describe('cli: a ring node and its satellites', function () {
     const keys = `keyfile: ${file('next.key')}\nsecond_keyfile: ${file('ring.key')}`;
     const text = readFileSync(cluster.configFile(1), 'utf8');
     writeFileSync(cluster.configFile(1), text.replace(`keyfile: ${file('ring.key')}`, keys));
-    expect(await chorale(1, 'cfg', 'reload')).to.include({ code: 0 });
+    expect(await cluster.command(1, 'cfg', 'reload')).to.include({ code: 0 });
     // The parent answers this over the link.
     await using satellites = await openSatellites({ path: socketOf(1001) });
     expect((await satellites.list())[0]).to.include({ nodeId: 1001, state: 'attached' });

@@ -348,9 +348,8 @@ describe('a satellite', () => {
     const [first, second] = [world.parent(1), world.parent(2)];
     let run = 0;
     let lost = 0;
-    const ignore = (): void => undefined;
-    const listener = { cluster: ignore, keys: ignore, moved: ignore, parentLost: () => lost++ };
-    world.satellite(1001, [1], { run: () => ++run, listener });
+    const tunnel = { isUsed: false, came: () => undefined, parentLost: () => lost++ };
+    world.satellite(1001, [1], { run: () => ++run, tunnel });
     world.run(500);
     const address = `${hostOf(2)}:${PORT}`;
     first.order({ kind: 'parents', parents: [{ nodeId: 2, satellites: 0, address }] });
@@ -369,10 +368,9 @@ describe('a satellite', () => {
     const { reports } = world.parent(1);
     const it = world.satellite(1001, [1]);
     world.run(500);
-    let gone = false;
-    it.satellite.leave(() => (gone = true));
+    it.satellite.leave();
     world.run(600);
-    expect(gone).to.equal(true);
+    expect(it.satellite['link']).to.equal(undefined);
     expect(reports.filter(({ kind }) => kind === 'detach')).to.have.length(1);
     expect(reports.find(({ kind }) => kind === 'detach')).to.include({ graceful: true });
   });

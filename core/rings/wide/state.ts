@@ -1,3 +1,4 @@
+import { sameBytes } from '../../base/bytes.js';
 import type { Claim, GatewayName, GatewayState, NodeRecord, Update } from './messages.proto.js';
 import { EntryKind, forEachEntry } from './wire.js';
 import type { Batch, Entry } from './wire.js';
@@ -37,15 +38,11 @@ function apply(record: NodeRecord, { kind, detail, group, nodeId, pid }: Entry):
   if (kind === EntryKind.QUORUM) record.isQuorate = detail === 1;
   if (kind !== EntryKind.JOIN && kind !== EntryKind.LEAVE) return true;
   const { processes } = record;
-  const at = processes.findIndex((one) => one.pid === pid && one.nodeId === nodeId && sameName(one.group, group));
+  const at = processes.findIndex((one) => one.pid === pid && one.nodeId === nodeId && sameBytes(one.group, group));
   if (kind === EntryKind.JOIN && at < 0) processes.push({ group: group.slice(), nodeId, pid });
   else if (kind === EntryKind.LEAVE && at >= 0) processes.splice(at, 1);
   else return false;
   return true;
-}
-
-function sameName(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, index) => byte === b[index]);
 }
 
 export function sameRecord(a: NodeRecord, b: NodeRecord | undefined): boolean {

@@ -24,7 +24,7 @@ import { ProcessTable } from '../../services/cpg/processes.js';
 import type { Group } from '../../services/cpg/processes.js';
 import type { FindProcesses } from '../../services/cpg/requests.js';
 import type { CpgConnection } from '../../services/cpg/connection.js';
-import { subjectOf } from './group-limit.js';
+import { subjectOf } from './proxy-queue.js';
 
 /** Queries the parent. The answer is a cs_error and data. */
 export type AskParent = (question: number, body: Uint8Array, done: (error: number, data: Uint8Array) => void) => void;

@@ -35,7 +35,9 @@ import type { Branch } from '../../replication/state-transfer.js';
 import type { Icmap } from '../../services/cmap/icmap.js';
 import type { CpgEngine } from '../../services/cpg/engine.js';
 import { ValueType } from '../../protocol/cmap.js';
+import type { CmapEngine } from '../../services/cmap/engine.js';
 import type { QuorumEngine } from '../../services/quorum/engine.js';
+import type { VotequorumEngine } from '../../services/votequorum/engine.js';
 import { SatelliteGroups } from './groups.js';
 import { movesOf } from './moves.js';
 import type { Move } from './moves.js';
@@ -60,13 +62,12 @@ const PARENTS_MS = 1000;
 /** Satellites published per turn of the event loop. */
 const PUBLISH_BATCH = 50;
 
+/** The capability under which the node provides the satellite server. */
+export const SATELLITE_LINKS = 'satellite links';
+
 export interface SatellitesOptions {
-  readonly links: SatelliteLinks;
-  readonly map: Icmap;
-  readonly quorum: QuorumEngine;
-  readonly cpg: CpgEngine;
-  /** The vote counts of the quorum provider, or undefined if it counts no votes. */
-  readonly votes: () => Omit<QuorumState, 'quorate' | 'members'> | undefined;
+  /** Votequorum is the quorum provider. */
+  readonly counted: boolean;
   readonly times: () => LinkTimes;
   /** Whether a ring member runs any version of Chorale. */
   readonly isChorale: (member: number) => boolean;
@@ -76,18 +77,16 @@ export interface SatellitesOptions {
   readonly address: string;
 }
 
-interface OwnLink {
-  readonly link: LinkName;
-  readonly resumes: boolean;
-  readonly name: string;
-  readonly address: string;
-}
+type OwnLink = Extract<ServerReport, { kind: 'attach' }>;
 
 /**
  * Replicates the table of satellites and their parents among all ring nodes that accept satellites. Each of these nodes runs a server
  * for its own satellites, which this engine keeps informed about the ring.
  */
 export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
+  private readonly map: Icmap;
+  private readonly quorum: QuorumEngine;
+  private readonly votequorum: VotequorumEngine | undefined;
   private readonly programs: SatelliteRequests;
   private readonly news: RingNews;
   private readonly groups: SatelliteGroups;
@@ -110,11 +109,14 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   private hasMerged = false;
 
   constructor(
-    context: PluginContext,
+    private readonly context: PluginContext,
     private readonly options: SatellitesOptions,
   ) {
     // No catch-up: satellites wait for the ring change, which must end with synchronization.
     super(context, { ...SATELLITES_SERVICE, catchUp: false }, new SatelliteTable());
+    this.map = context.capability<CmapEngine>('cmap').map;
+    this.quorum = context.capability<QuorumEngine>('quorum');
+    this.votequorum = options.counted ? context.capability<VotequorumEngine>('votequorum') : undefined;
     this.serve(Orders.attach, ({ name, address, resumes, ...link }, { node, time }) => {
       const { nodeId, run } = link;
       // The cluster has already seen this satellite's processes leave.
@@ -160,7 +162,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     this.unanswered.clear();
     this.news = new RingNews({
       clock: this.clock,
-      map: options.map,
+      map: this.map,
       times: options.times,
       quorum: () => this.quorumState(),
       order: (order) => this.order(order),
@@ -168,13 +170,12 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     });
     this.groups = new SatelliteGroups({
       clock: this.clock,
-      cpg: options.cpg,
+      cpg: context.capability<CpgEngine>('cpg'),
       log: this.log,
       proxies: () => this.state.proxies,
       isChorale: options.isChorale,
       proxiedNodes: () => this.proxiedNodes(),
-      tell: (chunk) => this.order({ kind: 'ordered', chunk }),
-      refuse: (link, number, why) => this.order({ kind: 'refused', link, number, why }),
+      order: (order) => this.order(order),
     });
     this.tunnels = new TunnelEnds(
       options.clients,
@@ -198,8 +199,8 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   start(): void {
     this.groups.start();
     this.news.start();
-    this.options.quorum.onReport(() => this.news.quorumChanged());
-    this.port = this.options.links.open((report) => this.reported(report));
+    this.quorum.onReport(() => this.news.quorumChanged());
+    this.port = this.context.capability<SatelliteLinks>(SATELLITE_LINKS).open((report) => this.reported(report));
   }
 
   override stop(): void {
@@ -466,7 +467,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     if (!this.parentsTimer.running) this.parentsTimer.start(PARENTS_MS);
     if (record === undefined) {
       this.shown.delete(nodeId);
-      for (const name of ['name', 'parent', 'state']) this.options.map.delete(`runtime.satellites.${nodeId}.${name}`);
+      for (const name of ['name', 'parent', 'state']) this.map.delete(`runtime.satellites.${nodeId}.${name}`);
       this.order({ kind: 'forgotten', nodeId });
       this.programs.tell({ ...before!, attached: false }, true);
       this.log.log('notice', `satellite ${nodeId} (${before!.name}) is gone`);
@@ -479,7 +480,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   }
 
   private publishKeys({ nodeId, name, parent, attached }: SatelliteRecord): void {
-    const { map } = this.options;
+    const { map } = this;
     const path = `runtime.satellites.${nodeId}`;
     map.setString(`${path}.name`, name);
     map.setNumber(`${path}.parent`, ValueType.U32, parent);
@@ -511,9 +512,9 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   }
 
   private quorumState(): QuorumState {
-    const { quorate, members } = this.options.quorum.report;
+    const { quorate, members } = this.quorum.report;
     const shown = members.length > 0 ? members : this.members;
-    const votes = this.options.votes() ?? { expected: 0, total: 0, needed: 0, flags: 0 };
+    const votes = this.votequorum?.voteCount ?? { expected: 0, total: 0, needed: 0, flags: 0 };
     return { ...votes, quorate, members: shown };
   }
 }

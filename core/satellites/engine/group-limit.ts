@@ -1,27 +1,8 @@
-import { MessageView } from '../../base/message-view.js';
 import { EVENT_MEMBERS_LIMIT, RingFn } from '../../protocol/cpg.js';
 import type { Address } from '../../protocol/cpg.js';
 import { keyOf } from '../../services/cpg/processes.js';
 import type { Group, ProcessTable } from '../../services/cpg/processes.js';
-
-/** Offset of the pid in a message body. */
-const PID_AT: Readonly<Record<number, number>> = {
-  [RingFn.PROCJOIN]: 136,
-  [RingFn.PROCLEAVE]: 136,
-  [RingFn.MCAST]: 144,
-  [RingFn.PARTIAL_MCAST]: 152,
-};
-
-/** The pid and the group name in the body of a CPG ring message. */
-export function subjectOf(fn: number, body: Uint8Array): { readonly pid: number; readonly name: Uint8Array } {
-  const view = MessageView.over(body);
-  return { pid: view.u32(PID_AT[fn]!), name: body.subarray(8, 8 + view.u32(0)) };
-}
-
-export interface GroupLimitOptions {
-  readonly table: ProcessTable;
-  readonly corosyncNodes: () => readonly number[];
-}
+import { subjectOf } from './proxy-queue.js';
 
 /**
  * Keeps satellite processes out of groups that have reached Corosync's member limit. Longer member lists overflow buffers in
@@ -33,7 +14,10 @@ export class GroupLimit {
   /** Processes whose join was refused, until they leave. */
   private readonly refused = new Set<string>();
 
-  constructor(private readonly options: GroupLimitOptions) {}
+  constructor(
+    private readonly table: ProcessTable,
+    private readonly corosyncNodes: () => readonly number[],
+  ) {}
 
   /** Returns the reason to refuse a satellite's message. If there is none, the message is assumed to be multicast. */
   refusalOf(nodeId: number, fn: number, body: Uint8Array): string | undefined {
@@ -46,10 +30,10 @@ export class GroupLimit {
       return isRefused ? 'its process is not in the group' : undefined;
     }
     this.refused.delete(`${process} ${key}`);
-    const group = this.options.table.named(name);
+    const group = this.table.named(name);
     const joining = this.joining.get(key) ?? new Set();
     const count = (group?.processes.length ?? 0) + joining.size - Number(joining.has(process));
-    const corosync = count < EVENT_MEMBERS_LIMIT ? [] : this.options.corosyncNodes();
+    const corosync = count < EVENT_MEMBERS_LIMIT ? [] : this.corosyncNodes();
     if (corosync.length > 0) {
       this.refused.add(`${process} ${key}`);
       return `it has ${count} processes, the maximum for Corosync, which runs on node ${corosync.join(', ')}: use several groups, or replace Corosync there`;

@@ -20,8 +20,7 @@ import {
 } from '../link/group-entries.js';
 import { isNewer } from '../server/messages.js';
 import { Writer } from '../../base/writer.js';
-import type { LinkName, SentMessage } from '../server/messages.js';
-import type { OrderChunk } from '../../relay/order-log.js';
+import type { LinkName, SentMessage, ServerOrder } from '../server/messages.js';
 import type { CpgEngine } from '../../services/cpg/engine.js';
 import { SATELLITE_HOLD_FN } from '../../services/cpg/hold-message.js';
 import type { Hold } from '../../services/cpg/hold-message.js';
@@ -45,10 +44,7 @@ export interface SatelliteGroupsOptions {
   readonly isChorale: (member: number) => boolean;
   /** Satellites whose processes this node lists in the current synchronization. */
   readonly proxiedNodes: () => readonly number[];
-  /** Receives the entries that are safe to relay to satellites. */
-  readonly tell: (chunk: OrderChunk) => void;
-  /** Reports that a satellite's message will not be multicast. */
-  readonly refuse: (link: LinkName, number: number, why: string) => void;
+  readonly order: (order: ServerOrder) => void;
 }
 
 /** Connects a ring node's CPG to satellites: multicasts their messages, and records the events of their groups. */
@@ -77,15 +73,14 @@ export class SatelliteGroups implements OutsideNodes {
     this.outside = options.cpg.proxyAccess;
     const { ring } = this.outside;
     this.queue = new ProxyQueue(ring);
-    this.limit = new GroupLimit({
-      table: this.outside.table,
-      corosyncNodes: () => this.members.filter((member) => !options.isChorale(member)),
-    });
+    this.limit = new GroupLimit(this.outside.table, () =>
+      [...this.ringMembers].filter((member) => !options.isChorale(member)),
+    );
     this.tap = new OrderTap({
       clock: options.clock,
       position: () => ringExtension(ring, 'orderPosition').position,
       afterToken: (listener) => ring.whenRoom(listener),
-      tell: options.tell,
+      tell: (chunk) => options.order({ kind: 'ordered', chunk }),
     });
   }
 
@@ -93,15 +88,11 @@ export class SatelliteGroups implements OutsideNodes {
     return this.options.cpg.slowReaders;
   }
 
-  private get members(): readonly number[] {
-    return [...this.ringMembers];
-  }
-
   /** Chorale nodes that ignore proxied messages. Corosync nodes always deliver them. */
   get unsupportedMembers(): readonly number[] {
     const { ring } = this.outside;
     const { isChorale } = this.options;
-    return this.members.filter(
+    return [...this.ringMembers].filter(
       (member) => isChorale(member) && ring.servicesOf?.(member)?.has(SATELLITES_SERVICE.id) === false,
     );
   }
@@ -179,13 +170,13 @@ export class SatelliteGroups implements OutsideNodes {
       const count = ++this.faults;
       const text = `satellite ${link.nodeId} sent a malformed message, which is dropped: ${fault} (${count} so far)`;
       if (isPowerOfTwo(count)) this.options.log.log('warning', text);
-      return this.options.refuse(link, number, fault);
+      return this.options.order({ kind: 'refused', link, number, why: fault });
     }
     setMark(body, fn, { run: link.run, number });
     const isWanted = (): boolean => {
       if (this.openings.get(link.nodeId) !== opening || !this.isProxyFor(link)) return false;
       const refusal = this.limit.refusalOf(link.nodeId, fn, body);
-      if (refusal !== undefined) this.options.refuse(link, number, refusal);
+      if (refusal !== undefined) this.options.order({ kind: 'refused', link, number, why: refusal });
       return refusal === undefined;
     };
     if (isWanted()) this.queue.send({ nodeId: link.nodeId, fn, body, isSafe, isWanted });

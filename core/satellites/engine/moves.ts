@@ -6,14 +6,12 @@ export interface Move {
   readonly to: number;
 }
 
-type Attached = Pick<SatelliteRecord, 'nodeId' | 'parent' | 'attached'>;
-
 /**
  * Computes the moves, identically on all ring nodes. The selected satellites go to the target node or, without one, each to the least
  * loaded node. If the order names neither satellites nor nodes, only as many move as are needed to balance the load.
  */
 export function movesOf(
-  satellites: Iterable<Attached>,
+  satellites: Iterable<SatelliteRecord>,
   parents: readonly number[],
   { satellites: asked, from, to }: MoveOrder,
 ): Move[] {

@@ -1,10 +1,11 @@
 import type { Clock } from '../../base/clock.js';
 import type { Position, RingId } from '../../base/ring.js';
 import type { EntryType } from '../link/entries.js';
-import { Writer } from '../../base/writer.js';
+import type { Writer } from '../../base/writer.js';
 import { isAfter } from '../../relay/place.js';
 import type { Place } from '../../relay/place.js';
 import type { OrderChunk, Section } from '../../relay/order-log.js';
+import { EntryWriter } from '../link/entries.js';
 
 /** The frame number of an entry that precedes the first message of its ring. */
 const AT_BEGIN = -1;
@@ -27,7 +28,7 @@ export interface OrderTapOptions {
  * The last entries of a ring may not be known to be on all members. They go out atomically with the ring change (the "step").
  */
 export class OrderTap {
-  private writer = new Writer();
+  private writer = new EntryWriter();
   private frames: number[] = [];
   private ends: number[] = [];
   private sections: Section[] = [];
@@ -71,15 +72,11 @@ export class OrderTap {
   }
 
   add(type: EntryType, write: (body: Writer) => void, fn = 0): void {
-    const { writer } = this;
-    writer.u8(type).u8(fn).u16(0).u32(0);
-    const begin = writer.length;
-    write(writer);
-    writer.patchU32(begin - 4, writer.length - begin);
+    const { length } = this.writer.add(type, write, fn);
     // Until the comparison, each side of a merge has entries of its own, which belong to its step.
     const isOfStep = this.isStep && (this.completedAt === undefined || !this.isCompared);
     this.frames.push(isOfStep ? (this.completedAt ?? AT_BEGIN) : this.options.position().highDelivered);
-    this.ends.push(writer.length);
+    this.ends.push(length);
     this.await();
   }
 
@@ -138,7 +135,7 @@ export class OrderTap {
       bytes,
     };
     const rest = writer.bytes.slice(bytes.length);
-    this.writer = new Writer().put(rest);
+    this.writer = new EntryWriter().put(rest);
     this.frames = frames.slice(count);
     this.ends = ends.slice(count).map((end) => end - bytes.length);
     this.sections = [{ ringId, first: 0 }];

@@ -57,12 +57,12 @@ export class ProxyQueue {
   }
 }
 
-/** By function: the minimum size of a message and the offset of its data length. Both include the header. */
-const FORMS: Readonly<Record<number, { readonly minBytes: number; readonly length?: number }>> = {
-  [RingFn.PROCJOIN]: { minBytes: Size.PROCESS },
-  [RingFn.PROCLEAVE]: { minBytes: Size.PROCESS },
-  [RingFn.MCAST]: { minBytes: Size.MCAST, length: 152 },
-  [RingFn.PARTIAL_MCAST]: { minBytes: Size.PARTIAL_MCAST, length: 160 },
+/** By function: the minimum size of a message, and the offsets of its pid and its data length. All include the header. */
+const FORMS: Readonly<Record<number, { minBytes: number; pid: number; length?: number }>> = {
+  [RingFn.PROCJOIN]: { minBytes: Size.PROCESS, pid: 152 },
+  [RingFn.PROCLEAVE]: { minBytes: Size.PROCESS, pid: 152 },
+  [RingFn.MCAST]: { minBytes: Size.MCAST, pid: 160, length: 152 },
+  [RingFn.PARTIAL_MCAST]: { minBytes: Size.PARTIAL_MCAST, pid: 168, length: 160 },
 };
 
 /** Validates a satellite's message, because Corosync nodes would read it unchecked. Returns the error, if any. */
@@ -77,4 +77,10 @@ export function validationErrorOf(fn: number, body: Uint8Array): string | undefi
   const length = form.length === undefined ? 0 : view.u32(form.length - REQUEST_HEADER);
   if (length > FRAGMENT_LIMIT) return `it has ${length} bytes of data, the maximum is ${FRAGMENT_LIMIT}`;
   return length === data ? undefined : `it announces ${length} bytes of data, but has ${data}`;
+}
+
+/** The pid and the group name in the body of a valid message. */
+export function subjectOf(fn: number, body: Uint8Array): { readonly pid: number; readonly name: Uint8Array } {
+  const view = MessageView.over(body);
+  return { pid: view.u32(FORMS[fn]!.pid - REQUEST_HEADER), name: body.subarray(8, 8 + view.u32(0)) };
 }

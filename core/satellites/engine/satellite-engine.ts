@@ -6,12 +6,12 @@ import type { MessageReceiver, RingId } from '../../base/ring.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Client, RequestHandler, ServiceEngine } from '../../host/service-engine.js';
 import { ValueType } from '../../protocol/cmap.js';
+import type { CmapEngine } from '../../services/cmap/engine.js';
 import { SATELLITES_SERVICE } from '../protocol/satellites.js';
 import { ListReply } from '../protocol/satellites.proto.js';
 import type { SatelliteRecord } from '../protocol/satellites.proto.js';
 import { Question } from '../link/entries.js';
-import type { Entry, QuorumState } from '../link/entries.js';
-import type { TunnelEntry } from '../link/tunnel-entries.js';
+import type { QuorumState } from '../link/entries.js';
 import { Satellite } from '../satellite/satellite.js';
 import type { SatelliteListener, SatelliteOptions, LinkStatus } from '../satellite/satellite.js';
 import type { Icmap } from '../../services/cmap/icmap.js';
@@ -25,16 +25,6 @@ import type { Tunnel } from './tunnel.js';
 
 /** The link's dependencies that the node provides. */
 export type SatelliteBindings = Pick<SatelliteOptions, 'streams' | 'cipher' | 'key' | 'name' | 'parents' | 'prefers'>;
-
-export interface SatelliteDependencies {
-  readonly context: PluginContext;
-  readonly map: Icmap;
-  readonly quorum: QuorumEngine;
-  readonly votequorum: VotequorumObserver;
-  readonly cpg: SatelliteCpgEngine;
-  readonly outside: SatelliteBindings;
-  readonly tunnel: Tunnel;
-}
 
 export interface SatelliteStatus extends LinkStatus {
   readonly ringId: RingId;
@@ -60,6 +50,9 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
   readonly requests: readonly (RequestHandler | undefined)[];
   private readonly programs: SatelliteRequests;
   private readonly satellite: Satellite;
+  private readonly map: Icmap;
+  private readonly quorum: QuorumEngine;
+  private readonly votequorum: VotequorumObserver;
   private readonly copy: RingCopy;
   private readonly pollTimer;
   /** The satellite list as last reported to followers. */
@@ -69,17 +62,24 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
   private word: QuorumState | undefined;
   private told = '';
 
-  constructor(private readonly dependencies: SatelliteDependencies) {
-    const { context, map, outside } = dependencies;
+  constructor(
+    private readonly context: PluginContext,
+    outside: SatelliteBindings,
+    tunnel: Tunnel,
+  ) {
+    const cpg = context.capability<SatelliteCpgEngine>('cpg');
+    this.map = context.capability<CmapEngine>('cmap').map;
+    this.quorum = context.capability('quorum');
+    this.votequorum = context.capability('votequorum');
     const { clock, entropy, log, nodeId } = context;
-    this.copy = new RingCopy(map);
+    this.copy = new RingCopy(this.map);
     this.pollTimer = clock.timer(() => this.pollList());
     this.programs = new SatelliteRequests(
       (after, done) => this.satellite.ask(Question.SATELLITES, u32Bytes(after), done),
       (isFollowed) => this.followed(isFollowed),
     );
     this.requests = this.programs.handlers;
-    dependencies.cpg.ask = (...question) => this.satellite.ask(...question);
+    cpg.ask = (...question) => this.satellite.ask(...question);
     this.satellite = new Satellite({
       ...outside,
       clock,
@@ -88,13 +88,14 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
       nodeId,
       run: () => this.newRun(),
       listener: this,
-      outgoing: dependencies.cpg.outgoing,
+      cpg,
+      tunnel,
     });
-    dependencies.tunnel.send = (entry) => this.satellite.tunnel(entry);
+    tunnel.send = (entry) => this.satellite.tunnel(entry);
   }
 
   start(): void {
-    const { map, context } = this.dependencies;
+    const { map, context } = this;
     // corosync-quorumtool identifies the local node by this key.
     map.setNumber('runtime.votequorum.this_node_id', ValueType.U32, context.nodeId);
     this.moved(this.satellite.linkStatus);
@@ -103,7 +104,7 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
 
   stop(): void {
     this.pollTimer.stop();
-    this.satellite.leave(() => undefined);
+    this.satellite.leave();
   }
 
   clientDisconnected(client: Client): void {
@@ -127,7 +128,7 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
     if (text === this.told) return;
     this.told = text;
     this.word = word;
-    const { quorum, votequorum } = this.dependencies;
+    const { quorum, votequorum } = this;
     if (!sameRing(ringId, this.ringId) || members.join() !== this.members.join()) {
       const stayed = this.members.filter((nodeId) => members.includes(nodeId));
       this.ringId = ringId;
@@ -144,40 +145,8 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
     this.copy.update(...news);
   }
 
-  ordered(entries: readonly Entry[]): void {
-    for (const entry of entries) this.dependencies.cpg.apply(entry);
-  }
-
-  groups(): readonly Uint8Array[] {
-    return this.dependencies.cpg.groups;
-  }
-
-  mayResumeAt(parent: number): boolean {
-    return this.dependencies.cpg.mayResumeAt(parent);
-  }
-
-  tunnelled(entry: TunnelEntry): void {
-    this.dependencies.tunnel.came(entry);
-  }
-
-  parentLost(): void {
-    this.dependencies.tunnel.parentLost();
-  }
-
-  isBound(): boolean {
-    return this.dependencies.tunnel.isUsed;
-  }
-
-  refused(number: number, why: string): void {
-    this.dependencies.cpg.messageRefused(number, why);
-  }
-
-  restarted(why: string): void {
-    this.dependencies.cpg.restart(why);
-  }
-
   moved({ state, parent }: LinkStatus): void {
-    const { map, context } = this.dependencies;
+    const { map, context } = this;
     map.setNumber('runtime.satellite.parent', ValueType.U32, parent);
     map.setString('runtime.satellite.state', state);
     map.setNumber('runtime.satellite.since', ValueType.U64, context.machine.epochNs() / NS_IN_S);
@@ -185,7 +154,7 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
 
   /** The start time in seconds, but always higher than the previous run, even if the wall clock went back. */
   private newRun(): number {
-    const { store, machine } = this.dependencies.context;
+    const { store, machine } = this.context;
     const stored = store.load(RUN);
     const last = stored?.length === 4 ? MessageView.over(stored).u32(0) : 0;
     const run = Math.max(last + 1, Number(machine.epochNs() / NS_IN_S));

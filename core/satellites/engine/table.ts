@@ -2,18 +2,13 @@ import { isNewer } from '../server/messages.js';
 import type { LinkName } from '../server/messages.js';
 import type { SatelliteRecord, ProxyRecord } from '../protocol/satellites.proto.js';
 import { isAfter } from '../../relay/place.js';
+import type { Branch } from '../../replication/state-transfer.js';
 import { ProxyRecords } from './proxy-records.js';
 
 /** Marks a satellite that must restart: it matches no real run, so none can resume. */
 const NO_RUN = 0;
 
 type Attached = Omit<SatelliteRecord, 'attached'>;
-
-/** One side of a merge. */
-export interface TableSide {
-  readonly nodes: readonly number[];
-  readonly state: SatelliteTable;
-}
 
 /** The replicated table of satellites. Of several links of one satellite, the newest wins. */
 export class SatelliteTable {
@@ -59,7 +54,7 @@ export class SatelliteTable {
    * has it attached. A satellite that only some sides have removed is awaited again, because another side may have had contact with it
    * later.
    */
-  static merged(sides: readonly TableSide[]): SatelliteTable {
+  static merged(sides: readonly Pick<Branch<SatelliteTable>, 'nodes' | 'state'>[]): SatelliteTable {
     const table = new SatelliteTable();
     table.stamp = Math.max(...sides.map(({ state }) => state.stamp));
     for (const { nodes, state } of sides) {

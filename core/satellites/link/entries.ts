@@ -116,13 +116,7 @@ export class EntryWriter {
 }
 
 /** The header of a frame to a satellite. */
-export interface UnitHead {
-  readonly continues: boolean;
-  readonly isOrdered: boolean;
-  readonly place: Place;
-}
-
-export function readUnitHead(frame: MessageView): UnitHead {
+export function readUnitHead(frame: MessageView): { continues: boolean; isOrdered: boolean; place: Place } {
   const flags = frame.u8(0);
   return { continues: (flags & CONTINUES) !== 0, isOrdered: (flags & ORDERED) !== 0, place: readPlace(frame, 2) };
 }

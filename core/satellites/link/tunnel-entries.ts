@@ -1,5 +1,5 @@
 import type { MessageView } from '../../base/message-view.js';
-import type { EntryType, EntryWriter } from './entries.js';
+import type { Writer } from '../../base/writer.js';
 
 /*
  * Programs on a satellite use the parent's services as if they were local. Their requests, responses and events cross the link in
@@ -27,12 +27,8 @@ export interface TunnelEntry {
   readonly bytes: Uint8Array;
 }
 
-export function writeTunnel(
-  unit: EntryWriter,
-  type: typeof EntryType.TUNNEL_UP | typeof EntryType.TUNNEL_DOWN,
-  { stream, op, bytes }: TunnelEntry,
-): EntryWriter {
-  return unit.add(type, (body) => body.u32(stream).u8(op).put(bytes));
+export function writeTunnel(body: Writer, { stream, op, bytes }: TunnelEntry): void {
+  body.u32(stream).u8(op).put(bytes);
 }
 
 export function readTunnel(body: MessageView): TunnelEntry {

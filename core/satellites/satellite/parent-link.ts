@@ -38,12 +38,13 @@ export interface ReceivedUnit {
   readonly entries: readonly Entry[];
 }
 
+/** The search owns a link until it begins, and the satellite from then on. */
 export interface LinkOwner {
   /** The parent has answered the handshake. If it accepted the satellite, the link waits for `begin`. */
-  welcomed(link: ParentLink, welcome: Welcome): void;
-  unit(link: ParentLink, unit: ReceivedUnit): void;
+  welcomed?(link: ParentLink, welcome: Welcome): void;
+  unit?(link: ParentLink, unit: ReceivedUnit): void;
   /** The parent has answered the heartbeat that was sent at `sentAt`, and may have renewed the lease. */
-  answered(link: ParentLink, sentAt: number, renewed: boolean): void;
+  answered?(link: ParentLink, sentAt: number, renewed: boolean): void;
   /** The link has ended for a reason other than `close`. */
   ended(link: ParentLink, why: string): void;
 }
@@ -168,7 +169,7 @@ export class ParentLink {
     this.keys = taken.keys;
     this.welcome = taken.welcome;
     if (!isTaken(taken.welcome.answer)) this.close();
-    this.owner.welcomed(this, taken.welcome);
+    this.owner.welcomed?.(this, taken.welcome);
   }
 
   private readFrames(): void {
@@ -192,13 +193,13 @@ export class ParentLink {
     const { entries } = this;
     this.entries = [];
     this.place = place;
-    this.owner.unit(this, { place, isOrdered, entries });
+    this.owner.unit?.(this, { place, isOrdered, entries });
   }
 
   private beatAnswered(body: MessageView): void {
     const renewed = body.u32(4) === CsErrorCode.OK;
     // The first answers arrive before all ring nodes know of this satellite.
     if (!renewed && this.early++ < EARLY_BEATS) this.limit.start(EARLY_MS);
-    this.owner.answered(this, Number(body.u64(8)) / MICROSECONDS, renewed);
+    this.owner.answered?.(this, Number(body.u64(8)) / MICROSECONDS, renewed);
   }
 }

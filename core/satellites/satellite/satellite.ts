@@ -59,22 +59,20 @@ export interface SatelliteListener {
   /** Changed keys. With `isFull`, the complete set of keys. */
   keys(news: readonly KeyChange[], isFull: boolean): void;
   moved(linkStatus: LinkStatus): void;
-  /** All group entries of one unit, in total order. Omitted if the satellite's programs cannot join groups. */
-  ordered?(entries: readonly Entry[]): void;
+}
+
+/** The process groups of the satellite's programs. */
+export interface LocalGroups {
+  readonly outgoing: Outgoing;
   /** The names of the groups that the satellite is in. */
-  groups?(): readonly Uint8Array[];
+  readonly groups: readonly Uint8Array[];
+  /** Gets the group entries in total order. */
+  apply(entry: Entry): void;
   /** False if this parent has delivered other messages of those groups up to the satellite's position. */
-  mayResumeAt?(parent: number): boolean;
-  /** A service of the parent has sent something to a program. */
-  tunnelled?(entry: TunnelEntry): void;
-  /** The parent has changed or is lost. */
-  parentLost?(): void;
-  /** Whether programs would notice a move to another parent. */
-  isBound?(): boolean;
-  /** The parent refused to multicast this message. */
-  refused?(number: number, why: string): void;
+  mayResumeAt(parent: number): boolean;
+  messageRefused(number: number, why: string): void;
   /** Group history is lost, or the cluster has removed this satellite. Its programs must be disconnected. */
-  restarted?(why: string): void;
+  restart(why: string): void;
 }
 
 export interface SatelliteOptions extends LinkDependencies {
@@ -88,8 +86,10 @@ export interface SatelliteOptions extends LinkDependencies {
   /** Try `parents` in the configured order instead of by load. */
   readonly prefers?: () => boolean;
   readonly listener: SatelliteListener;
-  /** The queue of group messages. Omitted if the satellite's programs cannot join groups. */
-  readonly outgoing?: Outgoing;
+  /** Omitted if the satellite's programs cannot join groups. */
+  readonly cpg?: LocalGroups;
+  /** Their connections to the parent's services. */
+  readonly tunnel?: { readonly isUsed: boolean; came(entry: TunnelEntry): void; parentLost(): void };
 }
 
 type Answered = (error: number, data: Uint8Array) => void;
@@ -120,7 +120,6 @@ export class Satellite implements LinkOwner {
   private where: LinkStatus = { state: 'seeking', parent: 0, address: '' };
   private calls = 0;
   private readonly questions = new Map<number, Answered>();
-  private gone: (() => void) | undefined;
 
   constructor(private readonly options: SatelliteOptions) {
     const { clock } = options;
@@ -141,7 +140,7 @@ export class Satellite implements LinkOwner {
 
   start(): void {
     this.run = this.options.run();
-    this.options.outgoing?.begin(this.run);
+    this.options.cpg?.outgoing.begin(this.run);
     this.seek();
   }
 
@@ -156,13 +155,12 @@ export class Satellite implements LinkOwner {
   /** Sends an entry to a service of the parent. Returns false if there is no parent. */
   tunnel(entry: TunnelEntry): boolean {
     if (this.link === undefined) return false;
-    this.link.send(writeTunnel(new EntryWriter(), EntryType.TUNNEL_UP, entry));
+    this.link.send(new EntryWriter().add(EntryType.TUNNEL_UP, (body) => writeTunnel(body, entry)));
     return true;
   }
 
   /** Leaves gracefully, so that the cluster need not wait for a timeout. */
-  leave(gone: () => void): void {
-    this.gone = gone;
+  leave(): void {
     this.search?.stop();
     this.pause.stop();
     this.better.stop();
@@ -180,22 +178,15 @@ export class Satellite implements LinkOwner {
     this.link?.close();
     this.link = undefined;
     this.failQuestions();
-    const { gone } = this;
-    this.gone = undefined;
-    gone?.();
   }
 
   // LinkOwner
-
-  welcomed(): void {
-    // The search has already handled the WELCOME.
-  }
 
   unit(link: ParentLink, { place, isOrdered, entries }: ReceivedUnit): void {
     if (link !== this.link) return;
     if (isOrdered) {
       this.orderedTo = place;
-      if (entries.length > 0) this.options.listener.ordered?.(entries);
+      for (const entry of entries) this.options.cpg?.apply(entry);
       return;
     }
     this.place = place;
@@ -222,7 +213,7 @@ export class Satellite implements LinkOwner {
   ended(link: ParentLink, why: string): void {
     if (link !== this.link) return;
     this.parentLost();
-    if (this.gone !== undefined) return this.stop();
+    if (this.where.state === 'leaving') return this.stop();
     this.options.log.log('notice', `the link to node ${this.where.parent} is lost: ${why}; looking for another parent`);
     this.move('seeking');
     // A running search for a better parent continues as the search for any parent.
@@ -233,16 +224,16 @@ export class Satellite implements LinkOwner {
 
   private parentLost(): void {
     this.link = undefined;
-    this.options.outgoing?.close();
+    this.options.cpg?.outgoing.close();
     this.failQuestions();
-    this.options.listener.parentLost?.();
+    this.options.tunnel?.parentLost();
     this.better.stop();
   }
 
   private take({ type, body }: Entry): void {
-    if (type === EntryType.TUNNEL_DOWN) return this.options.listener.tunnelled?.(readTunnel(body));
+    if (type === EntryType.TUNNEL_DOWN) return this.options.tunnel?.came(readTunnel(body));
     if (type === EntryType.MOVE) {
-      if (body.u8(0) === MoveReason.ASKED && this.options.listener.isBound?.() === true) {
+      if (body.u8(0) === MoveReason.ASKED && this.options.tunnel?.isUsed === true) {
         const why = 'programs here use its services, and would lose their connections';
         return this.options.log.log('notice', `ignored a request to move to another parent: ${why}`);
       }
@@ -260,9 +251,9 @@ export class Satellite implements LinkOwner {
       answered?.(body.u32(4), body.copy(8, body.length - 8));
     } else if (type === EntryType.TAKEN) {
       const { link } = this;
-      this.options.outgoing?.open(body.u32(0), body.u32(4), (entries) => link!.send(entries));
+      this.options.cpg?.outgoing.open(body.u32(0), body.u32(4), (entries) => link!.send(entries));
     } else if (type === EntryType.REFUSED) {
-      this.options.listener.refused?.(body.u32(0), decoder.decode(body.subarray(4, body.length - 4)));
+      this.options.cpg?.messageRefused(body.u32(0), decoder.decode(body.subarray(4, body.length - 4)));
     } else if (type === EntryType.GIVEN_UP) this.restart('the cluster had declared this satellite gone');
     // Unknown entry types come from a newer parent and are ignored.
   }
@@ -320,7 +311,7 @@ export class Satellite implements LinkOwner {
       addresses: this.candidates(),
       open: (address, owner) =>
         new ParentLink(this.options, address, { run, link: ++this.links, wish, name, place, resumes }, owner),
-      mayResumeAt: (parent) => this.options.listener.mayResumeAt?.(parent) ?? true,
+      mayResumeAt: (parent) => this.options.cpg?.mayResumeAt(parent) ?? true,
       told: ({ parents }: Welcome) => {
         if (parents.length > 0) this.others = parents;
       },
@@ -339,11 +330,11 @@ export class Satellite implements LinkOwner {
     const before = this.link;
     this.link = link;
     link.owner = this;
-    this.options.outgoing?.close();
+    this.options.cpg?.outgoing.close();
     link.begin(this.follow());
     before?.close();
     this.failQuestions();
-    if (before !== undefined) this.options.listener.parentLost?.();
+    if (before !== undefined) this.options.tunnel?.parentLost();
     this.rounds = 0;
     this.wanted = 0;
     this.wish = Wish.QUORATE;
@@ -356,13 +347,13 @@ export class Satellite implements LinkOwner {
 
   /** Programs are in groups, or may be soon, so the satellite needs everything after its position. */
   private get resumes(): boolean {
-    const { listener, outgoing } = this.options;
-    return (listener.groups?.().length ?? 0) > 0 || outgoing?.isSettled === false;
+    const { cpg } = this.options;
+    return cpg !== undefined && (cpg.groups.length > 0 || !cpg.outgoing.isSettled);
   }
 
   /** The FOLLOW entry: the satellite's groups and the position to resume from. */
   private follow(): EntryWriter | undefined {
-    const groups = this.options.listener.groups?.();
+    const groups = this.options.cpg?.groups;
     if (groups === undefined) return undefined;
     if (!this.resumes) this.orderedTo = NOWHERE;
     return new EntryWriter().add(EntryType.FOLLOW, (body) => {
@@ -373,13 +364,13 @@ export class Satellite implements LinkOwner {
 
   /** Discards the group history and starts a new run. */
   private restart(why: string): void {
-    const { listener, outgoing, log, run } = this.options;
+    const { cpg, log, run } = this.options;
     log.log('warning', `programs that are in groups are disconnected, as ${why}; they may connect again`);
-    outgoing?.restart();
-    listener.restarted?.(why);
+    cpg?.outgoing.restart();
+    cpg?.restart(why);
     this.orderedTo = NOWHERE;
     this.run = run();
-    outgoing?.begin(this.run);
+    cpg?.outgoing.begin(this.run);
     if (this.link === undefined) return;
     this.link.close();
     this.parentLost();

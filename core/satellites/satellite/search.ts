@@ -78,14 +78,6 @@ export class Search implements LinkOwner {
     this.refused(link, { why });
   }
 
-  unit(): void {
-    // No unit arrives before the link begins.
-  }
-
-  answered(): void {
-    // No heartbeat is sent before the link begins.
-  }
-
   private refused(link: ParentLink, refusal: Omit<Refusal, 'address'>): void {
     if (!this.links.delete(link)) return;
     this.refusals.push({ address: link.address, ...refusal });

@@ -30,7 +30,7 @@ export class Batches {
     order.skip(reading);
     if (bodies.length === 0) return false;
     if (bodies[0]!.length < MIN_SHARED_BYTES) link.send(reading);
-    else this.feed.sendBatch(link, (batch.encrypted ??= this.feed.encryptBatch(bodies)));
+    else this.feed.sendBatch(link, (batch.encrypted ??= this.feed.encrypt(bodies, true)));
     return true;
   }
 }

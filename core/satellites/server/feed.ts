@@ -52,17 +52,13 @@ export class Feed {
     }
   }
 
-  /** Encrypts group entries for `sendBatch`. */
-  encryptBatch(bodies: readonly Uint8Array[]): EncryptedFrames {
-    return this.encrypt(bodies, true);
-  }
-
   sendBatch(link: SatelliteLink, batch: EncryptedFrames): void {
     this.write(link, batch);
     link.countAsOwn(batch.frames.length);
   }
 
-  private encrypt(bodies: readonly Uint8Array[], isBatch: boolean): EncryptedFrames {
+  /** `isBatch`: group entries, for `sendBatch`. */
+  encrypt(bodies: readonly Uint8Array[], isBatch: boolean): EncryptedFrames {
     const first = this.encryptor.count;
     return { first, frames: bodies.map((body) => this.encryptor.encrypt(body, isBatch)) };
   }

@@ -1,4 +1,5 @@
 import { u32Bytes } from '../../base/bytes.js';
+import type { Writer } from '../../base/writer.js';
 import { EntryType, EntryWriter, FRAME_BYTES, KEYS_FULL, UNIT_HEAD, writeKey, writeQuorum } from '../link/entries.js';
 import type { KeyChange, MoveReason } from '../link/entries.js';
 import { beginOf } from '../../relay/place.js';
@@ -10,7 +11,6 @@ const U32 = 6;
 /** Entries for satellites that are applied atomically. A unit may span several frames. */
 export class Unit {
   private readonly frames: EntryWriter[] = [];
-  private keysOpen: KeyChange[] = [];
 
   constructor(private readonly status: ClusterStatus) {
     this.next();
@@ -34,19 +34,19 @@ export class Unit {
 
   /** With `isFull`, these keys replace all that were sent before. */
   keys(news: Iterable<KeyChange>, isFull = false): this {
+    let pending: KeyChange[] = [];
     let bytes = 0;
     let first = isFull;
     const write = (): void => {
-      if (this.keysOpen.length === 0 && !first) return;
-      const written = this.keysOpen;
-      this.last.add(EntryType.KEYS, (body) => written.forEach((one) => writeKey(body, one)), first ? KEYS_FULL : 0);
+      if (pending.length === 0 && !first) return;
+      this.last.add(EntryType.KEYS, (body) => pending.forEach((one) => writeKey(body, one)), first ? KEYS_FULL : 0);
       if (this.last.length > FRAME_BYTES) this.next();
-      this.keysOpen = [];
+      pending = [];
       bytes = 0;
       first = false;
     };
     for (const one of news) {
-      this.keysOpen.push(one);
+      pending.push(one);
       bytes += one.key.length + (one.value?.length ?? 0);
       if (bytes > FRAME_BYTES) write();
     }
@@ -62,7 +62,7 @@ export class Unit {
 
   /** Asks the readers to search for another parent. */
   move(reason: MoveReason): this {
-    writeMove(this.last, reason);
+    this.last.add(EntryType.MOVE, (body) => writeMove(body, reason));
     return this;
   }
 
@@ -76,8 +76,8 @@ export class Unit {
 }
 
 /** `to` and `address` name the new parent. 0 means any parent. */
-export function writeMove(unit: EntryWriter, reason: MoveReason, to = 0, address = ''): void {
-  unit.add(EntryType.MOVE, (body) => body.u8(reason).u32(to).text(address));
+export function writeMove(body: Writer, reason: MoveReason, to = 0, address = ''): void {
+  body.u8(reason).u32(to).text(address);
 }
 
 /** The link timeouts as cmap keys for satellites. */

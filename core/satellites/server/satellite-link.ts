@@ -16,6 +16,8 @@ export class SatelliteLink {
   attached = false;
   /** Time of the last frame from the satellite. */
   receivedAt = 0;
+  /** Its unanswered queries. */
+  questions = 0;
   /** Undefined until the satellite has sent FOLLOW. */
   order: OrderReader | undefined;
   private readonly encryptor: FrameEncryptor;

@@ -6,6 +6,7 @@ import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
 import { isAmong } from '../../base/node-ids.js';
 import type { StreamAddress, StreamListener, Streams, StreamServer } from '../../base/streams.js';
+import type { Writer } from '../../base/writer.js';
 import { EntryType, EntryWriter, MOVING_MS, MoveReason, UNIT_HEAD, entriesOf } from '../link/entries.js';
 import type { Entry, KeyChange } from '../link/entries.js';
 import { Answer, Wish } from '../link/handshake.js';
@@ -61,7 +62,6 @@ export interface ServerOptions {
  */
 export class SatelliteServer {
   private readonly links = new Map<number, SatelliteLink>();
-  private readonly questions = new Map<SatelliteLink, number>();
   private readonly acceptor: Acceptor;
   private readonly feed: Feed;
   private readonly groups: OrderFeed;
@@ -170,15 +170,13 @@ export class SatelliteServer {
       case 'passed':
         return this.groups.passed(order.place);
       case 'taken':
-        return this.send(this.find(order.link), (unit) =>
-          unit.add(EntryType.TAKEN, (body) => body.u32(order.number).u32(order.opening)),
-        );
+        return this.send(this.find(order.link), EntryType.TAKEN, (body) => body.u32(order.number).u32(order.opening));
       case 'refused':
-        return this.send(this.find(order.link), (unit) =>
-          unit.add(EntryType.REFUSED, (body) => body.u32(order.number).put(encoder.encode(order.why))),
+        return this.send(this.find(order.link), EntryType.REFUSED, (body) =>
+          body.u32(order.number).put(encoder.encode(order.why)),
         );
       case 'givenUp':
-        return this.send(this.find(order.link), (unit) => unit.add(EntryType.GIVEN_UP, () => undefined));
+        return this.send(this.find(order.link), EntryType.GIVEN_UP, () => undefined);
       case 'attached': {
         const link = this.find(order.link);
         if (link !== undefined) link.attached = true;
@@ -187,7 +185,9 @@ export class SatelliteServer {
       case 'move':
         for (const { satellite, to } of order.moves) {
           const address = this.parents.find(({ nodeId }) => nodeId === to)?.address;
-          this.send(this.links.get(satellite), (unit) => writeMove(unit, MoveReason.ASKED, to, address));
+          this.send(this.links.get(satellite), EntryType.MOVE, (body) =>
+            writeMove(body, MoveReason.ASKED, to, address),
+          );
         }
         return;
       case 'superseded':
@@ -345,9 +345,8 @@ export class SatelliteServer {
       if (!this.groups.follow(link, body)) this.end(link, 'the group messages that it missed are no longer available');
     } else if (type === EntryType.ASK) {
       const call = body.u32(0);
-      const open = this.questions.get(link) ?? 0;
-      if (open >= MAX_QUESTIONS) return this.reply(link, call, CsErrorCode.ERR_TRY_AGAIN, NOTHING);
-      this.questions.set(link, open + 1);
+      if (link.questions >= MAX_QUESTIONS) return this.reply(link, call, CsErrorCode.ERR_TRY_AGAIN, NOTHING);
+      link.questions++;
       const rest = body.copy(5, body.length - 5);
       this.options.report({ kind: 'ask', link: link.id, call, question: body.u8(4), body: rest });
     } else if (type === EntryType.BYE) {
@@ -357,7 +356,7 @@ export class SatelliteServer {
   }
 
   private reply(link: SatelliteLink, call: number, error: number, data: Uint8Array): void {
-    this.send(link, (unit) => unit.add(EntryType.ANSWER, (body) => body.u32(call).u32(error).put(data)));
+    this.send(link, EntryType.ANSWER, (body) => body.u32(call).u32(error).put(data));
   }
 
   /** Sends to a program that uses a service of this node. A satellite that stops reading is disconnected, as a local client would be. */
@@ -366,22 +365,19 @@ export class SatelliteServer {
     if (link !== undefined && link.stream.unsent > MAX_TUNNEL_BYTES) {
       return this.end(link, `its programs have not read ${MAX_TUNNEL_BYTES >> 20} MiB of responses and events`);
     }
-    this.send(link, (unit) => writeTunnel(unit, EntryType.TUNNEL_DOWN, entry));
+    this.send(link, EntryType.TUNNEL_DOWN, (body) => writeTunnel(body, entry));
   }
 
   private answerQuestion({ link: id, call, error, data }: ServerOrder & { readonly kind: 'answer' }): void {
     const link = this.find(id);
     if (link === undefined) return;
-    this.questions.set(link, this.questions.get(link)! - 1);
+    link.questions--;
     this.reply(link, call, error, data);
   }
 
-  /** Sends a unit to one satellite, if it is still linked. */
-  private send(link: SatelliteLink | undefined, write: (unit: EntryWriter) => void): void {
-    if (link === undefined || this.status === undefined) return;
-    const unit = new EntryWriter(beginOf(this.status.ringId));
-    write(unit);
-    link.sendBody(unit.bytes);
+  /** Sends an entry to one satellite, if it is still linked. */
+  private send(link: SatelliteLink | undefined, type: EntryType, write: (body: Writer) => void): void {
+    if (this.status !== undefined) link?.sendBody(new EntryWriter(beginOf(this.status.ringId)).add(type, write).bytes);
   }
 
   private find({ nodeId, run, link: number }: LinkName): SatelliteLink | undefined {
@@ -429,19 +425,14 @@ export class SatelliteServer {
   }
 
   private move(reason: MoveReason): void {
-    if (this.status === undefined) return;
-    const unit = new Unit(this.status);
-    this.feed.send(unit.move(reason));
+    if (this.status !== undefined) this.feed.send(new Unit(this.status).move(reason));
   }
 
   private keysChanged(news: readonly KeyChange[], isFull: boolean): void {
     if (isFull) {
       const now = new Set(news.map(({ key }) => key));
       const gone = [...this.keys.values()].filter(({ key }) => !now.has(key) && !key.startsWith('satellites.'));
-      this.keysChanged(
-        gone.map(({ key, type }) => ({ key, type })),
-        false,
-      );
+      news = [...gone.map(({ key, type }) => ({ key, type })), ...news];
     }
     for (const one of news) {
       if (one.value === undefined) this.keys.delete(one.key);
@@ -511,7 +502,6 @@ export class SatelliteServer {
 
   private forget(link: SatelliteLink): void {
     this.links.delete(link.id.nodeId);
-    this.questions.delete(link);
     this.backlogs.forget(link);
     this.feed.readers.delete(link);
     link.stream.close();

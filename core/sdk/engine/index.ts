@@ -105,6 +105,8 @@ export type {
   RunningProcess,
   WatchedEnd,
 } from '../../base/processes.js';
+export { listenForRequests } from '../../base/request-socket.js';
+export type { RequestServer, SocketPeer } from '../../base/request-socket.js';
 export { peerUserOf } from '../../base/sockets.js';
 export type { ListenOptions, ListeningSocket, SocketEvent, Sockets } from '../../base/sockets.js';
 export type { WorkerResult, Workers, WorkerTask } from '../../base/workers.js';

@@ -1,25 +1,15 @@
 import { readFile } from 'node:fs/promises';
-import {
-  CommandError,
-  CommandExit,
-  countOption,
-  done,
-  followService,
-  messageOf,
-  show,
-  withExamples,
-  withJson,
-  withService,
-} from 'chorale/sdk/cli';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { countOption, done, followService, show, withExamples, withJson, withService } from 'chorale/sdk/cli';
 import type { Command, CommandContext, CommandFamily, CountOption, JsonOption } from 'chorale/sdk/cli';
 import { checkConfiguration } from '../configuration/index.js';
 import { AdminOperation, configurationSchema } from '../index.js';
 import { entityOf } from './names.js';
 import { openAmf } from './open.js';
-import { operate } from './operate.js';
 import { treeLines } from './tree-lines.js';
 import { watchAmf } from './watch.js';
 
+const POLL_MS = 50;
 const NAME = 'as "safSu=a,safSg=web,safApp=shop", or the end of its path: "web/a" or "a"';
 
 const OPERATIONS = [
@@ -94,9 +84,9 @@ function addOperations(amf: Command, { io, daemon }: CommandContext): void {
       async (text: string, json: JsonOption) => {
         const entity = await withService(daemon(), openAmf, async (open) => {
           const found = entityOf(await open.amf.tree(), text, kind);
-          await operate(open, operation, found, (line) => {
-            if (!json.json) io.out(io.style.dim(line));
-          });
+          await open.follow((_severity, line) => json.json || io.out(io.style.dim(line)));
+          await open.amf.administer(operation, found);
+          while (!(await open.amf.isDone(operation, found))) await sleep(POLL_MS);
           return found;
         });
         done(io, json, `${entity} ${result}`, { name: entity });
@@ -117,7 +107,7 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
       .argument('<file>', 'the configuration')
       .option('--preview', 'only show the planned changes'),
   ).action(async (file: string, { preview, json }: JsonOption & { readonly preview?: true }) => {
-    const text = await readText(file);
+    const text = await readFile(file, 'utf8');
     const lines = await withService(daemon(), openAmf, ({ amf }) =>
       amf.load(text, file, { preview: preview === true }),
     );
@@ -130,7 +120,7 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
       .description('Validates a configuration and reports an error with its line number.')
       .argument('<file>', 'openais\'s amf.conf, JSON, or a corosync.conf with a section "amf"'),
   ).action(async (file: string, json: JsonOption) => {
-    const { applications, nodes } = checked(await readText(file), file);
+    const { applications, nodes } = checkConfiguration(await readFile(file, 'utf8'), file);
     const groups = applications.flatMap((one) => one.groups);
     const units = groups.flatMap((one) => one.units);
     const counts = {
@@ -146,20 +136,4 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
     .command('schema')
     .description('the JSON Schema of the configuration, for editors')
     .action(() => io.out(JSON.stringify(configurationSchema(), undefined, 2)));
-}
-
-async function readText(file: string): Promise<string> {
-  try {
-    return await readFile(file, 'utf8');
-  } catch (error) {
-    throw new CommandError(CommandExit.FAILED, messageOf(error));
-  }
-}
-
-function checked(text: string, file: string): ReturnType<typeof checkConfiguration> {
-  try {
-    return checkConfiguration(text, file);
-  } catch (error) {
-    throw new CommandError(CommandExit.FAILED, messageOf(error));
-  }
 }

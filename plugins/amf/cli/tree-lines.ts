@@ -35,19 +35,15 @@ export function treeLines(
       components.map((name) => style.red(`${name} may still be active on ${host}, see "chorale status"`)),
     ),
     ...waits,
-    ...applications.flatMap((one) => applicationLines(one, nodes, style)),
+    ...applications.flatMap((one) => applicationLines(one, style)),
   ];
 }
 
-function applicationLines(
-  { name, admin, groups, instances }: Application,
-  nodes: AmfTree['nodes'],
-  style: Style,
-): string[] {
+function applicationLines({ name, admin, groups, instances }: Application, style: Style): string[] {
   const units = groups.flatMap((group) =>
     group.units.map((unit) => [
       `${shortOf(group.name)}/${shortOf(unit.name)}`,
-      shortOf(nodes.find((node) => node.name === unit.node)?.name ?? ''),
+      shortOf(unit.node),
       stateOf(unit, group.admin, style),
       workOf(unit, style),
       unit.components.map((one) => componentText(one, style)).join(' '),

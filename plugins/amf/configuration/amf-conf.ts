@@ -58,7 +58,9 @@ export function readAmfConf(text: string, file: string): Entry[] {
     const [, listName] = LIST.exec(item) ?? [];
     if (listName !== undefined) {
       const list: string[] = [];
-      inside.entries.push({ key: keyOf(listName, inside) ?? fail(bad(unknown(listName, inside))), line, value: list });
+      const key = keyOf(listName, inside);
+      if (key === undefined) throw bad(unknown(listName, inside));
+      inside.entries.push({ key, line, value: list });
       open.push({ entries: [], classes: [], of: undefined, line, list });
       return;
     }
@@ -95,8 +97,4 @@ function keyOf(name: string, { of }: Open): string | undefined {
 function unknown(name: string, { of, classes }: Open): string {
   const known = [...(of?.directives ?? []), ...classes].flatMap(({ amf }) => amf ?? []);
   return `there is no ${name} in ${of?.amf ?? 'the file'}; there are ${known.join(', ') || 'none'}`;
-}
-
-function fail(error: Error): never {
-  throw error;
 }

@@ -153,15 +153,10 @@ function checkGroup(application: string, { group, instances }: GroupIndex, rejec
   if (model === 'nplusm' && active < needed) {
     reject([application, name], `${instances} SIs need ${needed} active SUs, and it has ${active}`);
   }
-  for (const unit of units) checkComponents([application, name], group, unit, reject);
+  for (const unit of units) checkComponents([application, name], model, unit, reject);
 }
 
-function checkComponents(
-  names: readonly string[],
-  { model }: GroupConfiguration,
-  unit: UnitConfiguration,
-  reject: Reject,
-): void {
+function checkComponents(names: readonly string[], model: string, unit: UnitConfiguration, reject: Reject): void {
   for (const component of unit.components) {
     const { name, category, command, instantiate, capability } = component;
     const own = [...names, unit.name, name];

@@ -2,12 +2,11 @@ import { SaError } from 'chorale/sdk/library';
 import { AdminOperation, AdminState, HaState } from '../states.js';
 import { AmfNode, Application, Cluster, Component, Group, Instance, Unit } from './entities.js';
 import type { Effects } from './effects.js';
+import type { Entity } from './entities.js';
 import type { LifeCycle } from './life-cycle.js';
 import type { Recovery } from './error-recovery.js';
 
 const { UNLOCKED, LOCKED, LOCKED_INSTANTIATION, SHUTTING_DOWN } = AdminState;
-
-type Locked = Exclude<ReturnType<typeof entityOf>, Component>;
 
 /** Administrative operations. Throws an SaError for one that is not possible. */
 export class Administration {
@@ -32,23 +31,12 @@ export class Administration {
     if (isUnderWay && !(endsShutdown && isShuttingDown) && operation !== AdminOperation.REPAIRED) {
       throw new SaError('ERR_TRY_AGAIN', `SIs of ${name} are being reassigned; try again when that is done`);
     }
-    switch (operation) {
-      case AdminOperation.RESTART:
-        this.restart(entity);
-        return;
-      case AdminOperation.SI_SWAP:
-        this.swap(entity);
-        return;
-      case AdminOperation.SG_ADJUST:
-        if (!(entity instanceof Group)) throw badOperation(name, 'is not a service group');
-        entity.state.adjusts = true;
-        return;
-      case AdminOperation.REPAIRED:
-        this.repaired(entity);
-        return;
-      default:
-        this.lock(entity, operation);
-    }
+    if (operation === AdminOperation.RESTART) return this.restart(entity);
+    if (operation === AdminOperation.SI_SWAP) return this.swap(entity);
+    if (operation === AdminOperation.REPAIRED) return this.repaired(entity);
+    if (operation !== AdminOperation.SG_ADJUST) return this.lock(entity, operation);
+    if (!(entity instanceof Group)) throw badOperation(name, 'is not a service group');
+    entity.state.adjusts = true;
   }
 
   isDone(operation: AdminOperation, name: string): boolean {
@@ -69,7 +57,7 @@ export class Administration {
 
   isDisabled(name: string): boolean {
     const entity = entityOf(this.cluster, name);
-    const units = entity instanceof Component ? [entity.unit] : unitsOf(entity);
+    const units = unitsOf(entity);
     return units.some(({ state }) => state.disabled) || (entity instanceof AmfNode && entity.state.disabled === true);
   }
 
@@ -89,7 +77,7 @@ export class Administration {
     return changed;
   }
 
-  private lock(entity: ReturnType<typeof entityOf>, operation: AdminOperation): void {
+  private lock(entity: Entity, operation: AdminOperation): void {
     if (entity instanceof Component) throw badOperation(entity.name, 'is a component: lock its service unit');
     const { admin } = entity.state;
     const [from, to] = TRANSITIONS[operation as keyof typeof TRANSITIONS];
@@ -102,10 +90,10 @@ export class Administration {
     }
     if (entity instanceof Instance && to === LOCKED_INSTANTIATION)
       throw badOperation(entity.name, 'has nothing to instantiate');
-    (entity as Locked).state.admin = to;
+    entity.state.admin = to;
   }
 
-  private restart(entity: ReturnType<typeof entityOf>): void {
+  private restart(entity: Entity): void {
     const components = entity instanceof Component ? [entity] : unitsOf(entity).flatMap((unit) => unit.components);
     const running = components.filter((one) => one.isRunning);
     if (entity instanceof Instance || running.length === 0) throw badOperation(entity.name, 'does not run');
@@ -115,7 +103,7 @@ export class Administration {
     }
   }
 
-  private swap(entity: ReturnType<typeof entityOf>): void {
+  private swap(entity: Entity): void {
     if (!(entity instanceof Instance)) throw badOperation(entity.name, 'is not a service instance');
     const { group } = entity;
     const { model } = group.configuration;
@@ -145,16 +133,16 @@ export class Administration {
     };
   }
 
-  private repaired(entity: ReturnType<typeof entityOf>): void {
-    const units = entity instanceof Component ? [entity.unit] : unitsOf(entity);
+  private repaired(entity: Entity): void {
+    const units = unitsOf(entity);
     if (!this.isDisabled(entity.name)) throw badOperation(entity.name, 'is not disabled');
     if (entity instanceof AmfNode) delete entity.state.disabled;
     for (const unit of units) this.recovery.repaired(unit);
   }
 
-  private groupsOf(entity: ReturnType<typeof entityOf>): Group[] {
+  private groupsOf(entity: Entity): Group[] {
     if (entity instanceof Instance) return [entity.group];
-    const units = entity instanceof Component ? [entity.unit] : unitsOf(entity);
+    const units = unitsOf(entity);
     return [...new Set(units.map(({ group }) => group))];
   }
 }
@@ -187,18 +175,15 @@ function badOperation(name: string, why: string): SaError {
 }
 
 /** Throws ERR_NOT_EXIST for an unknown name. */
-export function entityOf(
-  cluster: Cluster,
-  name: string,
-): Cluster | AmfNode | Application | Group | Unit | Component | Instance {
+export function entityOf(cluster: Cluster, name: string): Entity {
   for (const entity of cluster.all()) if (entity.name === name) return entity;
   throw new SaError('ERR_NOT_EXIST', `there is no ${name}; "chorale amf" shows all names`);
 }
 
-function unitsOf(entity: Exclude<ReturnType<typeof entityOf>, Component>): readonly Unit[] {
+function unitsOf(entity: Entity): readonly Unit[] {
+  if (entity instanceof Component) return [entity.unit];
   if (entity instanceof Unit) return [entity];
-  if (entity instanceof Group || entity instanceof AmfNode) return entity.units;
+  if (entity instanceof Group || entity instanceof AmfNode || entity instanceof Cluster) return entity.units;
   if (entity instanceof Application) return entity.groups.flatMap(({ units }) => units);
-  if (entity instanceof Cluster) return [...entity.units()];
   return [];
 }

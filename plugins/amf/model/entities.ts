@@ -22,6 +22,8 @@ import type {
 
 const { UNLOCKED, LOCKED_INSTANTIATION, SHUTTING_DOWN } = AdminState;
 
+export type Entity = Cluster | AmfNode | Application | Group | Unit | Component | Instance;
+
 /** An entity that can be locked. It also inherits the administrative state of those `above`. */
 interface Administered {
   readonly name: string;
@@ -52,11 +54,11 @@ export class Cluster implements Administered {
   /** The SI of each CSI, by CSI name. */
   readonly works = new Map<string, Instance>();
   /** The entities that can be locked: all but components. */
-  readonly administered: readonly (Cluster | AmfNode | Application | Group | Unit | Instance)[];
+  readonly administered: readonly Exclude<Entity, Component>[];
   /** The applications with proxied components. */
   readonly proxiedApplications = new Set<Application>();
-  private readonly allGroups: readonly Group[];
-  private readonly allUnits: readonly Unit[];
+  readonly groups: readonly Group[];
+  readonly units: readonly Unit[];
 
   constructor(
     readonly configuration: ClusterConfiguration,
@@ -67,9 +69,9 @@ export class Cluster implements Administered {
     this.nodes = configuration.nodes.map((node) => new AmfNode(this, node));
     this.nodesByName = new Map(this.nodes.map((node) => [node.configuration.name, node]));
     this.applications = configuration.applications.map((one) => new Application(this, one));
-    this.allGroups = this.applications.flatMap(({ groups }) => groups);
-    this.allUnits = this.allGroups.flatMap(({ units }) => units);
-    for (const unit of this.units())
+    this.groups = this.applications.flatMap(({ groups }) => groups);
+    this.units = this.groups.flatMap(({ units }) => units);
+    for (const unit of this.units)
       for (const component of unit.components) this.components.set(component.name, component);
     for (const { isProxied, unit } of this.components.values())
       if (isProxied) this.proxiedApplications.add(unit.group.application);
@@ -79,19 +81,11 @@ export class Cluster implements Administered {
         for (const { name } of instance.works) this.works.set(name, instance);
       }
     }
-    const { nodes, applications, allGroups, allUnits } = this;
-    this.administered = [this, ...nodes, ...applications, ...this.instances.values(), ...allGroups, ...allUnits];
+    const { nodes, applications, groups, units } = this;
+    this.administered = [this, ...nodes, ...applications, ...this.instances.values(), ...groups, ...units];
   }
 
-  groups(): readonly Group[] {
-    return this.allGroups;
-  }
-
-  units(): readonly Unit[] {
-    return this.allUnits;
-  }
-
-  all(): readonly (Cluster | AmfNode | Application | Group | Unit | Component | Instance)[] {
+  all(): readonly Entity[] {
     return [...this.administered, ...this.components.values()];
   }
 }
@@ -326,11 +320,9 @@ export class Component {
   get proxyWorks(): readonly Work[] {
     const { proxyWork } = this.configuration;
     const isShort = ({ name }: Work): boolean => name.startsWith(`safCsi=${proxyWork},`);
-    this.namedWorks ??= this.cluster
-      .groups()
-      .flatMap(({ instances }) =>
-        instances.flatMap(({ works }) => works.filter((one) => one.name === proxyWork || isShort(one))),
-      );
+    this.namedWorks ??= this.cluster.groups.flatMap(({ instances }) =>
+      instances.flatMap(({ works }) => works.filter((one) => one.name === proxyWork || isShort(one))),
+    );
     const own = this.namedWorks.filter(
       (one) => one.instance.application === this.unit.group.application && isShort(one),
     );

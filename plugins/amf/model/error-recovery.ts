@@ -59,7 +59,7 @@ export class Recovery {
     // A new configuration may have removed the node or SU.
     const node = what === 'node' ? this.cluster.nodes.find((one) => one.name === name) : undefined;
     if (node !== undefined) node.state.failovers = 0;
-    const unit = this.cluster.units().find((one) => one.name === name);
+    const unit = this.cluster.units.find((one) => one.name === name);
     if (unit !== undefined && what === 'restarts') unit.state.restarts = 0;
     if (unit !== undefined && what === 'unit') unit.state.unitRestarts = 0;
   }
@@ -139,21 +139,9 @@ export class Recovery {
     if (unit.state.unitRestarts++ === 0) this.effects.timer(`unit ${unit.name}`, configuration.unitRestartProbation);
     unit.state.restarts = 0;
     this.effects.log('warning', unit.node, `${unit.name} is restarted: its components have failed too often`);
-    this.restartUnit(unit);
-  }
-
-  /** Restarts all components of an SU, which keeps its assignments. */
-  restartUnit(unit: Unit): void {
-    for (const one of unit.components) {
-      const { presence } = one.state;
-      if (
-        presence === Presence.INSTANTIATED ||
-        presence === Presence.RESTARTING ||
-        presence === Presence.INSTANTIATING
-      ) {
-        this.lifeCycle.restart(one, true);
-      }
-    }
+    // The SU keeps its assignments.
+    const started: readonly Presence[] = [Presence.INSTANTIATED, Presence.RESTARTING, Presence.INSTANTIATING];
+    for (const one of unit.components) if (started.includes(one.state.presence)) this.lifeCycle.restart(one, true);
   }
 
   /** Fails an SU over, or its whole node after too many failovers there. */

@@ -82,9 +82,9 @@ export class AmfModel {
   /** The components that have been started on a member, and not stopped. */
   startedOn(member: number): Component[] {
     const stopped: readonly Presence[] = [Presence.UNINSTANTIATED, Presence.INSTANTIATION_FAILED];
-    const units = this.cluster
-      .units()
-      .filter(({ node, assignments }) => node.state.member === member && assignments.length > 0);
+    const units = this.cluster.units.filter(
+      ({ node, assignments }) => node.state.member === member && assignments.length > 0,
+    );
     return units.flatMap(({ components }) => components.filter(({ state }) => !stopped.includes(state.presence)));
   }
 
@@ -124,12 +124,12 @@ export class AmfModel {
 
   /** All states by name, as plain data. */
   get states(): Record<string, object> {
-    return Object.fromEntries([...this.cluster.all()].map(({ name, state }) => [name, state]));
+    return Object.fromEntries(this.cluster.all().map(({ name, state }) => [name, state]));
   }
 
   /** Restores the states of entities by name, unchanged. */
-  restore(stateOf: (name: string) => object | undefined): void {
-    for (const { name, state } of this.cluster.all()) Object.assign(state, stateOf(name));
+  restore(states: Readonly<Record<string, object>>): void {
+    for (const { name, state } of this.cluster.all()) Object.assign(state, states[name]);
   }
 
   registered(component: Component, owner: string, proxy: string | undefined, namedWork = false): void {
@@ -233,7 +233,7 @@ export class AmfModel {
       const instance = this.cluster.instances.get(name);
       if (instance?.state.tolerates) instance.state.unsponsored = true;
     } else if (what === 'adjust') {
-      const group = [...this.cluster.groups()].find((one) => one.name === name);
+      const group = this.cluster.groups.find((one) => one.name === name);
       if (group?.state.adjustsSoon) group.state.adjusts = true;
     } else if (what === 'lingers') {
       const node = this.cluster.nodes.find((one) => one.name === name);

@@ -98,8 +98,7 @@ class PlacementInput {
 
 /** 2N: one active and one standby SU for all SIs. */
 function twoN(input: PlacementInput): void {
-  const { units, instances, placement } = input;
-  const { swap } = input;
+  const { units, instances, placement, swap } = input;
   const active =
     units.find(({ name }) => name === swap?.active) ??
     units.find((unit) => input.has(unit, ACTIVE)) ??
@@ -119,16 +118,8 @@ function twoN(input: PlacementInput): void {
 }
 
 /** Divides the available SUs into active and standby ones. */
-export function nPlusMUnits(
-  {
-    active,
-    standby,
-    maxActive,
-    maxStandby,
-  }: Pick<Group['configuration'], 'active' | 'standby' | 'maxActive' | 'maxStandby'>,
-  units: number,
-  instances: number,
-): { readonly active: number; readonly standby: number } {
+function nPlusMUnits({ configuration }: Group, units: number, instances: number): { active: number; standby: number } {
+  const { active, standby, maxActive, maxStandby } = configuration;
   const minActive = Math.ceil(instances / Math.max(1, maxActive));
   const minStandby = Math.ceil(instances / Math.max(1, maxStandby));
   if (units < minActive) return { active: units, standby: 0 };
@@ -140,9 +131,8 @@ export function nPlusMUnits(
 
 /** N+M: N active SUs share M standby SUs. */
 function nPlusM(input: PlacementInput): void {
-  const { units, instances, placement, configuration } = input;
-  const { swap } = input;
-  const wanted = nPlusMUnits(configuration, units.length, instances.length);
+  const { units, instances, placement, group, swap } = input;
+  const wanted = nPlusMUnits(group, units.length, instances.length);
   const waiting: Instance[] = [];
   for (const instance of instances) {
     const holder = input.holders(instance, ACTIVE)[0];
@@ -194,8 +184,7 @@ function spread(instances: readonly Instance[], units: readonly Unit[], placemen
 }
 
 function standbys(input: PlacementInput, max: number): void {
-  const { units, instances, placement } = input;
-  const { swap } = input;
+  const { units, instances, placement, swap } = input;
   const able = units.filter((unit) => placement.count(unit, ACTIVE) === 0);
   const had = able.filter((unit) => unit.name === swap?.standby || input.has(unit, STANDBY));
   const chosen = [...had, ...able.filter((unit) => !had.includes(unit))].slice(0, max);
@@ -221,8 +210,7 @@ function standbys(input: PlacementInput, max: number): void {
 
 /** N-way: each SI has one active SU and ranked standbys. */
 function nWay(input: PlacementInput): void {
-  const { instances, placement } = input;
-  const { swap } = input;
+  const { instances, placement, swap } = input;
   for (const instance of instances) {
     const swapped = swap?.instance === instance.name ? input.units.find(({ name }) => name === swap.active) : undefined;
     const active = swapped ?? input.holders(instance, ACTIVE)[0];
@@ -246,11 +234,7 @@ function nWay(input: PlacementInput): void {
   }
   for (const instance of instances) {
     if (placement.holders(instance, ACTIVE).length === 0) continue;
-    while (placement.holders(instance, STANDBY).length < instance.configuration.standby) {
-      const unit = next(input, instance, STANDBY);
-      if (unit === undefined) break;
-      placement.give(unit, instance, STANDBY);
-    }
+    fill(input, instance, STANDBY, instance.configuration.standby);
   }
 }
 
@@ -263,13 +247,7 @@ function nWayActive(input: PlacementInput): void {
       placement.give(unit, instance, ACTIVE);
     }
   }
-  for (const instance of instances) {
-    while (placement.holders(instance, ACTIVE).length < shares.get(instance)!) {
-      const unit = next(input, instance, ACTIVE);
-      if (unit === undefined) break;
-      placement.give(unit, instance, ACTIVE);
-    }
-  }
+  for (const instance of instances) fill(input, instance, ACTIVE, shares.get(instance)!);
 }
 
 /** The number of active SUs per SI. No SI gets several while a less important one has none. */
@@ -300,6 +278,15 @@ function noRedundancy(input: PlacementInput): void {
   }
 }
 
+/** Adds SUs until the SI has `count` in this HA state, or none is left. */
+function fill(input: PlacementInput, instance: Instance, ha: HaState, count: number): void {
+  while (input.placement.holders(instance, ha).length < count) {
+    const unit = next(input, instance, ha);
+    if (unit === undefined) return;
+    input.placement.give(unit, instance, ha);
+  }
+}
+
 /** Picks an additional SU for an SI: a preferred one, or else the least loaded. */
 function next(input: PlacementInput, instance: Instance, ha: HaState): Unit | undefined {
   const { units, placement, configuration } = input;
@@ -318,8 +305,5 @@ function next(input: PlacementInput, instance: Instance, ha: HaState): Unit | un
 
 /** The first SU with the lowest count. */
 function fewest(units: readonly Unit[], count: (unit: Unit) => number): Unit | undefined {
-  return units.reduce<Unit | undefined>(
-    (best, unit) => (best === undefined || count(unit) < count(best) ? unit : best),
-    undefined,
-  );
+  return units.toSorted((a, b) => count(a) - count(b))[0];
 }

@@ -1,16 +1,8 @@
 import { nodeOfOwner } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
+import type { Registration } from '../messages.proto.js';
 import { Presence } from '../states.js';
 import type { Cluster, Component } from './entities.js';
-
-/** A request to register a component, directly or through its proxy. */
-export interface Registration {
-  readonly component: string;
-  /** Empty: none. */
-  readonly proxy: string;
-  /** The component that the process was started as; empty if AMF did not start it. */
-  readonly process: string;
-}
 
 /** The component that may be registered by this library handle. Throws an SaError. */
 export function registrable(

@@ -1,6 +1,6 @@
 import type { Clock, OwnerId, Timer } from 'chorale/sdk/engine';
 import type { Callback } from '../messages.proto.js';
-import type { Component, Instance } from '../model/entities.js';
+import type { Component } from '../model/entities.js';
 import { proxyOf } from '../model/proxies.js';
 import type { Call, Order } from '../model/records.js';
 import { CallbackKind } from '../operations.js';
@@ -109,24 +109,17 @@ function pendingCall(component: Component, call: Call, owner: OwnerId): PendingC
 function workCallback(component: Component, { flags, ha, works, transition, active, rank }: Call): Partial<Callback> {
   // TARGET_ALL names no CSI.
   const work = flags === CsiFlags.TARGET_ALL ? '' : works[0]!;
-  const instance = component.unit.group.instances.find((one) => one.works.some(({ name }) => name === work));
+  const csi = component.cluster.works.get(work)?.works.find(({ name }) => name === work);
+  const { attributes = [] } = csi?.configuration ?? {};
   return {
     kind: ha === 0 ? CallbackKind.CSI_REMOVE : CallbackKind.CSI_SET,
     component: component.name,
     ha,
     flags,
     work,
-    attributes: attributesOf(instance, work),
+    attributes: attributes.flatMap(({ name, values }) => values.map((value) => ({ name, value }))),
     transition: transition ?? 0,
     active: active ?? '',
     rank: rank ?? 0,
   };
-}
-
-/** One entry for each value of each attribute. */
-function attributesOf(instance: Instance | undefined, name: string): Callback['attributes'] {
-  const work = instance?.works.find((one) => one.name === name);
-  return (work?.configuration.attributes ?? []).flatMap((one) =>
-    one.values.map((value) => ({ name: one.name, value })),
-  );
 }

@@ -1,9 +1,11 @@
 import type { RecordDisk } from 'chorale/sdk/agents';
 import { QuorumGate } from 'chorale/sdk/engine';
-import type { Clock, Fencing, LeasedQuorum, Logger, OwnerId, Power, Processes, Store, Timer } from 'chorale/sdk/engine';
+import type { Fencing, LeasedQuorum, OwnerId, PluginContext, Power, Processes, Timer } from 'chorale/sdk/engine';
+import type { Operation } from 'chorale/sdk/library';
 import type { NodeLeftovers } from '../leftovers.js';
-import type { Callback, ErrorReport, LeftoverReport, Report } from '../messages.proto.js';
+import type { Callback, LeftoverReport } from '../messages.proto.js';
 import type { Application, Cluster, Component } from '../model/entities.js';
+import { Operations } from '../operations.js';
 import { isSameJson } from '../reconfiguration.js';
 import { RecommendedRecovery } from '../states.js';
 import { Backoff } from './backoff.js';
@@ -23,20 +25,9 @@ const EXCLUSIVE_POLL_MS = 10;
 const LEFTOVERS_MS = 10;
 
 export interface DutyDependencies {
-  readonly nodeId: number;
-  /** This node's name in the cluster. */
-  readonly hostName: string;
-  readonly clock: Clock;
-  readonly log: Logger;
   readonly quorum: LeasedQuorum;
-  followQuorum(listener: () => void): void;
   fencing(): Fencing | undefined;
-  readonly processes: Processes;
-  readonly disk: RecordDisk;
-  readonly store: Store;
   readonly crashLoops: CrashLoops;
-  /** Without it, a node that must reboot kills its components and starts over instead. */
-  readonly power: Power | undefined;
   /** The directory of the node's configuration. */
   readonly folder: string;
   /** The cluster has recorded that this node may run components. */
@@ -49,11 +40,8 @@ export interface DutyDependencies {
   leftovers(): NodeLeftovers | undefined;
   isLocal(owner: OwnerId): boolean;
   ask(owner: OwnerId, callback: Partial<Callback>): void;
-  // These multicast ordered messages.
-  serve(on: boolean, life: number): void;
-  report(reports: Report[], leftovers?: LeftoverReport): void;
-  failed(report: ErrorReport): void;
-  late(invocation: number): void;
+  /** Multicasts an ordered operation in this node's name. */
+  command<Q>(operation: Operation<Q, unknown>, request: Q): void;
 }
 
 /**
@@ -80,17 +68,22 @@ export class NodeDuty {
   /** The last report, unless it has to be repeated. */
   private reported: LeftoverReport | undefined;
 
-  constructor(private readonly dependencies: DutyDependencies) {
-    const { clock, processes } = dependencies;
+  constructor(
+    private readonly context: PluginContext,
+    private readonly dependencies: DutyDependencies,
+  ) {
+    const { clock, log, nodeId, store } = context;
+    const { ask, command, isLocal } = dependencies;
+    const processes = context.capability<Processes>('processes');
+    const disk = context.capability<RecordDisk>('recordDisk');
+    const common = { ...dependencies, clock, log, nodeId, store, processes, disk };
     const failed = (component: string, recovery: number, cause: string, life?: number): void =>
-      dependencies.failed({ component, recovery, cause, ...(life !== undefined && { life }) });
+      command(Operations.failed, { component, recovery, cause, ...(life !== undefined && { life }) });
     this.monitors = new Monitors(processes, failed);
-    const isWaiting = (): boolean => dependencies.isSynchronizing();
-    const ask: DutyDependencies['ask'] = (owner, callback) => dependencies.ask(owner, callback);
-    this.healthChecks = new HealthChecks({ clock, isWaiting, ask, failed });
-    const reports = new Reports(clock, (all) => dependencies.report(all));
+    this.healthChecks = new HealthChecks({ clock, isWaiting: dependencies.isSynchronizing, ask, failed });
+    const reports = new Reports(clock, (all) => command(Operations.reported, { reports: all }));
     this.backoff = new Backoff({
-      ...dependencies,
+      ...common,
       report: (report) => reports.add(report),
       due: ({ name }) => {
         const component = this.cluster!.components.get(name);
@@ -104,7 +97,7 @@ export class NodeDuty {
       this.gate.check();
     });
     this.supervisor = new Supervisor({
-      ...dependencies,
+      ...common,
       backoff: this.backoff,
       report: (report) => {
         // The SG must know of a leftover before it stops waiting for this order.
@@ -116,21 +109,17 @@ export class NodeDuty {
       forget: (component) => this.monitors.forget(component),
     });
     this.resources = this.supervisor.resources;
-    this.callbacks = new Callbacks(
-      clock,
-      this.backoff,
-      (owner) => dependencies.isLocal(owner),
-      ask,
-      (invocation) => dependencies.late(invocation),
-    );
+    const late = (invocation: number): void => command(Operations.late, { invocation, ok: false });
+    this.callbacks = new Callbacks(clock, this.backoff, isLocal, ask, late);
     this.gate = new QuorumGate({
-      ...dependencies,
+      ...common,
+      followQuorum: (listener) => context.cluster?.followQuorum(listener),
       isExclusive: () => this.isExclusive && this.isClean(),
       delaysTakeover: () => (this.cluster?.configuration.takeoverDelay ?? 0) > 0,
       announce: (on, life) => {
         this.reportLeftovers();
         this.hasAnnounced = true;
-        dependencies.serve(on, life);
+        command(Operations.serving, { on, life });
       },
       killAll: (gone) => {
         this.callbacks.clear();
@@ -138,7 +127,7 @@ export class NodeDuty {
         this.supervisor.stop(gone, this.isRetiring);
       },
     });
-    dependencies.followQuorum(() => {
+    context.cluster?.followQuorum(() => {
       if (this.isRetiring && !dependencies.quorum.quorate) this.resources.abortStarts();
     });
   }
@@ -162,15 +151,12 @@ export class NodeDuty {
     }
     if (!this.gate.isOpen) return;
     if (!this.nextTurn.running) this.handlePending();
-    const { power, nodeId } = this.dependencies;
+    const { settings, nodeId } = this.context;
     if (!cluster.nodes.some(({ state }) => state.member === nodeId && state.reboots)) return;
-    power?.restartMachine();
-    this.gate.close(power !== undefined);
-  }
-
-  /** The time that the agents may need in `retire`. */
-  get stopTimeoutMs(): number {
-    return this.resources.stopTimeoutMs;
+    // Without this setting, a node that must reboot kills its components and starts over instead.
+    const reboots = settings['reboot'] === 'yes';
+    if (reboots) this.context.capability<Power>('power').restartMachine();
+    this.gate.close(reboots);
   }
 
   /** Ends all components for a graceful shutdown. */
@@ -180,13 +166,9 @@ export class NodeDuty {
     const finish = (): void => {
       this.reportLeftovers();
       if (this.resources.records.isIdle && !this.dependencies.leftovers()?.groups.length) done();
-      else this.dependencies.clock.timer(finish).start(1);
+      else this.context.clock.timer(finish).start(1);
     };
     this.gate.retire(finish);
-  }
-
-  stop(): void {
-    this.resources.abandon();
   }
 
   private isClean(): boolean {
@@ -213,7 +195,7 @@ export class NodeDuty {
     if (!dependencies.isMember() || !this.probe()) return;
     const report = reportOf(this.resources.leftovers(dependencies.isServing()), this.cluster);
     this.reported = report;
-    if (!isSameJson(report, reported)) dependencies.report([], report);
+    if (!isSameJson(report, reported)) dependencies.command(Operations.reported, { reports: [], leftovers: report });
   }
 
   /** An absent node stops its components when its lease ends, so the time for that counts from there. */
@@ -222,8 +204,7 @@ export class NodeDuty {
   }
 
   private ownComponents({ nodes }: Cluster): Component[] {
-    const { hostName, nodeId } = this.dependencies;
-    const own = nodes.filter((node) => node.isOn(nodeId, hostName));
+    const own = nodes.filter((node) => node.isOn(this.context.nodeId, this.context.machine.name));
     return own.flatMap(({ units }) => units.flatMap(({ components }) => components));
   }
 

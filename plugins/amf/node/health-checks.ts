@@ -70,8 +70,8 @@ export class HealthChecks {
     this.remove(check);
   }
 
-  ownersGone(isGone: (owner: OwnerId) => boolean): void {
-    for (const check of this.checks.values()) if (isGone(check.owner)) this.remove(check);
+  ownerGone(owner: OwnerId): void {
+    for (const check of this.checks.values()) if (check.owner === owner) this.remove(check);
   }
 
   private due(check: Check): void {

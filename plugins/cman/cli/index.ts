@@ -13,14 +13,9 @@ import {
   withService,
 } from 'chorale/sdk/cli';
 import type { Command, CommandContext, CommandFamily, DaemonChoice, JsonOption } from 'chorale/sdk/cli';
-import type { ConnectOptions } from 'chorale/sdk/library';
 import { CmanClient, CmanError, NodeState } from '../index.js';
 import { flagsOf, nodeJson, nodeLines, statusLines } from './lines.js';
 import type { CmanStatus } from './lines.js';
-
-interface NodeOption {
-  readonly node?: string;
-}
 
 /** The equivalent of cman_tool. */
 const cmanFamily: CommandFamily = (program, context) => {
@@ -93,7 +88,7 @@ function addShowing(cman: Command, { io, daemon, finish }: CommandContext): void
     .option('-q, --quorum', 'and the members are quorate')
     .option('--for <seconds>', 'timeout', seconds)
     .action(({ quorum, for: timeout }: { readonly quorum?: true; readonly for?: number }) =>
-      followService(daemon(), open, (client) => wait(client, quorum === true, timeout)),
+      followService(daemon(), CmanClient.open, (client) => wait(client, quorum === true, timeout)),
     );
 }
 
@@ -129,7 +124,7 @@ function addChanges(cman: Command, { io, daemon }: CommandContext): void {
       .summary('set the votes of a node')
       .argument('<votes>', 'its new votes', votes)
       .option('-n, --node <name>', 'its name or id (default: this node)'),
-  ).action(async (number: number, { node, json }: JsonOption & NodeOption) => {
+  ).action(async (number: number, { node, json }: JsonOption & { readonly node?: string }) => {
     const { name } = await asked(daemon(), async (client) => {
       const one = await nodeOf(client, node ?? '0');
       await client.setVotes(number, one.id);
@@ -167,14 +162,10 @@ function addLeaving(cman: Command, { io, daemon }: CommandContext): void {
   });
 }
 
-async function open(where: ConnectOptions): Promise<CmanClient> {
-  return CmanClient.open(where);
-}
-
 /** Runs requests against cman, and turns its errors into command errors. */
 async function asked<T>(choice: DaemonChoice, work: (client: CmanClient) => Promise<T>): Promise<T> {
   try {
-    return await withService(choice, open, work);
+    return await withService(choice, CmanClient.open, work);
   } catch (error) {
     throw error instanceof CmanError ? new CommandError(CommandExit.FAILED, `cman: ${error.message}`) : error;
   }

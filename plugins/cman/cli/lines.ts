@@ -1,6 +1,8 @@
 import { addressText, printable } from 'chorale/sdk/cli';
 import { ExtraFlag, NodeState } from '../index.js';
 import type { ClusterRecord, ExtraRecord, NodeRecord, VersionRecord } from '../index.js';
+import { hasBit } from '../libcman/fields.js';
+import { PORTS } from '../libcman/protocol.js';
 
 /** The data of `chorale cman status`. */
 export interface CmanStatus {
@@ -33,9 +35,7 @@ const FLAGS: readonly (readonly [number, string])[] = [
 
 /** Names and order are those of `cman_tool status`, which scripts read. */
 export function statusLines({ version, cluster, extra, own, device, isQuorate, programs }: CmanStatus): string[] {
-  const ports = [...extra.ports].flatMap((byte, i) =>
-    Array.from({ length: 8 }, (_, bit) => 8 * i + bit).filter((port) => (byte >> (port & 7)) & 1),
-  );
+  const ports = [...Array(PORTS).keys()].filter((port) => hasBit(extra.ports, port));
   const isUp = device?.state === NodeState.MEMBER;
   return [
     `Version: ${version.protocol}`,
@@ -85,8 +85,6 @@ export function flagsOf({ flags }: ExtraRecord): string[] {
 }
 
 function formatDate(timeMs: number): string {
-  const at = new Date(timeMs);
-  const two = (number: number): string => `${number}`.padStart(2, '0');
-  const day = `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}`;
-  return `${day} ${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())}`;
+  const local = new Date(timeMs - 60_000 * new Date(timeMs).getTimezoneOffset());
+  return local.toISOString().slice(0, 19).replace('T', ' ');
 }

@@ -70,3 +70,13 @@ export class Fields {
     return this;
   }
 }
+
+/** Consecutive 32-bit fields. */
+export function numbers(...values: readonly number[]): Uint8Array {
+  return values.reduce((fields, value, i) => fields.set32(4 * i, value), new Fields(4 * values.length)).bytes;
+}
+
+/** In a bitmap of ports, port 0 is the lowest bit of the first byte. */
+export function hasBit(bitmap: Uint8Array, at: number): boolean {
+  return ((bitmap[at >> 3]! >> (at & 7)) & 1) === 1;
+}

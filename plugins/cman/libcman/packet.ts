@@ -1,5 +1,5 @@
 import { concat } from 'chorale/sdk/library';
-import { Fields } from './fields.js';
+import { Fields, numbers } from './fields.js';
 import { Command, HEADER_BYTES, MAGIC, PROTOCOL_VERSION, REPLY, MAX_REQUEST_BYTES } from './protocol.js';
 
 /** A message in either direction. `body` follows the header. */
@@ -12,42 +12,27 @@ export interface Packet {
 }
 
 export function packet(command: number, body: Uint8Array = new Uint8Array(0), flags = 0): Uint8Array {
-  return new Fields(HEADER_BYTES + body.length)
-    .set32(0, MAGIC)
-    .set32(4, PROTOCOL_VERSION)
-    .set32(8, HEADER_BYTES + body.length)
-    .set32(12, command)
-    .set32(16, flags)
-    .set(HEADER_BYTES, body).bytes;
+  return concat([numbers(MAGIC, PROTOCOL_VERSION, HEADER_BYTES + body.length, command, flags), body]);
 }
 
 /** A reply: a status and the requested data. */
 export function reply(command: number, status: number, body: Uint8Array = new Uint8Array(0)): Uint8Array {
-  return packet((command | REPLY) >>> 0, new Fields(4 + body.length).set32(0, status).set(4, body).bytes);
+  return packet((command | REPLY) >>> 0, concat([numbers(status), body]));
 }
 
 /** A notification for a listening client. */
 export function eventPacket(reason: number, argument: number): Uint8Array {
-  return packet(Command.EVENT, new Fields(8).set32(0, reason).set32(4, argument).bytes);
+  return packet(Command.EVENT, numbers(reason, argument));
 }
 
 /** A data message, as delivered to the client bound to its port. */
 export function dataPacket(source: number, port: number, data: Uint8Array): Uint8Array {
-  return packet(
-    (Command.DATA | REPLY) >>> 0,
-    new Fields(8 + data.length).set32(0, source).set32(4, port).set(8, data).bytes,
-  );
+  return packet((Command.DATA | REPLY) >>> 0, concat([numbers(source, port), data]));
 }
 
-export function confchgPacket(
-  members: readonly number[],
-  left: readonly number[],
-  joined: readonly number[],
-): Uint8Array {
-  const body = new Fields(12 + 4 * (members.length + left.length + joined.length));
-  body.set32(0, members.length).set32(4, left.length).set32(8, joined.length);
-  [...members, ...left, ...joined].forEach((node, i) => body.set32(12 + 4 * i, node));
-  return packet(Command.CONFCHG, body.bytes);
+/** The lists are the members, the nodes that have left, and those that have joined. */
+export function confchgPacket(...lists: readonly (readonly number[])[]): Uint8Array {
+  return packet(Command.CONFCHG, numbers(...lists.map(({ length }) => length), ...lists.flat()));
 }
 
 /** A header has an invalid length, so the rest of the stream cannot be parsed. */

@@ -1,4 +1,5 @@
-import { Fields } from './fields.js';
+import { concat } from 'chorale/sdk/library';
+import { Fields, numbers } from './fields.js';
 import { VERSION } from './protocol.js';
 import type { NodeState } from './protocol.js';
 
@@ -28,12 +29,7 @@ const MICROSECONDS = 1_000_000n;
 
 export function encodeNode(node: NodeRecord): Uint8Array {
   return new Fields(NODE_BYTES)
-    .set32(0, NODE_BYTES)
-    .set32(4, node.id)
-    .set32(8, Number(node.isSelf))
-    .set32(12, node.leaveReason)
-    .set32(16, node.incarnation)
-    .set32(20, node.state)
+    .set(0, numbers(NODE_BYTES, node.id, Number(node.isSelf), node.leaveReason, node.incarnation, node.state))
     .setText(24, 255, node.name)
     .set(279, socketAddress(node.address))
     .set32(408, addressLength(node.address))
@@ -76,8 +72,7 @@ export function decodeCluster(bytes: Uint8Array): ClusterRecord {
 }
 
 export function encodeVersion(configVersion: number): Uint8Array {
-  const { major, minor, patch } = VERSION;
-  return new Fields(16).set32(0, major).set32(4, minor).set32(8, patch).set32(12, configVersion).bytes;
+  return numbers(VERSION.major, VERSION.minor, VERSION.patch, configVersion);
 }
 
 /** The additional data of `cman_tool status`. */
@@ -97,20 +92,13 @@ export interface ExtraRecord {
 }
 
 export function encodeExtra(extra: ExtraRecord): Uint8Array {
-  const links = extra.addresses.length;
-  const fields = new Fields(64 + 2 * SOCKADDR_BYTES * links)
-    .set32(0, extra.state)
-    .set32(4, extra.flags)
-    .set32(8, extra.votes)
-    .set32(12, extra.totalVotes)
-    .set32(16, extra.expectedVotes)
-    .set32(20, extra.quorum)
-    .set32(24, extra.members)
-    .set(28, extra.ports)
-    .set32(60, links);
-  extra.multicast.forEach((one, i) => fields.set(64 + SOCKADDR_BYTES * i, socketAddress(one)));
-  extra.addresses.forEach((one, i) => fields.set(64 + SOCKADDR_BYTES * (links + i), socketAddress(one, LINK_SCOPE)));
-  return fields.bytes;
+  return concat([
+    numbers(extra.state, extra.flags, extra.votes, extra.totalVotes, extra.expectedVotes, extra.quorum, extra.members),
+    extra.ports,
+    numbers(extra.addresses.length),
+    ...extra.multicast.map((one) => socketAddress(one)),
+    ...extra.addresses.map((one) => socketAddress(one, LINK_SCOPE)),
+  ]);
 }
 
 export function decodeExtra(bytes: Uint8Array): ExtraRecord {
@@ -143,7 +131,6 @@ export function encodeAddresses(addresses: readonly Uint8Array[]): Uint8Array {
 
 /** The time and agent of a node's last fencing. */
 export interface FenceRecord {
-  readonly nodeId: number;
   readonly isFenced: boolean;
   /** Seconds since 1970; 0: never. */
   readonly time: bigint;
@@ -153,7 +140,7 @@ export interface FenceRecord {
 const FENCED = 2;
 export const FENCE_BYTES = 272;
 
-export function encodeFence({ nodeId, isFenced, time, agent }: FenceRecord): Uint8Array {
+export function encodeFence(nodeId: number, { isFenced, time, agent }: FenceRecord): Uint8Array {
   return new Fields(FENCE_BYTES)
     .set32(0, nodeId)
     .set32(4, isFenced ? FENCED : 0)

@@ -7,7 +7,7 @@ import type { Transition } from './messages.js';
 import { NodeTable } from './node-table.js';
 import type { CmanNode } from './node-table.js';
 import { count } from './quorum.js';
-import type { CountingRules } from './quorum.js';
+import type { Count, CountingRules } from './quorum.js';
 
 export interface MembershipEffects {
   /** Sends to all nodes, or to one. */
@@ -126,7 +126,11 @@ export class Membership {
   /** Handles a node's TRANSITION: it becomes a member if it belongs to this cluster. */
   introduced(sender: number, transition: Transition): void {
     const node = this.nodes.seen(sender);
-    if (!this.belongsHere(node, transition)) return;
+    const mismatch = this.mismatchOf(transition);
+    if (mismatch !== undefined) {
+      const advice = 'give all nodes of the ring the same configuration';
+      return this.log.log('error', `node ${sender} ${mismatch}: it is not a member; ${advice}`);
+    }
     if (this.isAhead(node, transition)) return;
     if (transition.configVersion > this.configuration.version) this.effects.isOutdated(transition.configVersion);
     node.isDirty = transition.isDirty;
@@ -182,10 +186,7 @@ export class Membership {
   }
 
   /** The quorum that would result from other expected votes, or other votes of a node. */
-  quorumWith(change: { readonly expectedVotes?: number; readonly votesOf?: readonly [number, number] }): {
-    readonly quorum: number;
-    readonly total: number;
-  } {
+  quorumWith(change: { readonly expectedVotes?: number; readonly votesOf?: readonly [number, number] }): Count {
     const members = this.nodes.members.map(({ id, votes, expectedVotes }) => ({
       votes: change.votesOf?.[0] === id ? change.votesOf[1] : votes,
       expectedVotes: change.expectedVotes ?? expectedVotes,
@@ -201,7 +202,9 @@ export class Membership {
   /** The next ring may take long to form, and other nodes may have formed theirs already. */
   ringLeft(survivors: readonly number[]): void {
     this.synchronizing = true;
-    this.countOn(survivors);
+    const present = this.nodes.members.filter(({ id }) => survivors.includes(id));
+    const { quorum, total } = count(present, this.rules(this.quorum));
+    if (quorum > total) this.lose();
   }
 
   /** Nodes on the ring that are not members of the cluster have no votes. One that has not introduced itself yet has its configured ones. */
@@ -236,24 +239,12 @@ export class Membership {
     this.recount(false);
   }
 
-  private belongsHere({ id }: CmanNode, { clusterName, clusterId, major }: Transition): boolean {
-    const ours = this.configuration;
-    const name = ours.clusterName.slice(0, MAX_CLUSTER_NAME);
-    const other =
-      clusterName !== name
-        ? `is in cluster "${clusterName}", this node in "${name}"`
-        : clusterId !== ours.clusterId
-          ? `has cluster id ${clusterId}, this node ${ours.clusterId}`
-          : major !== VERSION.major
-            ? `uses protocol ${major}, this node ${VERSION.major}`
-            : undefined;
-    if (other !== undefined) {
-      this.log.log(
-        'error',
-        `node ${id} ${other}: it is not a member; give all nodes of the ring the same configuration`,
-      );
-    }
-    return other === undefined;
+  /** The reason why a node does not belong to this cluster. */
+  private mismatchOf({ clusterName, clusterId, major }: Transition): string | undefined {
+    const ours = this.transition;
+    if (clusterName !== ours.clusterName) return `is in cluster "${clusterName}", this node in "${ours.clusterName}"`;
+    if (clusterId !== ours.clusterId) return `has cluster id ${clusterId}, this node ${ours.clusterId}`;
+    return major === VERSION.major ? undefined : `uses protocol ${major}, this node ${VERSION.major}`;
   }
 
   /** A node that joins with a newer configuration must not stop the running cluster. */
@@ -309,7 +300,7 @@ export class Membership {
     for (const node of this.nodes.members) node.expectedVotes = Math.min(node.expectedVotes, votes);
   }
 
-  private rules(minQuorum: number): Parameters<typeof count>[1] {
+  private rules(minQuorum: number): CountingRules {
     const deviceVotes = this.device?.isUp === true ? this.device.votes : 0;
     return { deviceVotes, twoNode: this.configuration.twoNode, minQuorum };
   }
@@ -344,12 +335,6 @@ export class Membership {
     };
   }
 
-  private countOn(survivors: readonly number[]): void {
-    const present = this.nodes.members.filter(({ id }) => survivors.includes(id));
-    const { quorum, total } = count(present, this.rules(this.quorum));
-    if (quorum > total) this.lose();
-  }
-
   private lose(): void {
     if (!this.reported.quorate) return;
     this.log.log(
@@ -360,9 +345,8 @@ export class Membership {
   }
 
   private publish(): void {
-    const members = this.nodes.members.map(({ id }) => id);
     const wasQuorate = this.reported.quorate;
-    this.report({ quorate: this.suffices, members, ringId: this.ringId });
+    this.report({ quorate: this.suffices, members: this.nodes.memberIds, ringId: this.ringId });
     // A majority by both counts rules out one elsewhere.
     if (this.reported.quorate) this.before = undefined;
     if (this.reported.quorate && !wasQuorate) for (const node of this.disallowed) this.kill(node, KillReason.REJOINED);

@@ -1,5 +1,6 @@
+import { concat } from 'chorale/sdk/library';
 import type { MessageView } from 'chorale/sdk/library';
-import { Fields } from '../libcman/fields.js';
+import { Fields, numbers } from '../libcman/fields.js';
 import { VERSION } from '../libcman/protocol.js';
 
 /** The messages between nodes, on port 0. */
@@ -38,12 +39,7 @@ export interface Address {
 }
 
 export function encodeAddress({ port, sourcePort, flags, source, target }: Address): Uint8Array {
-  return new Fields(ADDRESS_BYTES)
-    .setU8(0, port)
-    .setU8(1, sourcePort)
-    .set32(4, flags)
-    .set32(8, source)
-    .set32(12, target).bytes;
+  return concat([Uint8Array.of(port, sourcePort, 0, 0), numbers(flags, source, target)]);
 }
 
 export function decodeAddress(message: MessageView, at: number): Address {
@@ -81,21 +77,13 @@ export interface Transition {
 /** The significant length of a cluster name. */
 export const MAX_CLUSTER_NAME = 15;
 
-export function encodeTransition(
-  one: Omit<Transition, 'major'>,
-  notice: typeof Notice.TRANSITION | typeof Notice.INTRODUCTION = Notice.TRANSITION,
-): Uint8Array {
+export function encodeTransition(one: Omit<Transition, 'major'>, notice: number = Notice.TRANSITION): Uint8Array {
   const agent = new TextEncoder().encode(one.fencedBy);
   return new Fields(65 + agent.length)
     .setU8(0, notice)
     .setU8(1, Number(one.isFirst))
     .setU16(2, one.clusterId)
-    .set32(4, one.votes)
-    .set32(8, one.expectedVotes)
-    .set32(12, VERSION.major)
-    .set32(16, VERSION.minor)
-    .set32(20, VERSION.patch)
-    .set32(24, one.configVersion)
+    .set(4, numbers(one.votes, one.expectedVotes, VERSION.major, VERSION.minor, VERSION.patch, one.configVersion))
     .set32(28, (one.isDirty ? Flag.DIRTY : 0) | (one.seesDisallowed ? Flag.SEES_DISALLOWED : 0))
     .set64(32, one.fencedAt)
     .set64(40, one.startedAt)
@@ -117,22 +105,17 @@ export function decodeTransition(message: MessageView, at: number): Transition {
     fencedAt: message.u64(at + 32),
     startedAt: message.u64(at + 40),
     clusterName: textAt(message, at + 48, MAX_CLUSTER_NAME + 1),
-    fencedBy: textAt(message, at + 64, message.length - at - 64),
+    fencedBy: textAt(message, at + 64),
   };
 }
 
-export function textAt(message: MessageView, at: number, room: number): string {
+export function textAt(message: MessageView, at: number, room = message.length - at): string {
   return new Fields(0, message.subarray(at, room)).text(0, room);
 }
 
 /** A change of votes. It was validated for the members of one ring, and is ignored on any other. */
 export function encodeReconfigure(parameter: number, nodeId: number, value: number, ring: number): Uint8Array {
-  return new Fields(16)
-    .setU8(0, Notice.RECONFIGURE)
-    .setU8(1, parameter)
-    .set32(4, nodeId)
-    .set32(8, value)
-    .set32(12, ring).bytes;
+  return concat([Uint8Array.of(Notice.RECONFIGURE, parameter, 0, 0), numbers(nodeId, value, ring)]);
 }
 
 /** A configuration that a node proposes for the whole cluster. */
@@ -146,17 +129,11 @@ export interface Proposal {
 }
 
 export function encodeProposal({ number, ring, version, text }: Proposal): Uint8Array {
-  const bytes = new TextEncoder().encode(text);
-  return new Fields(16 + bytes.length)
-    .setU8(0, Notice.PROPOSAL)
-    .set32(4, number)
-    .set32(8, version)
-    .set32(12, ring)
-    .set(16, bytes).bytes;
+  return concat([numbers(Notice.PROPOSAL, number, version, ring), new TextEncoder().encode(text)]);
 }
 
 export function decodeProposal(message: MessageView, at: number): Proposal {
-  const text = textAt(message, at + 16, message.length - at - 16);
+  const text = textAt(message, at + 16);
   return { number: message.u32(at + 4), version: message.u32(at + 8), ring: message.u32(at + 12), text };
 }
 
@@ -169,17 +146,16 @@ export interface Answer {
 }
 
 export function encodeAnswer({ proposer, number, problem }: Answer): Uint8Array {
-  const bytes = new TextEncoder().encode(problem);
-  return new Fields(12 + bytes.length).setU8(0, Notice.ANSWER).set32(4, proposer).set32(8, number).set(12, bytes).bytes;
+  return concat([numbers(Notice.ANSWER, proposer, number), new TextEncoder().encode(problem)]);
 }
 
 export function decodeAnswer(message: MessageView, at: number): Answer {
-  const problem = textAt(message, at + 12, message.length - at - 12);
+  const problem = textAt(message, at + 12);
   return { proposer: message.u32(at + 4), number: message.u32(at + 8), problem };
 }
 
 export function encodeWithdrawal(number: number): Uint8Array {
-  return new Fields(8).setU8(0, Notice.WITHDRAWAL).set32(4, number).bytes;
+  return numbers(Notice.WITHDRAWAL, number);
 }
 
 export function encodeKill(nodeId: number, reason: number): Uint8Array {
@@ -188,14 +164,6 @@ export function encodeKill(nodeId: number, reason: number): Uint8Array {
 
 export function encodeLeave(reason: number): Uint8Array {
   return new Fields(4).setU8(0, Notice.LEAVE).setU16(2, reason).bytes;
-}
-
-export function encodePort(notice: typeof Notice.PORT_OPENED | typeof Notice.PORT_CLOSED, port: number): Uint8Array {
-  return Uint8Array.of(notice, port);
-}
-
-export function encodePortStatus(ports: Uint8Array): Uint8Array {
-  return Uint8Array.of(Notice.PORT_STATUS, ...ports);
 }
 
 /** A node's arrival at a barrier, with that node's arrival count. COMPLETE names the last arrival. */

@@ -1,4 +1,6 @@
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
+import type { RingLink } from '../ring-link.js';
+import type { Membership } from './membership.js';
 import { encodeAnswer, encodeProposal, encodeWithdrawal } from './messages.js';
 import type { Answer, Proposal } from './messages.js';
 
@@ -21,16 +23,12 @@ export interface UpdateDependencies {
   readonly nodeId: number;
   readonly clock: Clock;
   readonly log: Logger;
-  /** All of these must accept a proposal. */
-  members(): readonly number[];
-  isQuorate(): boolean;
-  /** The ring whose messages are being delivered. */
-  ring(): number;
+  /** All members must accept a proposal. */
+  readonly membership: Membership;
+  readonly link: RingLink;
   inUse(): Pick<Candidate, 'version' | 'text'>;
   /** Reads this node's configuration; a string is an error message. */
   read(done: (next: Candidate | string) => void): void;
-  /** Multicasts with safe delivery. */
-  send(body: Uint8Array): void;
 }
 
 /** A proposal that the nodes are answering. */
@@ -58,7 +56,7 @@ export class ConfigurationUpdates {
   private readonly limit: Timer;
 
   constructor(private readonly dependencies: UpdateDependencies) {
-    this.limit = dependencies.clock.timer(() => dependencies.send(encodeWithdrawal(this.proposals)));
+    this.limit = dependencies.clock.timer(() => dependencies.link.sendSafe(encodeWithdrawal(this.proposals)));
   }
 
   /** Requests a reload of this node's configuration. Requests run one at a time. */
@@ -68,9 +66,9 @@ export class ConfigurationUpdates {
   }
 
   proposed(sender: number, proposal: Proposal): void {
-    const { nodeId, members, ring } = this.dependencies;
+    const { nodeId, membership } = this.dependencies;
     const isOwn = sender === nodeId;
-    if (proposal.ring !== ring()) {
+    if (proposal.ring !== membership.messageRing) {
       if (isOwn) this.retry();
       return;
     }
@@ -83,7 +81,7 @@ export class ConfigurationUpdates {
     const round = {
       ...proposal,
       proposer: sender,
-      missing: new Set(members()),
+      missing: new Set(membership.nodes.memberIds),
       refusals: new Map<number, string>(),
       isWaitedFor: isOwn,
     };
@@ -117,27 +115,25 @@ export class ConfigurationUpdates {
     if (isWaitedFor === true) this.retry();
   }
 
-  close(): void {
-    this.end();
-  }
-
   private begin(): void {
     const { dependencies } = this;
-    const ring = dependencies.ring();
+    const ring = dependencies.membership.messageRing;
     dependencies.read((next) => {
       if (typeof next === 'string') this.finish(next);
       else if (next.refusal !== undefined) this.finish(next.refusal);
       else if (next.text === dependencies.inUse().text) next.use((problem) => this.finish(problem));
       else {
         this.offered = next;
-        dependencies.send(encodeProposal({ number: ++this.proposals, ring, version: next.version, text: next.text }));
+        dependencies.link.sendSafe(
+          encodeProposal({ number: ++this.proposals, ring, version: next.version, text: next.text }),
+        );
       }
     });
   }
 
   /** The membership changed before the decision. Retry only if still quorate, or the change could create a second majority. */
   private retry(): void {
-    if (this.dependencies.isQuorate()) this.begin();
+    if (this.dependencies.membership.isQuorate) this.begin();
     else this.finish('nodes left before all had answered, and the remaining ones are not quorate: try again');
   }
 
@@ -150,7 +146,7 @@ export class ConfigurationUpdates {
   private prepare(round: Round): void {
     const { dependencies, offered } = this;
     const { proposer, number, text } = round;
-    const answer = (problem = ''): void => dependencies.send(encodeAnswer({ proposer, number, problem }));
+    const answer = (problem = ''): void => dependencies.link.sendSafe(encodeAnswer({ proposer, number, problem }));
     if (text === dependencies.inUse().text) answer();
     else if (offered?.text === text) {
       round.next = offered;
@@ -187,7 +183,7 @@ export class ConfigurationUpdates {
     if (isWaitedFor) this.finish(text);
   }
 
-  private end(): void {
+  end(): void {
     this.limit.stop();
     this.round = undefined;
   }

@@ -46,19 +46,9 @@ const NOBODY = 0;
 
 /** The block of a node that has not used the disk yet. */
 export function idleBlock(node: number, time: number): NodeBlock {
-  return {
-    ...{
-      node,
-      writer: NOBODY,
-      time,
-      state: DiskState.NONE,
-      incarnation: 0n,
-      message: Message.NONE,
-      sequence: 0,
-      about: 0,
-    },
-    ...{ visible: [], quorate: [], averageWriteUs: 0, lastWriteUs: 0 },
-  };
+  const election = { message: Message.NONE, sequence: 0, about: 0, visible: [], quorate: [] };
+  const latency = { averageWriteUs: 0, lastWriteUs: 0 };
+  return { node, writer: NOBODY, time, state: DiskState.NONE, incarnation: 0n, ...election, ...latency };
 }
 
 const MAGIC = 0x47ba_cef8;

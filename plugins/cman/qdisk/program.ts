@@ -2,7 +2,6 @@ import { randomInt } from 'node:crypto';
 import type { Clock, Logger } from 'chorale/sdk/engine';
 import { CmanError } from '../client.js';
 import type { CmanClient } from '../client.js';
-import { CmanLink } from './cman-link.js';
 import { openDisk } from './device.js';
 import type { Device } from './device.js';
 import { Heuristics } from './engine/heuristics.js';
@@ -12,6 +11,9 @@ import type { Ending } from './engine/keeper.js';
 import type { Report } from './engine/report.js';
 import { MAX_NODES } from './layout.js';
 import type { Settings } from './settings.js';
+
+/** The cman port on which nodes report hung disk I/O to each other. */
+const HUNG_PORT = 178;
 
 export interface ProgramBindings {
   readonly clock: Clock;
@@ -34,10 +36,9 @@ export interface ProgramBindings {
  * If a required reboot fails, the node leaves the cluster instead.
  */
 export async function useQuorumDisk(settings: Settings, given: ProgramBindings, stop: AbortSignal): Promise<Ending> {
-  const { clock, now, log, restart, programs, status } = given;
+  const { clock, now, log, cman, restart, programs, status } = given;
   const disk = await openDisk(given.device);
-  const cman = new CmanLink(given.cman);
-  const node = await cman.ownId();
+  const { id: node } = await cman.node(0);
   if (node > MAX_NODES) {
     throw new KeeperError(`a quorum disk has slots for nodes 1 to ${MAX_NODES}, and this is node ${node}`);
   }
@@ -57,15 +58,16 @@ export async function useQuorumDisk(settings: Settings, given: ProgramBindings, 
   };
   given.onReload(reload);
   const leaving = new AbortController();
-  await cman.listen(node, {
-    hung: (other) => keeper.peerHung(other),
-    shutdown: () => leaving.abort(),
-    configurationChanged: reload,
+  await cman.listen((event) => {
+    if (event.kind === 'data' && event.nodeId !== node) keeper.peerHung(event.nodeId);
+    if (event.kind === 'shutdown') leaving.abort();
+    if (event.kind === 'configuration') reload();
   });
+  await cman.bind(HUNG_PORT);
   heuristics.start();
   try {
     const ending = await keeper.run(AbortSignal.any([stop, leaving.signal]));
-    const agree = (): void => cman.agreeToShutdown();
+    const agree = (): void => cman.replyToShutdown(true);
     if (leaving.signal.aborted) agree();
     else leaving.signal.addEventListener('abort', agree);
     if (ending === 'restarted') await leaveWith(cman);
@@ -76,9 +78,9 @@ export async function useQuorumDisk(settings: Settings, given: ProgramBindings, 
 }
 
 /** The daemon may exit before it replies, in which case the node has left too. */
-async function leaveWith(cman: CmanLink): Promise<void> {
+async function leaveWith(cman: CmanClient): Promise<void> {
   try {
-    await cman.leave();
+    await cman.leave({ isForced: true });
   } catch (error) {
     if (error instanceof CmanError) throw error;
   }

@@ -2,8 +2,10 @@ import type { Clock, Timer } from 'chorale/sdk/engine';
 import { reply } from '../libcman/packet.js';
 import type { Fields } from '../libcman/fields.js';
 import { MAX_BARRIER_NAME, Command, Errno } from '../libcman/protocol.js';
+import type { Membership } from '../model/membership.js';
 import { BarrierStep, encodeBarrier } from '../model/messages.js';
 import type { Arrival } from '../model/messages.js';
+import type { RingLink } from '../ring-link.js';
 import type { Program } from './program.js';
 import { Refusal } from './refusal.js';
 
@@ -25,20 +27,17 @@ interface Barrier {
   readonly timeout: Timer;
 }
 
-export interface BarrierDependencies {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  members(): readonly number[];
-  /** Multicasts with safe delivery, so that a node that completes a barrier has all earlier messages. */
-  send(body: Uint8Array): void;
-}
-
 /** Named barriers at which clients on several nodes wait for each other. Each node knows only those that its own clients registered. */
 export class Barriers {
   private readonly byName = new Map<string, Barrier>();
   private arrivals = 0;
 
-  constructor(private readonly dependencies: BarrierDependencies) {}
+  /** Its messages have safe delivery, so that a node that completes a barrier has all earlier messages. */
+  constructor(
+    private readonly membership: Membership,
+    private readonly link: RingLink,
+    private readonly clock: Clock,
+  ) {}
 
   /** Returns the reply status, or undefined if the reply follows when the barrier completes. */
   request(program: Program, body: Fields): number | undefined {
@@ -70,7 +69,7 @@ export class Barriers {
 
   /** A barrier for all members stops waiting for those that have left. */
   membersChanged(): void {
-    const members = this.dependencies.members();
+    const members = this.membership.nodes.memberIds;
     for (const [name, barrier] of this.byName) {
       for (const node of barrier.arrived.keys()) if (!members.includes(node)) barrier.arrived.delete(node);
       const last = [...barrier.arrived].at(-1);
@@ -98,7 +97,7 @@ export class Barriers {
       arrived: new Map(),
       isComplete: false,
       waiter: undefined,
-      timeout: this.dependencies.clock.timer(() => this.release(barrier, -Errno.ETIMEDOUT)),
+      timeout: this.clock.timer(() => this.release(barrier, -Errno.ETIMEDOUT)),
     };
     this.byName.set(name, barrier);
     return 0;
@@ -123,14 +122,13 @@ export class Barriers {
   }
 
   private arrive(name: string): void {
-    const { nodeId, send } = this.dependencies;
-    send(encodeBarrier(BarrierStep.WAIT, name, { node: nodeId, count: ++this.arrivals }));
+    this.link.sendSafe(encodeBarrier(BarrierStep.WAIT, name, { node: this.membership.own.id, count: ++this.arrivals }));
   }
 
   private checkComplete(name: string, barrier: Barrier, last: Arrival): void {
-    const wanted = barrier.nodes || this.dependencies.members().length;
+    const wanted = barrier.nodes || this.membership.nodes.memberIds.length;
     if (barrier.isComplete || barrier.arrived.size < wanted) return;
-    this.dependencies.send(encodeBarrier(BarrierStep.COMPLETE, name, last));
+    this.link.sendSafe(encodeBarrier(BarrierStep.COMPLETE, name, last));
   }
 
   private complete(name: string, barrier: Barrier): void {

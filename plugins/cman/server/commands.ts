@@ -1,13 +1,15 @@
 import type { Clock } from 'chorale/sdk/engine';
-import { Fields } from '../libcman/fields.js';
+import { concat } from 'chorale/sdk/library';
+import { Fields, hasBit, numbers } from '../libcman/fields.js';
 import { reply } from '../libcman/packet.js';
 import type { Packet } from '../libcman/packet.js';
 import {
-  MAX_AGENT_NAME,
   Command,
   DEVICE_ID,
-  MAX_DEVICE_NAME,
+  Errno,
   ExtraFlag,
+  MAX_AGENT_NAME,
+  MAX_DEVICE_NAME,
   NodeState,
   PRIVILEGED,
   VERSION,
@@ -22,12 +24,15 @@ import {
   FENCE_BYTES,
   NODE_BYTES,
 } from '../libcman/records.js';
-import type { NodeRecord } from '../libcman/records.js';
+import type { ExtraRecord, NodeRecord } from '../libcman/records.js';
 import type { CmanConfiguration } from '../model/configuration.js';
 import { QuorumDevice } from '../model/device.js';
 import type { Membership } from '../model/membership.js';
 import { encodeFenceStatus, encodeLeave, encodeReconfigure, KillReason, Notice, Parameter } from '../model/messages.js';
 import type { CmanNode } from '../model/node-table.js';
+import type { Count } from '../model/quorum.js';
+import type { ConfigurationUpdates } from '../model/update.js';
+import type { RingLink } from '../ring-link.js';
 import type { Barriers } from './barriers.js';
 import type { Ports } from './ports.js';
 import type { Program } from './program.js';
@@ -37,6 +42,8 @@ import type { Shutdown } from './shutdown.js';
 export interface CommandDependencies {
   readonly clock: Clock;
   readonly membership: Membership;
+  readonly link: RingLink;
+  readonly updates: ConfigurationUpdates;
   readonly ports: Ports;
   readonly barriers: Barriers;
   readonly shutdown: Shutdown;
@@ -46,13 +53,6 @@ export interface CommandDependencies {
   hasRing(): boolean;
   addressesOf(nodeId: number): readonly Uint8Array[];
   multicastAddress(): Uint8Array;
-  send(body: Uint8Array, target?: number): void;
-  /** Multicasts with safe delivery. */
-  sendSafe(body: Uint8Array): void;
-  /** Calls back when all messages sent so far have been delivered on this node. */
-  whenDone(done: () => void): void;
-  /** Reloads the configuration on all nodes or none; `done` receives any error. */
-  reload(done: (problem?: string) => void): void;
   /** Ends the daemon before it is on a ring. */
   end(cause: string): void;
   nowUs(): bigint;
@@ -60,18 +60,17 @@ export interface CommandDependencies {
 
 /** A status, a status with data, or undefined if the reply comes later or never. */
 type Answer = number | readonly [status: number, body: Uint8Array] | undefined;
-type Handler = (body: Fields, program: Program, packet: Packet) => Answer;
 
 /** Large enough for the fixed-size body of any command. */
 const BODY_BYTES = NODE_BYTES;
 const THIS_NODE = 0;
+const COMMANDS: ReadonlySet<number> = new Set(Object.values(Command));
 /** Raw numbers, not errno values, of SET_VERSION. */
 const OLDER = -1;
 const NOT_RELOADED = -2;
 
 /** Handles libcman's commands. */
 export class Commands {
-  private readonly handlers: ReadonlyMap<number, Handler>;
   /** Commands that need a ring, and their error without one. */
   private readonly onRing = new Map<number, 'ENOENT' | 'ENOTCONN'>([
     ...[
@@ -89,9 +88,7 @@ export class Commands {
     [Command.REGISTER_DEVICE, 'ENOTCONN'],
   ]);
 
-  constructor(private readonly dependencies: CommandDependencies) {
-    this.handlers = new Map([...this.queries(), ...this.changes(), ...this.messaging()]);
-  }
+  constructor(private readonly dependencies: CommandDependencies) {}
 
   /** Executes a request and replies. */
   do(program: Program, request: Packet): void {
@@ -107,292 +104,194 @@ export class Commands {
     }
   }
 
-  private answer(program: Program, request: Packet): Answer {
-    const handler = request.isKnown ? this.handlers.get(request.command) : undefined;
-    if (handler === undefined) throw new Refusal('EINVAL');
-    if ((request.command & PRIVILEGED) !== 0 && !program.mayCommand) throw new Refusal('EPERM');
-    const missing = this.onRing.get(request.command);
-    if (missing !== undefined && !this.dependencies.hasRing()) throw new Refusal(missing);
-    return handler(new Fields(BODY_BYTES, request.body), program, request);
-  }
-
-  private queries(): [number, Handler][] {
-    const { membership, ports, programs, shutdown } = this.dependencies;
+  private answer(program: Program, { command, flags, body: bytes, isKnown }: Packet): Answer {
+    const { membership, link, ports, barriers, shutdown, programs, configuration, hasRing } = this.dependencies;
     const { nodes, own } = membership;
-    return [
-      [Command.IS_QUORATE, () => Number(membership.isQuorate)],
-      [Command.IS_ACTIVE, () => 1],
-      [Command.GET_JOIN_COUNT, () => programs.size],
-      [Command.GET_NODE_COUNT, () => nodes.all.length],
-      [Command.GET_VERSION, () => [0, encodeVersion(this.dependencies.configuration().version)]],
-      [Command.GET_ALL_MEMBERS, () => this.allMembers()],
-      [Command.GET_NODE, (body) => [0, encodeNode(this.recordFor(body))]],
-      [
-        Command.GET_NODE_EXTRA,
-        (body) => {
-          const id = body.i32(0);
-          const { state, votes, expectedVotes, leaveReason } = this.known(id, 'EINVAL');
-          const extra = new Fields(20).set32(0, id).set32(4, state).set32(8, votes);
-          return [0, extra.set32(12, expectedVotes).set32(16, leaveReason).bytes];
-        },
-      ],
-      [
-        Command.GET_CLUSTER,
-        () => {
-          const { clusterName, clusterId } = this.dependencies.configuration();
-          return [0, encodeCluster({ name: clusterName, id: clusterId, generation: membership.ringId.seq })];
-        },
-      ],
-      [
-        Command.GET_EXTRA_INFO,
-        () => {
-          const { twoNode, refusesDirty } = this.dependencies.configuration();
-          const flags =
-            (twoNode ? ExtraFlag.TWO_NODE : 0) |
-            (membership.isMisconfigured ? ExtraFlag.ERROR : 0) |
-            (shutdown.isAsked ? ExtraFlag.SHUTDOWN : 0) |
-            (membership.disallowed.length > 0 ? ExtraFlag.DISALLOWED : 0) |
-            (own.isDirty ? ExtraFlag.DIRTY : 0) |
-            (refusesDirty ? ExtraFlag.DISALLOWED_MODE : 0);
-          const addresses = this.dependencies.addressesOf(own.id);
-          const extra = {
-            state: own.state,
-            flags,
-            votes: own.votes,
-            totalVotes: membership.totalVotes,
-            expectedVotes: membership.expectedVotes,
-            quorum: membership.quorum,
-            members: nodes.members.length,
-            ports: ports.bitmap,
-            multicast: addresses.map(() => this.dependencies.multicastAddress()),
-            addresses,
-          };
-          return [0, encodeExtra(extra)];
-        },
-      ],
-      [
-        Command.GET_NODE_ADDRESSES,
-        (body) => {
-          const { id, state } = this.known(body.i32(0), 'EINVAL');
-          return [0, encodeAddresses(state === NodeState.MEMBER ? this.dependencies.addressesOf(id) : [])];
-        },
-      ],
-      [
-        Command.GET_FENCE_INFO,
-        (body) => {
-          const { id, fencing } = this.known(body.i32(0), 'EINVAL');
-          return [0, encodeFence({ nodeId: id, ...fencing })];
-        },
-      ],
-      [
-        Command.IS_LISTENING,
-        (body) => {
-          const node = this.known(body.i32(4), 'ENOENT');
-          const port = body.u8(0);
-          const map = node === own ? ports.bitmap : node.ports;
-          if (node.state !== NodeState.MEMBER) throw new Refusal('ENOTCONN');
-          if (map !== undefined) return (map[port >> 3]! >> (port & 7)) & 1;
-          this.dependencies.send(Uint8Array.of(Notice.PORT_ENQUIRY), node.id);
-          throw new Refusal('EBUSY');
-        },
-      ],
-    ];
+    if (!isKnown || !COMMANDS.has(command)) throw new Refusal('EINVAL');
+    if ((command & PRIVILEGED) !== 0 && !program.mayCommand) throw new Refusal('EPERM');
+    const missing = this.onRing.get(command);
+    if (missing !== undefined && !hasRing()) throw new Refusal(missing);
+    const body = new Fields(BODY_BYTES, bytes);
+    // Most commands have one argument.
+    const argument = body.i32(0);
+    switch (command) {
+      // Queries
+      case Command.IS_QUORATE:
+        return Number(membership.isQuorate);
+      case Command.IS_ACTIVE:
+        return 1;
+      case Command.IS_LISTENING:
+        return Number(this.isListening(this.known(body.i32(4), 'ENOENT'), body.u8(0)));
+      case Command.GET_JOIN_COUNT:
+        return programs.size;
+      case Command.GET_NODE_COUNT:
+        return nodes.all.length;
+      case Command.GET_VERSION:
+        return [0, encodeVersion(configuration().version)];
+      case Command.GET_ALL_MEMBERS:
+        return this.allMembers();
+      case Command.GET_NODE:
+        return [0, encodeNode(this.recordFor(body))];
+      case Command.GET_NODE_EXTRA: {
+        const { state, votes, expectedVotes, leaveReason } = this.known(argument, 'EINVAL');
+        return [0, numbers(argument, state, votes, expectedVotes, leaveReason)];
+      }
+      case Command.GET_CLUSTER: {
+        const { clusterName, clusterId } = configuration();
+        return [0, encodeCluster({ name: clusterName, id: clusterId, generation: membership.ringId.seq })];
+      }
+      case Command.GET_EXTRA_INFO:
+        return [0, encodeExtra(this.extra())];
+      case Command.GET_NODE_ADDRESSES: {
+        const { id, state } = this.known(argument, 'EINVAL');
+        return [0, encodeAddresses(state === NodeState.MEMBER ? this.dependencies.addressesOf(id) : [])];
+      }
+      case Command.GET_FENCE_INFO: {
+        const { id, fencing } = this.known(argument, 'EINVAL');
+        return [0, encodeFence(id, fencing)];
+      }
+
+      // Changes
+      case Command.SET_EXPECTED_VOTES:
+        if (membership.disallowed.length > 0) throw new Refusal('EINVAL');
+        this.checkQuorum(membership.quorumWith({ expectedVotes: body.u32(0) }));
+        return this.announce(program, command, Parameter.EXPECTED_VOTES, own.id, body.u32(0));
+      case Command.SET_VOTES: {
+        const node = this.known(argument, 'ENOENT');
+        const votes = body.i32(4);
+        if (votes < 0 || votes > 255) throw new Refusal('EINVAL');
+        this.checkQuorum(membership.quorumWith({ votesOf: [node.id, votes] }));
+        return this.announce(program, command, Parameter.NODE_VOTES, node.id, votes);
+      }
+      case Command.SET_VERSION:
+        return this.setVersion(body, program);
+      case Command.KILL_NODE: {
+        const node = nodes.get(argument);
+        if (node?.state !== NodeState.MEMBER && node?.state !== NodeState.DISALLOWED) throw new Refusal('EINVAL');
+        membership.kill(node, KillReason.BY_COMMAND);
+        return 0;
+      }
+      case Command.LEAVE_CLUSTER:
+        if (hasRing()) link.send(encodeLeave(argument & 0xf));
+        else this.dependencies.end('a program asked cman to leave before it was on a ring');
+        return 0;
+      case Command.TRY_SHUTDOWN:
+        return void shutdown.ask(program, argument);
+      case Command.SET_DIRTY:
+        own.isDirty = true;
+        return 0;
+      case Command.SET_DEBUG_LOG:
+        // The log follows logging.debug of the configuration.
+        return 0;
+      case Command.UPDATE_FENCE_INFO: {
+        const agent = body.text(16, FENCE_BYTES - 16);
+        if (agent.length > MAX_AGENT_NAME) throw new Refusal('EINVAL');
+        link.send(encodeFenceStatus(this.known(argument, 'EINVAL').id, true, body.u64(8), agent));
+        return 0;
+      }
+
+      // The quorum device
+      case Command.REGISTER_DEVICE:
+      case Command.UPDATE_DEVICE:
+        return this.setDevice(program, body.text(4, BODY_BYTES - 4), argument, command === Command.REGISTER_DEVICE);
+      case Command.UNREGISTER_DEVICE:
+        if (this.device.isUp) throw new Refusal('EBUSY');
+        this.device.close();
+        membership.device = undefined;
+        return 0;
+      case Command.POLL_DEVICE:
+        this.device.polled(argument !== 0, configuration().devicePollMs);
+        return 0;
+
+      // Notifications, and messaging between clients
+      case Command.NOTIFY:
+        if (!program.mayListen) throw new Refusal('EINVAL');
+        if (!program.listens) shutdown.joined(program);
+        program.listens = true;
+        return 0;
+      case Command.REMOVE_NOTIFY:
+        program.listens = false;
+        shutdown.answered(program, true);
+        return 0;
+      case Command.START_CONFCHG:
+      case Command.STOP_CONFCHG:
+        program.followsRing = command === Command.START_CONFCHG && program.mayListen;
+        return 0;
+      case Command.SHUTDOWN_REPLY:
+        return void shutdown.answered(program, argument !== 0);
+      case Command.BIND:
+        ports.bind(program, body.u32(0));
+        return 0;
+      case Command.DATA:
+        return void ports.send(program, argument, body.u32(4), flags, bytes.subarray(8));
+      case Command.BARRIER:
+        return barriers.request(program, body);
+    }
+    throw new Refusal('EINVAL');
   }
 
-  private changes(): [number, Handler][] {
-    const { membership, shutdown } = this.dependencies;
-    const { nodes, own } = membership;
-    return [
-      [
-        Command.SET_EXPECTED_VOTES,
-        (body, program) => {
-          const votes = body.u32(0);
-          if (membership.disallowed.length > 0) throw new Refusal('EINVAL');
-          this.checkQuorum(membership.quorumWith({ expectedVotes: votes }));
-          return this.announce(program, Command.SET_EXPECTED_VOTES, Parameter.EXPECTED_VOTES, own.id, votes);
-        },
-      ],
-      [
-        Command.SET_VOTES,
-        (body, program) => {
-          const node = this.known(body.i32(0), 'ENOENT');
-          const votes = body.i32(4);
-          if (votes < 0 || votes > 255) throw new Refusal('EINVAL');
-          this.checkQuorum(membership.quorumWith({ votesOf: [node.id, votes] }));
-          return this.announce(program, Command.SET_VOTES, Parameter.NODE_VOTES, node.id, votes);
-        },
-      ],
-      [Command.SET_VERSION, (body, program) => this.setVersion(body, program)],
-      [
-        Command.KILL_NODE,
-        (body) => {
-          const node = nodes.get(body.i32(0));
-          const isHere = node?.state === NodeState.MEMBER || node?.state === NodeState.DISALLOWED;
-          if (node === undefined || !isHere) throw new Refusal('EINVAL');
-          membership.kill(node, KillReason.BY_COMMAND);
-          return 0;
-        },
-      ],
-      [
-        Command.LEAVE_CLUSTER,
-        (body) => {
-          if (this.dependencies.hasRing()) this.dependencies.send(encodeLeave(body.i32(0) & 0xf));
-          else this.dependencies.end('a program asked cman to leave before it was on a ring');
-          return 0;
-        },
-      ],
-      [
-        Command.TRY_SHUTDOWN,
-        (body, program) => {
-          shutdown.ask(program, body.i32(0));
-          return undefined;
-        },
-      ],
-      [
-        Command.SET_DIRTY,
-        () => {
-          own.isDirty = true;
-          return 0;
-        },
-      ],
-      // The log follows logging.debug of the configuration.
-      [Command.SET_DEBUG_LOG, () => 0],
-      [
-        Command.UPDATE_FENCE_INFO,
-        (body) => {
-          const node = this.known(body.i32(0), 'EINVAL');
-          const agent = body.text(16, FENCE_BYTES - 16);
-          if (agent.length > MAX_AGENT_NAME) throw new Refusal('EINVAL');
-          this.dependencies.send(encodeFenceStatus(node.id, true, body.u64(8), agent));
-          return 0;
-        },
-      ],
-      ...this.deviceCommands(),
-    ];
+  private extra(): ExtraRecord {
+    const { membership, shutdown, ports, configuration, addressesOf, multicastAddress } = this.dependencies;
+    const { own, nodes, totalVotes, expectedVotes, quorum } = membership;
+    const { twoNode, refusesDirty } = configuration();
+    const flags =
+      (twoNode ? ExtraFlag.TWO_NODE : 0) |
+      (membership.isMisconfigured ? ExtraFlag.ERROR : 0) |
+      (shutdown.isAsked ? ExtraFlag.SHUTDOWN : 0) |
+      (membership.disallowed.length > 0 ? ExtraFlag.DISALLOWED : 0) |
+      (own.isDirty ? ExtraFlag.DIRTY : 0) |
+      (refusesDirty ? ExtraFlag.DISALLOWED_MODE : 0);
+    const counts = { votes: own.votes, totalVotes, expectedVotes, quorum, members: nodes.members.length };
+    const addresses = addressesOf(own.id);
+    const multicast = addresses.map(multicastAddress);
+    return { ...counts, state: own.state, flags, ports: ports.bitmap, multicast, addresses };
   }
 
-  private deviceCommands(): [number, Handler][] {
-    const { membership, clock } = this.dependencies;
-    const device = (): QuorumDevice => {
-      if (membership.device === undefined) throw new Refusal('EINVAL');
-      return membership.device;
-    };
-    const named = (body: Fields): readonly [string, number] => {
-      const name = body.text(4, BODY_BYTES - 4);
-      if (name.length > MAX_DEVICE_NAME || body.i32(0) < 0) throw new Refusal('EINVAL');
-      return [name, body.i32(0)];
-    };
-    const count = (votes: number): void => {
-      const { isUp, name, votes: before } = device();
-      device().votes = votes;
-      if (isUp && votes !== before) membership.deviceChanged(`the quorum device ${name} has ${votes} votes`, true);
-    };
-    return [
-      [
-        Command.REGISTER_DEVICE,
-        (body, program) => {
-          const [name, votes] = named(body);
-          if (membership.device !== undefined && membership.device.name !== name) throw new Refusal('EBUSY');
-          if (membership.nodes.named(name) !== undefined) throw new Refusal('EALREADY');
-          const changed = (cause: string): void => membership.deviceChanged(cause, false);
-          membership.device ??= new QuorumDevice(name, votes, this.dependencies.nowUs(), clock, changed);
-          device().keeper = program;
-          count(votes);
-          return 0;
-        },
-      ],
-      [
-        Command.UPDATE_DEVICE,
-        (body, program) => {
-          const [name, votes] = named(body);
-          if (device().name !== name) device().keeper = program;
-          device().name = name;
-          count(votes);
-          return 0;
-        },
-      ],
-      [
-        Command.UNREGISTER_DEVICE,
-        () => {
-          if (device().isUp) throw new Refusal('EBUSY');
-          device().close();
-          membership.device = undefined;
-          return 0;
-        },
-      ],
-      [
-        Command.POLL_DEVICE,
-        (body) => {
-          device().polled(body.i32(0) !== 0, this.dependencies.configuration().devicePollMs);
-          return 0;
-        },
-      ],
-    ];
+  private isListening(node: CmanNode, port: number): boolean {
+    const { membership, ports, link } = this.dependencies;
+    const bitmap = node === membership.own ? ports.bitmap : node.ports;
+    if (node.state !== NodeState.MEMBER) throw new Refusal('ENOTCONN');
+    if (bitmap !== undefined) return hasBit(bitmap, port);
+    link.send(Uint8Array.of(Notice.PORT_ENQUIRY), node.id);
+    throw new Refusal('EBUSY');
   }
 
-  /** Notifications, and messaging between clients. */
-  private messaging(): [number, Handler][] {
-    const { ports, shutdown, barriers } = this.dependencies;
-    return [
-      [
-        Command.NOTIFY,
-        (_, program) => {
-          if (!program.mayListen) throw new Refusal('EINVAL');
-          if (!program.listens) shutdown.joined(program);
-          program.listens = true;
-          return 0;
-        },
-      ],
-      [
-        Command.REMOVE_NOTIFY,
-        (_, program) => {
-          program.listens = false;
-          shutdown.answered(program, true);
-          return 0;
-        },
-      ],
-      [Command.START_CONFCHG, (_, program) => follow(program, true)],
-      [Command.STOP_CONFCHG, (_, program) => follow(program, false)],
-      [
-        Command.SHUTDOWN_REPLY,
-        (body, program) => {
-          shutdown.answered(program, body.i32(0) !== 0);
-          return undefined;
-        },
-      ],
-      [
-        Command.BIND,
-        (body, program) => {
-          ports.bind(program, body.u32(0));
-          return 0;
-        },
-      ],
-      [
-        Command.DATA,
-        (body, program, { flags, body: raw }) => {
-          ports.send(program, body.i32(0), body.u32(4), flags, raw.subarray(8));
-          return undefined;
-        },
-      ],
-      [Command.BARRIER, (body, program) => barriers.request(program, body)],
-    ];
+  private get device(): QuorumDevice {
+    const { device } = this.dependencies.membership;
+    if (device === undefined) throw new Refusal('EINVAL');
+    return device;
+  }
+
+  private setDevice(program: Program, name: string, votes: number, registers: boolean): Answer {
+    const { membership, clock, nowUs } = this.dependencies;
+    if (name.length > MAX_DEVICE_NAME || votes < 0) throw new Refusal('EINVAL');
+    if (registers) {
+      if (membership.device !== undefined && membership.device.name !== name) throw new Refusal('EBUSY');
+      if (membership.nodes.named(name) !== undefined) throw new Refusal('EALREADY');
+      const changed = (cause: string): void => membership.deviceChanged(cause, false);
+      membership.device ??= new QuorumDevice(name, votes, nowUs(), clock, changed);
+    }
+    const { device } = this;
+    const changesTotal = device.isUp && votes !== device.votes;
+    if (registers || device.name !== name) device.keeper = program;
+    device.name = name;
+    device.votes = votes;
+    if (changesTotal) membership.deviceChanged(`the quorum device ${name} has ${votes} votes`, true);
+    return 0;
   }
 
   /** Refuses a change that would lose quorum, or allow a split brain. */
-  private checkQuorum({ quorum, total }: { readonly quorum: number; readonly total: number }): void {
+  private checkQuorum({ quorum, total }: Count): void {
     const isTwoNode = this.dependencies.configuration().twoNode;
     if (quorum > total || (!isTwoNode && quorum < total / 2)) throw new Refusal('EINVAL');
   }
 
   /** Multicasts a change, and replies when it has been delivered on this node. */
   private announce(program: Program, command: number, parameter: number, nodeId: number, value: number): undefined {
-    const { dependencies } = this;
-    const { membership } = dependencies;
+    const { membership, link } = this.dependencies;
     const ring = membership.messageRing;
-    dependencies.sendSafe(encodeReconfigure(parameter, nodeId, value, ring));
-    dependencies.whenDone(() =>
-      program.write(reply(command, ring === membership.messageRing ? 0 : new Refusal('EAGAIN').status)),
-    );
+    link.sendSafe(encodeReconfigure(parameter, nodeId, value, ring));
+    link.whenDone(() => program.write(reply(command, ring === membership.messageRing ? 0 : -Errno.EAGAIN)));
   }
 
   private setVersion(body: Fields, program: Program): Answer {
@@ -402,7 +301,7 @@ export class Commands {
     const { version: running } = this.dependencies.configuration();
     if (wanted !== 0 && wanted === running) return 0;
     if (wanted !== 0 && wanted < running) return OLDER;
-    this.dependencies.reload((problem) => {
+    this.dependencies.updates.request((problem) => {
       const isNewer = problem === undefined && this.dependencies.configuration().version > running;
       program.write(reply(Command.SET_VERSION, isNewer ? 0 : NOT_RELOADED));
     });
@@ -419,9 +318,7 @@ export class Commands {
   private allMembers(): Answer {
     const { nodes, device } = this.dependencies.membership;
     const records = [...nodes.all.map((node) => this.recordOf(node)), ...(device ? [recordOfDevice(device)] : [])];
-    const all = new Fields(NODE_BYTES * records.length);
-    records.forEach((record, i) => all.set(NODE_BYTES * i, encodeNode(record)));
-    return [records.length, all.bytes];
+    return [records.length, concat(records.map(encodeNode))];
   }
 
   private recordFor(body: Fields): NodeRecord {
@@ -441,11 +338,6 @@ export class Commands {
     const isSelf = node === this.dependencies.membership.own;
     return { ...node, isSelf, address: this.dependencies.addressesOf(node.id)[0] };
   }
-}
-
-function follow(program: Program, followsRing: boolean): number {
-  program.followsRing = followsRing && program.mayListen;
-  return 0;
 }
 
 function recordOfDevice({ name, votes, state, registeredUs }: QuorumDevice): NodeRecord {

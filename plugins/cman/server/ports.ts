@@ -1,25 +1,20 @@
 import type { MessageView } from 'chorale/sdk/library';
 import { dataPacket, eventPacket } from '../libcman/packet.js';
 import { PORTS, Reason } from '../libcman/protocol.js';
-import { ADDRESS_BYTES, encodePort, Notice } from '../model/messages.js';
+import { ADDRESS_BYTES, Notice } from '../model/messages.js';
 import type { Address } from '../model/messages.js';
+import type { RingLink } from '../ring-link.js';
 import type { Program } from './program.js';
 import { Refusal } from './refusal.js';
 
 /** The flag of a data message that requests safe delivery. */
 const SAFE = 0x02000000;
 
-/** Sends to ports of other nodes. */
-export interface PortRing {
-  send(body: Uint8Array, target?: number): void;
-  push(address: Omit<Address, 'source'>, data: Uint8Array, guarantee: 0 | 1): void;
-}
-
 /** This node's ports: the clients bound to them, and the delivery of their messages. */
 export class Ports {
   private readonly bound = new Map<number, Program>();
 
-  constructor(private readonly ring: PortRing) {}
+  constructor(private readonly ring: RingLink) {}
 
   /** A bit for each port in use. Port 0 is cman's own. */
   get bitmap(): Uint8Array {
@@ -40,13 +35,13 @@ export class Ports {
     if (program.port !== port) this.release(program);
     program.port = port;
     this.bound.set(port, program);
-    this.ring.send(encodePort(Notice.PORT_OPENED, port));
+    this.ring.send(Uint8Array.of(Notice.PORT_OPENED, port));
   }
 
   release(program: Program): void {
     if (program.port === undefined) return;
     this.bound.delete(program.port);
-    this.ring.send(encodePort(Notice.PORT_CLOSED, program.port));
+    this.ring.send(Uint8Array.of(Notice.PORT_CLOSED, program.port));
     program.port = undefined;
   }
 

@@ -1,5 +1,8 @@
+import { PacketReader } from '../libcman/packet.js';
+
 /** A client connected to cman. */
 export class Program {
+  readonly reader = new PacketReader();
   /** It has subscribed to events. */
   listens = false;
   /** It has subscribed to ring changes. */

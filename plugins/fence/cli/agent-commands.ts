@@ -1,4 +1,4 @@
-import { CommandError, CommandExit, messageOf, printable, show, tableLines, withJson } from 'chorale/sdk/cli';
+import { printable, show, tableLines, withJson } from 'chorale/sdk/cli';
 import type { Command, CommandContext, JsonOption, Style } from 'chorale/sdk/cli';
 import type { AgentMetadata } from '../agents/metadata.js';
 import { installedAgents, readMetadata } from './metadata.js';
@@ -19,9 +19,7 @@ export function addAgents(fence: Command, { io }: CommandContext): void {
     .action(async (agent: string, json: JsonOption) => {
       // Any other name could be that of a program such as reboot.
       const name = agent.startsWith('fence_') || agent.includes('/') ? agent : `fence_${agent}`;
-      const metadata = await readMetadata(name).catch((error: unknown) => {
-        throw new CommandError(CommandExit.FAILED, messageOf(error));
-      });
+      const metadata = await readMetadata(name);
       show(io, json, metadata, () => metadataLines(metadata, io.style).join('\n'));
     });
 }
@@ -36,17 +34,14 @@ function metadataLines(metadata: AgentMetadata, style: Style): string[] {
       one.values.join('|') || one.type,
       one.default ?? (one.required ? 'required' : ''),
       one.description,
-    ]);
+    ])
+    .map((row) => row.map(printable));
   const columns = ['parameter (old name)', 'type', 'default', 'meaning'];
   return [
     printable(`${name}: ${summary}`),
     printable(description),
     '',
-    ...tableLines(
-      columns,
-      rows.map((row) => row.map(printable)),
-      style,
-    ),
+    ...tableLines(columns, rows, style),
     '',
     printable(`actions: ${actions.join(', ')}`),
     ...(needsUnfencing ? ['Each node needs this device among its unfence devices too.'] : []),

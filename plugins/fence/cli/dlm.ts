@@ -1,5 +1,5 @@
 import { CommandError, CommandExit } from 'chorale/sdk/cli';
-import { SaError, SaErrorCode } from 'chorale/sdk/library';
+import { SaError } from 'chorale/sdk/library';
 import type { FenceClient, FenceNodeStatus } from '../client.js';
 
 const POLL_MS = 200;
@@ -77,10 +77,5 @@ async function hasRejoinedCleanly(client: FenceClient, node: FenceNodeStatus, si
 }
 
 function isTemporary(error: unknown): error is SaError {
-  const codes: readonly number[] = [
-    SaErrorCode.ERR_FAILED_OPERATION,
-    SaErrorCode.ERR_TRY_AGAIN,
-    SaErrorCode.ERR_TIMEOUT,
-  ];
-  return error instanceof SaError && codes.includes(error.code);
+  return error instanceof SaError && /_ERR_(FAILED_OPERATION|TRY_AGAIN|TIMEOUT)$/.test(error.spec);
 }

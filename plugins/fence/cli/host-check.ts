@@ -17,13 +17,15 @@ const ALWAYS_KNOWN = ['agent', 'nodename', 'action', 'option'];
 interface Findings {
   readonly errors: Set<string>;
   readonly warnings: Set<string>;
+  /** The metadata of the agents that give any. */
+  readonly agents: Map<string, AgentMetadata>;
 }
 
 /** For `choraled -t`: checks the fencing configuration, and each agent's parameters against its metadata and by `validate-all`. */
 const hostCheck: HostCheck = async (keys) => {
   const { nodes, devices, problems, watchdogSeconds } = readConfiguration(keys);
-  const found: Findings = { errors: new Set(problems), warnings: new Set() };
   const agents = new Map<string, AgentMetadata>();
+  const found: Findings = { errors: new Set(problems), warnings: new Set(), agents };
   for (const agent of new Set(devices.map((device) => device.agent))) {
     try {
       agents.set(agent, await readMetadata(agent));
@@ -34,8 +36,8 @@ const hostCheck: HostCheck = async (keys) => {
   }
   for (const node of nodes) {
     if (node.methods.length === 0 && watchdogSeconds === 0) found.warnings.add(`node ${node.name} has no fence method`);
-    checkNode(node, agents, found);
-    await validateNode(node, agents, found);
+    checkNode(node, found);
+    await validateNode(node, found);
     for (const use of fencingUsesOf(node)) {
       const shared = sharedPlug(use, node, nodes, agents.get(use.device.agent));
       if (shared !== undefined) found.warnings.add(shared);
@@ -48,15 +50,15 @@ const hostCheck: HostCheck = async (keys) => {
 
 export default hostCheck;
 
-function checkNode(node: ConfiguredNode, agents: ReadonlyMap<string, AgentMetadata>, found: Findings): void {
+function checkNode(node: ConfiguredNode, found: Findings): void {
   const { name, methods, unfence } = node;
-  for (const method of methods.filter((one) => restoresPowerEarly(one, agents)))
+  for (const method of methods.filter((one) => restoresPowerEarly(one, found.agents)))
     found.warnings.add(
       `method "${method.name}" of node ${name} switches one port on before the next is off, so a node with dual power supplies ` +
         'never loses power: give its devices the actions off, off, on, on',
     );
   for (const use of [...methods.flatMap(({ uses }) => uses), ...unfence]) {
-    const metadata = agents.get(use.device.agent);
+    const metadata = found.agents.get(use.device.agent);
     if (metadata === undefined) continue;
     checkUse(use, name, metadata, found);
     checkAction(use, node, metadata, found);
@@ -84,17 +86,13 @@ function checkAction(
 }
 
 /** Lets the agents check their own parameters. That reaches no device. */
-async function validateNode(
-  node: ConfiguredNode,
-  agents: ReadonlyMap<string, AgentMetadata>,
-  found: Findings,
-): Promise<void> {
+async function validateNode(node: ConfiguredNode, found: Findings): Promise<void> {
   const checked = new Set<string>();
   for (const use of [...node.methods.flatMap(({ uses }) => uses), ...node.unfence]) {
     const { agent, name } = use.device;
     const parameters = argumentsOf(use, node.name, 'validate-all');
     const input = inputOf(parameters);
-    if (agents.get(agent)?.actions.includes('validate-all') !== true || checked.has(input)) continue;
+    if (found.agents.get(agent)?.actions.includes('validate-all') !== true || checked.has(input)) continue;
     checked.add(input);
     const { ok, hasTimedOut, stdout, stderr } = await runAgent(findAgent(agent)!, [], input);
     const lines = messagesOf(withoutSecrets(`${stdout}\n${stderr}`, secretsOf(parameters)));

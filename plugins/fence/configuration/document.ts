@@ -1,7 +1,6 @@
 import { childrenOf } from 'chorale/sdk/engine';
 import type { ClusterElement } from 'chorale/sdk/engine';
 import { actionOf, switchesOff } from '../agents/arguments.js';
-import { DEFAULT_SETTINGS } from './types.js';
 import type {
   ConfiguredNode,
   Device,
@@ -103,25 +102,24 @@ function settingsOf(attributes: Readonly<Record<string, string>>, report: Report
     );
   const path = <T>(name: string, defaultValue: T): string | T =>
     read<string | T>(name, defaultValue, 'an absolute path', (text) => (text.startsWith('/') ? text : undefined));
-  const defaults = DEFAULT_SETTINGS;
   return {
     cleanStart: flag('clean_start'),
     skipUndefined: flag('skip_undefined'),
-    postJoinDelayMs: delay('post_join_delay', defaults.postJoinDelayMs),
-    postFailDelayMs: delay('post_fail_delay', defaults.postFailDelayMs),
-    twoNodeDelayMs: time('two_node_delay', defaults.twoNodeDelayMs),
-    retryMs: Math.max(MIN_RETRY_MS, time('override_time', defaults.retryMs)),
+    postJoinDelayMs: delay('post_join_delay', 6000),
+    postFailDelayMs: delay('post_fail_delay', 0),
+    twoNodeDelayMs: time('two_node_delay', 5000),
+    retryMs: Math.max(MIN_RETRY_MS, time('override_time', 3000)),
     agentTimeoutMs: read(
       'agent_timeout',
-      defaults.agentTimeoutMs,
+      120_000,
       'a positive number of seconds',
       (text) => millisecondsOf(text) || undefined,
     ),
-    monitorIntervalMs: time('monitor_interval', defaults.monitorIntervalMs),
-    watchdogSeconds: read('watchdog_timeout', defaults.watchdogSeconds, 'whole seconds from 2 to 999, or 0', (text) =>
+    monitorIntervalMs: time('monitor_interval', 600_000),
+    watchdogSeconds: read('watchdog_timeout', 0, 'whole seconds from 2 to 999, or 0', (text) =>
       /^(?!0*1$)\d{1,3}$/.test(text) ? Number(text) : undefined,
     ),
-    watchdogDevice: path('watchdog_device', defaults.watchdogDevice),
+    watchdogDevice: path('watchdog_device', '/dev/watchdog'),
     overridePath: path('override_path', undefined),
   };
 }

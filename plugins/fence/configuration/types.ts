@@ -60,19 +60,6 @@ export interface FenceConfiguration extends FenceSettings {
   readonly problems: readonly string[];
 }
 
-export const DEFAULT_SETTINGS: FenceSettings = {
-  cleanStart: false,
-  skipUndefined: false,
-  postJoinDelayMs: 6000,
-  postFailDelayMs: 0,
-  twoNodeDelayMs: 5000,
-  retryMs: 3000,
-  agentTimeoutMs: 120_000,
-  monitorIntervalMs: 600_000,
-  watchdogSeconds: 0,
-  watchdogDevice: '/dev/watchdog',
-};
-
 /** Gives the engine its configuration, and reports a reload. */
 export interface ConfigurationSource {
   read(): FenceConfiguration;

@@ -1,6 +1,5 @@
-import { isPrivileged, peerUserOf } from 'chorale/sdk/engine';
+import { isPrivileged, listenForRequests } from 'chorale/sdk/engine';
 import type { ListenOptions, ListeningSocket, Machine, PluginContext, Sockets } from 'chorale/sdk/engine';
-import { concat } from 'chorale/sdk/library';
 import type { ConfiguredNode } from '../configuration/types.js';
 import type { LocalNode } from '../local-node.js';
 import { NodeOperations } from '../operations.js';
@@ -45,32 +44,23 @@ export class FencedTools {
     this.fifo = path === undefined ? undefined : { path, socket: this.openFifo(path) };
   }
 
-  /** A connection carries one request. */
+  /** Reports a failure of the lock, and goes on without it. */
   private listen(options: ListenOptions, answer: (request: Request, uid?: number) => Uint8Array | undefined): void {
-    const { log } = this.context;
-    const pending = new Map<number, { readonly uid: number | undefined; bytes: Uint8Array }>();
-    const socket = this.sockets.listen({ ...options, exactLength: true, identify: true }, (event) => {
-      if (event.kind === 'listening') return;
-      if (event.kind === 'failed') {
+    const socket = listenForRequests(this.sockets, {
+      ...options,
+      exactLength: true,
+      identify: true,
+      isPrivileged: (uid) => uid === 0,
+      failed: (why) => {
         const { lockFile, ...unlocked } = options;
         const remedy = 'Further daemons of one host need their own run_dir and socket_prefix in the service section';
         const what = lockFile === undefined ? `connect at ${options.path}` : 'join';
-        log.log('warning', `fence_tool cannot ${what}: ${event.why}. ${remedy}`);
+        this.context.log.log('warning', `fence_tool cannot ${what}: ${why}. ${remedy}`);
         socket.close();
-        return lockFile === undefined ? undefined : this.listen(unlocked, answer);
-      }
-      const { connection } = event;
-      if (event.kind === 'connected')
-        return void pending.set(connection, { uid: peerUserOf(event), bytes: new Uint8Array(0) });
-      const peer = pending.get(connection);
-      if (event.kind === 'ended' || peer === undefined) return void pending.delete(connection);
-      peer.bytes = concat([peer.bytes, event.bytes]);
-      const request = requestIn(peer.bytes);
-      if (request === undefined) return;
-      pending.delete(connection);
-      const reply = request === 'invalid' ? undefined : answer(request, peer.uid);
-      if (reply !== undefined) socket.write(connection, reply);
-      socket.end(connection);
+        if (lockFile !== undefined) this.listen(unlocked, answer);
+      },
+      parse: requestIn,
+      serve: (request, peer) => peer.end(answer(request, peer.uid)),
     });
   }
 

@@ -1,13 +1,5 @@
-import {
-  CommandError,
-  CommandExit,
-  countOption,
-  messageOf,
-  plainJson,
-  show,
-  withExamples,
-  withJson,
-} from 'chorale/sdk/cli';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CommandError, CommandExit, countOption, plainJson, show, withExamples, withJson } from 'chorale/sdk/cli';
 import type { Command, CommandContext, CommandFamily, CountOption, JsonOption } from 'chorale/sdk/cli';
 import { problemText } from '../configuration/types.js';
 import { fullNameOf } from '../types.js';
@@ -93,21 +85,17 @@ function addEvents(family: Command, context: CommandContext): void {
     .description('Prints each event when it happens, until Ctrl-C.')
     .addOption(countOption('end after this many events'))
     .action(async ({ json, count = Infinity }: JsonOption & CountOption) => {
-      const stop = io.untilInterrupted();
+      const counted = new AbortController();
+      const signal = AbortSignal.any([io.untilInterrupted(), counted.signal]);
       let left = count;
-      let wake = (): void => undefined;
-      stop.addEventListener('abort', () => wake());
       const print = (event: ManagerEvent): void => {
         if (left-- > 0) io.out(json ? plainJson(event) : eventLine(event, io.style));
-        if (left === 0) wake();
+        if (left === 0) counted.abort();
       };
       await follow(context, async (client) => {
         await client.subscribe(print);
-        while (!stop.aborted && left > 0) {
-          await new Promise<void>((resolve) => {
-            const timer = setTimeout(resolve, POLL_MS);
-            wake = () => resolve(clearTimeout(timer));
-          });
+        while (!signal.aborted) {
+          await sleep(POLL_MS, undefined, { signal }).catch(() => undefined);
           await client.status();
         }
       });
@@ -125,9 +113,7 @@ function addPreview(family: Command, context: CommandContext): void {
     .action(async (file: string, json: JsonOption) => {
       const { readConfigurationFile } = await import('./read-file.js');
       const status = await query(context, (client) => client.status());
-      const { document, configuration } = await readConfigurationFile(file, status.nodeId).catch((error: unknown) => {
-        throw new CommandError(CommandExit.FAILED, messageOf(error));
-      });
+      const { document, configuration } = await readConfigurationFile(file, status.nodeId);
       // The daemon's findings have no line numbers, so those of the file come first.
       const [errors, warnings] = [configuration.errors.map(problemText), configuration.warnings.map(problemText)];
       const planned = errors.length > 0 ? undefined : await follow(context, (client) => client.preview(document));

@@ -1,21 +1,9 @@
 import type { Resource, RmConfiguration, Service, ServiceChange } from './types.js';
 
-interface Lists {
-  readonly stop: string[];
-  readonly start: string[];
-  readonly reconfigure: string[];
-  readonly reasons: string[];
-}
+type Lists = Record<'stop' | 'start' | 'reconfigure', string[]>;
 
-/** The settings that change without an agent, by the attributes that a user writes for them. */
-const RESOURCE_SETTINGS = {
-  actions: 'action',
-  enforceTimeouts: '__enforce_timeouts',
-  keepsProcesses: '__keep_processes',
-  subtree: '__independent_subtree',
-  restartLimit: '__max_restarts',
-  failureLimit: '__max_failures',
-} as const;
+/** The settings that change without an agent. */
+const SETTINGS = ['actions', 'enforceTimeouts', 'keepsProcesses', 'subtree', 'restartLimit', 'failureLimit'] as const;
 
 type Services = Pick<RmConfiguration, 'services'>;
 
@@ -24,10 +12,11 @@ export function changesOf(before: Services, after: Services): ServiceChange[] {
   const old = new Map(before.services.map((service) => [service.name, service]));
   const kept = new Set(after.services.map(({ name }) => name));
   const removed = before.services.filter(({ name }) => !kept.has(name));
+  const touched = after.services.filter((service) => !isSameService(old.get(service.name), service));
   return [
     ...removed.map((service) => changeOf(service, undefined)),
-    ...after.services.map((service) => changeOf(old.get(service.name), service)),
-  ].filter(({ reasons }) => reasons.length > 0);
+    ...touched.map((service) => changeOf(old.get(service.name), service)),
+  ];
 }
 
 export function changedParameters(before: Resource, after: Resource): string[] {
@@ -49,48 +38,35 @@ export function counterpartsOf(these: readonly Resource[], those: readonly Resou
 }
 
 function changeOf(before: Service | undefined, after: Service | undefined): ServiceChange {
-  const lists: Lists = { stop: [], start: [], reconfigure: [], reasons: [] };
+  const lists: Lists = { stop: [], start: [], reconfigure: [] };
   if (before !== undefined && (after !== undefined || before.destroyOnDelete))
     listStops(before.root, after?.root, lists);
   if (after !== undefined) listStarts(before?.root, after.root, lists);
-  const service = (after ?? before)!.name;
-  if (after === undefined) return { service, kind: 'removed', ...lists, reasons: [`${service}: removed`] };
-  if (before === undefined) return { service, kind: 'added', ...lists };
-  const { domain } = after;
-  if (domain !== undefined && domain.name === before.domain?.name && !isSame(domain, before.domain))
-    lists.reasons.push(`failover domain ${domain.name} changed`);
-  if ((domain === undefined) !== (before.domain === undefined) && lists.reasons.length === 0)
-    lists.reasons.push(`failover domain ${(domain ?? before.domain)!.name} ${domain ? 'added' : 'removed'}`);
-  return { service, kind: 'changed', ...lists };
+  const kind = after === undefined ? 'removed' : before === undefined ? 'added' : 'changed';
+  return { service: (after ?? before)!.name, kind, ...lists };
 }
 
 function listStops(before: Resource, after: Resource | undefined, lists: Lists): void {
-  if (after === undefined) lists.reasons.push(`${before.id}: removed`);
   if (after === undefined || needsRestart(before, after)) return void lists.stop.push(...inStopOrder(before));
   const counterparts = counterpartsOf(before.children, after.children);
   for (const at of before.stopOrder) listStops(before.children[at]!, after.children[counterparts[at]!], lists);
 }
 
 function listStarts(before: Resource | undefined, after: Resource, lists: Lists): void {
-  const changed = before === undefined ? [] : differences(before, after);
-  if (before === undefined) lists.reasons.push(`${after.id}: added`);
-  else if (changed.length > 0) lists.reasons.push(`${after.id}: ${changed.join(', ')} changed`);
   if (before === undefined || needsRestart(before, after)) return void lists.start.push(...inStartOrder(after));
   if (changedParameters(before, after).length > 0) lists.reconfigure.push(after.id);
   const counterparts = counterpartsOf(after.children, before.children);
-  const kept = counterparts.filter((at) => at >= 0);
-  if (kept.some((at, position) => at < (kept[position - 1] ?? 0)))
-    lists.reasons.push(`${after.id}: the order of its children changed, which applies from the next start or stop`);
   for (const [at, child] of after.children.entries()) listStarts(before.children[counterparts[at]!], child, lists);
 }
 
-function differences(before: Resource, after: Resource): string[] {
-  const settings = Object.keys(RESOURCE_SETTINGS) as (keyof typeof RESOURCE_SETTINGS)[];
-  return [
-    ...(isSame(before.agent, after.agent) ? [] : ['agent']),
-    ...changedParameters(before, after),
-    ...settings.filter((key) => !isSame(before[key], after[key])).map((key) => RESOURCE_SETTINGS[key]),
-  ];
+function isSameService(before: Service | undefined, after: Service): boolean {
+  return before !== undefined && isSame(before.domain, after.domain) && isSameTree(before.root, after.root);
+}
+
+function isSameTree(before: Resource, after: Resource): boolean {
+  if (changedParameters(before, after).length > 0 || before.children.length !== after.children.length) return false;
+  if (!(['id', 'agent', ...SETTINGS] as const).every((key) => isSame(before[key], after[key]))) return false;
+  return before.children.every((child, at) => isSameTree(child, after.children[at]!));
 }
 
 function inStartOrder({ id, children }: Resource): string[] {

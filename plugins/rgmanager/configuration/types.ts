@@ -128,8 +128,6 @@ export interface ServiceChange {
   readonly start: readonly string[];
   /** The resources that get new parameters while they keep running. */
   readonly reconfigure: readonly string[];
-  /** One line for each cause, such as `fs:data: options changed`. They name attributes, never values. */
-  readonly reasons: readonly string[];
 }
 
 export const EMPTY_CONFIGURATION: RmConfiguration = {

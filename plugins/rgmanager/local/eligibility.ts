@@ -1,24 +1,16 @@
-import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
+import type { Timer } from 'chorale/sdk/engine';
 import type { Service } from '../configuration/types.js';
 import { stopTimeMsOf } from '../node/calls.js';
-import type { LocalRunner } from '../node/runner.js';
 import type { Presence } from '../node/types.js';
+import type { Dependencies } from './dependencies.js';
 
 const RECHECK_MS = 10_000;
 /** An agent that keeps to its timeout ends within this further time. */
 const MARGIN_MS = 1000;
 
-export interface EligibilityDependencies {
-  readonly runner: LocalRunner;
-  readonly clock: Clock;
-  readonly log: Logger;
-  /** Undefined if the service is no longer configured. */
-  definitionOf(name: string): Service | undefined;
-  /** The cluster has given this node no task for the service, which is not frozen. */
-  mayRecheck(name: string): boolean;
+export interface EligibilityDependencies extends Dependencies {
   /** A part of a service runs here after all. */
   found(): void;
-  changed(): void;
 }
 
 /** The services that this node does not hold, and whose agents cannot tell that they are stopped. It takes none of them. */
@@ -79,15 +71,19 @@ export class Eligibility {
   }
 
   private recheck(name: string): void {
-    const { runner, definitionOf, mayRecheck, found, changed } = this.dependencies;
-    const service = definitionOf(name);
+    const { runner, configurations, cluster, nodeId, found, changed } = this.dependencies;
+    const service = name in cluster().state.services ? configurations.definitionOf(name) : undefined;
+    const mayRecheck = (): boolean => {
+      const record = cluster().state.services[name];
+      return record !== undefined && !(nodeId in record.tasks) && !cluster().has(record, 'frozen');
+    };
     if (this.busy.has(name)) return;
     if (service === undefined) return void this.reasons.delete(name);
-    if (!mayRecheck(name)) return;
+    if (!mayRecheck()) return;
     this.busy.add(name);
     runner.probe(service, (presence) => {
       this.busy.delete(name);
-      if (!mayRecheck(name)) return;
+      if (!mayRecheck()) return;
       const isUnclear = presence === 'unclear' || presence === 'dependent';
       if (isUnclear && !this.tried.has(service)) return this.clean(service, presence);
       runner.release(name);

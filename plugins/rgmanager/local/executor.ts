@@ -76,8 +76,7 @@ export class Executor {
       },
       partial: (name, isPartial) => this.announce(name, isPartial ? 'partial' : 'whole'),
     });
-    const { context, nodeId, configurations, cluster, changed } = dependencies;
-    const common = { runner: this.runner, clock: context.clock, log: context.log, changed };
+    const { context, cluster, changed } = dependencies;
     // Probes that were answered without the records are repeated.
     const loaded = (): void => {
       if (this.jobs.isEmpty) return;
@@ -85,19 +84,12 @@ export class Executor {
       this.generation++;
     };
     const holdings = (this.holdings = new Holdings(context, cluster, { loaded, changed }));
-    this.orphans = new Orphans({ ...common, holdings, stop: (service, done) => this.stop(service, done) });
-    this.eligibility = new Eligibility({
-      ...common,
-      definitionOf: (name) => (name in cluster().state.services ? configurations.definitionOf(name) : undefined),
-      mayRecheck: (name) => {
-        const record = cluster().state.services[name];
-        return record !== undefined && !(nodeId in record.tasks) && !cluster().has(record, 'frozen');
-      },
-      found: () => this.generation++,
-    });
-    this.leftovers = new Leftovers({ nodeId, configurations, cluster, holdings, orphans: this.orphans });
+    const common = { ...dependencies, runner: this.runner, clock: context.clock, log: context.log, holdings };
+    this.orphans = new Orphans({ ...common, stop: (service, done) => this.stop(service, done) });
+    this.eligibility = new Eligibility({ ...common, found: () => this.generation++ });
+    this.leftovers = new Leftovers({ ...common, orphans: this.orphans });
     this.jobs = new Jobs({ ...dependencies, generation: () => this.generation });
-    this.rules = new ProbeRules({ nodeId, configurations, holdings, eligibility: this.eligibility });
+    this.rules = new ProbeRules({ ...common, eligibility: this.eligibility });
   }
 
   get services(): Service[] {

@@ -1,8 +1,6 @@
-import type { Cluster } from '../model/cluster.js';
 import type { ServiceRecord } from '../model/state.js';
 import { resourceIdsOf } from './configurations.js';
-import type { Configurations } from './configurations.js';
-import type { Holdings } from './holdings.js';
+import type { Dependencies } from './dependencies.js';
 import type { Job } from './jobs.js';
 import type { Orphans } from './orphans.js';
 
@@ -12,14 +10,6 @@ interface Leftover {
   readonly service: string;
 }
 
-export interface LeftoversDependencies {
-  readonly nodeId: number;
-  readonly configurations: Configurations;
-  readonly holdings: Holdings;
-  readonly orphans: Orphans;
-  cluster(): Cluster;
-}
-
 /**
  * The resources that were removed or moved while this node's daemon was down. The cluster orders such changes itself only if it has
  * seen both configurations.
@@ -27,7 +17,7 @@ export interface LeftoversDependencies {
 export class Leftovers {
   private all: readonly Leftover[] = [];
 
-  constructor(private readonly dependencies: LeftoversDependencies) {}
+  constructor(private readonly dependencies: Dependencies & { readonly orphans: Orphans }) {}
 
   /** The services and resources that will not stop without an operator, each with the reason. */
   get unmanaged(): (readonly [what: string, reason: string])[] {

@@ -1,19 +1,12 @@
-import type { Clock, Logger } from 'chorale/sdk/engine';
 import type { Service } from '../configuration/types.js';
 import type { Cluster } from '../model/cluster.js';
-import type { LocalRunner } from '../node/runner.js';
 import type { Outcome } from '../node/types.js';
-import type { Holdings } from './holdings.js';
+import type { Dependencies } from './dependencies.js';
 
 const RETRY_MS = 30_000;
 
-export interface OrphansDependencies {
-  readonly runner: LocalRunner;
-  readonly holdings: Holdings;
-  readonly clock: Clock;
-  readonly log: Logger;
+export interface OrphansDependencies extends Dependencies {
   stop(service: Service, done: (outcome: Outcome) => void): void;
-  changed(): void;
 }
 
 /** Stops the services that have a start record and that the cluster does not know, such as those removed while the daemon was down. */

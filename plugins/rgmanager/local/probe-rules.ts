@@ -2,19 +2,11 @@ import type { Service } from '../configuration/types.js';
 import type { Cluster } from '../model/cluster.js';
 import type { Finding, ServiceRecord } from '../model/state.js';
 import type { Presence } from '../node/types.js';
-import type { Configurations } from './configurations.js';
+import type { Dependencies } from './dependencies.js';
 import { hasUnknownOwner } from './derived-flags.js';
 import type { Eligibility } from './eligibility.js';
-import type { Holdings } from './holdings.js';
 
 export type Verdict = readonly [finding: Finding, text?: string];
-
-export interface ProbeRulesDependencies {
-  readonly nodeId: number;
-  readonly configurations: Configurations;
-  readonly holdings: Holdings;
-  readonly eligibility: Eligibility;
-}
 
 /** Decides what a probe proves, from its result and the service's start record. `mixed` makes the cluster order a stop. */
 export class ProbeRules {
@@ -28,7 +20,7 @@ export class ProbeRules {
   /** By service that may run without a record: the digest of the definition that started it. */
   private readonly digests = new Map<string, string>();
 
-  constructor(private readonly dependencies: ProbeRulesDependencies) {}
+  constructor(private readonly dependencies: Dependencies & { readonly eligibility: Eligibility }) {}
 
   /** The service has no record, but the cluster says that an earlier engine had it here. */
   isUnrecorded(cluster: Cluster, record: ServiceRecord): boolean {

@@ -1,4 +1,3 @@
-import { concat } from 'chorale/sdk/library';
 import { RESULT_NUMBERS, STATE_NUMBERS } from '../types.js';
 import type { ManagerRequest, RequestResult, ServiceStatus } from '../types.js';
 
@@ -49,34 +48,18 @@ export interface ToolRequest {
   readonly action?: { readonly number: number; readonly service: string; readonly nodeId: number };
 }
 
-/** Splits a connection's bytes into requests. */
-export class RequestReader {
-  private rest = new Uint8Array(0);
-
-  /** Undefined if the bytes are not of this protocol. */
-  read(bytes: Uint8Array): ToolRequest[] | undefined {
-    let all = concat([this.rest, bytes]);
-    const requests: ToolRequest[] = [];
-    while (all.length >= FRAME_BYTES) {
-      const length = viewOf(all).getUint32(0, true);
-      if (all[4] !== CONTROL_DATA || length < HEADER_BYTES || length > MAX_MESSAGE_BYTES) return undefined;
-      if (all.length < FRAME_BYTES + length) break;
-      const request = requestOf(all.subarray(FRAME_BYTES, FRAME_BYTES + length));
-      if (request === undefined) return undefined;
-      requests.push(request);
-      all = all.subarray(FRAME_BYTES + length);
-    }
-    this.rest = all.slice();
-    return requests;
-  }
-}
-
-function requestOf(message: Uint8Array): ToolRequest | undefined {
+/** The first request of a connection; undefined while it is incomplete. */
+export function requestIn(bytes: Uint8Array): ToolRequest | 'invalid' | undefined {
+  if (bytes.length < FRAME_BYTES) return undefined;
+  const length = viewOf(bytes).getUint32(0, true);
+  if (bytes[4] !== CONTROL_DATA || length < HEADER_BYTES || length > MAX_MESSAGE_BYTES) return 'invalid';
+  if (bytes.length < FRAME_BYTES + length) return undefined;
+  const message = bytes.subarray(FRAME_BYTES, FRAME_BYTES + length);
   const view = viewOf(message);
-  if (view.getUint32(0) !== HEADER_MAGIC || view.getUint32(4) !== message.length) return undefined;
+  if (view.getUint32(0) !== HEADER_MAGIC || view.getUint32(4) !== length) return 'invalid';
   const header = { command: view.getUint32(8), argument: view.getUint32(12) };
   if (header.command !== Command.ACTION) return header;
-  if (message.length < ACTION_BYTES) return undefined;
+  if (message.length < ACTION_BYTES) return 'invalid';
   const name = message.subarray(HEADER_BYTES, FIELDS);
   const service = new TextDecoder().decode(name.includes(0) ? name.subarray(0, name.indexOf(0)) : name);
   return { ...header, action: { number: view.getUint32(FIELDS), service, nodeId: view.getUint32(FIELDS + 8) } };

@@ -28,7 +28,7 @@ function running(model: string, units: number, instances: number, more: object =
 /** What each unit does: `a1 s2` works on S1 and stands by for S2. */
 function roles({ model }: World): string[] {
   const letters = { [HaState.ACTIVE]: 'a', [HaState.STANDBY]: 's', [HaState.QUIESCED]: 'q', [HaState.QUIESCING]: 'e' };
-  return [...model.cluster.units()].map(({ assignments }) =>
+  return [...model.cluster.units].map(({ assignments }) =>
     assignments
       .map(([name, { ha }]) => `${letters[ha]}${/S(\d)/.exec(name)![1]}`)
       .sort()
@@ -143,7 +143,7 @@ function otherModelRows(table: ConformanceTable): void {
   const nWay = (): World =>
     running('nway', 3, 3, { group: { maxActive: 2, maxStandby: 4 }, everyInstance: { standby: 2 } });
   const ranks = ({ model }: World, instance: string): string[] =>
-    [...model.cluster.units()].flatMap(({ configuration, state }) => {
+    [...model.cluster.units].flatMap(({ configuration, state }) => {
       const rank = state.assignments[`safSi=${instance},safApp=A`]?.rank ?? 0;
       return rank > 0 ? [`${configuration.name} ${rank}`] : [];
     });

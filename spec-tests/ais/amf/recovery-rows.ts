@@ -239,7 +239,7 @@ function repairRows(table: ConformanceTable): void {
     return world;
   };
   const rolesOf = (world: World): string[] =>
-    [...world.model.cluster.units()].map(({ assignments }) => assignments.map(([, { ha }]) => ha).join());
+    [...world.model.cluster.units].map(({ assignments }) => assignments.map(([, { ha }]) => ha).join());
 
   table.row(['AMF-ESC-12', 'AMF-ESC-14'], 'a unit is repaired, and stands by', () => {
     expect(rolesOf(failed({}))).to.deep.equal(['2', '1']);

@@ -77,13 +77,13 @@ export const UPDATE_RULES: Readonly<Record<string, () => void>> = {
     ]);
     expect(before.services.map(({ initOnAdd }) => initOnAdd)).to.deep.equal([true, false, true]);
   },
-  'a preview names the attributes and domains that changed, and no value'() {
+  'a preview lists a service whose password or domain has changed, and no value'() {
     const version = (password: string, node: string) =>
       valid(`<failoverdomains><failoverdomain name="d"><failoverdomainnode name="${node}"/></failoverdomain></failoverdomains>
         <service name="s" domain="d">${app('a', `password="${password}"`)}</service>`);
-    expect(changesOf(version('one', 'n1'), version('two', 'n2'))[0]!.reasons).to.deep.equal([
-      'app:a: password changed',
-      'failover domain d changed',
-    ]);
+    const before = version('one', 'n1');
+    const change = { service: 'service:s', kind: 'changed', stop: [], start: [], reconfigure: [] };
+    expect(changesOf(before, version('one', 'n2'))).to.deep.equal([change]);
+    expect(changesOf(before, version('two', 'n1'))).to.deep.equal([{ ...change, stop: ['app:a'], start: ['app:a'] }]);
   },
 };

@@ -14,12 +14,10 @@ export interface ClusterManager {
   pollQuorumDevice(available: boolean): Promise<void>;
   unregisterQuorumDevice(): Promise<void>;
   killNode(nodeId: number): Promise<void>;
-  /** Leaves the cluster, ignoring vetoes. */
-  leave(): Promise<void>;
-  /** Ids of the nodes that are members now. */
-  members(): Promise<readonly number[]>;
-  /** Notifies all nodes that this node's disk I/O hangs, so that they give it more time. */
-  reportHung(operation: DiskOperation): void;
+  leave(options: { isForced: boolean }): Promise<void>;
+  nodes(): Promise<readonly { readonly id: number; readonly state: number }[]>;
+  /** Sends to the quorum disk's program on all nodes. */
+  sendData(message: Uint8Array): void;
 }
 
 /** The operation that hangs, as encoded on the wire. */

@@ -1,5 +1,7 @@
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
 import { messageOf } from 'chorale/sdk/library';
+import { numbers } from '../../libcman/fields.js';
+import { NodeState } from '../../libcman/protocol.js';
 import { DiskState, idleBlock, readNodeBlock, writeNodeBlock } from '../layout-status.js';
 import type { NodeBlock } from '../layout-status.js';
 import { DiskOperation, neededScore } from './contracts.js';
@@ -8,7 +10,9 @@ import { Member } from './member.js';
 import type { Turn } from './member.js';
 import type { Report } from './report.js';
 import { Wait } from './wait.js';
-import { WriteTimes } from './write-times.js';
+
+/** The weight of a write in the moving average of their latency. */
+const SAMPLE_WEIGHT = 1 / 8;
 
 export interface KeeperBindings {
   readonly node: number;
@@ -50,10 +54,10 @@ export class Keeper {
   private readonly wait: Wait;
   /** Runs while the last cycle's result is valid. */
   private readonly lease: Timer;
-  /** Runs while disk I/O is outstanding. */
+  /** Runs while disk I/O is outstanding. It then notifies all nodes, so that they give this one more time. */
   private readonly hung: Timer;
   private operation: DiskOperation = DiskOperation.READ;
-  private readonly writes = new WriteTimes();
+  private readonly latency = { lastWriteUs: 0, averageWriteUs: 0 };
   private running: Promise<void> | undefined;
   private lastTime = 0;
   private badCycles = 0;
@@ -73,7 +77,7 @@ export class Keeper {
     this.votes = rules.masterWins ? 0 : rules.votes;
     this.wait = new Wait(clock);
     this.lease = clock.timer(() => this.leaseExpired());
-    this.hung = clock.timer(() => given.cman.reportHung(this.operation));
+    this.hung = clock.timer(() => given.cman.sendData(numbers(this.operation)));
   }
 
   /** Rejects with a KeeperError on a fatal error, after which the disk's votes do not count on this node. */
@@ -104,7 +108,7 @@ export class Keeper {
       ...{ votes, reboot, stopCman, ioTimeout, paranoid, allowKill, maxErrorCycles },
       masterWins: masterWins && this.rules.masterWins,
     };
-    this.member.follow(this.rules);
+    this.member.rules = this.rules;
   }
 
   /** Another node reports that its disk I/O hangs. */
@@ -148,12 +152,13 @@ export class Keeper {
   private async cycle(started: number): Promise<void> {
     const { clock, disk, cman, score, report } = this.given;
     try {
-      const answered = cman.members().catch((error: unknown) => {
+      const answered = cman.nodes().catch((error: unknown) => {
         throw new KeeperError(`cman does not answer: ${messageOf(error)}`);
       });
-      const [sectors, members] = await Promise.all([this.timed(DiskOperation.READ, disk.read()), answered]);
+      const [sectors, nodes] = await Promise.all([this.timed(DiskOperation.READ, disk.read()), answered]);
       // The data is too old to act on.
       if (clock.now() - started > this.leaseMs) return;
+      const members = nodes.filter(({ id, state }) => id > 0 && state === NodeState.MEMBER).map(({ id }) => id);
       const blocks = sectors.map((sector, index) => readNodeBlock(sector, index + 1));
       const turn = this.member.cycle({ blocks, members, score: score() });
       await this.act(turn, members, started);
@@ -204,15 +209,14 @@ export class Keeper {
     const { clock, disk, node, incarnation, unixTime } = this.given;
     // The timestamp is the heartbeat, so it must change even if the wall clock is set back.
     this.lastTime = Math.max(unixTime(), this.lastTime + 1);
-    const { averageWriteUs, lastWriteUs } = this.writes;
-    const own: NodeBlock = {
-      ...{ node, writer: node, time: this.lastTime, incarnation, averageWriteUs, lastWriteUs },
-      ...this.member.blockFields,
-    };
+    const { latency, lastTime: time } = this;
+    const own: NodeBlock = { node, writer: node, time, incarnation, ...latency, ...this.member.blockFields };
     this.member.wrote(undefined);
     const began = clock.now();
     await this.timed(DiskOperation.WRITE, disk.write(node, writeNodeBlock(own, disk.sectorBytes)));
-    this.writes.add(clock.now() - began);
+    const weight = latency.lastWriteUs === 0 ? 1 : SAMPLE_WEIGHT;
+    latency.lastWriteUs = Math.round(1000 * (clock.now() - began));
+    latency.averageWriteUs += Math.round(weight * (latency.lastWriteUs - latency.averageWriteUs));
     this.member.wrote(own);
   }
 
@@ -266,7 +270,7 @@ export class Keeper {
   private async leaveCluster(reason: string): Promise<void> {
     this.fail(`${reason}: this node leaves the cluster`);
     try {
-      await this.given.cman.leave();
+      await this.given.cman.leave({ isForced: true });
     } catch (error) {
       this.restart(`${reason}, and cman failed to stop: ${messageOf(error)}`);
     }

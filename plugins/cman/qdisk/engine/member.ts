@@ -57,7 +57,7 @@ export class Member {
 
   constructor(
     private readonly node: number,
-    private rules: Rules,
+    public rules: Rules,
     private readonly log: Logger,
   ) {
     this.peers = Array.from({ length: MAX_NODES }, (_, index) => index + 1)
@@ -86,10 +86,6 @@ export class Member {
   get blockFields(): BlockFields {
     const { state, visible, admitted: quorate } = this;
     return { state, ...this.bidding.blockFields, visible, quorate };
-  }
-
-  follow(rules: Rules): void {
-    this.rules = rules;
   }
 
   /** Another node reports hung disk I/O, so it is not dead. */

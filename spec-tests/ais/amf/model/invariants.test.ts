@@ -63,7 +63,7 @@ class Story {
     for (const one of this.world.model.cluster.all()) {
       if ('admin' in one.state) one.state.admin = AdminState.UNLOCKED;
     }
-    for (const unit of this.world.model.cluster.units()) this.repaired(unit.name);
+    for (const unit of this.world.model.cluster.units) this.repaired(unit.name);
     // The model has not seen the unlocking; this has it look at everything.
     this.world.nodes(...range(this.units));
     this.settle();
@@ -73,7 +73,7 @@ class Story {
   private happens(): void {
     const { random, world } = this;
     const components = [...world.model.cluster.components.values()];
-    const units = [...world.model.cluster.units()];
+    const units = [...world.model.cluster.units];
     const instances = [...world.model.cluster.instances.values()];
     const what = random.below(10);
     if (what < 4) {
@@ -140,7 +140,7 @@ class Story {
         expect(active.size, `${[...active].map((one) => one.name).join(' and ')} work on ${name}`).to.be.at.most(most);
       }
     }
-    for (const unit of cluster.units()) {
+    for (const unit of cluster.units) {
       const states = unit.assignments.filter(([, { ends }]) => !ends).map(([, { ha }]) => ha);
       const isBoth = states.includes(HaState.ACTIVE) && states.includes(HaState.STANDBY);
       if (this.model === 'nplusm' || this.model === '2n')
@@ -153,8 +153,8 @@ class Story {
   /** What holds when all is well again, and quiet. */
   private complete(): void {
     const { model } = this.world;
-    for (const unit of model.cluster.units()) expect(unit.presence, unit.name).to.equal(Presence.INSTANTIATED);
-    const [group] = [...model.cluster.groups()];
+    for (const unit of model.cluster.units) expect(unit.presence, unit.name).to.equal(Presence.INSTANTIATED);
+    const [group] = [...model.cluster.groups];
     expect(model.isStable(group!), 'nothing is under way').to.equal(true);
     const { maxActive } = group!.configuration;
     const room = this.model === 'noredundancy' ? this.units : this.units * Math.min(maxActive, group!.instances.length);
