@@ -125,7 +125,7 @@ function remedyForNoDaemon({ instance, socket }: DaemonChoice): string {
   if (corosync !== undefined) return corosyncIsRunning(corosync);
   return (
     'Start it with "choraled" (or "systemctl start choraled"); ' +
-    'select another one with --instance NAME or --socket PATH; or try "chorale demo"'
+    'select another one with --instance NAME or --socket PATH; or try "chorale demo" or "chorale dev"'
   );
 }
 

@@ -15,7 +15,7 @@ describe('docs/programming/plugins.md', () => {
   it('has a plugin whose numbers have no gap and no repetition across a power loss', async () => {
     const page = readFileSync(join(ROOT, 'docs/programming/plugins.md'), 'utf8');
     const file = join(ROOT, `.docs-${process.pid}-serial.ts`);
-    writeFileSync(file, /```js\n([^]*?)```/.exec(page)![1]!);
+    writeFileSync(file, /```js\n\/\/ serial.mjs\n([^]*?)```/.exec(page)![1]!);
     const serial = (await import(file).finally(() => rmSync(file))) as Serial;
     const cluster = new SimulatedCluster({ nodes: [1, 2, 3], plugins: () => [serial.default], coreServices: true });
     try {

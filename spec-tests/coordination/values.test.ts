@@ -84,7 +84,7 @@ describe('connect', () => {
     const { code, message } = await failure({ path: '/nonexistent/choraled.sock' });
     expect([code, message]).to.deep.equal([
       'UNAVAILABLE',
-      'no daemon listens at /nonexistent/choraled.coordination: start choraled',
+      'no daemon listens at /nonexistent/choraled.coordination: start choraled, or "chorale dev" for development',
     ]);
   });
 });

@@ -12,6 +12,7 @@ import type { ConnectOptions } from '../../core/client/connect.js';
 import type { SignalName } from '../../core/client/sam/channel.js';
 import type { NodeStatus } from '../../core/protocol/node-status.js';
 import { readReport } from './report.js';
+import type { EmbeddedOptions, StartNodeOptions } from '../../core/client/embedded/options.js';
 import type { Report } from './report.js';
 import type { Shape } from './interface.js';
 
@@ -25,6 +26,7 @@ export type Proofs =
   | Assignable<SignalName, NodeJS.Signals>
   | Assignable<Readonly<Record<string, string | undefined>>, NodeJS.ProcessEnv>
   | Assignable<TakeOptions, Pick<WaitOptions, 'signal'>>
+  | Assignable<EmbeddedOptions, StartNodeOptions>
   | Assignable<Bytes, Uint8Array>
   | Assignable<CmapInput, CmapTypes>
   | Assignable<MsgMessageInput, MsgMessage>
@@ -43,6 +45,7 @@ const WIDER: Readonly<Record<string, string>> = {
   ConnectOptions: 'LibraryOptions',
   'NodeJS.Signals': 'SignalName',
   'NodeJS.ProcessEnv': 'Environment',
+  StartNodeOptions: 'EmbeddedOptions',
   Uint8Array: 'Bytes',
   "?Pick<WaitOptions, 'signal'>": '?TakeOptions',
   MsgMessage: 'MsgMessageInput',

@@ -13,7 +13,7 @@ import { ClusterError } from '../../protocol/cluster-error.js';
 import type { LibraryBindings } from '../ais/library.js';
 import { blockThread } from '../session/daemon-bindings.js';
 import { settingsOf } from './options.js';
-import type { StartNodeOptions } from './options.js';
+import type { EmbeddedOptions } from './options.js';
 import { connectToThread, nodeHasStopped } from './port-wire.js';
 
 /** A CommonJS bundle has no URL. */
@@ -82,7 +82,7 @@ export class EmbeddedNode implements LibraryBindings {
   }
 
   /** @internal Resolves when the node runs, before it has formed a ring. */
-  static async start(options: StartNodeOptions, socketPath?: string): Promise<EmbeddedNode> {
+  static async start(options: EmbeddedOptions, socketPath?: string): Promise<EmbeddedNode> {
     const settings = settingsOf(options);
     const file = threadFile();
     const { log = (line: string) => void process.stderr.write(`chorale ${settings.self.name}: ${line}\n`) } = options;

@@ -25,8 +25,8 @@ export interface StartNodeOptions {
   readonly port?: number;
   /** Directives of corosync.conf's `totem` section, such as `{ host_timeout: 2000 }`. */
   readonly totem?: Readonly<Record<string, string | number>>;
-  /** Plugins to load, as named in `service` sections, or by the URLs of their files. */
-  readonly services?: readonly (string | URL)[];
+  /** Plugins to load, as named in `service` sections. */
+  readonly services?: readonly string[];
   /** Also serves other programs on this host under this name, such as `chorale status -i NAME`. */
   readonly instance?: string;
   /** Receives each line of the node's log. Default: standard error. */
@@ -34,6 +34,9 @@ export interface StartNodeOptions {
   /** The least severity that is logged. Default: `warning`. */
   readonly logLevel?: Severity;
 }
+
+/** Also names plugins by the URLs of their files. It is a type of its own, because programs read the strings of the released one. */
+export type EmbeddedOptions = Omit<StartNodeOptions, 'services'> & { readonly services?: readonly (string | URL)[] };
 
 const OPTION_NAMES = ['name', 'nodes', 'key', 'stateDir', 'port', 'totem', 'services', 'instance', 'log', 'logLevel'];
 const DEFAULT_PORT = 5405;
@@ -45,11 +48,11 @@ const KEY_FILE_BYTES = 128;
 const NAME = /^[A-Za-z0-9_:][\w.:-]{0,252}$/;
 
 /** Checks what the configuration's own checks could not explain in terms of the options. Throws INVALID_ARGUMENT. */
-export function settingsOf(options: StartNodeOptions): Omit<EmbeddedSettings, 'stateDir'> & { stateDir?: string } {
+export function settingsOf(options: EmbeddedOptions): Omit<EmbeddedSettings, 'stateDir'> & { stateDir?: string } {
   if (!isRecord(options)) refuse('the options must be an object, such as { name, nodes, key, stateDir }');
   const unknown = Object.keys(options).find((name) => !OPTION_NAMES.includes(name));
   if (unknown !== undefined) refuse(`there is no option "${unknown}"; the options are ${OPTION_NAMES.join(', ')}`);
-  const { stateDir, instance, port = DEFAULT_PORT, services = [], logLevel = 'warning' } = options as StartNodeOptions;
+  const { stateDir, instance, port = DEFAULT_PORT, services = [], logLevel = 'warning' } = options as EmbeddedOptions;
   for (const name of ['name', 'stateDir', 'instance'] as const) {
     if (options[name] !== undefined && !isText(options[name])) refuse(`"${name}" must be a string that is not empty`);
   }
@@ -77,7 +80,7 @@ export function settingsOf(options: StartNodeOptions): Omit<EmbeddedSettings, 's
   };
 }
 
-function peersOf({ nodes, name = 'local' }: StartNodeOptions): EmbeddedPeer[] {
+function peersOf({ nodes, name = 'local' }: EmbeddedOptions): EmbeddedPeer[] {
   if (nodes === undefined) return [peerOf(name, { id: 1, address: '127.0.0.1' })];
   const isList = Array.isArray(nodes) && nodes.every(isText);
   const entries = isList

@@ -6,7 +6,7 @@
 export { ClusterError } from '../../protocol/cluster-error.js';
 export type { ClusterErrorCode } from '../../protocol/cluster-error.js';
 export type { EmbeddedNode } from '../../client/embedded/embedded-node.js';
-export type { NodeAddress, StartNodeOptions } from '../../client/embedded/options.js';
+export type { EmbeddedOptions, NodeAddress, StartNodeOptions } from '../../client/embedded/options.js';
 export { startNode } from './start-node.js';
 export type { EmbeddedCluster } from './start-node.js';
 export type { SessionBindings, SessionOptions } from '../../client/session/session-client.js';

@@ -2,7 +2,7 @@ import type { Cluster } from './cluster.js';
 import { connect } from './connect.js';
 import { backgroundClock } from '../../client/session/daemon-bindings.js';
 import { EmbeddedNode } from '../../client/embedded/embedded-node.js';
-import type { StartNodeOptions } from '../../client/embedded/options.js';
+import type { EmbeddedOptions } from '../../client/embedded/options.js';
 
 /** The client of an embedded node. Closing it stops the node, and it is closed if the node stops. */
 export type EmbeddedCluster = Cluster & { readonly node: EmbeddedNode };
@@ -11,7 +11,7 @@ export type EmbeddedCluster = Cluster & { readonly node: EmbeddedNode };
  * Runs a node on a worker thread of this program, and connects to it. Without options the node is a cluster of one. Resolves when the
  * node runs, with or without quorum. Rejects with a ClusterError: INVALID_ARGUMENT, ADDRESS_IN_USE, STATE_DIR_IN_USE or START_FAILED.
  */
-export async function startNode(options: StartNodeOptions = {}): Promise<EmbeddedCluster> {
+export async function startNode(options: EmbeddedOptions = {}): Promise<EmbeddedCluster> {
   const node = await EmbeddedNode.start(options);
   // A client that cannot connect is closed, which stops the node.
   const cluster = await connect({
