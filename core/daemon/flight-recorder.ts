@@ -54,6 +54,8 @@ export interface DaemonCommands {
   addresses: readonly LinkAddress[];
   /** Packets have arrived with keys that this node does not send with. */
   keysSeen: { readonly wanted: KeyId; readonly seen: readonly KeyId[] };
+  /** The relay of this node's packets, by destination. */
+  relays: readonly (readonly [number, number])[];
   /** The operator lets a durable service go on. */
   acceptLoss: { readonly service: string; readonly keep: boolean };
   skip: { readonly service: string; readonly revision: number };

@@ -298,6 +298,11 @@ export class ChoraleNode {
     return this.ring.health;
   }
 
+  /** @internal See `SingleRing.relaysChanged`. */
+  relaysChanged(relays: Iterable<readonly [number, number]>): void {
+    this.ring.relaysChanged(relays);
+  }
+
   get leaseStatus(): LeaseStatus | undefined {
     return this.ring.leaseStatus;
   }

@@ -144,6 +144,17 @@ describe('one faulty node among laboratory hosts', function () {
     });
   }
 
+  it('names a relayed path on every node', async () => {
+    await start({ ...KNET, nodes: 4, totem: [LEASES, 'relay: yes'] });
+    lab.oneway(1, 2);
+    const text = /^packets are relayed from node 1 to node 2 through node [34];[^\n]*$/;
+    for (const host of [1, 2, 3, 4])
+      await eventually(`the warning of node ${host}`, async () => text.test(await causesAt(host)));
+    expect((await overviewOf(3)).health!.relay).to.equal('in force');
+    lab.heal();
+    await eventually('the end of the warning', async () => (await causesAt(3)) === '');
+  });
+
   for (const released of [1, 3]) {
     it(`keeps no node waiting while node ${released} runs an earlier release`, async () => {
       await start({ ...KNET, nodes: 3, totem: [LEASES] }, released);

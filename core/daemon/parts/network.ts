@@ -63,6 +63,7 @@ export const networkPart = definePart('network', async (daemon) => {
         return { sending, wanted, accepted, stalledBy: cfgOf(daemon)?.keyRotation.stalledBy ?? [] };
       },
       rejected: () => packets.rejected.view,
+      knet: knet?.transport,
       links: () => knet?.transport.status,
       onLinkChange: (listener) => knet?.transport.links.onChange(listener),
     },
@@ -106,7 +107,12 @@ export const peersPart = definePart('peers', (daemon) => {
       links?.relay.attach({
         members: () => node.members,
         obstacle: () => relayObstacle(daemon),
-        routesChanged: () => leases.reconfigure(),
+        routesChanged: (routes) => {
+          leases.reconfigure();
+          const relays = [...(routes ?? [])];
+          // The transport may be inside a call of the node, and recorded inputs do not nest.
+          queueMicrotask(() => daemon.get(recorderKey).command('relays', relays, () => node.relaysChanged(relays)));
+        },
       }),
     commitReload: reconfigureRing,
     retune: () => daemon.get(recorderKey).out(reconfigureRing),

@@ -1,6 +1,7 @@
 import type { ClusterConfig } from '../../config/model.js';
-import type { LinkStatus } from '../../knet/status.js';
-import type { LinkView } from '../../protocol/control.proto.js';
+import type { LinkStatus, PathStatus, RelayStatus } from '../../knet/status.js';
+import type { ChoraleNode } from '../../node/node.js';
+import type { HealthView, LinkView } from '../../protocol/control.proto.js';
 
 /** This node's links. Without knet there is one, and a node counts as reachable while it is a member. */
 export function linkViews(
@@ -26,4 +27,25 @@ export function linkViews(
     sealing,
     hosts: hosts.map(({ nodeId, isUp: up, isUsed: used, mtu, latencyUs }) => ({ nodeId, up, used, mtu, latencyUs })),
   }));
+}
+
+export interface KnetPaths {
+  readonly paths: readonly PathStatus[];
+  readonly relayStatus: RelayStatus | undefined;
+}
+
+/** knet has few samples, and one outage costs several. */
+const LOSSY_HEARTBEATS = 0.15;
+
+/** The ring's diagnosis. For members that do not answer this node's health reports, knet's heartbeats measure the loss. */
+export function healthView({ nodeId: from, members, health }: ChoraleNode, knet: KnetPaths | undefined): HealthView {
+  const reports = (node: number): boolean => health.nodes.some(({ nodeId }) => nodeId === node);
+  const lossy = (knet?.paths ?? [])
+    .filter(
+      ({ nodeId, loss }) => loss >= LOSSY_HEARTBEATS && members.includes(nodeId) && reports(from) && !reports(nodeId),
+    )
+    .map(({ nodeId: to, loss }) => ({ from, to, state: 'lossy', loss }));
+  const status = knet?.relayStatus;
+  const relay = status && { relay: status.obstacle === undefined ? 'in force' : `not in force: ${status.obstacle}` };
+  return { ...health, paths: [...health.paths, ...lossy], ...relay };
 }

@@ -17,7 +17,7 @@ import type {
 import type { Overview } from '../../protocol/overview.js';
 import { packageVersion } from '../../platform/version.js';
 import { LinkHistory } from './link-history.js';
-import { linkViews } from './link-views.js';
+import { healthView, linkViews, type KnetPaths } from './link-views.js';
 import { pluginViews } from './plugin-views.js';
 import { quorumView, votesOf } from './quorum-view.js';
 import { RingHistory } from './ring-history.js';
@@ -40,6 +40,7 @@ export interface OverviewDependencies {
   rejected(): RejectedView;
   /** Undefined without knet. */
   links(): readonly LinkStatus[] | undefined;
+  readonly knet?: KnetPaths | undefined;
   /** Never called without knet. */
   onLinkChange(listener: (change: LinkChange) => void): void;
   /** Missing on a satellite. */
@@ -117,7 +118,7 @@ export class NodeOverview {
       ...(log.failure === undefined ? {} : { logFailure: log.failure }),
       ...(storeFailure === undefined ? {} : { storeFailure }),
       failover: this.failover(config),
-      health: node.health,
+      health: healthView(node, this.dependencies.knet),
       ...(node.failover.changeTookMs === undefined ? {} : { changeTookMs: node.failover.changeTookMs }),
     });
   }

@@ -117,6 +117,7 @@ export class ReplayedDaemon {
       this.keys.load(wanted);
       cfgOf(this.daemon)!.keyRotation.seen(seen);
     },
+    relays: (relays) => this.replay.node.relaysChanged(relays),
     reloadParsed: () => this.progress?.parsed(),
     revert: ({ service }) => this.replay.node.host.revert(service),
     reloadServices: async ({ gone, added, unloaded }) => {

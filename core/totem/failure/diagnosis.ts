@@ -9,7 +9,8 @@ const SLOW_FACTOR = 3;
 export interface PathFault {
   readonly from: number;
   readonly to: number;
-  readonly state: 'broken' | 'lossy';
+  readonly state: 'broken' | 'lossy' | 'relayed';
+  readonly via?: number;
   readonly loss: number;
 }
 
@@ -25,11 +26,14 @@ export function pathFaults(self: number, reports: readonly HealthReport[], silen
   // After a partition the paths return one by one, so only nodes that this one has heard for a while count.
   const heard = reports.filter(({ from }) => from === self).flatMap(steadyAt);
   const settled = reports.filter(({ from }) => heard.includes(from));
+  const relayed = new Map(settled.map(({ from, receptions }) => [from, receptions.filter(({ via }) => via > 0)]));
   const senders = new Set(settled.flatMap(steadyAt));
   return settled.flatMap(({ from: to, receptions }) =>
     receptions.flatMap(({ nodeId: from, silentMs, loss }): PathFault[] => {
       if (from === to || !senders.has(from)) return [];
       if (silentMs > silenceMs) return [{ from, to, state: 'broken', loss: 1 }];
+      const via = relayed.get(from)?.find(({ nodeId }) => nodeId === to)?.via;
+      if (via) return [{ from, to, state: 'relayed', loss, via }];
       return loss >= LOSSY ? [{ from, to, state: 'lossy', loss }] : [];
     }),
   );

@@ -44,6 +44,7 @@ export class HealthReports {
   private readonly peers = new Map<number, Peer>();
   private readonly timer: Timer;
   private readonly startedAt: number;
+  private relays: ReadonlyMap<number, number> = new Map();
   private dueAt = Infinity;
   private tickAt = 0;
   private ticks = 0;
@@ -92,6 +93,11 @@ export class HealthReports {
     this.tokensLate = tokensLate;
   }
 
+  relaysChanged(relays: ReadonlyMap<number, number>): void {
+    this.relays = relays;
+    if (relays.size > 0) this.suspect(this.ring.clock.now());
+  }
+
   suspect(now: number): void {
     this.asksUntil = now + ASK_MS;
     this.reportFor(ASK_MS, now);
@@ -137,7 +143,7 @@ export class HealthReports {
     this.stalled = this.stalled * Math.exp((this.tickAt - now) / STALL_WINDOW_MS) + stallMs / STALL_WINDOW_MS;
     this.tickAt = now;
     const isLossy = [...this.peers.values()].some(({ at, loss }) => now - at < this.silenceMs && loss > LOSSY / 3);
-    const isBroken = this.diagnosis.paths.length > 0;
+    const isBroken = this.relays.size > 0 || this.diagnosis.paths.length > 0;
     if (stallMs > 2 * LATE_MS || isLossy || isBroken || ring.phase !== 'operational') this.suspect(now);
     const isActive = now < this.reportsUntil;
     if (ring.isWaiting) this.schedule(Math.min(TICK_MS, damping.leaseMs / REPORTS_PER_LEASE), now);
@@ -178,7 +184,8 @@ export class HealthReports {
     const receptionOf = (nodeId: number): Reception => {
       const { at = this.startedAt, steadySince = at, loss = 0, report } = this.peers.get(nodeId) ?? {};
       const isMember = ring.members.includes(nodeId);
-      return { nodeId, isMember, loss, silentMs: now - at, steadyMs: at - steadySince, echo: report?.sentAt ?? 0 };
+      const via = this.relays.get(nodeId) ?? 0;
+      return { nodeId, isMember, via, loss, silentMs: now - at, steadyMs: at - steadySince, echo: report?.sentAt ?? 0 };
     };
     return {
       from: ring.nodeId,

@@ -140,6 +140,11 @@ export class SingleRing implements RingPort, FrameReceiver {
     return { paths: [], nodes: [], ...health?.diagnosis, backoffs: excluded.backoffs };
   }
 
+  /** @internal The relay of this node's packets, by destination. It only goes into the health reports. */
+  relaysChanged(relays: Iterable<readonly [number, number]>): void {
+    if (!this.ring.stopped) this.phases.health?.relaysChanged(new Map(relays));
+  }
+
   /** The duration of the last membership change; undefined before the second ring. */
   get changeTookMs(): number | undefined {
     return this.ring.change.lastMs;

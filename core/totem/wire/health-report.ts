@@ -16,6 +16,8 @@ export interface Reception {
   readonly steadyMs: number;
   /** The `sentAt` of its last report. */
   readonly echo: number;
+  /** The node that relays the sender's packets to it; 0: none. Node ids have 16 bits on knet. */
+  readonly via: number;
 }
 
 /**
@@ -55,8 +57,8 @@ export function encodeReport(view: DataView, offset: number, report: HealthRepor
   encodeHoldCancel(view, offset, { sender: from, target: 0, ringId: { representative: 0, seq: 0 } }, littleEndian);
   const flags = percent(report.stalled) | (Number(report.asks) << 8) | (STATES.indexOf(report.state) << 9);
   const words = [MAGIC, seq, sentAt, sinceExpiryMs, waitMs, flags, receptions.length];
-  for (const { nodeId, loss, isMember, silentMs, steadyMs, echo } of receptions) {
-    words.push(nodeId, percent(loss) | (Number(isMember) << 8), silentMs, steadyMs, echo);
+  for (const { nodeId, loss, isMember, silentMs, steadyMs, echo, via } of receptions) {
+    words.push(nodeId, percent(loss) | (Number(isMember) << 8) | (via << 16), silentMs, steadyMs, echo);
   }
   words.forEach((word, i) =>
     view.setUint32(offset + HOLD_CANCEL_BYTES + 4 * i, Math.min(word, MAX_WORD), littleEndian),
@@ -79,6 +81,7 @@ export function decodeReport(
     silentMs: word(at + 2),
     steadyMs: word(at + 3),
     echo: word(at + 4),
+    via: word(at + 1) >>> 16,
   });
   return {
     from: senderOf(view, offset, littleEndian),

@@ -98,6 +98,7 @@ function fieldsOf(overview: Overview, style: Style): [string, string][] {
       `link ${link}`,
       `${transport} at ${address} port ${port}, ${reached} of ${others} other nodes ${reached === others ? 'reached' : style.yellow('reached')}`,
     ]),
+    ...(overview.health?.relay === undefined ? [] : [['relay', overview.health.relay] satisfies [string, string]]),
     ...encryptionField(overview, style),
     ...satellitesField(overview),
     ...ringsField(overview.rings, style),

@@ -102,6 +102,9 @@ const HEALTH: readonly Metric<NodeSnapshot>[] = [
   gauge('path_loss_ratio', 'Share of the packets that such a path loses', ({ health }) =>
     health?.paths.map(({ from, to, loss }) => [{ from, to }, loss]),
   ),
+  gauge('relay_in_force', 'Whether totem.relay is on and in force', ({ health }) =>
+    Number(health?.relay === 'in force'),
+  ),
   gauge('node_slow', 'Whether a node delays the token, because its daemon stalls', ({ nodes, health }) =>
     nodes.map(({ nodeId }) => [
       { node_id: nodeId },

@@ -64,6 +64,7 @@ export function ringPart({ overview }) {
     ['Messages', `${count(status.rates.sent)} sent, ${count(status.rates.delivered)} delivered per second`],
     ['Lost', `${count(totals.tokensLost)} tokens, ${count(totals.retransmitRequests)} frames since the start`],
     ...links.map((link) => [`Link ${link.link}`, linkText(overview, link)]),
+    ...(overview.health?.relay ? [['Relay', overview.health.relay]] : []),
   ];
   return [
     el('h2', { id: 'ring-title' }, 'Ring'),
