@@ -366,6 +366,8 @@ export class ChoraleNode {
     if ((this.host.service('quorum')?.engine as QuorumView | undefined)?.quorate !== true) return 'inquorate';
     const durable = this.host.services.flatMap(({ running, durability }) => (running && durability?.status) || []);
     if (durable.some(({ state, canCommit }) => state === 'unavailable' || canCommit === false)) return 'blocked';
+    // The members do not announce a disk that hangs, so none of them knows whether enough others work.
+    if (durable.some(({ disk }) => disk === 'slow')) return 'blocked';
     return durable.every(({ state }) => state === 'serving') ? 'serving' : 'recovering';
   }
 

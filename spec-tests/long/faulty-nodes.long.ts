@@ -50,7 +50,7 @@ describe('one faulty node among laboratory hosts', function () {
 
   async function start(settings: ClusterSettings, released?: number): Promise<void> {
     const program = released && releasedDaemon('9951e65b');
-    lab = new Lab({ token: 'default', system: ['busy_poll: 0'], ...settings });
+    lab = new Lab({ token: 'default', clientsOutside: true, system: ['busy_poll: 0'], ...settings });
     for (let host = 1; host <= settings.nodes; host++) {
       sick = Object.assign(lab.daemon(host, 'chorale'), host === released && { program }).start();
     }

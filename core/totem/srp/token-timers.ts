@@ -148,8 +148,7 @@ export class TokenTimers {
 
   private retransmitToken(): void {
     if (this.ring.phase === 'gather' || this.visit.demand.isResting) return;
-    // On demand, the first retransmissions come so soon that a busy host causes them too.
-    if (!this.ring.isOnDemand || this.delays.isBackingOff) this.ring.statistics.tokensLate++;
+    this.ring.statistics.tokensLate++;
     const delayMs = this.delays.again();
     // Otherwise a rotation that load has lengthened would make every member retransmit, and wake its successor, many times.
     if (this.visit.hasMovedOn) return;

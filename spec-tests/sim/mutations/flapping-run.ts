@@ -1,7 +1,7 @@
 import { Random } from '../../../core/sim/random.js';
 import { RuleCluster } from '../../authority/rule-cluster.js';
 import type { RuleClusterOptions } from '../../authority/rule-cluster.js';
-import { ClusterRun } from './cluster-run.js';
+import { ClusterRun, QUICK_RING } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
 export const FlappingProperty = {
@@ -189,8 +189,14 @@ class FlappingRun extends ClusterRun {
   private async joins(limitMs: number, property: string = FlappingProperty.NO_DELAY): Promise<void> {
     const { cluster, sick } = this;
     const from = cluster.now;
+    const waits = (): boolean =>
+      cluster.node(sick).health.nodes.some(({ nodeId, waitMs }) => nodeId === sick && waitMs > 0);
+    await cluster.until(() => !waits(), `${this.episode}: the end of the wait`);
+    const waitedMs = cluster.now - from;
     await cluster.until(() => cluster.node(sick).members.includes(1), `${this.episode}: the return of node ${sick}`);
     const tookMs = Math.round(cluster.now - from);
-    if (tookMs > limitMs) this.violate(property, `${this.episode}: node ${sick} joined after ${tookMs} ms`);
+    // Any merge of lone nodes may wait for `consensus`, if one of them still lists a failed node.
+    if (waitedMs > limitMs || tookMs > limitMs + QUICK_RING.consensusMs)
+      this.violate(property, `${this.episode}: node ${sick} joined after ${tookMs} ms`);
   }
 }

@@ -35,6 +35,7 @@ export const faultyNodeMutations: readonly Mutation[] = [
     'if (this.isWaiting)',
     'if (false)',
   ),
+  flapping('ignores-hung-disk', 'a node joins when a disk hangs', 'node/node.ts', "disk === 'slow'", 'false'),
   diagnosis('no-broken', 'a broken path is named', 'diagnosis.ts', 'if (silentMs > silenceMs)', 'if (false)'),
   diagnosis(
     'dead-is-broken',
