@@ -76,6 +76,11 @@ export interface RingGroup {
    * queues nothing, if the queue is full; retry after the next token.
    */
   multicast(parts: readonly Uint8Array[], guarantee: Guarantee): boolean;
+  /**
+   * Sends a message that fits a frame to one member at once, outside the total order. It may be lost or duplicated, and one to this node
+   * is dropped. Returns false if the ring cannot do that now.
+   */
+  unicast?(nodeId: number, parts: readonly Uint8Array[]): boolean;
 }
 
 /** This node's position in a ring's total order, as frame sequence numbers. They are the same on all members, and wrap around. */

@@ -241,6 +241,16 @@ class RoutedRing implements ServiceRing {
     return this.gate.open && this.appender?.lengthen(message, toByteParts(parts, 'a message'), SIZE_AT) === true;
   }
 
+  unicast(nodeId: number, fn: number, body: Uint8Array): boolean {
+    this.setHeader(fn, REQUEST_HEADER + body.length);
+    return this.gate.open && this.group.unicast?.(nodeId, [this.header, body]) === true;
+  }
+
+  private setHeader(fn: number, size: number): void {
+    this.view.setUint32(0, (this.service << 16) | fn, this.littleEndian);
+    this.view.setInt32(SIZE_AT, size, this.littleEndian);
+  }
+
   /** `name` is the id of the originating node when this node sends as its proxy. */
   multicast(fn: number, parts: readonly Uint8Array[], guarantee: Guarantee = Guarantee.AGREED, name?: number): boolean {
     if (!this.gate.open) return false;
@@ -258,8 +268,7 @@ class RoutedRing implements ServiceRing {
       size += part.length;
       list[i + 1] = part;
     }
-    this.view.setUint32(0, (this.service << 16) | fn, this.littleEndian);
-    this.view.setInt32(SIZE_AT, size, this.littleEndian);
+    this.setHeader(fn, size);
     list[0] = this.header;
     const taken =
       name === undefined

@@ -56,6 +56,7 @@ export class NodeClock implements Clock {
     if (!timer.awaited) return;
     this.running.delete(timer);
     timer.awaited = false;
+    if (timer.deadline === this.alarmAt && !this.isScanPending) this.plan();
     // Without timers it stays set for the next start, but keeps no process alive.
     this.alarm.keepAlive(this.running.size);
   }

@@ -3,9 +3,11 @@ import { invariant } from '../../base/invariant.js';
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { Outbox } from '../../host/outbox.js';
+import type { ServiceRing } from '../../host/service-engine.js';
 import type { DurableLog } from '../storage/durable-log.js';
 import { CatchUpSource } from './catch-up-source.js';
 import { CatchUpTarget } from './catch-up-target.js';
+import { CommitCollector } from './commit-collector.js';
 import type { Plan } from './election.js';
 import { EpochStart, Part, Promised } from './messages.proto.js';
 import type { Metadata } from './messages.proto.js';
@@ -16,6 +18,7 @@ import type { Transfers } from './transfers.js';
 import { informsElections, isQuorum, quorumIndex } from './voters.js';
 import type { Nodes } from './voters.js';
 import {
+  AckKind,
   ENTRY_HEADER_BYTES,
   EPOCH_BYTES,
   EntryKind,
@@ -34,6 +37,7 @@ export interface EpochContext<S> {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly outbox: Outbox;
+  readonly ring: Pick<ServiceRing, 'unicast'>;
   readonly service: DurableService<S>;
   readonly log: DurableLog;
   readonly machine: StateMachine<S>;
@@ -65,7 +69,7 @@ export class Epoch<S> {
   readonly first: number;
   /** The log is committed up to here, also where this node does not have it yet. */
   committed: number;
-  /** By node: the last index on its disk, if that is in this epoch. */
+  /** By node: the last index that it has acknowledged in order, if that is in this epoch. */
   readonly durable = new Map<number, number>();
   /** Members whose disks are full or failing. */
   readonly failing = new Set<number>();
@@ -75,6 +79,7 @@ export class Epoch<S> {
   private isClosed = false;
   private target: CatchUpTarget<S> | undefined;
   private readonly source: CatchUpSource<S>;
+  private readonly collector: CommitCollector<S>;
   /** The log up to the first entry, and the metadata, are on this node's disk. */
   private mayAcknowledge = false;
   private announcedIndex = 0;
@@ -92,6 +97,7 @@ export class Epoch<S> {
     this.committed = committed;
     this.quotas = new Quotas(plan.start);
     this.source = new CatchUpSource(context, plan);
+    this.collector = new CommitCollector(context, this, () => this.acknowledgeInOrder());
     // Otherwise a crash during the first epoch would leave nodes that seem to have lost their disks.
     context.store({ promised: epoch, ...(isNewCluster && { intact: true }) });
     this.whenSynced(() => context.outbox.send(Fn.PROMISED, Promised.encode({ epoch })));
@@ -113,6 +119,7 @@ export class Epoch<S> {
   close(): void {
     this.isClosed = true;
     this.source.close();
+    this.collector.close();
   }
 
   onPromise(sender: number): void {
@@ -126,22 +133,26 @@ export class Epoch<S> {
     if (this.target === undefined) this.join();
   }
 
-  onEntry(message: Uint8Array): void {
+  onEntry(message: Uint8Array, sender: number): void {
     if (message.length < EPOCH_BYTES + ENTRY_HEADER_BYTES) throw new MalformedMessage('an entry without its header');
+    this.collector.onEntry(sender);
     this.append(message, EPOCH_BYTES);
   }
 
   onAcknowledgement(message: Uint8Array, sender: number): void {
     const index = doubleAt(message, EPOCH_BYTES);
-    if (message[PAIR_BYTES] === 1) this.failing.add(sender);
+    const kind = message[PAIR_BYTES];
+    if (kind === AckKind.REPORT) return this.collector.onStored(sender, index);
+    if (kind === AckKind.COMMIT) return this.commit(index);
+    if (kind === AckKind.FAILING) this.failing.add(sender);
     else this.failing.delete(sender);
     this.quotas.onAcknowledgement(message, sender, this.failing.has(sender));
     if (index < this.first) return;
     this.durable.set(sender, index);
     if (index <= this.committed) return;
     if (this.committed < this.first && !this.agree((node) => this.durable.has(node))) return;
-    this.committed = Math.max(this.committed, quorumIndex(this.plan.start.voters, this.durable));
-    this.applyCommitted();
+    this.commit(quorumIndex(this.plan.start.voters, this.durable));
+    if (!this.isClosed) this.collector.onStored(sender, index);
   }
 
   onFetch(fetch: Fetch, sender: number): void {
@@ -161,17 +172,31 @@ export class Epoch<S> {
 
   /** Announces what has changed about this node's disk. */
   acknowledge(): void {
-    const { log, outbox } = this.context;
+    const { log } = this.context;
     const index = this.mayAcknowledge ? log.durableIndex : 0;
     const failing = log.health.state === 'failing';
     const quota = unitsOf(log.space.quota);
-    if (index <= this.announcedIndex && failing === this.announcedFailing && quota === this.announcedQuota) return;
+    const isSameDisk = failing === this.announcedFailing && quota === this.announcedQuota;
+    if (index <= this.announcedIndex && isSameDisk) return;
     invariant(index <= log.lastIndex, 'a node acknowledges only entries of its log', index, log.lastIndex);
     invariant(index === 0 || this.target === undefined, 'a node acknowledges nothing while it catches up');
     this.announcedIndex = Math.max(index, this.announcedIndex);
     this.announcedFailing = failing;
     this.announcedQuota = quota;
-    outbox.send(Fn.ACK, pair(this.plan.epoch, this.announcedIndex, [Number(failing), quota & 0xff, quota >> 8]));
+    // All members must learn that this node has caught up, and the first commit needs the earlier voters too.
+    const isRoutine = isSameDisk && this.committed >= this.first && this.durable.has(this.context.nodeId);
+    if (!isRoutine || !this.collector.report(index)) this.acknowledgeInOrder();
+  }
+
+  private acknowledgeInOrder(): void {
+    const { announcedIndex: index, announcedFailing: failing, announcedQuota: quota } = this;
+    this.context.outbox.send(Fn.ACK, pair(this.plan.epoch, index, [Number(failing), quota & 0xff, quota >> 8]));
+  }
+
+  private commit(index: number): void {
+    this.committed = Math.max(this.committed, index);
+    this.collector.onCommit();
+    this.applyCommitted();
   }
 
   /** Joint consensus: the voters of the adopted log and those of this epoch may differ, and both must agree to the epoch. */

@@ -126,7 +126,7 @@ export class Replica<S> implements Durability {
         if (this.epoch?.plan.epoch === Promised.decode(bodyOf(message)).epoch) this.epoch.onPromise(sender);
         this.update();
       },
-      inEpoch((epoch, body) => epoch.onEntry(body)),
+      inEpoch((epoch, body, sender) => epoch.onEntry(body, sender)),
       inEpoch((epoch, body, sender) => this.onAcknowledgement(epoch, body, sender)),
       inEpoch((epoch, body, sender) => {
         if (doubleAt(body, EPOCH_BYTES) === COMPARISON)
@@ -426,6 +426,7 @@ export class Replica<S> implements Durability {
     this.epoch = new Epoch(
       {
         ...{ nodeId, clock, logger, outbox, service, transfers, log: copy.log, machine: copy.machine },
+        ring: context.ring,
         store: (change) => copy.store(change),
         mayDiscard: wasTwoNode || this.isTwoNode || copy.report().history?.id !== plan.start.history.id,
         diverged: () => this.diverged(plan),

@@ -16,7 +16,7 @@ export const Fn = {
   PROMISED: 7,
   /** The epoch, then the entry. */
   ENTRY: 8,
-  /** The epoch, the last index on the sender's disk or 0, and a u8 that is 1 if that disk fails. */
+  /** The epoch, the last index on the sender's disk or 0, and an `AckKind` as a u8. */
   ACK: 9,
   /** The epoch and the sender's number for the barrier; or the epoch, `COMPARISON` and a `Comparison`. */
   BARRIER: 10,
@@ -30,6 +30,9 @@ export const Fn = {
 export const COMPARISON = -1;
 /** A member that has diverged reports this run, which no engine has. All releases then release what its clients own. */
 export const STOPPED_RUN = 0;
+
+/** Whether the sender's disk works. The last two are those of commit-collector.ts, and no earlier release is on a ring with unicasts. */
+export const AckKind = { WORKING: 0, FAILING: 1, REPORT: 2, COMMIT: 3 } as const;
 
 export const EPOCH_BYTES = 8;
 /** Two doubles. */

@@ -76,6 +76,8 @@ export class Packing implements OrderedMulticast, Released, RingPortListener {
       lengthen: (message: number, parts: readonly Uint8Array[], sizeAt: number) =>
         sender.lengthen(message, parts, prefix.length + sizeAt),
       multicast: (parts: readonly Uint8Array[], guarantee: Guarantee) => sender.multicast(prefix, parts, guarantee),
+      unicast: (nodeId: number, parts: readonly Uint8Array[]) =>
+        this.port.unicast?.(nodeId, [prefix, ...parts]) === true,
       multicastAs: (name: number, parts: readonly Uint8Array[], guarantee: Guarantee) =>
         this.introduce(name) && sender.multicastAs(name, prefix, parts, guarantee),
     });
@@ -159,6 +161,10 @@ export class Packing implements OrderedMulticast, Released, RingPortListener {
 
   deliver(offset: number, length: number, sender: number, littleEndian: boolean): void {
     this.receiver.frame(offset, length, sender, littleEndian);
+  }
+
+  deliverUnicast(offset: number, length: number, sender: number, littleEndian: boolean): void {
+    this.groups.dispatch(this.port.frames.bytes, this.port.frames.view, offset, length, sender, littleEndian);
   }
 
   configuration(configuration: Configuration): void {

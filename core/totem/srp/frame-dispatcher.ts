@@ -10,7 +10,13 @@ import {
   mcastRingSeq,
   mcastSeq,
 } from '../wire/mcast.js';
-import { decodeCommitToken, decodeHoldCancel, decodeJoin, decodeMergeDetect } from '../wire/membership.js';
+import {
+  decodeCommitToken,
+  decodeHoldCancel,
+  decodeJoin,
+  decodeMergeDetect,
+  UNICAST_HEADER_BYTES,
+} from '../wire/membership.js';
 import { deliverInOrder } from './delivery.js';
 import type { RingState } from './ring-state.js';
 import type { RingPhases } from './phases.js';
@@ -172,6 +178,12 @@ export class FrameDispatcher {
     }
     const report = cancel.ringId.representative === 0 && decodeReport(ring.view, offset, length, littleEndian);
     if (report) return this.phases.health?.received(report);
+    if (ring.isOnDemand && length > UNICAST_HEADER_BYTES && sameRing(cancel.ringId, ring.ringId)) {
+      const bytes = length - UNICAST_HEADER_BYTES;
+      if (!ring.carriesUnicasts || !ring.members.includes(cancel.sender)) ring.statistics.unexpected++;
+      else ring.listener.deliverUnicast?.(offset + UNICAST_HEADER_BYTES, bytes, cancel.sender, littleEndian);
+      return;
+    }
     ring.statistics.holdCancelsReceived++;
     if (!sameRing(cancel.ringId, ring.ringId)) {
       if (cancel.target === ring.nodeId) this.foreign(cancel.sender, cancel.ringId.seq, 'a probe');

@@ -22,6 +22,8 @@ export interface RingPort {
   enqueue(frame: number, length: number, guarantee: Guarantee, name?: number): void;
   /** Like `enqueue`, but at the head of the active queue, and even if that is full. */
   prepend(frame: number, length: number, guarantee: Guarantee, name?: number): void;
+  /** See `RingGroup.unicast`. */
+  unicast?(nodeId: number, parts: readonly Uint8Array[]): boolean;
   /** Drops the frames in the normal queue that are sent on behalf of other nodes. */
   withdraw(): void;
   /** While `paused`, token visits send no frames from the queues; the rest of the protocol continues. */
@@ -41,6 +43,8 @@ export interface RingPortListener {
   tokenReceived(): void;
   /** A frame's payload, in place: `length` bytes at `offset` of the frame memory. Valid until it returns. */
   deliver(offset: number, length: number, sender: number, littleEndian: boolean): void;
+  /** The same for the one message of a unicast, which has no place in the order. */
+  deliverUnicast?(offset: number, length: number, sender: number, littleEndian: boolean): void;
   configuration(configuration: Configuration): void;
   /**
    * The send queue is about to be switched: to the transitional queue just before the last messages of the old configuration, or back

@@ -198,6 +198,10 @@ export class RingState {
     return (this.features & Feature.TOKEN_ON_DEMAND) !== 0;
   }
 
+  get carriesUnicasts(): boolean {
+    return this.isOnDemand && this.phase === 'operational' && !this.waitingTransitionalAck && !this.stopped;
+  }
+
   /** So many rotations have carried no new message that the token is held, whatever this node waits for. */
   get isStagnant(): boolean {
     return this.seqUnchanged >= this.parameters.seqnoUnchangedConst;

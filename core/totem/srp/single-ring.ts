@@ -5,6 +5,7 @@ import type { Contact } from '../failure/contact.js';
 import type { LeaseStatus } from '../failure/leases.js';
 import { senderOf } from '../wire/header.js';
 import { MCAST_HEADER_BYTES, setMcastGuarantee, setMcastName } from '../wire/mcast.js';
+import { encodeHoldCancel, UNICAST_HEADER_BYTES } from '../wire/membership.js';
 import type { ChangeCauses } from './change-causes.js';
 import { FrameDispatcher } from './frame-dispatcher.js';
 import type { RingParameters } from './parameters.js';
@@ -207,6 +208,22 @@ export class SingleRing implements RingPort, FrameReceiver {
     setMcastGuarantee(ring.view, ring.frames.offsetOf(frame), guarantee, ring.littleEndian);
     ring.queueInUse.unshift(frame, MCAST_HEADER_BYTES + length);
     this.wantToken();
+  }
+
+  unicast(to: number, parts: readonly Uint8Array[]): boolean {
+    const { ring } = this;
+    const length = parts.reduce((sum, part) => sum + part.length, 0);
+    if (!ring.carriesUnicasts || length > ring.payloadBytes || !ring.members.includes(to)) return false;
+    if (to === ring.nodeId) return true;
+    ring.sendControl(to, UNICAST_HEADER_BYTES + length, (offset) => {
+      encodeHoldCancel(ring.view, offset, { sender: ring.nodeId, target: 0, ringId: ring.ringId }, ring.littleEndian);
+      let at = offset + UNICAST_HEADER_BYTES;
+      for (const part of parts) {
+        ring.frames.bytes.set(part, at);
+        at += part.length;
+      }
+    });
+    return true;
   }
 
   pauseSending(paused: boolean): void {

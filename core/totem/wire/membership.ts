@@ -237,6 +237,8 @@ export interface HoldCancel {
 
 export const HOLD_CANCEL_BYTES = 25;
 export const TOKEN_REQUEST_BYTES = 33;
+/** A longer frame is a unicast: its request is zeros, and a message follows. */
+export const UNICAST_HEADER_BYTES = TOKEN_REQUEST_BYTES;
 
 export function decodeHoldCancel(
   view: DataView,
