@@ -24,7 +24,6 @@ interface Settings {
   readonly transport: 'udpu' | 'iba';
   /** Two local addresses. */
   readonly addresses: readonly string[];
-  readonly busyPoll: number;
   readonly segmentation: boolean;
 }
 
@@ -136,7 +135,6 @@ async function sender(seconds: number, settings: Settings): Promise<void> {
     JSON.stringify({
       bench: 'net',
       transport: settings.transport,
-      busyPoll: settings.busyPoll,
       segmentation: settings.segmentation,
       frameBytes: FRAME_BYTES,
       framesPerSecond,
@@ -154,7 +152,7 @@ async function main(
   seconds: string,
   { addresses, ...options }: Omit<Settings, 'addresses'> & { addresses: string },
 ): Promise<void> {
-  const settings = { ...options, busyPoll: Number(options.busyPoll), addresses: addresses.split(',') };
+  const settings = { ...options, addresses: addresses.split(',') };
   for (const segmentation of settings.transport === 'iba' ? [false] : [false, true]) {
     await sender(Number(seconds), { ...settings, segmentation });
   }
@@ -168,7 +166,6 @@ if (process.argv[2] === 'receiver') {
     .argument('[seconds]', 'how long frames are sent', '3')
     .addOption(new Option('--transport <name>').choices(['udpu', 'iba']).default('udpu'))
     .option('--addresses <two>', 'local addresses; with iba, those of the RDMA adapter', '127.0.0.1,127.0.0.2')
-    .option('--busy-poll <microseconds>', 'how long to poll for the next frame before sleeping', '0')
     .action(main)
     .parseAsync();
 }

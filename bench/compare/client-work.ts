@@ -24,6 +24,7 @@ const LOADED_SHARE = 0.6;
 export class ClientWorker implements Worker {
   constructor(
     private readonly program: string,
+    private readonly replyProgram: string,
     private readonly ring: DaemonRing,
   ) {}
 
@@ -39,6 +40,8 @@ export class ClientWorker implements Worker {
         return this.counted(() => this.flood(work.size, work.seconds));
       case 'ping':
         return this.counted(() => this.ping(work.size, work.count));
+      case 'request and reply':
+        return this.counted(() => this.requests(work.size, work.count));
       case 'loaded ping':
         return this.counted(() => this.loadedPing(work.size, work.floodSize, work.seconds));
       default:
@@ -80,6 +83,15 @@ export class ClientWorker implements Worker {
 
   private async ping(size: number, count: number): Promise<[Values, delivered: number]> {
     return [latencies(await this.run(this.first, 'ping', size, count)), count];
+  }
+
+  private async requests(size: number, count: number): Promise<[Values, delivered: number]> {
+    const run = (node: DaemonProcess, role: string): Promise<string> =>
+      node
+        .execUntil({ timeout: TIMEOUT_MS }, this.replyProgram, role, `${size}`, `${count}`)
+        .catch((error: Error) => reasonOf(error, node));
+    const [output] = await Promise.all([run(this.first, 'request'), run(this.ring.daemons[1]!, 'reply')]);
+    return [latencies(JSON.parse(output) as Printed), 2 * count];
   }
 
   /** Sends as many pings as fit into the flood's duration, estimated from a few unmeasured ones. */

@@ -23,7 +23,7 @@ export class CoordinationWorker implements Worker {
     if (work.kind !== 'coordination') throw new Error(`a ${work.kind} is not a coordination workload`);
     const options = ['--system', this.system, '--seconds', `${work.seconds}`, '--directory', this.directory];
     if (this.realTime) options.push('--real-time');
-    const limit = ['timeout', `${Math.ceil(TIMEOUT_SECONDS + 18 * work.seconds)}`];
+    const limit = ['timeout', `${Math.ceil(TIMEOUT_SECONDS + 21 * work.seconds)}`];
     const child = this.hosts.spawn(1, [...limit, process.execPath, PROGRAM, ...options], ['ignore', 'pipe', 'pipe']);
     const [printed, complaints] = await Promise.all([text(child.stdout!), text(child.stderr!)]);
     if (printed === '') throw new Error(`${this.system} failed: ${complaints || 'it timed out'}`);

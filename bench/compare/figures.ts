@@ -55,6 +55,11 @@ export interface Values {
   readonly lockMicroseconds?: number;
   /** The share of a daemon's time that the map's digests take. */
   readonly digestPercent?: number;
+  /** At so many writes a second: the share of one CPU that all servers use together, and the median of a write. */
+  readonly cpuPercentAt10?: number;
+  readonly cpuPercentAt100?: number;
+  readonly cpuPercentAt1000?: number;
+  readonly writeMicrosecondsAt100?: number;
   /** From `kill -9` of the leader until a write succeeds. */
   readonly outageMilliseconds?: number;
   /** The rate of a defined service's changes as a percentage of the map's, with 100 keys and with 100,000. */
@@ -92,13 +97,21 @@ const COORDINATION = [
   figure('lockMicroseconds', 'lock and unlock, p50 µs', 'less'),
   figure('digestPercent', "digests of the map, % of a daemon's time", 'less'),
   figure('outageMilliseconds', 'ms until writes resume after kill -9', 'less'),
+  figure('writeMicrosecondsAt100', 'one of 100 writes/s, p50 µs', 'less'),
+  figure('cpuPercentAt10', 'CPU % at 10 writes/s', 'less'),
+  figure('cpuPercentAt100', 'CPU % at 100 writes/s', 'less'),
+  figure('cpuPercentAt1000', 'CPU % at 1000 writes/s', 'less'),
   figure('smallServicePercent', 'defineService, 100 keys, % of map.set', 'more'),
   figure('largeServicePercent', 'defineService, 100,000 keys, % of map.set', 'more'),
 ];
 
 /** The bound on the ratio of Chorale's median to that of each other product. */
 export const COORDINATION_GOALS: Readonly<Partial<Record<keyof Values, Readonly<Partial<Record<Peer, number>>>>>> = {
-  writeMicroseconds: { etcd: 0.7 },
+  writeMicroseconds: { etcd: 0.5 },
+  writeMicrosecondsAt100: { etcd: 0.7 },
+  cpuPercentAt10: { etcd: 1 },
+  cpuPercentAt100: { etcd: 1 },
+  cpuPercentAt1000: { etcd: 1 },
   writesPerSecond: { etcd: 10, nats: 2 },
   lockMicroseconds: { etcd: 1 / 3 },
   outageMilliseconds: { etcd: 0.1 },
@@ -129,6 +142,7 @@ export function headlinesOf(work: Work): readonly Figure[] {
       return COORDINATION;
     case 'first pings':
     case 'ping':
+    case 'request and reply':
     case 'loaded ping':
     case 'group ping':
       return [P50, P99];
@@ -148,8 +162,7 @@ export const COSTS = {
 /** The goal for a figure: a bound on the ratio of Chorale's median to Corosync's, or on Chorale's median alone. */
 export type Goal =
   | { readonly of: 'ratio'; readonly atLeast: number }
-  /** `aim` is desirable; `atMost` is required. */
-  | { readonly of: 'ratio'; readonly atMost: number; readonly aim?: number }
+  | { readonly of: 'ratio'; readonly atMost: number }
   | { readonly of: 'chorale'; readonly atLeast: number; readonly ratioAtLeast?: number }
   | { readonly of: 'chorale'; readonly below: number };
 
@@ -180,6 +193,7 @@ export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better
   }
   if (key === 'digestPercent') return below(5);
   if (work.kind === 'first pings') return { of: 'ratio', atMost: 2 };
+  if (work.kind === 'request and reply') return { of: 'ratio', atMost: 1 };
   if (work.kind === 'call') {
     return key === 'requests' || key === 'ringMessages' ? below(2 * MIN_COSTS[work.call][key]) : undefined;
   }
@@ -194,7 +208,9 @@ export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better
   }
   if (better === 'less') {
     if (!isRing(ring, MAIN_RING)) return { of: 'ratio', atMost: 1 };
-    return work.kind === 'ping' && work.size === 64 ? { of: 'ratio', atMost: 1, aim: 0.8 } : undefined;
+    return work.kind === 'ping' && work.size === 64
+      ? { of: 'ratio', atMost: key === 'microsecondsP50' ? 0.5 : 1 }
+      : undefined;
   }
   const main = work.kind === 'load' ? MAIN_LOADS : MAIN_FLOODS;
   const least = isRing(ring, MAIN_RING) && 'size' in work ? main.get(work.size) : 1;
@@ -216,7 +232,7 @@ export function goalText(goal: Goal | undefined): string {
     if (goal.of === 'ratio') return `${goal.atLeast}x or more`;
     return `${goal.atLeast.toLocaleString('en')}${goal.ratioAtLeast === undefined ? '' : ` and ${goal.ratioAtLeast}x`} or more`;
   }
-  return `${goal.atMost}x or less${goal.aim === undefined ? '' : `, aim ${goal.aim}x`}`;
+  return `${goal.atMost}x or less`;
 }
 
 /** Undefined if the goal's figure was not measured. */

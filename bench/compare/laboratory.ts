@@ -52,8 +52,9 @@ const MEMBER = fileURLToPath(new URL('../cpg/member.js', import.meta.url));
 /** The hosts on which steps run, one per node, and the measurement programs. */
 export class Laboratory {
   private readonly directory = mkdtempSync(join(tmpdir(), 'chorale-compare-'));
-  /** The libcpg programs: a single client, and a group member. */
+  /** The libcpg programs: a single client, either end of a request and its reply, and a group member. */
   private readonly client = join(this.directory, 'cpg-bench');
+  private readonly reply = join(this.directory, 'reply');
   private readonly member = join(this.directory, 'member');
   /** Unlike /tmp, /var/tmp is on a disk. */
   private dataDirectory: string | undefined;
@@ -71,6 +72,7 @@ export class Laboratory {
       execFileSync('cc', ['-O2', '-o', program, inCheckout(source), '-lcpg', '-lpthread'], { stdio: 'inherit' });
     };
     compile(this.client, 'spec-tests/lab/cpg-bench.c');
+    compile(this.reply, 'bench/cpg/reply.c');
     compile(this.member, 'bench/cpg/member.c');
   }
 
@@ -134,7 +136,7 @@ export class Laboratory {
     const system = peer === 'chorale/cpg' ? 'chorale' : peer;
     const daemons = await DaemonRing.form(hosts, system, ring, this.realTime);
     for (const one of daemons.scheduling) this.schedulings[system].add(one);
-    if (!isMembersRing(ring)) return new ClientWorker(this.client, daemons);
+    if (!isMembersRing(ring)) return new ClientWorker(this.client, this.reply, daemons);
     try {
       const program = peer === 'chorale/cpg' ? [process.execPath, MEMBER] : [this.member];
       return new GroupWorker(await MemberGroup.beside(daemons.daemons, ...program), warmUp, daemons);

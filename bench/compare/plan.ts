@@ -64,6 +64,8 @@ export type Work =
   | { readonly kind: 'ping'; readonly size: number; readonly count: number }
   /** The same while another node's program floods. */
   | { readonly kind: 'loaded ping'; readonly size: number; readonly floodSize: number; readonly seconds: number }
+  /** A libcpg client sends one message at a time, and waits for the answer of a client on the next node. */
+  | { readonly kind: 'request and reply'; readonly size: number; readonly count: number }
   /** Every daemon multicasts as fast as it may: pload. */
   | { readonly kind: 'load'; readonly size: number; readonly seconds: number; readonly warmUp?: number }
   /** Each node has a group member. One or all send at full speed; only messages that all have read count. */
@@ -100,8 +102,8 @@ export interface PlanOptions {
   readonly idleSeconds: number;
 }
 
-/** The default plan takes about half an hour. The quick one checks in a few minutes that everything works. */
-export const DEFAULTS: Omit<PlanOptions, 'sections'> = { mainRuns: 3, otherRuns: 2, seconds: 1.2, idleSeconds: 10 };
+/** The default plan takes about 40 minutes. The quick one checks in a few minutes that everything works. */
+export const DEFAULTS: Omit<PlanOptions, 'sections'> = { mainRuns: 5, otherRuns: 2, seconds: 1.2, idleSeconds: 10 };
 export const QUICK: typeof DEFAULTS = { mainRuns: 1, otherRuns: 1, seconds: 0.6, idleSeconds: 3 };
 
 type Runs = Pick<PlanOptions, 'mainRuns' | 'otherRuns'>;
@@ -171,6 +173,7 @@ export function planOf(options: PlanOptions): Job[] {
   add('flood', MAIN_RING, mainRuns, ...floods(seconds));
   add('ping', MAIN_RING, mainRuns, ...PING_SIZES.map((size): Work => ({ kind: 'ping', size, count: PINGS })));
   add('ping', MAIN_RING, mainRuns, { kind: 'loaded ping', size: 64, floodSize: 1000, seconds: LOADED_PING_SECONDS });
+  add('ping', MAIN_RING, mainRuns, { kind: 'request and reply', size: 64, count: PINGS });
   add('engine', MAIN_RING, mainRuns, ...loads(seconds));
   const idle: Work = { kind: 'idle', seconds: idleSeconds };
   add('idle', MAIN_RING, otherRuns, idle);
@@ -235,6 +238,7 @@ export const needsWarmUp = ({ kind }: Work): boolean => !COLD.includes(kind);
 const ORDER: readonly Work['kind'][] = [
   'idle',
   'ping',
+  'request and reply',
   'flood',
   'loaded ping',
   'group flood',
@@ -292,9 +296,10 @@ function secondsOfWork(work: Work): number {
     case 'call':
       return 3 + 2 * work.seconds;
     case 'coordination':
-      return 2 + 6 * work.seconds;
+      return 2 + 9 * work.seconds;
     case 'first pings':
     case 'ping':
+    case 'request and reply':
     case 'group ping':
       return 0.3 + work.count * 0.0003;
     case 'mixed flood':

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Values } from '../compare/figures.js';
+import { usageOf } from '../ring/proc.js';
 import { NODES } from './system.js';
 import type { Client, Servers, System } from './system.js';
 
@@ -25,7 +26,14 @@ export async function measure(system: System, servers: Servers, seconds: number)
   await rate(put, IN_FLIGHT, seconds);
   if (client.lockCycle) await latency(client.lockCycle, seconds);
   await latency(put, seconds);
+  const at1000 = await paced(put, 1000, seconds, servers);
+  const at100 = await paced(put, 100, seconds, servers);
+  const at10 = await paced(put, 10, seconds, servers);
   return {
+    cpuPercentAt10: at10.cpuPercent,
+    cpuPercentAt100: at100.cpuPercent,
+    cpuPercentAt1000: at1000.cpuPercent,
+    writeMicrosecondsAt100: at100.microseconds,
     writeMicroseconds: await latency(put, seconds),
     writesPerSecond: await rate(put, IN_FLIGHT, seconds),
     ...(client.lockCycle && { lockMicroseconds: await latency(client.lockCycle, seconds) }),
@@ -57,7 +65,33 @@ async function latency(call: Call, seconds: number): Promise<number> {
     await call(times.length);
     times.push(performance.now() - began);
   }
-  return 1000 * times.sort((a, b) => a - b)[times.length >> 1]!;
+  return 1000 * median(times);
+}
+
+/** Starts calls on a fixed schedule. Returns their median time, and the share of one CPU that all servers used together. */
+async function paced(
+  call: Call,
+  perSecond: number,
+  seconds: number,
+  servers: Servers,
+): Promise<{ microseconds: number; cpuPercent: number }> {
+  const cpuSeconds = (): number => NODES.reduce((sum, node) => sum + usageOf(servers.pid(node)).cpuSeconds, 0);
+  const [cpuBefore, began] = [cpuSeconds(), performance.now()];
+  const calls: Promise<number>[] = [];
+  while (calls.length < perSecond * seconds) {
+    const sent = performance.now();
+    const took = call(calls.length).then(() => performance.now() - sent);
+    // A failure is reported when all are awaited.
+    took.catch(() => undefined);
+    const earlyMs = began + (1000 * calls.push(took)) / perSecond - performance.now();
+    if (earlyMs > 0) await sleep(earlyMs);
+  }
+  const microseconds = 1000 * median(await Promise.all(calls));
+  return { microseconds, cpuPercent: (1e5 * (cpuSeconds() - cpuBefore)) / (performance.now() - began) };
+}
+
+function median(times: number[]): number {
+  return times.sort((a, b) => a - b)[times.length >> 1]!;
 }
 
 export async function rate(call: Call, inFlight: number, seconds: number): Promise<number> {

@@ -22,7 +22,6 @@ export function transportOptionsOf(config: ClusterConfig): TransportOptions {
     blockUnlistedIps: totem.blockUnlistedIps,
     netmtu: totem.netMtu,
     downcheck: totem.downcheckMs,
-    busyPoll: config.system.busyPoll,
     dscp: totem.ipDscp,
     ...(link.mcastAddress === undefined ? {} : { mcastAddress: link.mcastAddress }),
     ttl: link.ttl,

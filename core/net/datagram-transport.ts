@@ -80,7 +80,7 @@ export class DatagramTransport implements Transport {
 
   open(receiver: FrameReceiver): void {
     this.receiver = receiver;
-    this.endpoints.start(this.options.busyPoll ?? 0);
+    this.endpoints.start();
     this.watch.start(this.options.firstCheck);
   }
 

@@ -40,8 +40,6 @@ export interface TransportOptions {
    * the wire are the same. True if not given; where it is unsupported, datagrams are sent one by one.
    */
   readonly segmentation?: boolean;
-  /** Microseconds to busy-poll for an expected frame; 0 (never) if not given. */
-  readonly busyPoll?: number;
   /** DSCP of the datagrams that are sent; 0 if not given. */
   readonly dscp?: number;
   /**

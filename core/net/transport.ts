@@ -63,8 +63,8 @@ export interface Transport {
   unicast(frame: number, length: number, nodeId: number): boolean;
   flush(): void;
   /**
-   * Until the next call, frames are expected soon from a ring of this many members; 0 means that none are. A driver may busy-poll for
-   * them. A driver that always sleeps omits this method.
+   * Until the next call, frames are expected soon from a ring of this many members; 0 means that none are. A driver may wait for
+   * them ahead of the event loop.
    */
   expect?(members: number): void;
   /** Drops the frames that have arrived but were not delivered yet; returns their count. */

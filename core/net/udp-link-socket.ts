@@ -21,7 +21,6 @@ export interface LinkSocketOptions extends LinkAddress {
   readonly cryptor: NativeCryptor;
   readonly bindAttempts?: number;
   readonly segmentation?: boolean;
-  readonly busyPoll?: number;
   /** The packets are knet's, and the receiver handles runs of fragments. */
   readonly joinsFragments?: boolean;
   /** Missing or 0: packets are marked as low delay, as Kronosnet's are. */
@@ -98,7 +97,7 @@ export class UdpLinkSocket implements LinkSocket {
 
   open(receive: (batch: PacketBatch) => void): void {
     this.receive = receive;
-    this.endpoints.start(this.options.busyPoll ?? 0);
+    this.endpoints.start();
   }
 
   setHosts(hosts: readonly LinkHost[]): void {

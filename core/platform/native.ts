@@ -96,8 +96,7 @@ export interface NativeEndpoints {
   readonly counters: Float64Array;
   /** Encrypts and decrypts all further packets with its keys. The endpoints of several networks may share one. */
   setCryptor(cryptor: NativeCryptor): void;
-  /** While `expecting`, busy-polls for the next datagram for this many microseconds; 0 always sleeps. */
-  start(pollMicroseconds?: number): void;
+  start(): void;
   /** Sends the first `count` transmit entries. */
   flush(count: number): void;
   /** Reads and drops all pending datagrams; returns their count. */

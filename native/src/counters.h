@@ -16,9 +16,6 @@ enum Counter {
   kReceiveNotDecrypted,
   kReceiveRepeated,
   kRefusals,
-  kPolls,
-  kPollsRewarded,
-  kPollsGivenUp,
   kSentDatagrams,
   kSentBytes,
   kSendBufferFull,
@@ -33,7 +30,7 @@ enum Counter {
 constexpr const char* kCounterNames[] = {
     "receivedDatagrams", "receivedBytes",    "receiveWakeups", "receiveUnlisted", "receiveOwn",
     "receiveNoFrame",    "receiveEmpty",     "receiveDiscarded", "receiveErrors", "receiveNotOpened", "receiveRepeated",
-    "refusals",          "polls",            "pollsRewarded",  "pollsGivenUp",
+    "refusals",
     "sentDatagrams",     "sentBytes",        "sendBufferFull", "sendUnreachable", "sendForbidden",
     "sendTooLong",       "sendErrors",       "sendInvalid",
 };

@@ -62,7 +62,7 @@ describe('goals', () => {
 
   it('are met from their value on', () => {
     expect([1.99, 2].map((ratio) => isMet({ of: 'ratio', atLeast: 2 }, 1, ratio))).to.deep.equal([false, true]);
-    expect([1, 1.01].map((ratio) => isMet({ of: 'ratio', atMost: 1, aim: 0.8 }, 1, ratio))).to.deep.equal([
+    expect([1, 1.01].map((ratio) => isMet({ of: 'ratio', atMost: 1 }, 1, ratio))).to.deep.equal([
       true,
       false,
     ]);

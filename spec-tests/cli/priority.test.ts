@@ -16,7 +16,6 @@ const SYSTEM: SystemConfig = {
   ipcStallTimeoutMs: 30000,
   ipcAllQueuesBytes: 268435456,
   schedRr: true,
-  busyPoll: 0,
   clusterMap: true,
   coordination: true,
   manageConfig: false,

@@ -191,7 +191,6 @@ describe('the system section', () => {
       ipcStallTimeoutMs: 30000,
       ipcAllQueuesBytes: 268435456,
       schedRr: true,
-      busyPoll: 4000,
       clusterMap: true,
       coordination: true,
       manageConfig: false,

@@ -170,7 +170,7 @@ describe('net: transport iba', () => {
   });
 
   it('takes no processor while nothing happens', async () => {
-    const nodes = await start(2, { busyPoll: 50 });
+    const nodes = await start(2);
     await pause(50);
     const wakeUps = nodes.map(({ transport }) => transport.counters['receiveWakeups']);
     // The least of some whiles: in one the process may be collecting the garbage of earlier tests.

@@ -57,10 +57,7 @@ export const SYSTEM_DIRECTIVES = directivesOf('system', {
   busy_poll: {
     type: 'u32',
     max: 10000,
-    field: 'busyPoll',
-    value: 4000,
-    meaning:
-      'Microseconds of busy polling for the next frame while the ring has traffic; 0 disables it. See docs/operating/tuning.md.',
+    meaning: 'Has no effect: the daemon sleeps between frames.',
     own: true,
   },
   move_to_root_cgroup: {

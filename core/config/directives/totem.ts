@@ -160,7 +160,8 @@ export const TOTEM_DIRECTIVES = directivesOf('totem', {
     ...count,
     field: 'seqnoUnchangedConst',
     value: 30,
-    meaning: 'Token rotations without a new message before the token is held.',
+    meaning:
+      'Token rotations without a new message before the token is held. Unless it is written, a ring of current Chorale nodes moves the token only on demand.',
   },
   heartbeat_failures_allowed: {
     field: 'heartbeatFailuresAllowed',

@@ -36,8 +36,7 @@ function sectionsOf({ nodes, port, key, stateDir, totem, services, instance, log
     of('nodelist', {}, nodelist),
     of('quorum', { provider: 'corosync_votequorum' }),
     of('logging', { to_stderr: 'yes', to_syslog: 'no', timestamp: 'off', logfile_priority: logLevel }),
-    // Polling would take a CPU from the program.
-    of('system', { state_dir: stateDir, sched_rr: 'no', busy_poll: 0, ...(instance !== undefined && { instance }) }),
+    of('system', { state_dir: stateDir, sched_rr: 'no', ...(instance !== undefined && { instance }) }),
     ...services.map((name) => of('service', { name })),
   ]);
 }

@@ -94,7 +94,7 @@ export class KnetDriver {
 }
 
 async function openSockets(
-  { totem, system }: ClusterConfig,
+  { totem }: ClusterConfig,
   known: ReadonlySet<number>,
   arena: FrameBuffers,
   cryptor: NativeCryptor,
@@ -110,7 +110,7 @@ async function openSockets(
         ...(bindAttempts !== undefined && { bindAttempts }),
         ...(segmentation === false && { segmentation }),
       };
-      const options = { ...address, ...given, arena, cryptor, busyPoll: system.busyPoll, joinsFragments: true };
+      const options = { ...address, ...given, arena, cryptor, joinsFragments: true };
       sockets.set(link, await UdpLinkSocket.bind(options));
     }
     return sockets;

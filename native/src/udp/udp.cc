@@ -146,12 +146,10 @@ Napi::Value UdpEndpoints::TakeSuspects(const Napi::CallbackInfo& info) {
 
 void UdpEndpoints::Start(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
-  const uint32_t pollMicroseconds = info[0].IsNumber() ? info[0].As<Napi::Number>().Uint32Value() : 0;
   if (handles_ || closed_) throw Napi::Error::New(env, "The sockets are already started or closed.");
   handles_ = std::make_unique<LoopHandles>(env, this, [this] { CloseSockets(); });
   loop_ = handles_->loop();
   Ref();
-  busyPoll_ = std::make_unique<BusyPoll>(uint64_t{1000} * pollMicroseconds, counters_);
   uv_prepare_start(handles_->Add(uv_prepare_init), [](uv_prepare_t* handle) { static_cast<UdpEndpoints*>(handle->data)->WaitForRing(); });
   for (auto& socket : sockets_)
     if (socket->receives()) handles_->Poll(socket->fd, OnPoll);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <napi.h>
+#include <sys/epoll.h>
 #include <uv.h>
 
 #include <memory>
@@ -8,7 +9,6 @@
 
 #include "address.h"
 #include "arena.h"
-#include "busy_poll.h"
 #include "../counters.h"
 #include "../crypto/legacy_hosts.h"
 #include "../crypto/keys.h"
@@ -127,7 +127,6 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   uv_loop_t* loop_ = nullptr;
   /** Exists from the start until the close. */
   std::unique_ptr<LoopHandles> handles_;
-  std::unique_ptr<BusyPoll> busyPoll_;
   /** Datagrams from this address are dropped as this node's own copies. Unset if its length is 0. */
   Address own_;
   size_t lastSource_ = 0;

@@ -81,7 +81,7 @@ void UdpEndpoints::WaitForRing() {
     const int timeout = uv_backend_timeout(loop_);
     if (timeout == 0) return;
     epoll_event events[kMaxEvents];
-    const int ready = busyPoll_->Wait(uv_backend_fd(loop_), events, kMaxEvents, timeout);
+    const int ready = epoll_wait(uv_backend_fd(loop_), events, kMaxEvents, timeout);
     // The events are level-triggered, so the event loop still sees them.
     if (ready <= 0 || !AreOurs(events, ready)) return;
     Receive();
@@ -99,7 +99,6 @@ bool UdpEndpoints::AreOurs(const epoll_event* events, int count) const {
 /** Delivers pending datagrams. Returns true if the sockets are drained. */
 bool UdpEndpoints::Receive() {
   Count(kReceiveWakeups);
-  busyPoll_->Arrived();
 
   bool tokensDrained = true;
   for (auto& socket : sockets_) {
@@ -132,9 +131,7 @@ bool UdpEndpoints::Receive() {
   }
   if (count > 0) Deliver(count);
   // The receiver may have closed all this.
-  if (closed_) return true;
-  busyPoll_->Handled(*expecting_ > 0);
-  return tokensDrained && dataDrained;
+  return closed_ || (tokensDrained && dataDrained);
 }
 
 int UdpEndpoints::Append(const Received* from, int howMany, int count) {

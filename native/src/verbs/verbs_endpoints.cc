@@ -108,8 +108,6 @@ void VerbsEndpoints::Detach() {
 void VerbsEndpoints::Start(const Napi::CallbackInfo& info) {
   Napi::Env env = info.Env();
   if (isStarted_ || isClosed_) throw Napi::Error::New(env, "The endpoints are already started or closed.");
-  const uint32_t pollMicroseconds = info[0].IsNumber() ? info[0].As<Napi::Number>().Uint32Value() : 0;
-  busyPoll_ = std::make_unique<BusyPoll>(uint64_t{1000} * pollMicroseconds, counters_);
   isStarted_ = true;
   // Prevents garbage collection while receiving.
   Ref();

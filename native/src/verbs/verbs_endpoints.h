@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "../udp/arena.h"
-#include "../udp/busy_poll.h"
 #include "../counters.h"
 #include "../crypto/keys.h"
 #include "verbs_peer.h"
@@ -34,7 +33,7 @@ constexpr const char* kVerbsCounterNames[] = {"sendPeerUnknown", "sentInPieces",
  * can fail, and are attached separately. One wake-up is one call into JavaScript, `onReceive(count)`, with `count` frames described in
  * the shared arrays; one `flush(count)` sends the shared transmit queue.
  */
-class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private PollSource {
+class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints> {
  public:
   static void Define(Napi::Env env, Napi::Object exports);
   explicit VerbsEndpoints(const Napi::CallbackInfo& info);
@@ -66,8 +65,8 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private PollSour
   void ForgetAddresses(const VerbsDevice& device);
 
   // Receiving (verbs_receive.cc).
-  bool Poll() override;
-  bool PollBeforeSleep() override;
+  /** Arms the queue, so that later arrivals raise an event. Returns whether something has arrived already. */
+  bool PollBeforeSleep();
   void BeforeLoopWaits();
   void OnEvent();
   void Settle();
@@ -120,7 +119,6 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints>, private PollSour
   SharedArrays shared_;
   std::shared_ptr<Keys> keys_;
   Napi::FunctionReference onReceive_;
-  std::unique_ptr<BusyPoll> busyPoll_;
   uv_loop_t* loop_ = nullptr;
   bool isStarted_ = false;
   bool isClosed_ = false;

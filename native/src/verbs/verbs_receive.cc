@@ -1,4 +1,5 @@
 #include <netinet/in.h>
+#include <sys/epoll.h>
 
 #include <algorithm>
 #include <cstring>
@@ -16,8 +17,6 @@ constexpr uint32_t kAddressBytes = 40;
 constexpr uint32_t kRestAt = 64;
 /** Milliseconds after which control always returns to the event loop. */
 constexpr uint64_t kMaxLoopDelayMs = 10;
-/** Polls of the completion queue, which is memory, per epoll_wait, which is a system call. */
-constexpr int kPollsPerSyscall = 16;
 constexpr int kMaxEvents = 8;
 /** In batches, and more than can be posted. The bound is needed because a flood may go on forever. */
 constexpr int kMaxDiscard = 1024;
@@ -26,11 +25,6 @@ constexpr int32_t kFailure = -1;
 constexpr int kMaxSettle = 8;
 
 }  // namespace
-
-bool VerbsEndpoints::Poll() {
-  for (int i = 0; i < kPollsPerSyscall && taken_ == 0; i++) taken_ = std::max(0, queues_->TakeReceived(completions_, kBatch));
-  return taken_ > 0;
-}
 
 bool VerbsEndpoints::PollBeforeSleep() {
   queues_->AskForEvent();
@@ -70,7 +64,7 @@ void VerbsEndpoints::WaitForRing() {
     const int timeout = uv_backend_timeout(loop_);
     if (timeout == 0) return;
     epoll_event events[kMaxEvents];
-    const int ready = busyPoll_->Wait(uv_backend_fd(loop_), events, kMaxEvents, timeout, this);
+    const int ready = PollBeforeSleep() ? 0 : epoll_wait(uv_backend_fd(loop_), events, kMaxEvents, timeout);
     const bool isOurs = ready == 1 && events[0].data.fd == queues_->fd();
     if (taken_ == 0 && !isOurs) return;
     Receive();
@@ -82,7 +76,6 @@ void VerbsEndpoints::Receive() {
   queues_->ReadEvents();
   if (hasFailed_) return;
   Count(kReceiveWakeups);
-  busyPoll_->Arrived();
   for (count_ = 0; count_ <= kMaxReceive - kBatch; taken_ = 0) {
     if (taken_ == 0) taken_ = queues_->TakeReceived(completions_, kBatch);
     if (taken_ <= 0) break;
@@ -93,7 +86,6 @@ void VerbsEndpoints::Receive() {
   TakeSent();
   if (count_ > 0) Deliver(count_);
   // The receiver may have closed all this.
-  if (queues_) busyPoll_->Handled(*expecting_ > 0);
 }
 
 void VerbsEndpoints::Deliver(int count) {

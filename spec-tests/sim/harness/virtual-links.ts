@@ -107,7 +107,7 @@ class VirtualLinkSocket implements LinkSocket, Endpoint {
   }
 
   expect(): void {
-    // The simulator does not busy-poll.
+    // The simulator has no event loop to wait ahead of.
   }
 
   discardPending(): number {

@@ -38,6 +38,7 @@ export interface Mutation {
     | 'durablemap'
     | 'upgrade'
     | 'map'
+    | 'token'
     | 'durable'
     | 'mistakes'
     | 'authority'

@@ -46,6 +46,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   durablemap: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed, 'durable'),
   upgrade: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed, 'upgraded'),
   map: async (seed) => (await import('./map-run.js')).runMap(seed),
+  token: async (seed) => (await import('./token-run.js')).runToken(seed),
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),
   mistakes: async (seed) => (await import('./mistakes-run.js')).runMistakes(seed),
   authority: async (seed) => (await import('./authority-run.js')).runAuthority(seed),

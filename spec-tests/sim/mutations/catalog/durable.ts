@@ -31,6 +31,13 @@ export const durableMutations: readonly Mutation[] = [
     '    if (this.mayAcknowledge) this.context.outbox.send(Fn.ACK, pair(this.plan.epoch, this.context.log.lastIndex, [0]));\n    //',
   ),
   mutation(
+    'collector-commits-one-report',
+    'the proposer announces a commit when a quorum has reported',
+    'commit-collector.ts',
+    'quorumIndex(plan.start.voters, this.stored)',
+    'index',
+  ),
+  mutation(
     'replays-uncommitted-entries',
     'a restarted node applies only what it knows to be committed',
     'local-copy.ts',

@@ -1,0 +1,98 @@
+import { mutationsOf, type Mutation } from '../mutation.js';
+
+const mutation = mutationsOf('token', 'core/totem/srp', 'token', ['token: ']);
+const commit = mutationsOf('token', 'core/replication/durable', 'token', ['token: ']);
+const DEMAND = 'token-demand.ts';
+const VISIT = 'token-visit.ts';
+const TIMERS = 'token-timers.ts';
+
+/** Bugs in the rules of the token on demand (core/totem/README.md). */
+export const tokenMutations: readonly Mutation[] = [
+  mutation(
+    'never-rests',
+    'the token rests when no member needs it',
+    DEMAND,
+    'token.isWanted = false;',
+    'token.isWanted = true;',
+  ),
+  mutation('rests-elsewhere', 'the token rests at the last sender', DEMAND, 'isLastSender || sent > 0', 'isLastSender'),
+  mutation(
+    'forgets-early-request',
+    'a request that overtakes the token counts',
+    DEMAND,
+    'return (this.isRequested = true);',
+    'return (this.isRequested = this.isResting);',
+  ),
+  mutation(
+    'rests-before-repair',
+    'the token moves while a member lacks a message',
+    DEMAND,
+    'return lacksMessages || ',
+    'return ',
+  ),
+  mutation(
+    'rests-before-safe',
+    'the token moves until a safe message is delivered',
+    DEMAND,
+    ' || awaitsSafety(ring, order)',
+    '',
+  ),
+  mutation(
+    'follows-no-message',
+    'a rotation follows a message that is sent at rest',
+    VISIT,
+    'sent > 0 && this.sent === sent',
+    'false',
+  ),
+  mutation(
+    'safe-a-rotation-later',
+    'one rotation makes a message safe at its sender',
+    VISIT,
+    "ring.isOnDemand && ring.phase === 'operational'",
+    'false',
+  ),
+  mutation('requested-once', 'a lost request is repeated', TIMERS, 'this.sendRequest(lastSender);', ''),
+  mutation(
+    'requested-directly-only',
+    'a request passes a broken path along the ring',
+    TIMERS,
+    'this.sendRequest(tokenTarget);',
+    ';',
+  ),
+  mutation(
+    'late-unreported',
+    'the last sender reports a late token',
+    TIMERS,
+    'return this.sendHoldCancel();',
+    'return;',
+  ),
+  mutation(
+    'retransmitted-late',
+    'a loss costs a few round trips',
+    'token-retransmit.ts',
+    'MIN_TIMEOUT_MS = 2',
+    'MIN_TIMEOUT_MS = 10',
+  ),
+  commit(
+    'fetched-for-each-disk',
+    'a sole proposer collects the acknowledgements',
+    'epoch.ts',
+    '!isRoutine || ',
+    'true || ',
+  ),
+  commit(
+    'report-sent-once',
+    'a lost report of a disk is repeated',
+    'commit-collector.ts',
+    'if (!this.timer.running) this.timer.start(REPEAT_MS);',
+    '',
+  ),
+  {
+    id: 'token-retransmitted-at-rest',
+    breaks: 'a resting token is not retransmitted, because its holder may still number messages',
+    file: `core/totem/srp/${VISIT}`,
+    find: 'if (this.demand.isResting) return;',
+    replace: '',
+    properties: ['1.', '3 ', '4 ', '5 ', '6.', '7.1'],
+  },
+];
