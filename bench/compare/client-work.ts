@@ -41,6 +41,7 @@ export class ClientWorker implements Worker {
       case 'ping':
         return this.counted(() => this.ping(work.size, work.count));
       case 'request and reply':
+        await this.requests(work.size, WARM_UP.pings);
         return this.counted(() => this.requests(work.size, work.count));
       case 'loaded ping':
         return this.counted(() => this.loadedPing(work.size, work.floodSize, work.seconds));

@@ -16,7 +16,7 @@ import { jobOf, jobsOf } from './fixture.js';
 
 describe('the plan of a comparison', () => {
   it('has as many other runs as are asked for, and by default no more than main runs', () => {
-    expect(runsOf(DEFAULTS, undefined, 5)).to.deep.equal({ mainRuns: 3, otherRuns: 5 });
+    expect(runsOf(DEFAULTS, undefined, 5)).to.deep.equal({ mainRuns: 5, otherRuns: 5 });
     expect(runsOf(DEFAULTS, 1)).to.deep.equal({ mainRuns: 1, otherRuns: 1 });
     expect(runsOf(DEFAULTS, 5)).to.deep.equal({ mainRuns: 5, otherRuns: 2 });
   });
@@ -66,10 +66,10 @@ describe('the plan of a comparison', () => {
     expect(done('jgroups', '3 members, knet, encrypted')).to.have.members(works);
   });
 
-  it('takes about half an hour as it is', () => {
+  it('takes about 40 minutes as it is', () => {
     const all = stepsOf(planOf({ ...DEFAULTS, sections: new Set(SECTIONS) }));
     const minutes = all.reduce((sum, step) => sum + secondsOf(step), 0) / 60;
-    expect(minutes).to.be.within(26, 33);
+    expect(minutes).to.be.within(34, 41);
   });
 
   it('measures an idle node for ten seconds or more', () => {
@@ -78,7 +78,9 @@ describe('the plan of a comparison', () => {
   });
 
   it('has only what was asked for', () => {
-    expect(new Set(jobsOf('ping').map(({ work }) => work.kind))).to.deep.equal(new Set(['ping', 'loaded ping']));
+    expect(new Set(jobsOf('ping').map(({ work }) => work.kind))).to.deep.equal(
+      new Set(['ping', 'loaded ping', 'request and reply']),
+    );
     expect(new Set(jobsOf('ping', 'knet').map(({ ring }) => ring.name)).size).to.equal(2);
   });
 

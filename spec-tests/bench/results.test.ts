@@ -46,7 +46,7 @@ describe('goals', () => {
       '2x or more',
       '6x or more',
     ]);
-    expect(goalOfWork('ping', 'ping', 64)).to.deep.equal(['1x or less, aim 0.8x', '1x or less, aim 0.8x']);
+    expect(goalOfWork('ping', 'ping', 64)).to.deep.equal(['0.5x or less', '1x or less']);
     expect(goalOfWork('idle', 'idle')).to.deep.equal(['< 0.5', '', '< 80', '']);
   });
 
@@ -62,10 +62,7 @@ describe('goals', () => {
 
   it('are met from their value on', () => {
     expect([1.99, 2].map((ratio) => isMet({ of: 'ratio', atLeast: 2 }, 1, ratio))).to.deep.equal([false, true]);
-    expect([1, 1.01].map((ratio) => isMet({ of: 'ratio', atMost: 1 }, 1, ratio))).to.deep.equal([
-      true,
-      false,
-    ]);
+    expect([1, 1.01].map((ratio) => isMet({ of: 'ratio', atMost: 1 }, 1, ratio))).to.deep.equal([true, false]);
     expect([0.99, 1].map((cpu) => isMet({ of: 'chorale', below: 1 }, cpu, undefined))).to.deep.equal([true, false]);
     expect(isMet({ of: 'ratio', atLeast: 2 }, 1, undefined)).to.equal(undefined);
   });

@@ -105,7 +105,7 @@ export const TOTEM_DIRECTIVES = directivesOf('totem', {
     value: 0,
     default: '0.8 * token_retransmit - 10',
     meaning:
-      'Milliseconds for which the representative holds the token of an idle ring. Too short a value wastes CPU time, and too long a value causes retransmits.',
+      'Milliseconds for which the token of an idle ring is held. Too short a value wastes CPU time, and too long a value causes retransmits.',
   },
   join: {
     ...timer,

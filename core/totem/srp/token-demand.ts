@@ -4,6 +4,8 @@ import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 import { before } from './sequence.js';
 
+const SEVERAL = -1;
+
 /** Decides whether the token of a ring with `Feature.TOKEN_ON_DEMAND` moves on. core/totem/README.md has the rules. */
 export class TokenDemand {
   /** The token is at this node, and stays until a member needs it. */
@@ -11,8 +13,10 @@ export class TokenDemand {
   /** The last sender and the token_seq of the token that this node forwarded last. A request names both. */
   lastSender = 0;
   forwardedSeq = 0;
-  /** Another member needs the next rotation. */
-  private isRequested = false;
+  /** This node forwarded the token as its last sender, or became that by sending. */
+  hasReleased = false;
+  /** The member that has requested the token, 0 if none has, or `SEVERAL`. */
+  private requester = 0;
   /** The start of the current rotation; NaN if it may include a rest. */
   private rotationAt = NaN;
 
@@ -22,7 +26,8 @@ export class TokenDemand {
   ) {}
 
   reset(): void {
-    this.isResting = this.isRequested = false;
+    this.isResting = this.hasReleased = false;
+    this.requester = 0;
     this.forwardedSeq = this.ring.firstTokenSeq;
     this.rotationAt = NaN;
   }
@@ -37,9 +42,10 @@ export class TokenDemand {
   }
 
   /** Records a request, which may overtake the token. Returns false if the token has left for that member since. */
-  requested(tokenSeq: number): boolean {
+  requested(sender: number, tokenSeq: number): boolean {
     if (!before(this.forwardedSeq, tokenSeq)) return false;
-    return (this.isRequested = true);
+    this.requester = this.requester === 0 ? sender : SEVERAL;
+    return true;
   }
 
   /** This node has sent `sent` new frames. Completes the token, and returns whether to forward it. */
@@ -47,17 +53,19 @@ export class TokenDemand {
     const { ring, token } = this;
     const isLastSender = token.lastSender === ring.nodeId;
     // A burst is acknowledged at once, so that flow control paces it.
-    const isWanted = isDue || sent > 1 || token.isWanted || this.isRequested;
-    ring.tokenHeld = this.isResting = isLastSender && !isWanted && !this.needsVisit(order);
+    const mayRest = isLastSender && !isDue && sent <= 1 && !token.isWanted && !this.needsVisit(order);
+    ring.tokenHeld = this.isResting = mayRest && this.requester === 0;
     if (this.isResting) return false;
-    if (isLastSender || sent > 0) {
-      token.lastSender = ring.nodeId;
+    this.hasReleased = isLastSender || sent > 0;
+    if (this.hasReleased) {
+      ring.tokenHeld = mayRest && sent === 0 && this.requester !== SEVERAL;
+      token.lastSender = ring.tokenHeld ? this.requester : ring.nodeId;
       token.isWanted = false;
     } else {
       token.isWanted ||= this.needsVisit(order);
       ring.tokenHeld = !token.isWanted;
     }
-    this.isRequested = false;
+    this.requester = 0;
     this.lastSender = token.lastSender;
     this.forwardedSeq = token.tokenSeq;
     this.rotationAt = ring.tokenHeld ? NaN : now;

@@ -52,11 +52,13 @@ export class TokenTimers {
     const { ring } = this;
     this.cancelsHold = this.isTokenDue = false;
     this.awaitToken();
-    this.retransmit.start(this.delays.accepted(this.visit.rotationMs));
+    const { demand, rotationMs } = this.visit;
+    const delayMs = this.delays.accepted(rotationMs);
+    this.retransmit.start(demand.hasReleased && !demand.isResting ? this.delays.delayMs : delayMs);
     const { heartbeatFailuresAllowed, tokenRetransmitMs, maxNetworkDelayMs, tokenMs } = ring.parameters;
     if (heartbeatFailuresAllowed === 0) return;
     const heartbeatMs = heartbeatFailuresAllowed * tokenRetransmitMs + maxNetworkDelayMs;
-    const kept = ring.isOnDemand ? this.visit.demand.isResting : ring.tokenHeld && ring.isRepresentative;
+    const kept = ring.isOnDemand ? demand.isResting : ring.tokenHeld && ring.isRepresentative;
     if (heartbeatMs < tokenMs && !kept) this.heartbeat.start(heartbeatMs);
     else this.heartbeat.stop();
   }
@@ -129,11 +131,11 @@ export class TokenTimers {
     );
   };
 
-  /** Only the last sender knows that the token does not rest, so it tells the others to retransmit theirs. */
+  /** Only the node that released the token knows that it does not rest, so it tells the others to retransmit theirs. */
   private callAgain(): void {
-    const { nodeId, tokenTarget } = this.ring;
-    const { lastSender } = this.visit.demand;
-    if (lastSender === nodeId) return this.sendHoldCancel();
+    const { tokenTarget } = this.ring;
+    const { lastSender, hasReleased } = this.visit.demand;
+    if (hasReleased) return this.sendHoldCancel();
     this.sendRequest(lastSender);
     // A ring works without the path to the last sender: the successor then asks in its turn.
     if (this.delays.isBackingOff && tokenTarget !== lastSender) this.sendRequest(tokenTarget);
@@ -148,6 +150,7 @@ export class TokenTimers {
 
   private retransmitToken(): void {
     if (this.ring.phase === 'gather' || this.visit.demand.isResting) return;
+    if (this.ring.isOnDemand && this.visit.hasMovedOn) return;
     this.ring.statistics.tokensLate++;
     const delayMs = this.delays.again();
     // Otherwise a rotation that load has lengthened would make every member retransmit, and wake its successor, many times.

@@ -154,7 +154,9 @@ export class TokenVisit {
     // A delivered message may have stopped this node or started a new ring.
     if (ring.stopped || ring.discardTokens) return;
     this.listener.tokenAccepted();
-    if (this.demand.isResting) this.holdTimer.start(this.sent > 0 ? ACKNOWLEDGE_MS : ring.holdMs);
+    // A token that was handed over has not made a whole rotation.
+    const isStable = this.sent === 0 && this.demand.lastSender === ring.nodeId;
+    if (this.demand.isResting) this.holdTimer.start(isStable ? ring.holdMs : ACKNOWLEDGE_MS);
     else if (!ring.isOnDemand && ring.isRepresentative && ring.tokenHeld) this.holdTimer.start(ring.holdMs);
     this.listener.tokenPassed();
   }

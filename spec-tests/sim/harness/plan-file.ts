@@ -124,7 +124,7 @@ const MAY_BE_ZERO = ['sendJoinMs', 'heartbeatFailuresAllowed', 'tokenWarningPerc
 function checkParameters(parameters: Place): void {
   for (const [name, value] of Object.entries(DEFAULT_RING_PARAMETERS)) {
     if (typeof value === 'number') parameters.number(name, MAY_BE_ZERO.includes(name) ? 0 : 1);
-    else if (name !== 'tokenOnDemand') parameters.boolean(name);
+    else if (name !== 'tokenOnDemand' || parameters.has(name)) parameters.boolean(name);
   }
 }
 

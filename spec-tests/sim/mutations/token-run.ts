@@ -60,6 +60,8 @@ class TokenRun extends ClusterRun {
     const [one, two] = [await this.sender(1), await this.sender(2)];
     await this.costs('a message of the last sender', two, two, 0, { packets: 5, tokens: 3, wakeups: 5, syncs: 0 });
     await this.costs('a message of its successor', one, two, 2, { packets: 7, tokens: 4, wakeups: 7, syncs: 0 });
+    const exchange = (): Promise<unknown> => two().then(one);
+    await this.costs('two messages in turns', one, exchange, 5, { packets: 12, tokens: 6, wakeups: 12, syncs: 0 });
   }
 
   private async durableCosts(): Promise<void> {
@@ -101,7 +103,7 @@ class TokenRun extends ClusterRun {
     const [first, ...others] = await Promise.all(this.nodeIds.map((node) => this.sender(node)));
     const send = async (call: Call, pauseMs: number): Promise<void> => {
       for (const end = this.cluster.now + 150; this.cluster.now < end; await this.sleep(pauseMs))
-        await this.takes('a message', call, 1.5 * HOP_MS * (this.nodeIds.length + 1));
+        await this.takes('a message', call, 2 * HOP_MS * this.nodeIds.length);
     };
     await this.sleep(20);
     for (const pauseMs of [7, 0.15])

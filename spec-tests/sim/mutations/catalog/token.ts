@@ -20,8 +20,8 @@ export const tokenMutations: readonly Mutation[] = [
     'forgets-early-request',
     'a request that overtakes the token counts',
     DEMAND,
-    'return (this.isRequested = true);',
-    'return (this.isRequested = this.isResting);',
+    'this.requester = this.requester === 0',
+    'if (this.isResting) this.requester = this.requester === 0',
   ),
   mutation(
     'rests-before-repair',
@@ -72,6 +72,20 @@ export const tokenMutations: readonly Mutation[] = [
     'token-retransmit.ts',
     'MIN_TIMEOUT_MS = 2',
     'MIN_TIMEOUT_MS = 10',
+  ),
+  mutation(
+    'never-handed-over',
+    'the token goes no further than its only requester',
+    DEMAND,
+    'mayRest && sent === 0',
+    'false',
+  ),
+  mutation(
+    'not-called-back',
+    'a request to the previous holder counts',
+    'phases.ts',
+    'visit.demand.hasReleased &&',
+    'false &&',
   ),
   commit(
     'fetched-for-each-disk',
