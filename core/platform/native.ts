@@ -96,7 +96,8 @@ export interface NativeEndpoints {
   readonly counters: Float64Array;
   /** Encrypts and decrypts all further packets with its keys. The endpoints of several networks may share one. */
   setCryptor(cryptor: NativeCryptor): void;
-  start(): void;
+  /** The argument has no effect. */
+  start(pollMicroseconds?: number): void;
   /** Sends the first `count` transmit entries. */
   flush(count: number): void;
   /** Reads and drops all pending datagrams; returns their count. */

@@ -511,6 +511,8 @@ describe('a durable service', () => {
       await begin(options);
       expect(statusOf(1)).to.deep.include({ unanimous: true, voters: [1, 2] });
       crash(2);
+      // A change of the new epoch also stores that the epoch is committed.
+      await cluster.formed(1);
       await cluster.append(1, 'a');
       crash(1);
       await cluster.together(2);

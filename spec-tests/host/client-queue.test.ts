@@ -18,6 +18,8 @@ describe('a program that sends as fast as it may', () => {
     });
     void client.join('group');
     await cluster.until(() => joined, 'a member of the group');
+    // After eight idle rotations the node is the only sender, which has the shortest queue.
+    await cluster.clock.advance(6000);
     const messages = 3000;
     for (let i = 0; i < messages; i++) void client.multicast(new Uint8Array(1400));
     let longest = 0;

@@ -87,6 +87,7 @@ export function commandRows(table: ConformanceTable): void {
       .commands.filter((command) => command.startsWith('/start'))
       .slice(-2);
     expect(order).to.deep.equal(['/start C2', '/start C1']);
+    one.delayMs = () => 1;
     for (const operation of [AdminOperation.LOCK, AdminOperation.LOCK_INSTANTIATION]) {
       await at.administer(operation, unit('U1'));
     }
