@@ -29,7 +29,7 @@ export const Quota = {
 export interface Release extends Pick<EngineIdentity, 'logLimits' | 'generation'> {
   readonly version?: string;
   readonly hasRefund?: boolean;
-  /** Changes the effect of `take`. */
+  /** Changes the effect of `take` for amounts above 1. */
   readonly factor?: number;
   readonly hasNewFormat?: boolean;
   readonly isCorrected?: boolean;
@@ -49,7 +49,7 @@ class QuotaEngine extends DurableEngine<State> {
     const { version: _version, factor = 1, ballast = 2, ...identity } = release;
     super(context, { ...JOURNAL, ...identity }, new Map(Array.from({ length: ballast }, (_, at) => [`${at}`, at])));
     this.serve(Quota.take, (taken) => {
-      this.add(factor * taken);
+      this.add(taken > 1 ? factor * taken : taken);
       if (taken === POISON && !release.isCorrected) throw new TypeError('a mistake');
       return release.isSilent ? 0 : this.used;
     });
@@ -90,12 +90,12 @@ function quotaPlugin(release: Release): Plugin {
   return definePlugin({ name: 'quota', version: release.version ?? '1.0.0', sdk: 1, service: JOURNAL, create });
 }
 
-/** A simulated cluster fails at any exception of a plugin. This exempts the intended one. */
+/** A simulated cluster fails at any exception of a plugin. This exempts those whose effects the clients check. */
 export function tolerateMistakes(cluster: SimulatedCluster): void {
   const observer = cluster['observer'];
   const problem = observer.problem.bind(observer);
   observer.problem = (property, text) => {
-    if (!text.includes('TypeError: a mistake')) problem(property, text);
+    if (!/TypeError: a mistake|this version does not know/.test(text)) problem(property, text);
   };
 }
 

@@ -70,7 +70,7 @@ class MistakesRun extends ClusterRun {
   private async rewriteHistory(node: number): Promise<void> {
     const { cluster, random } = this;
     const release = { version: '1.1.0', factor: 2 };
-    await this.take(node);
+    this.expect(Property.NO_ALARM, await cluster.ask(node, Quota.take, 2), (this.used += 2));
     if (random.chance(0.5)) await cluster.upgrade(node, release);
     else {
       await cluster.run(COMPARED_MS);
@@ -133,10 +133,6 @@ class MistakesRun extends ClusterRun {
     this.cluster.crash(node);
     await this.cluster.together(...this.nodeIds);
     await this.cluster.run(1000);
-  }
-
-  private async take(node: number): Promise<void> {
-    if (typeof (await this.cluster.ask(node, Quota.take, 1)) === 'number') this.used++;
   }
 
   /** A client of the node makes changes during `work`. */
