@@ -24,6 +24,23 @@ describe('the lines between sites', () => {
     expect(runBrokenLine(1)).to.deep.equal([]);
   });
 
+  it('with the relay, two sites that lose each other stay connected through a third', () => {
+    const wan = new Wan({ seed: 1, sites: 3, nodesEach: 2, oneWayMs: 25, localMs: 4, hasRelay: true });
+    wan.connect();
+    const repair = wan.cut([1, 2], [3, 4]);
+    wan.run(20, 10);
+    // Discovery forgets a silent gateway after ten minutes.
+    if (process.env['CHORALE_LONG_TESTS'] === 'true') wan.run(620, 0.1);
+    for (const { warnings } of wan.views) expect(warnings.join('\n')).to.match(/^the backbone relays around .*$/);
+    repair();
+    wan.run(12);
+    console.log(wan.everywhere.percentile(1), wan.everywhere.percentile(0.5));
+    expect([...wan.events, ...wan.views.flatMap(({ warnings }) => warnings)]).to.deep.equal([]);
+    const sent = wan.nodes.reduce((sum, node) => sum + node.sent, 0);
+    for (const { delivered } of wan.nodes) expect(delivered).to.equal(sent);
+    wan.close();
+  });
+
   it('are not blamed for a gateway that has failed', () => {
     const lines = new BrokenLines();
     const at = (now: number, ...reached: number[][]) =>

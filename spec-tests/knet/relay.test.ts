@@ -1,0 +1,215 @@
+import { expect } from 'chai';
+import { silentLogger } from '../../core/base/logger.js';
+import { Conditions } from '../../core/sim/conditions.js';
+import type { NetworkFault } from '../../core/sim/conditions.js';
+import { VirtualNetwork } from '../../core/sim/network.js';
+import { Random } from '../../core/sim/random.js';
+import { Scheduler } from '../../core/sim/scheduler.js';
+import { SimFrameMemory } from '../../core/sim/sim-frame-memory.js';
+import { VirtualClock } from '../../core/sim/virtual-clock.js';
+import { FrameType } from '../../core/totem/wire/header.js';
+import { VirtualLinks } from '../sim/harness/virtual-links.js';
+
+const LAN = {
+  style: 'udpu',
+  latencyMs: 0.2,
+  jitterMs: 0,
+  selfLatencyMs: 0,
+  wakeMs: 0,
+  batchMost: 64,
+  queueFrames: 4096,
+} as const;
+const TARGETED = 0x40;
+
+/** Transports without a ring. Node n has position n - 1. */
+class Transports {
+  readonly nodes: VirtualLinks[] = [];
+  /** The receivers of the relay's packets. */
+  readonly targeted = new Set<number>();
+  members: number[];
+  obstacle: string | undefined;
+  private readonly nodeIds: number[];
+  private readonly scheduler = new Scheduler();
+  private readonly network: VirtualNetwork;
+  private receivers: number[] = [];
+
+  constructor(
+    count: number,
+    private readonly relay = [...Array(count).keys()],
+  ) {
+    const random = new Random(1, 'relay');
+    this.members = this.nodeIds = Array.from({ length: count }, (_, i) => i + 1);
+    this.network = new VirtualNetwork(this.scheduler, LAN, new Conditions(count, random), random, count, {
+      sent: ({ bytes }, to) => void (bytes[1]! & TARGETED && this.targeted.add(to + 1)),
+    });
+    for (const nodeId of this.nodeIds) this.start(nodeId);
+    this.run(12_000);
+    this.targeted.clear();
+  }
+
+  start(nodeId: number): void {
+    const node = nodeId - 1;
+    const frames = SimFrameMemory.take(2048, 256, 4);
+    this.nodes[node]?.close();
+    const transport = (this.nodes[node] = VirtualLinks.make({
+      ...{ node, nodeIds: this.nodeIds, frames, tokenMs: 3000, networks: [this.network], log: silentLogger },
+      links: { count: 1, mode: 'passive', mtu: 1500, lastSeq: 0, relay: this.relay },
+      clock: new VirtualClock(this.scheduler, 1),
+      guard: (callback) => callback(),
+    }));
+    transport.relay.attach({ members: () => this.members, obstacle: () => this.obstacle });
+    transport.open({
+      interfaceChanged: () => undefined,
+      receive: (batch) => {
+        for (const frame of batch.frames.subarray(0, batch.count)) {
+          this.receivers.push(nodeId);
+          frames.release(frame);
+        }
+      },
+    });
+  }
+
+  run(ms: number): void {
+    this.scheduler.runUntil(this.scheduler.now + ms);
+  }
+
+  /** Returns the repair. */
+  fail(fault: NetworkFault, ms = 5000): () => void {
+    this.network.conditions.begin(fault);
+    this.run(ms);
+    return () => this.network.conditions.end(fault);
+  }
+
+  /** Breaks paths like `1>3 3>1`. */
+  cut(paths: string, ms?: number): () => void {
+    return this.fail({ kind: 'cut', links: paths.split(' ').map(([from, , to]) => [+from! - 1, +to! - 1]) }, ms);
+  }
+
+  /** Multicasts a frame of several fragments, or sends always the same token to `to`. Returns the nodes that get it. */
+  send(from: number, to?: number): number[] {
+    const node = this.nodes[from - 1]!;
+    const frame = node.frames.allocate(5000);
+    const at = node.frames.offsetOf(frame);
+    node.frames.bytes.fill(0, at, at + 13).fill(1, at + 13, at + 5000);
+    node.frames.bytes[at + 3] = to === undefined ? FrameType.MCAST : FrameType.ORF_TOKEN;
+    this.receivers = [];
+    if (to === undefined) node.multicast(frame, 5000, false);
+    else node.unicast(frame, 64, to);
+    node.flush();
+    node.frames.release(frame);
+    this.run(1);
+    return this.receivers.sort();
+  }
+
+  path(from: number, to: number) {
+    return this.nodes[from - 1]!.paths.find(({ nodeId }) => nodeId === to)!;
+  }
+}
+
+describe('knet: the relay', () => {
+  it('sends nothing while all paths work', () => {
+    const net = new Transports(3);
+    expect(net.send(1)).to.deep.equal([2, 3]);
+    net.run(60_000);
+    expect(net.targeted.size).to.equal(0);
+    expect(net.path(1, 3)).to.deep.equal({ nodeId: 3, broken: undefined, loss: 0, via: undefined });
+  });
+
+  it('relays only the direction that is broken', () => {
+    const net = new Transports(3);
+    net.cut('1>3', 30_000);
+    expect([net.send(1), net.send(3)]).to.deep.equal([
+      [2, 3],
+      [1, 2],
+    ]);
+    expect(net.path(1, 3)).to.include({ broken: 'to', via: 2 });
+    expect(net.path(3, 1)).to.include({ broken: 'from', via: undefined });
+    expect(net.nodes.map(({ counters }) => counters['relaySent'])).to.deep.equal([4, 0, 0]);
+    expect(net.nodes[2]!.links.payload).to.equal(net.nodes[1]!.links.payload);
+  });
+
+  it('sends a late token both ways, and delivers it once', () => {
+    const net = new Transports(5);
+    net.cut('1>3', 0);
+    expect([net.send(1, 3), net.send(1, 3)]).to.deep.equal([[], []]);
+    net.run(20);
+    expect(net.send(1, 3)).to.deep.equal([3]);
+    net.run(50);
+    expect(net.path(1, 3).via).to.be.oneOf([2, 4, 5]);
+  });
+
+  it('returns to the direct path when that has been stable for 5 s', () => {
+    const net = new Transports(3);
+    for (let i = 0; i < 3; i++) {
+      net.cut('1>3 3>1', i === 0 ? 5000 : 500)();
+      net.run(4500);
+      expect(net.path(1, 3)).to.include({ broken: 'both', via: 2 });
+    }
+    net.run(1500);
+    expect(net.path(1, 3).via).to.equal(undefined);
+    net.targeted.clear();
+    net.run(5000);
+    expect([net.path(1, 3).broken, net.targeted.size]).to.deep.equal([undefined, 0]);
+  });
+
+  it('takes one hop only', () => {
+    const net = new Transports(4);
+    net.cut('1>3 3>1 1>4 4>1 2>4 4>2');
+    expect([net.send(1), net.send(2)]).to.deep.equal([
+      [2, 3],
+      [1, 3, 4],
+    ]);
+  });
+
+  it('finds the one relay among 16 nodes', () => {
+    const net = new Transports(16);
+    const leaves = [...Array(16).keys()].filter((node) => node !== 11);
+    net.fail({ kind: 'loss', probability: 1, from: leaves, to: leaves }, 2000);
+    for (const node of leaves) expect(net.send(node + 1)).to.have.length(15);
+  });
+
+  it('fragments to the MTU of the second hop', () => {
+    const net = new Transports(3);
+    net.fail({ kind: 'loss', probability: 1, minBytes: 1000, from: [1], to: [2] });
+    net.cut('1>3 3>1');
+    expect(net.send(1)).to.deep.equal([2, 3]);
+  });
+
+  it('does not take the messages of a restarted node for duplicates', () => {
+    const net = new Transports(3);
+    net.cut('1>3 3>1');
+    for (let life = 0; life < 3; life++) {
+      expect(net.send(1)).to.deep.equal([2, 3]);
+      net.start(1);
+      net.run(200);
+    }
+  });
+
+  it('is not in force beside a member without it, which gets none of its packets', () => {
+    const net = new Transports(4, [0, 1, 2]);
+    net.cut('1>3 3>1 1>4');
+    expect(net.send(1)).to.deep.equal([2]);
+    expect(net.nodes[0]!.relayStatus!.obstacle).to.match(/^node 4 /);
+    net.members = [1, 2, 3];
+    net.run(2000);
+    expect(net.send(1)).to.deep.equal([2, 3]);
+    expect(net.targeted).to.have.keys([1, 2, 3]);
+  });
+
+  it('stops at an obstacle', () => {
+    const net = new Transports(3);
+    net.cut('1>3 3>1');
+    net.obstacle = 'the DLM';
+    net.run(400);
+    expect(net.send(1)).to.deep.equal([2]);
+    expect(net.nodes[0]!.relayStatus).to.deep.equal({ isInForce: false, obstacle: 'the DLM' });
+  });
+
+  it('is not needed to tell loss from an outage', () => {
+    const net = new Transports(3, []);
+    net.cut('1>2')();
+    net.fail({ kind: 'loss', probability: 0.3, to: [2] }, 20_000);
+    expect(net.path(1, 2).loss).to.equal(0);
+    expect(net.path(1, 3).loss).to.be.above(0);
+  });
+});

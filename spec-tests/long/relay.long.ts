@@ -1,0 +1,123 @@
+// @minutes 9
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect } from 'chai';
+import { Cpg } from '../../core/client/cpg/index.js';
+import { connect } from '../../core/coordination/client/index.js';
+import { all, PCS, reload, report, unnoticed, useClusters } from '../interop/failure-scenarios.js';
+import { addressOf } from '../interop/lab-configuration.js';
+import { needsLab } from '../interop/lab.js';
+import type { WatchedCluster } from '../interop/watched-cluster.js';
+import { eventually } from '../support/wait.js';
+import { releasedDaemon } from './releases.js';
+
+const LEASES = 'host_timeout: 500';
+const RELAY = { ...PCS, totem: [LEASES, 'relay: yes'], system: ['busy_poll: 0'] } as const;
+const FAULT_MS = Number(process.env['RELAY_SECONDS'] ?? 40) * 1000;
+const WRITE_PAUSE_MS = 20;
+
+/** Each of `hosts` drops the packets of all `sources`, for `ms`. */
+function drop({ lab }: WatchedCluster, hosts: number[], sources: number[], ms: number): Promise<void> {
+  return lab.filter(
+    hosts,
+    sources.map((host) => `iifname eth0 ip saddr ${addressOf(host)} drop`),
+    ms,
+  );
+}
+
+/** Writes to the map on each node until `period` ends. Returns each node's rate and longest pause. */
+async function write({ lab }: WatchedCluster, period: () => Promise<void>) {
+  const clients = await Promise.all(lab.daemons.map(({ socket: path }) => connect({ path })));
+  const from = performance.now();
+  let isOver = false;
+  const writers = clients.map(async (client) => {
+    let [count, pauseMs] = [0, 0];
+    for (; !isOver; count++) {
+      const at = performance.now();
+      await client.map.set('key', count);
+      await sleep(WRITE_PAUSE_MS);
+      pauseMs = Math.max(pauseMs, performance.now() - at);
+    }
+    return { rate: count / (performance.now() - from), pauseMs };
+  });
+  try {
+    return (await Promise.all([Promise.all(writers), period().finally(() => (isOver = true))]))[0];
+  } finally {
+    await Promise.all(clients.map((client) => client.close()));
+  }
+}
+
+const logged = (cluster: WatchedCluster, host: number, pattern: RegExp): Promise<string> =>
+  cluster.daemon(host).output.find(pattern, 0, `host ${host}`);
+
+describe('the relay on laboratory hosts', function () {
+  this.timeout(300_000);
+  needsLab(this);
+  const start = useClusters();
+
+  for (const [nodes, fault, hosts, sources] of [
+    [3, 'a broken pair', [1, 3], [1, 3]],
+    [3, "a broken direction on the token's path", [1], [3]],
+    [3, "a broken direction off the token's path", [3], [1]],
+    [5, 'a broken pair', [1, 2], [1, 2]],
+    [5, 'a broken direction', [3], [1]],
+    [5, 'a star', [1, 2, 3, 4], [1, 2, 3, 4]],
+  ] as const) {
+    it(`${nodes} nodes, ${fault}: no new ring, no pause above 0.5 s, and 80 % of each node's rate`, async () => {
+      const cluster = await start(all('chorale', nodes), RELAY);
+      const healthy = await write(cluster, () => sleep(3000));
+      await unnoticed(cluster, fault, async () => {
+        const faulty = await write(cluster, () => drop(cluster, [...hosts], [...sources], FAULT_MS));
+        const kept = Math.min(...faulty.map(({ rate }, at) => rate / healthy[at]!.rate));
+        const pauseMs = Math.max(...faulty.map((one) => one.pauseMs));
+        report(`${Math.round(100 * kept)} % of the rate, paused ${Math.round(pauseMs)} ms`);
+        expect(kept).to.be.at.least(0.8);
+        expect(pauseMs).to.be.at.most(500);
+        await logged(cluster, sources[0], /are no longer relayed/);
+      });
+    });
+  }
+
+  for (const [name, keys] of [
+    ['cipher sessions', { encryption: ['aes256-gcm', 'none'] }],
+    ['no key', {}],
+  ] as const) {
+    it(`replaces a relay that vanishes, and readmits a node that restarts, with ${name}`, async () => {
+      const cluster = await start(all('chorale', 4), { transport: 'knet', totem: RELAY.totem, ...keys });
+      await unnoticed(cluster, 'a broken pair', () => cluster.lab.split([1], [2]));
+      const relay = Number(/by node (\d)/.exec(await logged(cluster, 1, /to node 2 are relayed/))![1]);
+      const others = cluster.except(relay);
+      const from = await cluster.lab.block([relay]);
+      expect((await cluster.formed(others, from)).last).to.be.below(1000);
+      expect(cluster.since(from).filter(({ host, members }) => host !== relay && members.length < 3)).to.deep.equal([]);
+      await cluster.daemon(1).kill();
+      await cluster.daemon(1).start().on(others);
+    });
+  }
+
+  it('begins with a reload, and ends when dlm_controld joins its group', async () => {
+    const cluster = await start(all('chorale'), { ...RELAY, totem: [LEASES] });
+    await reload(cluster, RELAY);
+    for (const host of cluster.hosts) await logged(cluster, host, /The relay is in force/);
+    await unnoticed(cluster, 'a broken pair', () => cluster.lab.split([1], [3]));
+    const from = Date.now();
+    const dlm = await Cpg.connect({ path: cluster.daemon(2).socket });
+    try {
+      await dlm.join('dlm:controld\0');
+      await logged(cluster, 2, /not in force: dlm_controld runs on node 2/);
+      await eventually('an exclusion', () => cluster.losses(from).length > 0);
+    } finally {
+      await dlm.close();
+    }
+    await cluster.settled();
+  });
+
+  for (const [name, engine] of [
+    ['Corosync', () => 'corosync' as const],
+    ['an earlier release', () => ({ program: releasedDaemon('9951e65b') })],
+  ] as const) {
+    it(`is not in force beside ${name}`, async () => {
+      const cluster = await start([...all('chorale'), engine()], RELAY);
+      for (const host of [1, 2, 3]) await logged(cluster, host, /not in force: node 4 is/);
+    });
+  }
+});

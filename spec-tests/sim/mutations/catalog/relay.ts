@@ -1,0 +1,83 @@
+import type { FailoverKind } from '../../harness/failover.js';
+import type { Mutation } from '../mutation.js';
+
+const mutation = (
+  id: string,
+  breaks: string,
+  failover: FailoverKind,
+  file: string,
+  find: string,
+  replace: string,
+): Mutation => ({
+  ...{ id: `relay-${id}`, breaks, file: `core/${file}`, find, replace },
+  properties: ['failover'],
+  options: { failover },
+});
+
+/** Bugs in the relay around broken paths. */
+export const relayMutations: readonly Mutation[] = [
+  mutation(
+    'sender-not-accepted',
+    'data counts although no link to its sender is up',
+    'paths',
+    'knet/links.ts',
+    '(direct.length > 0 || host.isRelayed)',
+    'direct.length > 0',
+  ),
+  mutation(
+    'no-broadcasts',
+    'a relayed host gets broadcasts too',
+    'relays',
+    'knet/transport.ts',
+    'for (const host of relayed) this.sendTo(host, frame, length);',
+    '',
+  ),
+  mutation(
+    'reply-retraces-the-probe',
+    'the two directions may need different paths',
+    'paths',
+    'knet/relay.ts',
+    'this.hopsTo(host).add(over)',
+    '[over]',
+  ),
+  mutation(
+    'failed-relay-kept',
+    'another relay replaces one that does not answer',
+    'relays',
+    'knet/relay-path.ts',
+    'via !== this.via && this.unanswered < FAILED_PROBES',
+    'via !== this.via && (this.via !== undefined || this.unanswered < FAILED_PROBES)',
+  ),
+  mutation(
+    'direct-path-always-waits',
+    'the direct path returns at once if the relay fails',
+    'paths',
+    'knet/relay-path.ts',
+    'isStable || this.unanswered >= FAILED_PROBES',
+    'isStable',
+  ),
+  mutation(
+    'leases-not-relayed',
+    'lease packets take the relay',
+    'relays',
+    'net/lease-relay.ts',
+    'return this.routes?.get(to);',
+    'return undefined;',
+  ),
+  mutation(
+    'waits-for-heartbeats',
+    'a late token or lease starts the probes',
+    'paths',
+    'knet/relay.ts',
+    'path.isSuspect = true;',
+    'path.isSuspect = !this.links.hosts.get(nodeId)!.links.some(isSound);',
+  ),
+  mutation(
+    'accuser-not-failed',
+    'the majority does not wait for a node that has failed one of its members',
+    'connectivity',
+    'totem/srp/membership.ts',
+    'if (!this.isFromBeforeRing(join)) ring.failedList.add(join.from);',
+    'for (const node of join.failedList) if (node !== ring.nodeId) ring.failedList.add(node);',
+  ),
+];
