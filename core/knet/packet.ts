@@ -167,6 +167,16 @@ export function offersRelay(view: DataView, offset: number): boolean {
   return view.getUint32(offset + 19) === RELAY_OFFER;
 }
 
+/** Adds this node's offer to a PING that has one, for the PONG. A host that has just started need not wait for this node's next PING. */
+export function returnOffer(view: DataView, offset: number): void {
+  view.setUint32(offset + 15, RELAY_OFFER);
+}
+
+/** Whether the sender of this PONG has called `returnOffer`. */
+export function returnsOffer(view: DataView, offset: number): boolean {
+  return view.getUint32(offset + 15) === RELAY_OFFER;
+}
+
 /** Makes a packet one that a relay forwards to `target`. Its size does not change. */
 export function setTarget(view: DataView, offset: number, target: number): void {
   view.setUint8(offset + 1, view.getUint8(offset + 1) | TARGETED);

@@ -17,6 +17,8 @@ import {
   PacketType,
   answerInPlace,
   offersRelay,
+  returnOffer,
+  returnsOffer,
   sentAtOf,
   setProbePayload,
   setTarget,
@@ -566,6 +568,7 @@ export class KnetTransport implements Transport {
         if (packet.type === PacketType.PING) {
           if (over.host.window.ping(packet.seq, packet.timed, over.link.number)) over.host.partials.reset();
           over.host.path.isOffered = offersRelay(frames.view, offset);
+          if (over.host.path.isOffered && this.options.relay !== undefined) returnOffer(frames.view, offset);
           links.pinged(over, this.dependencies.clock.now());
         }
         const bytes = answerInPlace(frames.view, offset, this.options.nodeId);
@@ -574,6 +577,7 @@ export class KnetTransport implements Transport {
       }
       case PacketType.PONG:
         if (packet.timed) over.health.heartbeatAnswered();
+        if (returnsOffer(frames.view, offset)) over.host.path.isOffered = true;
         links.pong(over, this.dependencies.clock.now(), sentAtOf(frames.view, offset), length);
         return;
       case PacketType.PMTUD_REPLY:

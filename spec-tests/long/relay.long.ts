@@ -1,7 +1,7 @@
 // @minutes 9
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { Cpg } from '../../core/client/cpg/index.js';
+import { CpgClient } from '../../core/client/cpg/client.js';
 import { connect } from '../../core/coordination/client/index.js';
 import { all, PCS, reload, report, unnoticed, useClusters } from '../interop/failure-scenarios.js';
 import { addressOf } from '../interop/lab-configuration.js';
@@ -100,7 +100,7 @@ describe('the relay on laboratory hosts', function () {
     for (const host of cluster.hosts) await logged(cluster, host, /The relay is in force/);
     await unnoticed(cluster, 'a broken pair', () => cluster.lab.split([1], [3]));
     const from = Date.now();
-    const dlm = await Cpg.connect({ path: cluster.daemon(2).socket });
+    const dlm = await CpgClient.connect({ path: cluster.daemon(2).socket });
     try {
       await dlm.join('dlm:controld\0');
       await logged(cluster, 2, /not in force: dlm_controld runs on node 2/);

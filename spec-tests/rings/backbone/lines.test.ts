@@ -5,6 +5,7 @@ import { BacklogPool } from '../../../core/host/queues/client-backlog.js';
 import { PacedMember } from '../../sim/harness/paced-member.js';
 import { VirtualClock } from '../../../core/sim/virtual-clock.js';
 import { OVERLOADS } from '../../sim/mutations/lines-run.js';
+import { LONG } from '../../support/effort.js';
 import { runBrokenLine } from './broken-line.js';
 import { runOverload, violationsOf } from './overload.js';
 import { expectAllDelivered } from './wan-checks.js';
@@ -30,11 +31,11 @@ describe('the lines between sites', () => {
     const repair = wan.cut([1, 2], [3, 4]);
     wan.run(20, 10);
     // Discovery forgets a silent gateway after ten minutes.
-    if (process.env['CHORALE_LONG_TESTS'] === 'true') wan.run(620, 0.1);
+    if (LONG) wan.run(620, 0.1);
     for (const { warnings } of wan.views) expect(warnings.join('\n')).to.match(/^the backbone relays around .*$/);
     repair();
     wan.run(12);
-    console.log(wan.everywhere.percentile(1), wan.everywhere.percentile(0.5));
+    expect(wan.everywhere.percentile(1)).to.be.below(2500);
     expect([...wan.events, ...wan.views.flatMap(({ warnings }) => warnings)]).to.deep.equal([]);
     const sent = wan.nodes.reduce((sum, node) => sum + node.sent, 0);
     for (const { delivered } of wan.nodes) expect(delivered).to.equal(sent);

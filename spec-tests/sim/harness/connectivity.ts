@@ -19,10 +19,18 @@ const pairsOf = (nodes: readonly number[]): Paths =>
   nodes.flatMap((from) => nodes.filter((to) => to !== from).map((to) => [from, to] as const));
 const works = (broken: Readonly<Paths>, from: number, to: number): boolean =>
   !broken.some(([a, b]) => a === from && b === to);
+const reaches = (broken: Paths, nodes: readonly number[], from: number, to: number): boolean =>
+  nodes.some((via) => works(broken, from, via) && works(broken, via, to));
 
 /** Whether each of the nodes reaches each other directly or through one of them. */
 function isRelayable(broken: Paths, nodes: readonly number[]): boolean {
-  return pairsOf(nodes).every(([from, to]) => nodes.some((via) => works(broken, from, via) && works(broken, via, to)));
+  return pairsOf(nodes).every(([from, to]) => reaches(broken, nodes, from, to));
+}
+
+/** Whether two nodes that the relay does not connect are both connected to a third. */
+function hasPartialReach(broken: Paths, nodes: readonly number[]): boolean {
+  const connects = (a: number, b: number): boolean => reaches(broken, nodes, a, b) && reaches(broken, nodes, b, a);
+  return pairsOf(nodes).some(([a, b]) => !connects(a, b) && nodes.some((c) => connects(a, c) && connects(b, c)));
 }
 
 /** Breaks a few or as many paths as `isAllowed` permits, in one or in both directions. */
@@ -76,7 +84,9 @@ export function drawConnectivity(random: Random, nodes: number, from: number, qu
     at = until;
   }
   const majority = random.shuffled(positions(nodes)).slice(0, (nodes >> 1) + 1);
-  const links = drawBroken(random, nodes, (broken) => isConnected(broken, majority));
+  // The hardest cases are those in which the relay connects a node to a part of the others only.
+  const drawn = Array.from({ length: 30 }, () => drawBroken(random, nodes, (broken) => isConnected(broken, majority)));
+  const links = drawn.find((broken) => hasPartialReach(broken, positions(nodes))) ?? drawn[0]!;
   return [...episodes, { at, until: quietAt, fault: { kind: 'cut', links } }];
 }
 

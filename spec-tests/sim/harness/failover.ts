@@ -64,7 +64,7 @@ export function forFailover(plan: Plan, kind: FailoverKind, random: Random): Pla
 }
 
 function forRelay(drawn: Plan, kind: RelayKind, random: Random): Plan {
-  const count = random.between(kind === 'relays' ? 4 : 3, 6);
+  const count = random.pick({ paths: [3, 4, 5, 6], relays: [4, 5, 6], connectivity: [3, 4, 5, 5, 5, 5, 6, 7] }[kind]);
   const quietAt = kind === 'connectivity' ? 70_000 : 36_000;
   const plan = forFailover({ ...drawn, quietAt, nodes: Array(count).fill(drawn.nodes[0]) }, 'deaths', random);
   const draw = { paths: drawPaths, relays: drawRelayDeaths, connectivity: drawConnectivity }[kind];
