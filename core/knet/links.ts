@@ -27,7 +27,7 @@ export class Links {
   readonly hosts = new Map<number, RemoteHost>();
   /** The number of reachable hosts. */
   reachable = 0;
-  /** Those of them that are reached through a relay. */
+  /** The hosts that are reached through a relay. */
   relayed: readonly RemoteHost[] = [];
   /** Some link has started to answer, but is not up yet. */
   isComingUp = false;

@@ -177,7 +177,8 @@ export class Relay {
     const first = links.hosts.get(hop)?.linkOf(link);
     if (first === undefined || !(sentAt <= now && now - sentAt <= first.link.options.timing.pingTimeoutMs)) return;
     if (first.host === host) {
-      links.pong(first, now, sentAt, PROBE_BYTES);
+      // Most probes go to a busy host, and would distort the latency of a sound link.
+      if (!isSound(first)) links.pong(first, now, sentAt, PROBE_BYTES);
       this.update(host, () => host.path.answeredDirectly(now, first.isUp));
     } else if (payload > 0) this.update(host, () => host.path.answeredVia(first, payload, now, host.isReachable));
   }

@@ -1,22 +1,21 @@
 // @minutes 9
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { CpgClient } from '../../core/client/cpg/client.js';
+import { openCpg } from '../../core/client/cpg/index.js';
 import { connect } from '../../core/coordination/client/index.js';
 import { all, PCS, reload, report, unnoticed, useClusters } from '../interop/failure-scenarios.js';
 import { addressOf } from '../interop/lab-configuration.js';
-import { needsLab } from '../interop/lab.js';
-import type { WatchedCluster } from '../interop/watched-cluster.js';
+import { Lab, needsLab } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
 import { releasedDaemon } from './releases.js';
 
 const LEASES = 'host_timeout: 500';
-const RELAY = { ...PCS, totem: [LEASES, 'relay: yes'], system: ['busy_poll: 0'] } as const;
+const RELAY = { ...PCS, totem: [LEASES, 'relay: yes'], token: 'default', system: [] } as const;
 const FAULT_MS = Number(process.env['RELAY_SECONDS'] ?? 40) * 1000;
 const WRITE_PAUSE_MS = 20;
 
 /** Each of `hosts` drops the packets of all `sources`, for `ms`. */
-function drop({ lab }: WatchedCluster, hosts: number[], sources: number[], ms: number): Promise<void> {
+function drop(lab: Lab, hosts: number[], sources: number[], ms: number): Promise<void> {
   return lab.filter(
     hosts,
     sources.map((host) => `iifname eth0 ip saddr ${addressOf(host)} drop`),
@@ -25,7 +24,7 @@ function drop({ lab }: WatchedCluster, hosts: number[], sources: number[], ms: n
 }
 
 /** Writes to the map on each node until `period` ends. Returns each node's rate and longest pause. */
-async function write({ lab }: WatchedCluster, period: () => Promise<void>) {
+async function write(lab: Lab, period: () => Promise<void>) {
   const clients = await Promise.all(lab.daemons.map(({ socket: path }) => connect({ path })));
   const from = performance.now();
   let isOver = false;
@@ -46,13 +45,25 @@ async function write({ lab }: WatchedCluster, period: () => Promise<void>) {
   }
 }
 
-const logged = (cluster: WatchedCluster, host: number, pattern: RegExp): Promise<string> =>
-  cluster.daemon(host).output.find(pattern, 0, `host ${host}`);
+const logged = (lab: Lab, host: number, pattern: RegExp): Promise<string> =>
+  lab.daemons[host - 1]!.output.find(pattern, 0, `host ${host}`);
 
 describe('the relay on laboratory hosts', function () {
   this.timeout(300_000);
   needsLab(this);
   const start = useClusters();
+  let current: Lab | undefined;
+  afterEach(async () => {
+    await current?.close();
+    current = undefined;
+  });
+
+  /** Daemons for clients in this process, which rules out the libcpg clients of `start`. */
+  function startOutside(nodes: number): Lab {
+    current = new Lab({ ...RELAY, nodes, clientsOutside: true });
+    for (let host = 1; host <= nodes; host++) current.daemon(host, 'chorale').start();
+    return current;
+  }
 
   for (const [nodes, fault, hosts, sources] of [
     [3, 'a broken pair', [1, 3], [1, 3]],
@@ -63,17 +74,21 @@ describe('the relay on laboratory hosts', function () {
     [5, 'a star', [1, 2, 3, 4], [1, 2, 3, 4]],
   ] as const) {
     it(`${nodes} nodes, ${fault}: no new ring, no pause above 0.5 s, and 80 % of each node's rate`, async () => {
-      const cluster = await start(all('chorale', nodes), RELAY);
-      const healthy = await write(cluster, () => sleep(3000));
-      await unnoticed(cluster, fault, async () => {
-        const faulty = await write(cluster, () => drop(cluster, [...hosts], [...sources], FAULT_MS));
-        const kept = Math.min(...faulty.map(({ rate }, at) => rate / healthy[at]!.rate));
-        const pauseMs = Math.max(...faulty.map((one) => one.pauseMs));
-        report(`${Math.round(100 * kept)} % of the rate, paused ${Math.round(pauseMs)} ms`);
-        expect(kept).to.be.at.least(0.8);
-        expect(pauseMs).to.be.at.most(500);
-        await logged(cluster, sources[0], /are no longer relayed/);
-      });
+      const lab = startOutside(nodes);
+      await lab.oneRing();
+      await write(lab, () => sleep(2000));
+      const healthy = await write(lab, () => sleep(3000));
+      const ring = await lab.oneRing();
+      const { output } = lab.daemons[sources[0] - 1]!;
+      const linesBefore = output.count;
+      const faulty = await write(lab, () => drop(lab, [...hosts], [...sources], FAULT_MS));
+      const kept = Math.min(...faulty.map(({ rate }, at) => rate / healthy[at]!.rate));
+      const pauseMs = Math.max(...faulty.map((one) => one.pauseMs));
+      report(`${Math.round(100 * kept)} % of the rate, paused ${Math.round(pauseMs)} ms`);
+      expect(kept).to.be.at.least(0.8);
+      expect(pauseMs).to.be.at.most(500);
+      await output.find(/are no longer relayed/, linesBefore, 'the sender');
+      expect(await lab.oneRing()).to.equal(ring);
     });
   }
 
@@ -84,7 +99,7 @@ describe('the relay on laboratory hosts', function () {
     it(`replaces a relay that vanishes, and readmits a node that restarts, with ${name}`, async () => {
       const cluster = await start(all('chorale', 4), { transport: 'knet', totem: RELAY.totem, ...keys });
       await unnoticed(cluster, 'a broken pair', () => cluster.lab.split([1], [2]));
-      const relay = Number(/by node (\d)/.exec(await logged(cluster, 1, /to node 2 are relayed/))![1]);
+      const relay = Number(/by node (\d)/.exec(await logged(cluster.lab, 1, /to node 2 are relayed/))![1]);
       const others = cluster.except(relay);
       const from = await cluster.lab.block([relay]);
       expect((await cluster.formed(others, from)).last).to.be.below(1000);
@@ -94,21 +109,27 @@ describe('the relay on laboratory hosts', function () {
     });
   }
 
-  it('begins with a reload, and ends when dlm_controld joins its group', async () => {
+  it('begins with a reload', async () => {
     const cluster = await start(all('chorale'), { ...RELAY, totem: [LEASES] });
     await reload(cluster, RELAY);
-    for (const host of cluster.hosts) await logged(cluster, host, /The relay is in force/);
+    for (const host of cluster.hosts) await logged(cluster.lab, host, /The relay is in force/);
     await unnoticed(cluster, 'a broken pair', () => cluster.lab.split([1], [3]));
-    const from = Date.now();
-    const dlm = await CpgClient.connect({ path: cluster.daemon(2).socket });
+  });
+
+  it('is not in force while dlm_controld is in its group', async () => {
+    const lab = startOutside(3);
+    await lab.oneRing();
+    lab.split([1], [3]);
+    await logged(lab, 1, /to node 3 are relayed/);
+    const dlm = await openCpg({ path: lab.daemons[1]!.socket });
     try {
       await dlm.join('dlm:controld\0');
-      await logged(cluster, 2, /not in force: dlm_controld runs on node 2/);
-      await eventually('an exclusion', () => cluster.losses(from).length > 0);
+      await logged(lab, 2, /not in force: dlm_controld runs on node 2/);
+      await eventually('an exclusion', async () => (await lab.daemons[1]!.membership())?.members.length === 2);
     } finally {
       await dlm.close();
     }
-    await cluster.settled();
+    await lab.oneRing();
   });
 
   for (const [name, engine] of [
@@ -117,7 +138,7 @@ describe('the relay on laboratory hosts', function () {
   ] as const) {
     it(`is not in force beside ${name}`, async () => {
       const cluster = await start([...all('chorale'), engine()], RELAY);
-      for (const host of [1, 2, 3]) await logged(cluster, host, /not in force: node 4 is/);
+      for (const host of [1, 2, 3]) await logged(cluster.lab, host, /not in force: node 4 is/);
     });
   }
 });

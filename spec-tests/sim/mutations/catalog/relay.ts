@@ -73,11 +73,11 @@ export const relayMutations: readonly Mutation[] = [
     'path.isSuspect = !this.links.hosts.get(nodeId)!.links.some(isSound);',
   ),
   mutation(
-    'accuser-not-failed',
-    'the majority does not wait for a node that has failed one of its members',
+    'nothing-forwarded',
+    'the relay connects a node that reaches one member of a majority to all of them',
     'connectivity',
-    'totem/srp/membership.ts',
-    'if (!this.isFromBeforeRing(join)) ring.failedList.add(join.from);',
-    'for (const node of join.failedList) if (node !== ring.nodeId) ring.failedList.add(node);',
+    'knet/transport.ts',
+    'return this.forward(over, frame, length);',
+    'return false;',
   ),
 ];
