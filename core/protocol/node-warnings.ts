@@ -127,7 +127,7 @@ function healthWarnings(overview: Overview): string[] {
     ...waitingNodes(overview).map(({ nodeId, waitMs, reason }) =>
       reason === 'flapping'
         ? `node ${nodeId} waits because it lost its lease twice within a minute, and rejoins after ${Math.ceil(waitMs / 1000)} s more without a fault; check its network and its CPU time`
-        : `node ${nodeId} waits because merges with it keep failing, for ${Math.ceil(waitMs / 1000)} s or until a path is repaired; run chorale doctor there`,
+        : `the merge with node ${nodeId} waits because it keeps failing, for ${Math.ceil(waitMs / 1000)} s or until a path is repaired; run chorale doctor on both sides`,
     ),
     ...ofPaths('broken', (list) => `the path is broken ${list}; check cables, routes and firewalls`),
     ...ofPaths('relayed', (list) => `packets are relayed ${list}; repair the direct path`),

@@ -80,7 +80,7 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
     { ...withHealth({ nodes: [{ ...third, waitMs: 6500 }] }), nodes: missing },
     /node 3 waits .* after 7 s/,
   ],
-  ['failed merges', withHealth({ backoffs: [{ nodeId: 3, waitMs: 9000 }] }), /node 3 waits because merges .* 9 s/],
+  ['failed merges', withHealth({ backoffs: [{ nodeId: 3, waitMs: 9000 }] }), /merge with node 3 waits .* 9 s/],
   ['a slow node', withHealth({ nodes: [{ ...third, stalled: 0.8, slow: true }] }), /node 3 delays the token.* 80 %/],
   ['a broken path', withHealth({ paths: [{ ...path, state: 'broken' }] }), /broken from node 1 to node 3;/],
   ['a lossy path', withHealth({ paths: [{ ...path, state: 'lossy' }] }), /lossy from node 1 to node 3 \(30 %\)/],

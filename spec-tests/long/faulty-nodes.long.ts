@@ -1,4 +1,4 @@
-// @minutes 14
+// @minutes 12
 // @parts 2
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
@@ -122,10 +122,12 @@ describe('one faulty node among laboratory hosts', function () {
     it(`names each cause on ${transport} without leases`, async () => {
       await start({ nodes: 3, ...(transport === 'knet' ? KNET : { transport }) });
       await write();
+      // A knet link needs both directions, and node 1 then sees only the one towards itself.
+      const reverse = transport === 'knet' ? ', from node 3 to node 1' : '';
       for (const [fault, text] of [
         ['slow', /^node 3 delays the token/m],
         ['lossy', /^the path is lossy from node . to node 3/m],
-        ['blocking node 1', /^the path is broken from node 1 to node 3;/m],
+        ['blocking node 1', new RegExp(`^the path is broken from node 1 to node 3${reverse};`, 'm')],
       ] as const) {
         let isOver = false;
         const repeat = async (): Promise<void> => {
@@ -133,7 +135,7 @@ describe('one faulty node among laboratory hosts', function () {
         };
         const repeating = repeat();
         try {
-          for (const host of [1, 2])
+          for (const host of transport === 'knet' ? [2] : [1, 2])
             await eventually(`${text} on node ${host}`, async () => text.test(await causesAt(host)));
         } finally {
           isOver = true;

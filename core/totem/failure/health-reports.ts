@@ -5,11 +5,11 @@ import type { HealthReport, Reception, ServingState } from '../wire/health-repor
 import { isSlow, LOSSY, pathFaults } from './diagnosis.js';
 import type { FlapDamping } from './flap-damping.js';
 
-/** A node reports at every tick, or in a larger cluster so that each receives this many reports per tick. */
+/** A node reports at every tick, or in a larger cluster so that each receives about this many reports per tick. */
 const TICK_MS = 200;
-const REPORTS_PER_TICK = 5;
-/** The interval while the only symptom is a missing node. */
-const SLOW_TICK_MS = 1000;
+const REPORTS_PER_TICK = 4;
+/** Even a lossy path rarely loses this many reports in a row. */
+const SILENT_REPORTS = 15;
 /** A waiting node reports this many times per lease. */
 const REPORTS_PER_LEASE = 5;
 /** A node asks for reports for this long after a symptom. */
@@ -115,12 +115,11 @@ export class HealthReports {
   }
 
   private get ticksPerReport(): number {
-    return Math.ceil(this.ring.nodes.size / REPORTS_PER_TICK);
+    return Math.max(1, Math.floor(this.ring.nodes.size / REPORTS_PER_TICK));
   }
 
-  /** A longer silence is not chance. */
   private get silenceMs(): number {
-    return 3 * Math.max(SLOW_TICK_MS, this.ticksPerReport * TICK_MS);
+    return SILENT_REPORTS * this.ticksPerReport * TICK_MS;
   }
 
   private reportFor(ms: number, now: number): void {
@@ -146,6 +145,7 @@ export class HealthReports {
     const isBroken = this.relays.size > 0 || this.diagnosis.paths.length > 0;
     if (stallMs > 2 * LATE_MS || isLossy || isBroken || ring.phase !== 'operational') this.suspect(now);
     const isActive = now < this.reportsUntil;
+    // An incomplete ring keeps reporting slowly, because a missing node may hear it.
     if (ring.isWaiting) this.schedule(Math.min(TICK_MS, damping.leaseMs / REPORTS_PER_LEASE), now);
     else if (isActive) this.schedule(TICK_MS, now);
     else if (ring.members.length < ring.nodes.size) this.schedule(this.silenceMs / 3, now);

@@ -41,7 +41,8 @@ function nodeState({ overview, history, plainMembers }, { nodeId, member, local 
   const own = (list) => list?.find((one) => one.nodeId === nodeId);
   const { waitMs, slow, roundTripMs } = own(overview.health?.nodes) ?? {};
   if (waitMs > 0) return [state('warning', 'waits'), el('small', {}, ' it lost its lease twice within a minute')];
-  if (own(overview.health?.backoffs)) return [state('warning', 'waits'), el('small', {}, ' merges keep failing')];
+  if (own(overview.health?.backoffs))
+    return [state('warning', 'on another ring'), el('small', {}, ' merges keep failing')];
   if (member && slow) return state('warning', 'delays the token');
   if (member && roundTripMs >= DISTANT_MS) return [state('good', 'on the ring'), ` ${shortTime(roundTripMs)} away`];
   if (local) return [state(member ? 'good' : 'bad', member ? 'on the ring' : 'not on a ring'), ' this node'];
