@@ -24,6 +24,7 @@ export const TOKEN_EPISODES = [
   { name: 'lossyNode', size: 3 },
   { name: 'lossyNode', size: 5, parameters: LEASES },
   { name: 'lossyNode', size: 3, parameters: { tokenOnDemand: false, detectsExits: true } },
+  { name: 'latePackets', size: 3 },
 ] as const satisfies { name: string; size: number; parameters?: Partial<RingParameters> }[];
 
 /** Totals of all nodes. A wake-up is a batch of received packets. */
@@ -60,8 +61,11 @@ class TokenRun extends ClusterRun {
     const [one, two] = [await this.sender(1), await this.sender(2)];
     await this.costs('a message of the last sender', two, two, 0, { packets: 5, tokens: 3, wakeups: 5, syncs: 0 });
     await this.costs('a message of its successor', one, two, 2, { packets: 7, tokens: 4, wakeups: 7, syncs: 0 });
-    const exchange = (): Promise<unknown> => two().then(one);
-    await this.costs('two messages in turns', one, exchange, 5, { packets: 12, tokens: 6, wakeups: 12, syncs: 0 });
+    const exchange = (): Promise<unknown> =>
+      two()
+        .then(() => this.sleep(5 * HOP_MS))
+        .then(one);
+    await this.costs('two messages in turns', one, exchange, 10, { packets: 12, tokens: 6, wakeups: 12, syncs: 0 });
   }
 
   private async durableCosts(): Promise<void> {
@@ -108,6 +112,16 @@ class TokenRun extends ClusterRun {
     await this.sleep(20);
     for (const pauseMs of [7, 0.15])
       await Promise.all([send(first!, pauseMs), ...others.map((call, i) => send(call, 3 + 0.37 * i))]);
+  }
+
+  /** Requests and reports of a late token arrive when it has come to rest elsewhere. */
+  private async latePackets(): Promise<void> {
+    const calls = await Promise.all(this.nodeIds.map((node) => this.sender(node)));
+    const send = async (call: Call, i: number): Promise<void> => {
+      for (const end = this.cluster.now + 600; this.cluster.now < end; await this.sleep(0.3 + 4 * i))
+        await this.takes('a message', call, 40);
+    };
+    await this.during({ kind: 'reorder', probability: 0.3, delayMs: 6 }, () => Promise.all(calls.map(send)));
   }
 
   private async lossyNode(): Promise<void> {

@@ -101,12 +101,11 @@ export const tokenMutations: readonly Mutation[] = [
     'if (!this.timer.running) this.timer.start(REPEAT_MS);',
     '',
   ),
-  {
-    id: 'token-retransmitted-at-rest',
-    breaks: 'a resting token is not retransmitted, because its holder may still number messages',
-    file: `core/totem/srp/${VISIT}`,
-    find: 'if (this.demand.isResting) return;',
-    replace: '',
-    properties: ['1.', '3 ', '4 ', '5 ', '6.', '7.1'],
-  },
+  mutation(
+    'retransmitted-at-rest',
+    'a resting token is not retransmitted, because its holder may still number messages',
+    VISIT,
+    'if (this.demand.isResting) return;',
+    '',
+  ),
 ];
