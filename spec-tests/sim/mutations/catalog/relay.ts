@@ -73,11 +73,11 @@ export const relayMutations: readonly Mutation[] = [
     'path.isSuspect = !this.links.hosts.get(nodeId)!.links.some(isSound);',
   ),
   mutation(
-    'nothing-forwarded',
-    'the relay connects a node that reaches one member of a majority to all of them',
+    'unreachable-node-awaited',
+    'a node that the relay does not reach is failed, although others hear it',
     'connectivity',
-    'knet/transport.ts',
-    'return this.forward(over, frame, length);',
-    'return false;',
+    'totem/srp/membership.ts',
+    "this.fail(node, 'it did not answer in time');",
+    '',
   ),
 ];
