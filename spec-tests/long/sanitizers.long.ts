@@ -43,6 +43,9 @@ describe('the addon under sanitizers', () => {
       '--no-config',
       '--import=tsx',
       '--timeout=600000',
+      // That test measures glibc's allocator, which the address sanitizer replaces.
+      '--invert',
+      '--fgrep=return the memory that an ended worker thread has freed',
       'spec-tests/net/*.test.ts',
       'spec-tests/knet/runs.test.ts',
       'spec-tests/ipc/libqb/*.test.ts',

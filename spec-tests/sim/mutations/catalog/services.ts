@@ -185,7 +185,7 @@ export const serviceMutations: readonly Mutation[] = [
     id: 'sections-not-united',
     breaks: 'sections that one side alone has made are there after the merge (docs/programming/ckpt.md)',
     file: 'plugins/ckpt/merge.ts',
-    find: 'const sections = unites ? sectionsCreatedElsewhere(kept, versions) : [];',
+    find: 'const sections = sectionsCreatedElsewhere(kept, versions);',
     replace: 'const sections: Section[] = [];',
     properties: ['data'],
     runs: 'restarts',
