@@ -12,6 +12,28 @@ describe('the token on demand', () => {
     });
   }
 
+  it('lets a bulk sender refill its queue while the token travels, also after a rest', () => {
+    const ids = [1, 2, 3];
+    const rings = new Rings(ids, { parameters: { tokenOnDemand: true } });
+    const { ring } = rings.nodes.get(2)!;
+    rings.until(ids, 10_000);
+    rings.send(2);
+    rings.run(50);
+    const held = (): number => ring.statistics.tokensReceived - ring.statistics.tokensSent;
+    const atRest = held();
+    const hasLeft: boolean[] = [];
+    const fill = (): void => {
+      for (let i = 0; i < 8; i++) rings.send(2);
+    };
+    fill();
+    ring.afterToken(() => {
+      fill();
+      return hasLeft.push(held() < atRest) < 3;
+    });
+    rings.run(50);
+    expect(hasLeft).to.deep.equal([true, true, true]);
+  });
+
   for (const when of ['before', 'after']) {
     it(`makes all rotations that one member has configured ${when} the ring formed`, () => {
       const ids = [1, 2, 3];

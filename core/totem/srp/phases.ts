@@ -77,8 +77,8 @@ export class RingPhases {
       awaitCommitToken: () => this.timers.awaitToken(),
       callToken: () => {
         // It takes two visits to show that every member runs.
-        let visits = 0;
-        if (ring.isOnDemand) this.tokenListeners.add(() => ++visits < 2);
+        const enough = ring.statistics.tokensReceived + 2;
+        if (ring.isOnDemand) this.tokenListeners.add(() => ring.statistics.tokensReceived < enough);
         this.wantToken();
       },
       processEnded: (node: number) => {

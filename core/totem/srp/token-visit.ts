@@ -37,7 +37,7 @@ export interface TokenVisitListener {
   awaitsVisit(): boolean;
 }
 
-/** Rotations without a message after which the transport stops polling for the token. */
+/** Rotations without a message after which the transport no longer expects the token. */
 const QUIET_ROTATIONS = 4;
 /** A resting token follows a message after this time, like a delayed acknowledgement: one rotation serves all messages until then. */
 const ACKNOWLEDGE_MS = 2;
@@ -182,6 +182,8 @@ export class TokenVisit {
     if (forward) listener.tokenReleased();
     else if (sent > 0 && this.sent === sent) this.holdTimer.start(ACKNOWLEDGE_MS);
     if (isOperational) deliverInOrder(ring, ring.order);
+    // A bulk sender refills the queue during the rotation. Otherwise the token would find it empty, and rest again for each burst.
+    if (forward && sent > 0 && !ring.stopped) listener.tokenPassed();
   }
 
   private sendAtRest(): number {
