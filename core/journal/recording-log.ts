@@ -29,7 +29,8 @@ export async function* recordingLog(
   try {
     recording = readRecording(path);
     const lines: PlacedEntry[] = [];
-    let node: OrderedNode | undefined;
+    // The logger is called before the node exists.
+    let node: OrderedNode | undefined = undefined;
     const { nodeId } = recording.header.options;
     const maxRank = SEVERITIES.indexOf(severity);
     const logger = (subsystem: string, now: () => number): Logger => ({

@@ -41,6 +41,7 @@ export function ringHandlers(refusals: Refusals, handlers: readonly RingHandler[
 }
 
 /** The whole response, or a cs_error_t for one without a body. Nothing, if the handler responds by itself or not at all. */
+// eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- `undefined` would reject the handlers that return nothing
 type Respond = (client: Client, request: MessageView) => Uint8Array | number | void;
 
 /**

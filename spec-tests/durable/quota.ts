@@ -46,6 +46,7 @@ class QuotaEngine extends DurableEngine<State> {
     context: PluginContext,
     private readonly release: Release,
   ) {
+    // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the plugin's version is not the engine's
     const { version: _version, factor = 1, ballast = 2, ...identity } = release;
     super(context, { ...JOURNAL, ...identity }, new Map(Array.from({ length: ballast }, (_, at) => [`${at}`, at])));
     this.serve(Quota.take, (taken) => {
@@ -141,9 +142,12 @@ export class QuotaCluster extends JournalCluster {
   }
 
   /** Resolves to the message of the error, if there is one. */
-  repair(node: number, options: RepairOptions = {}): Promise<string | void> {
+  repair(node: number, options: RepairOptions = {}): Promise<string | undefined> {
     return this.settled(
-      repairState(this.node(node).host, JOURNAL.name, options).catch((error: Error) => error.message),
+      repairState(this.node(node).host, JOURNAL.name, options).then(
+        () => undefined,
+        (error: Error) => error.message,
+      ),
     );
   }
 

@@ -117,9 +117,9 @@ export class EvsEngine implements ServiceEngine {
     };
   }
 
-  private join(client: Client, request: MessageView): number | void {
+  private join(client: Client, request: MessageView): number | undefined {
     const connection = this.connections.get(client);
-    if (!connection) return;
+    if (!connection) return undefined;
     const count = request.u32(16);
     if (count > GROUP_LIMIT) return CsErrorCode.ERR_TOO_MANY_GROUPS;
     for (const key of groupsAt(request, GroupsAt.JOIN, count)) {
@@ -134,9 +134,9 @@ export class EvsEngine implements ServiceEngine {
   }
 
   /** Leaves all the groups, or none if the client is not in one of them. */
-  private leave(client: Client, request: MessageView): number | void {
+  private leave(client: Client, request: MessageView): number | undefined {
     const connection = this.connections.get(client);
-    if (!connection) return;
+    if (!connection) return undefined;
     const left = groupsAt(request, GroupsAt.JOIN, request.u32(16)).map((key) => this.find(key));
     const joined = left.every((group) => group !== undefined && connection.groups.has(group));
     if (joined) for (const group of new Set(left)) this.remove(connection, group!);
