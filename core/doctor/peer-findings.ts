@@ -32,12 +32,18 @@ function peerFindings(surveyor: Context, peer: PeerSurvey): Finding[] {
   if (peer.links.length === 0) {
     ofLinks.push(unchecked('ring-port', 'no link to it can be probed', 'correct the addresses and interfaces first'));
   }
-  const all = [...ofLinks, ...membershipFindings(peer), key, ...reportFindings(surveyor, peer, report)];
+  const all = [...ofLinks, ...membershipFindings(surveyor, peer), key, ...reportFindings(surveyor, peer, report)];
   return all.map((finding) => ({ ...finding, nodeId: peer.node.nodeId }));
 }
 
 function works({ view, answered }: LinkSurvey, { isMember }: PeerSurvey): boolean {
   return view?.up ?? (isMember || answered !== undefined);
+}
+
+/** This node or the peer stays outside the ring because it flaps, which the daemon's own warning says. */
+function eitherWaits(overview: Surveyor['overview'], peer: number): boolean {
+  const both = [peer, overview?.status.nodeId];
+  return overview?.health?.nodes.some(({ nodeId, waitMs }) => waitMs > 0 && both.includes(nodeId)) === true;
 }
 
 function isUnreachable(link: LinkSurvey, peer: PeerSurvey): boolean {
@@ -68,6 +74,10 @@ function ringPortFinding(
   }
   if (works(link, peer)) return ok('ring-port', `${where} answers`);
   if (isUnreachable(link, peer) && (link.echo === 'silent' || udp === 'unreachable')) {
+    if (runs) {
+      const text = `${address} answers nothing: the path is broken, unless the host has just failed`;
+      return problem('ring-port', text, `check the cables, the routes and the address in the nodelist; and ${open}`);
+    }
     const remedy = `check that the host is up, its cable, the routes and the address in the nodelist; and ${open}`;
     return problem('ring-port', `${address} answers nothing: the host is down, or a firewall drops everything`, remedy);
   }
@@ -108,6 +118,10 @@ function ringPortFinding(
       'correct the MTU or the timeouts first',
     );
   }
+  if (config.totem.transport !== 'knet' && eitherWaits(overview, peer.node.nodeId)) {
+    const text = `${where} cannot be checked while a flapping node waits`;
+    return unchecked('ring-port', text, 'run this command again after the wait');
+  }
   if (runs) return problem('ring-port', `its daemon runs, but packets to or from ${where} are dropped`, open);
   if (tcp === 'refused') {
     const text = `${where} does not answer, and TCP is refused: its daemon is stopped, unless it is Corosync and a firewall drops the packets`;
@@ -144,10 +158,10 @@ function tcpFindings(peer: PeerSurvey, link: LinkSurvey): Finding[] {
   return [warning('tcp-port', text, isChorale ? remedy : `${remedy}; Corosync does not need it`)];
 }
 
-function membershipFindings({ node, isMember, links }: PeerSurvey): Finding[] {
+function membershipFindings({ overview }: Surveyor, { node, isMember, links }: PeerSurvey): Finding[] {
   const otherId = links.map(({ heard }) => heard?.nodeId).find((id) => id !== undefined && id !== node.nodeId);
   if (otherId !== undefined) return [problem('settings', `its packets have the node id ${otherId}`, SAME_FILE)];
-  if (isMember || !links.some(({ view }) => view?.up)) return [];
+  if (isMember || eitherWaits(overview, node.nodeId) || !links.some(({ view }) => view?.up)) return [];
   const remedy = 'if this lasts, run this command on the other nodes too, and compare nodelist and config_version';
   return [problem('daemon', 'it answers, but is not on the ring of this node', remedy)];
 }
