@@ -82,8 +82,12 @@ export class ControlClient {
     return this.command(ControlRequest.UNLOAD, ServiceRequest.encode({ service, fresh: false }));
   }
 
-  restart(service: string, fresh = false): Promise<string> {
-    return this.command(ControlRequest.RESTART, ServiceRequest.encode({ service, fresh }));
+  /** With `waitMs`, it waits that long for a durable service to recover, and rejects if it has not. */
+  restart(service: string, fresh = false, waitMs = 0): Promise<string> {
+    return this.command(
+      ControlRequest.RESTART,
+      ServiceRequest.encode({ service, fresh, ...(waitMs > 0 && { waitMs }) }),
+    );
   }
 
   /** Lets a durable service go on without the nodes that it waits for. Changes that only they have are lost. */

@@ -2,7 +2,8 @@ import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterConfig, ServiceConfig } from '../config/model.js';
-import type { RepairOptions } from '../host/durability.js';
+import { DEFINITION } from '../protocol/sessions.js';
+import type { RepairOptions, Upgrade } from '../host/durability.js';
 import { ExitCode, StartError } from '../host/errors.js';
 import { attempt, messageOf } from '../base/errors.js';
 import { importPlugin } from '../host/import-plugin.js';
@@ -107,12 +108,17 @@ export class NodePlugins {
     return `service ${service} unloaded`;
   }
 
-  /** Recreates the service's engine; `fresh` also rereads the plugin from disk. */
-  async restart(service: string, fresh: boolean): Promise<string> {
+  /** Recreates the service's engine; `fresh` also rereads the plugin from disk. A durable one has `waitMs` to recover. */
+  async restart(service: string, fresh: boolean, waitMs = 0): Promise<string> {
     const { host } = this.daemon.node;
+    const recovery = { recoversBy: performance.now() + waitMs };
     if (!fresh) {
       this.command('restart', { service }, () => host.restart(service));
-      return this.checked(service, `service ${service} restarted: it ${await this.outcome(service)}`);
+      return this.checked(
+        service,
+        `service ${service} restarted: it ${await this.outcome(service, recovery)}`,
+        waitMs > 0,
+      );
     }
     const place = this.plugins.find((one) => one.service === service)?.place;
     if (place === undefined) {
@@ -128,19 +134,22 @@ export class NodePlugins {
     await this.checkpoint(service);
     const hadDiverged = host.service(service)?.durability?.status.diverged === true;
     this.command('restart', { service, specifier: place }, () => host.restart(service, plugin));
-    const outcome = await this.outcome(service);
+    const outcome = await this.outcome(service, recovery);
     const failure = host.service(service)?.failure;
     const changesHistory = !hadDiverged && this.hasStoppedForDivergence(service);
-    if ((failure === undefined && !changesHistory) || old === undefined) {
-      return this.checked(service, `service ${service} restarted: ${describePlugin(plugin)} ${outcome}`);
+    const isOutdated = this.upgradeOf(service)?.isOutdated === true && Number(plugin.version) < Number(old?.version);
+    if ((failure === undefined && !changesHistory && !isOutdated) || old === undefined) {
+      return this.checked(service, `service ${service} restarted: ${describePlugin(plugin)} ${outcome}`, waitMs > 0);
     }
     const problem = changesHistory
       ? 'gives a different state when it replays the log. Keep the old rules for the old generation'
-      : `failed in ${failure}. Correct it`;
+      : isOutdated
+        ? 'is older than the state, which has been migrated'
+        : `failed in ${failure}. Correct it`;
     this.command('revert', { service }, () => host.revert(service));
     throw new Error(
       `${describePlugin(plugin)} of service ${service} ${problem}. ${describePlugin(old)} is restored: it ` +
-        (await this.outcome(service)),
+        (await this.outcome(service, recovery)),
     );
   }
 
@@ -148,7 +157,7 @@ export class NodePlugins {
     this.command('skip', { service, revision }, () => skipEntry(this.daemon.node.host, service, revision));
     return this.checked(
       service,
-      `service ${service} skips revision ${revision}: it ${await this.outcome(service, true)}`,
+      `service ${service} skips revision ${revision}: it ${await this.outcome(service, { awaitsPeers: true })}`,
     );
   }
 
@@ -227,25 +236,43 @@ export class NodePlugins {
   }
 
   /** Describes a loaded service once it serves or cannot do so, or after a timeout. With `awaitsPeers`, it may be unavailable at first. */
-  private async outcome(name: string, awaitsPeers = false): Promise<string> {
+  private async outcome(name: string, { awaitsPeers = false, recoversBy = 0 } = {}): Promise<string> {
     for (const deadline = performance.now() + SERVING_MS; ; await delay(POLL_MS)) {
       const service = this.daemon.node.host.service(name);
       if (service === undefined) return 'was unloaded meanwhile';
       const { failure, remedy, ready, durability } = service;
       if (failure !== undefined) return `failed in ${failure}${remedy === undefined ? '' : `; ${remedy}`}`;
       const { state = 'serving', text, diverged, warnings } = durability?.status ?? {};
-      const isLate = performance.now() > deadline;
+      const isLate = performance.now() > (durability === undefined ? deadline : Math.max(deadline, recoversBy));
+      const { isMigrating, problem } = this.upgradeOf(name) ?? {};
+      if (problem !== undefined) return `does not serve: ${problem}`;
+      if (isMigrating && !isLate) continue;
+      if (isMigrating) return 'does not serve yet: the state is being migrated';
       if (ready && state === 'serving') return diverged ? `serves, but ${warnings!.join('; ')}` : 'serves';
-      if (ready && state === 'unavailable' && (isLate || !awaitsPeers)) return `does not serve: ${text}`;
+      if (ready && state === 'unavailable' && (isLate || !awaitsPeers)) {
+        const pending = awaitsPeers ? undefined : durability?.failures?.remedy;
+        return `does not serve: ${text}${pending === undefined ? '' : `. An entry has failed before: ${pending}`}`;
+      }
       if (isLate) return ready ? `does not serve yet: ${text}` : 'serves when the ring has formed again';
     }
   }
 
-  /** Returns the message, or throws it if the service will not serve without help. */
-  private checked(name: string, message: string): string {
+  /** Returns the message, or throws it if the service will not serve without help, or with `mustServe` does not yet. */
+  private checked(name: string, message: string, mustServe = false): string {
     const service = this.daemon.node.host.service(name);
-    if (service?.failure !== undefined || service?.durability?.status.state === 'unavailable') throw new Error(message);
+    const state = service?.durability?.status.state;
+    const { isMigrating, problem = service?.failure } = this.upgradeOf(name) ?? {};
+    const isPending = state === 'recovering' || isMigrating;
+    if (problem !== undefined || state === 'unavailable' || (mustServe && isPending)) throw new Error(message);
     return message;
+  }
+
+  /** Undefined unless it is a defined service whose state is up to date. */
+  private upgradeOf(name: string): Upgrade | undefined {
+    const service = this.daemon.node.host.service(name);
+    if (!service?.ready || !(DEFINITION in service.plugin) || service.durability?.status.state !== 'serving')
+      return undefined;
+    return (service.engine as { readonly upgrade?: Upgrade }).upgrade;
   }
 
   private hasStoppedForDivergence(name: string): boolean {

@@ -144,3 +144,12 @@ export const DURABILITY = Symbol.for('chorale:durability');
 export function durabilityOf(engine: object): Durability | undefined {
   return (engine as { readonly [DURABILITY]?: Durability })[DURABILITY];
 }
+
+/** How the installed version of a defined service relates to its state. */
+export interface Upgrade {
+  readonly isMigrating: boolean;
+  /** The state has a higher version. */
+  readonly isOutdated: boolean;
+  /** Why this version cannot serve without the operator's help. */
+  readonly problem: string | undefined;
+}

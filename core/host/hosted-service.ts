@@ -148,6 +148,12 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.release();
   }
 
+  /** A unanimous voter may have to resign, and a durable state that is in use gets a checkpoint. */
+  get preparesStop(): boolean {
+    const { unanimous = false, isUsed = false } = this.durability?.status ?? {};
+    return this.engine.prepareStop !== undefined || unanimous || isUsed;
+  }
+
   prepareStop(done: () => void): void {
     const prepare = (part: Pick<ServiceEngine, 'prepareStop'> | undefined, next: () => void): void => {
       if (part?.prepareStop) this.guarded('prepareStop', () => part.prepareStop?.(next));

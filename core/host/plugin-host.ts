@@ -166,7 +166,9 @@ export class PluginHost {
    */
   restart(name: string, plugin?: Plugin): void {
     const { request, service } = this.find(name);
-    const next = plugin === undefined ? request : { ...request, plugin, before: request.plugin };
+    const { plugin: before, replaced: earlier = [] } = request;
+    const replaced = [before, ...earlier.filter(({ version }) => version !== before.version)];
+    const next = plugin === undefined ? request : { ...request, plugin, before, replaced };
     this.exchange([name], [next], 'is being restarted');
     const failures = service.durability?.failures;
     if (failures !== undefined) this.service(name)?.durability?.failures?.inherit(failures);

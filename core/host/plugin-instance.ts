@@ -28,6 +28,8 @@ export interface LoadRequest {
   readonly settings?: PluginSettings;
   /** The plugin that this one replaced. */
   readonly before?: Plugin;
+  /** See `PluginContext.replaced`. */
+  readonly replaced?: readonly Plugin[];
 }
 
 /** A plugin with its engine, in a node. */
@@ -165,7 +167,7 @@ function capabilitiesOf(container: Container, plugin: Plugin, engine: ServiceEng
 
 function contextOf(
   container: Container,
-  { plugin, before }: LoadRequest,
+  { plugin, replaced }: LoadRequest,
   disk: ServiceDisk | undefined,
 ): PluginContext {
   return {
@@ -179,7 +181,7 @@ function contextOf(
     ring: container.get(tokens.ServiceRing),
     settings: container.get(tokens.Settings),
     quorum: container.get(tokens.Quorum),
-    replaced: before,
+    replaced,
     capability: <T>(name: string): T => {
       if (!plugin.requires?.includes(name)) {
         throw new PluginError(

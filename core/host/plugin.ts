@@ -49,8 +49,8 @@ export interface PluginContext {
   readonly quorum: QuorumView;
   /** The votes of the nodes, for a durable engine. */
   readonly cluster?: ClusterView;
-  /** The manifest that `chorale plugin restart --fresh` has replaced with this one. */
-  readonly replaced?: object | undefined;
+  /** The manifests that `chorale plugin restart --fresh` has replaced: the last of each version, the latest first. */
+  readonly replaced?: readonly object[] | undefined;
   /** Returns a capability of the node or of another plugin. The manifest must list it in `requires`. */
   capability<T>(name: string): T;
   /** The engine of a service that this one can do without; undefined while it is not loaded. Do not keep it: it may be restarted. */

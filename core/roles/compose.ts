@@ -146,7 +146,7 @@ class RunningDaemon extends Composition implements Daemon {
   private async leaveRing(): Promise<void> {
     const { host } = this.node;
     const limitMs = PREPARE_STOP_MS + this.extraLeaveMs;
-    if (host.services.some(({ engine, durability }) => engine.prepareStop ?? durability?.status.unanimous)) {
+    if (host.services.some(({ preparesStop }) => preparesStop)) {
       // The request may come from inside an engine.
       await nextTurn();
       const prepared = new Promise((resolve) =>

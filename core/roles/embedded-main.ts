@@ -23,6 +23,7 @@ import type { Daemon } from './compose.js';
 import { embeddedNode } from './embedded.js';
 import { embeddedConfig } from '../daemon/embedded/config.js';
 import { BacklogPool } from '../host/queues/client-backlog.js';
+import { onUncaughtError } from '../host/stray-errors.js';
 import { backlogLimits } from '../daemon/backlog-limits.js';
 import { PortChannel } from '../daemon/embedded/port-channel.js';
 
@@ -131,6 +132,11 @@ async function serve(daemon: Daemon): Promise<FromNode> {
       new PortChannel(message, pool, log).open(daemon.node.clients);
     }),
   );
+  onUncaughtError(daemon.node.host, logging!.loggerOf('MAIN'), (error) => {
+    // Without a listener the thread ends, and the program gets the error.
+    process.removeAllListeners('uncaughtException');
+    throw error;
+  });
   post({ kind: 'started' });
   const end = await Promise.race([asked, daemon.ended]);
   // `chorale leave` is a regular end for a development node, as for a daemon.

@@ -2,6 +2,7 @@ import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from '../base/logger.js';
 import { messageOf } from '../base/errors.js';
+import { onUncaughtError } from '../host/stray-errors.js';
 import type { Logging } from '../log/logging.js';
 import { formatRingId } from '../base/ring.js';
 import type { Daemon, DaemonEnd } from './compose.js';
@@ -34,8 +35,7 @@ export class DaemonLifecycle {
         process.on(signal, () => this.stop(`Node was shut down by a signal (${signal})`, resolve));
       }
       stdin?.resume().on('close', () => this.stop('Node was shut down: standard input has ended', resolve));
-      process.on('uncaughtException', (error) => resolve(this.bug(error)));
-      process.on('unhandledRejection', (error) => resolve(this.bug(error)));
+      onUncaughtError(daemon.node.host, this.log, (error) => resolve(this.bug(error)));
     });
     process.on('SIGHUP', () => this.requestReload());
     process.on('SIGUSR2', () => this.dump());

@@ -15,10 +15,16 @@ export default defineService({
   name: 'sum',
   id: 51,
   changes: { add: ({ state }) => (state.set('sum', (state.get('sum') ?? 0) + step), state.get('sum')) },
+  reads: {
+    stray() {
+      Promise.reject(new Error('not awaited'));
+      setTimeout(() => missing);
+    },
+  },
 });`;
 
 describe('chorale dev', () => {
-  it('is awaited by connect(), reloads a changed import, survives a broken one, and refuses a second node', async () => {
+  it('is awaited by connect(), reloads a changed import, survives mistakes, and refuses a second node', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'chorale-dev-'));
     const env = { CHORALE_RUN_DIR: directory, TMPDIR: directory };
     const save = (file: string, text: string): void => {
@@ -37,14 +43,26 @@ describe('chorale dev', () => {
     try {
       await out.find(/ready, with sum/).catch(() => expect.fail(err.text));
       const cluster = await connecting;
-      const sum = cluster.service(defineService({ name: 'sum', id: 51, changes: { add: () => 0 } }));
+      const sum = cluster.service(
+        defineService({ name: 'sum', id: 51, changes: { add: () => 0 }, reads: { stray: () => 0 } }),
+      );
       expect(await sum.add()).to.equal(1);
+      await sum.stray();
+      await err.find(/is ignored.* service sum.*not awaited/);
+      await err.find(/is ignored.*missing is not defined/);
       save('step.mjs', 'export default (;');
       await err.find(/keeps its previous code/);
       expect(await sum.add()).to.equal(2);
       save('step.mjs', 'export default 10;');
       await out.find(/restarted/);
       expect(await sum.add()).to.equal(12);
+      save('sum.mjs', SERVICE.replace('id: 51', '$&, version: 2, migrate: () => missing'));
+      await err.find(/sum 2 does not serve: the migration .* has failed/);
+      save('sum.mjs', SERVICE.replace('id: 51', '$&, version: 2'));
+      await out.find(/sum 2 serves/);
+      save('sum.mjs', SERVICE);
+      await err.find(/is older than the state.* sum 2 is restored/);
+      expect(await sum.add()).to.equal(22);
       expect((await run(CHORALE, ['dev'], env)).stderr).to.match(/another node already serves/);
       await cluster.close();
       dev.kill('SIGINT');

@@ -78,6 +78,8 @@ describe('defineService', () => {
     await rejects(client.size(new Date(), new Uint8Array(0)), /argument 1 of size .* class Date/);
     // @ts-expect-error -- there is no such operation
     expect(client.other).to.equal(undefined);
+    // @ts-expect-error -- nor in a client without a type annotation
+    expect(cluster.service(counter(1)).other).to.equal(undefined);
   });
 
   it('undoes a change that throws, and gives the caller its error', async () => {
@@ -244,6 +246,19 @@ describe('defineService', () => {
     expect(await done(cluster.service(counter(1)).add())).to.include({ value: 3, version: 1 });
     expect(await addWith(counter(2))).to.include({ value: 4, version: 2 });
     await rejects(addWith(counter(1)), /needs version 2/);
+  });
+
+  it('keeps the old code through several attempts at an upgrade', async () => {
+    await start(() => counter(1));
+    const { add } = cluster.service(counter(1));
+    await done(add());
+    for (const version of [2, 2, 3]) {
+      const broken = defineService({ ...counter(2)[DEFINITION], version, migrate: () => expect.fail() });
+      simulated.node(1).host.restart('counter', broken);
+      expect(await done(add())).to.include({ version: 1 });
+    }
+    simulated.node(1).host.restart('counter', counter(2));
+    expect(await done(add())).to.include({ value: 5, version: 2 });
   });
 
   it('does not repeat a migration that outlasts a ring and takes seconds', async () => {

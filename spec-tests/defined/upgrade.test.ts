@@ -22,7 +22,10 @@ describe('a defined service on three daemons', () => {
   /** No package "chorale" is installed in or above that directory. */
   function install(node: number, version: number): void {
     const code = readFileSync(BUILT, 'utf8').replace('default counter(1)', `default counter(${version})`);
-    writeFileSync(join(cluster.directory, `counter-${node}.mjs`), code);
+    // A rejection that nothing awaits must not end the daemon that migrates.
+    const careless = code.replace('migrate: ({ state }) =>', "$& Promise.reject(new Error('not awaited')) &&");
+    expect(careless).not.to.equal(code);
+    writeFileSync(join(cluster.directory, `counter-${node}.mjs`), careless);
   }
 
   it('is upgraded node by node under load, with a kill in between, and loses and repeats no call', async () => {

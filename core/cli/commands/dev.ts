@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { attempt, messageOf } from '../../base/errors.js';
 import type { CommandFamily, CommandIo } from '../../command/command-io.js';
-import { CommandError, withControl } from '../../command/context.js';
+import { CommandError } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 import { EmbeddedNode } from '../../client/embedded/embedded-node.js';
@@ -13,6 +13,7 @@ import { importPlugin } from '../../host/import-plugin.js';
 import { locatePlugin } from '../../host/locate-plugin.js';
 import { socketName } from '../../protocol/libqb/names.js';
 import { instancePath } from '../../protocol/socket-path.js';
+import { restartService } from './plugin.js';
 
 /** Polling also notices a file that an editor replaces, or that a container shares with its host. */
 const POLL_MS = 250;
@@ -63,7 +64,7 @@ async function develop(
       const sources = sourcesOf(service.place);
       if (isDeepStrictEqual(sources, service.sources)) continue;
       service.sources = sources;
-      await withControl(choice, (control) => control.restart(service.name, true)).then(io.out, (error: unknown) =>
+      await restartService(choice, service.name, true).then(io.out, (error: unknown) =>
         io.err(`service ${service.name} keeps its previous code: ${messageOf(error)}`),
       );
     }

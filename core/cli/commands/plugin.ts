@@ -1,9 +1,13 @@
 import { InvalidArgumentError, Option } from 'commander';
-import { withControl } from '../../command/context.js';
+import { timeoutOf, withControl } from '../../command/context.js';
+import type { DaemonChoice } from '../../command/context.js';
 import { done, positive, show, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import { pluginTable } from './status/plugin-table.js';
 import type { CommandFamily } from '../../command/command-io.js';
+
+/** A large state takes long to read, and the operator restarts the next node when the command ends. */
+const RESTART_TIMEOUT_S = 120;
 
 export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
   const plugin = program
@@ -39,11 +43,7 @@ export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
       .argument('<service>', 'service name')
       .option('--fresh', 'reload the plugin from disk, to upgrade it'),
   ).action(async (name: string, { fresh, json }: JsonOption & { fresh?: true }) => {
-    done(
-      io,
-      { ...(json && { json }) },
-      await withControl(daemon(), (control) => control.restart(name, fresh === true)),
-    );
+    done(io, { ...(json && { json }) }, await restartService(daemon(), name, fresh === true));
   });
   withJson(
     plugin
@@ -65,6 +65,13 @@ export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
     done(io, options, await withControl(daemon(), (control) => control.repair(name, options)));
   });
 };
+
+export function restartService(daemon: DaemonChoice, service: string, fresh: boolean): Promise<string> {
+  const choice = { ...daemon, timeout: daemon.timeout ?? RESTART_TIMEOUT_S };
+  // The answer has to come before the command's own timeout.
+  const waitMs = Math.min(Math.ceil(0.8 * timeoutOf(choice)), 2 ** 30);
+  return withControl(choice, (control) => control.restart(service, fresh, waitMs));
+}
 
 /** A revision exceeds 32 bits after a restore. */
 function revisionOf(text: string): number {

@@ -8,7 +8,7 @@ import { own } from '../protocol/defined.js';
 import type { Defined, ServiceDefinition } from '../protocol/definition.js';
 import { DefinedEngine } from './engine.js';
 import { SYNCHRONOUS } from './transaction.js';
-import { nodesText, obstacleOf } from './versions.js';
+import { nodesText } from './versions.js';
 
 /** A plugin from which `cluster.service` derives the client. */
 export interface Service<Changes = unknown, Reads = unknown> extends Plugin, Defined<Changes, Reads> {}
@@ -33,8 +33,8 @@ export function defineService<Changes, Reads>(
   return Object.freeze({ ...plugin, [DEFINITION]: code });
 }
 
-function statusOf({ current, obstacle, installed }: DefinedEngine): StatusSection {
-  const { version, voters, failure } = current.header;
+function statusOf({ current, upgrade, installed }: DefinedEngine): StatusSection {
+  const { version, voters } = current.header;
   const newest = Math.max(version, ...voters.map((voter) => voter.version));
   const behind = nodesText(voters.filter((voter) => voter.version < newest));
   const outdated = `this node runs version ${installed.version}, and the state has version ${version}: upgrade it`;
@@ -44,12 +44,7 @@ function statusOf({ current, obstacle, installed }: DefinedEngine): StatusSectio
       keys: current.keys.size,
       ...(behind !== '' && { upgrade: `version ${newest} is missing on ${behind}` }),
     },
-    warnings:
-      obstacle !== undefined || failure !== ''
-        ? [obstacleOf(installed.name, current)]
-        : installed.version < version
-          ? [outdated]
-          : [],
+    warnings: upgrade.problem !== undefined ? [upgrade.problem] : upgrade.isOutdated ? [outdated] : [],
   };
 }
 

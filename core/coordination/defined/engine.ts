@@ -1,4 +1,5 @@
 import { concat } from '../../base/bytes.js';
+import type { Upgrade } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { Nothing, ordered } from '../../protocol/operations.js';
 import { DEFINITION, Notices } from '../../protocol/sessions.js';
@@ -53,7 +54,7 @@ export class DefinedEngine extends SessionEngine implements ExecutorHost, Submis
   private readonly reads = new Reads(this.host, this);
   private readonly submissions = new Submissions(this.nodeId, this.clock, this);
   private readonly executor: Executor;
-  private readonly previous: ExecutorHost['code'] | undefined;
+  private readonly earlier: readonly ExecutorHost['code'][];
 
   constructor(
     readonly context: PluginContext,
@@ -62,8 +63,9 @@ export class DefinedEngine extends SessionEngine implements ExecutorHost, Submis
   ) {
     super(context, { id: installed.id, name: installed.name, logLimits }, [(host) => new StatePart(host)]);
     this.executor = new Executor(this);
-    const replaced = (context.replaced as Partial<Defined> | undefined)?.[DEFINITION];
-    if (replaced !== undefined && replaced.version < installed.version) this.previous = replaced;
+    this.earlier = (context.replaced ?? [])
+      .flatMap((plugin: Partial<Defined>) => plugin[DEFINITION] ?? [])
+      .filter(({ version }) => version < installed.version);
     this[SESSIONS].delegate = this;
     this.serveVolatile(SUBMIT, (submission) => {
       if (submission.executor === this.nodeId && this.availability.state !== 'unavailable')
@@ -78,9 +80,8 @@ export class DefinedEngine extends SessionEngine implements ExecutorHost, Submis
 
   /** After a reload the previous code serves until all voters have the new one. */
   get code(): ExecutorHost['code'] {
-    return this.previous !== undefined && this.previous.version === this.current.agreedVersion
-      ? this.previous
-      : this.installed;
+    if (this.current.header.version === this.installed.version) return this.installed;
+    return this.earlierCode(this.current.agreedVersion) ?? this.installed;
   }
 
   get current(): DefinedState {
@@ -101,6 +102,12 @@ export class DefinedEngine extends SessionEngine implements ExecutorHost, Submis
 
   get isMigrating(): boolean {
     return this.current.header.version < this.current.agreedVersion;
+  }
+
+  get upgrade(): Upgrade {
+    const { version, failure } = this.current.header;
+    const problem = failure === '' ? this.obstacle : obstacleOf(this.name, this.current);
+    return { isMigrating: this.isMigrating, isOutdated: this.installed.version < version, problem };
   }
 
   get quota(): number {
@@ -151,7 +158,7 @@ export class DefinedEngine extends SessionEngine implements ExecutorHost, Submis
 
   protected override announcement(): Uint8Array {
     const { version, changes, reads } = this.installed;
-    const previous = this.previous?.version ?? 0;
+    const previous = (this.earlierCode(this.current.header.version) ?? this.earlier[0])?.version ?? 0;
     return NodeCode.encode({ node: this.nodeId, version, previous, operations: Object.keys({ ...changes, ...reads }) });
   }
 
@@ -186,6 +193,10 @@ export class DefinedEngine extends SessionEngine implements ExecutorHost, Submis
   protected override expired(key: string): void {
     super.expired(key);
     this.proceed();
+  }
+
+  private earlierCode(version: number): ExecutorHost['code'] | undefined {
+    return this.earlier.find((code) => code.version === version);
   }
 
   /** The members or the state have changed, so any submission may be lost. */

@@ -72,5 +72,9 @@ export interface ServiceDefinition<Changes = unknown, Reads = unknown> {
 }
 
 export interface Defined<Changes = unknown, Reads = unknown> {
-  readonly [DEFINITION]: ServiceDefinition<Changes, Reads> & { readonly version: number };
+  readonly [DEFINITION]: ServiceDefinition & {
+    readonly version: number;
+    /** Never set. Types that are inferred from `changes` and `reads` would accept any name of an operation. */
+    readonly types?: readonly [Changes, Reads];
+  };
 }
