@@ -107,10 +107,14 @@ function assignmentRows(table: ConformanceTable): void {
     const dependent = { type: 'T2', dependencies: ['X1'] };
     const at = await AmfCluster.of({ instances: { S: { work: { X1: { type: 'T1' }, X2: dependent } } } });
     const [one, two] = [at.process('C1'), at.process('C2')];
-    expect(sets(two)[0]!.at).to.be.above(sets(one)[0]!.at);
+    // An immediate answer may take no simulated time.
+    one.delayMs = two.delayMs = () => 10;
+    await at.administer(LOCK, instance('S'));
+    await at.administer(UNLOCK, instance('S'));
+    expect(sets(two).at(-1)!.at).to.be.above(sets(one).at(-1)!.at + 9);
     await at.administer(LOCK, U1);
-    const quiescedAt = (program: ComponentProgram): number => sets(program).find(({ ha }) => ha === QUIESCED)!.at;
-    expect(quiescedAt(one)).to.be.above(quiescedAt(two));
+    const quiescedAt = (program: ComponentProgram): number => sets(program).findLast(({ ha }) => ha === QUIESCED)!.at;
+    expect(quiescedAt(one)).to.be.above(quiescedAt(two) + 9);
   });
   table.row('AMF-CSI-30', 'several instances change together: one callback for each component', async () => {
     const both = { work: { X1: { type: 'T1' }, X2: { type: 'T2' } } };
