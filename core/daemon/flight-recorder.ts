@@ -54,8 +54,8 @@ export interface DaemonCommands {
   addresses: readonly LinkAddress[];
   /** Packets have arrived with keys that this node does not send with. */
   keysSeen: { readonly wanted: KeyId; readonly seen: readonly KeyId[] };
-  /** The relay of this node's packets, by destination. */
-  relays: readonly (readonly [number, number])[];
+  /** The relay of this node's packets, by destination; null: the relay is not in force. */
+  relays: readonly (readonly [number, number])[] | null;
   /** The operator lets a durable service go on. */
   acceptLoss: { readonly service: string; readonly keep: boolean };
   skip: { readonly service: string; readonly revision: number };

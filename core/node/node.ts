@@ -299,7 +299,7 @@ export class ChoraleNode {
   }
 
   /** @internal See `SingleRing.relaysChanged`. */
-  relaysChanged(relays: Iterable<readonly [number, number]>): void {
+  relaysChanged(relays: Iterable<readonly [number, number]> | null): void {
     this.ring.relaysChanged(relays);
   }
 

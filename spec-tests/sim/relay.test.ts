@@ -12,7 +12,7 @@ describe('sim: the relay', function () {
 
   for (const failover of RELAY_KINDS) {
     it(`${failover}: breaks no property`, async () => {
-      for (const seed of seeds(32))
+      for (const seed of seeds(32, failover === 'connectivity' ? [69, 77] : []))
         expect((await runSeed(seed, { failover })).violations, `seed ${seed}`).to.deep.equal([]);
     });
   }

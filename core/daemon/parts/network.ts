@@ -109,7 +109,7 @@ export const peersPart = definePart('peers', (daemon) => {
         obstacle: () => relayObstacle(daemon),
         routesChanged: (routes) => {
           leases.reconfigure();
-          const relays = [...(routes ?? [])];
+          const relays = routes ? [...routes] : null;
           // The transport may be inside a call of the node, and recorded inputs do not nest.
           queueMicrotask(() => daemon.get(recorderKey).command('relays', relays, () => node.relaysChanged(relays)));
         },

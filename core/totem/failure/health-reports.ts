@@ -2,7 +2,7 @@ import type { Timer } from '../../base/clock.js';
 import type { RingState } from '../srp/ring-state.js';
 import { encodeReport, reportBytes } from '../wire/health-report.js';
 import type { HealthReport, Reception, ServingState } from '../wire/health-report.js';
-import { isSlow, LOSSY, pathFaults } from './diagnosis.js';
+import { isSlow, LOSSY, pathFaults, type PathFault } from './diagnosis.js';
 import type { FlapDamping } from './flap-damping.js';
 
 /** A node reports at every tick, or in a larger cluster so that each receives about this many reports per tick. */
@@ -44,7 +44,8 @@ export class HealthReports {
   private readonly peers = new Map<number, Peer>();
   private readonly timer: Timer;
   private readonly startedAt: number;
-  private relays: ReadonlyMap<number, number> = new Map();
+  /** Undefined while the relay is not in force. */
+  private relays: ReadonlyMap<number, number> | undefined;
   private dueAt = Infinity;
   private tickAt = 0;
   private ticks = 0;
@@ -58,10 +59,12 @@ export class HealthReports {
   private requests = 0;
   private tokensLate = 0;
 
+  /** `reviewPaths` is called at each tick, with no paths while the relay is not in force. */
   constructor(
     private readonly ring: RingState,
     private readonly damping: FlapDamping,
     private readonly state: () => ServingState,
+    private readonly reviewPaths: (reports: readonly HealthReport[], paths: readonly PathFault[]) => void,
   ) {
     this.timer = ring.clock.timer(() => this.tick());
     this.startedAt = ring.clock.now();
@@ -69,8 +72,7 @@ export class HealthReports {
 
   /** The faulty paths, and the nodes that report. */
   get diagnosis() {
-    const now = this.ring.clock.now();
-    const peers = [...this.peers.values()].filter(({ at }) => now - at < this.silenceMs);
+    const peers = this.recentPeers(this.ring.clock.now());
     const reports = peers.map(({ report }) => report);
     const nodes = peers.map(({ report, roundTripMs }) => {
       const { from: nodeId, stalled, waitMs } = report;
@@ -93,9 +95,9 @@ export class HealthReports {
     this.tokensLate = tokensLate;
   }
 
-  relaysChanged(relays: ReadonlyMap<number, number>): void {
+  relaysChanged(relays: ReadonlyMap<number, number> | undefined): void {
     this.relays = relays;
-    if (relays.size > 0) this.suspect(this.ring.clock.now());
+    if (relays?.size) this.suspect(this.ring.clock.now());
   }
 
   suspect(now: number): void {
@@ -122,6 +124,10 @@ export class HealthReports {
     return SILENT_REPORTS * this.ticksPerReport * TICK_MS;
   }
 
+  private recentPeers(now: number): Peer[] {
+    return [...this.peers.values()].filter(({ at }) => now - at < this.silenceMs);
+  }
+
   private reportFor(ms: number, now: number): void {
     this.reportsUntil = Math.max(this.reportsUntil, now + ms);
     if (this.dueAt > now + TICK_MS) this.schedule(0, now);
@@ -141,8 +147,12 @@ export class HealthReports {
     const stallMs = isLate && now - this.startedAt > STALL_WINDOW_MS ? Math.min(now - this.dueAt, MAX_STALL_MS) : 0;
     this.stalled = this.stalled * Math.exp((this.tickAt - now) / STALL_WINDOW_MS) + stallMs / STALL_WINDOW_MS;
     this.tickAt = now;
-    const isLossy = [...this.peers.values()].some(({ at, loss }) => now - at < this.silenceMs && loss > LOSSY / 3);
-    const isBroken = this.relays.size > 0 || this.diagnosis.paths.length > 0;
+    const peers = this.recentPeers(now);
+    const reports = peers.map(({ report }) => report);
+    const paths = pathFaults(ring.nodeId, reports, this.silenceMs);
+    this.reviewPaths(reports, this.relays ? paths : []);
+    const isLossy = peers.some(({ loss }) => loss > LOSSY / 3);
+    const isBroken = Boolean(this.relays?.size) || paths.length > 0;
     if (stallMs > 2 * LATE_MS || isLossy || isBroken || ring.phase !== 'operational') this.suspect(now);
     const isActive = now < this.reportsUntil;
     // An incomplete ring keeps reporting slowly, because a missing node may hear it.
@@ -184,7 +194,7 @@ export class HealthReports {
     const receptionOf = (nodeId: number): Reception => {
       const { at = this.startedAt, steadySince = at, loss = 0, report } = this.peers.get(nodeId) ?? {};
       const isMember = ring.members.includes(nodeId);
-      const via = this.relays.get(nodeId) ?? 0;
+      const via = this.relays?.get(nodeId) ?? 0;
       return { nodeId, isMember, via, loss, silentMs: now - at, steadyMs: at - steadySince, echo: report?.sentAt ?? 0 };
     };
     return {

@@ -51,7 +51,7 @@ export class Leases {
   /** The timeout that this node offered when it last forwarded a commit token. */
   private offeredMs = 0;
   /** Every member leaves the ring when its lease expires, so such a member may be failed without waiting for `consensus`. */
-  private mayExclude = false;
+  mayExclude = false;
   /** The time of the last token visit, and of the last visit that updated the table. */
   private visitAt = -Infinity;
   private updatedAt = -Infinity;

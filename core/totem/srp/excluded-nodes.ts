@@ -1,5 +1,8 @@
 import type { Timer } from '../../base/clock.js';
+import { chooseQuorum, NO_CHOICE } from '../failure/connected-quorum.js';
+import type { PathFault } from '../failure/diagnosis.js';
 import { FlapDamping } from '../failure/flap-damping.js';
+import type { HealthReport } from '../wire/health-report.js';
 import { MCAST_HEADER_BYTES } from '../wire/mcast.js';
 import {
   encodeHoldCancel,
@@ -35,7 +38,8 @@ const ACCUSER_PROBES = 30;
 
 /**
  * The admission rule: two rings do not merge while the merged ring would break again. A flapping node excludes all others
- * (failure/flap-damping.ts), and sends them nothing that starts a merge.
+ * (failure/flap-damping.ts), and sends them nothing that starts a merge. With leases and the relay, a quorum without broken paths
+ * excludes the nodes that reach only a part of it (failure/connected-quorum.ts).
  *
  * Other running nodes cannot be on this ring because one direction between them and a member is broken. Their frames arrive all the
  * time, and a ring that tried to merge at each would never stay operational. A merge is tried when connectivity has changed, which the
@@ -66,12 +70,13 @@ export class ExcludedNodes {
   private readonly announced = new Set<number>();
   /** Nodes that announced themselves and then sent no JOIN: how often in a row, and until when their frames start no merge. */
   private readonly unanswered = new Map<number, { count: number; until: number }>();
+  private choice = NO_CHOICE;
   private readonly timer: Timer;
   readonly damping: FlapDamping;
 
   constructor(
     private readonly ring: RingState,
-    options: SingleRingOptions,
+    private readonly options: SingleRingOptions,
   ) {
     this.damping = new FlapDamping(ring, options, () => {
       ring.isSilenced = false;
@@ -98,6 +103,15 @@ export class ExcludedNodes {
         .map(([node, { until }]) => [node, until]),
     );
     return [...current].map(([nodeId, until]) => ({ nodeId, waitMs: until - now }));
+  }
+
+  reviewPaths(reports: readonly HealthReport[], paths: readonly PathFault[]): void {
+    this.choice = chooseQuorum(this.ring.nodeId, reports, paths, (members) => this.options.ballotOf?.(members));
+  }
+
+  /** Whether a broken path rules out a ring with this node. */
+  avoids(node: number): boolean {
+    return this.choice.avoided.includes(node);
   }
 
   /** The ring is left; GATHER begins. */
@@ -179,6 +193,7 @@ export class ExcludedNodes {
    */
   admitsForeign(node: number): boolean {
     this.damping.foreign(node);
+    if (this.avoids(node)) return false;
     if (this.ignores(node) || this.ring.clock.now() < (this.unanswered.get(node)?.until ?? -Infinity)) return false;
     this.announced.add(node);
     return true;
@@ -205,6 +220,8 @@ export class ExcludedNodes {
     if (ring.isWaiting) return node !== ring.nodeId;
     const exclusion = this.known.get(node);
     if (exclusion === undefined || (ring.phase !== 'operational' && ring.procList.has(node))) return false;
+    // Reports are short, so they do not show that a node receives full-size frames again.
+    if (this.choice.needed.includes(node) && !this.failures.get(node)?.hasReceiveFailure) return false;
     return ring.clock.now() < exclusion.until;
   }
 

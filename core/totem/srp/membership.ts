@@ -208,6 +208,10 @@ export class Membership {
       ring.statistics.stale++;
       return;
     }
+    if (join.sender !== 0 && this.excluded.avoids(join.from)) {
+      ring.statistics.outsiders++;
+      return;
+    }
     const isIgnored = this.excluded.ignoresJoin(join);
     this.excluded.joinReceived(join);
     if (isIgnored) {
@@ -440,6 +444,14 @@ export class Membership {
     this.survivors.review();
     this.scheduleJoin();
     this.joinTimer.start(this.ring.parameters.joinMs);
+    this.failAvoided();
+  }
+
+  /** At the consensus timeout, the chosen nodes would also fail each other, because their lists differ. */
+  private failAvoided(): void {
+    if (this.ring.phase !== 'gather' || !this.leases?.mayExclude) return;
+    const nodes = candidates(this.ring).filter((node) => this.excluded.avoids(node));
+    if (nodes.length > 0) this.failNodes(nodes, 'a ring with it would have a broken path');
   }
 
   private scheduleJoin(): void {

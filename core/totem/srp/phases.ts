@@ -119,7 +119,11 @@ export class RingPhases {
     });
     // A ring without leases keeps no node waiting.
     const state = () => (this.leases?.leaseMs === 0 ? undefined : options.servingState?.()) ?? 'inquorate';
-    this.health = options.leases && new HealthReports(ring, this.excluded.damping, state);
+    this.health =
+      options.leases &&
+      new HealthReports(ring, this.excluded.damping, state, (reports, paths) =>
+        this.excluded.reviewPaths(reports, this.leases?.leaseMs ? paths : []),
+      );
   }
 
   begin(): void {

@@ -141,9 +141,9 @@ export class SingleRing implements RingPort, FrameReceiver {
     return { paths: [], nodes: [], ...health?.diagnosis, backoffs: excluded.backoffs };
   }
 
-  /** @internal The relay of this node's packets, by destination. It only goes into the health reports. */
-  relaysChanged(relays: Iterable<readonly [number, number]>): void {
-    if (!this.ring.stopped) this.phases.health?.relaysChanged(new Map(relays));
+  /** @internal The relay of this node's packets, by destination; null: the relay is not in force. */
+  relaysChanged(relays: Iterable<readonly [number, number]> | null): void {
+    if (!this.ring.stopped) this.phases.health?.relaysChanged(relays ? new Map(relays) : undefined);
   }
 
   /** The duration of the last membership change; undefined before the second ring. */

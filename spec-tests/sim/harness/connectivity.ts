@@ -12,7 +12,7 @@ type Paths = (readonly [from: number, to: number])[];
 /** The longest delay of a message when a path breaks, and when a node dies. */
 export const PAUSE_MS = { paths: 500, relays: 1000 } as const;
 /** While a majority is fully connected, a quorum delivers messages at least once in this many times `token` + `consensus`. */
-const PROGRESS_TIMEOUTS = 4;
+const PROGRESS_TIMEOUTS = 2;
 
 const positions = (nodes: number): number[] => [...Array(nodes).keys()];
 const pairsOf = (nodes: readonly number[]): Paths =>

@@ -165,7 +165,10 @@ export class Simulation {
     this.hosts.relays.set(node, leases);
     transport.relay.attach({
       members: () => this.nodes[node]!.node?.members ?? [],
-      routesChanged: (routes) => (leases.routes = routes),
+      routesChanged: (routes) => {
+        leases.routes = routes;
+        this.nodes[node]!.node?.relaysChanged(routes ?? null);
+      },
     });
     return transport;
   }

@@ -73,11 +73,11 @@ export const relayMutations: readonly Mutation[] = [
     'path.isSuspect = !this.links.hosts.get(nodeId)!.links.some(isSound);',
   ),
   mutation(
-    'unreachable-node-awaited',
-    'a node that the relay does not reach is failed, although others hear it',
+    'no-quorum-chosen',
+    'a ring drops the member that keeps it from merging into a quorum',
     'connectivity',
-    'totem/srp/membership.ts',
-    "this.fail(node, 'it did not answer in time');",
-    '',
+    'totem/srp/excluded-nodes.ts',
+    'return this.choice.avoided.includes(node);',
+    'return false;',
   ),
 ];
