@@ -131,12 +131,12 @@ export class SatelliteCluster extends Satellites {
   readonly cluster: SimulatedCluster;
   protected readonly streams: VirtualStreams;
 
-  constructor(nodes: readonly number[] = [1, 2, 3], seed = 1, times = TIMES) {
+  constructor(nodes: readonly number[] = [1, 2, 3], seed = 1, times = TIMES, tokenOnDemand = true) {
     super(nodes, seed, times);
     this.cluster = new SimulatedCluster({
       nodes,
       seed,
-      parameters: QUICK_RING,
+      parameters: { ...QUICK_RING, tokenOnDemand },
       plugins: (nodeId) => this.pluginsOf(nodeId, () => this.cluster.node(nodeId).clients),
       capabilities: (nodeId) => this.capabilitiesOf(nodeId),
     });

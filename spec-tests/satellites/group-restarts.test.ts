@@ -31,30 +31,36 @@ describe('satellites: process groups when a satellite restarts', () => {
     expect(near.changes.at(-1)).to.match(/: 1\.1 1001\.2$/);
   });
 
-  it('is rid of what ran on a satellite before it was started again, also if the ring changes before it has said so', async () => {
-    const around = new SatelliteCluster();
-    const { cluster } = around;
-    const wrong = witnessed(around);
-    await around.formed();
-    const parents = (): StreamAddress[] => [{ host: hostOf(2), port: PORT }];
-    const first = around.satellite(1001, { parents });
-    await cluster.run(1000);
-    const near = await Member.on(cluster, 1, 1);
-    await run(around, near.client.join('news'));
-    await run(around, new Member('1001.1', first.program(1)).client.join('news'));
-    cluster.partition([1, 2], [3]);
-    await cluster.run(4000);
-    const { run: before } = around.tableOf(2)[0]!;
-    around.satellite(1001, { parents });
-    // Its parent learns that with the ring's order, and says something with the next token.
-    while (around.tableOf(2)[0]!.run === before) await cluster.run(0.01);
-    cluster.partition();
-    cluster.node(2).reform();
-    await cluster.formed(1, 2, 3);
-    await cluster.run(1000);
-    expect(near.changes.at(-1)).to.equal('-1001.1 (node down): 1.1');
-    expect(wrong).to.deep.equal([]);
-  });
+  // With the token on demand the parent sends the leave at once. The merge then brings the process back, and the satellite removes it.
+  for (const [when, tokenOnDemand, reason] of [
+    ['before', false, 'node down'],
+    ['just after', true, 'process down'],
+  ] as const)
+    it(`is rid of what ran on a satellite before it was started again, also if the ring changes ${when} it has said so`, async () => {
+      const around = new SatelliteCluster(undefined, undefined, undefined, tokenOnDemand);
+      const { cluster } = around;
+      const wrong = witnessed(around);
+      await around.formed();
+      const parents = (): StreamAddress[] => [{ host: hostOf(2), port: PORT }];
+      const first = around.satellite(1001, { parents });
+      await cluster.run(1000);
+      const near = await Member.on(cluster, 1, 1);
+      await run(around, near.client.join('news'));
+      await run(around, new Member('1001.1', first.program(1)).client.join('news'));
+      cluster.partition([1, 2], [3]);
+      await cluster.run(4000);
+      const { run: before } = around.tableOf(2)[0]!;
+      around.satellite(1001, { parents });
+      // Its parent learns that with the ring's order, and says something with the next token.
+      while (around.tableOf(2)[0]!.run === before) await cluster.run(0.01);
+      cluster.partition();
+      cluster.node(2).reform();
+      await cluster.formed(1, 2, 3);
+      await cluster.run(1000);
+      expect(near.changes).to.include('-1001.1 (node down): 1.1');
+      expect(near.changes.at(-1)).to.equal(`-1001.1 (${reason}): 1.1`);
+      expect(wrong).to.deep.equal([]);
+    });
 
   it('is rid of it also if some hear only later that the satellite was started again', async () => {
     const around = new SatelliteCluster([1, 2, 3, 4, 5]);
