@@ -19,8 +19,9 @@ export function connectLocally(
   service: string,
   credentials: Credentials,
   clock: Clock,
+  isLeaving: () => boolean,
 ): ServiceConnection {
-  return new LocalWire(gate, service, credentials, clock).connection;
+  return new LocalWire(gate, service, credentials, clock, isLeaving).connection;
 }
 
 class LocalWire implements Wire, ClientChannel {
@@ -33,7 +34,13 @@ class LocalWire implements Wire, ClientChannel {
   private full = false;
   private reason: CsError | undefined;
 
-  constructor(gate: ClientGate, service: string, credentials: Credentials, clock: Clock) {
+  constructor(
+    gate: ClientGate,
+    service: string,
+    credentials: Credentials,
+    clock: Clock,
+    private readonly isLeaving: () => boolean,
+  ) {
     this.turn = clock.timer(() => this.work());
     this.connection = new ClientConnection(service);
     this.session = gate.open(service, credentials, this);
@@ -67,7 +74,9 @@ class LocalWire implements Wire, ClientChannel {
 
   end(reason: CsError): void {
     this.reason = reason;
-    this.turn.start(0);
+    // A leaving node may stop its timers first, and the client would keep locks that other nodes have taken over.
+    if (this.isLeaving()) void Promise.resolve().then(() => this.work());
+    else this.turn.start(0);
   }
 
   private queue(parts: readonly Uint8Array[], isEvent: boolean): void {

@@ -216,7 +216,7 @@ export class ChoraleNode {
 
   /** Connects an in-process client. Throws a CsError if the service does not accept clients now. */
   connect(service: string, credentials: Credentials = { pid: 0, uid: 0, gid: 0 }): ServiceConnection {
-    return connectLocally(this.clients, service, credentials, this.clock);
+    return connectLocally(this.clients, service, credentials, this.clock, () => this.state === 'left');
   }
 
   /** Both events of every membership change, after the services have seen them. */

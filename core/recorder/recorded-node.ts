@@ -73,7 +73,7 @@ export class RecordedNode extends ChoraleNode {
   }
 
   override connect(service: string, credentials: Credentials = { pid: 0, uid: 0, gid: 0 }): ServiceConnection {
-    return connectLocally(this.recording, service, credentials, this.outside);
+    return connectLocally(this.recording, service, credentials, this.outside, () => this.state === 'left');
   }
 
   override onConfiguration(listener: (configuration: Configuration) => void): void {
