@@ -19,7 +19,7 @@ export function connectLocally(
   service: string,
   credentials: Credentials,
   clock: Clock,
-  isLeaving: () => boolean,
+  isLeaving = (): boolean => false,
 ): ServiceConnection {
   return new LocalWire(gate, service, credentials, clock, isLeaving).connection;
 }
