@@ -53,7 +53,7 @@ export function settingsFinding(config: ClusterConfig, nodeId: number, report: N
   return problem('settings', `its settings differ: ${listed(differences)}`, remedy);
 }
 
-/** How far a clock that was read within this interval is ahead at least; negative: behind. A slow answer adds nothing. */
+/** The smallest possible offset of a clock that was read within this interval; negative: behind. A slow answer adds nothing. */
 export function clockOffset(nowMs: number, [fromMs, toMs]: readonly [number, number]): number {
   return nowMs - Math.min(toMs, Math.max(fromMs, nowMs));
 }

@@ -52,7 +52,7 @@ export interface Surveyor {
   readonly keys: KeyRing | undefined;
   /** Missing without a local daemon that answers. */
   readonly overview: Overview | undefined;
-  /** How far the clock of that daemon is certainly ahead of this command's, as in a container with its own. */
+  /** The minimum offset of that daemon's clock from this command's, as in a container with its own clock. */
   readonly aheadMs?: number;
   /** No daemon runs here, so its ports may be borrowed. */
   readonly isStopped: boolean;

@@ -145,7 +145,7 @@ export function durabilityOf(engine: object): Durability | undefined {
   return (engine as { readonly [DURABILITY]?: Durability })[DURABILITY];
 }
 
-/** How the installed version of a defined service relates to its state. */
+/** The upgrade status of a defined service: its installed version against that of its state. */
 export interface Upgrade {
   readonly isMigrating: boolean;
   /** The state has a higher version. */

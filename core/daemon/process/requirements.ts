@@ -21,7 +21,7 @@ const { W_OK, X_OK } = constants;
 const CAP_IPC_LOCK = 14n;
 const CAP_SYS_NICE = 23n;
 
-/** How the daemon is started. */
+/** The role and options with which the daemon is started. */
 export interface Call {
   readonly role: Role;
   /** `-i NAME`. */

@@ -132,7 +132,7 @@ export class DurableMode<S> implements ReplicationMode {
     const { requests, isReplaying } = this.replica;
     // An expiry is announced again until it has been applied.
     if (isReplaying || (kind === EntryKind.EXPIRED && !(requests.mayServe && requests.takesChanges))) return;
-    // What a node derives from a wrong state must not reach the others.
+    // Messages that a node derives from a diverged state must not reach the others.
     if (kind === EntryKind.OPERATION && this.replica.divergenceText !== undefined) return;
     const refusal = kind === EntryKind.OPERATION ? this.unsupported(body) : undefined;
     if (refusal !== undefined) return this.dropped(refusal);

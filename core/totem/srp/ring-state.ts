@@ -207,7 +207,7 @@ export class RingState {
     return this.seqUnchanged >= this.parameters.seqnoUnchangedConst;
   }
 
-  /** How long the token of an idle ring is held. */
+  /** The hold time of an idle ring's token. */
   get holdMs(): number {
     return Math.min(this.parameters.holdMs, this.maxHoldMs);
   }
