@@ -17,8 +17,8 @@ import { flushAndExit } from '../core/platform/process-end.js';
 import { FlightRecorder } from '../core/recorder/flight-recorder.js';
 import { RecordedNode } from '../core/recorder/recorded-node.js';
 import { openTransport } from '../core/net/open-transport.js';
-import { ploadPlugin } from '../core/services/pload/index.js';
-import type { PloadEngine } from '../core/services/pload/index.js';
+import type { LoadGenerator } from '../spec-tests/support/load-generator.js';
+import { loadPlugin } from '../spec-tests/support/load-generator.js';
 
 type Kind = 'none' | 'recording' | 'full';
 
@@ -37,7 +37,7 @@ function memoryStore(): Store {
 
 /** A node under load. `kind` selects whether it is recorded. */
 class BenchNode {
-  pload!: PloadEngine;
+  pload!: LoadGenerator;
   private recorder: FlightRecorder | undefined;
   private constructor(readonly node: ChoraleNode) {}
 
@@ -55,7 +55,7 @@ class BenchNode {
       downcheck: 1000,
       segmentation: true,
     });
-    let pload: PloadEngine | undefined;
+    let pload: LoadGenerator | undefined;
     const bindings: NodeBindings = {
       transport,
       clock: nodeClock,
@@ -63,7 +63,7 @@ class BenchNode {
       store: memoryStore(),
       loggerOf: () => silentLogger,
       options: { nodeId, peers },
-      plugins: [{ plugin: ploadPlugin((engine) => (pload = engine)) }],
+      plugins: [{ plugin: loadPlugin((engine) => (pload = engine)) }],
     };
     const recorder = kind === 'none' ? undefined : recorderOf(bindings, kind, file);
     const made = new BenchNode(

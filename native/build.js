@@ -14,7 +14,7 @@ g++ make python3 linux-headers), and the headers of Node.js ${process.version}: 
 npm_config_nodedir says, or from nodejs.org.`;
 
 /** A checkout has sources in TypeScript. */
-const IS_CHECKOUT = existsSync(join(HERE, '../core'));
+const IS_CHECKOUT = existsSync(join(HERE, '../core/base'));
 
 const nodePrefix = join(dirname(process.execPath), '..');
 

@@ -13,9 +13,9 @@ import { nodeClock } from '../../core/platform/node-clock.js';
 import { NodeEntropy } from '../../core/platform/node-entropy.js';
 import { ChoraleNode } from '../../core/node/node.js';
 import { WriteBehindStore } from '../../core/host/write-behind-store.js';
-import { ploadPlugin } from '../../core/services/pload/index.js';
-import type { PloadEngine, PloadReading } from '../../core/services/pload/index.js';
 import { tuningPlugin } from '../../core/services/tuning/index.js';
+import type { LoadGenerator, LoadReading } from '../../spec-tests/support/load-generator.js';
+import { loadPlugin } from '../../spec-tests/support/load-generator.js';
 
 export interface NodeSettings {
   readonly configuration: string;
@@ -30,7 +30,7 @@ export type NodeCommand = { readonly load: { size: number } } | { readonly stop:
 /** The node's current counters. */
 export interface NodeReport {
   readonly nodeId: number;
-  readonly load: PloadReading;
+  readonly load: LoadReading;
   /** Messages that this node has submitted to the ring. Every node must deliver them all. */
   readonly sent: number;
   /** Messages of its own that wait to be sent. */
@@ -48,8 +48,8 @@ const WARNING = SEVERITIES.indexOf('warning');
 const settings = JSON.parse(process.argv[2]!) as NodeSettings;
 const tell = (message: NodeMessage): void => void process.send!(message);
 
-let pload: PloadEngine | undefined;
-const loadService = { plugin: ploadPlugin((engine) => (pload = engine)) };
+let pload: LoadGenerator | undefined;
+const loadService = { plugin: loadPlugin((engine) => (pload = engine)) };
 
 // On loopback every node's address is local, so each node must be shown only its own.
 const environment = {

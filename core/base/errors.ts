@@ -1,8 +1,5 @@
-/**
- * cs_error_t, the result codes of Corosync's client APIs (corosync/corotypes.h). IPC responses carry the number; messages show the
- * name.
- */
-export const CsErrorCode = {
+/** SaAisErrorT up to B.01.01 (saAis.h), without SA_AIS_. */
+export const SaErrorCode = {
   OK: 1,
   ERR_LIBRARY: 2,
   ERR_VERSION: 3,
@@ -30,6 +27,14 @@ export const CsErrorCode = {
   ERR_BAD_FLAGS: 25,
   ERR_TOO_BIG: 26,
   ERR_NO_SECTIONS: 27,
+} as const;
+
+/**
+ * cs_error_t, the result codes of Corosync's client APIs (corosync/corotypes.h). IPC responses carry the number; messages show the
+ * name.
+ */
+export const CsErrorCode = {
+  ...SaErrorCode,
   ERR_CONTEXT_NOT_FOUND: 28,
   ERR_TOO_MANY_GROUPS: 30,
   ERR_SECURITY: 100,

@@ -1,5 +1,5 @@
 import protobuf from 'protobufjs';
-import { ProtoError, checkField, parseProto } from './proto-source.js';
+import { fieldsOf, parseProto } from './proto-source.js';
 
 /** The C type of each scalar, and its wire kind in `native/ais/src/proto.h`. */
 const SCALARS: Readonly<Record<string, readonly [type: string, kind: string]>> = {
@@ -77,7 +77,7 @@ function enumeration(declared: protobuf.Enum, prefix: string): string[] {
 
 function structure(type: protobuf.Type, prefix: string, fileName: string): { declaration: string[]; table: string[] } {
   const name = `${prefix}_${snakeCase(type.name)}`;
-  const fields = [...type.fieldsArray].sort((a, b) => a.id - b.id).map((field) => describe(field, prefix, fileName));
+  const fields = fieldsOf(type, fileName).map((field) => describe(field, prefix, name));
   // C does not allow an empty structure.
   const members = fields.length === 0 ? ['    char nothing;'] : fields.flatMap(({ members: lines }) => lines);
   const list = `${name}_fields`;
@@ -92,50 +92,40 @@ function structure(type: protobuf.Type, prefix: string, fileName: string): { dec
     table: [
       ...(fields.length === 0
         ? []
-        : [`static const struct proto_field ${list}[] = {`, ...fields.map(({ row }) => `    ${row(name)},`), '};']),
+        : [`static const struct proto_field ${list}[] = {`, ...fields.map(({ row }) => `    ${row},`), '};']),
       `const struct proto_type ${name}_type = {sizeof(struct ${name}), ${fields.length === 0 ? 'NULL' : list}, ${fields.length}};`,
     ],
   };
 }
 
-interface CField {
-  readonly members: readonly string[];
-  /** The field's row in the table of `structure`. */
-  readonly row: (structure: string) => string;
-}
-
-function describe(field: protobuf.Field, prefix: string, fileName: string): CField {
-  const where = `${fileName}: field ${field.parent?.name ?? ''}.${field.name}`;
-  checkField(field, where);
+/** A field's members in its structure, and its row in that structure's table. */
+function describe(field: protobuf.Field, prefix: string, structureName: string): { members: string[]; row: string } {
   const name = RESERVED.has(field.name) ? `${field.name}_` : field.name;
-  const { type, kind, table } = typeOf(field, prefix, where);
+  const { type, kind, table } = typeOf(field, prefix);
   // Absent bytes and messages are null pointers.
   const hasPresence = field.partOf !== null && !field.repeated && kind !== 'MESSAGE' && kind !== 'BYTES';
   const one = kind === 'MESSAGE' ? `const ${type} *${name};` : `${type} ${name};`;
   const declared = field.repeated ? `struct { const ${type} *items; size_t count; } ${name};` : one;
   const isOptional = field.partOf !== null && kind === 'BYTES';
+
+  const place = (member: string): string => `offsetof(struct ${structureName}, ${member})`;
+  const presence = hasPresence ? place(`has_${field.name}`) : isOptional ? 'PROTO_POINTER' : 'PROTO_ALWAYS';
   return {
     members: [
       ...comment(field.comment, '    '),
       ...(hasPresence ? [`    bool has_${field.name};`] : []),
       `    ${declared}`,
     ],
-    row: (structureName) => {
-      const place = (member: string): string => `offsetof(struct ${structureName}, ${member})`;
-      const presence = hasPresence ? place(`has_${field.name}`) : isOptional ? 'PROTO_POINTER' : 'PROTO_ALWAYS';
-      return `{${field.id}, PROTO_${kind}, ${String(field.repeated)}, ${place(name)}, ${presence}, ${table}}`;
-    },
+    row: `{${field.id}, PROTO_${kind}, ${String(field.repeated)}, ${place(name)}, ${presence}, ${table}}`,
   };
 }
 
-function typeOf(field: protobuf.Field, prefix: string, where: string): { type: string; kind: string; table: string } {
+function typeOf(field: protobuf.Field, prefix: string): { type: string; kind: string; table: string } {
   const resolved = field.resolvedType;
   if (resolved instanceof protobuf.Type) {
     const name = `${prefix}_${snakeCase(resolved.name)}`;
     return { type: `struct ${name}`, kind: 'MESSAGE', table: `&${name}_type` };
   }
-  const scalar = SCALARS[resolved instanceof protobuf.Enum ? 'int32' : field.type];
-  if (scalar === undefined) throw new ProtoError(`${where} has the type ${field.type}, which is not supported`);
-  const [type, kind] = scalar;
+  const [type, kind] = SCALARS[resolved instanceof protobuf.Enum ? 'int32' : field.type]!;
   return { type, kind, table: 'NULL' };
 }

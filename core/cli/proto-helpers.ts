@@ -46,7 +46,7 @@ function whole(value: number | { low: number; high: number; unsigned: boolean })
 `,
   ],
   [
-    'codec(|decoded(',
+    'codec(',
     `/** Binary data is not copied, and a string is encoded as UTF-8. */
 function toBytes(value: unknown, what: string): Uint8Array {
   if (value instanceof Uint8Array) return value;
@@ -70,20 +70,11 @@ function toBytes(value: unknown, what: string): Uint8Array {
 `,
   ],
   [
-    ' wide(',
-    `function wide(low: number, high: number): bigint {
-  halves.setUint32(0, low, true);
-  halves.setUint32(4, high, true);
-  return halves.getBigUint64(0, true);
-}
-`,
-  ],
-  [
-    'signedWide(',
-    `function signedWide(low: number, high: number): bigint {
-  halves.setUint32(0, low, true);
-  halves.setUint32(4, high, true);
-  return halves.getBigInt64(0, true);
+    'readWide(',
+    `function readWide(reader: protobuf.Reader): DataView {
+  halves.setUint32(0, reader.fixed32(), true);
+  halves.setUint32(4, reader.fixed32(), true);
+  return halves;
 }
 `,
   ],
@@ -114,11 +105,8 @@ function codec<T>(
     view: (bytes) => decoded(name, bytes, read),
   };
 }
-`,
-  ],
-  [
-    'codec(|decoded(',
-    `function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
+
+function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Reader, length: number) => T): T {
   const bytes = toBytes(given, name);
   // Views of a Buffer would be Buffers, whose \`slice\` does not copy.
   const plain =
@@ -137,7 +125,7 @@ function codec<T>(
 
 /** Returns the helpers that `code` uses. */
 export function helpers(code: string): string {
-  return HELPERS.filter(([calls]) => calls.split('|').some((call) => code.includes(call)))
+  return HELPERS.filter(([calls]) => code.includes(calls))
     .map(([, text]) => text)
     .join('\n');
 }

@@ -27,34 +27,33 @@ export function parseProto(proto: string, fileName: string, { keepCase = false }
   }
   const types: protobuf.Type[] = [];
   const enums: protobuf.Enum[] = [];
-  collect(root, types, enums, fileName);
+  const collect = (space: protobuf.NamespaceBase): void => {
+    for (const nested of space.nestedArray) {
+      if (nested instanceof protobuf.Service)
+        throw new ProtoError(`${fileName}: "service ${nested.name}" is not supported; describe its messages only`);
+      if (nested instanceof protobuf.Type) types.push(nested);
+      if (nested instanceof protobuf.Enum) enums.push(nested);
+      if (nested instanceof protobuf.Namespace) collect(nested);
+    }
+    const names = [...types, ...enums].map((one) => one.name);
+    const twice = names.find((name, index) => names.indexOf(name) !== index);
+    if (twice !== undefined)
+      throw new ProtoError(`${fileName}: ${twice} is declared twice; names are global, rename one`);
+  };
+  collect(root);
   if (types.length === 0) throw new ProtoError(`${fileName}: the file declares no message`);
   return { types, enums };
 }
 
-/** Throws a ProtoError for a field of a kind that no generator supports. */
-export function checkField(field: protobuf.Field, where: string): void {
-  if (field.map) throw new ProtoError(`${where} is a map; use a repeated message with key and value`);
-  if (field.required) throw new ProtoError(`${where} is required, which proto3 does not have; write syntax = "proto3"`);
-}
-
-function collect(
-  space: protobuf.NamespaceBase,
-  types: protobuf.Type[],
-  enums: protobuf.Enum[],
-  fileName: string,
-): void {
-  for (const nested of space.nestedArray) {
-    if (nested instanceof protobuf.Type) {
-      types.push(nested);
-      collect(nested, types, enums, fileName);
-    } else if (nested instanceof protobuf.Enum) enums.push(nested);
-    else if (nested instanceof protobuf.Service) {
-      throw new ProtoError(`${fileName}: "service ${nested.name}" is not supported; describe its messages only`);
-    } else if (nested instanceof protobuf.Namespace) collect(nested, types, enums, fileName);
+/** A message's fields, by number. Throws a ProtoError for one of a kind that no generator supports. */
+export function fieldsOf(type: protobuf.Type, fileName: string): protobuf.Field[] {
+  const fields = type.fieldsArray.toSorted((a, b) => a.id - b.id);
+  for (const { name, map, required, resolvedType, type: kind } of fields) {
+    const where = `${fileName}: field ${type.name}.${name}`;
+    if (map) throw new ProtoError(`${where} is a map; use a repeated message with key and value`);
+    if (required) throw new ProtoError(`${where} is required, which proto3 does not have; write syntax = "proto3"`);
+    if (resolvedType === null && !(kind in protobuf.types.basic))
+      throw new ProtoError(`${where} has the type ${kind}, which is not supported`);
   }
-  const names = [...types, ...enums].map((one) => one.name);
-  const twice = names.find((name, index) => names.indexOf(name) !== index);
-  if (twice !== undefined)
-    throw new ProtoError(`${fileName}: ${twice} is declared twice; names are global, rename one`);
+  return fields;
 }

@@ -1,6 +1,6 @@
 import protobuf from 'protobufjs';
 import { helpers } from './proto-helpers.js';
-import { ProtoError, checkField, parseProto } from './proto-source.js';
+import { fieldsOf, parseProto } from './proto-source.js';
 
 interface Scalar {
   readonly wire: 0 | 1 | 2 | 5;
@@ -76,7 +76,7 @@ function enumeration(declared: protobuf.Enum): string[] {
 function message(type: protobuf.Type, fileName: string): string[] {
   const { name } = type;
   if (type.fieldsArray.length === 0) return emptyMessage(type);
-  const fields = [...type.fieldsArray].sort((a, b) => a.id - b.id).map((field) => describeField(field, fileName));
+  const fields = fieldsOf(type, fileName).map(describeField);
   return [
     ...comment(type.comment),
     `export interface ${name} {`,
@@ -86,6 +86,13 @@ function message(type: protobuf.Type, fileName: string): string[] {
     ...codecOf(type, fields),
     '',
     ...writeFunction(name, fields),
+    ...readFunction(name, fields),
+  ];
+}
+
+/** A message without fields must still skip the fields of a newer version. */
+function readFunction(name: string, fields: readonly FieldCode[]): string[] {
+  return [
     `function read${name}(reader: protobuf.Reader, length: number): ${name} {`,
     '  const end = reader.pos + length;',
     `  const message: ${name} = {`,
@@ -159,38 +166,15 @@ function holdsBytes(type: protobuf.Type, seen = new Set<protobuf.Type>()): boole
   );
 }
 
-/** A message without fields must still skip the fields of a newer version. */
 function emptyMessage({ name, comment: text }: protobuf.Type): string[] {
   return [
     ...comment(text),
     `export type ${name} = Record<string, never>;`,
     '',
-    `export const ${name} = {`,
-    '  encode(): Uint8Array {',
-    '    return new Uint8Array(0);',
-    '  },',
-    `  decode(bytes: Uint8Array): ${name} {`,
-    `    return decoded('${name}', bytes, read${name});`,
-    '  },',
-    `  view(bytes: Uint8Array): ${name} {`,
-    `    return decoded('${name}', bytes, read${name});`,
-    '  },',
-    '};',
+    `const write${name} = (): void => undefined;`,
+    `export const ${name} = { ...codec('${name}', write${name}, read${name}, false), encode: (): Uint8Array => new Uint8Array(0) };`,
     '',
-    `function write${name}(): void {`,
-    '  // The message has no fields.',
-    '}',
-    '',
-    `function read${name}(reader: protobuf.Reader, length: number): ${name} {`,
-    '  const end = reader.pos + length;',
-    '  while (reader.pos < end) {',
-    '    const tag = reader.uint32();',
-    '    reader.skipType(tag & 7, 0, tag >>> 3);',
-    '  }',
-    "  if (reader.pos !== end) throw new RangeError('a field is longer than its message');",
-    '  return {};',
-    '}',
-    '',
+    ...readFunction(name, []),
   ];
 }
 
@@ -206,12 +190,11 @@ interface FieldCode {
   readonly bytesTag: number | undefined;
 }
 
-function describeField(field: protobuf.Field, fileName: string): FieldCode {
-  const where = `${fileName}: field ${field.parent?.name ?? ''}.${field.name}`;
-  checkField(field, where);
-  const kind = kindOf(field, where);
+function describeField(field: protobuf.Field): FieldCode {
+  const kind = kindOf(field);
   const { name } = field;
   const value = `message.${name}`;
+  const tagged = `writer.uint32(${((field.id << 3) | kind.wire) >>> 0})`;
   const common = { name, comment: field.comment };
   const reading = (action: string, wire: number): string[] => [
     `      case ${(field.id << 3) | wire}:`,
@@ -220,6 +203,7 @@ function describeField(field: protobuf.Field, fileName: string): FieldCode {
   ];
   if (field.repeated) {
     const packable = kind.wire !== 2;
+    const push = `${value}.push(${kind.read})`;
     return {
       ...common,
       bytesTag: undefined,
@@ -229,20 +213,14 @@ function describeField(field: protobuf.Field, fileName: string): FieldCode {
         ? [
             `  if (${value}.length > 0) {`,
             `    writer.uint32(${(field.id << 3) | 2}).fork();`,
-            `    for (const one of ${value}) ${kind.write('one')};`,
+            `    for (const one of ${value}) ${kind.write('writer', 'one')};`,
             '    writer.ldelim();',
             '  }',
           ]
-        : [`  for (const one of ${value}) ${kind.writeTagged('one')};`],
+        : [`  for (const one of ${value}) ${kind.write(tagged, 'one')};`],
       read: [
-        ...reading(`${value}.push(${kind.read})`, kind.wire),
-        ...(packable
-          ? [
-              `      case ${(field.id << 3) | 2}:`,
-              `        for (const last = packedEnd(reader); reader.pos < last;) ${value}.push(${kind.read});`,
-              '        break;',
-            ]
-          : []),
+        ...reading(push, kind.wire),
+        ...(packable ? reading(`for (const last = packedEnd(reader); reader.pos < last;) ${push}`, 2) : []),
       ],
     };
   }
@@ -255,7 +233,7 @@ function describeField(field: protobuf.Field, fileName: string): FieldCode {
     initial: optional ? undefined : kind.missing,
     write: [
       bytesTag === undefined
-        ? `  if (${present}) ${kind.writeTagged(value)};`
+        ? `  if (${present}) ${kind.write(tagged, value)};`
         : `  unlessEmpty(writer, ${bytesTag}, ${checkedBytes(field, value)});`,
     ],
     read: reading(`${value} = ${kind.read}`, kind.wire),
@@ -274,19 +252,15 @@ function presenceOf(type: string, kind: Kind, value: string): string {
   return `${value} !== ${kind.missing ?? ''}`;
 }
 
-interface Kind {
-  readonly wire: 0 | 1 | 2 | 5;
-  readonly type: string;
+interface Kind extends Pick<Scalar, 'wire' | 'type'> {
   readonly missing: string | undefined;
   readonly read: string;
-  /** Return a statement that writes a value without and with its tag. */
-  write(value: string): string;
-  writeTagged(value: string): string;
+  /** Returns a statement that writes a value with the expression `writer`. */
+  write(writer: string, value: string): string;
 }
 
-function kindOf(field: protobuf.Field, where: string): Kind {
+function kindOf(field: protobuf.Field): Kind {
   const resolved = field.resolvedType;
-  const tag = (wire: number): string => `writer.uint32(${((field.id << 3) | wire) >>> 0})`;
   if (resolved instanceof protobuf.Type) {
     const { name } = resolved;
     return {
@@ -294,36 +268,20 @@ function kindOf(field: protobuf.Field, where: string): Kind {
       type: name,
       missing: undefined,
       read: `read${name}(reader, reader.uint32())`,
-      write: (value) => `write${name}(writer, ${value})`,
-      writeTagged: (value) => `nested(${tag(2)}, ${value}, write${name})`,
+      write: (writer, value) => `nested(${writer}, ${value}, write${name})`,
     };
   }
-  const scalar = resolved instanceof protobuf.Enum ? SCALARS['int32'] : SCALARS[field.type];
-  if (scalar === undefined) throw new ProtoError(`${where} has the type ${field.type}, which is not supported`);
   const method = resolved instanceof protobuf.Enum ? 'int32' : field.type;
-  if (scalar.big !== undefined) return wideKind(scalar.big, tag(scalar.wire));
+  const scalar = SCALARS[method]!;
+  if (scalar.big !== undefined) {
+    // The value is read as two halves, because the reader's own 64-bit integers are inexact.
+    const read = `readWide(reader).getBig${scalar.big === 'signed' ? 'Int' : 'Uint'}64(0, true)`;
+    return { ...scalar, read, write: (writer, value) => `writeWide(${writer}, ${value})` };
+  }
   const plain = `reader.${method}()`;
   const read = scalar.long ? `whole(${plain})` : method === 'bytes' ? 'bytesOf(reader)' : plain;
   const given = (value: string): string =>
     scalar.long ? `whole(${value})` : method === 'bytes' ? checkedBytes(field, value) : value;
-  return {
-    wire: scalar.wire,
-    type: resolved instanceof protobuf.Enum ? resolved.name : scalar.type,
-    missing: scalar.missing,
-    read,
-    write: (value) => `writer.${method}(${given(value)})`,
-    writeTagged: (value) => `${tag(scalar.wire)}.${method}(${given(value)})`,
-  };
-}
-
-/** Reads a fixed64 or sfixed64 as two halves, because the reader's own 64-bit integers are inexact. */
-function wideKind(sign: 'signed' | 'unsigned', tag: string): Kind {
-  return {
-    wire: 1,
-    type: 'bigint',
-    missing: '0n',
-    read: `${sign === 'signed' ? 'signedWide' : 'wide'}(reader.fixed32(), reader.fixed32())`,
-    write: (value) => `writeWide(writer, ${value})`,
-    writeTagged: (value) => `writeWide(${tag}, ${value})`,
-  };
+  const type = resolved?.name ?? scalar.type;
+  return { ...scalar, type, read, write: (writer, value) => `${writer}.${method}(${given(value)})` };
 }

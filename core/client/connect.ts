@@ -35,7 +35,7 @@ export async function connect(service: string, options: ConnectOptions = {}): Pr
   checkOptions(options);
   const { instance, path = instancePath(instance), timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   const name = socketName(service, { path });
-  const open = () => connectLibqb(service, { name, timeoutMs, ...(name === path ? {} : { daemon: path }) });
+  const open = () => connectLibqb(service, { name, timeoutMs, daemon: path });
   return connectThrough(open, service, options);
 }
 

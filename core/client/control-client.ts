@@ -23,7 +23,7 @@ import {
   TextReply,
 } from '../protocol/control.proto.js';
 import type { ListQuery, ListView } from '../protocol/lists.js';
-import type { ManageReplies, ManageRequest } from '../protocol/management.js';
+import type { ManageReplies, ManageRequest, RotationReply, RotationRequest } from '../protocol/management.js';
 import type { LogPage, Overview } from '../protocol/overview.js';
 
 /**
@@ -112,6 +112,13 @@ export class ControlClient {
   /** Changes the nodes or the configuration of a managed cluster. */
   async manage<Request extends ManageRequest>(request: Request): Promise<ManageReplies[Request['kind']]> {
     return JSON.parse(await this.command(ControlRequest.MANAGE, TextReply.encode({ text: JSON.stringify(request) })));
+  }
+
+  /** Replaces a key on all nodes. */
+  async rotateKey(request: RotationRequest): Promise<RotationReply> {
+    return JSON.parse(
+      await this.command(ControlRequest.ROTATE_KEY, TextReply.encode({ text: JSON.stringify(request) })),
+    );
   }
 
   stateDirIdentity(): Promise<string> {

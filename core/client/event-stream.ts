@@ -35,12 +35,8 @@ export class EventStream<E> implements AsyncIterableIterator<E>, AsyncDisposable
   push(event: E): void {
     if (this.ended) return;
     const reader = this.readers.shift();
-    if (reader) {
-      reader.resolve({ value: event, done: false });
-      return;
-    }
-    this.waiting.push(event);
-    if (this.waiting.length >= STREAM_BATCH) this.setFull(true);
+    if (reader) reader.resolve({ value: event, done: false });
+    else if (this.waiting.push(event) >= STREAM_BATCH) this.setFull(true);
   }
 
   /** @internal Ends the stream. The reader gets the buffered events, then the end or `failure`. */

@@ -1,3 +1,4 @@
+import { deferred } from '../base/deferred.js';
 import type { Clock } from '../base/clock.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import { MessageView } from '../base/message-view.js';
@@ -33,10 +34,6 @@ export interface Awaited<T> {
   cancel(): void;
 }
 
-interface AwaitedEntry extends Omit<Awaited<unknown>, 'promise'> {
-  reject(error: Error): void;
-}
-
 export function trackFlags({ current = true, changes = true }: TrackOptions): number {
   if (current) return changes ? Track.CHANGES : Track.CURRENT;
   return changes ? Track.CHANGES_ONLY : 0;
@@ -67,7 +64,8 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
   protected failure: Error | undefined;
   private readonly streams = new Set<EventStream<E>>();
   private readonly fullStreams = new Set<unknown>();
-  private readonly awaited = new Set<AwaitedEntry>();
+  /** The functions that reject the pending results of `await`. */
+  private readonly awaited = new Set<(error: Error) => void>();
   private listener: ((event: E) => void) | undefined;
   /** Events of a list that remain to be emitted, starting at `next`. */
   private undelivered: readonly E[] = [];
@@ -245,26 +243,16 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
 
   /** Waits for an event, or for the end of the connection. Back-pressure is suspended meanwhile, so that the event can arrive. */
   protected await<T>(): Awaited<T> {
-    let settled = false;
-    const settle = (act: () => void): void => {
-      if (settled) return;
-      settled = true;
-      this.awaited.delete(entry);
+    const { promise, resolve, reject } = deferred<T>();
+    const cancel = (): boolean => {
+      const wasPending = this.awaited.delete(reject);
       this.updateBackPressure();
-      act();
+      return wasPending;
     };
-    let entry!: AwaitedEntry;
-    const promise = new Promise<T>((resolve, reject) => {
-      entry = {
-        resolve: (value) => settle(() => resolve(value as T)),
-        reject: (error) => settle(() => reject(error)),
-        cancel: () => settle(() => undefined),
-      };
-    });
-    if (this.failure) entry.reject(this.failure);
-    else this.awaited.add(entry);
+    if (this.failure) reject(this.failure);
+    else this.awaited.add(reject);
     this.updateBackPressure();
-    return { promise, resolve: entry.resolve, cancel: entry.cancel };
+    return { promise, cancel, resolve: (value) => cancel() && resolve(value) };
   }
 
   private updateBackPressure(): void {
@@ -278,7 +266,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
     this.failure = reason ?? new CsError('ERR_LIBRARY', 'the connection has ended: connect again.');
     for (const stream of [...this.streams]) stream.end(reason);
     this.streams.clear();
-    for (const entry of [...this.awaited]) entry.reject(this.failure);
+    for (const reject of this.awaited) reject(this.failure);
   }
 }
 
@@ -290,15 +278,9 @@ function isList<E>(events: E | readonly E[]): events is readonly E[] {
 export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (!signal) return promise;
   return new Promise((resolve, reject) => {
-    const aborted = (): void => {
-      promise.catch(() => undefined);
-      reject(reasonOf(signal));
-    };
-    if (signal.aborted) {
-      aborted();
-      return;
-    }
-    signal.addEventListener('abort', aborted, { once: true });
+    const aborted = (): void => reject(reasonOf(signal));
+    if (signal.aborted) aborted();
+    else signal.addEventListener('abort', aborted, { once: true });
     promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', aborted));
   });
 }

@@ -63,12 +63,14 @@ export async function withService<C extends Closeable, T>(
   open: (where: ConnectOptions) => Promise<C>,
   work: (client: C) => Promise<T>,
 ): Promise<T> {
-  const timeout = deadline(choice);
-  try {
-    return await followService(choice, open, (client) => Promise.race([work(client), timeout.passed]));
-  } finally {
-    timeout.cancel();
-  }
+  const text =
+    `the request timed out after ${timeoutOf(choice) / 1000} s, probably because the daemon is forming a ring: see "chorale status", ` +
+    'or wait longer with --timeout SECONDS';
+  let timer: NodeJS.Timeout;
+  const timeout = new Promise<void>((resolve) => (timer = setTimeout(resolve, timeoutOf(choice))));
+  const expire = (): Promise<never> => Promise.reject(failed(text, 'CS_ERR_TIMEOUT'));
+  const result = followService(choice, open, (client) => Promise.race([work(client), timeout.then(expire)]));
+  return result.finally(() => clearTimeout(timer));
 }
 
 /** Like `withService`, without a timeout for `work`. */
@@ -92,19 +94,13 @@ export function timeoutOf({ timeout = DEFAULT_TIMEOUT_S }: DaemonChoice): number
   return timeout * 1000;
 }
 
-function deadline(choice: DaemonChoice): { readonly passed: Promise<never>; cancel(): void } {
-  let timer: NodeJS.Timeout;
-  const passed = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => {
-      const seconds = timeoutOf(choice) / 1000;
-      const text =
-        `the request timed out after ${seconds} s, probably because the daemon is forming a ring: see "chorale status", ` +
-        'or wait longer with --timeout SECONDS';
-      reject(failed(text, 'CS_ERR_TIMEOUT'));
-    }, timeoutOf(choice));
-  });
-  passed.catch(() => undefined);
-  return { passed, cancel: () => clearTimeout(timer) };
+/** Like `open`, with this text in the error if the node lacks the service. */
+export function withRemedy<C>(open: (where: ConnectOptions) => Promise<C>, text: string): typeof open {
+  return (where) =>
+    open(where).catch((error: unknown) => {
+      const isMissing = error instanceof CsError && error.code === CsErrorCode.ERR_NOT_SUPPORTED;
+      throw isMissing ? new CsError('ERR_NOT_SUPPORTED', text) : error;
+    });
 }
 
 /** Converts a CsError or an SaError into a CommandError, with a remedy if no daemon runs. */

@@ -9,6 +9,8 @@ export const CommandExit = {
   NO_DAEMON: 3,
   /** The command succeeded, but the node is not quorate, a backup lacks a service, or a status command or `doctor` found a warning. */
   UNHEALTHY: 4,
+  REVERTED: 5,
+  UNKNOWN: 6,
 } as const;
 
 /** For the help text and the manual pages. */
@@ -21,4 +23,6 @@ export const EXIT_MEANINGS: readonly (readonly [code: number, meaning: string])[
     CommandExit.UNHEALTHY,
     'the node is not quorate, a backup lacks a service, or a status command or "doctor" found a warning',
   ],
+  [CommandExit.REVERTED, 'the nodes tried a pushed file, and returned to the previous one'],
+  [CommandExit.UNKNOWN, 'the result of a push is not known yet'],
 ];

@@ -1,5 +1,5 @@
 import { dirname, isAbsolute, resolve } from 'node:path';
-import { numericId } from './collect.js';
+import { parseInteger } from './values.js';
 import { entriesOf } from './entries.js';
 import { encryptionOf } from './encryption.js';
 import { isFenceService, storeFencing } from './fencing.js';
@@ -7,6 +7,7 @@ import { interfaceOf } from './interface.js';
 import { linksOf, warnOfLinkKeys } from './links.js';
 import { loggingOf } from './logging.js';
 import { checkManaged } from './managed.js';
+import { applyNodeSettings } from './node-settings.js';
 import { nodeListOf } from './nodes.js';
 import { quorumOf, withProvider } from './quorum.js';
 import { NameResolver } from './resolve.js';
@@ -37,8 +38,8 @@ export async function buildConfig(
 ): Promise<ClusterConfig> {
   const { store } = collected;
   const whole: Origin = { file, line: 0 };
-  const logging = loggingOf(store, environment.workingDirectory, report);
-  const system = systemOf(store, environment, report);
+  let logging = loggingOf(store, environment.workingDirectory, report);
+  let system = systemOf(store, environment, report);
   const host = system.instance === undefined ? environment : { ...environment, instance: system.instance };
   const resolver = new NameResolver(environment);
   const [satelliteSection, satellitesSection, ringsSection] = ['satellite', 'satellites', 'rings'].map((name) => {
@@ -57,6 +58,11 @@ export async function buildConfig(
   const uidgid = await uidGidOf(collected.namedIds, environment, report);
   const reading = { store, report, transport, ipVersion, resolver, environment: host, file: whole };
   const list = satellite ? satelliteNodeList(satellite) : await nodeListOf(reading, collected.nodes);
+  // The system section is needed to find the local node, so it is read again with that node's overrides.
+  if (list && applyNodeSettings(store, list.localNode.position) && report.problems.length === 0) {
+    logging = loggingOf(store, environment.workingDirectory, report);
+    system = systemOf(store, environment, report);
+  }
   const countedNodes = satellite ? 1 : countForToken(store, collected.nodes.length);
   const tuning = tuningOf(store, countedNodes, whole, report);
   const links = list && transport === 'knet' ? linksOf(store, list, report) : undefined;
@@ -119,8 +125,9 @@ function ipVersionOf(store: ConfigStore, transport: TransportName): IpVersion {
 }
 
 async function numberOf({ kind, value }: NamedId, environment: Environment): Promise<number | undefined> {
-  const number = numericId(value);
-  if (number !== undefined || value === '') return number;
+  const number = parseInteger(value);
+  if (number !== undefined && number >= 0n && number <= 4294967295n) return Number(number);
+  if (value === '') return undefined;
   return kind === 'uid' ? environment.userId(value) : environment.groupId(value);
 }
 

@@ -2,10 +2,11 @@ import { findDirective, isInFreeSection, isSection, nearestDirective, nearestSec
 import { assignmentsIn, joinPath, sectionsIn } from './directive-tree.js';
 import { isCmapKey } from '../base/cmap-key.js';
 import { isSecretParameter } from '../base/passwords.js';
+import { nodeDirective } from './node-settings.js';
 import { ConfigStore } from './store.js';
 import { bareValue } from './text/decorations.js';
 import { codePoint, firstInvisible } from './text/invisible.js';
-import { HIDDEN, parseInteger, readBare, readValue } from './values.js';
+import { HIDDEN, readBare, readValue } from './values.js';
 import type { Assignment, Section } from './directive-tree.js';
 import type { Origin, Report } from './errors.js';
 import type { CmapEntry } from './model.js';
@@ -27,19 +28,7 @@ export interface ServiceSection {
 }
 
 /** The contents of a directive tree, validated key by key. Checks across keys come later. */
-export interface Collected {
-  readonly store: ConfigStore;
-  /** Where each node section starts, by position. */
-  readonly nodes: readonly Origin[];
-  readonly namedIds: readonly NamedId[];
-  readonly services: readonly ServiceSection[];
-  /** The origins of the sections whose mere presence matters, by name. */
-  readonly sections: ReadonlyMap<string, Origin>;
-  /** Where each `ring` section of `rings` starts, by position. */
-  readonly rings: readonly Origin[];
-  /** They are read when the nodes are known. */
-  readonly fencing: readonly Section[];
-}
+export type Collected = Omit<Collector, 'section'>;
 
 /** Keys of an interface section that belong to its link; others are stored without a link number, as Corosync does. */
 const LINK_KEYS = new Set([
@@ -92,13 +81,17 @@ function sectionsOfPlugins(root: Section): ReadonlySet<string> {
   return new Set(own.filter((name) => !isSection(name)));
 }
 
-class Collector implements Collected {
+class Collector {
   readonly store = new ConfigStore();
+  /** Where each node section starts, by position. */
   readonly nodes: Origin[] = [];
   readonly namedIds: NamedId[] = [];
   readonly services: ServiceSection[] = [];
+  /** The origins of the sections whose mere presence matters, by name. */
   readonly sections = new Map<string, Origin>();
+  /** They are read when the nodes are known. */
   readonly fencing: Section[] = [];
+  /** Where each `ring` section of `rings` starts, by position. */
   readonly rings: Origin[] = [];
   private nodelist: Origin | undefined;
   /** Suppresses warnings for the individual keys of an unknown section. */
@@ -173,18 +166,18 @@ class Collector implements Collected {
     const names = meant.split('.');
     const braces = `${names.join(' { ')} {${' }'.repeat(names.length)}`;
     const text = `is not a known section here, and its keys are only kept in cmap; write it as ${braces}`;
-    this.report.warn({ origin: section.origin, key: path }, text, meant);
+    this.report.warnOfUnknown({ origin: section.origin, key: path }, text, meant);
   }
 
   private key(item: Assignment, path: string, storage: string): void {
     const raw = { ...item, key: path };
-    const directive = findDirective(path);
-    if (directive === undefined && !isCmapKey(storage) && this.decorated(item, path, storage)) return;
+    const ofNode = nodeDirective(path);
+    const directive = ofNode ?? findDirective(path);
     if (directive === undefined) {
-      this.unknown(raw, storage);
+      if (isCmapKey(storage) || !this.decorated(item, path, storage)) this.unknown(raw, storage);
       return;
     }
-    if (item.key.includes('.')) {
+    if (item.key.includes('.') && ofNode === undefined) {
       // Corosync would store it in cmap as a string, which works for string directives but not for numeric ones.
       this.report.problem(
         'parse',
@@ -228,7 +221,8 @@ class Collector implements Collected {
     const shown = secret ? { ...raw, value: HIDDEN } : raw;
     const meant = meantStorage(raw.key, storage, nearest);
     const advice = nearest === undefined ? '' : `; did you mean "${nearest}"?`;
-    if (isCmapKey(storage)) this.report.warn(shown, `is not a directive and is only kept in cmap${advice}`, meant);
+    if (isCmapKey(storage))
+      this.report.warnOfUnknown(shown, `is not a directive and is only kept in cmap${advice}`, meant);
     else if (nearest !== undefined) {
       const [invalid] = /[^\w.\-/:]/u.exec(storage) ?? [];
       const why = invalid === undefined ? '' : `: "${invalid}" (${codePoint(invalid)}) is not a valid character`;
@@ -437,10 +431,4 @@ function meantStorage(path: string, storage: string, meant: string | undefined):
 /** The last assignment of a key, which is the one that counts. */
 function findAssignment(section: Section, key: string): Assignment | undefined {
   return section.items.findLast((item): item is Assignment => item.kind === 'assignment' && item.key === key);
-}
-
-/** A user or group number, or undefined for a name. */
-export function numericId(value: string): number | undefined {
-  const number = parseInteger(value);
-  return number !== undefined && number >= 0n && number <= 4294967295n ? Number(number) : undefined;
 }

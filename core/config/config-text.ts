@@ -1,4 +1,5 @@
 import { decodeText } from '../base/text-encoding.js';
+import { collect } from './collect.js';
 import { assignmentsIn, sectionsIn } from './directive-tree.js';
 import type { Assignment, Section } from './directive-tree.js';
 import { ConfigError, Report } from './errors.js';
@@ -34,6 +35,10 @@ export class ConfigText {
   /** The value in effect of a path such as `totem.token`. */
   get(path: string): string | undefined {
     return this.assignments(path).at(-1)?.value;
+  }
+
+  hasSection(name: string): boolean {
+    return this.sections([name]).length > 0;
   }
 
   /** Sets a key, adding its sections if they are missing. Without a value it deletes the key. */
@@ -72,10 +77,21 @@ export class ConfigText {
     this.parse();
   }
 
+  tree(report: Report): Section {
+    const { text, byteLines } = decodeText(this.bytes);
+    return parseCorosyncConf(text, this.file, report, byteLines);
+  }
+
+  /** The warning for each unknown key or section, by path. */
+  unknownDirectives(): ReadonlyMap<string, string> {
+    const report = new Report();
+    collect(this.root, report);
+    return report.unknown;
+  }
+
   private parse(): void {
     const report = new Report();
-    const { text, byteLines } = decodeText(this.bytes);
-    this.root = parseCorosyncConf(text, this.file, report, byteLines);
+    this.root = this.tree(report);
     if (report.problems.length > 0) throw new ConfigError(report.problems);
   }
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY, FENCING_DOCUMENT_KEY } from '../base/cluster-document.js';
-import { maskedSetting } from '../base/passwords.js';
+import { MASK, maskedSetting, withoutPasswords } from '../base/passwords.js';
 import { SETTINGS_ELEMENTS } from './cluster-conf/document.js';
 import type { DocumentNode } from './cluster-conf/document.js';
 import { directiveOfKey } from './cmap-keys.js';
@@ -215,12 +215,27 @@ function targetSettings(targets: LogTargets): Record<string, SettingValue | unde
   };
 }
 
-/** The cluster.conf elements of other programs can contain passwords, so only fingerprints are shown. */
+/** The attributes of the cluster.conf elements of other programs, with fingerprints in place of passwords. */
 function documentSettings(text: string): Record<string, string> {
-  const [, , children] = JSON.parse(text) as DocumentNode;
-  const names = new Set(children.map(([name]) => name).filter((name) => !SETTINGS_ELEMENTS.includes(name)));
-  const textOf = (name: string): string => JSON.stringify(children.filter((child) => child[0] === name));
-  return Object.fromEntries([...names].map((name) => [name, fingerprint(textOf(name))]));
+  const settings: Record<string, string> = {};
+  const add = (prefix: string, [, , elements]: DocumentNode, [, , masked]: DocumentNode): void => {
+    const counts = new Map<string, number>();
+    for (const [at, element] of elements.entries()) {
+      const [name, attributes, children] = element;
+      if (prefix === '' && SETTINGS_ELEMENTS.includes(name)) continue;
+      // Elements are numbered, because the order of fence methods and of resources matters.
+      const count = counts.set(name, (counts.get(name) ?? 0) + 1).get(name)!;
+      const path = `${prefix}${name}${count === 1 ? '' : `(${count})`}`;
+      if (children.length + Object.keys(attributes).length === 0) settings[path] = '';
+      for (const [key, value] of Object.entries(attributes)) {
+        const shown = maskedSetting(key, masked[at]![1][key]!);
+        settings[`${path}.${key}`] = shown === value ? value : shown.replaceAll(MASK, fingerprint(value));
+      }
+      add(`${path}.`, element, masked[at]!);
+    }
+  };
+  add('', JSON.parse(text) as DocumentNode, JSON.parse(withoutPasswords(text)) as DocumentNode);
+  return settings;
 }
 
 /** Whether plugins or other programs read the key from cmap; this includes every key that is not a directive. */

@@ -73,6 +73,8 @@ export class Report {
   readonly problems: ConfigProblem[] = [];
   /** Braces are unbalanced, so the section of a key cannot be trusted. */
   unbalanced = false;
+  /** The warnings about unknown keys and sections, by path. */
+  readonly unknown = new Map<string, string>();
   private readonly entries: Warning[] = [];
   private readonly unusable = new Set<string>();
   private invisibleWarning: Warning | undefined;
@@ -100,6 +102,11 @@ export class Report {
     this.entries.push({ at, text, ...(meant === undefined ? {} : { meant }) });
   }
 
+  warnOfUnknown(at: Place, text: string, meant?: string): void {
+    this.warn(at, text, meant);
+    this.unknown.set(at.key, formatProblem({ ...at, text }));
+  }
+
   /** Reports an ignored invisible character. One warning covers all, because text pasted from a web page has many. */
   warnOfInvisible(at: Place, char: string): void {
     const text = `an invisible character, ${char}, is ignored here, but not by Corosync; remove it`;
@@ -117,21 +124,16 @@ export class Report {
    * @param path the key's cmap path
    */
   missing(stage: ProblemStage, path: string, at: Place, text: string): void {
-    if (this.unusable.has(path)) return;
-    if (this.warningSuggesting(path) === undefined) this.problem(stage, at, text);
-    else this.promoteSuggestion(stage, path);
+    if (!this.unusable.has(path) && !this.promoteSuggestion(stage, path)) this.problem(stage, at, text);
   }
 
-  /** Promotes a warning that suggested this absent key to a problem, because the key's default would not be what was intended. */
-  promoteSuggestion(stage: ProblemStage, path: string): void {
-    const instead = this.warningSuggesting(path);
-    if (instead === undefined || instead.isPromoted === true) return;
+  /** Promotes a warning that suggested this absent key to a problem, because the key's default would not be what was intended. False without one. */
+  promoteSuggestion(stage: ProblemStage, path: string): boolean {
+    const instead = this.entries.find(({ meant }) => meant !== undefined && `${path}.`.startsWith(`${meant}.`));
+    if (instead === undefined) return false;
+    if (instead.isPromoted !== true) this.problem(stage, instead.at, instead.text);
     instead.isPromoted = true;
-    this.problem(stage, instead.at, instead.text);
-  }
-
-  private warningSuggesting(path: string): Warning | undefined {
-    return this.entries.find(({ meant }) => meant !== undefined && (meant === path || path.startsWith(`${meant}.`)));
+    return true;
   }
 
   throwIfFailed(): void {

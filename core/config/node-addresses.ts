@@ -17,10 +17,8 @@ export interface PlacedAddress {
   readonly isOwn: boolean;
 }
 
-interface Checked extends PlacedAddress {
-  /** The subject for messages: "it", or the resolved address. */
-  readonly it: string;
-}
+/** The subject for messages: "it", or the resolved address. */
+const subjectOf = ({ address, written }: PlacedAddress): string => (address === written ? 'it' : address);
 
 /**
  * Checks the nodes' addresses on one link against each other and against this host's. A fault that prevents any ring is an error. One
@@ -34,16 +32,19 @@ export async function checkAddresses(
   resolver: NameResolver,
   report: Report,
 ): Promise<void> {
-  const all = placed.map((one): Checked => ({ ...one, it: one.address === one.written ? 'it' : one.address }));
-  const nodes = all.filter(({ address }) => familyOf(withoutZone(address)) !== undefined);
+  const nodes = placed.filter(({ address }) => familyOf(withoutZone(address)) !== undefined);
   const own = nodes.find(({ isOwn }) => isOwn);
   const before = report.problems.length;
   if (own !== undefined) checkFamilies(nodes, own, report);
-  checkDuplicates(all, report);
+  checkDuplicates(placed, report);
   for (const node of nodes) checkUsable(node, environment, report);
   if (own === undefined || report.problems.length > before) return;
   checkScopes(nodes, own, isStrict, report);
-  checkInterface(own, environment, report);
+  // Only a warning, because the address may appear before the sockets are bound.
+  if (!isLocalAddress(own.address, environment)) {
+    const text = `this is the local node, but ${subjectOf(own)} is on no interface of this machine that is up; bring it up, or correct the address`;
+    report.warn(own.at, text);
+  }
   for (const node of nodes) await checkAmbiguousName(node, resolver, report);
 }
 
@@ -57,7 +58,7 @@ export function checkOwnLinks({ position, addresses = [] }: NodeConfig, store: C
   }
 }
 
-function checkFamilies(nodes: readonly Checked[], own: Checked, report: Report): void {
+function checkFamilies(nodes: readonly PlacedAddress[], own: PlacedAddress, report: Report): void {
   const family = familyOf(withoutZone(own.address));
   for (const { address, at } of nodes) {
     const other = familyOf(withoutZone(address));
@@ -67,7 +68,7 @@ function checkFamilies(nodes: readonly Checked[], own: Checked, report: Report):
   }
 }
 
-function checkDuplicates(nodes: readonly Checked[], report: Report): void {
+function checkDuplicates(nodes: readonly PlacedAddress[], report: Report): void {
   for (const [index, { address, at }] of nodes.entries()) {
     const same = nodes.slice(0, index).find((earlier) => earlier.address === address);
     if (same === undefined) continue;
@@ -77,40 +78,42 @@ function checkDuplicates(nodes: readonly Checked[], report: Report): void {
 }
 
 /** Reports multicast, broadcast and wildcard addresses. */
-function checkUsable({ nodeId, address, at, it, isOwn }: Checked, environment: Environment, report: Report): void {
+function checkUsable(node: PlacedAddress, environment: Environment, report: Report): void {
+  const { nodeId, address, at, isOwn } = node;
   const broadcast = environment.localAddresses().some((local) => isBroadcastOf(address, local));
   if (!broadcast && scopeOf(address) !== 'unassignable') return;
-  const text = `${it} is a multicast, broadcast or wildcard address; write the node's own address`;
+  const text = `${subjectOf(node)} is a multicast, broadcast or wildcard address; write the node's own address`;
   if (isOwn) report.problem('totem', at, text);
   else report.warn(at, `node ${nodeId} cannot be reached: ${text}`);
 }
 
 /** Loopback addresses are valid only if all nodes are on one host. */
-function checkScopes(nodes: readonly Checked[], own: Checked, isStrict: boolean, report: Report): void {
+function checkScopes(nodes: readonly PlacedAddress[], own: PlacedAddress, isStrict: boolean, report: Report): void {
   const ownScope = scopeOf(own.address);
   const elsewhere = nodes.find(({ address }) => scopeOf(address) === 'global');
   if (elsewhere === undefined) return;
   const further = `node ${elsewhere.nodeId} has ${elsewhere.address}`;
   if (ownScope === 'loopback') {
-    const text = `this node will be isolated: ${own.it} is a loopback address, and ${further}; ${advice(own)}`;
+    const text = `this node will be isolated: ${subjectOf(own)} is a loopback address, and ${further}; ${advice(own)}`;
     if (isStrict) report.problem('totem', own.at, text);
     else report.warn(own.at, text);
     return;
   }
-  for (const { nodeId, address, written, at, it } of nodes) {
+  for (const node of nodes) {
+    const { nodeId, address, at } = node;
     const scope = scopeOf(address);
     if (scope === 'loopback') {
-      const text = `node ${nodeId} cannot be reached: ${it} is a loopback address, and ${further}; ${advice({ address, written })}`;
+      const text = `node ${nodeId} cannot be reached: ${subjectOf(node)} is a loopback address, and ${further}; ${advice(node)}`;
       report.warn(at, text);
     } else if (scope === 'link-local' && familyOf(address) === 4) {
-      const text = `${it} is link-local, which usually means an unconfigured interface, and ${further}; ${advice({ address, written })}`;
+      const text = `${subjectOf(node)} is link-local, which usually means an unconfigured interface, and ${further}; ${advice(node)}`;
       report.warn(at, text);
     }
   }
 }
 
 /** A name usually resolves to such an address through /etc/hosts: Debian maps the host's own name to 127.0.1.1. */
-function advice({ address, written }: Pick<Checked, 'address' | 'written'>): string {
+function advice({ address, written }: PlacedAddress): string {
   return address === written
     ? "write the node's address in the network"
     : `correct "${written}" in /etc/hosts, or write the node's address in the network`;
@@ -123,16 +126,9 @@ export function isLocalAddress(address: string, environment: Environment): boole
   return environment.localAddresses().some((local) => withoutZone(local.address) === bare);
 }
 
-/** Only a warning, because the address may appear before the sockets are bound. */
-function checkInterface({ address, at, it }: Checked, environment: Environment, report: Report): void {
-  if (isLocalAddress(address, environment)) return;
-  const text = `this is the local node, but ${it} is on no interface of this machine that is up; bring it up, or correct the address`;
-  report.warn(at, text);
-}
-
 /** For a name with several addresses, each host uses the first that its resolver returns, so hosts may disagree. */
 async function checkAmbiguousName(
-  { address: used, written, at }: Checked,
+  { address: used, written, at }: PlacedAddress,
   resolver: NameResolver,
   report: Report,
 ): Promise<void> {

@@ -21,6 +21,8 @@ export interface ReloadResult {
   readonly changes: readonly ConfigChange[];
   /** A log line for each change that needs a restart. */
   readonly notApplied: readonly string[];
+  /** The keys of those changes. */
+  readonly pending: readonly string[];
 }
 
 /** Keys that change only with a restart. */
@@ -31,13 +33,13 @@ const FIXED_ON_KNET = /^system\.|^totem\.interface\.\d+\.mcastport$/;
 /** Corosync stores computed values under these keys, so a difference is not a change in the file. */
 const COMPUTED = /^totem\.interface\.\d+\.bindnetaddr$/;
 
-type IsFixed = (path: string) => boolean;
-
-/** The port of a new link is not fixed yet. */
-function fixedKeysOf({ totem }: ClusterConfig): IsFixed {
-  const { links } = totem;
+/** The port of a link that is added or removed is not fixed. */
+function fixedKeysOf({ totem: { links } }: ClusterConfig, next: ClusterConfig): (path: string) => boolean {
   const isNew = (path: string): boolean =>
-    links !== undefined && !links.some(({ link }) => path.startsWith(`totem.interface.${link}.`));
+    links !== undefined &&
+    [links, next.totem.links ?? links].some(
+      (all) => !all.some(({ link }) => path.startsWith(`totem.interface.${link}.`)),
+    );
   const fixed = links === undefined ? FIXED : FIXED_ON_KNET;
   return (path) =>
     (fixed.test(path) && !(path.startsWith('totem.') && isNew(path))) || findDirective(path)?.change === 'next start';
@@ -45,38 +47,48 @@ function fixedKeysOf({ totem }: ClusterConfig): IsFixed {
 
 /**
  * Compares the running configuration with a newly loaded one.
+ * @param isPushed all nodes switch together, so addresses may change on knet
  * @throws ConfigError if a running ring cannot apply it: a node's address or this node's id would change, or it is a cluster.conf
  * without a higher version
  */
-export function reloadConfig(current: ClusterConfig, loaded: ClusterConfig): ReloadResult {
+export function reloadConfig(current: ClusterConfig, loaded: ClusterConfig, isPushed = false): ReloadResult {
   const next = withAddressesInUse(loaded, current);
   refuseOldVersion(current, next);
-  refuseMovedNodes(current, next);
+  refuseMovedNodes(current, next, isPushed && [current, next].every(({ totem }) => totem.transport === 'knet'));
   const before = new Map(current.entries.map((entry) => [entry.path, entry]));
   const after = new Map<string, CmapEntry>();
-  const notApplied: string[] = [];
-  const isFixed = fixedKeysOf(current);
+  const waiting = new Map<string, string>();
+  const isFixed = fixedKeysOf(current, next);
   for (const entry of next.entries) if (!isFixed(entry.path)) after.set(entry.path, entry);
   for (const entry of current.entries) if (isFixed(entry.path)) after.set(entry.path, entry);
-  for (const path of fixedPaths(current, next, isFixed)) {
+  for (const path of [...before.keys(), ...next.entries.map((entry) => entry.path)].filter(isFixed)) {
     const old = before.get(path);
     const wanted = next.entries.find((entry) => entry.path === path);
     if (sameValue(old, wanted) || COMPUTED.test(path)) continue;
     const text = `stays ${shown(old)}, not ${shown(wanted)}: it cannot change while the node runs; restart the node to change it`;
-    notApplied.push(formatProblem({ origin: { file: next.file, line: 0 }, key: path, text }));
+    waiting.set(path, text);
   }
   if ((current.satellites === undefined) !== (next.satellites === undefined)) {
     const text = `this node ${current.satellites ? 'keeps accepting' : 'does not accept'} satellites until it is restarted`;
-    notApplied.push(formatProblem({ origin: { file: next.file, line: 0 }, key: 'satellites', text }));
+    waiting.set('satellites', text);
   }
   if ((current.rings === undefined) !== (next.rings === undefined)) {
     const text = `this node ${current.rings ? 'stays connected' : 'does not connect'} to other rings until it is restarted`;
-    notApplied.push(formatProblem({ origin: { file: next.file, line: 0 }, key: 'rings', text }));
+    waiting.set('rings', text);
+  }
+  // These default to the node's first link, so they can change without their key.
+  for (const [key, old, wanted] of [
+    ['satellites.listen', current.satellites?.host, next.satellites?.host],
+    ['rings.listen', current.rings?.address, next.rings?.address],
+  ] as const) {
+    if (old && wanted && old !== wanted && !waiting.has(key))
+      waiting.set(key, `stays "${old}", not "${wanted}", until the node is restarted`);
   }
   return {
     config: { ...withFixedParts(current, next), entries: [...after.values()] },
     changes: differences(before, after),
-    notApplied,
+    notApplied: [...waiting].map(([key, text]) => formatProblem({ origin: { file: next.file, line: 0 }, key, text })),
+    pending: [...waiting.keys()],
   };
 }
 
@@ -88,20 +100,11 @@ function sameValue(a: CmapEntry | undefined, b: CmapEntry | undefined): boolean 
 
 const shown = (entry: CmapEntry | undefined): string => (entry === undefined ? 'unset' : `"${entry.value}"`);
 
-function fixedPaths(current: ClusterConfig, next: ClusterConfig, isFixed: IsFixed): Set<string> {
-  return new Set([...current.entries, ...next.entries].map((entry) => entry.path).filter(isFixed));
-}
-
 function withFixedParts(current: ClusterConfig, next: ClusterConfig): ClusterConfig {
   const { addressFamily } = current.totem;
-  const links = linksAfter(current, next);
+  const links = linksAfter(current.totem.links, next.totem.links);
   const link = links?.[0] ?? current.totem.interface;
-  const fixed = {
-    ...fixedFields(TOTEM_DIRECTIVES, current.totem),
-    addressFamily,
-    interface: link,
-    ...(links && { links }),
-  };
+  const fixed = { ...fixedFields(TOTEM_DIRECTIVES, current.totem), addressFamily, interface: link };
   const { satellites: nextSatellites, rings: nextRings, ...others } = next;
   const { satellites } = current;
   return {
@@ -110,7 +113,7 @@ function withFixedParts(current: ClusterConfig, next: ClusterConfig): ClusterCon
       satellites: { ...satellites, ...nextSatellites, host: satellites.host, port: satellites.port },
     }),
     ...(current.rings && { rings: ringsAfter(current.rings, nextRings) }),
-    totem: { ...next.totem, ...fixed },
+    totem: { ...next.totem, ...fixed, ...(links && { links }) },
     quorum: { ...next.quorum, provider: current.quorum.provider },
     system: current.system,
   };
@@ -124,13 +127,10 @@ function ringsAfter(
 }
 
 /** The links of a running node; each keeps its port. */
-function linksAfter(
-  { totem: { links: before } }: ClusterConfig,
-  next: ClusterConfig,
-): readonly LinkConfig[] | undefined {
+function linksAfter(before?: readonly LinkConfig[], next?: readonly LinkConfig[]): typeof before {
   // A change of transport needs a restart.
-  if (before === undefined || next.totem.links === undefined) return before;
-  return next.totem.links.map((link) => {
+  if (before === undefined || next === undefined) return before;
+  return next.map((link) => {
     const old = before.find((one) => one.link === link.link);
     return old === undefined ? link : { ...link, mcastPort: old.mcastPort };
   });
@@ -148,13 +148,13 @@ function refuseOldVersion(current: ClusterConfig, next: ClusterConfig): void {
   throw new ConfigError([{ ...at, stage: 'totem', text }]);
 }
 
-function refuseMovedNodes(current: ClusterConfig, next: ClusterConfig): void {
+function refuseMovedNodes(current: ClusterConfig, next: ClusterConfig, mayMove: boolean): void {
   const problems: ConfigProblem[] = [];
   const fail = (text: string): unknown =>
     problems.push({ origin: { file: next.file, line: 0 }, stage: 'totem', key: 'nodelist.node', text });
   for (const node of next.nodes) {
     const known = current.nodes.find((other) => other.nodeId === node.nodeId);
-    if (known === undefined) continue;
+    if (known === undefined || mayMove) continue;
     const addresses = addressesOf(node);
     for (const [link, before] of addressesOf(known).entries()) {
       const after = addresses[link];

@@ -18,12 +18,8 @@ export class NameResolver {
 
   /** Every address of a name or numeric address. */
   all(name: string): Promise<readonly NumericAddress[]> {
-    let addresses = this.known.get(name);
-    if (addresses === undefined) {
-      addresses = this.ask(name);
-      this.known.set(name, addresses);
-    }
-    return addresses;
+    if (!this.known.has(name)) this.known.set(name, this.ask(name));
+    return this.known.get(name)!;
   }
 
   /**
@@ -110,12 +106,14 @@ export async function findLocalNode(
     if (position >= 0) return position;
   }
   const addresses = localAddresses(environment);
-  return (
-    byHostName(nodes, environment.hostname) ??
-    byNumericAddress(nodes, addresses) ??
-    (await byKnownAddress(nodes, addresses, resolver)) ??
-    (environment.anyHost === true ? undefined : await byFurtherNames(nodes, addresses, environment, resolver))
-  );
+  const byAddress = (find: (address: string) => number | undefined): number | undefined =>
+    addresses.map(find).find((position = -1) => position >= 0);
+  const written = byHostName(nodes, environment.hostname) ?? byAddress((own) => positionOf(nodes, own, withoutZone));
+  if (written !== undefined) return written;
+  // The ring addresses are already resolved.
+  const found = await Promise.all(nodes.map((node) => resolver.all(node.ring0Address)));
+  const known = byAddress((own) => found.findIndex((list) => list.some(({ address }) => withoutZone(address) === own)));
+  return known ?? (environment.anyHost === true ? undefined : byFurtherNames(nodes, addresses, environment, resolver));
 }
 
 /** Local addresses without zones. Loopback addresses come last, because every host has them. */
@@ -131,22 +129,6 @@ function byHostName(nodes: readonly NodeNames[], hostname: string): number | und
     if (position !== undefined) return position;
     if (!name.includes('.')) return positionOf(nodes, name, withoutDomain);
   }
-}
-
-function byNumericAddress(nodes: readonly NodeNames[], addresses: readonly string[]): number | undefined {
-  return addresses.map((address) => positionOf(nodes, address, withoutZone)).find((position) => position !== undefined);
-}
-
-/** Uses the ring addresses, which are already resolved. */
-async function byKnownAddress(
-  nodes: readonly NodeNames[],
-  addresses: readonly string[],
-  resolver: NameResolver,
-): Promise<number | undefined> {
-  const found = await Promise.all(nodes.map((node) => resolver.all(node.ring0Address)));
-  return addresses
-    .map((address) => found.findIndex((list) => list.some((one) => withoutZone(one.address) === address)))
-    .find((position) => position >= 0);
 }
 
 /** Looks up the interfaces' addresses and the nodes' names in DNS, and takes the first match. */
@@ -188,12 +170,9 @@ function positionOf(
   name: string,
   shorten: (text: string) => string = (text) => text,
 ): number | undefined {
-  const position = nodes.findIndex((node) => namesOf(node).some((candidate) => shorten(candidate) === name));
+  const matches = (candidate?: string): boolean => candidate !== undefined && shorten(candidate) === name;
+  const position = nodes.findIndex((node) => matches(node.name) || matches(node.ring0Address));
   return position < 0 ? undefined : position;
-}
-
-function namesOf(node: NodeNames): string[] {
-  return node.name === undefined ? [node.ring0Address] : [node.name, node.ring0Address];
 }
 
 function withoutDomain(name: string): string {

@@ -13,6 +13,10 @@ const RUN_NAME = 'choraled';
 const RECORDING = 'flight-recorder';
 const INSTANCE = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,31}$/;
 
+export function defaultStateDir(instance: string | undefined, { stateHome = STATE_DIR }: Environment): string {
+  return instance === undefined ? STATE_DIR : `${stateHome}/${instance}`;
+}
+
 /** Reads and checks the system section. */
 export function systemOf(store: ConfigStore, environment: Environment, report: Report): SystemConfig {
   const instance = environment.instance ?? store.string('system.instance');
@@ -22,7 +26,7 @@ export function systemOf(store: ConfigStore, environment: Environment, report: R
     report.problem('parse', { ...at, value: instance }, text);
   }
   const stateDir = store.string('system.state_dir');
-  const ownDir = instance === undefined ? STATE_DIR : `${environment.stateHome ?? STATE_DIR}/${instance}`;
+  const ownDir = defaultStateDir(instance, environment);
   const priority = priorityOf(store, report);
   const directory = stateDir === undefined ? ownDir : resolve(environment.workingDirectory, stateDir);
   const { recordingBytes, ...fields } = readFields(SYSTEM_DIRECTIVES, store, 'system');

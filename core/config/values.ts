@@ -2,8 +2,9 @@ import { malformedAddress, bareValue, DECORATIONS, octalAddress } from './text/d
 import { firstInvisible } from './text/invisible.js';
 import { meantWord } from './text/words.js';
 import { defaultOf } from './directives/fields.js';
+import type { Assignment } from './directive-tree.js';
 import type { Directive } from './directives/index.js';
-import type { Origin, ProblemStage, Report } from './errors.js';
+import type { ProblemStage, Report } from './errors.js';
 import type { CmapEntry, CmapType } from './model.js';
 import type { Decoration } from './text/decorations.js';
 
@@ -24,15 +25,8 @@ export function parseInteger(text: string): bigint | undefined {
   return BigInt(text.replace(/^\+/, ''));
 }
 
-/** A key as written in the file. */
-export interface RawKey {
-  readonly origin: Origin;
-  /** The directive path. */
-  readonly key: string;
-  readonly value: string;
-  /** The line was not UTF-8, and was decoded as Latin-1. */
-  readonly isBytes?: true;
-}
+/** A key as written in the file. `key` is the directive path. */
+export type RawKey = Omit<Assignment, 'kind'>;
 
 /**
  * Parses and validates one value. Returns undefined after reporting an unusable value. A malformed value whose intent is clear is

@@ -26,7 +26,7 @@ import {
   TextReply,
 } from '../protocol/control.proto.js';
 import type { ListQuery, ListView } from '../protocol/lists.js';
-import type { ManageRequest } from '../protocol/management.js';
+import type { ManageRequest, RotationReply, RotationRequest } from '../protocol/management.js';
 import type { LogPage, Overview } from '../protocol/overview.js';
 
 /** Operator commands. The asynchronous ones resolve to a message for the operator, or reject with the reason. */
@@ -49,6 +49,7 @@ export interface ControlActions {
   acceptLoss(service: string, keep: boolean): Promise<string>;
   /** Changes the cluster's nodes or configuration. Resolves to the reply. */
   manage(request: ManageRequest): Promise<unknown>;
+  rotateKey?(request: RotationRequest): Promise<RotationReply>;
   /** Leaves the ring gracefully and exits. Resolves before the shutdown begins. */
   leave(): Promise<string>;
   stateDirIdentity(): Promise<string>;
@@ -107,6 +108,8 @@ export class ControlService extends LocalService {
         return this.answer(client, id, this.actions.leave());
       case ControlRequest.MANAGE:
         return this.answer(client, id, this.manage(decode(TextReply, request).text));
+      case ControlRequest.ROTATE_KEY:
+        return this.answer(client, id, this.rotateKey(decode(TextReply, request).text));
       case ControlRequest.DURABLE_STATE:
         return this.answer(
           client,
@@ -125,6 +128,11 @@ export class ControlService extends LocalService {
 
   private async manage(json: string): Promise<string> {
     return JSON.stringify(await this.actions.manage(JSON.parse(json) as ManageRequest));
+  }
+
+  private async rotateKey(json: string): Promise<string> {
+    if (this.actions.rotateKey === undefined) throw new Error('only the daemon of a ring node rotates keys: ask one');
+    return JSON.stringify(await this.actions.rotateKey(JSON.parse(json) as RotationRequest));
   }
 
   private answer(client: Client, id: number, work: Promise<string>): void {

@@ -12,7 +12,7 @@ import { MCAST_OVERHEAD } from '../totem/wire/mcast.js';
 export function transportOptionsOf(config: ClusterConfig): TransportOptions {
   const { totem, localNode } = config;
   const link = totem.interface;
-  if (totem.transport === 'knet') throw new Error('the links of knet are opened by KnetDriver');
+  if (totem.transport === 'knet') throw new Error('the links of knet are opened by openKnet');
   return {
     transport: totem.transport,
     nodeId: localNode.nodeId,

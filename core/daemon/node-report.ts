@@ -40,6 +40,8 @@ export interface NodeReport {
 /** The nodelist has resolved addresses, which show the effect of `ip_version`. */
 const SHARED =
   /^(?:totem\.(?!key|ip_version|crypto_model)|nodelist\.node\(|quorum\.(?!device\.(?:net|heuristics)\.)|service\..*\.ver$)/;
+/** Their defaults follow from the token timeout. */
+const DERIVED = /^totem\.(?:.*\.)?(token_retransmit|hold|consensus|knet_ping_interval|knet_ping_timeout)$/;
 const CIPHER = 'aes-256-gcm';
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
@@ -49,8 +51,13 @@ export function sharedSettings(config: ClusterConfig): SharedSettings {
   return Object.fromEntries(shared.map(([name, value]) => [name, String(value)]));
 }
 
-export function differingSettings(one: SharedSettings, other: SharedSettings): string[] {
-  return Object.keys({ ...one, ...other }).filter((name) => one[name] !== other[name]);
+/** Omits the defaults that differ because the token timeout does. */
+export function differingSettings(config: ClusterConfig, other: SharedSettings): string[] {
+  const own = sharedSettings(config);
+  const names = Object.keys({ ...own, ...other }).filter((name) => own[name] !== other[name]);
+  const written = config.entries.map(({ path }) => DERIVED.exec(path)?.[1]);
+  const isDefault = (name: string): boolean => DERIVED.test(name) && !written.includes(DERIVED.exec(name)![1]);
+  return names.includes('totem.token') ? names.filter((name) => !isDefault(name)) : names;
 }
 
 export async function diskSpace(stateDir: string): Promise<DiskSpace> {
@@ -83,12 +90,15 @@ export async function encodedReport(config: ClusterConfig, keys: KeyRing): Promi
   return Buffer.concat([nonce, cipher.update(text), cipher.final(), cipher.getAuthTag()]).toString('base64');
 }
 
-/** `other key` if it is encrypted, and not with this key; undefined if it is no report. */
-export function decodeReport(line: string, keys: KeyRing): NodeReport | 'other key' | undefined {
-  if (line.startsWith('{')) return parsed(line);
+/**
+ * `other key` if it is encrypted, and not with this key; `cleartext` if it should be encrypted, so that anyone may have written it;
+ * undefined if it is no report.
+ */
+export function decodeReport(line: string, keys: KeyRing): NodeReport | 'other key' | 'cleartext' | undefined {
+  const key = reportKey(keys);
+  if (line.startsWith('{')) return key === undefined ? parsed(line) : parsed(line) && 'cleartext';
   const bytes = Buffer.from(line, 'base64');
   if (bytes.length <= NONCE_BYTES + TAG_BYTES || bytes.toString('base64') !== line) return undefined;
-  const key = reportKey(keys);
   if (key === undefined) return 'other key';
   const decipher = createDecipheriv(CIPHER, key, bytes.subarray(0, NONCE_BYTES)).setAuthTag(bytes.subarray(-TAG_BYTES));
   try {
@@ -130,7 +140,7 @@ async function pendingChanges(
     const nextKeys = readKeys(next, silentLogger);
     nextKeys.wipe();
     const key = nextKeys.wanted === keys.wanted ? [] : ['key'];
-    return { pending: [...differingSettings(inUse, sharedSettings(next)), ...key], isFileInvalid: false };
+    return { pending: [...differingSettings(next, inUse), ...key], isFileInvalid: false };
   } catch {
     // The message could quote a secret from the file.
     return { pending: [], isFileInvalid: true };

@@ -9,15 +9,13 @@ import { framePoolOf } from '../net/frame-pool.js';
 import type { TransportOptions } from '../net/options.js';
 import type { Transport } from '../net/transport.js';
 import { KeyRing } from './encryption/key-ring.js';
-import { KnetDriver } from './knet/knet-driver.js';
+import type { KnetDriver } from './knet/knet-driver.js';
+import { openKnet } from './knet/knet-driver.js';
 import { transportOptionsOf } from './node-options.js';
 
 /** Transport options that do not come from the configuration. Missing ones have defaults. */
 export type TransportExtras = Partial<
-  Pick<
-    TransportOptions,
-    'firstCheck' | 'slots' | 'largeSlots' | 'bindAttempts' | 'segmentation' | 'beforeFrames' | 'onSuspects'
-  >
+  Pick<TransportOptions, 'slots' | 'largeSlots' | 'bindAttempts' | 'segmentation' | 'beforeFrames' | 'onSuspects'>
 >;
 
 export interface NodeTransport {
@@ -46,7 +44,7 @@ export async function openNodeTransport(
       };
       return { transport: await openTransport(options), keys };
     }
-    const knet = await KnetDriver.open(config, keys, extras, loggerOf('KNET'));
+    const knet = await openKnet(config, keys, extras, loggerOf('KNET'));
     return { transport: knet.transport, keys, knet };
   } catch (error) {
     throw new StartError(ExitCode.TRANSPORT, messageOf(error), { cause: error });

@@ -22,10 +22,10 @@ import { socketPath } from '../protocol/socket-path.js';
 import { roleOf } from '../roles/index.js';
 import { ok, problem, unchecked, warning } from './finding.js';
 import type { Check, Finding } from './finding.js';
-import { clockOffset, diskFinding, fileFindings } from './node-findings.js';
+import { clockOffset, diskFinding, fileFindings, keyFileFinding } from './node-findings.js';
 import { peersFindings } from './peer-findings.js';
 import { askDaemon } from './ports.js';
-import { interfaceOf, ownLinks, surveyPeers, withLaterStatus } from './survey.js';
+import { interfaceOf, ownLinks, surveyPeers, withLaterStatus, withPortsInUse } from './survey.js';
 import type { Surveyor } from './survey.js';
 
 export type { Finding, Status } from './finding.js';
@@ -62,7 +62,7 @@ export async function examine(options: DoctorOptions): Promise<Diagnosis> {
   }
   const { config } = loaded;
   const { keys, findings: keyFindings } = ownKeys(config);
-  const surveyor = { config, keys, ...daemon };
+  const surveyor = { config: withPortsInUse(config, daemon.overview), keys, ...daemon };
   const local = [...daemon.findings, ...(await hostFindings(loaded, surveyor, options)), ...keyFindings];
   if (config.nodes.length > 1) options.probing?.(config.nodes.length - 1);
   const [own, peers] = await Promise.all([ownFileFindings(surveyor), surveyPeers(surveyor)]);
@@ -210,11 +210,10 @@ async function ownFileFindings({ config, keys, overview, isStopped }: Surveyor):
   const answer = await askDaemon({ ...own!, address: own!.localAddress });
   const report =
     answer.kind === 'chorale' && answer.line !== undefined && keys ? decodeReport(answer.line, keys) : undefined;
-  if (typeof report === 'object') return [...fileFindings(report), diskFinding(report.disk)];
-  const remedy = 'restore the key file from another node, or copy it to all nodes and run "chorale cfg reload"';
+  if (typeof report === 'object') return [...fileFindings(config, report), diskFinding(report.disk)];
   const files =
-    report === 'other key'
-      ? problem('key', 'the key file differs from the key that the daemon uses', remedy)
+    report !== undefined
+      ? keyFileFinding(config)
       : unchecked(
           'settings',
           'the daemon does not tell whether it uses the present file',

@@ -1,4 +1,5 @@
 import { duration } from '../base/duration.js';
+import { findDirective } from '../config/directives/index.js';
 import type { ClusterConfig } from '../config/model.js';
 import { differingSettings, sharedSettings } from '../daemon/node-report.js';
 import type { DiskSpace, NodeReport } from '../daemon/node-report.js';
@@ -23,30 +24,44 @@ export function diskFinding({ stateDir, freeBytes, failure }: DiskSpace): Findin
 }
 
 /** The findings about a running daemon's own files. */
-export function fileFindings({ file, pending, isFileInvalid }: NodeReport): Finding[] {
+export function fileFindings(config: ClusterConfig, { file, pending, isFileInvalid }: NodeReport): Finding[] {
   if (isFileInvalid) {
     const text = `${file} or the key file has errors, so the daemon would not start again`;
     return [problem('configuration', text, 'run "choraled -t" on that node, and correct them')];
   }
-  const reload = 'make it the same on all nodes and run "chorale cfg reload", or undo the change';
   const settings = pending.filter((name) => name !== 'key');
+  const text = `${file} differs from the settings that the daemon uses, in ${listed(settings)}`;
   return [
     ...(settings.length > 0
-      ? [problem('settings', `${file} differs from the settings that the daemon uses, in ${listed(settings)}`, reload)]
+      ? [problem('settings', text, `${settingsRemedy(config, settings)}; or undo the change`)]
       : []),
-    ...(pending.includes('key')
-      ? [problem('key', 'the key file differs from the key that the daemon uses', reload)]
-      : []),
+    ...(pending.includes('key') ? [keyFileFinding(config)] : []),
   ];
 }
 
+export function keyFileFinding({ system }: ClusterConfig): Finding {
+  const change = system.manageConfig ? 'run "chorale key rotate"' : 'copy it to all nodes and run "chorale cfg reload"';
+  const remedy = `restore the key file from another node; to change the key, ${change}`;
+  return problem('key', 'the key file differs from the key that the daemon uses', remedy);
+}
+
+/** A push reaches only the members of the ring. */
+function settingsRemedy({ system }: ClusterConfig, names: readonly string[], isMember = true): string {
+  if (names.some((name) => name.endsWith('.mcastport') || findDirective(name)?.change === 'next start'))
+    return 'when all nodes have the same file, restart them together, since one that restarts alone may be cut off';
+  return system.manageConfig && isMember
+    ? 'run "chorale config push" on the node that has the right file'
+    : 'make the file the same on all nodes, and run "chorale cfg reload"';
+}
+
 /** Compares the settings that a peer uses with the local file. */
-export function settingsFinding(config: ClusterConfig, nodeId: number, report: NodeReport): Finding {
-  const remedy = 'make the file the same on all nodes, then run "chorale cfg reload" or restart the daemons';
+export function settingsFinding(config: ClusterConfig, nodeId: number, report: NodeReport, isMember: boolean): Finding {
+  const names = differingSettings(config, report.settings);
+  const remedy = settingsRemedy(config, names, isMember);
   if (report.nodeId !== nodeId)
     return problem('settings', `the daemon at its address is node ${report.nodeId}`, remedy);
   const own = sharedSettings(config);
-  const differences = differingSettings(own, report.settings).map(
+  const differences = names.map(
     (name) => `${name} (${own[name] ?? 'not set'} here, ${report.settings[name] ?? 'not set'} there)`,
   );
   if (differences.length === 0) return ok('settings', 'it uses the same settings');

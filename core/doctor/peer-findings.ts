@@ -171,9 +171,9 @@ function keyFinding({ config, keys }: Surveyor, peer: PeerSurvey, report: NodeRe
   const isEncrypted = config.totem.keySource !== undefined;
   const same = ok('key', isEncrypted ? 'it has the same key' : 'neither node encrypts');
   if (isMember || links.some((link) => works(link, peer) || (link.heard?.readable ?? 0) > 0)) return same;
-  if (report !== undefined) {
-    const encrypts = ['cipher', 'hash'].some((name) => report.settings[`totem.crypto_${name}`] !== 'none');
-    return encrypts === isEncrypted ? same : problem('key', 'it does not encrypt, and this node does', SAME_KEY);
+  if (report !== undefined) return same;
+  if (links.some((link) => link.report === 'cleartext')) {
+    return problem('key', 'it does not encrypt, and this node does, according to its unauthenticated report', SAME_KEY);
   }
   if (links.some((link) => link.report === 'other key')) {
     return problem('key', isEncrypted ? 'it has another key' : 'it encrypts, and this node does not', SAME_KEY);
@@ -191,16 +191,22 @@ function keyFinding({ config, keys }: Surveyor, peer: PeerSurvey, report: NodeRe
 
 function reportFindings(
   { config, aheadMs = 0 }: Surveyor,
-  { node, links }: PeerSurvey,
+  { node, links, isMember }: PeerSurvey,
   report: NodeReport | undefined,
 ): Finding[] {
   if (report !== undefined) {
     const { askedMs } = links.find((link) => link.report === report)!;
     const clock = clockFinding(report.nowMs === undefined ? undefined : clockOffset(report.nowMs - aheadMs, askedMs));
-    return [settingsFinding(config, node.nodeId, report), ...fileFindings(report), diskFinding(report.disk), clock];
+    return [
+      settingsFinding(config, node.nodeId, report, isMember),
+      ...fileFindings(config, report),
+      diskFinding(report.disk),
+      clock,
+    ];
   }
   let why = 'no Chorale daemon answers on its TCP port, and Corosync does not tell them';
   if (links.some(({ tcp }) => tcp === 'chorale'))
     why = 'its daemon tells them only to nodes with its key, and older versions do not';
+  if (links.some((link) => link.report === 'cleartext')) why = 'its report is unauthenticated';
   return [unchecked('settings', `its settings, its clock and its state directory are not known: ${why}`, SAME_FILE)];
 }

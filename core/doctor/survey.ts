@@ -5,7 +5,6 @@ import { heartbeatOf } from '../config/links.js';
 import type { ClusterConfig, NodeConfig } from '../config/model.js';
 import type { KeyRing } from '../daemon/encryption/key-ring.js';
 import { decodeReport } from '../daemon/node-report.js';
-import type { NodeReport } from '../daemon/node-report.js';
 import { loadNative } from '../platform/native.js';
 import type { LinkHostView } from '../protocol/control.proto.js';
 import type { Overview } from '../protocol/overview.js';
@@ -22,7 +21,7 @@ export interface LinkSurvey extends Route {
   readonly link: number;
   readonly interfaceMtu: number;
   readonly tcp: TcpAnswer['kind'];
-  readonly report: NodeReport | 'other key' | undefined;
+  readonly report: ReturnType<typeof decodeReport>;
   /** This host's time of day before and after it asked for the report. */
   readonly askedMs: readonly [from: number, to: number];
   readonly echo: Path | 'silent' | 'not permitted';
@@ -92,6 +91,18 @@ function linkView(overview: Overview | undefined, link: number, nodeId: number):
 export function ownLinks({ totem }: ClusterConfig): { link: number; localAddress: string; port: number }[] {
   const links = totem.links ?? [{ ...totem.interface, link: 0 }];
   return links.map(({ link, bindAddress, mcastPort }) => ({ link, localAddress: bindAddress, port: mcastPort }));
+}
+
+/** A new port in the daemon's file takes effect only at its next start. */
+export function withPortsInUse(config: ClusterConfig, overview: Overview | undefined): ClusterConfig {
+  if (overview?.configFile !== config.file) return config;
+  const { totem } = config;
+  const inUse = <Link extends { readonly link?: number; readonly mcastPort: number }>(own: Link): Link => ({
+    ...own,
+    mcastPort: overview.links.find(({ link }) => link === (own.link ?? 0))?.port || own.mcastPort,
+  });
+  const links = totem.links && { links: totem.links.map(inUse) };
+  return { ...config, totem: { ...totem, interface: inUse(totem.interface), ...links } };
 }
 
 /** Probes all peers on all links at once. */

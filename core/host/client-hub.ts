@@ -288,15 +288,21 @@ export class ClientSession implements Client, ClientPort {
   delayed = 0;
   invalid = 0;
   dropped = false;
+  readonly pid: number;
+  readonly uid: number;
+  readonly gid: number;
+  readonly satellite: number | undefined;
   private open = true;
 
   constructor(
     private readonly hub: ClientHub,
     readonly service: ClientService,
     readonly id: number,
-    private readonly credentials: Credentials,
+    credentials: Credentials,
     private readonly channel: ClientChannel,
-  ) {}
+  ) {
+    ({ pid: this.pid, uid: this.uid, gid: this.gid, satellite: this.satellite } = credentials);
+  }
 
   get merging(): RequestMerging | undefined {
     return this.service.merging;
@@ -304,22 +310,6 @@ export class ClientSession implements Client, ClientPort {
 
   get hasBulk(): boolean {
     return this.service.hasBulk === true;
-  }
-
-  get pid(): number {
-    return this.credentials.pid;
-  }
-
-  get uid(): number {
-    return this.credentials.uid;
-  }
-
-  get gid(): number {
-    return this.credentials.gid;
-  }
-
-  get satellite(): number | undefined {
-    return this.credentials.satellite;
   }
 
   get load(): ChannelLoad | undefined {

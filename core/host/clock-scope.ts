@@ -8,8 +8,8 @@ export type Guard = (callback: () => void) => void;
  * running timers, so that idle ones can be garbage collected.
  */
 export class ClockScope implements Clock {
-  private readonly runningTimers = new Set<ScopedTimer>();
-  private closed = false;
+  readonly runningTimers = new Set<Timer>();
+  closed = false;
 
   constructor(
     private readonly clock: Clock,
@@ -21,45 +21,40 @@ export class ClockScope implements Clock {
   }
 
   timer(onExpiry: () => void): Timer {
-    return new ScopedTimer(this.clock, this.runningTimers, this.guard, onExpiry, () => !this.closed);
+    const inner: Timer = this.clock.timer(() => {
+      if (!inner.running) this.runningTimers.delete(inner);
+      this.guard(onExpiry);
+    });
+    return new ScopedTimer(this, inner);
   }
 
   /** Stops every timer; none starts again. */
   close(): void {
     this.closed = true;
     for (const timer of this.runningTimers) timer.stop();
+    this.runningTimers.clear();
   }
 }
 
 class ScopedTimer implements Timer {
-  private readonly inner: Timer;
-
   constructor(
-    clock: Clock,
-    private readonly runningTimers: Set<ScopedTimer>,
-    guard: Guard,
-    onExpiry: () => void,
-    private readonly open: () => boolean,
-  ) {
-    this.inner = clock.timer(() => {
-      if (!this.inner.running) this.runningTimers.delete(this);
-      guard(onExpiry);
-    });
-  }
+    private readonly scope: ClockScope,
+    private readonly inner: Timer,
+  ) {}
 
   get running(): boolean {
     return this.inner.running;
   }
 
   start(delayMs: number, earlyMs?: number): void {
-    if (!this.open()) return;
-    if (!this.inner.running) this.runningTimers.add(this);
+    if (this.scope.closed) return;
+    if (!this.inner.running) this.scope.runningTimers.add(this.inner);
     this.inner.start(delayMs, earlyMs);
   }
 
   stop(): void {
     if (!this.inner.running) return;
-    this.runningTimers.delete(this);
+    this.scope.runningTimers.delete(this.inner);
     this.inner.stop();
   }
 }

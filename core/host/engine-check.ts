@@ -9,24 +9,14 @@ export function checkEngine(
   value: unknown,
   serviceVersion: number | undefined,
 ): asserts value is ServiceEngine {
+  const refusal = (text: string): PluginError => new PluginError('PLUGIN_BAD_ENGINE', text);
   const bad = (field: string, found: unknown, wanted: string): PluginError =>
-    new PluginError(
-      'PLUGIN_BAD_ENGINE',
-      `the engine of plugin ${plugin.name}: ${field} is ${describe(found)}; it has to be ${wanted}.`,
-    );
-  if (typeof value !== 'object' || value === null) {
-    throw new PluginError(
-      'PLUGIN_BAD_ENGINE',
-      `plugin ${plugin.name} returned ${describe(value)} instead of an engine; return (or bind) an object with ` +
-        'name, id, priority, version and messages.',
-    );
-  }
-  if (typeof (value as { then?: unknown }).then === 'function') {
-    throw new PluginError(
-      'PLUGIN_BAD_ENGINE',
-      `plugin ${plugin.name} returned a promise instead of an engine; create the engine synchronously.`,
-    );
-  }
+    refusal(`the engine of plugin ${plugin.name}: ${field} is ${describe(found)}; it has to be ${wanted}.`);
+  const noEngine = (found: string, remedy: string): PluginError =>
+    refusal(`plugin ${plugin.name} returned ${found} instead of an engine; ${remedy}.`);
+  if (typeof value !== 'object' || value === null)
+    throw noEngine(describe(value), 'return (or bind) an object with name, id, priority, version and messages');
+  if (isFunction((value as { then?: unknown }).then)) throw noEngine('a promise', 'create the engine synchronously');
   const engine = value as ServiceEngine;
   if (engine.name !== plugin.service.name) throw bad('name', engine.name, `the manifest's "${plugin.service.name}"`);
   if (engine.id !== plugin.service.id) throw bad('id', engine.id, `the manifest's ${plugin.service.id}`);
@@ -35,12 +25,10 @@ export function checkEngine(
   if (!Array.isArray(engine.messages) || !engine.messages.every(isFunction)) {
     throw bad('messages', engine.messages, 'an array of handlers without gaps');
   }
-  if (engine.requests !== undefined) {
-    if (!Array.isArray(engine.requests) || !engine.requests.every((one) => one === undefined || isFunction(one))) {
-      throw bad('requests', engine.requests, 'an array of handlers (undefined where there is none)');
-    }
+  const { sync, requests = [] } = engine;
+  if (!Array.isArray(requests) || !requests.every((one) => one === undefined || isFunction(one))) {
+    throw bad('requests', requests, 'an array of handlers (undefined where there is none)');
   }
-  const { sync } = engine;
   if (sync !== undefined) {
     if (sync.id !== engine.id) throw bad('sync.id', sync.id, `its service id ${engine.id}`);
     for (const hook of ['syncInit', 'syncProcess', 'syncActivate', 'syncAbort'] as const) {

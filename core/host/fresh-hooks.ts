@@ -1,3 +1,4 @@
+import type { ResolveHook } from 'node:module';
 import { freshUrl, ownContext } from './fresh-url.js';
 import type { FreshRules } from './fresh-url.js';
 
@@ -6,23 +7,15 @@ import type { FreshRules } from './fresh-url.js';
  * import-module.ts.
  */
 
-interface Resolved {
-  readonly url: string;
-}
-
 let rules: FreshRules;
 
 export function initialize(data: FreshRules): void {
   rules = data;
 }
 
-export async function resolve<Context extends { readonly parentURL?: string }>(
-  specifier: string,
-  context: Context,
-  nextResolve: (specifier: string, context: Context) => Promise<Resolved>,
-): Promise<Resolved> {
-  const found = await nextResolve(specifier, context).catch((error: unknown) =>
+export const resolve: ResolveHook = async (specifier, context, nextResolve) => {
+  const found = await Promise.resolve(nextResolve(specifier, context)).catch((error: unknown) =>
     nextResolve(specifier, ownContext(specifier, context, error)),
   );
   return { ...found, url: freshUrl(specifier, context.parentURL, found.url, rules) };
-}
+};

@@ -1,6 +1,7 @@
-import { readFileSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { attempt } from '../base/errors.js';
 import { decodeText } from '../base/text-encoding.js';
 
 /*
@@ -64,7 +65,7 @@ export function changedMs(folder: string, seen = new Set<string>()): number {
   seen.add(folder);
   let latest = newestIn(folder);
   for (const name of dependenciesOf(folder)) {
-    const found = installedFrom(folder, name);
+    const found = findUp(folder, `node_modules/${name}/`);
     if (found !== undefined) latest = Math.max(latest, changedMs(found, seen));
   }
   return latest;
@@ -83,22 +84,17 @@ function newestIn(folder: string): number {
 }
 
 function dependenciesOf(folder: string): string[] {
-  try {
-    const json = JSON.parse(decodeText(readFileSync(join(folder, 'package.json'))).text) as Record<
-      string,
-      object | undefined
-    >;
-    const kinds = [json['dependencies'], json['optionalDependencies'], json['peerDependencies']];
-    return kinds.flatMap((names) => Object.keys(names ?? {})).filter((name) => name !== 'chorale');
-  } catch {
-    return [];
-  }
+  const json = attempt(() => readPackageJson(folder)) ?? {};
+  const kinds = [json['dependencies'], json['optionalDependencies'], json['peerDependencies']];
+  return kinds.flatMap((names) => Object.keys(names ?? {})).filter((name) => name !== 'chorale');
 }
 
-function installedFrom(folder: string, name: string): string | undefined {
-  for (let above = folder; ; above = dirname(above)) {
-    const candidate = join(above, 'node_modules', name);
-    if (statSync(candidate, { throwIfNoEntry: false })?.isDirectory()) return candidate;
-    if (above === dirname(above)) return undefined;
-  }
+/** The first existing `path` at or above a folder. */
+export function findUp(folder: string, path: string): string | undefined {
+  if (existsSync(join(folder, path))) return join(folder, path);
+  return folder === dirname(folder) ? undefined : findUp(dirname(folder), path);
+}
+
+export function readPackageJson(folder: string): Readonly<Record<string, unknown>> {
+  return JSON.parse(decodeText(readFileSync(join(folder, 'package.json'))).text) as Record<string, unknown>;
 }

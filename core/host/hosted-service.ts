@@ -57,7 +57,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   private synchronizing = false;
 
   /**
-   * @param resources the engine's timers and external resources, released when it ends
+   * @param closeResources releases the engine's timers and external resources when it ends
    * @param watch times the engine's callbacks, except for ordinary messages and requests
    * @param failed called once when the engine is isolated
    */
@@ -65,7 +65,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     readonly plugin: Plugin,
     readonly engine: ServiceEngine,
     private readonly nodeId: number,
-    private readonly resources: { close(): void },
+    private readonly closeResources: () => void,
     private readonly log: Logger,
     private readonly watch: WorkWatch,
     private readonly failed: (service: HostedService) => void,
@@ -137,13 +137,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   stop(): void {
-    if (this.state === 'running') {
-      try {
-        this.engine.stop?.();
-      } catch (error) {
-        this.bug('stop', error);
-      }
-    }
+    if (this.running) this.lastCall('stop');
     this.state = 'stopped';
     this.release();
   }
@@ -170,7 +164,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   /** Releases the engine's resources without calling the engine. */
   release(): void {
-    this.resources.close();
+    this.closeResources();
   }
 
   deliver(fn: number, message: MessageView, sender: number): void {
@@ -190,7 +184,6 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
       this.start();
       configuration = { ...configuration, joined: configuration.members };
     }
-    if (this.state !== 'running') return;
     this.guarded('configurationChanged', () => {
       this.durability?.configurationChanged(configuration);
       this.engine.configurationChanged?.(configuration);
@@ -209,9 +202,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   ballot(members: readonly number[]): Ballot | undefined {
-    let ballot: Ballot | undefined;
-    if (this.engine.ballot !== undefined) this.guarded('ballot', () => (ballot = this.engine.ballot!(members)));
-    return ballot;
+    return this.engine.ballot && this.guarded('ballot', () => this.engine.ballot!(members));
   }
 
   /** The engine's state as plain data, or an error message. */
@@ -239,11 +230,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   syncProcess(): boolean {
-    let done = true;
-    this.guarded('syncProcess', () => {
-      done = this.engine.sync!.syncProcess();
-    });
-    return done || this.state !== 'running';
+    return this.guarded('syncProcess', () => this.engine.sync!.syncProcess()) || !this.running;
   }
 
   syncActivate(): void {
@@ -269,15 +256,15 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   clientBacklog(client: Client, level: number): void {
-    if (this.state === 'running') this.guarded('clientBacklog', () => this.engine.clientBacklog?.(client, level));
+    this.guarded('clientBacklog', () => this.engine.clientBacklog?.(client, level));
   }
 
   clientExiting(client: Client): void {
-    if (this.state === 'running') this.guarded('clientExiting', () => this.engine.clientExiting?.(client));
+    this.guarded('clientExiting', () => this.engine.clientExiting?.(client));
   }
 
   clientDisconnected(client: Client): void {
-    if (this.state === 'running') this.guarded('clientDisconnected', () => this.engine.clientDisconnected?.(client));
+    this.guarded('clientDisconnected', () => this.engine.clientDisconnected?.(client));
   }
 
   /**
@@ -325,19 +312,15 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   /** Apart from `deliver`, which would allocate the closure's context for every message. */
   private handleWatched(fn: number, message: MessageView, sender: number): void {
-    this.watched(`message handler ${fn}`, () => this.handle(fn, message, sender));
+    this.watch(`message handler ${fn}`, () => this.handle(fn, message, sender));
   }
 
-  private watched(what: string, work: () => void): void {
-    this.watch.run(this.name, `${this.plugin.name} ${this.plugin.version}`, what, work);
-  }
-
-  private guarded(what: string, callback: () => void): void {
-    if (this.state !== 'running') return;
+  /** The result is undefined unless the engine runs and the callback returns. */
+  private guarded<T>(what: string, callback: () => T): T | undefined {
     try {
-      this.watched(what, callback);
+      return this.running ? this.watch(what, callback) : undefined;
     } catch (error) {
-      this.isolate(what, error);
+      return void this.isolate(what, error);
     }
   }
 
@@ -352,13 +335,17 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
         'messages, its clients are disconnected, and the other nodes release their resources. ' +
         (this.remedy === undefined ? `Restart it: chorale plugin restart ${this.name}` : `To go on, ${this.remedy}`),
     );
-    this.resources.close();
-    try {
-      this.engine.isolated?.();
-    } catch (thrown) {
-      this.bug('isolated', thrown);
-    }
+    this.closeResources();
+    this.lastCall('isolated');
     this.failed(this);
+  }
+
+  private lastCall(hook: 'stop' | 'isolated'): void {
+    try {
+      this.engine[hook]?.();
+    } catch (error) {
+      this.bug(hook, error);
+    }
   }
 
   private bug(what: string, error: unknown): void {

@@ -1,23 +1,15 @@
-import { existsSync, realpathSync } from 'node:fs';
+import { realpathSync } from 'node:fs';
 import module, { createRequire } from 'node:module';
-import { dirname, join, sep } from 'node:path';
+import type { ResolveFnOutput, ResolveHookContext } from 'node:module';
+import { dirname, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { attempt } from '../base/errors.js';
-import { changedMs, freshUrl, markedUrl, ownContext, packageFolder } from './fresh-url.js';
+import { changedMs, findUp, freshUrl, markedUrl, ownContext, packageFolder } from './fresh-url.js';
 import type { FreshRules } from './fresh-url.js';
 
-interface Resolved {
-  readonly url: string;
-}
-
+type Resolve = (specifier: string, context: ResolveHookContext) => ResolveFnOutput;
 /** `module.registerHooks`, since Node 22.15. */
-type RegisterHooks = (hooks: {
-  resolve(
-    specifier: string,
-    context: { readonly parentURL?: string },
-    nextResolve: (specifier: string, context: object) => Resolved,
-  ): Resolved;
-}) => void;
+type RegisterHooks = (hooks: { resolve(...all: [...Parameters<Resolve>, Resolve]): ResolveFnOutput }) => void;
 
 type Exports = Record<string, unknown>;
 type CommonJs = NodeJS.Dict<NodeJS.Module>;
@@ -58,7 +50,7 @@ export async function importFresh(file: string): Promise<Exports> {
       if (folder !== undefined && !kept.has(folder)) loadedMs.set(folder, startedMs);
     }
     // Restore the modules of other plugins, which may require them again.
-    const own = projectOf(entry);
+    const own = dirname(findUp(dirname(entry), 'package.json') ?? entry);
     for (const [file, loaded] of Object.entries(old)) {
       if (packageFolder(file) === undefined && !file.startsWith(own + sep)) CACHE[file] ??= loaded;
     }
@@ -74,14 +66,6 @@ export async function importFresh(file: string): Promise<Exports> {
 function findsChorale(url: string): boolean {
   const found = attempt(() => createRequire(url).resolve('chorale/package.json'));
   return found !== undefined && fileURLToPath(url).startsWith(found.replace(/(node_modules\/.*)?package\.json$/, ''));
-}
-
-/** The plugin's root: the nearest directory with a package.json, or else that of the entry file. */
-function projectOf(entry: string): string {
-  for (let folder = dirname(entry); ; folder = dirname(folder)) {
-    if (existsSync(join(folder, 'package.json'))) return folder;
-    if (folder === dirname(folder)) return dirname(entry);
-  }
 }
 
 function markModules(data: FreshRules): void {

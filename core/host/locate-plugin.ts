@@ -1,10 +1,10 @@
-import { existsSync, readFileSync, statSync } from 'node:fs';
-import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { existsSync, statSync } from 'node:fs';
+import { isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { PLUGIN_ALIASES } from '../base/service-table.js';
-import { decodeText } from '../base/text-encoding.js';
 import { PluginError } from './errors.js';
 import { messageOf } from '../base/errors.js';
+import { findUp, readPackageJson } from './fresh-url.js';
 import { describe } from './plugin.js';
 
 export interface PluginSearchPaths {
@@ -54,11 +54,8 @@ function locatePackage(specifier: string, folders: readonly string[]): string | 
   const parts = specifier.split('/');
   const name = parts.splice(0, specifier.startsWith('@') ? 2 : 1).join('/');
   for (const start of folders) {
-    for (let folder = resolve(start); ; folder = dirname(folder)) {
-      const candidate = join(folder, 'node_modules', name);
-      if (existsSync(candidate)) return entryOf(candidate, ['.', ...parts].join('/'));
-      if (folder === dirname(folder)) break;
-    }
+    const found = findUp(resolve(start), join('node_modules', name));
+    if (found !== undefined) return entryOf(found, ['.', ...parts].join('/'));
   }
   return undefined;
 }
@@ -72,12 +69,10 @@ interface PackageJson {
 function entryOf(folder: string, subpath: string): string {
   const manifest = join(folder, 'package.json');
   let json: PackageJson = {};
-  if (existsSync(manifest)) {
-    try {
-      json = JSON.parse(decodeText(readFileSync(manifest)).text) as PackageJson;
-    } catch (error) {
-      throw new PluginError('PLUGIN_IMPORT_FAILED', `${manifest} cannot be read: ${messageOf(error)}. Correct it.`);
-    }
+  try {
+    if (existsSync(manifest)) json = readPackageJson(folder);
+  } catch (error) {
+    throw new PluginError('PLUGIN_IMPORT_FAILED', `${manifest} cannot be read: ${messageOf(error)}. Correct it.`);
   }
   const target =
     json.exports === undefined || json.exports === null

@@ -1,30 +1,18 @@
-import type { Container } from './container.js';
 import { CsError, messageOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
 import type { Logger } from '../base/logger.js';
-import type { SyncParticipant } from '../sync/participant.js';
 import type { Ballot } from '../base/leases.js';
 import type { Configuration } from '../base/ring.js';
 import type { ClientHub } from './client-hub.js';
 import { PluginError } from './errors.js';
 import type { HostedService } from './hosted-service.js';
 import type { PluginStatus } from '../protocol/node-status.js';
+import type { SyncEngine } from '../sync/sync-engine.js';
 import { checkRingExtensions, loadOrder, provided } from './load-order.js';
 import { checkManifest } from './plugin.js';
 import type { Plugin } from './plugin.js';
-import { hostDependencies } from './tokens.js';
-import { createInstance, describePlugin, publish, dryRunContainer, withdraw } from './plugin-instance.js';
-import type { LoadRequest, PluginInstance } from './plugin-instance.js';
-import type { Router } from './router.js';
-
-export interface PluginHostListener {
-  /** It takes part from the next synchronization on. */
-  participantAdded(participant: SyncParticipant): void;
-  /** It is not called again; a running synchronization keeps its phase. */
-  participantRemoved(participant: SyncParticipant): void;
-  /** The ring must be re-formed with the same members: see `PluginHost.needsReform`. */
-  reformNeeded(): void;
-}
+import { createInstance, describePlugin, dryRunOf, publish, withdraw } from './plugin-instance.js';
+import type { LoadRequest, PluginEnvironment, PluginInstance } from './plugin-instance.js';
 
 /**
  * The lifecycle of a node's services: load, start, stop, unload.
@@ -42,12 +30,13 @@ export class PluginHost {
   private hasUnannouncedFailure = false;
   private readonly changeListeners: (() => void)[] = [];
 
+  /** @param reformNeeded the ring must be re-formed with the same members: see `needsReform` */
   constructor(
-    private readonly container: Container,
-    private readonly router: Router,
+    private readonly node: PluginEnvironment,
     private readonly hub: ClientHub,
+    private readonly sync: SyncEngine,
     private readonly log: Logger,
-    private readonly listener: PluginHostListener,
+    private readonly reformNeeded: () => void,
   ) {}
 
   /** All services, in the order of starting. */
@@ -96,14 +85,14 @@ export class PluginHost {
     const made: PluginInstance[] = [];
     try {
       for (const request of order) {
-        const instance = createInstance(this.container, this.router, request, this.isolated);
+        const instance = createInstance(this.node, request, this.isolated);
         made.push(instance);
-        publish(this.container, instance);
+        publish(this.node.container, instance);
       }
     } catch (error) {
       for (const instance of made.reverse()) {
         instance.service.stop();
-        withdraw(this.container, instance);
+        withdraw(this.node.container, instance);
       }
       if (gone.length > 0) this.load(gone.map(({ request }) => request));
       throw error;
@@ -111,7 +100,7 @@ export class PluginHost {
     for (const instance of made) this.add(instance);
     this.sort();
     for (const listener of this.changeListeners) listener();
-    if (this.started && made.length > 0) this.listener.reformNeeded();
+    if (this.started && made.length > 0) this.reformNeeded();
   }
 
   /**
@@ -123,10 +112,9 @@ export class PluginHost {
     const changing = new Set(
       [...gone.map(({ request }) => request), ...order].flatMap(({ plugin }) => provided(plugin)),
     );
-    const dryRun = dryRunContainer(this.container);
     for (const request of order) {
       if (request.plugin.requires?.some((name) => changing.has(name))) continue;
-      createInstance(dryRun, this.router, request, () => undefined).service.stop();
+      createInstance(dryRunOf(this.node), request, () => undefined).service.stop();
     }
   }
 
@@ -242,14 +230,14 @@ export class PluginHost {
     service.onSkipped = () => this.restartLater(service);
     if (!service.synchronizes || !this.started) return;
     // Otherwise the other members would expect its hello, and send their whole state at every membership change.
-    this.listener.participantRemoved(service);
+    this.sync.remove(service.id);
     this.hasUnannouncedFailure = true;
-    this.listener.reformNeeded();
+    this.reformNeeded();
   };
 
   /** Services cannot be exchanged while a message is delivered. */
   private restartLater(service: HostedService): void {
-    const timer = this.container.get(hostDependencies).clock.timer(() => {
+    const timer = this.node.clock.timer(() => {
       try {
         if (this.service(service.name) === service) this.restart(service.name);
       } catch (error) {
@@ -262,7 +250,7 @@ export class PluginHost {
 
   /** Capabilities of the node itself. */
   private get ofNode(): readonly string[] {
-    return Object.keys(this.container.get(hostDependencies).capabilities ?? {});
+    return Object.keys(this.node.capabilities ?? {});
   }
 
   private plan(
@@ -271,7 +259,7 @@ export class PluginHost {
   ): { readonly gone: readonly PluginInstance[]; readonly order: readonly LoadRequest[] } {
     for (const { plugin } of added) {
       checkManifest(plugin, 'a plugin');
-      checkRingExtensions(plugin, Object.keys(this.router.ring.extensions));
+      checkRingExtensions(plugin, Object.keys(this.node.router.ring.extensions));
     }
     const gone = this.withDependents(names, added);
     const again = gone.filter(({ service }) => !names.includes(service.name)).map(({ request }) => request);
@@ -288,9 +276,9 @@ export class PluginHost {
     const { service } = instance;
     this.loaded.set(service.name, instance);
     if (this.started) service.state = 'waiting';
-    this.router.attach(service);
+    this.node.router.attach(service);
     if (service.hasClients) this.hub.register(service);
-    if (service.synchronizes) this.listener.participantAdded(service);
+    if (service.synchronizes) this.sync.add(service);
     this.log.log('info', `service ${service.name} (id ${service.id}) loaded: ${describePlugin(service.plugin)}`);
   }
 
@@ -333,14 +321,14 @@ export class PluginHost {
     this.hub.unregister(service, new CsError('ERR_LIBRARY', why));
     const isAwaited = service.running && (service.engine.isTransferring === true || service.durability !== undefined);
     service.stop();
-    this.router.detach(service.id);
-    if (service.synchronizes) this.listener.participantRemoved(service);
-    withdraw(this.container, instance);
+    this.node.router.detach(service.id);
+    if (service.synchronizes) this.sync.remove(service.id);
+    withdraw(this.node.container, instance);
     this.loaded.delete(service.name);
     for (const listener of this.changeListeners) listener();
     if (!isAwaited) return;
     this.hasUnannouncedFailure = true;
-    this.listener.reformNeeded();
+    this.reformNeeded();
   }
 
   /** Sorts the services into start order: dependencies first, then by priority, then by id. */

@@ -1,3 +1,4 @@
+import { toBytes } from '../base/bytes.js';
 import { Container } from './container.js';
 import type { CapabilityUser } from './capabilities.js';
 import { ClockScope } from './clock-scope.js';
@@ -10,16 +11,16 @@ import { checkEngine } from './engine-check.js';
 import { PluginError } from './errors.js';
 import { messageOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
+import type { Store } from '../base/store.js';
 import { HostedService } from './hosted-service.js';
 import type { Plugin, PluginContext, PluginSettings, QuorumView } from './plugin.js';
-import type { Router } from './router.js';
+import type { RingGate, Router } from './router.js';
 import { StoredPluginMachine } from './plugin-machine.js';
-import { ScopedStore } from './scoped-store.js';
 import { FIRST_OWN_SERVICE_ID } from './service-engine.js';
 import type { ServiceEngine } from './service-engine.js';
-import { ServiceGate } from './service-gate.js';
-import { capability, hostDependencies, quorumRules, tokens } from './tokens.js';
-import { WorkWatch } from './work-watch.js';
+import type { ServiceHostDependencies } from './service-host.js';
+import { capability, tokens } from './tokens.js';
+import { workWatch } from './work-watch.js';
 
 export interface LoadRequest {
   readonly plugin: Plugin;
@@ -30,6 +31,14 @@ export interface LoadRequest {
   readonly before?: Plugin;
   /** See `PluginContext.replaced`. */
   readonly replaced?: readonly Plugin[];
+}
+
+/** The parts of a node from which its engines are created. */
+export interface PluginEnvironment extends ServiceHostDependencies {
+  /** Has the capabilities of the loaded plugins. */
+  readonly container: Container;
+  readonly router: Router;
+  readonly rules: ClusterView['rules'];
 }
 
 /** A plugin with its engine, in a node. */
@@ -45,54 +54,66 @@ export interface PluginInstance {
  * releases everything and throws a PluginError.
  */
 export function createInstance(
-  node: Container,
-  router: Router,
+  node: PluginEnvironment,
   request: LoadRequest,
   failed: (service: HostedService) => void,
 ): PluginInstance {
   const { plugin } = request;
   const { id, name } = plugin.service;
+  const { identity, entropy, store, capabilities = {} } = node;
   const gate = new ServiceGate();
-  const { ring, identity, clock: nodeClock, entropy, store, loggerOf, stopwatch } = node.get(hostDependencies);
-  const { nodeId } = identity;
-  const log = loggerOf(subsystemKey(name));
-  const clock = new ClockScope(nodeClock, (callback) => gate.run(callback));
-  const watch = new WorkWatch({ stopwatch, tokenMs: () => ring.failureTimeoutMs, log: loggerOf('MAIN') });
-  const resources = new Resources();
-  resources.add(() => clock.close());
-
-  const container = new Container({ parent: node });
-  container.bind(tokens.NodeId).toConstantValue(nodeId);
-  container.bind(tokens.Clock).toConstantValue(clock);
-  container.bind(tokens.Entropy).toConstantValue(entropy);
-  container.bind(tokens.Store).toConstantValue(id < FIRST_OWN_SERVICE_ID ? store : new ScopedStore(store, name));
-  container.bind(tokens.Machine).toConstantValue(new StoredPluginMachine(identity, store, clock));
-  container.bind(tokens.Logger).toConstantValue(log);
-  container.bind(tokens.ServiceRing).toConstantValue(router.ringOf(id, gate));
-  container.bind(tokens.Settings).toConstantValue(request.settings ?? {});
-  container.bind(tokens.Quorum).toConstantValue(quorumOf(node));
+  const log = node.loggerOf(subsystemKey(name));
+  const clock = new ClockScope(node.clock, (callback) => gate.run(callback));
+  const ends = [() => clock.close()];
+  const release = (): void => ends.splice(0).forEach((end) => end());
+  const container = new Container({ parent: node.container });
+  const machine = new StoredPluginMachine(identity, store, clock);
+  const ring = node.router.ringOf(id, gate);
   try {
     const user: CapabilityUser = {
       service: name,
       log,
       store,
-      run: (what, callback) => gate.enter(what, callback),
-      onEnd: (callback) => resources.add(callback),
+      run: (what, callback) => gate.run(callback, what),
+      onEnd: (callback) => void ends.push(callback),
     };
-    bindCapabilities(node, container, plugin, user);
-    const disk = node.get(hostDependencies).capabilities?.['disk']?.(user) as ServiceDisk | undefined;
-    container
-      .bind(tokens.Context)
-      .toConstantValue({ ...contextOf(container, request, disk), cluster: clusterOf(node, user) });
-    if (plugin.module !== undefined) container.load(plugin.module);
-    else container.bind(tokens.ServiceEngine).toConstantValue(plugin.create!(container.get(tokens.Context)));
-    const engine = container.get(tokens.ServiceEngine);
+    // The capabilities of other plugins are inherited from the node's container.
+    for (const wanted of plugin.requires ?? []) {
+      if (container.isBound(capability(wanted)) || !Object.hasOwn(capabilities, wanted)) continue;
+      container.bind(capability(wanted)).toConstantValue(capabilities[wanted]!(user));
+    }
+    const disk = capabilities['disk']?.(user) as ServiceDisk | undefined;
+    const context: PluginContext = {
+      nodeId: identity.nodeId,
+      clock,
+      entropy,
+      store: id < FIRST_OWN_SERVICE_ID ? store : scopedStore(store, name),
+      ...(disk && { disk }),
+      machine,
+      log,
+      ring,
+      settings: request.settings ?? {},
+      quorum: quorumOf(node.container),
+      cluster: clusterOf(node, user),
+      replaced: request.replaced,
+      capability: <T>(wanted: string): T => {
+        if (plugin.requires?.includes(wanted)) return container.get(capability<T>(wanted));
+        throw new PluginError(
+          'PLUGIN_UNKNOWN_REQUIREMENT',
+          `plugin ${describePlugin(plugin)} uses capability "${wanted}" without requiring it: add it to requires.`,
+        );
+      },
+      service: <T>(wanted: string) =>
+        container.isBound(capability(wanted)) ? container.get(capability<T>(wanted)) : undefined,
+    };
+    const engine = plugin.module === undefined ? plugin.create!(context) : inject(container, plugin.module, context);
     checkEngine(plugin, engine, request.serviceVersion);
-    const service = new HostedService(plugin, engine, nodeId, resources, log, watch, failed);
-    gate.bind(service);
+    const service = new HostedService(plugin, engine, identity.nodeId, release, log, workWatch(plugin, node), failed);
+    gate.service = service;
+    gate.tx = service.counters.tx;
     return { request, service, capabilities: capabilitiesOf(container, plugin, engine) };
   } catch (error) {
-    resources.close();
+    release();
     rethrowViolation(error);
     if (error instanceof PluginError) throw error;
     throw new PluginError(
@@ -103,28 +124,29 @@ export function createInstance(
   }
 }
 
-/** The cleanup actions that run when an engine ends. */
-class Resources {
-  private readonly ends: (() => void)[] = [];
+/**
+ * Connects an engine's ring and timers to its state. They are created before the engine, and must do nothing after it has ended. Their
+ * callbacks run under the engine's error isolation.
+ */
+class ServiceGate implements RingGate {
+  service: HostedService | undefined;
+  tx: Float64Array = new Float64Array(0);
 
-  add(end: () => void): void {
-    this.ends.push(end);
+  get open(): boolean {
+    return this.service?.state === 'running';
   }
 
-  close(): void {
-    for (const end of this.ends.splice(0)) end();
+  run(callback: () => void, what = 'timer'): void {
+    this.service?.runCallback(what, callback);
   }
 }
 
-/** A container for a dry run of engine creation: its timers never fire, and it cannot reach the disk. */
-export function dryRunContainer(node: Container): Container {
-  const container = new Container({ parent: node });
-  const real = node.get(hostDependencies);
+/** For a dry run of engine creation: timers never fire, and the disk is out of reach. */
+export function dryRunOf(node: PluginEnvironment): PluginEnvironment {
   const idle: Timer = { running: false, start: () => undefined, stop: () => undefined };
-  const clock = { now: () => real.clock.now(), timer: () => idle };
-  const capabilities = { ...real.capabilities, disk: () => IDLE_DISK, recordDisk: () => IDLE_DISK };
-  container.bind(hostDependencies).toConstantValue({ ...real, clock, capabilities, entropy: { below: () => 0 } });
-  return container;
+  const clock = { now: () => node.clock.now(), timer: () => idle };
+  const capabilities = { ...node.capabilities, disk: () => IDLE_DISK, recordDisk: () => IDLE_DISK };
+  return { ...node, clock, capabilities, entropy: { below: () => 0 } };
 }
 
 /** Binds a plugin's capabilities in the node's container, for the plugins that require them. */
@@ -141,13 +163,16 @@ export function describePlugin(plugin: Plugin): string {
   return `${plugin.name} ${plugin.version}`;
 }
 
-/** Binds the node's own capabilities that the plugin requires. Those of other plugins are inherited from the node's container. */
-function bindCapabilities(node: Container, container: Container, plugin: Plugin, user: CapabilityUser): void {
-  const { capabilities = {} } = node.get(hostDependencies);
-  for (const name of plugin.requires ?? []) {
-    if (node.isBound(capability(name)) || !Object.hasOwn(capabilities, name)) continue;
-    container.bind(capability(name)).toConstantValue(capabilities[name]!(user));
+function inject(container: Container, module: NonNullable<Plugin['module']>, context: PluginContext): ServiceEngine {
+  for (const name of ['NodeId', 'Clock', 'Entropy', 'Store', 'Machine', 'Settings', 'Quorum'] as const) {
+    const field = (name[0]!.toLowerCase() + name.slice(1)) as Uncapitalize<typeof name>;
+    container.bind<unknown>(tokens[name]).toConstantValue(context[field]);
   }
+  container.bind(tokens.Logger).toConstantValue(context.log);
+  container.bind(tokens.ServiceRing).toConstantValue(context.ring);
+  container.bind(tokens.Context).toConstantValue(context);
+  container.load(module);
+  return container.get(tokens.ServiceEngine);
 }
 
 function capabilitiesOf(container: Container, plugin: Plugin, engine: ServiceEngine): Map<string, unknown> {
@@ -165,42 +190,20 @@ function capabilitiesOf(container: Container, plugin: Plugin, engine: ServiceEng
   return found;
 }
 
-function contextOf(
-  container: Container,
-  { plugin, replaced }: LoadRequest,
-  disk: ServiceDisk | undefined,
-): PluginContext {
+/** A plugin's own keys of the node's store: `NAME.KEY`, so that two plugins never share one. */
+function scopedStore(store: Store, name: string): Store {
   return {
-    nodeId: container.get(tokens.NodeId),
-    clock: container.get(tokens.Clock),
-    entropy: container.get(tokens.Entropy),
-    store: container.get(tokens.Store),
-    ...(disk && { disk }),
-    machine: container.get(tokens.Machine),
-    log: container.get(tokens.Logger),
-    ring: container.get(tokens.ServiceRing),
-    settings: container.get(tokens.Settings),
-    quorum: container.get(tokens.Quorum),
-    replaced,
-    capability: <T>(name: string): T => {
-      if (!plugin.requires?.includes(name)) {
-        throw new PluginError(
-          'PLUGIN_UNKNOWN_REQUIREMENT',
-          `plugin ${describePlugin(plugin)} uses capability "${name}" without requiring it: add it to requires.`,
-        );
-      }
-      return container.get(capability<T>(name));
-    },
-    service: <T>(name: string) =>
-      container.isBound(capability(name)) ? container.get(capability<T>(name)) : undefined,
+    load: (key) => store.load(`${name}.${key}`),
+    save: (key, bytes) => store.save(`${name}.${key}`, toBytes(bytes, 'a stored value')),
+    kept: (key) => store.kept?.(`${name}.${key}`) ?? 'yes',
   };
 }
 
-function clusterOf(node: Container, user: CapabilityUser): ClusterView {
+function clusterOf({ container: node, rules, capabilities }: PluginEnvironment, user: CapabilityUser): ClusterView {
   const service = capability<{ onReport?(listener: () => void): void }>('quorum');
   return {
-    rules: () => node.get(quorumRules)(),
-    peerStates: node.get(hostDependencies).capabilities?.['peerStates']?.(user) as ClusterView['peerStates'],
+    rules,
+    peerStates: capabilities?.['peerStates']?.(user) as ClusterView['peerStates'],
     followQuorum: (listener) => {
       let current: (() => void) | undefined = listener;
       user.onEnd(() => (current = undefined));

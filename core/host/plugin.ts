@@ -129,165 +129,129 @@ export function defineModule(load: (options: Parameters<ContainerModule['load']>
 const NAME = /^[a-z@][a-z0-9@/._-]*$/;
 export const SERVICE_NAME = /^[a-z][a-z0-9_-]{0,31}$/;
 const SDK_RANGE = /^\^?(\d+)(?:\.(\d+))?(?:\.\d+)?$/;
-const FIELDS = [
-  'name',
-  'version',
-  'sdk',
-  'service',
-  'requires',
-  'provides',
-  'ringExtensions',
-  'urgentProcesses',
-  'module',
-  'create',
-  'check',
-  'hostCheck',
-  'client',
-  'commands',
-  'monitoring',
+
+type Rule = readonly [wanted: string, holds: (value: unknown) => boolean];
+type Rules = Readonly<Record<string, Rule>>;
+
+const ofType = (type: string, wanted: string): Rule => [wanted, (value) => typeof value === type];
+const matching = (form: RegExp, wanted: string): Rule => [
+  wanted,
+  (text) => typeof text === 'string' && form.test(text),
 ];
-const METRIC_NAME = /^[a-z][a-z0-9_]*$/;
+const optional = ([wanted, holds]: Rule): Rule => [wanted, (value) => value === undefined || holds(value)];
+export const isRecord = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+const TEXT = ofType('string', 'a text');
+const FUNCTION = ofType('function', 'a function');
+const OBJECT = optional(['an object', isRecord]);
+const ARRAY = optional(['an array', Array.isArray]);
+const NAMES = optional(['an array of names', Array.isArray]);
+const SHORT_NAME = matching(SERVICE_NAME, 'up to 32 of a-z, 0-9, _ and -, a letter first');
+const UNIQUE_NAME = matching(/^[a-z][a-z0-9_]*$/, 'a unique name of a-z, 0-9 and _, a letter first');
+const FILE: Rule = [
+  "the URL of a file, like new URL('./file.js', import.meta.url)",
+  (value) => value instanceof URL && value.protocol === 'file:',
+];
+
+/** The fields that are checked after `sdk`, because another SDK may have other rules for them. */
+const MANIFEST: Rules = {
+  service: ['{ id, name }', isRecord],
+  requires: NAMES,
+  provides: NAMES,
+  ringExtensions: NAMES,
+  urgentProcesses: optional(ofType('boolean', 'true or false')),
+  module: optional([
+    'an inversify ContainerModule that binds tokens.ServiceEngine',
+    (module) => typeof Object(module).load === 'function',
+  ]),
+  create: optional(ofType('function', 'a function that creates the engine from its context')),
+  check: optional(ofType('function', 'a function that returns one line per problem')),
+  hostCheck: optional(FILE),
+  client: optional(ofType('function', 'a function that creates the client from a connection')),
+  commands: OBJECT,
+  monitoring: OBJECT,
+};
+const FIELDS = ['name', 'version', 'sdk', ...Object.keys(MANIFEST)];
+const MONITORING = {
+  status: optional(FUNCTION),
+  metrics: ARRAY,
+  lists: ARRAY,
+  operations: OBJECT,
+  page: optional(FILE),
+};
+const METRIC_TYPE = matching(/^(counter|gauge)$/, '"counter" or "gauge"');
+const COLUMNS: Rule = ['an array of texts', (list) => Array.isArray(list) && list.length > 0 && list.every(TEXT[1])];
+const ENTRIES = {
+  metrics: { name: UNIQUE_NAME, type: METRIC_TYPE, help: TEXT, samples: FUNCTION },
+  lists: { name: UNIQUE_NAME, title: TEXT, columns: COLUMNS, size: FUNCTION, entries: FUNCTION },
+};
 
 /** Checks that `value` is a manifest for this SDK, or throws a PluginError. `where`, the plugin's file or name, prefixes the message. */
 export function checkManifest(value: unknown, where: string): asserts value is Plugin {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+  if (!isRecord(value)) {
     throw new PluginError(
       'PLUGIN_NOT_A_PLUGIN',
       `${where}: ${describe(value)} is not a plugin. Export definePlugin({ name, version, sdk, service, create }) as the default.`,
     );
   }
-  const manifest = value as Partial<Record<keyof PluginManifest, unknown>>;
-  const bad = (field: string, found: unknown, wanted: string): PluginError =>
-    new PluginError('PLUGIN_BAD_MANIFEST', `${where}: ${field} is ${describe(found)}; give ${wanted}.`);
-
+  const manifest = value as unknown as PluginManifest;
+  const bad = (text: string): PluginError => new PluginError('PLUGIN_BAD_MANIFEST', `${where}: ${text}.`);
+  const check: Check = (field, found, [wanted, holds]) => {
+    if (!holds(found)) throw bad(`${field} is ${describe(found)}; give ${wanted}`);
+  };
   const unknown = Object.keys(value).find((key) => !FIELDS.includes(key));
-  if (unknown !== undefined) {
-    throw new PluginError(
-      'PLUGIN_BAD_MANIFEST',
-      `${where}: a manifest has no field "${unknown}"; its fields are ${FIELDS.join(', ')}.`,
-    );
-  }
-  if (typeof manifest.name !== 'string' || !NAME.test(manifest.name)) {
-    throw bad('name', manifest.name, 'the name of the package or folder, like "my-engine"');
-  }
-  if (typeof manifest.version !== 'string' || manifest.version === '') {
-    throw bad('version', manifest.version, 'the version of the plugin as text, like "1.0.0"');
-  }
+  if (unknown !== undefined) throw bad(`a manifest has no field "${unknown}"; its fields are ${FIELDS.join(', ')}`);
+  check('name', manifest.name, matching(NAME, 'the name of the package or folder, like "my-engine"'));
+  check('version', manifest.version, matching(/./s, 'the version of the plugin as text, like "1.0.0"'));
   checkSdk(manifest.sdk, `${where} (${manifest.name} ${manifest.version})`);
-  checkService(manifest.service, where, bad);
-  checkCapabilities('requires', manifest.requires, bad);
-  checkCapabilities('provides', manifest.provides, bad);
-  checkCapabilities('ringExtensions', manifest.ringExtensions, bad);
-  if (manifest.urgentProcesses !== undefined && typeof manifest.urgentProcesses !== 'boolean')
-    throw bad('urgentProcesses', manifest.urgentProcesses, 'true or false');
-  if ((manifest.module === undefined) === (manifest.create === undefined)) {
-    throw new PluginError(
-      'PLUGIN_BAD_MANIFEST',
-      `${where}: ${manifest.module ? 'both module and create are given' : 'neither module nor create is given'}; give one of them.`,
-    );
-  }
-  if (manifest.create !== undefined && typeof manifest.create !== 'function') {
-    throw bad('create', manifest.create, 'a function that creates the engine from its context');
-  }
-  if (manifest.module !== undefined && typeof (manifest.module as { load?: unknown }).load !== 'function') {
-    throw bad('module', manifest.module, 'an inversify ContainerModule that binds tokens.ServiceEngine');
-  }
-  if (manifest.check !== undefined && typeof manifest.check !== 'function') {
-    throw bad('check', manifest.check, 'a function that returns one line per problem');
-  }
-  if (manifest.client !== undefined && typeof manifest.client !== 'function') {
-    throw bad('client', manifest.client, 'a function that creates the client from a connection');
-  }
-  if (manifest.hostCheck !== undefined && !isFileUrl(manifest.hostCheck))
-    throw bad('hostCheck', manifest.hostCheck, FILE_URL);
-  checkCommands(manifest.commands, bad);
-  checkMonitoring(manifest.monitoring, bad);
-}
-
-type Bad = (field: string, found: unknown, wanted: string) => PluginError;
-
-function checkService(service: unknown, where: string, bad: Bad): void {
-  if (typeof service !== 'object' || service === null) throw bad('service', service, '{ id, name }');
-  const { id, name } = service as { id?: unknown; name?: unknown };
-  if (typeof name !== 'string' || !SERVICE_NAME.test(name)) {
-    throw bad('service.name', name, 'up to 32 of a-z, 0-9, _ and -, a letter first');
-  }
-  if (typeof id !== 'number' || !Number.isInteger(id) || id < 0 || id >= SERVICE_ID_LIMIT) {
+  checkFields('', manifest, MANIFEST, check);
+  const { service, module, create, commands = {}, monitoring = {} } = manifest;
+  check('service.name', service.name, SHORT_NAME);
+  if (!Number.isInteger(service.id) || service.id < 0 || service.id >= SERVICE_ID_LIMIT) {
     throw new PluginError(
       'PLUGIN_ID_OUT_OF_RANGE',
-      `${where}: service.id is ${describe(id)}; give a whole number from ${USER_SERVICE_IDS_TEXT} ` +
+      `${where}: service.id is ${describe(service.id)}; give a whole number from ${USER_SERVICE_IDS_TEXT} ` +
         'that no other service of the cluster has.',
     );
   }
-}
-
-function checkCapabilities(field: string, value: unknown, bad: Bad): void {
-  if (value === undefined) return;
-  if (!Array.isArray(value)) throw bad(field, value, 'an array of names');
-  value.forEach((entry: unknown, index) => {
-    if (typeof entry !== 'string' || entry === '') throw bad(`${field}[${index}]`, entry, 'a name');
-  });
-  if (new Set(value).size !== value.length) throw bad(field, value, 'every name once');
-}
-
-const FILE_URL = "the URL of a file, like new URL('./file.js', import.meta.url)";
-const isFileUrl = (value: unknown): boolean => value instanceof URL && value.protocol === 'file:';
-
-function recordOf(field: string, value: unknown = {}, bad: Bad): Record<string, unknown> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw bad(field, value, 'an object');
-  return value as Record<string, unknown>;
-}
-
-function checkCommands(commands: unknown, bad: Bad): void {
-  for (const [name, url] of Object.entries(recordOf('commands', commands, bad))) {
-    if (!SERVICE_NAME.test(name))
-      throw bad('a name in commands', name, 'up to 32 of a-z, 0-9, _ and -, a letter first');
-    if (!isFileUrl(url)) throw bad(`commands.${name}`, url, FILE_URL);
+  if (module && create) throw bad('both module and create are given; give one of them');
+  if (!module && !create) throw bad('neither module nor create is given; give one of them');
+  for (const field of ['requires', 'provides', 'ringExtensions'] as const) {
+    const names = manifest[field] ?? [];
+    names.forEach((name, index) => check(`${field}[${index}]`, name, matching(/./s, 'a name')));
+    check(field, names, ['every name once', () => new Set(names).size === names.length]);
   }
-}
-
-function checkMonitoring(monitoring: unknown, bad: Bad): void {
-  const { status, metrics = [], lists = [], operations, page, ...rest } = recordOf('monitoring', monitoring, bad);
-  if (Object.keys(rest).length > 0)
-    throw bad('monitoring', monitoring, 'only status, metrics, lists, operations and page');
-  if (status !== undefined && typeof status !== 'function') throw bad('monitoring.status', status, 'a function');
-  if (page !== undefined && !isFileUrl(page)) throw bad('monitoring.page', page, FILE_URL);
-  for (const [name, operation] of Object.entries(recordOf('monitoring.operations', operations, bad))) {
-    if (typeof operation !== 'function') throw bad(`monitoring.operations.${name}`, operation, 'a function');
+  for (const [name, url] of Object.entries(commands)) {
+    check('a name in commands', name, SHORT_NAME);
+    check(`commands.${name}`, url, FILE);
   }
-  checkLists(lists, bad);
-  if (!Array.isArray(metrics)) throw bad('monitoring.metrics', metrics, 'an array');
-  const names = new Set<string>();
-  metrics.forEach((metric: unknown, index) => {
-    const field = `monitoring.metrics[${index}]`;
-    const { name, type, help, samples } = recordOf(field, metric, bad);
-    if (typeof name !== 'string' || !METRIC_NAME.test(name) || names.has(name)) {
-      throw bad(`${field}.name`, name, 'a unique name of a-z, 0-9 and _, a letter first');
-    }
-    names.add(name);
-    if (type !== 'counter' && type !== 'gauge') throw bad(`${field}.type`, type, '"counter" or "gauge"');
-    if (typeof help !== 'string') throw bad(`${field}.help`, help, 'a text');
-    if (typeof samples !== 'function') throw bad(`${field}.samples`, samples, 'a function');
-  });
+  checkMonitoring(monitoring, check);
 }
 
-function checkLists(lists: unknown, bad: Bad): void {
-  if (!Array.isArray(lists)) throw bad('monitoring.lists', lists, 'an array');
-  const names = new Set<string>();
-  lists.forEach((list: unknown, index) => {
-    const field = `monitoring.lists[${index}]`;
-    const { name, title, columns, size, entries } = recordOf(field, list, bad);
-    if (typeof name !== 'string' || !METRIC_NAME.test(name) || names.has(name)) {
-      throw bad(`${field}.name`, name, 'a unique name of a-z, 0-9 and _, a letter first');
-    }
-    names.add(name);
-    if (typeof title !== 'string') throw bad(`${field}.title`, title, 'a text');
-    if (!Array.isArray(columns) || columns.length === 0 || columns.some((column) => typeof column !== 'string')) {
-      throw bad(`${field}.columns`, columns, 'an array of texts');
-    }
-    if (typeof size !== 'function') throw bad(`${field}.size`, size, 'a function');
-    if (typeof entries !== 'function') throw bad(`${field}.entries`, entries, 'a function');
-  });
+type Check = (field: string, found: unknown, rule: Rule) => void;
+
+function checkFields(prefix: string, fields: object = {}, rules: Rules, check: Check): void {
+  for (const [name, rule] of Object.entries(rules)) check(prefix + name, Reflect.get(fields, name), rule);
+}
+
+function checkMonitoring(monitoring: PluginMonitoring, check: Check): void {
+  const isKnown = Object.keys(monitoring).every((key) => Object.hasOwn(MONITORING, key));
+  check('monitoring', monitoring, ['only status, metrics, lists, operations and page', () => isKnown]);
+  checkFields('monitoring.', monitoring, MONITORING, check);
+  for (const [name, run] of Object.entries(monitoring.operations ?? {}))
+    check(`monitoring.operations.${name}`, run, FUNCTION);
+  for (const kind of ['lists', 'metrics'] as const) {
+    monitoring[kind]?.forEach((entry, index, all) => {
+      const field = `monitoring.${kind}[${index}]`;
+      check(field, entry, OBJECT);
+      checkFields(`${field}.`, entry, ENTRIES[kind], check);
+      check(`${field}.name`, entry.name, [
+        UNIQUE_NAME[0],
+        (name) => all.findIndex((one) => one.name === name) === index,
+      ]);
+    });
+  }
 }
 
 function checkSdk(sdk: unknown, where: string): void {

@@ -12,7 +12,6 @@ import type { QuorumRules } from './durability.js';
 import { PluginHost } from './plugin-host.js';
 import type { NodeIdentity } from './plugin-machine.js';
 import { Router } from './router.js';
-import { hostDependencies, quorumRules } from './tokens.js';
 
 export interface ServiceHostDependencies {
   /** Not started yet. Its owner starts it, and then the host. */
@@ -48,16 +47,8 @@ export class ServiceHost {
 
   constructor(dependencies: ServiceHostDependencies) {
     const { ring, clock, loggerOf, littleEndian } = dependencies;
-    const container = new Container();
-    container.bind(hostDependencies).toConstantValue(dependencies);
-    container.bind(quorumRules).toConstantValue(() => this.quorumRules(dependencies.nodes?.() ?? []));
     this.router = new Router(ring, clock, loggerOf('SERV'), littleEndian);
     this.hub = new ClientHub(this.router, ring);
-    this.plugins = new PluginHost(container, this.router, this.hub, loggerOf('SERV'), {
-      participantAdded: (participant) => this.sync.add(participant),
-      participantRemoved: (participant) => this.sync.remove(participant.id),
-      reformNeeded: () => this.reformWhenSettled(),
-    });
 
     // Before the synchronization engine, which begins its work at the same event.
     ring.onConfiguration((configuration) => {
@@ -76,7 +67,10 @@ export class ServiceHost {
       if (this.reformWanted) this.reformWhenSettled();
     };
     const logger = loggerOf('SYNC');
-    this.sync = new SyncEngine({ totem: ring, participants: [], logger, clock, littleEndian, onComplete });
+    this.sync = new SyncEngine({ totem: ring, logger, clock, littleEndian, onComplete });
+    const rules = (): QuorumRules => this.quorumRules(dependencies.nodes?.() ?? []);
+    const node = { ...dependencies, container: new Container(), router: this.router, rules };
+    this.plugins = new PluginHost(node, this.hub, this.sync, loggerOf('SERV'), () => this.reformWhenSettled());
     this.router.servicesOf = (nodeId) => this.sync.servicesOf(nodeId);
     this.reformTimer = clock.timer(() => ring.reform());
   }

@@ -3,20 +3,14 @@ import type { Clock } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
 import type { Logger } from '../base/logger.js';
 import type { Store } from '../base/store.js';
-import type { QuorumRules } from './durability.js';
 import type { PluginContext, PluginSettings, QuorumView } from './plugin.js';
 import type { PluginMachine } from './plugin-machine.js';
-import type { ServiceHostDependencies } from './service-host.js';
 import type { ServiceEngine, ServiceRing } from './service-engine.js';
 
 /** A token of inversify: the type is for the compiler only. `Symbol.for`, so that two copies of the SDK agree. */
 function token<T>(name: string): ServiceIdentifier<T> {
   return Symbol.for(`chorale:${name}`);
 }
-
-/** In the host's container, which is the parent of each plugin's container. */
-export const hostDependencies = token<ServiceHostDependencies>('HostDependencies');
-export const quorumRules = token<() => QuorumRules>('QuorumRules');
 
 /**
  * The injection tokens for a plugin's module. Each plugin gets its own instances: its timers end with it, and its log and ring are

@@ -14,38 +14,41 @@ export interface Carrier extends EventBuffer {
   attach(merging: RequestMerging | undefined): void;
   /** Advances to the next request and returns its length, NO_MESSAGE or BAD_MESSAGE. */
   next(): number;
-  /** The current request: its buffer, a view of that whole buffer, and its offset there. */
-  readonly bytes: Uint8Array;
-  readonly data: DataView;
-  readonly offset: number;
+  /** The memory of the current request. */
+  readonly request: RequestBuffer;
   /** The client can modify the current request at any time. */
   readonly shared: boolean;
   /** The number of the client's requests that were merged into the current one; 0 or missing if it is not such a list. */
   readonly merged?: number;
-  /** Keeps the current request readable until `done`, because it has to wait. */
-  keep(): void;
+  /** Keeps the current request readable until `done`, because it has to wait. Missing if it stays readable anyway. */
+  keep?(): void;
   /** Releases the memory of the current request. */
   done(): void;
   /** `next` may return a request. */
   readonly more: boolean;
   /** The number of unread requests, if known; Infinity if they are enough for a token visit. */
   readonly unread?: number;
-  /** The requests that the poller reported are not read now, and it will not report them again. */
-  postpone(): void;
+  /** The requests that the poller reported are not read now, and it will not report them again. Missing if `more` stays true anyway. */
+  postpone?(): void;
   /** Returns false, sending nothing, if the buffer is full. */
   respond(parts: readonly Uint8Array[]): boolean;
   /** Takes a FlowControl value. */
   setFlowControl(value: number): void;
   /** Set when the connection is broken, to the reason. */
   readonly fault: string | undefined;
-  /** Releases all resources, including files. */
+  /** Releases all resources. The caller removes the directory. */
   close(): void;
 }
 
-/** The daemon's receive buffer for datagram requests, shared by all connections. */
-export interface Scratch {
+/** A buffer, a view of all of it, and the offset of a request in it. */
+export interface RequestBuffer {
   readonly bytes: Uint8Array;
   readonly data: DataView;
+  readonly offset: number;
+}
+
+export function requestBuffer(bytes: Uint8Array): RequestBuffer {
+  return { bytes, data: new DataView(bytes.buffer), offset: 0 };
 }
 
 export interface CarrierOptions {
@@ -54,7 +57,8 @@ export interface CarrierOptions {
   readonly directory: string;
   /** The stream socket. */
   readonly socket: number;
-  readonly scratch: Scratch;
+  /** The daemon's receive buffer for datagram requests, shared by all connections. */
+  readonly scratch: RequestBuffer;
   /** In bytes. */
   readonly maxMessage: number;
   readonly uid: number;

@@ -32,6 +32,7 @@ export class RequestMerger {
   /** The last list, valid until the next `merge`. The buffer is allocated on first use, since most clients never have a backlog. */
   bytes = new Uint8Array(0);
   data = new DataView(this.bytes.buffer);
+  readonly offset = 0;
   length = 0;
 
   constructor(

@@ -25,8 +25,8 @@ export interface ConnectionHost {
   due(connection: Connection): void;
   /** Logs the reason and disconnects the client. The removal is deferred, because the node may be handling something. */
   drop(connection: Connection, why: string): void;
-  /** The service or the client has ended the connection: remove it. */
-  ended(connection: Connection): void;
+  /** The service or the client has ended the connection. */
+  remove(connection: Connection): void;
 }
 
 export interface ConnectionStatus extends ChannelLoad {
@@ -57,7 +57,6 @@ export class Connection implements ClientChannel {
   linger: NodeJS.Timeout | undefined;
   open = true;
   holdsGroup = false;
-  readonly load: ChannelLoad;
   private port: ClientPort | undefined;
   private carrier: Carrier | undefined;
   private readonly backlog: ClientBacklog;
@@ -71,7 +70,7 @@ export class Connection implements ClientChannel {
   private isRefused = false;
   /** The library is told to refuse multicasts, for that reason or because of the client's own backlog. */
   private lagging = false;
-  private readonly counts = { requests: 0, responses: 0, events: 0, sendRetries: 0, flowControl: 0 };
+  private readonly counts = { requests: 0, responses: 0, events: 0, sendRetries: 0, flowControlCount: 0 };
 
   constructor(
     private readonly host: ConnectionHost,
@@ -85,17 +84,11 @@ export class Connection implements ClientChannel {
       levelChanged: (level) => this.levelChanged(level),
       overflowed: (why) => host.drop(this, why),
     });
-    const { counts } = this;
+  }
+
+  get load(): ChannelLoad {
     const { responses, events } = this.backlog;
-    this.load = {
-      get queued() {
-        return responses.length + events.length;
-      },
-      get sendRetries() {
-        return counts.sendRetries;
-      },
-      receiveRetries: 0,
-    };
+    return { queued: responses.length + events.length, sendRetries: this.counts.sendRetries, receiveRetries: 0 };
   }
 
   /** Starts reading requests and flushes messages queued so far. Flow control is open until its next change. */
@@ -115,28 +108,15 @@ export class Connection implements ClientChannel {
   }
 
   get status(): ConnectionStatus {
-    const { counts, credentials, load } = this;
-    return {
-      service: this.service,
-      ...credentials,
-      procname: this.procname,
-      requests: counts.requests,
-      responses: counts.responses,
-      events: counts.events,
-      queued: load.queued,
-      sendRetries: load.sendRetries,
-      receiveRetries: load.receiveRetries,
-      queuedBytes: this.queuedBytes,
-      flowControl: this.flowControlWord,
-      flowControlCount: counts.flowControl,
-    };
+    const { service, credentials, procname, counts, load, queuedBytes } = this;
+    return { service, ...credentials, procname, ...counts, ...load, queuedBytes, flowControl: this.flowControlWord };
   }
 
   /** Handles pending requests up to the host's limit, and sets `ready` if more could be handled now. */
   serve(): void {
     this.ready = false;
     if (this.blocked) {
-      this.carrier?.postpone();
+      this.carrier?.postpone?.();
       return;
     }
     const limit = this.host.requestsAtOnce;
@@ -213,7 +193,7 @@ export class Connection implements ClientChannel {
     if (!this.open) return;
     this.port = undefined;
     this.flush();
-    this.host.ended(this);
+    this.host.remove(this);
   }
 
   cutOff(): void {
@@ -223,7 +203,7 @@ export class Connection implements ClientChannel {
 
   setFlowControl(value: number): void {
     if (value === this.flowControl) return;
-    if (value !== FlowControl.OPEN) this.counts.flowControl++;
+    if (value !== FlowControl.OPEN) this.counts.flowControlCount++;
     this.flowControl = value;
     this.carrier?.setFlowControl(this.flowControlWord);
     this.ready = this.carrier !== undefined && !this.blocked && (this.held >= 0 || this.carrier.more);
@@ -234,7 +214,7 @@ export class Connection implements ClientChannel {
   private applyThrottle(): void {
     const value = this.isRefused || this.backlog.throttle.isClosed;
     if (value === this.lagging) return;
-    if (value) this.counts.flowControl++;
+    if (value) this.counts.flowControlCount++;
     this.lagging = value;
     this.carrier?.setFlowControl(this.flowControlWord);
   }
@@ -249,7 +229,7 @@ export class Connection implements ClientChannel {
     const { carrier, counts, backlog } = this;
     const { responses } = backlog;
     if (!this.open || this.cut || carrier === undefined) return true;
-    while (responses.length > 0 && carrier.respond([responses.first])) responses.shift();
+    if (responses.length > 0) responses.flush({ event: carrier.respond.bind(carrier), readMark: 0 });
     if (responses.length > 0) counts.sendRetries++;
     if (backlog.flush(carrier, performance.now())) this.holdsGroup = false;
     if (backlog.events.length > 0) counts.sendRetries++;
@@ -286,8 +266,9 @@ export class Connection implements ClientChannel {
       this.host.drop(this, 'its request is malformed: it has corrupted the shared memory');
       return false;
     }
-    if (length >= REQUEST_HEADER_BYTES && carrier.data.getInt32(carrier.offset, true) === DISCONNECT) {
-      this.host.ended(this);
+    const { data, offset } = carrier.request;
+    if (length >= REQUEST_HEADER_BYTES && data.getInt32(offset, true) === DISCONNECT) {
+      this.host.remove(this);
       return false;
     }
     this.counts.requests += carrier.merged || 1;
@@ -302,7 +283,8 @@ export class Connection implements ClientChannel {
     const carrier = this.carrier!;
     this.resumed = false;
     host.handling = true;
-    const done = this.port!.request(carrier.bytes, carrier.data, carrier.offset, length, carrier.shared);
+    const { bytes, data, offset } = carrier.request;
+    const done = this.port!.request(bytes, data, offset, length, carrier.shared);
     host.handling = false;
     // The request may have closed the connection and unmapped its memory.
     if (!this.open) return;
@@ -311,7 +293,7 @@ export class Connection implements ClientChannel {
       carrier.done();
     } else if (this.held < 0) {
       this.held = length;
-      carrier.keep();
+      carrier.keep?.();
     }
   }
 

@@ -11,7 +11,7 @@ const EAGAIN = -11;
 
 interface Pending {
   readonly service: string;
-  readonly since: number;
+  readonly timer: NodeJS.Timeout;
   readonly request: Uint8Array;
   got: number;
   credentials: Credentials | undefined;
@@ -27,7 +27,6 @@ export interface ConnectionRequest {
 export class Handshakes {
   /** In order of arrival. */
   private readonly pending = new Map<number, Pending>();
-  private timer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly poller: NativeIpcPoller,
@@ -36,23 +35,20 @@ export class Handshakes {
     private readonly requested: (socket: number, request: ConnectionRequest) => void,
   ) {}
 
-  has(socket: number): boolean {
-    return this.pending.has(socket);
-  }
-
   begin(socket: number, service: string): void {
     if (this.pending.size >= MAX_PENDING) {
       this.giveUp(this.pending.keys().next().value!, `${MAX_PENDING} other handshakes are pending`);
     }
     const request = new Uint8Array(CONNECTION_REQUEST_BYTES);
-    this.pending.set(socket, { service, since: performance.now(), request, got: 0, credentials: undefined });
-    this.timer ??= setInterval(() => this.expire(), TIMEOUT_MS / 4);
+    const timer = setTimeout(() => this.giveUp(socket, `${TIMEOUT_MS / 1000} s timeout`), TIMEOUT_MS);
+    this.pending.set(socket, { service, timer, request, got: 0, credentials: undefined });
     this.read(socket);
   }
 
-  /** Reads the available bytes. Closes the socket if the client has disconnected, or sent something other than a request. */
+  /** Reads the available bytes of a pending handshake. Closes the socket if the client has disconnected, or sent something other than a request. */
   read(socket: number): void {
-    const pending = this.pending.get(socket)!;
+    const pending = this.pending.get(socket);
+    if (pending === undefined) return;
     while (pending.got < CONNECTION_REQUEST_BYTES) {
       const got = this.poller.receive(socket, pending.request.subarray(pending.got));
       if (got === EAGAIN) return;
@@ -74,16 +70,9 @@ export class Handshakes {
     for (const [socket, one] of this.pending) if (one.service === service) this.giveUp(socket);
   }
 
-  close(): void {
-    for (const socket of this.pending.keys()) this.giveUp(socket);
-    clearInterval(this.timer);
-  }
-
   private forget(socket: number): void {
+    clearTimeout(this.pending.get(socket)!.timer);
     this.pending.delete(socket);
-    if (this.pending.size > 0) return;
-    clearInterval(this.timer);
-    this.timer = undefined;
   }
 
   private giveUp(socket: number, why?: string): void {
@@ -96,12 +85,5 @@ export class Handshakes {
     }
     this.forget(socket);
     this.poller.closeSocket(socket);
-  }
-
-  private expire(): void {
-    const now = performance.now();
-    for (const [socket, { since }] of this.pending) {
-      if (now - since >= TIMEOUT_MS) this.giveUp(socket, `${TIMEOUT_MS / 1000} s timeout`);
-    }
   }
 }

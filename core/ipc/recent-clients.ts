@@ -2,12 +2,6 @@ import type { Cpus } from '../platform/cpus.js';
 import type { Connection } from './connection.js';
 import { FloodPauses } from './flood-pauses.js';
 
-export interface RecentClientsHost {
-  serve(connection: Connection): void;
-  /** Called after serving, since the send queue may have grown. */
-  served(): void;
-}
-
 /** Empty polls after which a client is left to the poller. */
 const MAX_EMPTY_POLLS = 64;
 const MAX_RECENT = 64;
@@ -20,7 +14,7 @@ export class RecentClients {
 
   /** `cpus` is given if the daemon has a higher scheduling priority than its clients. */
   constructor(
-    private readonly host: RecentClientsHost,
+    private readonly serveOne: (connection: Connection) => void,
     cpus?: Cpus,
   ) {
     this.pauses = cpus && new FloodPauses(cpus, () => this.maxUnread);
@@ -40,18 +34,18 @@ export class RecentClients {
     this.emptyPolls.delete(connection);
   }
 
-  /** Serves the requests that are already in shared memory, so that their messages leave with a token that may have just arrived. */
-  serve(): void {
+  /** Serves the requests that are already in shared memory, so that their messages leave with a token that may have just arrived. False: there were none. */
+  serve(): boolean {
     let served = false;
     for (const [connection, emptyPolls] of this.emptyPolls) {
       if (connection.hasRequest) {
         this.emptyPolls.set(connection, 0);
-        this.host.serve(connection);
+        this.serveOne(connection);
         served = true;
       } else if (emptyPolls < MAX_EMPTY_POLLS) this.emptyPolls.set(connection, emptyPolls + 1);
       else this.emptyPolls.delete(connection);
     }
-    if (served) this.host.served();
+    return served;
   }
 
   private get maxUnread(): number {

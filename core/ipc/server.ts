@@ -14,7 +14,8 @@ import { descriptorLimit, errnoOf, grantedSize, procnameOf } from './admission.j
 import { mayConnect } from './authorization.js';
 import type { AuthorizationRules } from './authorization.js';
 import { Wakeups } from '../protocol/libqb/wakeups.js';
-import type { Carrier, CarrierOptions, Scratch } from './carrier.js';
+import { requestBuffer } from './carrier.js';
+import type { Carrier } from './carrier.js';
 import { removeDeadSocket } from '../platform/dead-socket.js';
 import { Backlogs } from './backlogs.js';
 import { Connection } from './connection.js';
@@ -69,7 +70,6 @@ const SPARE_MEMORY = 1 / 50;
 const RETRY_MS = 1;
 
 interface Entry {
-  readonly connection: Connection;
   readonly directory: string;
   /** The sockets registered with the poller. */
   readonly sockets: readonly number[];
@@ -81,16 +81,6 @@ interface Listening {
   readonly name: string;
 }
 
-export interface LibqbCounters {
-  /** Connections accepted and closed. */
-  accepted: number;
-  closed: number;
-  /** The log names each refused client. */
-  refused: number;
-  /** Clients disconnected for misbehaving. */
-  dropped: number;
-}
-
 /**
  * The libqb IPC server: a listening socket for each service, and the connections of programs that use Corosync's client libraries. One
  * wake-up of the poller handles all clients with requests; one native call at its end wakes all clients with new messages.
@@ -98,8 +88,9 @@ export interface LibqbCounters {
 export class LibqbServer implements ConnectionHost {
   handling = false;
   readonly pool: BacklogPool;
-  readonly counters: LibqbCounters = { accepted: 0, closed: 0, refused: 0, dropped: 0 };
-  private readonly scratch: Scratch;
+  /** Counts connections. The log names each `refused` client; a `dropped` one was disconnected for misbehaving. */
+  readonly counters = { accepted: 0, closed: 0, refused: 0, dropped: 0 };
+  private readonly scratch = requestBuffer(new Uint8Array(MAX_CLIENT_MESSAGE_BYTES));
   private readonly native = loadNative();
   private readonly poller: NativeIpcPoller;
   private readonly wakeups: Wakeups;
@@ -111,7 +102,7 @@ export class LibqbServer implements ConnectionHost {
   private readonly rate = new RateControl();
   private readonly listening = new Map<number, Listening>();
   /** By each of a connection's sockets. */
-  private readonly bySocket = new Map<number, Entry>();
+  private readonly bySocket = new Map<number, Connection>();
   private readonly connections = new Map<Connection, Entry>();
   private readonly backlogs: Backlogs<Connection>;
   private readonly ready = new Set<Connection>();
@@ -124,18 +115,10 @@ export class LibqbServer implements ConnectionHost {
 
   constructor(private readonly options: LibqbServerOptions) {
     this.pool = new BacklogPool(options);
-    const bytes = new Uint8Array(MAX_CLIENT_MESSAGE_BYTES);
-    this.scratch = { bytes, data: new DataView(bytes.buffer) };
     this.poller = new this.native.IpcPoller((count) => this.wake(count));
     this.wakeups = new Wakeups(this.poller);
     this.backlogs = new Backlogs(this.wakeups.flush, options.cpus);
-    this.recent = new RecentClients(
-      {
-        serve: (connection) => this.serve(connection),
-        served: () => this.updateLevel(),
-      },
-      options.cpus,
-    );
+    this.recent = new RecentClients((connection) => this.serve(connection), options.cpus);
     this.handshakes = new Handshakes(
       this.poller,
       (text) => this.options.log.log('warning', text),
@@ -179,7 +162,6 @@ export class LibqbServer implements ConnectionHost {
     this.closed = true;
     for (const connection of this.connections.keys()) this.remove(connection);
     for (const { service } of [...this.listening.values()]) this.withdraw(service);
-    this.handshakes.close();
     this.turns.close();
     this.backlogs.close();
     clearTimeout(this.recheck);
@@ -190,7 +172,7 @@ export class LibqbServer implements ConnectionHost {
   serveEarly(): void {
     this.backlogs.pauseForReaders();
     this.recent.pauseForFlood();
-    this.recent.serve();
+    if (this.recent.serve()) this.updateLevel();
   }
 
   get requestsAtOnce(): number {
@@ -212,10 +194,6 @@ export class LibqbServer implements ConnectionHost {
     this.options.log.log('warning', `${connection.name} is disconnected: ${why}`);
     connection.cutOff();
     this.turns.add(connection.socket, connection);
-  }
-
-  ended(connection: Connection): void {
-    this.remove(connection);
   }
 
   private listen(service: string, name: string): number {
@@ -272,11 +250,11 @@ export class LibqbServer implements ConnectionHost {
     for (let i = 0; i < count && !this.closed; i++) {
       const socket = ready[i * READY_FIELDS]!;
       const what = ready[i * READY_FIELDS + 1]!;
-      const entry = this.bySocket.get(socket);
-      if (entry !== undefined) this.handleReady(entry.connection, socket, what);
+      const connection = this.bySocket.get(socket);
+      if (connection !== undefined) this.handleReady(connection, socket, what);
       else if (this.listening.has(socket)) this.accept(socket);
-      else if (this.handshakes.has(socket)) this.handshakes.read(socket);
-      const gone = entry === undefined && (what & IPC_READY.HUNG_UP) !== 0;
+      else this.handshakes.read(socket);
+      const gone = connection === undefined && (what & IPC_READY.HUNG_UP) !== 0;
       if (gone && this.turns.remove(socket)) this.poller.closeSocket(socket);
     }
     this.updateLevel();
@@ -289,13 +267,9 @@ export class LibqbServer implements ConnectionHost {
     this.serve(connection);
   }
 
+  /** Serves a round, and schedules another if requests remain. A disconnected client is removed once it has none or cannot be served. */
   private serve(connection: Connection): void {
     connection.serve();
-    this.scheduleNext(connection);
-  }
-
-  /** Schedules another round if requests remain. A disconnected client is removed once it has none or cannot be served. */
-  private scheduleNext(connection: Connection): void {
     if (!connection.open) return;
     if (connection.dying && !connection.ready && connection.hasUnsentMulticasts) {
       connection.linger ??= setTimeout(() => this.drop(connection, LOST_MULTICASTS), LINGER_MS);
@@ -320,8 +294,7 @@ export class LibqbServer implements ConnectionHost {
     for (const connection of this.ready) {
       if (left-- === 0) break;
       this.ready.delete(connection);
-      if (!connection.open) continue;
-      this.serve(connection);
+      if (connection.open) this.serve(connection);
     }
     this.updateLevel();
   };
@@ -369,7 +342,8 @@ export class LibqbServer implements ConnectionHost {
       port = gate.open(service, credentials, connection);
       directory = makeDirectory(credentials.pid, this.poller.descriptor(socket));
       const own = { service, directory, socket, maxMessage: grantedSize(maxMessage), scratch: this.scratch };
-      carrier = this.carrier({ ...own, ...credentials });
+      const Type = this.options.type === 'socket' ? SocketCarrier : ShmCarrier;
+      carrier = new Type(this.native, this.poller, { ...own, ...credentials }, this.wakeups);
       if (this.poller.send(socket, writeConnectionResponse(carrier.offer)) !== CONNECTION_RESPONSE_BYTES) {
         throw new Error('the client has disconnected');
       }
@@ -386,9 +360,8 @@ export class LibqbServer implements ConnectionHost {
       return;
     }
     const sockets = [socket, ...(carrier instanceof SocketCarrier ? carrier.sockets : [])];
-    const entry = { connection, directory, sockets };
-    this.connections.set(connection, entry);
-    for (const one of sockets) this.bySocket.set(one, entry);
+    this.connections.set(connection, { directory, sockets });
+    for (const one of sockets) this.bySocket.set(one, connection);
     this.counters.accepted++;
     connection.attach(port, carrier);
   }
@@ -413,12 +386,6 @@ export class LibqbServer implements ConnectionHost {
     }
   }
 
-  private carrier(options: CarrierOptions): Carrier {
-    return this.options.type === 'socket'
-      ? new SocketCarrier(this.native, this.poller, options)
-      : new ShmCarrier(this.native, this.poller, this.wakeups, options);
-  }
-
   private refuse(socket: number, error: unknown): void {
     this.counters.refused++;
     const offer = { type: ConnectionType.SOCKET, maxMessage: 0, request: '', response: '', event: '' };
@@ -426,7 +393,7 @@ export class LibqbServer implements ConnectionHost {
     this.poller.closeSocket(socket);
   }
 
-  private remove(connection: Connection): void {
+  remove(connection: Connection): void {
     const entry = this.connections.get(connection);
     // Its service ended it before it was admitted.
     if (entry === undefined) return;

@@ -9,7 +9,7 @@ import { expandEvents, RequestMerger } from './chunk-lists.js';
 import { ConnectionType } from '../protocol/libqb/handshake.js';
 import type { ConnectionResponse } from '../protocol/libqb/handshake.js';
 import { BAD_CHUNK, RingReader, RingWriter } from '../protocol/libqb/ring.js';
-import { RingFiles, mapRings } from '../protocol/libqb/ring-files.js';
+import { ConnectionRings, RingFiles } from '../protocol/libqb/ring-files.js';
 import type { EventList, RequestMerging } from '../protocol/list.js';
 
 /** Maximum size of an event into which consecutive events are merged. */
@@ -22,9 +22,7 @@ const FULL_BATCH_BYTES = 200 * 1024;
 export class ShmCarrier implements Carrier {
   readonly offer: ConnectionResponse;
   merged = 0;
-  private readonly requests: RingFiles;
-  private readonly responses: RingFiles;
-  private readonly events: RingFiles;
+  private readonly rings: ConnectionRings;
   private readonly reader: RingReader;
   private readonly responder: RingWriter;
   private readonly eventer: RingWriter;
@@ -37,28 +35,28 @@ export class ShmCarrier implements Carrier {
   constructor(
     private readonly native: NativeAddon,
     private readonly poller: NativeIpcPoller,
-    private readonly wakeups: Wakeups,
     options: CarrierOptions,
+    private readonly wakeups: Wakeups,
   ) {
     const { directory, service, maxMessage, uid, gid } = options;
     const pathOf = (kind: string): string => join(directory, `qb-${kind}-${service}`);
     const paths = { request: pathOf('request'), response: pathOf('response'), event: pathOf('event') };
     this.offer = { error: 0, type: ConnectionType.SHM, maxMessage, ...paths };
-    [this.requests, this.responses, this.events] = mapRings((kind) =>
+    this.rings = new ConnectionRings((kind) =>
       RingFiles.create(native, paths[kind], { maxMessage, uid, gid, forClientsMessages: kind === 'request' }),
     );
-    this.reader = new RingReader(this.requests);
-    this.responder = new RingWriter(this.responses);
-    this.eventer = new RingWriter(this.events);
+    this.reader = new RingReader(this.rings.requests);
+    this.responder = new RingWriter(this.rings.responses);
+    this.eventer = new RingWriter(this.rings.events);
     this.wakeup = new PeerWakeup(options.socket);
   }
 
   attach(merging: RequestMerging | undefined): void {
     this.merger = merging && new RequestMerger(this.native, merging);
     this.poller.attach(this.wakeup.socket, {
-      loud: this.events.semaphore,
-      quiet: this.responses.semaphore,
-      watched: this.requests.semaphore,
+      loud: this.rings.events.semaphore,
+      quiet: this.rings.responses.semaphore,
+      watched: this.rings.requests.semaphore,
     });
   }
 
@@ -68,31 +66,15 @@ export class ShmCarrier implements Carrier {
     if (!this.opened) this.open();
     if (reader.peek(this.offer.maxMessage) === BAD_CHUNK) return BAD_MESSAGE;
     this.merged = this.merger?.merge(reader) ?? 0;
-    return this.current.length;
+    return this.request.length;
   }
 
-  private get current(): RingReader | RequestMerger {
+  get request(): RingReader | RequestMerger {
     return this.shared ? this.reader : this.merger!;
   }
 
   get shared(): boolean {
     return this.merged === 0;
-  }
-
-  get bytes(): Uint8Array {
-    return this.current.bytes;
-  }
-
-  get data(): DataView {
-    return this.current.data;
-  }
-
-  get offset(): number {
-    return this.shared ? this.reader.offset : 0;
-  }
-
-  keep(): void {
-    // The request stays in the ring buffer or in the merger.
   }
 
   done(): void {
@@ -106,10 +88,6 @@ export class ShmCarrier implements Carrier {
   get unread(): number {
     const { waiting } = this.reader;
     return waiting > 1 && this.reader.waitingBytes >= FULL_BATCH_BYTES ? Infinity : waiting;
-  }
-
-  postpone(): void {
-    // `more` remains true.
   }
 
   respond(parts: readonly Uint8Array[]): boolean {
@@ -137,26 +115,22 @@ export class ShmCarrier implements Carrier {
   }
 
   setFlowControl(value: number): void {
-    this.requests.flowControl = value;
+    this.rings.requests.flowControl = value;
   }
 
   get fault(): string | undefined {
-    if (this.responder.broken || this.eventer.broken) return 'its read pointer is outside the ring';
-    const cut = this.requests.faulted || this.responses.faulted || this.events.faulted;
-    return cut ? 'it truncated a shared memory file' : undefined;
+    return this.rings.fault(this.responder.broken || this.eventer.broken);
   }
 
   close(): void {
     // Notify the client of the messages written before the close.
     this.wakeups.flush();
-    this.responses.close();
-    this.events.close();
-    this.requests.close();
+    this.rings.close();
   }
 
   private open(): void {
     this.opened = true;
-    this.responses.trim();
-    this.events.trim();
+    this.rings.responses.trim();
+    this.rings.events.trim();
   }
 }

@@ -1,12 +1,10 @@
-import { unlinkSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
-import { attempt } from '../base/errors.js';
 import { CONTROL_BYTES, ControlWord } from '../protocol/libqb/layout.js';
 import type { NativeAddon } from '../platform/native.js';
 import type { NativeIpcPoller, NativeSharedMemory } from '../platform/native-ipc.js';
-import { BAD_MESSAGE, NO_MESSAGE } from './carrier.js';
-import type { Carrier, CarrierOptions, Scratch } from './carrier.js';
+import { BAD_MESSAGE, NO_MESSAGE, requestBuffer } from './carrier.js';
+import type { Carrier, CarrierOptions, RequestBuffer } from './carrier.js';
 import { ConnectionType } from '../protocol/libqb/handshake.js';
 import type { ConnectionResponse } from '../protocol/libqb/handshake.js';
 
@@ -46,16 +44,14 @@ export class SocketCarrier implements Carrier {
   readonly offer: ConnectionResponse;
   fault: string | undefined;
   more = false;
-  readonly offset = 0;
+  request: RequestBuffer;
   readonly shared = false;
   /** The sockets registered with the poller. */
-  readonly sockets: readonly number[];
-  /** The current request's length, and its copy if it has to wait. */
+  readonly sockets: number[] = [];
+  /** The current request's length. */
   private length = 0;
-  private kept: Scratch | undefined;
   private readonly control: NativeSharedMemory;
   private readonly words: Int32Array;
-  private readonly path: string;
   private readonly requests: DatagramEnd;
   private readonly events: DatagramEnd;
 
@@ -66,32 +62,21 @@ export class SocketCarrier implements Carrier {
   ) {
     const { directory, service, maxMessage, uid, gid } = options;
     const base = join(directory, `qb-${service}`);
-    this.path = join(directory, `qb-control-${service}`);
-    this.control = new native.SharedMemory(this.path, CONTROL_BYTES, { create: true, uid, gid });
+    const path = join(directory, `qb-control-${service}`);
+    this.control = new native.SharedMemory(path, CONTROL_BYTES, { create: true, uid, gid });
     this.words = new Int32Array(this.control.buffer);
+    this.request = options.scratch;
     try {
       this.requests = new DatagramEnd(poller, `${base}-request`, `${base}-response`, maxMessage);
-    } catch (error) {
-      this.control.close();
-      throw error;
-    }
-    try {
+      this.sockets.push(this.requests.socket);
       this.events = new DatagramEnd(poller, `${base}-event-tx`, `${base}-event`, maxMessage);
+      this.sockets.push(this.events.socket);
     } catch (error) {
-      this.control.close();
-      poller.closeSocket(this.requests.socket);
+      this.close();
       throw error;
     }
     poller.passCredentials(this.requests.socket, true);
-    this.sockets = [this.requests.socket, this.events.socket];
-    this.offer = {
-      error: 0,
-      type: ConnectionType.SOCKET,
-      maxMessage,
-      request: this.path,
-      response: base,
-      event: '',
-    };
+    this.offer = { error: 0, type: ConnectionType.SOCKET, maxMessage, request: path, response: base, event: '' };
   }
 
   /** The stream socket only signals the client's disconnect. */
@@ -114,22 +99,13 @@ export class SocketCarrier implements Carrier {
     }
   }
 
-  get bytes(): Uint8Array {
-    return (this.kept ?? this.options.scratch).bytes;
-  }
-
-  get data(): DataView {
-    return (this.kept ?? this.options.scratch).data;
-  }
-
   /** Copies the request, because other connections reuse the scratch buffer. */
   keep(): void {
-    const bytes = this.options.scratch.bytes.slice(0, this.length);
-    this.kept = { bytes, data: new DataView(bytes.buffer) };
+    this.request = requestBuffer(this.request.bytes.slice(0, this.length));
   }
 
   done(): void {
-    this.kept = undefined;
+    this.request = this.options.scratch;
   }
 
   postpone(): void {
@@ -154,8 +130,6 @@ export class SocketCarrier implements Carrier {
 
   close(): void {
     for (const socket of this.sockets) this.poller.closeSocket(socket);
-    // The client removes it too.
-    attempt(() => unlinkSync(this.path));
     this.control.close();
   }
 

@@ -1,11 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { SEVERITIES } from '../base/logger.js';
 import type { Severity } from '../base/logger.js';
-import type { LogEntry, PlacedEntry } from './entry.js';
-import { parseRecord, RecordReader } from './records.js';
-
-/** Receives warnings about a log that can still be read. */
-export type Notice = (text: string) => void;
+import type { PlacedEntry } from './entry.js';
+import { parseRecord, recordReader } from './records.js';
 
 const DAY_MS = 86_400_000;
 const MONTHS = 'JanFebMarAprMayJunJulAugSepOctNovDec';
@@ -15,34 +12,27 @@ const LOG_LINE = new RegExp(
   String.raw`^([A-Z][a-z]{2}) +(\d+) (\d\d):(\d\d):(\d\d)(?:\.(\d{3}))? \[\d+\] (\S+) \S+ (${SEVERITIES.join('|')}) +\[(.{3,}?) *\] (.*)$`,
 );
 
-/** Reads a blackbox file, or the output of `chorale log --json`: one record per line. */
-export function recordFile(path: string, lines: AsyncIterable<string>, notice: Notice): AsyncGenerator<PlacedEntry> {
-  const reader = new RecordReader(path);
-  return entriesOf(path, lines, notice, (line) => {
-    const record = parseRecord(line);
-    return record && reader.read(record);
-  });
-}
+type LineReader = (line: string) => PlacedEntry | undefined;
 
-/** A log file of choraled or of Corosync. */
-export async function* logFile(
-  path: string,
-  lines: AsyncIterable<string>,
-  notice: Notice,
-): AsyncGenerator<PlacedEntry> {
+/**
+ * The reader for a file that begins with this text: a blackbox file or the output of `chorale log --json`, with one record per line,
+ * or a log file of choraled or of Corosync. Undefined for any other file.
+ */
+export async function lineReader(path: string, begin: string): Promise<LineReader | undefined> {
+  if (begin.startsWith('{')) {
+    const read = recordReader(path);
+    return (line) => {
+      const record = parseRecord(line);
+      return record && read(record);
+    };
+  }
+  if (!begin.split(/\r?\n/).some((line) => LOG_LINE.test(line))) return undefined;
   const writtenMs = (await stat(path)).mtimeMs;
-  yield* entriesOf(path, lines, notice, (line) => {
-    const entry = parseLogLine(line, path, writtenMs);
-    return entry && { entry };
-  });
-}
-
-export function isLogLine(line: string): boolean {
-  return LOG_LINE.test(line);
+  return (line) => parseLogLine(line, path, writtenMs);
 }
 
 /** @param writtenMs the file's modification time, which supplies the year that its lines lack */
-export function parseLogLine(line: string, source: string, writtenMs: number): LogEntry | undefined {
+function parseLogLine(line: string, source: string, writtenMs: number): PlacedEntry | undefined {
   const match = LOG_LINE.exec(line);
   if (match === null) return undefined;
   const month = match[1];
@@ -53,15 +43,15 @@ export function parseLogLine(line: string, source: string, writtenMs: number): L
   const timeIn = (year: number): number => new Date(year, monthIndex, day, ...time).getTime();
   const year = new Date(writtenMs).getFullYear();
   const timeMs = timeIn(year) > writtenMs + DAY_MS ? timeIn(year - 1) : timeIn(year);
-  return { timeMs, severity: severity as Severity, subsystem: subsystem!, text: text!, host: host!, source };
+  return { entry: { timeMs, severity: severity as Severity, subsystem: subsystem!, text: text!, host: host!, source } };
 }
 
 /** Skips lines that cannot be parsed, and reports them at the end. */
-async function* entriesOf(
+export async function* entriesOf(
   path: string,
   lines: AsyncIterable<string>,
-  notice: Notice,
-  read: (line: string) => PlacedEntry | undefined,
+  notice: ((text: string) => void) | undefined,
+  read: LineReader,
 ): AsyncGenerator<PlacedEntry> {
   let number = 0;
   let damaged = 0;
@@ -70,14 +60,10 @@ async function* entriesOf(
     number++;
     if (text === '') continue;
     const entry = read(text);
-    if (entry !== undefined) {
-      yield entry;
-      continue;
-    }
-    damaged++;
-    first ||= number;
+    if (entry !== undefined) yield entry;
+    else if (damaged++ === 0) first = number;
   }
   if (damaged === 0) return;
   const what = damaged === 1 ? `line ${first} is` : `${damaged} lines, the first of them line ${first}, are`;
-  notice(`${path}: ${what} damaged or not in log format, and skipped`);
+  notice?.(`${path}: ${what} damaged or not in log format, and skipped`);
 }

@@ -7,7 +7,7 @@ import { instancePath } from '../protocol/socket-path.js';
 import { daemonLog } from './daemon-log.js';
 import { LogError } from './entry.js';
 import type { LogEntry, PlacedEntry } from './entry.js';
-import { isLogLine, logFile, recordFile } from './file-log.js';
+import { entriesOf, lineReader } from './file-log.js';
 import { merge, placed } from './merge.js';
 import { openText } from './text-lines.js';
 import type { TextSource } from './text-lines.js';
@@ -46,66 +46,43 @@ export async function* readLog(logs: readonly string[] = [], options: ReadLogOpt
   if (options.follow !== undefined && sources.length > 1) {
     throw new LogError('only one log can be followed: leave the others out');
   }
-  const opened = await Promise.all(sources.map(openLog));
-  if (options.follow !== undefined && !opened[0]!.isDaemon) {
-    throw new LogError(`${sources[0]!} cannot be followed: only the log of a running daemon can`);
-  }
+  const opened = await Promise.all(sources.map((path) => openLog(path, options)));
   const wanted = filterOf(options);
   // Lines before the first ring are held back only if there is another log to merge them with.
   const entries =
-    opened.length === 1
-      ? only(opened[0]!.read(options), wanted)
-      : merge(opened.map(({ read }) => only(placed(read(options)), wanted)));
+    opened.length === 1 ? only(opened[0]!, wanted) : merge(opened.map((log) => only(placed(log), wanted)));
   for await (const { entry } of entries) yield entry;
-}
-
-/** Reads the entries of a log. Can be called once. */
-type Reader = (options: ReadLogOptions) => AsyncIterable<PlacedEntry>;
-
-interface Log {
-  readonly isDaemon: boolean;
-  readonly read: Reader;
 }
 
 const RECORDING = 'chorale flight';
 
 /** Detects the type of a log. Rejects with a LogError if the path is not a log. */
-async function openLog(path: string): Promise<Log> {
+async function openLog(path: string, options: ReadLogOptions): Promise<AsyncIterable<PlacedEntry>> {
+  const daemon = daemonLog(path, options);
   let text: TextSource;
   try {
     const about = await stat(path);
-    if (about.isSocket()) return daemonAt(path);
+    if (about.isSocket()) return daemon;
     if (!about.isFile() && !about.isFIFO()) throw new Error('it is not a file');
     text = await openText(path);
   } catch (error) {
     // The client has a better error message for a missing daemon socket.
-    if (path.endsWith('.sock')) return daemonAt(path);
+    if (path.endsWith('.sock')) return daemon;
     throw new LogError(`${path} cannot be read: ${messageOf(error)}; name a file or socket that you may read`, {
       cause: error,
     });
   }
   const { begin, lines } = text;
-  const file = (read: Reader): Log => ({ isDaemon: false, read });
-  const silent = (): void => undefined;
-  if (begin.startsWith('{')) return file(({ notice = silent }) => recordFile(path, lines, notice));
-  if (begin.split(/\r?\n/).some(isLogLine)) return file(({ notice = silent }) => logFile(path, lines, notice));
-  text.close();
-  if (begin.startsWith(RECORDING)) return file((options) => recordingAt(path, options));
-  const known = 'a recording of the flight recorder, "blackbox" of a daemon that failed, or a log file with times';
-  throw new LogError(`${path} is not a log${begin === '' ? ': it is empty' : ''}; name ${known}`);
-}
-
-function daemonAt(path: string): Log {
-  const read: Reader = ({ timeoutMs, follow }) =>
-    daemonLog({ path, ...(timeoutMs !== undefined && { timeoutMs }) }, path, follow);
-  return { isDaemon: true, read };
-}
-
-/** Imported on demand: replay loads a whole node, which no other log needs. */
-async function* recordingAt(path: string, options: ReadLogOptions): AsyncGenerator<PlacedEntry> {
-  const { notice = () => undefined, severity = 'debug', plugins = false, until } = options;
-  const { recordingLog } = await import('./recording-log.js');
-  yield* recordingLog(path, { severity, plugins, ...(until && { untilMs: until.getTime() }) }, notice);
+  const read = await lineReader(path, begin);
+  if (read === undefined) text.close();
+  if (read === undefined && !begin.startsWith(RECORDING)) {
+    const known = 'a recording of the flight recorder, "blackbox" of a daemon that failed, or a log file with times';
+    throw new LogError(`${path} is not a log${begin === '' ? ': it is empty' : ''}; name ${known}`);
+  }
+  if (options.follow) throw new LogError(`${path} cannot be followed: only the log of a running daemon can`);
+  if (read) return entriesOf(path, lines, options.notice, read);
+  // Imported on demand: replay loads a whole node, which no other log needs.
+  return (await import('./recording-log.js')).recordingLog(path, options);
 }
 
 type Filter = (entry: LogEntry) => boolean;

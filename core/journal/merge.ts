@@ -11,16 +11,12 @@ const MAX_EARLY_LINES = 4096;
 export async function* placed(entries: AsyncIterable<PlacedEntry>): AsyncGenerator<PlacedEntry> {
   let early: PlacedEntry[] | undefined = [];
   for await (const one of entries) {
-    if (early === undefined) {
-      yield one;
-      continue;
-    }
-    if (one.place === undefined && early.length < MAX_EARLY_LINES) {
+    if (early !== undefined && one.place === undefined && early.length < MAX_EARLY_LINES) {
       early.push(one);
       continue;
     }
     const { place } = one;
-    for (const { entry } of early) yield { entry, ...(place && { place: { ...place, sequence: 0 } }) };
+    for (const { entry } of early ?? []) yield { entry, ...(place && { place: { ...place, sequence: 0 } }) };
     early = undefined;
     yield one;
   }

@@ -1,5 +1,6 @@
+import type { ReadLogOptions } from './index.js';
 import { SEVERITIES } from '../base/logger.js';
-import type { Logger, Severity } from '../base/logger.js';
+import type { Logger } from '../base/logger.js';
 import { formatRingId } from '../base/ring.js';
 import { ReplayedDaemon } from '../roles/replay/replayed-daemon.js';
 import type { OrderedNode } from '../log/recent-lines.js';
@@ -8,22 +9,11 @@ import { RecordingError, readRecording } from '../recorder/recording.js';
 import type { Recording } from '../recorder/recording.js';
 import { LogError } from './entry.js';
 import type { LogEntry, Place, PlacedEntry } from './entry.js';
-import type { Notice } from './file-log.js';
-
-export interface RecordingLogOptions {
-  /** Import the service engines that the recording names, and run them. */
-  readonly plugins: boolean;
-  /** The lowest severity; `debug` gives all lines that a daemon keeps. */
-  readonly severity: Severity;
-  /** The time at which to stop, in milliseconds since 1970. */
-  readonly untilMs?: number;
-}
 
 /** The log of a recorded node, produced by replaying the recording as far as lines are consumed. */
 export async function* recordingLog(
   path: string,
-  { plugins, severity, untilMs }: RecordingLogOptions,
-  notice: Notice,
+  { plugins = false, severity = 'debug', until, notice }: ReadLogOptions,
 ): AsyncGenerator<PlacedEntry> {
   let recording: Recording | undefined;
   try {
@@ -49,36 +39,25 @@ export async function* recordingLog(
       configured: () => undefined,
     });
     node = replay.node;
-    const untilUs = untilMs === undefined ? undefined : (untilMs - recording.header.startedMs) * 1000;
+    const untilUs = until && (until.getTime() - recording.header.startedMs) * 1000;
     const turns = replay.turns(untilUs);
     let turn = await turns.next();
     for (; !turn.done; turn = await turns.next()) yield* lines.splice(0);
     yield* lines;
     const { difference, timeUs } = turn.value;
     if (difference !== undefined) {
-      notice(differs(path, recording, timeUs));
-      yield* inputsAfter(timeUs, untilUs, recording, path);
-    } else if (recording.stop !== 'closed' && untilUs === undefined) notice(`${path}: ${ENDS[recording.stop]}`);
+      notice?.(differs(path, recording, timeUs));
+      // The recorded inputs take the place of the lines that cannot be reproduced.
+      for (const { timeUs: atUs, place, ...line } of recordedInputs(recording, timeUs, untilUs)) {
+        const timeMs = recording.header.startedMs + atUs / 1000;
+        yield entryAt({ timeMs, severity: 'info', ...line, nodeId, source: path }, place);
+      }
+    } else if (recording.stop !== 'closed' && untilUs === undefined) notice?.(`${path}: ${ENDS[recording.stop]}`);
   } catch (error) {
     if (error instanceof RecordingError) throw new LogError(error.message, { cause: error });
     throw error;
   } finally {
     recording?.close();
-  }
-}
-
-/** The node's recorded inputs from that time on, in place of log lines that cannot be reproduced. */
-function* inputsAfter(
-  fromUs: number,
-  untilUs: number | undefined,
-  recording: Recording,
-  source: string,
-): Generator<PlacedEntry> {
-  const { startedMs, options } = recording.header;
-  for (const { timeUs, subsystem, text, ring, members, sequence } of recordedInputs(recording, fromUs, untilUs)) {
-    const timeMs = startedMs + timeUs / 1000;
-    const entry = { timeMs, severity: 'info' as const, subsystem, text, nodeId: options.nodeId, source };
-    yield entryAt(entry, ring && { ring, members, sequence });
   }
 }
 

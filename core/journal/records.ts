@@ -6,21 +6,13 @@ import type { LogRecord } from '../protocol/overview.js';
 import type { PlacedEntry } from './entry.js';
 
 /** Converts a daemon's records to entries. Only the first record of a ring lists its members. */
-export class RecordReader {
-  private ring: string | undefined;
-  private ringId: RingId | undefined;
-  private members: readonly number[] = [];
-
-  constructor(private readonly source: string) {}
-
-  read(record: LogRecord): PlacedEntry {
-    const { timeMs, severity, subsystem, text, number, nodeId, ring, sequence, members } = record;
-    if (ring !== this.ring) {
-      this.ring = ring;
-      this.ringId = ring === undefined ? undefined : parseRingId(ring);
-      this.members = [];
-    }
-    if (members.length > 0) this.members = members;
+export function recordReader(source: string): (record: LogRecord) => PlacedEntry {
+  let lastRing: string | undefined;
+  let members: readonly number[] = [];
+  return ({ timeMs, severity, subsystem, text, number, nodeId, ring, sequence, members: listed }) => {
+    if (ring !== lastRing || listed.length > 0) members = listed;
+    lastRing = ring;
+    const ringId = parseRingId(ring ?? '');
     return {
       entry: {
         timeMs,
@@ -31,12 +23,12 @@ export class RecordReader {
         ...(nodeId !== undefined && { nodeId }),
         ...(ring !== undefined && { ring }),
         ...(sequence !== undefined && { sequence }),
-        ...(this.members.length > 0 && { members: this.members }),
-        source: this.source,
+        ...(members.length > 0 && { members }),
+        source,
       },
-      ...(this.ringId && { place: { ring: this.ringId, members: this.members, sequence: sequence ?? 0 } }),
+      ...(ringId && { place: { ring: ringId, members, sequence: sequence ?? 0 } }),
     };
-  }
+  };
 }
 
 /** The inverse of `formatRingId`. */

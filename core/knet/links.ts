@@ -1,4 +1,3 @@
-import type { Clock } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
 import type { FrameMemory } from '../net/frame-memory.js';
 import type { LinkSocket } from '../net/link-socket.js';
@@ -6,7 +5,18 @@ import { HostLink } from './host-link.js';
 import { Link } from './link.js';
 import { routeTo } from './link-choice.js';
 import type { KnetLink, KnetOptions } from './options.js';
-import { PING_BYTES, PacketType, setTarget, writePing, writePmtud } from './packet.js';
+import {
+  PING_BYTES,
+  PacketType,
+  answerInPlace,
+  offersRelay,
+  returnOffer,
+  returnsOffer,
+  sentAtOf,
+  setTarget,
+  writePing,
+  writePmtud,
+} from './packet.js';
 import type { KnetPacket } from './packet.js';
 import { RemoteHost } from './remote-host.js';
 import { payloadBytes, probeBytes } from './sizes.js';
@@ -37,19 +47,16 @@ export class Links {
   private listed: ReadonlySet<number> | undefined;
   /** The payload bytes per packet, the same for all destinations. */
   payload = 0;
-  private readonly frames: FrameMemory;
-  private readonly log: Logger;
   private readonly listeners: ((change: LinkChange) => void)[] = [];
 
   constructor(
-    dependencies: { readonly frames: FrameMemory; readonly clock: Clock; readonly log: Logger },
-    private readonly options: () => KnetOptions,
+    private readonly frames: FrameMemory,
+    private readonly log: Logger,
+    /** Call `configure` after a change. */
+    public options: KnetOptions,
     /** Schedules an early `tick`. */
     private readonly tickSoon: () => void,
-  ) {
-    this.frames = dependencies.frames;
-    this.log = dependencies.log;
-  }
+  ) {}
 
   /** Registers a listener for links that go up or down. */
   onChange(listener: (change: LinkChange) => void): void {
@@ -58,7 +65,7 @@ export class Links {
 
   /** Applies the current options. Unchanged links and hosts stay in use. */
   configure(sockets: ReadonlyMap<number, LinkSocket>): void {
-    const { links, peers, nodeId } = this.options();
+    const { links, peers, nodeId } = this.options;
     const wanted = new Set(links.map(({ link }) => link));
     for (const link of this.own) if (!wanted.has(link.number) || sockets.has(link.number)) link.socket.close();
     this.own = links.map((options) => this.linkFor(options, sockets.get(options.link)));
@@ -102,7 +109,7 @@ export class Links {
 
   /** Sends due heartbeats and MTU probes, and detects failed links. */
   tick(now: number, lastSeq: number): void {
-    const { mtu } = this.options();
+    const { mtu } = this.options;
     let hasChanged = false;
     this.isComingUp = false;
     this.idleUntil = Infinity;
@@ -140,8 +147,36 @@ export class Links {
     if (packet.type !== PacketType.DATA && packet.link !== link.number) return undefined;
     const bySource = link.hosts[source];
     if (bySource?.host.nodeId === packet.host) return bySource;
-    if (packet.type === PacketType.DATA || this.options().blockUnlistedIps) return undefined;
+    if (packet.type === PacketType.DATA || this.options.blockUnlistedIps) return undefined;
     return link.hosts.find(({ host }) => host.nodeId === packet.host);
+  }
+
+  /** Handles the heartbeat, MTU probe or reply of `length` bytes in `frame`. */
+  control(over: HostLink, packet: KnetPacket, frame: number, length: number, now: number): void {
+    const { view } = this.frames;
+    const offset = this.frames.offsetOf(frame);
+    const { host, health, traffic } = over;
+    switch (packet.type) {
+      case PacketType.PING:
+        host.pinged(packet.seq, packet.timed, over);
+        host.path.isOffered = offersRelay(view, offset);
+        if (host.path.isOffered && this.options.relay !== undefined) returnOffer(view, offset);
+        if (health.pinged(now)) this.tickSoon();
+        traffic.received.ping.add(1, length);
+        return traffic.sent.pong.add(1, this.answer(over, frame));
+      case PacketType.PONG:
+        if (packet.timed) health.heartbeatAnswered();
+        if (returnsOffer(view, offset)) host.path.isOffered = true;
+        return this.pong(over, now, sentAtOf(view, offset), length);
+      case PacketType.PMTUD:
+        traffic.received.pmtu.add(1, length);
+        return traffic.sent.pmtu.add(1, this.answer(over, frame));
+      case PacketType.PMTUD_REPLY:
+        traffic.received.pmtu.add(1, length);
+        over.path.answered(view.getUint16(offset + 7));
+        this.logSize(over);
+        this.measure();
+    }
   }
 
   /** Handles data from a host that is not reachable yet. Returns true if that brings the link up. */
@@ -160,27 +195,14 @@ export class Links {
     } else if (over.health.isComingUp && !this.isComingUp) this.tickSoon();
   }
 
-  pinged(over: HostLink, now: number): void {
-    if (over.health.pinged(now)) this.tickSoon();
-  }
-
-  mtuAnswer(over: HostLink, size: number, bytes: number): void {
-    over.traffic.received.pmtu.add(1, bytes);
-    over.path.answered(size);
-    this.logSize(over);
-    this.measure();
-  }
-
-  /** Sends the reply that `frame` now holds. It takes the relay, so that the host keeps using a link that works in its direction. */
-  answer(over: HostLink, question: PacketType, frame: number, asked: number, bytes: number): void {
-    const { received, sent } = over.traffic;
-    const isPing = question === PacketType.PING;
-    (isPing ? received.ping : received.pmtu).add(1, asked);
-    (isPing ? sent.pong : sent.pmtu).add(1, bytes);
+  /** Replies in place, and returns the length. The reply takes the relay, so that the host keeps using a link that works in its direction. */
+  private answer(over: HostLink, frame: number): number {
+    const bytes = answerInPlace(this.frames.view, this.frames.offsetOf(frame), this.options.nodeId);
     const hop = over.host.path.via ?? over;
     if (hop !== over) setTarget(this.frames.view, this.frames.offsetOf(frame), over.host.nodeId);
     hop.link.socket.queue(0, frame, 0, bytes, hop.index);
     hop.link.socket.flush();
+    return bytes;
   }
 
   private linkFor(options: KnetLink, socket: LinkSocket | undefined): Link {
@@ -194,28 +216,28 @@ export class Links {
     const { socket, number } = one.link;
     // Until it has answered, a host may remember sequence numbers from before this node's restart. 0 makes it reset them.
     const seq = one.host.wasReached ? lastSeq : 0;
-    const { nodeId: host, relay } = this.options();
-    const offersRelay = relay !== undefined;
-    writePing(socket.heads, socket.headAt, { host, link: number, sentAt: now, seq, timed, offersRelay });
+    const { nodeId: host, relay } = this.options;
+    const offers = relay !== undefined;
+    writePing(socket.heads, socket.headAt, { host, link: number, sentAt: now, seq, timed, offersRelay: offers });
     socket.queue(PING_BYTES, 0, 0, 0, one.index);
     one.traffic.sent.ping.add(1, PING_BYTES);
   }
 
   private probePath(one: HostLink, now: number, interfaceMtu: number): void {
     const answerMs = ANSWER_MS + 4 * one.health.latency.average;
-    for (const size of one.path.due(now, interfaceMtu, answerMs, this.options().mtuSearchMs)) this.sendProbe(one, size);
+    for (const size of one.path.due(now, interfaceMtu, answerMs, this.options.mtuSearchMs)) this.sendProbe(one, size);
     this.logSize(one);
   }
 
   /** Sends a probe to test whether an IP packet of this size gets through. */
   private sendProbe(one: HostLink, size: number): void {
-    const bytes = probeBytes(size, one.family, this.options().overhead);
+    const bytes = probeBytes(size, one.family, this.options.overhead);
     const frame = this.frames.allocate(bytes);
     if (frame < 0) return;
     const { socket } = one.link;
     const at = this.frames.offsetOf(frame);
     this.frames.bytes.fill(0, at, at + bytes);
-    writePmtud(this.frames.view, at, { host: this.options().nodeId, link: one.link.number, size });
+    writePmtud(this.frames.view, at, { host: this.options.nodeId, link: one.link.number, size });
     socket.queue(0, frame, 0, bytes, one.index);
     socket.flush();
     this.frames.release(frame);
@@ -256,7 +278,7 @@ export class Links {
     const { host, link, family, path, loggedSize } = one;
     if (path.isSearching || path.size === loggedSize) return;
     one.loggedSize = path.size;
-    const { overhead } = this.options();
+    const { overhead } = this.options;
     const [from, to] = [loggedSize, path.size].map((size) => payloadBytes(size, family, overhead));
     const text = `pmtud: PMTUD link change for host: ${host.nodeId} link: ${link.number} from ${from} to ${to}`;
     this.log.log('info', text);
@@ -264,7 +286,7 @@ export class Links {
 
   /** Recomputes the links that messages take. */
   choose(): void {
-    const { linkMode, blockUnlistedIps } = this.options();
+    const { linkMode, blockUnlistedIps } = this.options;
     this.reachable = 0;
     for (const host of this.hosts.values()) {
       const before = host.route;
@@ -286,7 +308,7 @@ export class Links {
   }
 
   private logRoute({ nodeId, route }: RemoteHost): void {
-    const { linkMode } = this.options();
+    const { linkMode } = this.options;
     const [best] = route;
     if (best === undefined) this.log.log('warning', `host: host: ${nodeId} has no active links`);
     else if (linkMode === 'passive') {
@@ -297,7 +319,7 @@ export class Links {
 
   /** Sets the fragment size from the smallest MTU of all links that are up, and of the relays' links. */
   private measure(): void {
-    const { mtu, overhead } = this.options();
+    const { mtu, overhead } = this.options;
     let payload = Infinity;
     for (const { hosts } of this.own) {
       for (const { isUp, path, family, host } of hosts) {

@@ -4,11 +4,11 @@ import type { FrameMemory } from '../net/frame-memory.js';
 import type { RelayRoutes } from '../net/lease-relay.js';
 import type { HostLink } from './host-link.js';
 import type { Links } from './links.js';
-import type { KnetOptions } from './options.js';
-import { PROBE_BYTES, PacketType, readProbe, writeProbe } from './packet.js';
+import { PROBE_BYTES, PacketType, readProbe, setProbePayload, writeProbe } from './packet.js';
 import type { KnetPacket, Probe } from './packet.js';
 import type { RemoteHost } from './remote-host.js';
 import type { RelayStatus } from './status.js';
+import { mtuOf } from './status.js';
 
 /** The number of relays that are tried at once, as in memberlist. */
 const CANDIDATES = 3;
@@ -40,14 +40,13 @@ export class Relay {
   constructor(
     private readonly dependencies: { readonly frames: FrameMemory; readonly clock: Clock; readonly log: Logger },
     private readonly links: Links,
-    private readonly options: () => KnetOptions,
     private readonly lastSeq: () => number,
   ) {
     this.timer = dependencies.clock.timer(() => this.probeDue());
   }
 
   get status(): RelayStatus | undefined {
-    return this.options().relay && { isInForce: this.isInForce, obstacle: this.obstacle };
+    return this.links.options.relay && { isInForce: this.isInForce, obstacle: this.obstacle };
   }
 
   get routes(): RelayRoutes {
@@ -66,7 +65,7 @@ export class Relay {
 
   /** Call after each link check, and after a change of the options. */
   tick(now: number): void {
-    if (this.options().relay === undefined && !this.isInForce) return;
+    if (this.links.options.relay === undefined && !this.isInForce) return;
     this.reviewObstacle();
     for (const host of this.links.hosts.values()) {
       const { path } = host;
@@ -102,8 +101,19 @@ export class Relay {
     return isCopy;
   }
 
+  /** Only a packet that comes from its sender is forwarded, and only directly, so no loop can form. Returns false if it is dropped. */
+  forward(over: HostLink, packet: KnetPacket, frame: number, length: number): boolean {
+    const { frames } = this.dependencies;
+    const to = this.links.hosts.get(packet.target);
+    if (!this.isInForce || over.host.nodeId !== packet.host || to?.path.isOffered !== true) return false;
+    if (packet.type === PacketType.PROBE)
+      setProbePayload(frames.view, frames.offsetOf(frame), payloadTo(to, this.links));
+    for (const { link, index } of to.directLinks) link.socket.queue(0, frame, 0, length, index);
+    return true;
+  }
+
   /** The links to a few hosts that may reach `host`: others after each probe, and first those that answer directly. */
-  candidates(host: RemoteHost): HostLink[] {
+  private candidates(host: RemoteHost): HostLink[] {
     const others = [...this.links.hosts.values()].filter((other) => other !== host && other.path.isOffered === true);
     const answers = ({ route, path }: RemoteHost): boolean => route.length > 0 && !path.isSearching;
     return [others.filter(answers), others.filter((other) => !answers(other))]
@@ -121,7 +131,7 @@ export class Relay {
   }
 
   private get probeMs(): number {
-    return this.options().relay!.probeMs * Math.max(1, this.links.hosts.size / FEW_HOSTS);
+    return this.links.options.relay!.probeMs * Math.max(1, this.links.hosts.size / FEW_HOSTS);
   }
 
   private reviewObstacle(): void {
@@ -131,7 +141,7 @@ export class Relay {
       lacking === undefined
         ? owner.obstacle?.()
         : `node ${lacking} is Corosync, an older Chorale, or has no totem.relay`;
-    const isInForce = this.options().relay !== undefined && this.obstacle === undefined;
+    const isInForce = this.links.options.relay !== undefined && this.obstacle === undefined;
     if (isInForce === this.isInForce) return;
     this.isInForce = isInForce;
     const text = isInForce ? 'in force' : `not in force: ${this.obstacle ?? 'totem.relay is off'}`;
@@ -164,8 +174,8 @@ export class Relay {
 
   private reply(host: RemoteHost, over: HostLink, probe: Probe, now: number): void {
     // The host's PINGs, which announce a restart and its sequence number, may not arrive.
-    if (host.window.ping(probe.seq, true, over.link.number)) host.partials.reset();
-    if (probe.isRelayed) host.window.ping(probe.seq, false, over.link.number);
+    host.pinged(probe.seq, true, over);
+    if (probe.isRelayed) host.pinged(probe.seq, false, over);
     host.path.reverseRelayedAt = probe.isRelayed ? now : -Infinity;
     for (const hop of this.hopsTo(host).add(over)) this.send(PacketType.PROBE_REPLY, host, hop, probe);
     // Perhaps it is this node's replies that are lost.
@@ -198,18 +208,14 @@ export class Relay {
     if (path.via !== undefined) for (const other of this.links.hosts.keys()) this.suspect(other);
   }
 
-  /** The first hops of probes and replies, the direct ones first. */
-  private hopsTo(host: RemoteHost): Set<HostLink> {
-    const { isOffered, via, isSearching } = host.path;
-    return new Set([
-      ...(isOffered ? host.links : []),
-      ...(via ? [via] : []),
-      ...(isSearching ? this.candidates(host) : []),
-    ]);
+  /** The first hops to a host, the direct ones first. By default, those that its probes and replies take. */
+  hopsTo(host: RemoteHost, direct = host.path.isOffered, searches = host.path.isSearching): Set<HostLink> {
+    const { via } = host.path;
+    return new Set([...(direct ? host.links : []), ...(via ? [via] : []), ...(searches ? this.candidates(host) : [])]);
   }
 
   private send(type: PacketType, to: RemoteHost, { link: { socket }, index }: HostLink, probe: Probe): void {
-    writeProbe(socket.heads, socket.headAt, type, this.options().nodeId, to.nodeId, probe);
+    writeProbe(socket.heads, socket.headAt, type, this.links.options.nodeId, to.nodeId, probe);
     socket.queue(PROBE_BYTES, 0, 0, 0, index);
     socket.flush();
   }
@@ -219,4 +225,8 @@ const isSound = ({ isUp, isSuspect }: HostLink): boolean => isUp && !isSuspect;
 
 function roundTripOf(over: HostLink | undefined): number {
   return over === undefined || over.health.latency.samples === 0 ? 0 : over.health.latency.least;
+}
+
+function payloadTo({ directLinks }: RemoteHost, { options }: Links): number {
+  return Math.min(...directLinks.map((one) => mtuOf(one, options)));
 }

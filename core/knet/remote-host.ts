@@ -37,6 +37,11 @@ export class RemoteHost {
     return this.links.find(({ link }) => link.number === number);
   }
 
+  /** Handles the sequence number of a PING or a probe, which may show that the host has restarted. */
+  pinged(seq: number, timed: boolean, over: HostLink): void {
+    if (this.window.ping(seq, timed, over.link.number)) this.partials.reset();
+  }
+
   /** Discards the duplicate window and all partial messages. */
   forget(): void {
     this.window.reset();

@@ -1,4 +1,5 @@
 import type { HostLink } from './host-link.js';
+import type { LinkHealth } from './link-health.js';
 import type { Links } from './links.js';
 import type { KnetOptions } from './options.js';
 import { payloadBytes } from './sizes.js';
@@ -59,19 +60,16 @@ type Kinds = { readonly [Kind in 'data' | 'ping' | 'pong' | 'pmtu']: Count };
 export interface LinkStatistics {
   readonly isUp: boolean;
   readonly mtu: number;
-  readonly latency: {
-    readonly least: number;
-    readonly most: number;
-    readonly average: number;
-    readonly samples: number;
-  };
+  /** The largest IP packet that path MTU discovery has seen pass. */
+  readonly pathMtu?: number;
+  readonly latency: Readonly<LinkHealth['latency']>;
   readonly upCount: number;
   readonly downCount: number;
   readonly sent: Kinds;
   readonly received: Kinds;
 }
 
-export function statusOf(links: Links, options: KnetOptions): LinkStatus[] {
+export function statusOf(links: Links): LinkStatus[] {
   return links.own.map(({ number, options: own, hosts }) => ({
     link: number,
     address: own.localAddress,
@@ -80,7 +78,7 @@ export function statusOf(links: Links, options: KnetOptions): LinkStatus[] {
       address: one.address,
       isUp: one.isUp,
       isUsed: one.host.route.includes(one),
-      mtu: mtuOf(one, options),
+      mtu: mtuOf(one, links.options),
       latencyUs: microseconds(one.health.latency.average),
     })),
   }));
@@ -99,19 +97,15 @@ export function pathsOf({ hosts }: Links, now: number): PathStatus[] {
 }
 
 /** Undefined where there is no such link or host. */
-export function statisticsOf(
-  links: Links,
-  options: KnetOptions,
-  nodeId: number,
-  link: number,
-): LinkStatistics | undefined {
+export function statisticsOf(links: Links, nodeId: number, link: number): LinkStatistics | undefined {
   const one = links.hosts.get(nodeId)?.linkOf(link);
   if (one === undefined) return undefined;
   const { least, most, average, samples } = one.health.latency;
   const { sent, received } = one.traffic;
   return {
     isUp: one.isUp,
-    mtu: mtuOf(one, options),
+    mtu: mtuOf(one, links.options),
+    pathMtu: one.path.size,
     latency: {
       least: samples === 0 ? NO_LATENCY : microseconds(least),
       most: microseconds(most),

@@ -10,26 +10,13 @@ import type { FrameReceiver, Peer, Transport } from '../net/transport.js';
 import type { HostLink } from './host-link.js';
 import { Links } from './links.js';
 import type { KnetOptions } from './options.js';
-import {
-  DATA_HEADER_BYTES,
-  MAX_FRAGMENTS,
-  KnetPacket,
-  PacketType,
-  answerInPlace,
-  offersRelay,
-  returnOffer,
-  returnsOffer,
-  sentAtOf,
-  setProbePayload,
-  setTarget,
-  writeDataHeader,
-} from './packet.js';
+import { DATA_HEADER_BYTES, MAX_FRAGMENTS, KnetPacket, PacketType, setTarget, writeDataHeader } from './packet.js';
 import type { DataHeader } from './packet.js';
 import type { Link } from './link.js';
 import { Relay } from './relay.js';
 import type { RemoteHost } from './remote-host.js';
 import { encryptedBytes } from './sizes.js';
-import { mtuOf, ownStatistics, pathsOf, statisticsOf, statusOf } from './status.js';
+import { ownStatistics, pathsOf, statisticsOf, statusOf } from './status.js';
 import type { LinkStatistics, LinkStatus, PathStatus, RelayStatus } from './status.js';
 import { Handling, Traffic } from './traffic.js';
 
@@ -67,11 +54,9 @@ export interface KnetDependencies {
   readonly codec: MessageCodec;
   readonly makeLoopBack: MakeLoopBack;
   /** Called before received frames are delivered; see TransportOptions. */
-  readonly beforeFrames?: () => void;
+  readonly beforeFrames?: (() => void) | undefined;
   /** Called after each link check. */
   readonly onTick?: () => void;
-  /** Maximum milliseconds until the ring may start; the default is Corosync's. */
-  readonly firstFramesMs?: number;
   /** The initial sequence number; 0 except in wraparound tests. */
   readonly lastSeq?: number;
 }
@@ -107,7 +92,6 @@ export class KnetTransport implements Transport {
   /** All sockets, including those of removed links, so that no counter goes back. */
   private readonly counted: LinkSocket[];
   private readonly looped = new Traffic();
-  private readonly log: Logger;
   private readonly packet = new KnetPacket();
   private readonly header: { -readonly [Key in keyof DataHeader]: DataHeader[Key] };
   private readonly loop: LoopBack;
@@ -127,26 +111,16 @@ export class KnetTransport implements Transport {
 
   constructor(
     private readonly dependencies: KnetDependencies,
-    private options: KnetOptions,
+    options: KnetOptions,
     sockets: ReadonlyMap<number, LinkSocket>,
   ) {
     this.frames = dependencies.frames;
-    this.log = dependencies.log;
     this.seq = dependencies.lastSeq ?? 0;
     this.header = { host: options.nodeId, seq: 0, compression: 0, toAll: true, fragments: 1, fragment: 1 };
     this.loop = dependencies.makeLoopBack((batch) => this.receiver!.receive(batch));
-    this.links = new Links(
-      dependencies,
-      () => this.options,
-      () => this.ticking.start(0),
-    );
+    this.links = new Links(this.frames, dependencies.log, options, () => this.ticking.start(0));
     this.links.configure(sockets);
-    this.relay = new Relay(
-      dependencies,
-      this.links,
-      () => this.options,
-      () => this.seq,
-    );
+    this.relay = new Relay(dependencies, this.links, () => this.seq);
     this.counted = [...sockets.values()];
     this.counters = this.describeCounters();
     this.ticking = dependencies.clock.timer(() => this.tick());
@@ -160,7 +134,7 @@ export class KnetTransport implements Transport {
   open(receiver: FrameReceiver): void {
     this.receiver = receiver;
     for (const link of this.links.own) this.listen(link);
-    this.beginning.start(this.dependencies.firstFramesMs ?? FIRST_FRAMES_MS);
+    this.beginning.start(FIRST_FRAMES_MS);
     this.tick();
   }
 
@@ -168,7 +142,7 @@ export class KnetTransport implements Transport {
   reconfigure(options: KnetOptions, sockets: ReadonlyMap<number, LinkSocket>): void {
     const known = new Set(this.links.own);
     this.flush();
-    this.options = options;
+    this.links.options = options;
     this.links.configure(sockets);
     this.relay.tick(this.dependencies.clock.now());
     this.counted.push(...sockets.values());
@@ -196,7 +170,7 @@ export class KnetTransport implements Transport {
 
   unicast(frame: number, length: number, nodeId: number): boolean {
     if (this.closed) return false;
-    if (nodeId === this.options.nodeId) {
+    if (nodeId === this.links.options.nodeId) {
       this.loopBack(frame, length);
       return true;
     }
@@ -245,7 +219,7 @@ export class KnetTransport implements Transport {
   }
 
   get status(): readonly LinkStatus[] {
-    return statusOf(this.links, this.options);
+    return statusOf(this.links);
   }
 
   get paths(): readonly PathStatus[] {
@@ -259,8 +233,8 @@ export class KnetTransport implements Transport {
 
   /** The statistics of a link to one host, or of the loopback link; undefined if there is no such link. */
   statistics(nodeId: number, link: number): LinkStatistics | undefined {
-    if (nodeId === this.options.nodeId && link === this.links.own[0]?.number) return ownStatistics(this.looped);
-    return statisticsOf(this.links, this.options, nodeId, link);
+    if (nodeId === this.links.options.nodeId && link === this.links.own[0]?.number) return ownStatistics(this.looped);
+    return statisticsOf(this.links, nodeId, link);
   }
 
   private describeCounters(): Readonly<Record<string, number>> {
@@ -315,7 +289,7 @@ export class KnetTransport implements Transport {
     }
     this.seq = this.seq === SEQ_LAST ? 1 : this.seq + 1;
     header.seq = this.seq;
-    header.compression = packed === undefined ? 0 : this.options.compression!.method;
+    header.compression = packed === undefined ? 0 : this.links.options.compression!.method;
     header.toAll = only === undefined;
     header.fragments = fragments;
     this.turn++;
@@ -327,16 +301,14 @@ export class KnetTransport implements Transport {
 
   private sendToAll(frame: number, length: number): void {
     const { own, relayed } = this.links;
-    if (this.options.linkMode === 'rr') return this.sendInTurn(frame, length);
+    if (this.links.options.linkMode === 'rr') return this.sendInTurn(frame, length);
     for (const link of own) if (link.recipients > 0) this.queueFragments(link, ALL_HOSTS, link.toAll, frame, length);
     for (const host of relayed) this.sendTo(host, frame, length);
   }
 
   /** Sends directly and through relays, because the probes take a while to show which path works. */
   private sendBothWays(host: RemoteHost, frame: number, length: number): void {
-    const { via } = host.path;
-    const hops = new Set([...host.links, ...(via ? [via] : []), ...this.relay.candidates(host)]);
-    for (const over of hops) this.sendOver(over, host, frame, length);
+    for (const over of this.relay.hopsTo(host, true, true)) this.sendOver(over, host, frame, length);
     this.relay.suspect(host.nodeId);
   }
 
@@ -352,7 +324,8 @@ export class KnetTransport implements Transport {
   private sendTo(host: RemoteHost, frame: number, length: number): void {
     const { route } = host;
     if (host.isRelayed) return this.sendOver(host.path.via!, host, frame, length);
-    if (this.options.linkMode === 'rr') return this.sendOver(route[this.turn % route.length]!, host, frame, length);
+    if (this.links.options.linkMode === 'rr')
+      return this.sendOver(route[this.turn % route.length]!, host, frame, length);
     for (const over of route) this.sendOver(over, host, frame, length);
   }
 
@@ -369,8 +342,8 @@ export class KnetTransport implements Transport {
     length: number,
     target = 0,
   ): void {
-    const { header, options } = this;
-    const fragmentBytes = this.links.payload;
+    const { header } = this;
+    const { payload: fragmentBytes, options } = this.links;
     for (let offset = 0, fragment = 1; offset < length; offset += fragmentBytes, fragment++) {
       header.fragment = fragment;
       writeDataHeader(socket.heads, socket.headAt, header);
@@ -388,7 +361,7 @@ export class KnetTransport implements Transport {
 
   /** Compresses a frame into a new one; undefined if it is sent uncompressed. */
   private compress(frame: number, length: number): { frame: number; length: number } | undefined {
-    const { compression } = this.options;
+    const { compression } = this.links.options;
     if (compression === undefined || length <= compression.threshold) return undefined;
     const { frames } = this;
     const to = frames.allocate(LARGE_FRAME_BYTES);
@@ -428,6 +401,7 @@ export class KnetTransport implements Transport {
   /** Each packet's frame is either released or passed on. `fragmentBytes` is 0 unless it is a run. */
   private take(link: Link, frame: number, length: number, source: number, fragmentBytes: number): void {
     const { frames, packet, counts } = this;
+    const { clock } = this.dependencies;
     const headerAt = fragmentBytes === 0 ? 0 : length - DATA_HEADER_BYTES;
     if (!packet.read(frames.view, frames.offsetOf(frame) + headerAt, length - headerAt)) counts.malformed++;
     else if (packet.target !== 0) {
@@ -435,7 +409,7 @@ export class KnetTransport implements Transport {
     } else {
       const over = this.links.senderOf(link, packet, source);
       if (over === undefined) counts.rejected++;
-      else if (packet.type !== PacketType.DATA) this.control(over, frame, length);
+      else if (packet.type !== PacketType.DATA) this.links.control(over, packet, frame, length, clock.now());
       else if (this.data(over.host, over, frame, length - DATA_HEADER_BYTES, fragmentBytes)) return;
     }
     frames.release(frame);
@@ -450,8 +424,13 @@ export class KnetTransport implements Transport {
       return false;
     }
     if (packet.type === PacketType.PROBE) host.path.isOffered = true;
-    if (packet.target !== this.options.nodeId) return this.forward(over, frame, length);
-    if (over.host !== host && !relay.isInForce) counts.relayRefused++;
+    const isForOther = packet.target !== this.links.options.nodeId;
+    if (isForOther && relay.forward(over, packet, frame, length)) {
+      if (packet.type === PacketType.DATA) counts.relayForwarded++;
+      this.leaving.push(frame);
+      return true;
+    }
+    if (isForOther || (over.host !== host && !relay.isInForce)) counts.relayRefused++;
     else if (packet.type === PacketType.DATA) {
       counts.relayReceived++;
       return this.data(host, over, frame, length - DATA_HEADER_BYTES, 0);
@@ -459,28 +438,9 @@ export class KnetTransport implements Transport {
       relay.receive(host, over, packet, this.frames.offsetOf(frame));
     } else {
       const asked = host.linkOf(packet.link);
-      if (asked !== undefined) this.control(asked, frame, length);
+      if (asked !== undefined) this.links.control(asked, packet, frame, length, this.dependencies.clock.now());
     }
     return false;
-  }
-
-  /** Only a packet that comes from its sender is forwarded, and only directly, so no loop can form. Returns false if it is dropped. */
-  private forward(over: HostLink, frame: number, length: number): boolean {
-    const { packet, counts, frames } = this;
-    const to = this.links.hosts.get(packet.target);
-    if (!this.relay.isInForce || over.host.nodeId !== packet.host || to?.path.isOffered !== true) {
-      counts.relayRefused++;
-      return false;
-    }
-    if (packet.type === PacketType.DATA) counts.relayForwarded++;
-    else if (packet.type === PacketType.PROBE) this.limitPayload(to, frames.offsetOf(frame));
-    for (const { link, index } of to.directLinks) link.socket.queue(0, frame, 0, length, index);
-    this.leaving.push(frame);
-    return true;
-  }
-
-  private limitPayload({ directLinks }: RemoteHost, probeAt: number): void {
-    setProbePayload(this.frames.view, probeAt, Math.min(...directLinks.map((one) => mtuOf(one, this.options))));
   }
 
   /** Handles `length` bytes of payload. Returns true if their frame was passed on. */
@@ -540,7 +500,7 @@ export class KnetTransport implements Transport {
       host.window.delivered(packet.seq);
     } else if (isPowerOfTwo(++counts.notDecompressed)) {
       const text = `A message from host ${host.nodeId} cannot be decompressed (method ${packet.compression}) and is lost`;
-      this.log.log('warning', `${text}: ${this.dependencies.codec.advice(packet.compression)}`);
+      this.dependencies.log.log('warning', `${text}: ${codec.advice(packet.compression)}`);
     }
     if (bytes <= 0 || !this.deliver(to, bytes)) frames.release(to);
   }
@@ -548,7 +508,7 @@ export class KnetTransport implements Transport {
   /** Adds a frame to the batch for the ring. Returns false if it is for another node. */
   private deliver(frame: number, length: number): boolean {
     const target = length < TARGET_END ? 0 : this.frames.view.getUint32(this.frames.offsetOf(frame) + TARGET_AT, true);
-    if (target !== 0 && target !== this.options.nodeId) {
+    if (target !== 0 && target !== this.links.options.nodeId) {
       this.counts.otherTarget++;
       return false;
     }
@@ -557,32 +517,6 @@ export class KnetTransport implements Transport {
     out.lengths[out.count++] = length;
     this.counts.receivedFrames++;
     return true;
-  }
-
-  private control(over: HostLink, frame: number, length: number): void {
-    const { frames, packet, links } = this;
-    const offset = frames.offsetOf(frame);
-    switch (packet.type) {
-      case PacketType.PING:
-      case PacketType.PMTUD: {
-        if (packet.type === PacketType.PING) {
-          if (over.host.window.ping(packet.seq, packet.timed, over.link.number)) over.host.partials.reset();
-          over.host.path.isOffered = offersRelay(frames.view, offset);
-          if (over.host.path.isOffered && this.options.relay !== undefined) returnOffer(frames.view, offset);
-          links.pinged(over, this.dependencies.clock.now());
-        }
-        const bytes = answerInPlace(frames.view, offset, this.options.nodeId);
-        links.answer(over, packet.type, frame, length, bytes);
-        return;
-      }
-      case PacketType.PONG:
-        if (packet.timed) over.health.heartbeatAnswered();
-        if (returnsOffer(frames.view, offset)) over.host.path.isOffered = true;
-        links.pong(over, this.dependencies.clock.now(), sentAtOf(frames.view, offset), length);
-        return;
-      case PacketType.PMTUD_REPLY:
-        links.mtuAnswer(over, frames.view.getUint16(offset + 7), length);
-    }
   }
 }
 

@@ -224,16 +224,10 @@ class TargetedLogging implements Logging {
   private routesOf(subsystem: string): Route[] {
     const settings = this.logging.subsystems.get(subsystemKey(subsystem)) ?? this.logging;
     const facility = FACILITY_NAMES.indexOf(settings.syslogFacility);
-    const route = (key: string, priority: Severity): Route[] => {
-      const target = this.targets.get(key);
-      return target === undefined ? [] : [{ target, rank: effectiveRank(settings, priority), facility }];
-    };
-    const file = fileOf(settings);
-    return [
-      ...(settings.toStderr ? route(STDERR, settings.logfilePriority) : []),
-      ...(settings.toSyslog ? route(SYSLOG, settings.syslogPriority) : []),
-      ...(file === undefined ? [] : route(file, settings.logfilePriority)),
-    ];
+    return destinationsOf(settings).map((key) => {
+      const priority = key === SYSLOG ? settings.syslogPriority : settings.logfilePriority;
+      return { target: this.targets.get(key)!, rank: effectiveRank(settings, priority), facility };
+    });
   }
 }
 
@@ -246,8 +240,9 @@ export function effectiveRank(settings: LogTargets, priority: Severity): number 
   return rankOf(settings.debug === 'on' ? 'debug' : 'trace');
 }
 
-function fileOf(settings: LogTargets): string | undefined {
-  return settings.toLogfile ? settings.logfile : undefined;
+/** The keys of the targets that these settings use. */
+function destinationsOf({ toStderr, toSyslog, toLogfile, logfile }: LogTargets): string[] {
+  return [toStderr && STDERR, toSyslog && SYSLOG, toLogfile && logfile].filter((key) => typeof key === 'string');
 }
 
 /**
@@ -262,14 +257,7 @@ export async function tryLogFiles(next: LoggingConfig, now: LoggingConfig): Prom
 
 /** Every target that the top level or a subsystem uses. */
 function targetKeys(logging: LoggingConfig): Set<string> {
-  const keys = new Set<string>();
-  for (const settings of [logging, ...logging.subsystems.values()]) {
-    if (settings.toStderr) keys.add(STDERR);
-    if (settings.toSyslog) keys.add(SYSLOG);
-    const file = fileOf(settings);
-    if (file !== undefined) keys.add(file);
-  }
-  return keys;
+  return new Set([logging, ...logging.subsystems.values()].flatMap(destinationsOf));
 }
 
 /** The log of one subsystem. */

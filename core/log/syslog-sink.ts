@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { loadNative } from '../platform/native.js';
+import { formatTime } from './line.js';
 import type { LogIdentity } from './line.js';
 import type { Sink } from './sink.js';
 
@@ -55,12 +56,8 @@ export class SyslogSink implements Sink {
   private messageOf(line: string): string {
     const { program, pid } = this.identity;
     const [, priority = '', text = line] = /^(<\d+>)([^]*)$/.exec(line) ?? [];
-    return `${priority}${timestamp(new Date())} ${program}[${pid}]: ${text.slice(0, MAX_LINE)}`;
+    // Every syslog daemon accepts a day that is padded with a space.
+    const time = formatTime(Date.now(), 'on').replace(/^(\w+) 0/, '$1  ');
+    return `${priority}${time} ${program}[${pid}]: ${text.slice(0, MAX_LINE)}`;
   }
-}
-
-/** `Dec  3 14:05:09`, in local time: the format that every syslog daemon accepts. */
-function timestamp(now: Date): string {
-  const [, month, day, , time] = now.toString().split(' ');
-  return `${month!} ${day!.replace(/^0/, ' ')} ${time!}`;
 }

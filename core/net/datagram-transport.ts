@@ -15,12 +15,10 @@ import type { FrameBatch, FrameReceiver, Peer, Transport } from './transport.js'
  */
 export class DatagramTransport implements Transport {
   readonly frames: FrameMemory;
-  readonly counters: Readonly<Record<string, number>>;
+  readonly counters: Record<string, number> = {};
   private readonly carrier: Carrier;
   private readonly endpoints: NativeEndpoints;
-  private readonly multicastTo: number;
-  private multicastSocket = 0;
-  private unicastSocket = 0;
+  private sockets = { multicast: 0, unicast: 0 };
 
   private readonly selfLoop: SelfLoop;
   private readonly watch: InterfaceWatch;
@@ -48,7 +46,6 @@ export class DatagramTransport implements Transport {
       (count) => this.arrived(count),
       () => this.watch.checkNow(),
     );
-    this.multicastTo = this.carrier.multicastTo;
     this.endpoints = this.carrier.endpoints;
     if (options.cryptor !== undefined) this.endpoints.setCryptor(options.cryptor);
     this.transmit = this.endpoints.transmit;
@@ -61,7 +58,11 @@ export class DatagramTransport implements Transport {
       () => this.carrier.isUp(),
       (up) => this.receiver!.interfaceChanged(up),
     );
-    this.counters = this.describeCounters();
+    const expose = (name: string, get: () => number) =>
+      Object.defineProperty(this.counters, name, { get, enumerable: true });
+    this.carrier.counterNames.forEach((name, place) => expose(name, () => this.endpoints.counters[place]!));
+    for (const name of Object.keys(this.counts)) expose(name, () => this.counts[name as keyof typeof this.counts]);
+    expose('interfaceCheckFailures', () => this.watch.failures);
   }
 
   get receiveBuffer(): number {
@@ -73,9 +74,7 @@ export class DatagramTransport implements Transport {
   }
 
   async bind(): Promise<void> {
-    const sockets = await this.carrier.bind();
-    this.multicastSocket = sockets.multicast;
-    this.unicastSocket = sockets.unicast;
+    this.sockets = await this.carrier.bind();
   }
 
   open(receiver: FrameReceiver): void {
@@ -94,7 +93,7 @@ export class DatagramTransport implements Transport {
   multicast(frame: number, length: number, toSelf: boolean): void {
     if (this.closed) return;
     if (toSelf) this.loopBack(frame, length);
-    this.queue(frame, length, this.multicastTo, this.multicastSocket);
+    this.queue(frame, length, this.carrier.multicastTo, this.sockets.multicast);
   }
 
   unicast(frame: number, length: number, nodeId: number): boolean {
@@ -108,7 +107,7 @@ export class DatagramTransport implements Transport {
       this.counts.sendNoPeer++;
       return false;
     }
-    this.queue(frame, length, destination, this.unicastSocket);
+    this.queue(frame, length, destination, this.sockets.unicast);
     return true;
   }
 
@@ -180,17 +179,5 @@ export class DatagramTransport implements Transport {
     for (let i = 0; i < count; i++) this.frames.release(this.received.frames[i]!);
     this.unclaimed = 0;
     return count;
-  }
-
-  private describeCounters(): Readonly<Record<string, number>> {
-    const { counters } = this.endpoints;
-    const read: Record<string, () => number> = {};
-    this.carrier.counterNames.forEach((name, place) => (read[name] = () => counters[place]!));
-    const own: Readonly<Record<string, number>> = this.counts;
-    for (const name of Object.keys(own)) read[name] = () => own[name]!;
-    read['interfaceCheckFailures'] = () => this.watch.failures;
-    const described = {};
-    for (const [name, get] of Object.entries(read)) Object.defineProperty(described, name, { get, enumerable: true });
-    return described;
   }
 }

@@ -1,3 +1,4 @@
+import { attempt } from '../base/errors.js';
 import type { Clock, Timer } from '../base/clock.js';
 
 /** Milliseconds from opening a transport to the first check of its interface, as in Corosync. */
@@ -8,18 +9,17 @@ export const FIRST_CHECK = 100;
  * that throws changes nothing and is counted.
  */
 export class InterfaceWatch {
-  private readonly check: () => boolean;
-  private readonly changed: (up: boolean) => void;
-  private readonly downcheck: number;
   private readonly timer: Timer;
   private state: boolean | undefined;
   failures = 0;
 
-  constructor(clock: Clock, downcheck: number, check: () => boolean, changed: (up: boolean) => void) {
+  constructor(
+    clock: Clock,
+    private readonly downcheck: number,
+    private readonly check: () => boolean,
+    private readonly changed: (up: boolean) => void,
+  ) {
     this.timer = clock.timer(() => this.poll());
-    this.downcheck = downcheck;
-    this.check = check;
-    this.changed = changed;
   }
 
   /** False until the first check. */
@@ -43,14 +43,9 @@ export class InterfaceWatch {
   private poll(): void {
     // First the timer: `changed` may stop the watch.
     this.timer.start(this.downcheck, this.downcheck / 3);
-    let up: boolean;
-    try {
-      up = this.check();
-    } catch {
-      this.failures++;
-      return;
-    }
-    if (up === this.state) return;
+    const up = attempt(this.check);
+    if (up === undefined) this.failures++;
+    if (up === undefined || up === this.state) return;
     this.state = up;
     this.changed(up);
   }

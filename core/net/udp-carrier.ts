@@ -11,7 +11,7 @@ const RECEIVE_BUFFER = 8 * 1024 * 1024;
 /** Carries frames over UDP sockets. `udpu` and `udp` differ in their sockets and destinations. */
 export abstract class UdpCarrier implements Carrier {
   readonly endpoints: NativeUdpEndpoints;
-  readonly counterNames: readonly string[];
+  readonly counterNames = loadNative().counterNames;
   abstract readonly multicastTo: number;
   /** The receive buffer size of the data socket. */
   receiveBuffer = 0;
@@ -24,7 +24,6 @@ export abstract class UdpCarrier implements Carrier {
     arena: FrameBuffers,
     arrived: (count: number) => void,
   ) {
-    this.counterNames = this.native.counterNames;
     this.endpoints = new this.native.UdpEndpoints(arena, arrived);
   }
 
@@ -36,14 +35,10 @@ export abstract class UdpCarrier implements Carrier {
   isUp(): boolean {
     this.options.onSuspects?.(this.endpoints.takeSuspects());
     const found = this.native.interfaceOf(this.options.localAddress);
-    if (found?.up !== true) {
-      this.interfaceIndex = 0;
-      return false;
-    }
-    const before = this.interfaceIndex;
-    if (before !== undefined && before !== found.index) this.interfaceReturned?.();
-    this.interfaceIndex = found.index;
-    return true;
+    const [before, isUp] = [this.interfaceIndex, found?.up === true];
+    if (isUp && before !== undefined && before !== found!.index) this.interfaceReturned?.();
+    this.interfaceIndex = isUp ? found!.index : 0;
+    return isUp;
   }
 
   close(): void {

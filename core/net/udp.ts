@@ -1,3 +1,4 @@
+import { attempt } from '../base/errors.js';
 import type { SendingSockets } from './carrier.js';
 import { SOCKET_PRIORITY } from './options.js';
 import type { Peer } from './transport.js';
@@ -52,11 +53,8 @@ export class MulticastCarrier extends UdpCarrier {
 
   protected override interfaceReturned(): void {
     if (this.options.broadcast === true) return;
-    try {
-      this.endpoints.leaveGroup(this.groupSocket, this.group, this.options.localAddress);
-    } catch {
-      // The group membership disappeared with the interface.
-    }
+    // The group membership may have disappeared with the interface.
+    attempt(() => this.endpoints.leaveGroup(this.groupSocket, this.group, this.options.localAddress));
     this.useInterface();
   }
 

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { messageOf } from '../base/errors.js';
+import { attempt, messageOf } from '../base/errors.js';
 import { silentLogger } from '../base/logger.js';
 import type { Logger } from '../base/logger.js';
 import type { FrameBuffers, NativeAddon } from '../platform/native.js';
@@ -29,7 +29,6 @@ export class VerbsCarrier implements Carrier {
   readonly multicastTo = ALL_DESTINATIONS;
   readonly receiveBuffer: number;
   private readonly native: NativeAddon = loadNative();
-  private readonly frames: FrameMemory;
   private readonly log: Logger;
   private socket: UdpLinkSocket | undefined;
   private neighbours: VerbsNeighbours | undefined;
@@ -46,7 +45,6 @@ export class VerbsCarrier implements Carrier {
     private readonly recheck: () => void,
   ) {
     this.log = options.log ?? silentLogger;
-    this.frames = new FrameMemory(arena);
     this.counterNames = this.native.verbsCounterNames;
     this.endpoints = new this.native.VerbsEndpoints(arena, (count) => {
       if (count === QUEUES_FAILED) this.happened(DEVICE_EVENT.failed);
@@ -57,7 +55,8 @@ export class VerbsCarrier implements Carrier {
 
   async bind(): Promise<SendingSockets> {
     const { localAddress, port, nodeId, bindAttempts, cryptor = new this.native.Cryptor() } = this.options;
-    const { arena, frames, log } = this;
+    const { arena, log } = this;
+    const frames = new FrameMemory(arena);
     const attempts = bindAttempts === undefined ? {} : { bindAttempts };
     const socket = await UdpLinkSocket.bind({ link: 0, localAddress, port, arena, cryptor, ...attempts });
     this.socket = socket;
@@ -80,8 +79,9 @@ export class VerbsCarrier implements Carrier {
 
   isUp(): boolean {
     this.options.onSuspects?.(this.socket!.takeSuspects());
-    if (this.device === undefined && !this.findDevice()) return false;
-    const port = this.device!.port();
+    // The loss of a device was logged already, and every check tries to reopen it.
+    if (this.device === undefined) attempt(() => this.openDevice());
+    const port = this.device?.port();
     if (port?.isUp !== true) {
       this.port = undefined;
       return false;
@@ -141,17 +141,6 @@ export class VerbsCarrier implements Carrier {
       return true;
     } catch (error) {
       this.deviceFailed(messageOf(error));
-      return false;
-    }
-  }
-
-  /** Tries to reopen a device that has disappeared. */
-  private findDevice(): boolean {
-    try {
-      this.openDevice();
-      return true;
-    } catch {
-      // The loss was logged already, and every interface check tries again.
       return false;
     }
   }

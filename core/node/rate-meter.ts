@@ -5,10 +5,11 @@ const EARLY_MS = 350;
 
 /** Samples counters about once a second and computes their rates. */
 export class RateMeter {
+  /** Growth per second of each counter over the last whole interval. */
+  readonly rates: Record<string, number> = {};
   private readonly timer: Timer;
   private last: Readonly<Record<string, number>>;
   private lastMs: number;
-  private perSecond: Record<string, number> = {};
 
   constructor(
     private readonly clock: Clock,
@@ -16,13 +17,8 @@ export class RateMeter {
   ) {
     this.last = { ...read() };
     this.lastMs = clock.now();
-    for (const name of Object.keys(this.last)) this.perSecond[name] = 0;
+    for (const name of Object.keys(this.last)) this.rates[name] = 0;
     this.timer = clock.timer(() => this.sample());
-  }
-
-  /** Growth per second of each counter over the last whole interval. */
-  get rates(): Readonly<Record<string, number>> {
-    return this.perSecond;
   }
 
   start(): void {
@@ -33,11 +29,7 @@ export class RateMeter {
     const now = this.clock.now();
     const seconds = (now - this.lastMs) / 1000;
     const counts = { ...this.read() };
-    if (seconds > 0) {
-      for (const [name, count] of Object.entries(counts)) {
-        this.perSecond[name] = (count - (this.last[name] ?? 0)) / seconds;
-      }
-    }
+    if (seconds > 0) for (const name in counts) this.rates[name] = (counts[name]! - this.last[name]!) / seconds;
     this.last = counts;
     this.lastMs = now;
     this.timer.start(INTERVAL_MS, EARLY_MS);

@@ -8,19 +8,20 @@ import { lineOf } from './events.js';
 import { SyslogTarget } from './line-target.js';
 import { ClusterWatch } from './watch.js';
 
-/** The destinations of events; at least one must be given. */
+/** The options of `chorale notify`; at least one destination must be given. */
 export interface NotifyOptions {
-  readonly print?: boolean;
-  readonly syslog?: boolean;
+  readonly print?: true;
+  readonly log?: true;
+  readonly snmp?: true;
   /** In net-snmp's syntax. */
-  readonly snmpManager?: string;
+  readonly manager?: string;
   readonly community?: string;
-  readonly dbus?: boolean;
+  readonly dbus?: true;
   /** URLs, or `@FILE` for a file that contains one. */
-  readonly webhooks?: readonly string[];
-  readonly secretFile?: string;
-  /** Whether host names are resolved by reverse lookup. */
-  readonly names: boolean;
+  readonly webhook?: readonly string[];
+  readonly webhookSecretFile?: string;
+  /** Host names are not resolved by reverse lookup. */
+  readonly numeric?: true;
 }
 
 export interface NotifyDependencies {
@@ -34,15 +35,15 @@ export type Notifier = (signal: AbortSignal) => Promise<void>;
 
 /** Validates the options and loads only the targets in use. Rejects with an Error that names the invalid option. */
 export async function createNotifier(options: NotifyOptions, dependencies: NotifyDependencies): Promise<Notifier> {
-  const { print, syslog, snmpManager, community = '', dbus, webhooks = [], secretFile, names } = options;
+  const { print, log, community = '', dbus, webhook: webhooks = [], webhookSecretFile: secretFile } = options;
   const { daemon, complain } = dependencies;
   const makers: (() => Target)[] = [];
   let clusterName = '';
   if (print) makers.push(() => ({ notify: (event) => dependencies.print(`[notice] ${printable(lineOf(event))}`) }));
-  if (syslog) makers.push(() => new SyslogTarget(complain));
-  if (snmpManager !== undefined) {
+  if (log || print) makers.push(() => new SyslogTarget(complain));
+  if (options.snmp || options.manager !== undefined) {
     const { SnmpTarget, parseManager } = await import('./snmp/target.js');
-    const manager = parseManager(snmpManager);
+    const manager = parseManager(options.manager ?? 'localhost');
     makers.push(() => new SnmpTarget(manager, community, complain));
   }
   if (webhooks.length > 0) {
@@ -65,8 +66,8 @@ export async function createNotifier(options: NotifyOptions, dependencies: Notif
     let isReady = false;
     const watch = new ClusterWatch({
       daemon,
-      names,
-      connections: print === true || syslog === true || dbus === true,
+      names: !options.numeric,
+      connections: print === true || log === true || dbus === true,
       notify: (event) => {
         for (const target of targets) target.notify(event);
       },

@@ -1,4 +1,5 @@
 import { lookupService } from 'node:dns/promises';
+import { once } from 'node:events';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../base/errors.js';
@@ -84,7 +85,6 @@ export class ClusterWatch {
       clients.push(await client);
       return client;
     };
-    let stop: () => void = () => undefined;
     const polling = new AbortController();
     try {
       this.localId = await (await opened(openCfg(daemon))).localNode();
@@ -100,11 +100,10 @@ export class ClusterWatch {
       await this.followStatistics(stats);
       await quorum.trackStart({ signal });
       void this.serviceEvents.poll(daemon, () => this.quorate, polling.signal);
-      const aborted = new Promise<void>((resolve) => signal.addEventListener('abort', (stop = () => resolve())));
+      const aborted = once(signal, 'abort', { signal: polling.signal }).catch(() => undefined);
       if (!signal.aborted) await Promise.race([aborted, ...clients.map(({ ended }) => ended)]);
     } finally {
       polling.abort();
-      signal.removeEventListener('abort', stop);
       for (const client of clients) client.close();
     }
   }
@@ -123,14 +122,10 @@ export class ClusterWatch {
       links.set(key, tracker);
     };
     const comeOrGone = ({ kind, key }: CmapChange): void => {
-      if (kind === 'add') follow(key);
-      else if (links.has(key)) {
-        void links
-          .get(key)!
-          .then((tracker) => tracker.stop())
-          .catch(() => undefined);
-        links.delete(key);
-      }
+      if (kind === 'add') return follow(key);
+      const tracker = links.get(key);
+      links.delete(key);
+      tracker?.then(({ stop }) => stop()).catch(() => undefined);
     };
     await stats.onChange('stats.knet.', comeOrGone, { prefix: true, changes });
     for await (const { key } of stats.keys('stats.knet.')) follow(key);
@@ -159,20 +154,16 @@ export class ClusterWatch {
 
   private nodesChanged(map: CmapClient, { joined, left, ringId }: QuorumNodes): void {
     const causes = left.length > 0 ? detail(this.causesOf(formatRingId(ringId))) : undefined;
-    const changes = [
-      ...left.map((nodeId) => ({ nodeId, state: 'left' as const })),
-      ...joined.map((nodeId) => ({ nodeId, state: 'joined' as const })),
-    ];
-    // This node's own join is not reported.
-    const others = changes.filter(({ nodeId }) => nodeId !== this.localId);
-    const details = Promise.all(
-      others.map(async ({ nodeId, state }) => {
-        const address = await this.addressOf(map, nodeId);
-        const [name, cause] = await Promise.all([this.nameOf(address), causes?.then((all) => all?.get(nodeId))]);
-        return { kind: 'node' as const, state, nodeId, address, name, ...(cause !== undefined && { cause }) };
-      }),
-    );
-    this.notify(details);
+    const eventsOf = (nodeIds: readonly number[], state: 'left' | 'joined') =>
+      nodeIds
+        // This node's own join is not reported.
+        .filter((nodeId) => nodeId !== this.localId)
+        .map(async (nodeId) => {
+          const address = await this.addressOf(map, nodeId);
+          const [name, cause] = await Promise.all([this.nameOf(address), causes?.then((all) => all?.get(nodeId))]);
+          return { kind: 'node' as const, state, nodeId, address, name, ...(cause !== undefined && { cause }) };
+        });
+    this.notify(Promise.all([...eventsOf(left, 'left'), ...eventsOf(joined, 'joined')]));
   }
 
   /** The address of the last link, as in corosync-notifyd. */

@@ -36,6 +36,8 @@ export interface NativeDirectChannel {
   readonly outbox: Uint8Array;
   /** This program's announcement, to be multicast to the group. */
   announce(): Uint8Array;
+  /** Makes the next announcement replace the keys. The arguments are as in the options. */
+  renew(cipher: string, secauth: string): void;
   /** A program has joined the group. Returns whether this program must announce itself. */
   joined(nodeId: number, pid: number): boolean;
   left(nodeId: number, pid: number): void;

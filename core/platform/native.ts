@@ -90,7 +90,7 @@ export interface NativeEndpoints {
   readonly lengths: Int32Array;
   /** The transmit queue, with TRANSMIT_FIELDS numbers per entry. */
   readonly transmit: Int32Array;
-  /** One number: the ring's member count while more datagrams are expected soon, else 0. See `start`. */
+  /** One number: the ring's member count while more datagrams are expected soon, else 0. */
   readonly expecting: Int32Array;
   /** By the names of `counterNames` or `verbsCounterNames`. */
   readonly counters: Float64Array;
@@ -151,6 +151,8 @@ export interface CipherOptions {
   readonly key: Uint8Array;
   /** Another form of the key, which is accepted too and used towards the hosts that use it. */
   readonly legacyKey?: Uint8Array;
+  /** A lower limit for the bytes of one cipher session, for tests. */
+  readonly sessionBytes?: number;
 }
 
 /** The number of key slots in a NativeCryptor. */
@@ -168,7 +170,7 @@ export interface NativeCryptor {
   acceptClear(accept: boolean): void;
   /** A bit for each slot whose key has decrypted a packet since the last call while it was not the sending key. */
   takeSeen(): number;
-  /** Chorale's own ciphers start a new session when the wall clock has moved by more than this between two packets. */
+  /** Chorale's own ciphers start a new session when the wall clock has moved by more than this, at first 10 s, between two packets. */
   setMaxGap(milliseconds: number): void;
   /** The number of such sessions started since the last call, including those after a peer reported a rollback. */
   takeRenewals(): number;

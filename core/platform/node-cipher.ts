@@ -7,10 +7,12 @@ import {
   randomBytes,
 } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
+import type * as Blake2 from '@noble/hashes/blake2';
+import { attempt } from '../base/errors.js';
 import { concat } from '../base/bytes.js';
 import { KEY_BYTES, TAG_BYTES } from '../base/cipher.js';
 import type { Cipher } from '../base/cipher.js';
-import { blake2b } from './blake2b.js';
+import { requireInPackage } from './package-folder.js';
 
 /** The DER prefixes of raw X25519 keys (RFC 8410). */
 const PRIVATE_PREFIX = Buffer.from('302e020100300506032b656e04220420', 'hex');
@@ -22,9 +24,17 @@ const ZERO_BLOCK = Buffer.alloc(64);
 const INNER_NONCE = Buffer.alloc(12);
 const AEAD_OPTIONS = { authTagLength: TAG_BYTES };
 
+/** node:crypto has only BLAKE2b-512, without a key. Most nodes never load this library. */
+let blake2: typeof Blake2 | undefined;
+
 /** The Cipher of node:crypto. It computes the same bytes as libsodium's. */
 export const nodeCipher: Cipher = {
-  hash: blake2b,
+  hash(key, ...parts) {
+    blake2 ??= requireInPackage('@noble/hashes/blake2') as typeof Blake2;
+    const hash = blake2.blake2b.create({ dkLen: KEY_BYTES, ...(key && { key }) });
+    for (const part of parts) hash.update(part);
+    return Buffer.from(hash.digest().buffer);
+  },
   random: (length) => randomBytes(length),
   keyPair(secret = randomBytes(KEY_BYTES)) {
     const der = createPublicKey(privateKeyOf(secret)).export({ format: 'der', type: 'spki' });
@@ -32,12 +42,8 @@ export const nodeCipher: Cipher = {
   },
   agree(secret, peer) {
     if (peer.length !== KEY_BYTES) return undefined;
-    try {
-      const publicKey = createPublicKey({ key: joined(PUBLIC_PREFIX, peer), format: 'der', type: 'spki' });
-      return diffieHellman({ privateKey: privateKeyOf(secret), publicKey });
-    } catch {
-      return undefined;
-    }
+    const der = { key: joined(PUBLIC_PREFIX, peer), format: 'der', type: 'spki' } as const;
+    return attempt(() => diffieHellman({ privateKey: privateKeyOf(secret), publicKey: createPublicKey(der) }));
   },
   encrypt(key, count, head, message) {
     const cipher = createCipheriv('chacha20-poly1305', subkey(key, count), INNER_NONCE, AEAD_OPTIONS);
@@ -50,11 +56,7 @@ export const nodeCipher: Cipher = {
     const decipher = createDecipheriv('chacha20-poly1305', subkey(key, count), INNER_NONCE, AEAD_OPTIONS);
     decipher.setAuthTag(encrypted.subarray(-TAG_BYTES));
     decipher.setAAD(encrypted.subarray(0, headBytes), { plaintextLength });
-    try {
-      return joined(decipher.update(encrypted.subarray(headBytes, -TAG_BYTES)), decipher.final());
-    } catch {
-      return undefined;
-    }
+    return attempt(() => joined(decipher.update(encrypted.subarray(headBytes, -TAG_BYTES)), decipher.final()));
   },
 };
 

@@ -35,25 +35,21 @@ export class NodeStreams implements Streams {
 }
 
 class TcpStream implements Stream {
-  private why = 'the other side closed the connection';
   private closed = false;
 
   constructor(
     private readonly socket: Socket,
     public listener?: StreamListener,
   ) {
-    socket.on('data', (bytes) => {
-      if (!this.closed) this.listener?.received(bytes);
-    });
-    socket.on('drain', () => {
-      if (!this.closed) this.listener?.drained?.();
-    });
-    socket.on('error', (error) => {
-      this.why = error.message;
-    });
-    socket.on('close', () => {
-      if (!this.closed) this.listener?.ended(this.why);
-    });
+    let why = 'the other side closed the connection';
+    socket.on('data', (bytes) => this.openListener?.received(bytes));
+    socket.on('drain', () => this.openListener?.drained?.());
+    socket.on('error', (error) => (why = error.message));
+    socket.on('close', () => this.openListener?.ended(why));
+  }
+
+  private get openListener(): StreamListener | undefined {
+    return this.closed ? undefined : this.listener;
   }
 
   get address(): string {

@@ -7,17 +7,13 @@ export function runningCorosync(proc = '/proc'): number | undefined {
   // Each network namespace has its own inode for this file, and reading it needs no privilege, unlike ns/net.
   const networkOf = (pid: string): number => statSync(`${proc}/${pid}/net/unix`).ino;
   const isCorosync = (pid: string): boolean => {
-    try {
-      if (readFileSync(`${proc}/${pid}/comm`, 'utf8') !== 'corosync\n') return false;
-      // Chorale has the same process name in corosync.service, but not the same command line.
-      const [program] = readFileSync(`${proc}/${pid}/cmdline`, 'utf8').split('\0');
-      return basename(program!) === 'corosync' && networkOf(pid) === networkOf('self');
-    } catch {
-      return false; // The process has ended.
-    }
+    if (readFileSync(`${proc}/${pid}/comm`, 'utf8') !== 'corosync\n') return false;
+    // Chorale has the same process name in corosync.service, but not the same command line.
+    const [program] = readFileSync(`${proc}/${pid}/cmdline`, 'utf8').split('\0');
+    return basename(program!) === 'corosync' && networkOf(pid) === networkOf('self');
   };
-  // A chroot may have no /proc.
-  const pid = attempt(() => readdirSync(proc))?.find((name) => /^\d+$/.test(name) && isCorosync(name));
+  // A chroot may have no /proc, and a process may end meanwhile.
+  const pid = attempt(() => readdirSync(proc))?.find((name) => /^\d+$/.test(name) && attempt(() => isCorosync(name)));
   return pid === undefined ? undefined : Number(pid);
 }
 

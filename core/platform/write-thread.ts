@@ -10,36 +10,16 @@ const BUFFER_BYTES = 64 * 1024;
 /** `error` is the text of a failure. */
 export type Written = (error: string | undefined, bytes: number) => void;
 
-class WriteThread {
-  private readonly buffer = new Uint8Array(BUFFER_BYTES);
-  private readonly native: NativeFileWriter = new (loadNative().FileWriter)(this.buffer.buffer, (result) =>
-    this.written(result),
-  );
-  private done: Written | undefined;
+let thread: { readonly native: NativeFileWriter; readonly buffer: Uint8Array } | undefined;
+/** The callback of the thread's write in progress. */
+let pending: Written | undefined;
 
-  get isFree(): boolean {
-    return this.done === undefined;
-  }
-
-  write(fd: number, parts: readonly Uint8Array[], offset: number, done: Written): void {
-    let length = 0;
-    for (const part of parts) {
-      this.buffer.set(part, length);
-      length += part.length;
-    }
-    this.done = done;
-    this.native.write(fd, length, offset);
-  }
-
-  private written(result: number): void {
-    const done = this.done!;
-    this.done = undefined;
-    if (result >= 0) done(undefined, result);
-    else done(`${getSystemErrorMap().get(result)?.join(': ') ?? `error ${-result}`}, write`, 0);
-  }
+function written(result: number): void {
+  const done = pending!;
+  pending = undefined;
+  if (result >= 0) done(undefined, result);
+  else done(`${getSystemErrorMap().get(result)?.join(': ') ?? `error ${-result}`}, write`, 0);
 }
-
-let thread: WriteThread | undefined;
 
 /** Writes `length` bytes, the sum of the parts. A short write goes to a thread of its own if that is free, and any other to the pool. */
 export function writeParts(
@@ -49,11 +29,18 @@ export function writeParts(
   offset: number,
   done: Written,
 ): void {
-  if (length <= BUFFER_BYTES && thread?.isFree === true) thread.write(fd, parts, offset, done);
-  else writev(fd, parts, offset, (error, bytes) => done(error?.message, bytes));
+  if (length > BUFFER_BYTES || thread === undefined || pending !== undefined) {
+    return writev(fd, parts, offset, (error, bytes) => done(error?.message, bytes));
+  }
+  for (let i = 0, at = 0; i < parts.length; at += parts[i++]!.length) thread.buffer.set(parts[i]!, at);
+  pending = done;
+  thread.native.write(fd, length, offset);
 }
 
 export function startWriteThread(): void {
   // The pool does the writes of a process that has reached its limit of threads.
-  thread ??= attempt(() => new WriteThread());
+  thread ??= attempt(() => {
+    const buffer = new Uint8Array(BUFFER_BYTES);
+    return { buffer, native: new (loadNative().FileWriter)(buffer.buffer, written) };
+  });
 }

@@ -1,3 +1,5 @@
+import { deferred } from '../base/deferred.js';
+import type { Deferred } from '../base/deferred.js';
 import { toBytes } from '../base/bytes.js';
 import type { Bytes } from '../base/bytes.js';
 import { CsError } from '../base/errors.js';
@@ -50,7 +52,7 @@ export class ClientConnection implements ServiceConnection {
   private outstanding: Waiting | undefined;
   private wireFull = false;
   /** The promise shared by all callers that wait for the wire. */
-  private goingOut: { readonly promise: Promise<void>; readonly resolve: () => void } | undefined;
+  private goingOut: Deferred<void> | undefined;
   private end: { reason: Error | undefined } | undefined;
   private readonly writableWaiters: { resolve: () => void; reject: (reason: Error) => void }[] = [];
   private eventListener: ((message: Uint8Array) => void) | undefined;
@@ -68,38 +70,20 @@ export class ClientConnection implements ServiceConnection {
   }
 
   request(request: Bytes): Promise<Uint8Array> {
-    return new Promise((resolve, reject) => {
-      if (this.end !== undefined) {
-        reject(this.closedError());
-        return;
-      }
-      const message = toBytes(request, 'a request');
-      const tooBig = this.tooBig(message);
-      if (tooBig) reject(tooBig);
-      else this.enqueue({ message, resolve, reject });
-    });
+    return new Promise((resolve, reject) => this.enqueue({ message: this.checked(request), resolve, reject }));
   }
 
   send(request: Bytes): void {
-    if (this.end !== undefined) throw this.closedError();
-    const message = toBytes(request, 'a request');
-    const tooBig = this.tooBig(message);
-    if (tooBig) throw tooBig;
+    const message = this.checked(request);
     if (this.full) {
       throw new CsError('ERR_TRY_AGAIN', `the send queue to service ${this.service} is full; await writable()`);
     }
-    if (this.waiting.length === 0 && this.outstanding === undefined && !this.wireFull && this.wire !== undefined) {
-      this.wireFull = !this.wire.write(message, false);
-      return;
-    }
-    this.enqueue({ message: this.slab.copy(message, 0, message.length), resolve: undefined, reject: ignore });
+    if (this.isFree && this.wire !== undefined) this.wireFull = !this.wire.write(message, false);
+    else this.enqueue({ message: this.slab.copy(message, 0, message.length), resolve: undefined, reject: ignore });
   }
 
   sendEntry(parts: readonly Uint8Array[]): boolean {
-    const { wire } = this;
-    const isFree =
-      this.waiting.length === 0 && this.outstanding === undefined && !this.wireFull && this.end === undefined;
-    return isFree && wire?.writeEntry?.(parts) === true;
+    return this.isFree && this.wire?.writeEntry?.(parts) === true;
   }
 
   writable(): Promise<void> {
@@ -112,12 +96,7 @@ export class ClientConnection implements ServiceConnection {
 
   goesOut(): Promise<void> | undefined {
     if (!this.wireFull || this.end !== undefined) return undefined;
-    if (this.goingOut === undefined) {
-      let resolve!: () => void;
-      const promise = new Promise<void>((settle) => (resolve = settle));
-      this.goingOut = { promise, resolve };
-    }
-    return this.goingOut.promise;
+    return (this.goingOut ??= deferred()).promise;
   }
 
   onEvent(listener: (message: Uint8Array) => void): void {
@@ -139,7 +118,8 @@ export class ClientConnection implements ServiceConnection {
     if (!this.paused) return;
     this.paused = false;
     this.giveEarlyEvents();
-    if (!this.isPaused) this.wire?.resumeEvents?.();
+    // A listener may have paused again.
+    if (!this.paused) this.wire?.resumeEvents?.();
   }
 
   pollEvents(): void {
@@ -201,9 +181,8 @@ export class ClientConnection implements ServiceConnection {
     this.finish(reason);
   }
 
-  /** A listener may pause again while it receives the queued events. */
-  private get isPaused(): boolean {
-    return this.paused;
+  private get isFree(): boolean {
+    return this.waiting.length === 0 && this.outstanding === undefined && !this.wireFull && this.end === undefined;
   }
 
   private giveEarlyEvents(): void {
@@ -217,12 +196,14 @@ export class ClientConnection implements ServiceConnection {
     this.goingOut = undefined;
   }
 
-  private tooBig({ length }: Uint8Array): CsError | undefined {
+  private checked(request: Bytes): Uint8Array {
+    if (this.end !== undefined) throw this.closedError();
+    const message = toBytes(request, 'a request');
     const maxBytes = this.wire?.maxBytes ?? Infinity;
-    if (length <= maxBytes) return undefined;
-    return new CsError(
+    if (message.length <= maxBytes) return message;
+    throw new CsError(
       'ERR_TOO_BIG',
-      `a message of ${length} bytes is longer than the ${maxBytes} that ${this.service} accepts`,
+      `a message of ${message.length} bytes is longer than the ${maxBytes} that ${this.service} accepts`,
     );
   }
 

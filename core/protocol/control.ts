@@ -26,6 +26,8 @@ export const ControlRequest = {
   LISTS: 9,
   /** A `ManageRequest` (management.ts) as JSON in a TextReply, and its reply likewise. */
   MANAGE: 12,
+  /** A `RotationRequest` and its reply, as for MANAGE. */
+  ROTATE_KEY: 24,
   /** AcceptLossRequest; TextReply. */
   ACCEPT_LOSS: 13,
   /** SkipRequest; TextReply. */

@@ -1,7 +1,7 @@
 /** The messages between a program and the thread of its embedded node. */
 import type { MessagePort } from 'node:worker_threads';
 
-export type { EmbeddedPeer, EmbeddedSettings } from './embedded-settings.js';
+export type { EmbeddedSettings } from './embedded-settings.js';
 
 export type StartFailure = 'INVALID_ARGUMENT' | 'ADDRESS_IN_USE' | 'STATE_DIR_IN_USE' | 'START_FAILED';
 

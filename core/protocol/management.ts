@@ -1,16 +1,70 @@
 /** The requests of `ControlRequest.MANAGE`, as JSON. They bypass the ring's services, so that no token reaches a recording. */
 export type ManageRequest =
-  /** `text` is the file in base64; if missing, the daemon's own file is pushed. `name` is for messages. */
-  | { readonly kind: 'push'; readonly text?: string; readonly name?: string; readonly allowDown: boolean }
-  | { readonly kind: 'remove'; readonly nodeId: number }
+  /** `gone` are absent nodes, including `nodeId`, that one change removes together. */
+  | { readonly kind: 'remove'; readonly nodeId: number; readonly gone?: readonly number[] }
+  | PushRequest
   | { readonly kind: 'tokens'; readonly count: number; readonly lifetimeMs: number }
   | { readonly kind: 'revoke' };
 
+export interface PushRequest {
+  /** `check` is a dry run. It is not a flag, because an earlier daemon would ignore that and push. */
+  readonly kind: 'push' | 'rollback' | 'check';
+  /** The file in base64; if missing, the daemon's own file is pushed. */
+  readonly text?: string;
+  /** The file's name, for messages. */
+  readonly name?: string;
+  readonly allowDown: boolean;
+  readonly force?: boolean;
+  /** The dry run is that of a rollback. */
+  readonly previous?: boolean;
+}
+
+/** A setting that a push changes; null means not set. */
+export interface PushDifference {
+  readonly key: string;
+  readonly before: string | null;
+  readonly after: string | null;
+  readonly needsRestart: boolean;
+}
+
+export interface PushReply {
+  readonly version: number;
+  readonly notes: readonly string[];
+  /** Missing from earlier daemons. */
+  readonly differences?: readonly PushDifference[];
+  /** After a dry run: why the push would be refused. */
+  readonly refusal?: string;
+}
+
+/** The first line of a failed push's error. */
+export const PUSH_FAILURES = {
+  refused: 'no node was changed:',
+  reverted: 'the push was rolled back, and all nodes keep the previous file:',
+  unconfirmed: 'the result of the push is not known yet:',
+} as const;
+
 export interface ManageReplies {
+  /** The members of `PushReply` that every release sends. */
   push: { readonly version: number; readonly notes: readonly string[] };
+  rollback: PushReply;
+  check: PushReply;
   remove: { readonly version: number; readonly isLocal: boolean };
   tokens: { readonly tokens: readonly string[]; readonly address: string; readonly port: number };
   revoke: { readonly count: number };
+}
+
+/** `ControlRequest.ROTATE_KEY`. Only the rotation of the satellites' master key waits for a `finish`. */
+export interface RotationRequest {
+  readonly action: 'begin' | 'finish' | 'cancel';
+  readonly satellites: boolean;
+}
+
+export interface RotationReply {
+  readonly result: 'rotated' | 'staged' | 'cancelled' | 'unchanged';
+  readonly keyId: string;
+  readonly nodes: readonly number[];
+  /** The file of the satellites' master key on this node. */
+  readonly file?: string;
 }
 
 /** The limit of outstanding tokens on one node. */

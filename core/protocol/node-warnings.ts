@@ -22,6 +22,7 @@ export function warningsOf(overview: Overview): string[] {
     ...leaseWarnings(overview),
     ...(overview.rings?.warnings ?? []),
     ...serviceWarnings(overview),
+    ...configWarnings(overview),
     ...overview.plugins.flatMap(({ warnings }) => warnings),
     ...clientWarnings(overview),
   ];
@@ -67,6 +68,7 @@ function quorumWarnings({ quorum }: Overview): string[] {
     ...(qdevice !== undefined && !qdevice.alive
       ? [`the quorum device ${qdevice.name} is not alive: see corosync-qdevice on this node`]
       : []),
+    ...(quorum.qdeviceMissing ? ['the quorum device is not registered: start corosync-qdevice on this node'] : []),
   ];
 }
 
@@ -95,7 +97,7 @@ function packetWarnings(overview: Overview): string[] {
   }
   if (keys !== undefined && keys.stalledBy.length > 0) {
     warnings.push(
-      `the key rotation waits for node ${keys.stalledBy.join(', ')}: copy the key there and reload, or restore the previous key and reload`,
+      `the key rotation waits for node ${keys.stalledBy.join(', ')}: copy the key there and reload, or run "chorale key rotate" with or without --cancel`,
     );
   }
   return warnings;
@@ -159,10 +161,11 @@ function memberWarnings(overview: Overview): string[] {
     );
   }
   if (lastChange !== undefined && lastChange.count > 1 && nowMs - lastChange.timeMs < RECENT_MS) {
-    const { joined, left, timeMs } = lastChange;
+    const { joined, left, timeMs, departures } = lastChange;
+    const lost = left.filter((id) => !departures.some(({ nodeId, removed }) => nodeId === id && removed));
     const ago = `${duration(nowMs - timeMs)} ago`;
-    if (left.length > 0) warnings.push(`node ${left.join(', ')} left ${ago}`);
-    else if (joined.length === 0 && mayHaveTimedOut(overview)) {
+    if (lost.length > 0) warnings.push(`node ${lost.join(', ')} left ${ago}`);
+    else if (joined.length + left.length === 0 && mayHaveTimedOut(overview)) {
       warnings.push(
         `the ring broke ${ago} and formed again with the same members: a node was starved of CPU time, or frames were lost`,
       );
@@ -239,6 +242,20 @@ function serviceWarnings({ status, logLinesLost, logFailure }: Overview): string
   const lost = logLinesLost === 1 ? '1 log line was lost' : `${logLinesLost} log lines were lost`;
   if (logFailure !== undefined) warnings.push(`${lost}: ${logFailure}`);
   else if (logLinesLost > 0) warnings.push(`${lost}: a log target was too slow, or did not work for a while`);
+  return warnings;
+}
+
+function configWarnings({ pendingRestart, httpFailure, rotationInterrupted }: Overview): string[] {
+  const warnings: string[] = [];
+  if (pendingRestart !== undefined) {
+    warnings.push(
+      `a restart is pending for ${pendingRestart}: restart this node, or all nodes together for a new transport, port or cluster name`,
+    );
+  }
+  if (rotationInterrupted)
+    warnings.push('a key rotation was interrupted: run "chorale key rotate" again, or with --cancel');
+  if (httpFailure !== undefined)
+    warnings.push(`the HTTP listener is not bound: ${httpFailure}; correct system.http, or free the address`);
   return warnings;
 }
 

@@ -3,7 +3,6 @@ import type { Codec } from './operations.js';
 import { AttachRequest, Attached, Count, Detached, NodeState } from './sessions.proto.js';
 
 export { ClusterError } from './cluster-error.js';
-export type { ClusterErrorCode } from './cluster-error.js';
 export { Nothing, notice } from './operations.js';
 export type { Codec, Notice } from './operations.js';
 

@@ -1,11 +1,10 @@
-import type { Clock } from '../base/clock.js';
+import type { Clock, Timer } from '../base/clock.js';
 import type { FrameMemory } from '../net/frame-memory.js';
 import type { FrameBatch } from '../net/transport.js';
 import { BlockFile } from './block-file.js';
 import { OUTPUTS, Tag, toJson } from './format.js';
 import type { RecordingHeader, StopReason } from './format.js';
 import { OutputDigest } from './output-digest.js';
-import { RecordingClock } from './recording-clock.js';
 
 /** Maximum number of inputs, and of microseconds, between two output digests. */
 const DIGEST_INPUTS = 64;
@@ -44,8 +43,8 @@ export interface FlightRecorderStatus {
  * others (a status, a dump) are not.
  */
 export class FlightRecorder {
-  /** The clock for the node and its dependencies. */
-  readonly clock: RecordingClock;
+  /** The clock for the node and its dependencies. It records every reading and timer expiry. */
+  readonly clock: Clock = { now: () => this.now(), timer: (onExpiry) => this.timer(onExpiry) };
   readonly digest = new OutputDigest();
   /** Services that belong to the program that embeds the node. */
   readonly outside: ReadonlySet<string>;
@@ -64,16 +63,17 @@ export class FlightRecorder {
   private inputs = 0;
   private digestUs = 0;
   private calls = 0;
+  private timers = 0;
 
   /** Throws the system's error if the file cannot be written. */
   constructor(options: FlightRecorderOptions) {
     const { clock, frames, header, limit } = options;
     this.raw = clock;
-    this.clock = new RecordingClock(this, clock);
     this.outside = new Set(header.outside);
     this.file = new BlockFile(options.file, limit, (reason, text) => {
       this.on = false;
-      options.stopped(stopText(options.file, reason, text));
+      const rest = `${options.file} can be replayed up to here; the node keeps running`;
+      options.stopped(`the flight recorder has stopped (${reason}): ${text}. ${rest}.`);
     });
     this.lastUs = this.readUs();
     this.digestUs = this.lastUs;
@@ -87,7 +87,7 @@ export class FlightRecorder {
   }
 
   /** Reads the clock in whole microseconds, so that a replay reproduces the value exactly. */
-  readUs(): number {
+  private readUs(): number {
     return Math.round(this.raw.now() * 1000);
   }
 
@@ -116,8 +116,7 @@ export class FlightRecorder {
       this.quietOuts = 0;
       this.outWritten = true;
     }
-    this.tag(tag);
-    this.number(now - this.lastUs);
+    this.value(tag, now - this.lastUs);
     this.lastUs = now;
   }
 
@@ -125,7 +124,7 @@ export class FlightRecorder {
     this.depth--;
   }
 
-  /** Records an input outside the hot path. */
+  /** Records an input with these fields. */
   input<T>(tag: number, fields: readonly (number | string)[], call: () => T): T {
     this.begin(tag);
     try {
@@ -173,31 +172,42 @@ export class FlightRecorder {
       this.field(memory.bytes, memory.offsetOf(batch.frames[i]!), batch.lengths[i]!);
   }
 
-  /** Records a clock reading from `readUs`. */
-  reading(us: number): void {
-    this.tag(Tag.NOW);
-    this.number(us - this.lastUs);
-    this.lastUs = us;
+  /** Records and returns the result of a query, if the node has made it. */
+  result(tag: number, number: number, bytes?: Uint8Array): number {
+    if (!this.isInInput) return number;
+    this.value(tag, number);
+    if (bytes !== undefined) this.field(bytes, 0, bytes.length);
+    return number;
   }
 
-  /** Records the result of a query: a tag and one number. */
-  value(tag: number, number: number): void {
+  /** The same for a frequent query. It is only counted if its answer is the one that a replay assumes. */
+  answer(answer: number, isUsual: boolean): number {
+    this.calls++;
+    if (isUsual || !this.isInInput) return answer;
+    this.value(Tag.UNUSUAL, this.calls);
+    this.number(answer + 1);
+    this.calls = 0;
+    return answer;
+  }
+
+  private now(): number {
+    const us = this.readUs();
+    if (this.isInInput) this.lastUs += this.result(Tag.NOW, us - this.lastUs);
+    return us / 1000;
+  }
+
+  /** Timers are numbered in order of creation. */
+  private timer(onExpiry: () => void): Timer {
+    const fields = [this.timers++];
+    return this.raw.timer(() => this.input(Tag.TIMER, fields, onExpiry));
+  }
+
+  private value(tag: number, number: number): void {
     this.tag(tag);
     this.number(number);
   }
 
-  /** Counts every call whose result is recorded only when it differs from the default. */
-  called(): void {
-    this.calls++;
-  }
-
-  unusual(answer: number): void {
-    this.value(Tag.UNUSUAL, this.calls);
-    this.number(answer + 1);
-    this.calls = 0;
-  }
-
-  tag(tag: number): void {
+  private tag(tag: number): void {
     this.file.ensure(1);
     this.file.block[this.file.at++] = tag;
   }
@@ -240,8 +250,4 @@ export class FlightRecorder {
       this.number(this.digest.hashes[kind]! >>> 0);
     }
   }
-}
-
-function stopText(file: string, reason: StopReason, text: string): string {
-  return `the flight recorder has stopped (${reason}): ${text}. ${file} can be replayed up to here; the node keeps running.`;
 }

@@ -41,14 +41,6 @@ export class RecordCursor {
     return !this.has(1);
   }
 
-  skip(length: number): void {
-    for (let left = length; left > 0 && this.has(1);) {
-      const here = Math.min(left, this.bytes.length - this.at);
-      this.at += here;
-      left -= here;
-    }
-  }
-
   /** Returns the next tag without consuming it; -1 at the end. */
   peek(): number {
     this.has(PEEK_BYTES);

@@ -17,9 +17,7 @@ export interface RecordedInput {
   readonly subsystem: string;
   readonly text: string;
   /** The ring of the last token, its members if known, and the token's sequence number. */
-  readonly ring: RingId | undefined;
-  readonly members: readonly number[];
-  readonly sequence: number;
+  readonly place: { readonly ring: RingId; readonly members: readonly number[]; readonly sequence: number } | undefined;
 }
 
 const SIMPLE = new Map<number, string>([
@@ -34,12 +32,11 @@ const SIMPLE = new Map<number, string>([
  * the recorded node.
  */
 export function* recordedInputs(recording: Recording, afterUs: number, untilUs = Infinity): Generator<RecordedInput> {
-  const reader = new InputReader(recording.records());
+  const cursor = recording.records();
+  const reader = new InputReader(cursor);
   try {
-    for (;;) {
-      const inputs = reader.next();
-      if (inputs === undefined) return;
-      for (const input of inputs) {
+    while (!cursor.done) {
+      for (const input of reader.next()) {
         if (input.timeUs > untilUs) return;
         if (input.timeUs > afterUs) yield input;
       }
@@ -62,10 +59,9 @@ class InputReader {
 
   constructor(private readonly cursor: RecordCursor) {}
 
-  /** The inputs that the next record describes, usually none. Undefined at the end. */
-  next(): RecordedInput[] | undefined {
+  /** The inputs that the next record describes, usually none. */
+  next(): RecordedInput[] {
     const { cursor } = this;
-    if (cursor.done) return undefined;
     const tag = cursor.tag();
     if (isInput(tag) || tag === Tag.NOW) this.timeUs += cursor.number();
     switch (tag) {
@@ -123,6 +119,6 @@ class InputReader {
 
   private line(subsystem: string, text: string): RecordedInput[] {
     const { timeUs, ring, members, sequence } = this;
-    return [{ timeUs, subsystem, text, ring, members, sequence }];
+    return [{ timeUs, subsystem, text, place: ring && { ring, members, sequence } }];
   }
 }

@@ -1,4 +1,3 @@
-import type { Clock } from '../base/clock.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import type { Peer } from '../net/transport.js';
 import type { Configuration } from '../base/ring.js';
@@ -10,9 +9,8 @@ import { ChoraleNode } from '../node/node.js';
 import type { NodeBindings } from '../node/node.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { Tag, toJson } from './format.js';
-import { recordingLeases } from './recorded-leases.js';
+import { recordingEntropy, recordingLeases, recordingStore } from './recording-bindings.js';
 import { RecordingClients } from './recording-clients.js';
-import { RecordingEntropy, RecordingStore } from './recording-store.js';
 import { RecordingTransport } from './recording-transport.js';
 
 /**
@@ -101,9 +99,9 @@ function recorded(bindings: NodeBindings, recorder: FlightRecorder): NodeBinding
   return {
     ...bindings,
     transport: new RecordingTransport(bindings.transport, recorder),
-    clock: recorder.clock satisfies Clock,
-    entropy: new RecordingEntropy(bindings.entropy, recorder),
-    store: new RecordingStore(bindings.store, recorder),
+    clock: recorder.clock,
+    entropy: recordingEntropy(bindings.entropy, recorder),
+    store: recordingStore(bindings.store, recorder),
     witness: witness && {
       open: (ended) => witness.open((nodeId) => recorder.input(Tag.ENDED, [nodeId], () => ended(nodeId))),
       close: () => witness.close(),

@@ -1,6 +1,4 @@
-import type { CsError } from '../base/errors.js';
 import type { ClientChannel, ClientGate, ClientPort, Credentials } from '../host/client-hub.js';
-import type { EventList, SharedEvent } from '../protocol/list.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { Tag } from './format.js';
 import { ToClient } from './output-digest.js';
@@ -18,21 +16,52 @@ export class RecordingClients implements ClientGate {
   open(service: string, credentials: Credentials, channel: ClientChannel): ClientPort {
     const { recorder, gate } = this;
     const number = this.connections++;
-    const digest = recorder.outside.has(service) ? undefined : recorder.digest;
-    const recording = new RecordingChannel(channel, recorder, digest, number);
+    const isOutside = recorder.outside.has(service);
+    const digest = (): OutputDigest | undefined => (recorder.on && !isOutside ? recorder.digest : undefined);
+    // The channel retries its requests synchronously.
+    const resume = (): void => recorder.out(() => channel.resume());
     const fields = [service, credentials.pid >>> 0, credentials.uid >>> 0, credentials.gid >>> 0];
-    return recorder.input(Tag.OPEN, fields, () => {
-      try {
-        const port = gate.open(service, credentials, recording);
-        digest?.toClient(ToClient.ADMITTED, number);
-        return digest === undefined
-          ? new OutsidePort(port, recorder, number)
-          : new RecordingPort(port, recorder, number);
-      } catch (error) {
-        digest?.toClient(ToClient.REFUSED, number);
-        throw error;
-      }
+    const open = (digesting: ClientChannel): ClientPort => gate.open(service, credentials, digesting);
+    const port = recorder.input(Tag.OPEN, fields, () => openDigesting(open, number, digest, resume, channel));
+    return new (isOutside ? OutsidePort : RecordingPort)(port, recorder, number);
+  }
+}
+
+/** Opens a connection whose output is digested, in the same way in a recording and in its replay. A replay has no `channel`. */
+export function openDigesting(
+  open: (channel: ClientChannel) => ClientPort,
+  number: number,
+  digest: () => OutputDigest | undefined,
+  resume: () => void,
+  channel?: ClientChannel,
+): ClientPort {
+  const digestEvent = (parts: readonly Uint8Array[]): void => digest()?.toClient(ToClient.EVENT, number, parts);
+  try {
+    const port = open({
+      respond: (parts) => {
+        digest()?.toClient(ToClient.RESPONSE, number, parts);
+        channel?.respond(parts);
+      },
+      event: (parts, joined, shared) => {
+        digestEvent(parts);
+        channel?.event(parts, joined, shared);
+      },
+      eventList: (list) => {
+        if (digest()) list.forEach(digestEvent);
+        list.sendTo(channel ?? { event: () => undefined });
+      },
+      refuseMulticasts: (refuses) => channel?.refuseMulticasts?.(refuses),
+      resume,
+      end: (reason) => {
+        digest()?.toClient(ToClient.END, number, reason.code);
+        channel?.end(reason);
+      },
     });
+    digest()?.toClient(ToClient.ADMITTED, number);
+    return port;
+  } catch (error) {
+    digest()?.toClient(ToClient.REFUSED, number);
+    throw error;
   }
 }
 
@@ -104,43 +133,5 @@ class RecordingPort extends OutsidePort {
     } finally {
       recorder.end();
     }
-  }
-}
-
-class RecordingChannel implements ClientChannel {
-  constructor(
-    private readonly channel: ClientChannel,
-    private readonly recorder: FlightRecorder,
-    private readonly digest: OutputDigest | undefined,
-    private readonly number: number,
-  ) {}
-
-  respond(parts: readonly Uint8Array[]): void {
-    if (this.recorder.on) this.digest?.toClient(ToClient.RESPONSE, this.number, parts);
-    this.channel.respond(parts);
-  }
-
-  event(parts: readonly Uint8Array[], joined?: boolean, shared?: SharedEvent): void {
-    if (this.recorder.on) this.digest?.toClient(ToClient.EVENT, this.number, parts);
-    this.channel.event(parts, joined, shared);
-  }
-
-  refuseMulticasts(refuses: boolean): void {
-    this.channel.refuseMulticasts?.(refuses);
-  }
-
-  eventList(list: EventList): void {
-    if (this.recorder.on) list.forEach((parts) => this.digest?.toClient(ToClient.EVENT, this.number, parts));
-    list.sendTo(this.channel);
-  }
-
-  /** The channel retries its requests synchronously. */
-  resume(): void {
-    this.recorder.out(() => this.channel.resume());
-  }
-
-  end(reason: CsError): void {
-    if (this.recorder.on) this.digest?.toClient(ToClient.END, this.number, reason.code);
-    this.channel.end(reason);
   }
 }

@@ -18,9 +18,7 @@ class RecordingFrameMemory extends FrameMemory {
 
   override allocate(length: number): number {
     const frame = this.inner.allocate(length);
-    this.recorder.called();
-    if (frame < 0 && this.recorder.isInInput) this.recorder.unusual(-1);
-    return frame;
+    return this.recorder.answer(frame, frame >= 0);
   }
 
   override release(frame: number): void {
@@ -29,10 +27,7 @@ class RecordingFrameMemory extends FrameMemory {
 
   override get free(): number {
     const { free } = this.inner;
-    this.recorder.called();
-    if (free >= this.freeCap) return this.freeCap;
-    if (this.recorder.isInInput) this.recorder.unusual(free);
-    return free;
+    return this.recorder.answer(Math.min(free, this.freeCap), free >= this.freeCap);
   }
 }
 
@@ -66,14 +61,11 @@ export class RecordingTransport extends ForwardingTransport {
   override unicast(frame: number, length: number, nodeId: number): boolean {
     if (this.recorder.on) this.recorder.digest.sent(nodeId, this.frames, frame, length);
     const taken = super.unicast(frame, length, nodeId);
-    this.recorder.called();
-    if (!taken && this.recorder.isInInput) this.recorder.unusual(0);
+    this.recorder.answer(Number(taken), taken);
     return taken;
   }
 
   override discardPending(): number {
-    const discarded = super.discardPending();
-    if (this.recorder.isInInput) this.recorder.value(Tag.DISCARDED, discarded);
-    return discarded;
+    return this.recorder.result(Tag.DISCARDED, super.discardPending());
   }
 }

@@ -1,6 +1,6 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { LARGE_FRAME_BYTES } from '../net/frame-memory.js';
-import { messageOf } from '../base/errors.js';
+import { attempt, messageOf } from '../base/errors.js';
 import { fromJson, KEPT, MAGIC, MAX_BATCH_FRAMES, OUTPUTS, Tag } from './format.js';
 import type { RecordingHeader, StopReason } from './format.js';
 import { BadRecord, RecordCursor } from './record-cursor.js';
@@ -43,15 +43,7 @@ export function readRecording(path: string): Recording {
   }
 }
 
-export function parseRecording(bytes: Uint8Array, name: string): Recording {
-  return checkRecording(
-    (position, length) => bytes.subarray(position, position + length),
-    () => undefined,
-    name,
-  );
-}
-
-function checkRecording(chunk: ReadChunk, close: () => void, name: string): Recording {
+export function checkRecording(chunk: ReadChunk, close: () => void, name: string): Recording {
   const magic = chunk(0, MAGIC.length);
   if (!MAGIC.every((byte, index) => magic[index] === byte)) {
     throw new RecordingError(
@@ -62,12 +54,11 @@ function checkRecording(chunk: ReadChunk, close: () => void, name: string): Reco
   const blocks = new RecordingBlocks(chunk);
   const cursor = new RecordCursor(() => blocks.next());
   const header = readHeader(cursor, name);
-  const begin = cursor.position;
   const { end, ...scanned } = scan(cursor, blocks, name);
   const records = (): RecordCursor => {
     const again = new RecordingBlocks(chunk, end);
     const replayed = new RecordCursor(() => again.next());
-    replayed.skip(begin);
+    replayed.field(); // The header.
     return replayed;
   };
   return { header, stop: blocks.stop, ...scanned, records, close };
@@ -170,8 +161,10 @@ const LAYOUTS: readonly (readonly [tags: number[], fields: Field[]])[] = [
   [[Tag.NOW, Tag.START, Tag.LEAVE, Tag.FAREWELL, Tag.CRASH, Tag.REFORM, Tag.OUT_END], []],
   [[Tag.INTERFACE, Tag.ENDED, Tag.DISTURBED, Tag.TIMER, Tag.REQUEST_AGAIN, Tag.CLOSE, Tag.EXITING], [number]],
   [[Tag.ENTROPY, Tag.DISCARDED, Tag.OUT], [number]],
-  [[Tag.BACKLOG], [number, number]],
-  [[Tag.UNUSUAL], [number, number]],
+  [
+    [Tag.BACKLOG, Tag.UNUSUAL],
+    [number, number],
+  ],
   [[Tag.RECEIVE], [listOf((cursor) => cursor.field(LARGE_FRAME_BYTES))]],
   [[Tag.OPEN], [text, u32, u32, u32]],
   [[Tag.REQUEST], [number, (cursor) => cursor.field()]],
@@ -192,10 +185,6 @@ export function skipFields(cursor: RecordCursor, tag: number): void {
 }
 
 function checkJson(cursor: RecordCursor): void {
-  try {
-    fromJson(cursor.text());
-  } catch (error) {
-    if (error instanceof BadRecord) throw error;
-    throw new BadRecord('a field is not valid JSON');
-  }
+  const json = cursor.text();
+  if (attempt(() => fromJson(json)) === undefined) throw new BadRecord('a field is not valid JSON');
 }

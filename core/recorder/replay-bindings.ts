@@ -1,95 +1,56 @@
+import type { LeaseBinding, SharedCells } from '../base/leases.js';
 import type { Clock, Timer } from '../base/clock.js';
-import type { Entropy } from '../base/entropy.js';
-import type { Kept, Store } from '../base/store.js';
+import type { Store } from '../base/store.js';
 import { FrameMemory } from '../net/frame-memory.js';
 import type { FrameReceiver, Transport } from '../net/transport.js';
-import { KEPT, freeCapOf, Tag } from './format.js';
+import { KEPT, MAX_BATCH_FRAMES, freeCapOf, Tag } from './format.js';
 import type { RecordingHeader } from './format.js';
 import type { ReplayFeed } from './replay-feed.js';
 
-const decoder = new TextDecoder();
-
 /** A clock whose readings and timer expiries come from the recording. */
 export class ReplayClock implements Clock {
-  private readonly timers: ReplayTimer[] = [];
+  private readonly timers: { running: boolean; readonly onExpiry: () => void }[] = [];
 
   constructor(private readonly feed: ReplayFeed) {}
 
   now(): number {
-    const { feed } = this;
-    if (feed.isInInput && feed.expect(Tag.NOW, 'reads the clock')) feed.pass(feed.cursor.number());
-    return feed.nowUs / 1000;
+    this.feed.nowUs += this.feed.result(Tag.NOW, 'reads the clock') ?? 0;
+    return this.feed.nowUs / 1000;
   }
 
   timer(onExpiry: () => void): Timer {
-    const timer = new ReplayTimer(onExpiry);
+    const timer = {
+      running: false,
+      onExpiry,
+      start: () => (timer.running = true),
+      stop: () => (timer.running = false),
+    };
     this.timers.push(timer);
     return timer;
   }
 
-  /** Fires a timer; returns false if it does not exist or is not running. */
-  expire(number: number): boolean {
-    return this.timers[number]?.expire() ?? false;
+  expire(number: number): void {
+    const timer = this.timers[number];
+    if (!timer?.running) return this.feed.differ('inputs', `timer ${number} expires, but is not running in the replay`);
+    timer.running = false;
+    timer.onExpiry();
   }
 }
 
-class ReplayTimer implements Timer {
-  running = false;
-
-  constructor(private readonly onExpiry: () => void) {}
-
-  start(): void {
-    this.running = true;
-  }
-
-  stop(): void {
-    this.running = false;
-  }
-
-  expire(): boolean {
-    if (!this.running) return false;
-    this.running = false;
-    this.onExpiry();
-    return true;
-  }
-}
-
-export class ReplayEntropy implements Entropy {
-  constructor(private readonly feed: ReplayFeed) {}
-
-  below(limit: number): number {
-    const { feed } = this;
-    if (!feed.isInInput || !feed.expect(Tag.ENTROPY, 'takes a random number')) return 0;
-    return feed.cursor.number() % limit;
-  }
-}
-
-export class ReplayStore implements Store {
-  constructor(private readonly feed: ReplayFeed) {}
-
-  load(key: string): Uint8Array | undefined {
-    const { feed } = this;
-    if (!feed.isInInput || !feed.expect(Tag.LOADED, `loads "${key}"`)) return undefined;
-    const found = feed.cursor.number();
-    if (found === 0) return undefined;
-    const bytes = feed.cursor.field();
-    if (found === 2) throw new Error(decoder.decode(bytes));
-    return bytes.slice();
-  }
-
-  save(key: string, bytes: Uint8Array): void {
-    const { feed } = this;
-    feed.digest.saved(key, bytes);
-    if (!feed.isInInput || !feed.expect(Tag.SAVED, `saves "${key}"`)) return;
-    if (feed.cursor.number() === 0) throw new Error(decoder.decode(feed.cursor.field()));
-  }
-
-  kept(): Kept {
-    const { feed } = this;
-    if (!feed.isInInput || feed.cursor.peek() !== Tag.KEPT) return 'yes';
-    feed.cursor.at++;
-    return KEPT[feed.cursor.number()] ?? 'yes';
-  }
+export function replayedStore(feed: ReplayFeed): Store {
+  const { cursor } = feed;
+  return {
+    load: (key) => {
+      const found = feed.result(Tag.LOADED, `loads "${key}"`);
+      if (found === 2) throw new Error(cursor.text());
+      return found === 1 ? cursor.field().slice() : undefined;
+    },
+    save: (key, bytes) => {
+      feed.digest.saved(key, bytes);
+      if (feed.result(Tag.SAVED, `saves "${key}"`) === 0) throw new Error(cursor.text());
+    },
+    kept: (key) => (cursor.peek() === Tag.KEPT ? KEPT[feed.result(Tag.KEPT, `asks about "${key}"`) ?? 0]! : 'yes'),
+  };
 }
 
 /** Frame memory of the recorded node's size. Failed allocations come from the recording. */
@@ -97,7 +58,8 @@ class ReplayFrameMemory extends FrameMemory {
   private readonly freeCap: number;
 
   constructor(
-    memory: FrameMemory,
+    /** The same memory, for received data. */
+    readonly memory: FrameMemory,
     private readonly feed: ReplayFeed,
   ) {
     super(memory.lent);
@@ -111,11 +73,6 @@ class ReplayFrameMemory extends FrameMemory {
   override get free(): number {
     return this.feed.unusual() ?? this.freeCap;
   }
-
-  /** Allocates a frame for received data. */
-  place(length: number): number {
-    return super.allocate(length);
-  }
 }
 
 /** A transport that receives frames from the recording, and digests and discards sent ones. */
@@ -123,7 +80,11 @@ export class ReplayTransport implements Transport {
   readonly frames: ReplayFrameMemory;
   readonly counters = { received: 0, sent: 0 };
   private receiver: FrameReceiver | undefined;
-  private batch = { count: 0, frames: new Int32Array(64), lengths: new Int32Array(64) };
+  private readonly batch = {
+    count: 0,
+    frames: new Int32Array(MAX_BATCH_FRAMES),
+    lengths: new Int32Array(MAX_BATCH_FRAMES),
+  };
 
   constructor(
     private readonly feed: ReplayFeed,
@@ -138,14 +99,10 @@ export class ReplayTransport implements Transport {
 
   /** Delivers the next `count` byte strings of the recording as a batch of frames. */
   arrive(count: number): void {
-    if (this.batch.frames.length < count) {
-      this.batch = { count: 0, frames: new Int32Array(count), lengths: new Int32Array(count) };
-    }
     const { batch, frames, feed } = this;
-    batch.count = 0;
     for (let i = 0; i < count; i++) {
       const bytes = feed.cursor.field();
-      const frame = frames.place(bytes.length);
+      const frame = frames.memory.allocate(bytes.length);
       if (frame < 0) {
         feed.differ('inputs', 'the node holds more frames than the recorded one did: there is no memory for another');
         return;
@@ -183,8 +140,7 @@ export class ReplayTransport implements Transport {
   }
 
   discardPending(): number {
-    const { feed } = this;
-    return feed.isInInput && feed.expect(Tag.DISCARDED, 'discards pending frames') ? feed.cursor.number() : 0;
+    return this.feed.result(Tag.DISCARDED, 'discards pending frames') ?? 0;
   }
 
   close(): void {
@@ -195,4 +151,23 @@ export class ReplayTransport implements Transport {
     this.counters.sent++;
     this.feed.digest.sent(to, this.frames, frame, length);
   }
+}
+
+/** The lease table of `recordingLeases`. */
+export function replayedLeases(feed: ReplayFeed): LeaseBinding {
+  const seen = new Map<number, number>();
+  const cells: SharedCells = {
+    load: (index) => {
+      const value = feed.isInInput ? feed.unusual() : undefined;
+      if (value !== undefined) seen.set(index, value);
+      return seen.get(index) ?? 0;
+    },
+    store: (index, value) => void seen.set(index, value),
+    replace: (index, _expected, value) => {
+      if (feed.unusual() === 0) return false;
+      seen.set(index, value);
+      return true;
+    },
+  };
+  return { cells, wake: () => undefined, close: () => undefined };
 }

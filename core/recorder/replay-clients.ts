@@ -1,3 +1,4 @@
+import { openDigesting } from './recording-clients.js';
 import { CsError } from '../base/errors.js';
 import type { ClientChannel, ClientGate, ClientPort, Credentials } from '../host/client-hub.js';
 import { ToClient } from './output-digest.js';
@@ -16,34 +17,24 @@ export class ReplayClients {
   /** By connection number; refused connections are absent. */
   private readonly connections = new Map<number, Connection>();
   private opened = 0;
-  private readonly outside: ReadonlySet<string>;
 
   /** @param resume called when the node resumes a waiting client */
   constructor(
     private readonly gate: ClientGate,
     private readonly feed: ReplayFeed,
-    outside: readonly string[],
+    private readonly outside: readonly string[],
     private readonly resume: () => void,
-  ) {
-    this.outside = new Set(outside);
-  }
+  ) {}
 
   open(service: string, credentials: Credentials): void {
     const number = this.opened++;
-    const digest = this.outside.has(service) ? undefined : this.feed.digest;
-    const channel: ClientChannel = {
-      respond: (parts) => digest?.toClient(ToClient.RESPONSE, number, parts),
-      event: (parts) => digest?.toClient(ToClient.EVENT, number, parts),
-      resume: () => this.resume(),
-      end: (reason) => digest?.toClient(ToClient.END, number, reason.code),
-    };
+    const digest = this.outside.includes(service) ? undefined : this.feed.digest;
+    const open = (channel: ClientChannel): ClientPort => this.gate.open(service, credentials, channel);
     try {
-      const port = this.gate.open(service, credentials, channel);
-      digest?.toClient(ToClient.ADMITTED, number);
+      const port = openDigesting(open, number, () => digest, this.resume);
       this.connections.set(number, { port, digest, held: undefined });
     } catch (error) {
       if (!(error instanceof CsError)) throw error;
-      digest?.toClient(ToClient.REFUSED, number);
     }
   }
 
@@ -61,12 +52,8 @@ export class ReplayClients {
     if (!done) connection.digest?.toClient(ToClient.HELD, number);
   }
 
-  backlog(number: number, level: number): void {
-    this.connections.get(number)?.port.backlog?.(level);
-  }
-
-  exiting(number: number): void {
-    this.connections.get(number)?.port.exiting?.();
+  port(number: number): ClientPort | undefined {
+    return this.connections.get(number)?.port;
   }
 
   close(number: number): void {

@@ -40,10 +40,6 @@ export class ReplayFeed {
     return this.nowUs - this.recording.header.clockUs;
   }
 
-  pass(us: number): void {
-    this.nowUs += us;
-  }
-
   /** Whether a query made now comes from the node, and is answered from the recording. */
   get isInInput(): boolean {
     return this.depth > 0 && this.difference === undefined;
@@ -59,6 +55,11 @@ export class ReplayFeed {
     const there = next < 0 ? 'it ends' : `it has: ${NAMES.get(next) ?? next}`;
     this.differ('inputs', `the node ${what}, which it did not in the recording (${there})`);
     return false;
+  }
+
+  /** The number that `FlightRecorder.result` recorded for a query; undefined if the node is not the caller, or has diverged. */
+  result(tag: number, what: string): number | undefined {
+    return this.isInInput && this.expect(tag, what) ? this.cursor.number() : undefined;
   }
 
   /** The recorded result of a call that is recorded only when it differs from the default; otherwise undefined. */

@@ -11,8 +11,7 @@ import { fromJson, OUTPUTS, Tag } from './format.js';
 import { isInput, RecordingError } from './recording.js';
 import type { Recording } from './recording.js';
 import { BadRecord } from './record-cursor.js';
-import { replayedLeases } from './recorded-leases.js';
-import { ReplayClock, ReplayEntropy, ReplayStore, ReplayTransport } from './replay-bindings.js';
+import { ReplayClock, ReplayTransport, replayedLeases, replayedStore } from './replay-bindings.js';
 import { LocalService } from '../host/local-service.js';
 import { ReplayClients } from './replay-clients.js';
 import { ReplayFeed } from './replay-feed.js';
@@ -21,6 +20,7 @@ import { ReplayedNode } from './replayed-node.js';
 
 /** Inputs replayed per event loop iteration. */
 const INPUTS_PER_TURN = 4096;
+const ignore: (nodeId: number) => void = () => undefined;
 
 export interface ReplayBindings {
   readonly loggerOf: LoggerOf;
@@ -50,7 +50,7 @@ export class Replay {
   private readonly feed: ReplayFeed;
   readonly clock: ReplayClock;
   private readonly transport: ReplayTransport;
-  private reportExit: ((nodeId: number) => void) | undefined;
+  private reportExit = ignore;
   private made: ReplayedNode | undefined;
   private clients: ReplayClients | undefined;
   private commands: NonNullable<ReplayBindings['commands']> = {};
@@ -84,14 +84,14 @@ export class Replay {
     const { header } = this.recording;
     this.commands = bindings.commands ?? {};
     this.log = bindings.loggerOf('REPLAY');
-    const witness: Witness = { open: (ended) => (this.reportExit = ended), close: () => (this.reportExit = undefined) };
+    const witness: Witness = { open: (ended) => (this.reportExit = ended), close: () => (this.reportExit = ignore) };
     feed.depth++;
     const node = new ReplayedNode(
       {
         transport: this.transport,
         clock: this.clock,
-        entropy: new ReplayEntropy(feed),
-        store: new ReplayStore(feed),
+        entropy: { below: (limit) => (feed.result(Tag.ENTROPY, 'takes a random number') ?? 0) % limit },
+        store: replayedStore(feed),
         loggerOf: bindings.loggerOf,
         options: header.options,
         plugins: bindings.plugins,
@@ -164,7 +164,7 @@ export class Replay {
   private input(): Promise<void> | undefined {
     const { feed } = this;
     const tag = feed.cursor.tag();
-    feed.pass(feed.cursor.number());
+    feed.nowUs += feed.cursor.number();
     this.inputs++;
     feed.depth++;
     let work: void | Promise<void> = undefined;
@@ -188,29 +188,24 @@ export class Replay {
         return this.transport.arrive(cursor.number());
       case Tag.INTERFACE:
         return this.transport.interfaceChanged(cursor.number() === 1);
-      case Tag.TIMER: {
-        const number = cursor.number();
-        if (!this.clock.expire(number)) {
-          this.feed.differ('inputs', `timer ${number} expires, but is not running in the replay`);
-        }
-        return;
-      }
+      case Tag.TIMER:
+        return this.clock.expire(cursor.number());
       case Tag.OPEN:
         return clients.open(cursor.text(), { pid: cursor.number(), uid: cursor.number(), gid: cursor.number() });
       case Tag.REQUEST:
         return clients.request(cursor.number(), cursor.field());
       case Tag.REQUEST_AGAIN:
         return clients.request(cursor.number(), undefined);
-      case Tag.BACKLOG:
-        return clients.backlog(cursor.number(), cursor.number());
+      case Tag.BACKLOG: {
+        const [port, level] = [clients.port(cursor.number()), cursor.number()];
+        return port?.backlog?.(level);
+      }
       case Tag.EXITING:
-        return clients.exiting(cursor.number());
+        return clients.port(cursor.number())?.exiting?.();
       case Tag.CLOSE:
         return clients.close(cursor.number());
-      case Tag.ENDED: {
-        const nodeId = cursor.number();
-        return this.reportExit?.(nodeId);
-      }
+      case Tag.ENDED:
+        return this.reportExit(cursor.number());
       case Tag.DISTURBED:
         return this.feed.differ('inputs', 'the recording is of a version that probed hosts');
       case Tag.START:

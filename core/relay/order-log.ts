@@ -36,14 +36,13 @@ export class OrderLog<Chunk extends OrderChunk> {
   private readonly chunks = new Fifo<Chunk>();
   /** Number of the oldest retained chunk. */
   first = 0;
-  private bytes = 0;
   /** The bytes of all chunks so far, and that sum before each retained chunk. */
   private total = 0;
   private readonly offsets = new Fifo<number>();
   /** By reader: the number of the last chunk that lacks one of its messages. */
   private readonly unheard = new Map<number, number>();
-  /** New readers start here. */
-  private head: Place | undefined;
+  /** The latest position, where new readers start. Undefined if the log has not started. */
+  place: Place | undefined;
   /** Everything after this position is retained. */
   private begin: Place | undefined;
 
@@ -52,11 +51,6 @@ export class OrderLog<Chunk extends OrderChunk> {
   /** Number of the next chunk. */
   get end(): number {
     return this.first + this.chunks.length;
-  }
-
-  /** The latest position, or undefined if the log has not started. */
-  get place(): Place | undefined {
-    return this.head;
   }
 
   at(number: number): Chunk {
@@ -74,15 +68,14 @@ export class OrderLog<Chunk extends OrderChunk> {
     this.chunks.push(chunk);
     this.offsets.push(this.total);
     this.total += costOf(chunk);
-    this.bytes += costOf(chunk);
-    this.head = { ringId, frame: chunk.through };
-    while (this.bytes > this.maxBytes && this.chunks.length > 1) this.forgetFirst();
+    this.place = { ringId, frame: chunk.through };
+    while (this.bytesFrom(this.first) > this.maxBytes && this.chunks.length > 1) this.forgetFirst();
   }
 
   /** Advances the log to a position when there was nothing to relay. */
   passed(place: Place): void {
     this.begin ??= place;
-    this.head = place;
+    this.place = place;
   }
 
   /** Whether the log is complete for a reader from a chunk on: nothing is discarded, and none of the reader's messages is missing. */
@@ -126,7 +119,6 @@ export class OrderLog<Chunk extends OrderChunk> {
     const chunk = this.chunks.shift()!;
     this.offsets.shift();
     this.first++;
-    this.bytes -= costOf(chunk);
     this.begin = { ringId: chunk.sections.at(-1)!.ringId, frame: chunk.through };
   }
 }

@@ -2,6 +2,7 @@ import type { Clock, Timer } from '../base/clock.js';
 import { Heap } from '../base/heap.js';
 import { invariant } from '../base/invariant.js';
 import { DeadlineRecord } from './messages.proto.js';
+import { encodeEach } from './records.js';
 
 /** @internal */
 export interface Deadline {
@@ -103,11 +104,9 @@ export class Expiries {
   /** @internal Like `records`, but unaffected by later changes. */
   stableRecords(): Iterable<Uint8Array> {
     const now = this.options.clock.now();
-    const deadlines = [...this.deadlines.values()];
-    return (function* () {
-      for (const { key, stamp, due } of deadlines)
-        yield DeadlineRecord.encode({ key, stamp, remaining: Math.max(0, due - now) });
-    })();
+    return encodeEach([...this.deadlines.values()], ({ key, stamp, due }) =>
+      DeadlineRecord.encode({ key, stamp, remaining: Math.max(0, due - now) }),
+    );
   }
 
   /** @internal Decodes a record that has just arrived. Returns this node's own deadline if it is the same one. */

@@ -67,6 +67,7 @@ export class MemoryMode<S> implements ReplicationMode {
     return this.catchUp.hasSkipped;
   }
 
+  /** The state is empty and has not changed since the engine started. */
   get isUntouched(): boolean {
     const { snapshot, state, stage } = this.engine;
     return !this.touched && sameRecords(encoded(snapshot(state())), encoded(snapshot(stage())));

@@ -1,5 +1,6 @@
-import type { Guarantee, MessageReceiver, RingId } from '../base/ring.js';
+import type { Guarantee, MessageReceiver } from '../base/ring.js';
 import type { ServiceRing } from '../host/service-engine.js';
+import type { SyncParticipant } from '../sync/participant.js';
 import type { Activation } from './engine-types.js';
 import type { Expiries, ExpiriesOptions } from './expiries.js';
 import type { LocalClients } from './local-clients.js';
@@ -9,7 +10,7 @@ import type { SnapshotRecord } from './snapshot-blocks.js';
 import type { Branch, Participant } from './state-transfer.js';
 
 /** Orders the messages of a `ReplicatedEngine`, and keeps the members' states equal: in memory, or with a write-ahead log. */
-export interface ReplicationMode {
+export interface ReplicationMode extends Pick<SyncParticipant, 'syncInit' | 'syncProcess' | 'syncActivate'> {
   /** The ring as the service sees it. */
   readonly ring: ServiceRing;
   readonly expiries: Expiries;
@@ -27,9 +28,6 @@ export interface ReplicationMode {
   originate(kind: 'OPERATION' | 'GONE' | 'EXPIRED', body: Uint8Array, guarantee?: Guarantee): void;
   /** Sends the engine's last message. */
   stop(gone: Uint8Array): void;
-  syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void;
-  syncProcess(): boolean;
-  syncActivate(): void;
   syncAbort?(): void;
 }
 

@@ -1,6 +1,5 @@
-import { concat } from '../base/bytes.js';
+import { concat, u32At } from '../base/bytes.js';
 import type { Clock } from '../base/clock.js';
-import type { Entropy } from '../base/entropy.js';
 import { messageOf } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import { DURABILITY } from '../host/durability.js';
@@ -19,7 +18,7 @@ import type { Notice, Operation } from '../protocol/operations.js';
 import { DURABLE, DurableMode } from './durable/mode.js';
 import { refusalOf } from './engine-types.js';
 import type { Activation, EngineIdentity, OrderedContext, ReplyTo } from './engine-types.js';
-import { OPERATION_BYTES, OperationField } from './engine-wire.js';
+import { OPERATION_BYTES, OperationField, operationOf } from './engine-wire.js';
 import type { Expiries } from './expiries.js';
 import { LocalClients, NO_CALL } from './local-clients.js';
 import { MemoryMode } from './memory-mode.js';
@@ -101,7 +100,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.log = context.log;
     this.machine = context.machine;
     this.nodeId = context.nodeId;
-    this.run = newRun(context.entropy);
+    // The engine's incarnation. 0 is reserved for "none".
+    this.run = 1 + context.entropy.below(2 ** 32 - 1);
     this.#clients = new LocalClients(this.nodeId, this.run);
     this.state = initial;
     const port = this.#port(generation);
@@ -330,21 +330,12 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
   #execute(message: Uint8Array, sender: number, sequence: number): void {
     const data = new DataView(message.buffer, message.byteOffset, message.byteLength);
-    const handler = this.ordered[data.getUint32(OperationField.ID, true)]!;
-    const call = data.getUint32(OperationField.CALL, true);
-    const owner = this.ownerNames.of(
-      sender,
-      data.getUint32(OperationField.RUN, true),
-      data.getUint32(OperationField.CONNECTION, true),
-    );
-    const context = {
-      owner,
-      call,
-      node: sender,
-      time: data.getBigInt64(OperationField.TIME, true),
-      sequence,
-      revision: sequence,
-    };
+    const handler = this.ordered[operationOf(message)]!;
+    const call = u32At(message, OperationField.CALL);
+    const run = u32At(message, OperationField.RUN);
+    const owner = this.ownerNames.of(sender, run, u32At(message, OperationField.CONNECTION));
+    const time = data.getBigInt64(OperationField.TIME, true);
+    const context = { owner, call, node: sender, time, sequence, revision: sequence };
     try {
       handler.apply(message.subarray(OPERATION_BYTES), context);
     } catch (thrown) {
@@ -367,12 +358,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     return true;
   }
 
-  private send(
-    operation: Pick<Operation<unknown, unknown>, 'id' | 'safe'>,
-    call: number,
-    owner: OwnerId,
-    body: Uint8Array,
-  ): boolean {
+  private send<Q>(operation: Operation<Q, unknown>, call: number, owner: OwnerId, body: Uint8Array): boolean {
     this.writeHeader(operation.id, call, this.#clients.byOwner.get(owner)!.id);
     return this.#mode.submit([this.header, body], guaranteeOf(operation), owner, call);
   }
@@ -433,9 +419,4 @@ function cached(isGone: (owner: OwnerId) => boolean): (owner: OwnerId) => boolea
     if (answer === undefined) answers.set(owner, (answer = isGone(owner)));
     return answer;
   };
-}
-
-/** A random incarnation number for the engine. 0 is reserved for "none". */
-function newRun(entropy: Entropy): number {
-  return 1 + entropy.below(2 ** 32 - 1);
 }

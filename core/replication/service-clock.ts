@@ -1,14 +1,5 @@
 import type { Clock, Timer } from '../base/clock.js';
-
-/** A durable service as its clock sees it. */
-export interface ProbedService {
-  /** Calls `done` when a message has reached all members of a ring that serves, or with an error. */
-  barrier(done: (error?: string) => void): void;
-  readonly requests: { readonly canCommit: boolean };
-  /** The last index of the log, and the last one that has been applied. */
-  readonly logged: number;
-  readonly applied: number;
-}
+import type { Replica } from './durable/replica.js';
 
 /** An outage counts until the next probe, so probes come more often as a deadline approaches. */
 const PROBES_PER_DELAY = 8;
@@ -36,7 +27,7 @@ export class ServiceClock implements Clock {
 
   constructor(
     private readonly clock: Clock,
-    private readonly service: () => ProbedService,
+    private readonly service: () => Pick<Replica<unknown>, 'barrier' | 'requests' | 'logged' | 'applied'>,
   ) {
     this.probeTimer = clock.timer(() => (this.awaited === undefined ? this.probe() : this.awaitCommit(this.awaited)));
   }

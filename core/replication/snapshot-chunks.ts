@@ -1,3 +1,4 @@
+import { concat } from '../base/bytes.js';
 import type { Chunk } from './messages.proto.js';
 
 /** Bytes of records in one message. */
@@ -35,4 +36,12 @@ function* split(source: Iterable<Uint8Array>, deadlines: boolean): Generator<Chu
     room -= record.length + 4;
   }
   yield take(false, deadlines);
+}
+
+/** The records that end in this chunk. `pieces` has the beginning of the first, and keeps that of the next. */
+export function* wholeRecords({ records, cut }: Omit<ChunkContent, 'deadlines'>, pieces: Uint8Array[]) {
+  for (const [at, piece] of records.entries()) {
+    if (cut && at === records.length - 1) pieces.push(piece);
+    else yield pieces.length === 0 ? piece : concat([...pieces.splice(0), piece]);
+  }
 }

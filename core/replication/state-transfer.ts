@@ -1,18 +1,18 @@
 import { messageOf } from '../base/errors.js';
-import { concat } from '../base/bytes.js';
 import { invariant, rethrowViolation } from '../base/invariant.js';
-import { formatRingId } from '../base/ring.js';
+import { formatRingId, sameRing } from '../base/ring.js';
 import type { RingId } from '../base/ring.js';
 import type { PluginContext } from '../host/plugin.js';
 import { inMergeOrder, latestRing } from './branch-order.js';
 import type { QuorateRing } from './branch-order.js';
 import { Fn } from './engine-wire.js';
-import type { Deadline, Expiries } from './expiries.js';
+import type { Deadline } from './expiries.js';
+import type { MemoryMode } from './memory-mode.js';
 import { Chunk, Hello } from './messages.proto.js';
 import type { EnginePort } from './mode.js';
 import { blocksOf, costOf, encoded } from './snapshot-blocks.js';
 import type { Block, SnapshotRecord } from './snapshot-blocks.js';
-import { chunksOf } from './snapshot-chunks.js';
+import { chunksOf, wholeRecords } from './snapshot-chunks.js';
 import type { ChunkContent } from './snapshot-chunks.js';
 import { SnapshotDelta, indexOf, listsOf } from './snapshot-delta.js';
 
@@ -60,18 +60,6 @@ export interface TransferResult<S> {
   readonly sequence: number;
   /** The newest generation of the service's rules that all participants know. */
   readonly generation: number;
-}
-
-/** The in-memory mode, as the transfer needs it. */
-interface TransferSource {
-  readonly sequence: number;
-  readonly expiries: Expiries;
-  /** The state is empty and has not changed since the engine started. */
-  readonly isUntouched: boolean;
-  /** The transfer may be finished after synchronization. */
-  readonly mayCatchUp: boolean;
-  /** See `Hello`. */
-  readonly resends: boolean;
 }
 
 const NS_IN_MS = 1_000_000n;
@@ -145,7 +133,7 @@ export class StateTransfer<S> {
   constructor(
     private readonly context: PluginContext,
     private readonly engine: EnginePort<S>,
-    private readonly source: TransferSource,
+    private readonly source: Pick<MemoryMode<S>, 'sequence' | 'expiries' | 'isUntouched' | 'mayCatchUp' | 'resends'>,
   ) {}
 
   init(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
@@ -250,16 +238,10 @@ export class StateTransfer<S> {
     if (sender === this.context.nodeId) this.inFlight--;
     if (chunk.last) staged.complete = true;
     if (staged.state === undefined) return;
-    chunk.records.forEach((record, index) => {
-      if (chunk.cut && index === chunk.records.length - 1) {
-        staged.cut.push(record);
-        return;
-      }
-      const whole = staged.cut.length === 0 ? record : concat([...staged.cut, record]);
-      staged.cut = [];
+    for (const whole of wholeRecords(chunk, staged.cut)) {
       if (staged.delta !== undefined && !chunk.deadlines) staged.delta.add(whole);
       else this.load(staged, whole, chunk.deadlines);
-    });
+    }
   }
 
   /** Called when every member has sent its state. Throws if this node needs a state that its sender failed to send. */
@@ -442,7 +424,7 @@ export class StateTransfer<S> {
     const { sequence, resends } = this.source;
     const now = Number(context.machine.epochNs() / NS_IN_MS);
     const hello = Hello.encode({
-      ...this.ring(),
+      ...this.ringId!,
       ...{ run, lineage, sequence, quorate, announcement: engine.announcement(), generation, now, resends },
       ...(since !== undefined && { since }),
       catchesUp: true,
@@ -472,16 +454,12 @@ export class StateTransfer<S> {
   }
 
   private multicast(content: Partial<Chunk>): boolean {
-    const chunk = Chunk.encode({ ...this.ring(), ...NO_CONTENT, ready: false, ...content });
+    const chunk = Chunk.encode({ ...this.ringId!, ...NO_CONTENT, ready: false, ...content });
     return this.context.ring.multicast(Fn.CHUNK, [chunk]);
   }
 
-  private ring(): { representative: number; seq: number } {
-    return { representative: this.ringId!.representative, seq: this.ringId!.seq };
-  }
-
-  private isOfRing({ representative, seq }: { representative: number; seq: number }): boolean {
-    return this.ringId !== undefined && this.ringId.representative === representative && this.ringId.seq === seq;
+  private isOfRing(message: RingId): boolean {
+    return this.ringId !== undefined && sameRing(this.ringId, message);
   }
 }
 

@@ -26,6 +26,7 @@ import { BacklogPool } from '../host/queues/client-backlog.js';
 import { onUncaughtError } from '../host/stray-errors.js';
 import { backlogLimits } from '../daemon/backlog-limits.js';
 import { PortChannel } from '../daemon/embedded/port-channel.js';
+import { ClusterError } from '../protocol/cluster-error.js';
 
 /** Time limit for a graceful shutdown. After it the other nodes see a failure. */
 const LEAVE_DEADLINE_MS = 5000;
@@ -37,15 +38,6 @@ const settings = workerData as EmbeddedSettings;
 const post = (message: FromNode): void => parentPort!.postMessage(message);
 const ports = new Set<MessagePort>();
 let logging: Logging | undefined;
-
-class StartRefused extends Error {
-  constructor(
-    readonly code: StartFailure,
-    message: string,
-  ) {
-    super(message);
-  }
-}
 
 async function start(): Promise<Daemon> {
   const { config, warnings } = await embeddedConfig(settings);
@@ -81,7 +73,7 @@ async function start(): Promise<Daemon> {
 function requireOwnAddress(address: string): void {
   if (isLocalAddress(address, thisHost())) return;
   const text = `node "${settings.self.name}" has the address ${address}, which is not one of this host`;
-  throw new StartRefused('INVALID_ARGUMENT', `${text}: correct "name" or "nodes"`);
+  throw new ClusterError('INVALID_ARGUMENT', `${text}: correct "name" or "nodes"`);
 }
 
 /** An earlier release takes no file lock, but only this abstract socket, which holds within a network namespace. */
@@ -92,12 +84,12 @@ async function lockStateDirectory(path: string): Promise<void> {
     .unref();
   await once(lock, 'listening').catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EADDRINUSE') throw error;
-    throw new StartRefused('STATE_DIR_IN_USE', `another node uses ${path}: give each node its own "stateDir"`);
+    throw new ClusterError('STATE_DIR_IN_USE', `another node uses ${path}: give each node its own "stateDir"`);
   });
 }
 
 function failureOf(error: unknown): { code: StartFailure; text: string } {
-  if (error instanceof StartRefused) return { code: error.code, text: error.message };
+  if (error instanceof ClusterError) return { code: error.code as StartFailure, text: error.message };
   if (error instanceof StateDirectoryInUse)
     return { code: 'STATE_DIR_IN_USE', text: `${error.message}: stop it, or give each node its own "stateDir"` };
   if (error instanceof ConfigError) return { code: 'INVALID_ARGUMENT', text: error.message };

@@ -1,6 +1,7 @@
 import { clusterMapServices } from '../compat/daemon/services.js';
 import { coordinationServices } from '../coordination/daemon/services.js';
 import { loadNative } from '../platform/native.js';
+import { packageVersion } from '../platform/version.js';
 import { cfgPlugin } from '../services/cfg/index.js';
 import { replaceEntries } from '../services/cmap/index.js';
 import { cpgPlugin } from '../services/cpg/index.js';
@@ -17,9 +18,10 @@ import { openNodeTransport } from '../daemon/node-transport.js';
 import { controlPart, httpPart, ipcPart } from '../daemon/parts/clients.js';
 import { hostNamesPart } from '../daemon/parts/host-names.js';
 import { capabilitiesPart, loggingPart, machinePart, portsPart } from '../daemon/parts/machine.js';
+import { keyRotationPart } from '../management/daemon/keys/part.js';
 import { managementPart } from '../management/daemon/part.js';
 import { failureDetectorPart, networkPart, peersPart } from '../daemon/parts/network.js';
-import { definePart } from '../daemon/parts/part.js';
+import { defineKey, definePart } from '../daemon/parts/part.js';
 import type { Composition, Part } from '../daemon/parts/part.js';
 import { peerStatesPart } from '../daemon/parts/peer-states.js';
 import { recorderPart } from '../daemon/parts/recorder.js';
@@ -32,6 +34,9 @@ import type { Role } from '../daemon/parts/role.js';
 
 /** Corosync's exit code after a pload run. */
 export const PLOAD_DONE = 99;
+
+/** A replayed node announces the version that was recorded. */
+export const recordedVersionKey = defineKey<string>('recorded version');
 
 const UNENCRYPTED_NOTICE =
   'The ring is not encrypted: anyone on its network can read and forge messages. Set "secauth: on" with "transport: knet", and install a key ' +
@@ -64,6 +69,7 @@ export const ringNode: Role = {
       satelliteServerPart,
       ringsPart,
       managementPart,
+      keyRotationPart,
       capabilitiesPart,
       peerStatesPart,
     ],
@@ -92,14 +98,14 @@ export function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Pa
       cpgPlugin(zeroCopy),
       quorumPlugin(provider !== 'none'),
       ...(provider === 'corosync_votequorum' ? [votequorumPlugin()] : []),
-      ploadPlugin(undefined, (result) => {
+      ploadPlugin((result) => {
         daemon.log.log('notice', result);
         effects.shutdown(PLOAD_DONE, 'the pload run has finished, which stops every participating daemon');
       }),
       monPlugin(),
       wdPlugin(),
       evsPlugin(),
-      tuningPlugin(() => daemon.node),
+      tuningPlugin(() => daemon.node, undefined, daemon.find(recordedVersionKey) ?? packageVersion()),
       ...coordinating,
       ...clusterMapServices(daemon, coordinating.length > 0),
     ],

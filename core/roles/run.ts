@@ -4,9 +4,11 @@ import type { Logger } from '../base/logger.js';
 import { ConfigError } from '../config/errors.js';
 import { thisHost } from '../config/host.js';
 import { loadConfig } from '../config/load.js';
+import type { LoadedConfig } from '../config/load.js';
 import type { ClusterConfig } from '../config/model.js';
 import { runningHost } from '../config/running-host.js';
 import { sourceOf } from '../config/sources/choose.js';
+import { lockPidFile } from '../daemon/process/pid-file.js';
 import { StartError } from '../host/errors.js';
 import { messageOf } from '../base/errors.js';
 import { socketPath } from '../protocol/socket-path.js';
@@ -27,7 +29,6 @@ import { DaemonExit } from '../daemon/process/exit-codes.js';
 import { watchForLargeMemory } from '../daemon/process/large-memory.js';
 import { DaemonLifecycle } from './lifecycle.js';
 import type { RunOptions } from '../daemon/process/options.js';
-import { PidFile } from '../daemon/process/pid-file.js';
 import { raisePriority } from '../daemon/process/priority.js';
 import { takeProcessName } from '../daemon/process/process-name.js';
 import {
@@ -68,8 +69,8 @@ export async function runDaemon(options: RunOptions): Promise<number> {
 class DaemonProcess {
   private logging: Logging | undefined;
   private config: ClusterConfig | undefined;
-  private pidFile: PidFile | undefined;
-  private namedPidFile: PidFile | undefined;
+  private removePidFile: (() => void) | undefined;
+  private removeNamedPidFile: (() => void) | undefined;
   private stateLock: StateLock | undefined;
   private endMemoryWatch: (() => void) | undefined;
   private readonly recent = new RecentLines();
@@ -96,10 +97,10 @@ class DaemonProcess {
     for (const warning of instanceNameWarnings(config, call)) log.log('warning', warning);
     const native = loadNative();
     const socket = resolve(socketPath(config.system.runName));
-    this.pidFile = PidFile.lock(pidFilePath(config), native);
+    this.removePidFile = lockPidFile(pidFilePath(config), native);
     // The default pid file is locked too: it guards the client sockets beside it.
     if (this.options.pidFile !== undefined)
-      this.namedPidFile = PidFile.lock(resolve(this.options.pidFile), native, true);
+      this.removeNamedPidFile = lockPidFile(resolve(this.options.pidFile), native, true);
     this.stateLock = await enterStateDirectory(config, log);
     // Half of the pages touched during startup are never needed again.
     native.releaseMemory();
@@ -112,9 +113,10 @@ class DaemonProcess {
       recent: this.recent,
       socketPath: socket,
       stateLock: this.stateLock,
-      readConfig: async (file) => {
-        const next = await loadConfig(file ?? this.options.config, runningHost(environment, daemon.config));
-        if (file === undefined) for (const warning of next.warnings) log.log('warning', warning);
+      loadSource: (source): Promise<LoadedConfig> => loadConfig(source, runningHost(environment, daemon.config)),
+      readConfig: async () => {
+        const next = await loadConfig(this.options.config, runningHost(environment, daemon.config));
+        for (const warning of next.warnings) log.log('warning', warning);
         return next.config;
       },
     });
@@ -136,9 +138,9 @@ class DaemonProcess {
 
   async finish(exitCode: number): Promise<number> {
     this.endMemoryWatch?.();
-    if (this.pidFile !== undefined) loadNative().endWithin(END_DEADLINE_MS, exitCode);
-    this.namedPidFile?.remove();
-    this.pidFile?.remove();
+    if (this.removePidFile !== undefined) loadNative().endWithin(END_DEADLINE_MS, exitCode);
+    this.removeNamedPidFile?.();
+    this.removePidFile?.();
     const how = exitCode === DaemonExit.OK ? 'normally' : `with exit code ${exitCode}`;
     this.logging?.loggerOf('MAIN').log('notice', `Chorale Cluster Engine exiting ${how}`);
     if (exitCode !== DaemonExit.OK) this.keepBlackbox();

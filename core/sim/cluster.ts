@@ -1,25 +1,30 @@
 import { CsError, CsErrorCode } from '../base/errors.js';
 import type { Capabilities } from '../host/capabilities.js';
 import type { Plugin } from '../host/plugin.js';
+import { DEFAULT_NETMTU } from '../node/node-options.js';
 import type { ChoraleNode } from '../node/node.js';
 import type { ClientConnection } from '../protocol/client-connection.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import { DEFINITION } from '../protocol/sessions.js';
 import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
-import type { Conditions, NetworkFault } from './conditions.js';
-import { withCoreServices } from './core-services.js';
-import { ProblemObserver } from './observer.js';
+import type { NetworkFault } from './conditions.js';
+import { Conditions } from './conditions.js';
+import { simulatedAddress, withCoreServices } from './core-services.js';
+import { VirtualNetwork } from './network.js';
+import type { Latencies } from './network.js';
+import type { NodeObserver } from './observer.js';
 import { SimulatedProgram } from './program.js';
 import { Random } from './random.js';
 import { Scheduler } from './scheduler.js';
 import { ServiceChecks } from './service-checks.js';
 import type { SimDisk } from './sim-disk.js';
-import type { SimNode } from './sim-node.js';
-import { SimSegment } from './sim-segment.js';
+import { SimNode } from './sim-node.js';
 import { turn } from './turn.js';
 import { VirtualClock } from './virtual-clock.js';
+import { VirtualHosts } from './virtual-hosts.js';
 import { VirtualStreams } from './virtual-streams.js';
+import { VirtualTransport } from './virtual-transport.js';
 
 export interface SimulatedClusterOptions {
   /** Ids of the nodes. */
@@ -45,6 +50,8 @@ export interface SimulatedClusterOptions {
 
 /** The frames that a node can hold. */
 const SLOTS = 4096;
+/** A slot of a node's frame memory holds a whole frame, in multiples of 64 bytes. */
+export const SLOT_BYTES = Math.ceil(DEFAULT_NETMTU / 64) * 64;
 /** Log lines kept for the text of an error. */
 const LOG_LINES = 40;
 /** More steps per node and virtual second than this indicate a packet storm. */
@@ -63,9 +70,14 @@ export class SimulatedCluster {
   private readonly scheduler = new Scheduler();
   /** TCP connections between hosts, by address. Faults of the ring's network do not affect them. */
   readonly streams: VirtualStreams;
-  private readonly observer = new ProblemObserver();
+  private firstProblem: string | undefined;
+  private incarnations = 0;
+  private readonly observer: NodeObserver = {
+    begin: (nodeId) => ({ index: this.incarnations++, nodeId, life: (this.simulated(nodeId).life?.life ?? -1) + 1 }),
+    problem: (_property, text) => (this.firstProblem ??= text),
+  };
   private readonly conditions: Conditions;
-  private readonly nodes: ReadonlyMap<number, SimNode>;
+  private readonly nodes = new Map<number, SimNode>();
   /** By node. Only those of nodes with the core services: tests from before them expect that a crash leaves connections open. */
   private readonly connections: ReadonlyMap<number, ServiceConnection[]>;
   private readonly lines: string[] = [];
@@ -83,7 +95,7 @@ export class SimulatedCluster {
     this.streams = new VirtualStreams(this.scheduler, options.latencyMs);
     this.hasCapabilities = options.capabilities !== undefined;
     this.programs = new Random(options.seed ?? 1, 'programs');
-    const latencyMs = options.latencyMs ?? 0.2;
+    const { latencyMs = 0.2, parameters = DEFAULT_RING_PARAMETERS } = options;
     this.connections = new Map(options.nodes.map((nodeId) => [nodeId, []]));
     const checks = new ServiceChecks((problem) => this.observer.problem('services', problem));
     const pluginsOf = (nodeId: number): readonly Plugin[] => {
@@ -94,25 +106,28 @@ export class SimulatedCluster {
         (options.plugins === undefined || own.some((plugin) => DEFINITION in plugin) || undefined);
       return withCoreServices(own, nodeId, options.nodes, wanted);
     };
-    const segment = new SimSegment({
-      scheduler: this.scheduler,
-      recorder: this.observer,
-      random: new Random(options.seed ?? 1, 'cluster'),
-      nodeIds: options.nodes,
-      parameters: options.parameters ?? DEFAULT_RING_PARAMETERS,
-      latencyMs,
-      selfLatencyMs: latencyMs / 4,
-      hasHosts: true,
-      slots: SLOTS,
-      dependenciesOf: (nodeId) => ({
+    const random = new Random(options.seed ?? 1, 'cluster');
+    const latencies = { latencyMs, jitterMs: latencyMs / 10, selfLatencyMs: latencyMs / 4 };
+    const [network, hosts] = this.createNetwork([...options.nodes], latencies, random);
+    const positionOf = new Map(options.nodes.map((nodeId, position) => [nodeId, position]));
+    const peers = options.nodes.map((nodeId) => ({ nodeId, address: simulatedAddress(nodeId) }));
+    for (const [nodeId, position] of positionOf) {
+      const node = new SimNode(position, {
+        options: { nodeId, peers, parameters },
+        memory: [SLOT_BYTES, SLOTS],
+        scheduler: this.scheduler,
+        openTransport: ({ frames, guard }) => new VirtualTransport(frames, network, position, positionOf, guard),
+        hosts,
+        recorder: this.observer,
+        random: random.split(`node ${nodeId}`),
         plugins: () => pluginsOf(nodeId).map((plugin) => ({ plugin })),
         capabilities: () => options.capabilities?.(nodeId) ?? {},
         ran: () => void (this.ran = true),
         log: (node, severity, subsystem, text) => this.log(node, severity, subsystem, text),
-      }),
-    });
-    this.nodes = segment.nodes;
-    this.conditions = segment.conditions;
+      });
+      this.nodes.set(nodeId, node);
+    }
+    this.conditions = network.conditions;
   }
 
   /** Virtual milliseconds since the cluster was created. */
@@ -175,27 +190,14 @@ export class SimulatedCluster {
 
   /** From now on nodes reach only their own group; a node in no group is isolated. Without groups the partition heals. */
   partition(...groups: number[][]): void {
-    if (this.cut !== undefined) this.conditions.end(this.cut);
-    this.cut = undefined;
-    if (groups.length === 0) return;
     const groupOf = (nodeId: number): number => groups.findIndex((group) => group.includes(nodeId));
-    const links: [number, number][] = [];
-    for (const [a, { position: from }] of this.nodes) {
-      for (const [b, { position: to }] of this.nodes) {
-        if (a !== b && (groupOf(a) < 0 || groupOf(a) !== groupOf(b))) links.push([from, to]);
-      }
-    }
-    this.cut = { kind: 'cut', links };
-    this.conditions.begin(this.cut);
+    this.cutLinks((a, b) => groups.length > 0 && (groupOf(a) < 0 || groupOf(a) !== groupOf(b)));
   }
 
   /** From now on nothing passes from the nodes `from` to the nodes `to`. It replaces a partition, and `partition()` heals it. */
   block(from: readonly number[], to: readonly number[]): void {
-    this.partition();
-    const position = (nodeId: number): number => this.simulated(nodeId).position;
-    const links = from.flatMap((a) => to.filter((b) => a !== b).map((b) => [position(a), position(b)] as const));
-    this.cut = { kind: 'cut', links };
-    this.conditions.begin(this.cut);
+    for (const nodeId of [...from, ...to]) this.simulated(nodeId);
+    this.cutLinks((a, b) => from.includes(a) && to.includes(b));
   }
 
   /** From now on this share of all frames is lost; 0 for none. */
@@ -254,10 +256,7 @@ export class SimulatedCluster {
   /** Lets time pass until the promise is settled, and gives its outcome. */
   async settled<T>(work: Promise<T>): Promise<T> {
     let done = false;
-    const note = (): void => {
-      done = true;
-    };
-    work.then(note, note);
+    void Promise.allSettled([work]).then(() => (done = true));
     await turn();
     await this.until(() => done, 'the end of a promise');
     return work;
@@ -266,6 +265,23 @@ export class SimulatedCluster {
   /** Stops all nodes. */
   close(): void {
     for (const node of this.nodes.values()) node.dispose();
+  }
+
+  /** @internal Chorale's own tests use a network with more kinds of fault. */
+  protected createNetwork(nodeIds: number[], latencies: Latencies, random: Random): [VirtualNetwork, VirtualHosts] {
+    const conditions = new Conditions(nodeIds.length, random.split('conditions'));
+    const delayOf = (from: number, to: number): number => (conditions.loses(from, to) ? Infinity : latencies.latencyMs);
+    const network = new VirtualNetwork(this.scheduler, latencies, conditions, random.split('network'));
+    return [network, new VirtualHosts(this.scheduler, nodeIds, delayOf)];
+  }
+
+  private cutLinks(isCut: (from: number, to: number) => boolean): void {
+    const links: [number, number][] = [];
+    for (const [a, { position: from }] of this.nodes) {
+      for (const [b, { position: to }] of this.nodes) if (a !== b && isCut(a, b)) links.push([from, to]);
+    }
+    if (this.cut !== undefined) this.conditions.end(this.cut);
+    this.conditions.begin((this.cut = { kind: 'cut', links }));
   }
 
   /** Fails as a connection to a daemon does. */
@@ -305,8 +321,7 @@ export class SimulatedCluster {
   }
 
   private check(): void {
-    const problem = this.observer.firstProblem;
-    if (problem !== undefined) throw this.failure(problem);
+    if (this.firstProblem !== undefined) throw this.failure(this.firstProblem);
   }
 
   private failure(text: string): Error {

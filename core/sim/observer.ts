@@ -13,18 +13,3 @@ export interface NodeObserver {
   end?(process: number, kind: 'crash' | 'leave'): void;
   problem(property: string, text: string): void;
 }
-
-/** The observer of a cluster whose history is not checked. */
-export class ProblemObserver implements NodeObserver {
-  firstProblem: string | undefined;
-  private readonly started: number[] = [];
-
-  begin(nodeId: number): ProcessInfo {
-    const life = this.started.filter((other) => other === nodeId).length;
-    return { index: this.started.push(nodeId) - 1, nodeId, life };
-  }
-
-  problem(_property: string, text: string): void {
-    this.firstProblem ??= text;
-  }
-}

@@ -92,11 +92,6 @@ export class Random implements Entropy {
     return -mean * Math.log(1 - this.fraction());
   }
 
-  /** At least `min`, rarely very much more (Pareto, shape 1.2), at most `max`. */
-  heavyTail(min: number, max: number): number {
-    return Math.min(max, min / Math.pow(1 - this.fraction(), 1 / 1.2));
-  }
-
   pick<T>(list: readonly T[]): T {
     return list[this.below(list.length)]!;
   }

@@ -3,11 +3,9 @@ export interface ScheduledEvent {
   happen(): void;
 }
 
-const FIRST_CAPACITY = 1024;
-
 /**
  * Virtual time and the event queue of a whole cluster, ordered by time and then by the order of scheduling. It is a binary heap in
- * typed arrays; nothing is allocated per entry.
+ * parallel arrays; nothing is allocated per entry.
  *
  * Entries cannot be removed: a cancelled event fires and does nothing.
  */
@@ -16,20 +14,24 @@ export class Scheduler {
   now = 0;
   /** The number of events processed. */
   steps = 0;
-  private times = new Float64Array(FIRST_CAPACITY);
-  private orders = new Float64Array(FIRST_CAPACITY);
+  private readonly times: number[] = [];
+  private readonly orders: number[] = [];
   private readonly events: ScheduledEvent[] = [];
   private count = 0;
   private scheduled = 0;
 
   /** Schedules `event` at `time`, or now if that has passed. */
   at(time: number, event: ScheduledEvent): void {
-    if (this.count === this.times.length) this.grow();
     const due = time > this.now ? time : this.now;
-    this.siftUp(this.count++, due, this.scheduled++, event);
+    let hole = this.count++;
+    // A new entry has the highest order: at the same time it stays below.
+    while (hole > 0 && this.times[(hole - 1) >> 1]! > due) hole = this.move((hole - 1) >> 1, hole);
+    this.times[hole] = due;
+    this.orders[hole] = this.scheduled++;
+    this.events[hole] = event;
   }
 
-  /** Schedules a function. Each call allocates, so use it only for rare events. */
+  /** Schedules a function. Each call allocates. */
   call(time: number, action: () => void): void {
     this.at(time, { happen: action });
   }
@@ -45,8 +47,14 @@ export class Scheduler {
     this.now = this.times[0]!;
     this.steps++;
     const last = --this.count;
-    // The list keeps its length: making it shorter and longer again costs more than the heap.
-    if (last > 0) this.siftDown(this.times[last]!, this.orders[last]!, this.events[last]!);
+    let hole = 0;
+    for (let child = 1; child < last; child = 2 * hole + 1) {
+      if (child + 1 < last && this.isBefore(child + 1, child)) child++;
+      if (this.isBefore(last, child)) break;
+      hole = this.move(child, hole);
+    }
+    // The lists keep their length: making them shorter and longer again costs more than the heap.
+    this.move(last, hole);
     event.happen();
   }
 
@@ -56,52 +64,16 @@ export class Scheduler {
     this.now = time;
   }
 
-  private siftUp(from: number, time: number, order: number, event: ScheduledEvent): void {
-    const { times, orders, events } = this;
-    let hole = from;
-    while (hole > 0) {
-      const parent = (hole - 1) >> 1;
-      // A new entry has the highest order: at the same time it stays below.
-      if (times[parent]! <= time) break;
-      times[hole] = times[parent]!;
-      orders[hole] = orders[parent]!;
-      events[hole] = events[parent]!;
-      hole = parent;
-    }
-    times[hole] = time;
-    orders[hole] = order;
-    events[hole] = event;
+  /** Moves an entry into the hole, and returns the new hole. */
+  private move(from: number, hole: number): number {
+    this.times[hole] = this.times[from]!;
+    this.orders[hole] = this.orders[from]!;
+    this.events[hole] = this.events[from]!;
+    return from;
   }
 
-  private siftDown(time: number, order: number, event: ScheduledEvent): void {
-    const { times, orders, events, count } = this;
-    let hole = 0;
-    for (;;) {
-      let child = 2 * hole + 1;
-      if (child >= count) break;
-      const right = child + 1;
-      if (right < count && isBefore(times[right]!, orders[right]!, times[child]!, orders[child]!)) child = right;
-      if (isBefore(time, order, times[child]!, orders[child]!)) break;
-      times[hole] = times[child]!;
-      orders[hole] = orders[child]!;
-      events[hole] = events[child]!;
-      hole = child;
-    }
-    times[hole] = time;
-    orders[hole] = order;
-    events[hole] = event;
+  private isBefore(a: number, b: number): boolean {
+    const { times, orders } = this;
+    return times[a]! < times[b]! || (times[a] === times[b] && orders[a]! < orders[b]!);
   }
-
-  private grow(): void {
-    const times = new Float64Array(2 * this.times.length);
-    const orders = new Float64Array(2 * this.orders.length);
-    times.set(this.times);
-    orders.set(this.orders);
-    this.times = times;
-    this.orders = orders;
-  }
-}
-
-function isBefore(timeA: number, orderA: number, timeB: number, orderB: number): boolean {
-  return timeA < timeB || (timeA === timeB && orderA < orderB);
 }

@@ -11,9 +11,9 @@ export type DiskTrouble = (typeof DISK_TROUBLES)[number];
 export class SimDisk implements Disk {
   /** The services' own directories. */
   readonly volume: SimVolume;
-  readonly records = new SimRecords();
+  records = new SimRecords();
   private readonly entries = new Map<string, Uint8Array>();
-  private held: (() => void)[] = [];
+  private readonly held = new Set<() => void>();
   private wrong: DiskTrouble | undefined;
 
   /** @param later runs an action after the write latency of a slow disk */
@@ -32,7 +32,7 @@ export class SimDisk implements Disk {
   set trouble(trouble: DiskTrouble | undefined) {
     this.wrong = trouble;
     if (trouble !== 'hangs') this.volume.resume();
-    if (trouble === undefined) for (const write of this.held.splice(0)) write();
+    if (trouble === undefined) for (const write of this.held) if (this.held.delete(write)) write();
   }
 
   read(key: string): Uint8Array | undefined {
@@ -53,8 +53,8 @@ export class SimDisk implements Disk {
     } else if (this.wrong === undefined) {
       write();
     } else {
-      this.held.push(write);
-      if (this.wrong === 'slow') this.later(() => this.release(write));
+      this.held.add(write);
+      if (this.wrong === 'slow') this.later(() => this.held.delete(write) && write());
     }
   }
 
@@ -64,7 +64,7 @@ export class SimDisk implements Disk {
 
   /** The node's process has exited, and its pending writes are lost or torn. */
   forgetHeld(): void {
-    this.held = [];
+    this.held.clear();
     this.volume.crash();
   }
 
@@ -72,12 +72,5 @@ export class SimDisk implements Disk {
   clear(): void {
     this.entries.clear();
     this.volume.clear();
-  }
-
-  private release(write: () => void): void {
-    const place = this.held.indexOf(write);
-    if (place < 0) return;
-    this.held.splice(place, 1);
-    write();
   }
 }

@@ -1,4 +1,4 @@
-import { FrameMemory, LARGE_FRAME_BYTES } from '../net/frame-memory.js';
+import { FrameMemory } from '../net/frame-memory.js';
 import type { FrameBuffers } from '../platform/native.js';
 
 /** Words that are poisoned when a frame is released, to expose a use after free; more than any header. */
@@ -20,10 +20,8 @@ interface Lent {
 export class SimFrameMemory extends FrameMemory {
   private static readonly idle = new Map<string, SimFrameMemory[]>();
 
-  /** Frames that were released without being in use: each is a bug of the engine. */
-  wrongReleases = 0;
-  /** Frames that were changed while they were lent: each is a bug of the engine, too. */
-  wrongWrites = 0;
+  /** Reports a broken rule, which is a bug of the engine. */
+  misused: ((text: string) => void) | undefined;
   /** The same memory as `bytes`. */
   readonly words: Int32Array;
   private readonly taken: Uint8Array;
@@ -31,46 +29,34 @@ export class SimFrameMemory extends FrameMemory {
   private loanCount = 0;
   private highest = -1;
 
+  /** @param pool the idle arenas of this size */
   private constructor(
-    private readonly buffers: FrameBuffers,
-    private readonly key: string,
+    buffers: FrameBuffers,
+    private readonly pool: SimFrameMemory[],
   ) {
     super(buffers);
     this.words = new Int32Array(buffers.arena);
     this.taken = new Uint8Array(buffers.slots + buffers.largeSlots);
   }
 
-  static take(slotBytes: number, slots: number, largeSlots: number): SimFrameMemory {
+  /** Large frames are hardly used: one is for the token (single-ring.ts), one is spare. */
+  static take(slotBytes: number, slots: number, largeSlots = 2): SimFrameMemory {
     const key = `${slotBytes} ${slots} ${largeSlots}`;
-    const idle = this.idle.get(key)?.pop();
-    if (idle !== undefined) return idle;
-    const buffers: FrameBuffers = {
-      arena: new ArrayBuffer(slots * slotBytes + largeSlots * LARGE_FRAME_BYTES),
-      freeSmall: new Int32Array(slots + 1),
-      freeLarge: new Int32Array(largeSlots + 1),
-      slotBytes,
-      slots,
-      largeSlots,
-      held: new Uint8Array(slots + largeSlots),
-    };
-    const memory = new SimFrameMemory(buffers, key);
-    memory.clear();
-    return memory;
+    const pool = this.idle.get(key) ?? [];
+    this.idle.set(key, pool);
+    return pool.pop() ?? new SimFrameMemory(FrameMemory.create(slotBytes, slots, largeSlots).lent, pool);
   }
 
   override allocate(length: number): number {
     const frame = super.allocate(length);
     if (frame < 0) return frame;
     this.taken[frame] = 1;
-    if (frame < this.buffers.slots && frame > this.highest) this.highest = frame;
+    if (frame < this.lent.slots && frame > this.highest) this.highest = frame;
     return frame;
   }
 
   override release(frame: number): void {
-    if (this.taken[frame] !== 1) {
-      this.wrongReleases++;
-      return;
-    }
+    if (this.taken[frame] !== 1) return this.misused?.('released a frame that was not in use');
     this.taken[frame] = 0;
     super.release(frame);
   }
@@ -96,7 +82,7 @@ export class SimFrameMemory extends FrameMemory {
       const first = this.offsetOf(frame) >> 2;
       let isSame = true;
       for (let i = 0; i < WATCHED_WORDS; i++) isSame &&= words[i] === this.words[first + i];
-      if (!isSame) this.wrongWrites++;
+      if (!isSame) this.misused?.('changed a frame while it was being sent');
       this.drop(frame);
     }
     this.loanCount = 0;
@@ -104,14 +90,7 @@ export class SimFrameMemory extends FrameMemory {
 
   /** For the next node; this one is gone. */
   recycle(): void {
-    this.clear();
-    const list = SimFrameMemory.idle.get(this.key);
-    if (list === undefined) SimFrameMemory.idle.set(this.key, [this]);
-    else list.push(this);
-  }
-
-  private clear(): void {
-    const { slots, largeSlots, slotBytes, freeSmall, freeLarge } = this.buffers;
+    const { slots, largeSlots, slotBytes, freeSmall, freeLarge } = this.lent;
     this.bytes.fill(0, 0, (this.highest + 1) * slotBytes);
     this.bytes.fill(0, slots * slotBytes);
     for (let i = 0; i < slots; i++) freeSmall[i + 1] = slots - 1 - i;
@@ -119,9 +98,10 @@ export class SimFrameMemory extends FrameMemory {
     freeSmall[0] = slots;
     freeLarge[0] = largeSlots;
     this.taken.fill(0);
-    this.wrongReleases = this.wrongWrites = 0;
+    this.misused = undefined;
     this.loanCount = 0;
-    this.buffers.held.fill(0);
+    this.lent.held.fill(0);
     this.highest = -1;
+    this.pool.push(this);
   }
 }

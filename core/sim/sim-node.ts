@@ -1,32 +1,33 @@
 import type { Logger, Severity } from '../base/logger.js';
 import { SEVERITIES } from '../base/logger.js';
+import { runTask } from '../base/workers.js';
+import type { Workers } from '../base/workers.js';
 import { ChoraleNode } from '../node/node.js';
 import type { Capabilities } from '../host/capabilities.js';
 import type { NodeOptions } from '../node/node-options.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { WriteBehindStore } from '../host/write-behind-store.js';
+import type { Transport } from '../net/transport.js';
 import type { NodeObserver, ProcessInfo } from './observer.js';
-import { simulatedWorkers } from './workers.js';
-import type { VirtualNetwork } from './network.js';
 import type { Random } from './random.js';
+import type { Scheduler } from './scheduler.js';
 import { SimDisk } from './sim-disk.js';
 import { SimFrameMemory } from './sim-frame-memory.js';
-import type { SimTransport } from './sim-transport.js';
 import type { VirtualHosts } from './virtual-hosts.js';
 import { VirtualClock } from './virtual-clock.js';
-import { VirtualTransport } from './virtual-transport.js';
 
-/** The properties of a simulated node that survive restarts. */
-export interface SimNodeTraits {
-  readonly options: NodeOptions;
-  /** The rate of its clock relative to virtual time. */
-  readonly clockRate: number;
-  /** The size of a frame slot, and the number of slots. */
-  readonly slotBytes: number;
-  readonly slots: number;
+/** The transport of a simulated node, with controls for its process. */
+export interface SimTransport extends Transport {
+  /** The process dies: what was not flushed is not sent. */
+  kill(): void;
+  /** The process does not run: what arrives waits. */
+  pause(): void;
+  resume(): void;
+  /** Checks the interface after `delayMs`. */
+  checkInterface(delayMs: number): void;
 }
 
-/** The bindings that an incarnation gives its links. */
+/** The bindings that an incarnation gives its transport. */
 export interface LinkBindings {
   readonly frames: SimFrameMemory;
   readonly clock: VirtualClock;
@@ -34,16 +35,18 @@ export interface LinkBindings {
   readonly guard: (callback: () => void) => void;
 }
 
-/** The parts of the simulation that a node depends on. */
+/** The properties of a simulated node, and the parts of the simulation that it depends on. */
 export interface SimNodeDependencies {
-  readonly network: VirtualNetwork;
-  /** Creates a transport over links. Missing: the network carries the frames as they are. */
-  readonly openLinks?: (host: LinkBindings) => SimTransport;
+  readonly options: NodeOptions;
+  /** The rate of its clock relative to virtual time. Default: 1. */
+  readonly clockRate?: number;
+  readonly memory: Parameters<typeof SimFrameMemory.take>;
+  readonly scheduler: Scheduler;
+  readonly openTransport: (host: LinkBindings) => SimTransport;
   /** Missing: nodes learn of each other by frames alone. */
   readonly hosts?: VirtualHosts;
   readonly recorder: NodeObserver;
   readonly random: Random;
-  readonly positionOf: ReadonlyMap<number, number>;
   /** The plugins of a new life. */
   readonly plugins: (life: ProcessInfo) => readonly LoadRequest[];
   /** The capabilities that the node provides to plugins. */
@@ -54,10 +57,6 @@ export interface SimNodeDependencies {
   readonly log?: (nodeId: number, severity: Severity, subsystem: string, text: string) => void;
 }
 
-/** Large frames are hardly used: one is for the token (single-ring.ts), one is spare. */
-const LARGE_SLOTS = 2;
-/** Links also need them to reassemble messages whose last fragment arrived first. */
-const LARGE_SLOTS_OF_LINKS = 48;
 /** The longest write latency of a slow disk. */
 const SLOWEST_WRITE_MS = 400;
 const LOUD = SEVERITIES.indexOf('error');
@@ -69,43 +68,26 @@ export class SimNode {
   /** The current incarnation; undefined while the node is down. */
   node: ChoraleNode | undefined;
   life: ProcessInfo | undefined;
-  private clock: VirtualClock | undefined;
+  clock: VirtualClock | undefined;
+  threadClock: VirtualClock | undefined;
+  transport: SimTransport | undefined;
   private pauses = 0;
-  private threadClock: VirtualClock | undefined;
-  private transport: SimTransport | undefined;
-  private frames: SimFrameMemory | undefined;
   private readonly used: SimFrameMemory[] = [];
-  /** Seen at the end of each life. */
-  readonly counters: Record<string, number> = {};
 
   constructor(
     readonly position: number,
-    private readonly traits: SimNodeTraits,
     private readonly dependencies: SimNodeDependencies,
   ) {
-    this.nodeId = traits.options.nodeId;
-    const { network, random } = dependencies;
+    const { options, scheduler, random } = dependencies;
+    this.nodeId = options.nodeId;
     const speed = random.split(`disk ${this.nodeId}`);
-    this.disk = new SimDisk(
-      (write) => {
-        network.scheduler.call(network.scheduler.now + speed.logUniform(0.2, SLOWEST_WRITE_MS), () => {
-          if (this.node === undefined) return;
-          this.guard(write);
-          dependencies.ran();
-        });
-      },
-      random.split(`volume ${this.nodeId}`),
-    );
+    const later = (write: () => void): void =>
+      scheduler.call(scheduler.now + speed.logUniform(0.2, SLOWEST_WRITE_MS), () => this.running && this.run(write));
+    this.disk = new SimDisk(later, random.split(`volume ${this.nodeId}`));
   }
 
   get running(): boolean {
     return this.node !== undefined;
-  }
-
-  /** The clock of the current incarnation. Throws if the node is down. */
-  get clockNow(): VirtualClock {
-    if (this.clock === undefined) throw new Error(`node ${this.nodeId} is down`);
-    return this.clock;
   }
 
   get paused(): boolean {
@@ -115,28 +97,17 @@ export class SimNode {
   /** Starts a new incarnation. Does nothing if the node runs. */
   start(): void {
     if (this.node !== undefined) return;
-    const { network, recorder, random, positionOf, plugins, capabilities, ran, openLinks } = this.dependencies;
-    const { options, clockRate, slotBytes, slots } = this.traits;
-    const life = recorder.begin(this.nodeId);
-    const guard = (callback: () => void): void => {
-      this.guard(callback);
-      ran();
-    };
-    const clock = new VirtualClock(network.scheduler, clockRate, guard);
-    const threadClock = new VirtualClock(network.scheduler, clockRate, (callback) => this.guard(callback));
-    const host =
-      options.parameters?.hostTimeoutMs === undefined
-        ? undefined
-        : this.dependencies.hosts?.begin(this.position, life.index, clock, threadClock);
-    const frames = SimFrameMemory.take(slotBytes, slots, openLinks ? LARGE_SLOTS_OF_LINKS : LARGE_SLOTS);
-    const transport =
-      openLinks?.({ frames, clock, log: this.loggerOf('KNET'), guard: (callback) => this.guard(callback) }) ??
-      new VirtualTransport(frames, network, this.position, positionOf, (callback) => this.guard(callback));
-    this.life = life;
-    this.clock = clock;
-    this.threadClock = threadClock;
+    const { options, scheduler, clockRate = 1, memory, recorder, random, plugins, capabilities } = this.dependencies;
+    const { guard } = this;
+    const life = (this.life = recorder.begin(this.nodeId));
+    const clock = (this.clock = new VirtualClock(scheduler, clockRate, this.run));
+    this.threadClock = new VirtualClock(scheduler, clockRate, guard);
+    const hosts = options.parameters?.hostTimeoutMs === undefined ? undefined : this.dependencies.hosts;
+    const host = hosts?.begin(this.position, life.index, clock, this.threadClock);
+    const frames = SimFrameMemory.take(...memory);
+    frames.misused = (text) => recorder.problem('a frame has one owner', `node ${this.nodeId} ${text}`);
+    const transport = this.dependencies.openTransport({ frames, clock, log: this.loggerOf('KNET'), guard });
     this.transport = transport;
-    this.frames = frames;
     this.used.push(frames);
     this.guard(() => {
       this.node = new ChoraleNode({
@@ -148,7 +119,11 @@ export class SimNode {
         options,
         plugins: plugins(life),
         capabilities: {
-          workers: (user) => simulatedWorkers(clock, user),
+          workers: (user): Workers => ({
+            // Each task takes a millisecond of virtual time.
+            run: (task, input, done) =>
+              clock.timer(() => user.run('a task', () => done(runTask(task, input)))).start(1),
+          }),
           disk: (user) => this.disk.volume.diskOf(user, clock),
           recordDisk: (user) => this.disk.records.diskOf(user, clock),
           ...capabilities?.(),
@@ -191,7 +166,7 @@ export class SimNode {
     if (framesFirst) {
       this.transport!.resume();
       const { clock, pauses } = this;
-      const { scheduler } = this.dependencies.network;
+      const { scheduler } = this.dependencies;
       scheduler.call(scheduler.now, () => pauses === this.pauses && clock!.resume());
     } else {
       this.clock!.resume();
@@ -199,46 +174,30 @@ export class SimNode {
     }
   }
 
-  jumpClock(milliseconds: number): void {
-    this.clock?.jump(milliseconds);
-    this.threadClock?.jump(milliseconds);
-  }
-
-  /** The node's interface goes down or comes up: the node learns of it after `delayMs`. */
-  interfaceChanges(delayMs: number): void {
-    this.transport?.checkInterface(delayMs);
-  }
-
   /** The run is over: memory goes to later nodes. */
   dispose(): void {
-    this.checkMemory();
     this.clock?.close();
     this.node = undefined;
     for (const frames of this.used.splice(0)) frames.recycle();
   }
 
   private finish(how: 'crash' | 'leave'): void {
-    const { recorder } = this.dependencies;
-    this.checkMemory();
     this.disk.forgetHeld();
-    recorder.end?.(this.life!.index, how);
+    this.dependencies.recorder.end?.(this.life!.index, how);
     this.threadClock!.close();
     this.dependencies.hosts?.ended(this.position);
     this.clock!.close();
     this.node = undefined;
     this.clock = undefined;
     this.transport = undefined;
-    this.frames = undefined;
   }
 
-  private checkMemory(): void {
-    const { wrongReleases = 0, wrongWrites = 0 } = this.frames ?? {};
-    const problem = (text: string): void => this.dependencies.recorder.problem('a frame has one owner', text);
-    if (wrongReleases > 0) problem(`node ${this.nodeId} released ${wrongReleases} frames that were not in use`);
-    if (wrongWrites > 0) problem(`node ${this.nodeId} changed ${wrongWrites} frames while they were being sent`);
-  }
+  private readonly run = (callback: () => void): void => {
+    this.guard(callback);
+    this.dependencies.ran();
+  };
 
-  private guard(callback: () => void): void {
+  private readonly guard = (callback: () => void): void => {
     try {
       callback();
     } catch (error) {
@@ -246,7 +205,7 @@ export class SimNode {
       this.dependencies.recorder.problem('no exception', `node ${this.nodeId}: ${text}`);
       this.crash();
     }
-  }
+  };
 
   private loggerOf(subsystem: string): Logger {
     const { log, recorder } = this.dependencies;

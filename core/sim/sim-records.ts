@@ -6,29 +6,18 @@ const LATENCY_MS = 0.2;
 
 /** The start records of a simulated machine. They survive its daemon. */
 export class SimRecords {
-  /** `full` fails the writes, `unreadable` every request. */
-  trouble: 'full' | 'unreadable' | 'hangs' | undefined;
-  private current = new Map<string, Map<string, string>>();
-  private readonly earlier = new Map<string, Map<string, string>>();
+  /** As JSON, by service and name. */
+  protected readonly stored = new Map<string, Map<string, string>>();
 
-  /** A service's records as JSON, by name. A test damages one by storing an empty text. */
   of(service: string): Map<string, string> {
-    if (!this.current.has(service)) this.current.set(service, new Map());
-    return this.current.get(service)!;
-  }
-
-  /** The machine gets another boot id. */
-  reboot(): void {
-    for (const [service, records] of this.current)
-      this.earlier.set(service, new Map([...(this.earlier.get(service) ?? []), ...records]));
-    this.current = new Map();
+    if (!this.stored.has(service)) this.stored.set(service, new Map());
+    return this.stored.get(service)!;
   }
 
   /** The capability `recordDisk` of one engine. A request that has not completed is lost with the daemon's clock. */
   diskOf(user: Pick<CapabilityUser, 'service' | 'run'>, clock: Clock): RecordDisk {
     const queue: Parameters<RecordDisk['submit']>[] = [];
     const timer = clock.timer(() => {
-      if (this.trouble === 'hangs') return timer.start(100);
       for (const [request, done] of queue.splice(0)) {
         const result = this.run(user.service, request);
         user.run('a start record', () => done(result));
@@ -41,19 +30,14 @@ export class SimRecords {
     };
   }
 
-  private run(service: string, request: RecordRequest): RecordResult {
+  protected run(service: string, request: RecordRequest): RecordResult {
     const stored = this.of(service);
-    if (this.trouble === 'unreadable') return { error: 'EIO: the simulated disk has failed' };
-    if (request.op === 'load') {
-      const expired = [...(this.earlier.get(service)?.keys() ?? [])];
-      this.earlier.delete(service);
-      const records = [...stored].map(([name, json]) =>
-        json === '' ? { name, error: 'the simulated record is damaged' } : { name, value: JSON.parse(json) as unknown },
-      );
-      return { records, expired };
-    }
+    if (request.op === 'load')
+      return {
+        records: [...stored].map(([name, json]) => ({ name, value: JSON.parse(json) as unknown })),
+        expired: [],
+      };
     if (request.op === 'write' && request.json === undefined) stored.delete(request.name);
-    else if (this.trouble === 'full') return { error: 'the simulated disk is full' };
     else if (request.op === 'write') stored.set(request.name, request.json!);
     return {};
   }

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../base/clock.js';
-import type { ScheduledEvent, Scheduler } from './scheduler.js';
+import type { Scheduler } from './scheduler.js';
 
 /**
  * One node's clock. It may run faster or slower than the others, and jump forward, and its timers can be paused while time continues
@@ -35,7 +35,7 @@ export class VirtualClock implements Clock {
   /** The clock is set forward: deadlines come nearer. */
   jump(milliseconds: number): void {
     this.ahead += milliseconds;
-    for (const timer of this.timers) if (timer.running) timer.rearm();
+    for (const timer of this.timers) if (timer.running) timer.arm();
   }
 
   pause(): void {
@@ -79,23 +79,13 @@ export class VirtualClock implements Clock {
   }
 }
 
-/** An entry of the scheduler for a timer: only the timer's last one counts. */
-class Alarm implements ScheduledEvent {
-  constructor(
-    private readonly timer: VirtualTimer,
-    readonly time: number,
-  ) {}
-
-  happen(): void {
-    this.timer.alarm(this);
-  }
-}
-
 /** Moving a timer to a later time costs nothing: its alarm stays as it is and, when it comes early, is set again. */
 class VirtualTimer implements Timer {
   running = false;
   deadline = 0;
-  private set: Alarm | undefined;
+  /** The time and the number of the timer's last entry in the scheduler. Earlier ones do nothing. */
+  private alarmAt = Infinity;
+  private alarms = 0;
 
   constructor(
     private readonly clock: VirtualClock,
@@ -112,27 +102,20 @@ class VirtualTimer implements Timer {
     this.running = false;
   }
 
-  /** The clock has jumped: the alarm is later than it should be. */
-  rearm(): void {
-    this.arm();
-  }
-
-  alarm(alarm: Alarm): void {
-    if (this.set !== alarm) return;
-    this.set = undefined;
-    this.expireIfDue();
-  }
-
   expireIfDue(): void {
     if (!this.running) return;
     if (this.clock.now() >= this.deadline) this.clock.due(this, this.onExpiry);
     else this.arm();
   }
 
-  private arm(): void {
+  arm(): void {
     const time = this.clock.globalTime(this.deadline);
-    if (this.set !== undefined && this.set.time <= time) return;
-    this.set = new Alarm(this, time);
-    this.clock.scheduler.at(time, this.set);
+    if (this.alarmAt <= time) return;
+    const alarm = ++this.alarms;
+    this.clock.scheduler.call((this.alarmAt = time), () => {
+      if (alarm !== this.alarms) return;
+      this.alarmAt = Infinity;
+      this.expireIfDue();
+    });
   }
 }

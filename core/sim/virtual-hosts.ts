@@ -1,24 +1,17 @@
 import type { Clock } from '../base/clock.js';
-import type { LeaseBinding, SharedCells } from '../base/leases.js';
-import type { Witness } from '../base/witness.js';
-import type { LeaseRelay } from '../net/lease-relay.js';
+import type { SharedCells } from '../base/leases.js';
+import type { NodeBindings } from '../node/node.js';
 import { LeaseAgent, type LeaseMessage } from '../totem/failure/lease-agent.js';
 import { Cell, LEASE_TABLE_CELLS, LeaseTable } from '../totem/failure/lease-table.js';
-import { PacketType } from './conditions.js';
-import type { VirtualNetwork } from './network.js';
+import type { Scheduler } from './scheduler.js';
 import type { VirtualClock } from './virtual-clock.js';
 
 /** The duration and the interval of a kernel's FIN retransmissions. */
 const FIN_MS = 10_000;
 const FIN_EVERY_MS = 200;
-/** The size of such a packet, for faults that depend on size. */
-const BYTES = 64;
 
-/** The parts of a simulated host that run beside the ring's event loop. */
-export interface HostProcess {
-  readonly witness: Witness;
-  readonly leases: LeaseBinding;
-}
+/** Draws the latency of a lease packet or a FIN; Infinity if it is lost. */
+export type DelayOf = (from: number, to: number, kind: LeaseMessage['kind'] | 'fin') => number;
 
 interface Life {
   ended(nodeId: number): void;
@@ -27,37 +20,29 @@ interface Life {
 
 /** The kernels and lease threads of the simulated hosts. Nodes are identified by their positions. */
 export class VirtualHosts {
-  /** Of the nodes whose transport has a relay. */
-  readonly relays = new Map<number, LeaseRelay>();
-  private readonly lives = new Map<number, Life>();
-  private readonly nodeIds: readonly number[];
+  protected readonly lives = new Map<number, Life>();
 
-  /**
-   * @param networks one for each link
-   * @param mute hosts whose firewalls drop lease packets
-   */
   constructor(
-    private readonly networks: readonly VirtualNetwork[],
-    private readonly positionOf: ReadonlyMap<number, number>,
-    private readonly mute: ReadonlySet<number> = new Set(),
-  ) {
-    this.nodeIds = [...positionOf.keys()];
-  }
+    private readonly scheduler: Scheduler,
+    protected readonly nodeIds: readonly number[],
+    private readonly delayOf: DelayOf,
+  ) {}
 
   /** A node's new life. `clock` is that of its event loop, and `threadClock` that of its lease thread, which is paused separately. */
-  begin(node: number, incarnation: number, clock: Clock, threadClock: VirtualClock): HostProcess {
+  begin(
+    node: number,
+    incarnation: number,
+    clock: Clock,
+    threadClock: VirtualClock,
+  ): Pick<NodeBindings, 'witness' | 'leases'> {
     const cells = plainCells();
     cells.store(Cell.STARTED_AT, Math.ceil(clock.now()));
-    const send = (message: LeaseMessage): void => {
-      const via = this.relays.get(node)?.sending(message);
-      this.sendLease(node, message.to, message);
-      if (via !== undefined) this.sendLease(node, via, message);
-    };
+    const send = (message: LeaseMessage): void => this.send(node, message);
     const agent = new LeaseAgent(new LeaseTable(cells), this.nodeIds[node]!, incarnation, threadClock, send);
     const inbox: [LeaseMessage, isDirect: boolean][] = [];
     const thread = threadClock.timer(() => {
       for (const [message, isDirect] of inbox.splice(0)) {
-        if (this.relays.get(node)?.arrived(message, isDirect)) this.sendLease(node, message.to, message);
+        this.arrived?.(node, message, isDirect);
         const grant = agent.receive(message);
         if (grant) send(grant);
       }
@@ -80,41 +65,30 @@ export class VirtualHosts {
   /** The node's process has ended; its kernel closes its connections. */
   ended(node: number): void {
     this.lives.delete(node);
-    for (const [other, life] of this.lives) this.sendFin(node, other, life, this.now + FIN_MS);
+    for (const [other, life] of this.lives) this.sendFin(node, other, life, this.scheduler.now + FIN_MS);
   }
 
-  /** Node `to` gets a report that the process of `about` has ended, whether or not it has. */
-  lie(to: number, about: number): void {
-    this.lives.get(to)?.ended(this.nodeIds[about]!);
-  }
+  /** The node's lease thread has read a message. */
+  protected arrived?(node: number, message: LeaseMessage, isDirect: boolean): void;
 
-  private get now(): number {
-    return this.networks[0]!.scheduler.now;
-  }
-
-  private sendLease(from: number, nextHop: number, message: LeaseMessage): void {
-    const to = this.positionOf.get(nextHop);
-    if (to === undefined || this.mute.has(to)) return;
-    const type = message.kind === 'request' ? PacketType.LEASE_REQUEST : PacketType.LEASE_GRANT;
-    this.pass(from, to, type, () => this.lives.get(to)?.received(message, this.nodeIds[from] === message.from));
+  protected send(from: number, message: LeaseMessage, nextHop = message.to): void {
+    const to = this.nodeIds.indexOf(nextHop);
+    if (to < 0) return;
+    this.pass(from, to, message.kind, () => this.lives.get(to)?.received(message, this.nodeIds[from] === message.from));
   }
 
   /** A daemon that runs again accepts the connection by which the peer verifies the report. */
   private sendFin(from: number, to: number, life: Life, until: number): void {
     if (this.lives.get(to) !== life) return;
     const arrived = (): void => void (this.lives.has(from) || life.ended(this.nodeIds[from]!));
-    if (this.pass(from, to, PacketType.TCP, arrived) || this.now >= until) return;
-    this.networks[0]!.scheduler.call(this.now + FIN_EVERY_MS, () => this.sendFin(from, to, life, until));
+    if (this.pass(from, to, 'fin', arrived) || this.scheduler.now >= until) return;
+    this.scheduler.call(this.scheduler.now + FIN_EVERY_MS, () => this.sendFin(from, to, life, until));
   }
 
-  /** `then` runs when a small packet has arrived over any link. False: it is lost on all. */
-  private pass(from: number, to: number, type: number, then: () => void): boolean {
-    let delayMs = Infinity;
-    for (const { conditions, traits } of this.networks) {
-      const fate = conditions.fateOf(from, to, type, BYTES);
-      if (fate.lost === '') delayMs = Math.min(delayMs, traits.latencyMs + fate.delayMs + fate.overtakenMs);
-    }
-    if (delayMs < Infinity) this.networks[0]!.scheduler.call(this.now + delayMs, then);
+  /** `then` runs when a small packet has arrived. False: it is lost. */
+  private pass(from: number, to: number, kind: Parameters<DelayOf>[2], then: () => void): boolean {
+    const delayMs = this.delayOf(from, to, kind);
+    if (delayMs < Infinity) this.scheduler.call(this.scheduler.now + delayMs, then);
     return delayMs < Infinity;
   }
 }

@@ -25,8 +25,6 @@ export class VirtualStreams {
   constructor(
     readonly scheduler: Scheduler,
     readonly latencyMs = 0.2,
-    /** Runs a callback in a host's process. */
-    private readonly run: (host: string, callback: () => void) => void = (_host, callback) => callback(),
   ) {}
 
   /** The connections of a host's process. */
@@ -98,7 +96,7 @@ export class VirtualStreams {
   /** @internal */
   tell(end: StreamEnd, callback: (listener: StreamListener) => void): void {
     const { listener } = end;
-    if (listener !== undefined && this.ends.has(end)) this.run(end.host, () => callback(listener));
+    if (listener !== undefined && this.ends.has(end)) callback(listener);
   }
 
   /** @internal */
@@ -121,10 +119,8 @@ export class VirtualStreams {
       if (server !== undefined) {
         this.ends.add(far);
         far.other = near;
-        this.run(to.host, () => {
-          far.listener = server.taken(far);
-          if (far.listener === undefined) far.close();
-        });
+        far.listener = server.taken(far);
+        if (far.listener === undefined) far.close();
       }
       this.send(to.host, host, isWanted, () => {
         if (server === undefined) return near.ended('connect ECONNREFUSED');
@@ -147,13 +143,9 @@ class StreamEnd implements Stream {
   constructor(
     private readonly streams: VirtualStreams,
     readonly host: string,
-    private readonly peer: string,
+    readonly address: string,
     public listener?: StreamListener,
   ) {}
-
-  get address(): string {
-    return this.peer;
-  }
 
   write(bytes: Uint8Array): void {
     if (!this.streams.isOpen(this)) return;
@@ -193,7 +185,7 @@ class StreamEnd implements Stream {
   }
 
   private sendFirst(): void {
-    const { streams, host, peer, leaving } = this;
+    const { streams, host, address, leaving } = this;
     const [first] = leaving;
     const isWanted = (): boolean => leaving[0] === first;
     const arrive = (): void => {
@@ -206,6 +198,6 @@ class StreamEnd implements Stream {
       if (leaving.length > 0) this.sendFirst();
       else if (this.unsent === 0) streams.tell(this, (listener) => listener.drained?.());
     };
-    streams.send(host, peer, isWanted, arrive, first === 'end' ? 0 : first!.length);
+    streams.send(host, address, isWanted, arrive, first === 'end' ? 0 : first!.length);
   }
 }

@@ -1,3 +1,4 @@
+import { Fifo } from '../base/fifo.js';
 import { LARGE_FRAME_BYTES } from '../net/frame-memory.js';
 import type { FrameReceiver, Peer } from '../net/transport.js';
 import type { VirtualNetwork } from './network.js';
@@ -5,36 +6,13 @@ import { copyFrame } from './packet.js';
 import type { Packet } from './packet.js';
 import type { ScheduledEvent } from './scheduler.js';
 import type { SimFrameMemory } from './sim-frame-memory.js';
-import type { SimTransport } from './sim-transport.js';
+import type { SimTransport } from './sim-node.js';
 
 /** The delay of the first interface check after `open`. */
 const FIRST_CHECK_MS = 100;
 
-/** A socket's receive queue. */
-class ReceiveQueue {
-  private packets: Packet[] = [];
-  private head = 0;
-  private end = 0;
-
-  get length(): number {
-    return this.end - this.head;
-  }
-
-  push(packet: Packet): void {
-    this.packets[this.end++] = packet;
-  }
-
-  shift(): Packet {
-    const packet = this.packets[this.head++]!;
-    if (this.head === this.end) this.head = this.end = 0;
-    else if (this.head > 1024) {
-      this.packets = this.packets.slice(this.head, this.end);
-      this.end -= this.head;
-      this.head = 0;
-    }
-    return packet;
-  }
-}
+/** The capacity of a socket's receive queue; further frames are dropped. */
+const QUEUE_FRAMES = 4096;
 
 /** A simulated node's transport: the contract of core/net/transport.ts on the virtual network. */
 export class VirtualTransport implements SimTransport, ScheduledEvent {
@@ -47,15 +25,12 @@ export class VirtualTransport implements SimTransport, ScheduledEvent {
     sendNoPeer: 0,
     sendInterfaceDown: 0,
   };
-  /** Multicasts, and on `udpu` everything. */
-  private readonly data = new ReceiveQueue();
-  private readonly unicasts = new ReceiveQueue();
+  /** The receive queues, in the order in which they are read. */
+  protected readonly sockets = [new Fifo<Packet>()];
   private readonly batch: { count: number; readonly frames: Int32Array; readonly lengths: Int32Array };
-  private readonly queued: { frame: number; length: number; to: number }[] = [];
-  private queuedCount = 0;
-  private peers: number[] = [];
+  private readonly queued = new Fifo<{ frame: number; length: number; to: number }>();
+  private peers: number[];
   private receiver: FrameReceiver | undefined;
-  private opened = false;
   private closed = false;
   private isPaused = false;
   private wakePending = false;
@@ -64,20 +39,19 @@ export class VirtualTransport implements SimTransport, ScheduledEvent {
   /** `positionOf` maps a node id to its position. `guard` runs the receiver and handles its exceptions. */
   constructor(
     readonly frames: SimFrameMemory,
-    private readonly network: VirtualNetwork,
-    private readonly node: number,
+    protected readonly network: VirtualNetwork,
+    protected readonly node: number,
     private readonly positionOf: ReadonlyMap<number, number>,
     private readonly guard: (callback: () => void) => void,
+    batchMost = 64,
   ) {
-    const { batchMost } = network.traits;
     this.batch = { count: 0, frames: new Int32Array(batchMost), lengths: new Int32Array(batchMost) };
     this.peers = [...positionOf.values()].filter((position) => position !== node);
   }
 
   open(receiver: FrameReceiver): void {
     this.receiver = receiver;
-    this.opened = true;
-    this.network.attach(this.node, this);
+    this.network.endpoints[this.node] = this;
     this.checkInterface(FIRST_CHECK_MS);
   }
 
@@ -87,47 +61,35 @@ export class VirtualTransport implements SimTransport, ScheduledEvent {
 
   multicast(frame: number, length: number, toSelf: boolean): void {
     if (this.closed) return;
-    if (toSelf) this.loop(frame, length, false);
-    this.queue(frame, length, -1);
+    if (toSelf) this.network.loop(this.capture(frame, length, false));
+    this.queued.push({ frame, length, to: -1 });
   }
 
   unicast(frame: number, length: number, nodeId: number): boolean {
     if (this.closed) return false;
     const to = this.positionOf.get(nodeId);
-    if (to === this.node) {
-      this.loop(frame, length, true);
-      return true;
-    }
-    if (to === undefined || !this.peers.includes(to)) {
+    if (to === this.node) this.network.loop(this.capture(frame, length, true));
+    else if (to !== undefined && this.peers.includes(to)) this.queued.push({ frame, length, to });
+    else {
       this.counters.sendNoPeer++;
       return false;
     }
-    this.queue(frame, length, to);
     return true;
   }
 
   flush(): void {
-    const { network, node } = this;
-    if (this.queuedCount === 0) return;
+    if (this.queued.length === 0) return;
     this.frames.takeBack();
-    for (let i = 0; i < this.queuedCount; i++) {
-      const { frame, length, to } = this.queued[i]!;
-      if (!network.conditions.isUp(node)) {
-        this.counters.sendInterfaceDown++;
-        continue;
-      }
-      this.counters.sent++;
-      const packet = network.pool.capture(this.frames, this.frames.offsetOf(frame), length, node, to >= 0);
-      if (to < 0) this.frames.lend(frame);
-      if (to < 0) network.multicast(packet, this.peers);
-      else network.unicast(packet, to);
+    while (this.queued.length > 0) {
+      const { frame, length, to } = this.queued.shift()!;
+      this.transmit(frame, length, to);
     }
-    this.queuedCount = 0;
-    network.flush(node);
+    this.network.flush(this.node);
   }
 
   discardPending(): number {
-    const discarded = this.empty();
+    let discarded = 0;
+    for (const socket of this.sockets) for (; socket.length > 0; discarded++) this.network.pool.done(socket.shift()!);
     this.counters.discarded += discarded;
     return discarded;
   }
@@ -137,12 +99,11 @@ export class VirtualTransport implements SimTransport, ScheduledEvent {
     this.flush();
     this.closed = true;
     this.frames.takeBack();
-    this.empty();
-    if (this.opened) this.network.attach(this.node, undefined);
+    if (this.receiver !== undefined) this.network.endpoints[this.node] = undefined;
   }
 
   kill(): void {
-    this.queuedCount = 0;
+    this.queued.clear();
     this.close();
   }
 
@@ -152,18 +113,15 @@ export class VirtualTransport implements SimTransport, ScheduledEvent {
 
   resume(): void {
     this.isPaused = false;
-    this.wakeAt(this.network.scheduler.now);
+    this.wake(0);
   }
 
   checkInterface(delayMs: number): void {
     const { scheduler } = this.network;
     scheduler.call(scheduler.now + delayMs, () => {
       if (this.closed) return;
-      if (this.isPaused) {
-        this.checkInterface(delayMs);
-        return;
-      }
-      const up = this.network.conditions.isUp(this.node);
+      if (this.isPaused) return this.checkInterface(delayMs);
+      const up = this.isUp();
       if (up === this.interfaceUp) return;
       this.interfaceUp = up;
       this.guard(() => this.receiver!.interfaceChanged(up));
@@ -171,16 +129,9 @@ export class VirtualTransport implements SimTransport, ScheduledEvent {
   }
 
   arrive(packet: Packet): void {
-    const { network } = this;
-    const { style, queueFrames, wakeMs } = network.traits;
-    const queue = style === 'udp' && packet.unicast ? this.unicasts : this.data;
-    if (queue.length >= Math.min(queueFrames, network.conditions.queueLimit(this.node))) {
-      this.counters.queueOverflow++;
-      network.lose(packet, this.node, 'queueOverflow');
-      return;
-    }
-    queue.push(packet);
-    this.wakeAt(network.scheduler.now + Math.max(wakeMs, network.conditions.readDelayMs(this.node)));
+    if (this.sockets[0]!.length >= QUEUE_FRAMES) return this.drop(packet, 'queueOverflow');
+    this.sockets[0]!.push(packet);
+    this.wake(0);
   }
 
   /** The process wakes up and takes what is there, a batch at a time. */
@@ -188,33 +139,44 @@ export class VirtualTransport implements SimTransport, ScheduledEvent {
     this.wakePending = false;
     this.frames.takeBack();
     if (this.closed || this.isPaused) return;
-    const { batch, data, network, unicasts } = this;
+    const { batch, sockets } = this;
     batch.count = 0;
-    while (data.length > 0 && batch.count < batch.frames.length) this.take(data.shift());
-    while (unicasts.length > 0 && batch.count < batch.frames.length) this.take(unicasts.shift());
-    if (data.length + unicasts.length > 0) {
-      this.wakeAt(network.scheduler.now + network.conditions.readDelayMs(this.node));
+    for (const socket of sockets) {
+      while (socket.length > 0 && batch.count < batch.frames.length) this.take(socket.shift()!);
+      if (socket.length > 0) this.wake();
     }
     if (batch.count > 0) this.guard(this.handOver);
   }
 
   private readonly handOver = (): void => this.receiver!.receive(this.batch);
 
-  private wakeAt(time: number): void {
+  protected isUp(): boolean {
+    return true;
+  }
+
+  /** `to` is -1 for a multicast. */
+  protected transmit(frame: number, length: number, to: number): void {
+    this.counters.sent++;
+    if (to < 0) this.frames.lend(frame);
+    this.network.send(this.capture(frame, length, to >= 0), to < 0 ? this.peers : to);
+  }
+
+  protected drop(packet: Packet, why: 'queueOverflow' | 'noFrame'): void {
+    this.counters[why]++;
+    this.network.pool.done(packet);
+  }
+
+  protected wake(delayMs = 0): void {
     if (this.wakePending || this.isPaused) return;
     this.wakePending = true;
-    this.network.scheduler.at(time, this);
+    this.network.scheduler.at(this.network.scheduler.now + delayMs, this);
   }
 
   /** Copies a frame into memory, as the kernel does when it is read. */
   private take(packet: Packet): void {
     const { batch, frames } = this;
     const frame = packet.length > LARGE_FRAME_BYTES ? -1 : frames.allocate(packet.length);
-    if (frame < 0) {
-      this.counters.noFrame++;
-      this.network.lose(packet, this.node, 'noFrame');
-      return;
-    }
+    if (frame < 0) return this.drop(packet, 'noFrame');
     copyFrame(packet, 0, frames, frames.offsetOf(frame), packet.length);
     batch.frames[batch.count] = frame;
     batch.lengths[batch.count] = packet.length;
@@ -223,27 +185,7 @@ export class VirtualTransport implements SimTransport, ScheduledEvent {
     this.network.pool.done(packet);
   }
 
-  private queue(frame: number, length: number, to: number): void {
-    const entry = (this.queued[this.queuedCount] ??= { frame: 0, length: 0, to: 0 });
-    entry.frame = frame;
-    entry.length = length;
-    entry.to = to;
-    this.queuedCount++;
-  }
-
-  private loop(frame: number, length: number, unicast: boolean): void {
-    const offset = this.frames.offsetOf(frame);
-    this.network.loop(this.network.pool.capture(this.frames, offset, length, this.node, unicast));
-  }
-
-  private empty(): number {
-    let count = 0;
-    for (const queue of [this.data, this.unicasts]) {
-      while (queue.length > 0) {
-        this.network.pool.done(queue.shift());
-        count++;
-      }
-    }
-    return count;
+  private capture(frame: number, length: number, unicast: boolean): Packet {
+    return this.network.pool.capture(this.frames, this.frames.offsetOf(frame), length, this.node, unicast);
   }
 }

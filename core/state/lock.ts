@@ -50,7 +50,13 @@ class LockFile {
     const { uid, gid, dev } = await stat(dirname(this.path));
     this.device ??= dev;
     await this.release();
-    const handle = await open(this.path, flags | O_NOFOLLOW | O_NONBLOCK, 0o600);
+    const handle = await open(this.path, flags | O_NOFOLLOW | O_NONBLOCK, 0o600).catch(
+      (error: NodeJS.ErrnoException) => {
+        if (error.code === 'EACCES')
+          error.message += ' (run as the owner of this file and its directory, or use "chown -R")';
+        throw error;
+      },
+    );
     const file = await handle.stat();
     handles.add(handle);
     this.held = { handle, dev: file.dev, ino: file.ino };

@@ -16,20 +16,17 @@ import {
 } from './messages.js';
 import type { SyncParticipant } from './participant.js';
 
+/** The time after which a phase is logged as slow, and the interval between such lines. */
+const SLOW_PHASE_MS = 10_000;
+
 export interface SyncOptions {
   readonly totem: OrderedMulticast;
-  /** The services of this node that have shared state. */
-  readonly participants: readonly SyncParticipant[];
   /** The SYNC subsystem's log. */
   readonly logger: Logger;
   /** If given, slow phases are logged. */
   readonly clock?: Clock;
-  /** The time after which a phase is logged as slow, and the interval between such lines. The default is 10 s. */
-  readonly slowPhaseMs?: number;
   /** The byte order in which this node writes. The default is true. */
   readonly littleEndian?: boolean;
-  /** A new ring's synchronization begins. */
-  readonly onStart?: (members: readonly number[], ringId: RingId) => void;
   /** Every service is synchronized. Called before the ring returns to ordinary messages. */
   readonly onComplete: (members: readonly number[], ringId: RingId) => void;
 }
@@ -70,7 +67,6 @@ export class SyncEngine {
   private readonly participants = new Map<number, SyncParticipant>();
   private readonly group: RingGroup;
   private readonly watchdog: Timer | undefined;
-  private readonly slowPhaseMs: number;
   private readonly littleEndian: boolean;
 
   private state: State = 'idle';
@@ -86,13 +82,11 @@ export class SyncEngine {
   /** Incremented at each phase change, so that an `afterToken` listener of an interrupted phase can detect that it is stale. */
   private step = 0;
   private completed = false;
-  /** Duration of the current phase, in multiples of `slowPhaseMs`. */
+  /** Duration of the current phase, in multiples of SLOW_PHASE_MS. */
   private waitedMs = 0;
 
   constructor(private readonly options: SyncOptions) {
     this.littleEndian = options.littleEndian ?? true;
-    this.slowPhaseMs = options.slowPhaseMs ?? 10_000;
-    for (const participant of options.participants) this.add(participant);
     this.watchdog = options.clock?.timer(() => this.reportSlowPhase());
     this.group = options.totem.join('sync', (message, sender) => this.receive(message, sender));
     options.totem.onConfiguration((configuration) => this.configurationChanged(configuration));
@@ -165,13 +159,11 @@ export class SyncEngine {
   private begin({ ringId, members }: Configuration): void {
     this.ringId = ringId;
     this.members = members;
-    this.state = 'build';
     this.services.clear();
     this.current = 0;
     this.phases = [...this.participants.values()]
       .map((participant) => ({ id: participant.id, participant }))
       .sort((a, b) => a.id - b.id);
-    this.options.onStart?.(members, ringId);
     this.enter('build');
     const ids = this.phases.map((phase) => phase.id);
     this.send(encodeServiceBuild(ringId, ids, this.littleEndian));
@@ -185,7 +177,7 @@ export class SyncEngine {
     this.step++;
     this.awaited = new Set(this.members);
     this.waitedMs = 0;
-    this.watchdog?.start(this.slowPhaseMs);
+    this.watchdog?.start(SLOW_PHASE_MS);
   }
 
   /** Multicasts now or, while the queue is full, after one of the next tokens; then calls `sent`. */
@@ -294,14 +286,14 @@ export class SyncEngine {
   }
 
   private reportSlowPhase(): void {
-    this.waitedMs += this.slowPhaseMs;
+    this.waitedMs += SLOW_PHASE_MS;
     const nodes = [...this.awaited].join(', ');
     this.options.logger.log(
       'warning',
       `Synchronization of ${this.describe()} has waited ${Math.round(this.waitedMs / 1000)} s for node ${nodes}; ` +
         'check the log of that node',
     );
-    this.watchdog?.start(this.slowPhaseMs);
+    this.watchdog?.start(SLOW_PHASE_MS);
   }
 
   private describe(): string {

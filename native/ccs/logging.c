@@ -5,7 +5,6 @@
 #include <syslog.h>
 
 #include "ccs.h"
-#include "handles.h"
 #include "request.h"
 
 void ccs_read_logging(int handle, const char *daemon, int *debug, int *mode, int *syslog_facility, int *syslog_priority,

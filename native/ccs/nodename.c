@@ -7,7 +7,6 @@
 #include <sys/socket.h>
 
 #include "ccs.h"
-#include "handles.h"
 #include "request.h"
 
 /* The search target: a canonical numeric address, or a host name. */

@@ -51,23 +51,13 @@ static int reach(int socket, int64_t deadline) {
   return result;
 }
 
-static int send_all(int socket, int64_t deadline, const char *bytes, size_t length) {
-  while (length > 0) {
-    if (wait_until(deadline, socket, SO_SNDTIMEO) < 0) return -1;
-    ssize_t sent = send(socket, bytes, length, MSG_NOSIGNAL);
-    if (sent < 0 && errno != EINTR) return -1;
-    if (sent > 0) bytes += sent, length -= (size_t)sent;
-  }
-  return 0;
-}
-
-static int receive_all(int socket, int64_t deadline, void *bytes, size_t length) {
-  char *next = bytes;
-  while (length > 0) {
-    if (wait_until(deadline, socket, SO_RCVTIMEO) < 0) return -1;
-    ssize_t got = recv(socket, next, length, 0);
-    if (got == 0 || (got < 0 && errno != EINTR)) return -1;
-    if (got > 0) next += got, length -= (size_t)got;
+/* Sends or receives all the bytes: `direction` is SO_SNDTIMEO or SO_RCVTIMEO. */
+static int transfer(int socket, int64_t deadline, int direction, void *bytes, size_t length) {
+  for (char *next = bytes; length > 0;) {
+    if (wait_until(deadline, socket, direction) < 0) return -1;
+    ssize_t moved = direction == SO_SNDTIMEO ? send(socket, next, length, MSG_NOSIGNAL) : recv(socket, next, length, 0);
+    if (moved == 0 || (moved < 0 && errno != EINTR)) return -1;
+    if (moved > 0) next += moved, length -= (size_t)moved;
   }
   return 0;
 }
@@ -87,13 +77,13 @@ static int pack(char *request, const char *const words[]) {
 }
 
 /* Returns the NUL-terminated reply, which the caller frees; NULL on failure. */
-static char *exchange(int socket, const char *request, size_t length, uint32_t *size) {
+static char *exchange(int socket, char *request, size_t length, uint32_t *size) {
   int64_t deadline = now_ms() + TIMEOUT_MS;
-  if (reach(socket, deadline) < 0 || send_all(socket, deadline, request, length) < 0) return NULL;
-  if (receive_all(socket, deadline, size, sizeof *size) < 0) return NULL;
+  if (reach(socket, deadline) < 0 || transfer(socket, deadline, SO_SNDTIMEO, request, length) < 0) return NULL;
+  if (transfer(socket, deadline, SO_RCVTIMEO, size, sizeof *size) < 0) return NULL;
   *size = ntohl(*size);
   char *text = *size > MAX_ANSWER ? NULL : calloc(1, *size + 1);
-  if (text == NULL || receive_all(socket, deadline, text, *size) == 0) return text;
+  if (text == NULL || transfer(socket, deadline, SO_RCVTIMEO, text, *size) == 0) return text;
   free(text);
   return NULL;
 }

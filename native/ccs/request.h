@@ -1,6 +1,14 @@
 #ifndef CCS_REQUEST_H
 #define CCS_REQUEST_H
 
+enum { MAX_QUERY = 8192, MAX_CURSOR = 64 };
+
+/*
+ * Called before each request. Returns the handle's query language, or NULL and ENOENT if there is no such handle. For a list request,
+ * `list` is the query and `cursor` receives its position. Any other request restarts the list.
+ */
+const char *begin_request(int number, const char *list, char cursor[MAX_CURSOR]);
+
 /* The daemon's reply: a sequence of NUL-terminated words. */
 struct answer {
   /* The caller frees it. */

@@ -10,7 +10,7 @@ LIBRARY = $(BUILD)/libconfdb.so.4
 
 $(LIBRARY): confdb.c confdb.map Makefile
 	mkdir -p $(BUILD)
-	$(CC) -std=gnu99 -Wall -Wextra -fPIC $(CPPFLAGS) $(CFLAGS) \
+	$(CC) -std=gnu99 -Wall -Wextra -Wno-unused-parameter -fPIC $(CPPFLAGS) $(CFLAGS) \
 	  -shared -Wl,-soname,libconfdb.so.4,--version-script=confdb.map -o $@ confdb.c $(LDFLAGS)
 
 install: $(LIBRARY)

@@ -23,48 +23,40 @@ static const hdb_handle_t OBJECT_HANDLE = 1;
 static __thread int keys_left;
 
 int confdb_initialize(confdb_handle_t *handle, void *callbacks) {
-  (void)callbacks;
   *handle = 1;
   return CS_OK;
 }
 
 int confdb_finalize(confdb_handle_t handle) {
-  (void)handle;
   return CS_OK;
 }
 
 int confdb_object_find_start(confdb_handle_t handle, hdb_handle_t parent) {
-  (void)handle, (void)parent;
   return CS_OK;
 }
 
 int confdb_object_find(confdb_handle_t handle, hdb_handle_t parent, const void *name, size_t length, hdb_handle_t *object) {
-  (void)handle, (void)parent;
   if (length != strlen(OBJECT) || memcmp(name, OBJECT, length) != 0) return CS_ERR_ACCESS;
   *object = OBJECT_HANDLE;
   return CS_OK;
 }
 
 int confdb_object_create(confdb_handle_t handle, hdb_handle_t parent, const void *name, size_t length, hdb_handle_t *object) {
-  (void)handle, (void)parent, (void)name, (void)length;
   *object = OBJECT_HANDLE;
   return CS_OK;
 }
 
 int confdb_key_create_typed(confdb_handle_t handle, hdb_handle_t object, const char *name, const void *value, size_t length,
                             int type) {
-  (void)handle, (void)object, (void)name, (void)value, (void)length, (void)type;
   return CS_OK;
 }
 
 int confdb_key_iter_start(confdb_handle_t handle, hdb_handle_t object) {
-  (void)handle, (void)object;
   keys_left = 1;
   return CS_OK;
 }
 
 int confdb_key_iter(confdb_handle_t handle, hdb_handle_t object, void *name, size_t *name_length, void *value, size_t *length) {
-  (void)handle, (void)object;
   if (keys_left == 0) return CS_ERR_ACCESS;
   keys_left = 0;
   *name_length = strlen(KEY);

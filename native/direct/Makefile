@@ -8,7 +8,7 @@ BUILD ?= ../build/direct
 CXXFLAGS ?= -O2 -g -flto=auto
 
 LIBRARY = $(BUILD)/libchorale-direct.so.1
-SOURCES = $(wildcard *.cc) address.cc interfaces.cc mapping.cc openssl.cc session_cipher.cc verbs_device.cc verbs_library.cc verbs_queues.cc
+SOURCES = $(wildcard *.cc) address.cc interfaces.cc mapping.cc session_cipher.cc verbs_device.cc verbs_library.cc verbs_queues.cc
 OBJECTS = $(addprefix $(BUILD)/,$(SOURCES:.cc=.o))
 VPATH = $(addprefix ../src/,crypto ipc udp verbs)
 

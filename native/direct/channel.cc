@@ -35,14 +35,14 @@ uint64_t Now() {
 }
 
 /** Creates the cipher from a key to which each program has contributed a random half. */
-std::unique_ptr<PacketCipher> CipherFor(const Pairing& pairing, std::string* error) {
+std::unique_ptr<PacketCipher> CipherFor(const Pairing& pairing, const std::shared_ptr<ClockGaps>& gaps, std::string* error) {
   const Cipher cipher = std::max(pairing.own.cipher, pairing.other.cipher);
   if (cipher == Cipher::kNone) return nullptr;
   const bool isLower = pairing.own.incarnation < pairing.other.incarnation;
   const Announcement* halves[] = {isLower ? &pairing.own : &pairing.other, isLower ? &pairing.other : &pairing.own};
   uint8_t key[2 * kKey];
   for (size_t i = 0; i < 2; i++) std::copy(halves[i]->key.begin(), halves[i]->key.end(), key + i * kKey);
-  auto packetCipher = MakeSessionCipher({cipher == Cipher::kAesGcm ? "aes256-gcm" : "chacha20-poly1305", "", key, sizeof(key)}, error);
+  auto packetCipher = MakeSessionCipher({cipher == Cipher::kAesGcm ? "aes256-gcm" : "chacha20-poly1305", "", key, sizeof(key), gaps}, error);
   explicit_bzero(key, sizeof(key));
   return packetCipher;
 }
@@ -61,7 +61,7 @@ bool Channel::Prepare(std::string* error) {
   if (!sockets_.Open(options_.addresses, options_.port, error)) return false;
   // An encrypted ring requires encrypted messages, so fail early if the cipher is unavailable.
   const Announcement probe = Announce();
-  if (options_.cipher != Cipher::kNone && !CipherFor({probe, probe}, error)) return false;
+  if (options_.cipher != Cipher::kNone && !CipherFor({probe, probe}, gaps_, error)) return false;
   epoll_.Reset(epoll_create1(EPOLL_CLOEXEC));
   timer_.Reset(timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC));
   wakeFd_.Reset(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
@@ -87,8 +87,6 @@ bool Channel::Listen(int other) {
 }
 
 Channel::~Channel() {
-  for (const auto& [node, other] : remotes_) other->peer->Close();
-  sockets_.Send();
   if (!background_.joinable()) return;
   // A forked child has the thread object, but not the thread.
   if (getpid() != process_) {
@@ -97,6 +95,8 @@ Channel::~Channel() {
   }
   {
     const std::lock_guard<std::mutex> guard(lock_);
+    for (const auto& [node, other] : remotes_) other->peer->Close();
+    sockets_.Send();
     isClosing_ = true;
   }
   backgroundWakes_.notify_all();
@@ -108,6 +108,9 @@ void Channel::RunBackground() {
   for (uint64_t every = kIdleInterval; !isClosing_;) {
     backgroundWakes_.wait_for(guard, std::chrono::nanoseconds(every));
     const uint64_t now = Now();
+    // An idle channel must not look like a paused machine.
+    gaps_->Count();
+    for (const auto& [node, other] : remotes_) other->OfferKey();
     if (isClosing_ || now < polledAt_ + every * 9 / 10) continue;
     every = Work(now) ? kBusyInterval : kIdleInterval;
     Settle(now);
@@ -128,7 +131,8 @@ void Channel::SleepCards() {
 
 Announcement Channel::Announce() {
   Announcement own;
-  own.cipher = options_.cipher;
+  own.cipher = cipher_;
+  own.generation = generation_;
   for (size_t link = 0; link < sockets_.count(); link++) {
     own.addresses.push_back(sockets_.address(link));
     own.cards.push_back(link < cards_.size() && cards_[link] ? cards_[link]->place() : CardAddress());
@@ -138,9 +142,20 @@ Announcement Channel::Announce() {
   return own;
 }
 
+void Channel::Renew(Cipher cipher) {
+  if (cipher != Cipher::kNone) cipher_ = cipher;
+  if (cipher_ != Cipher::kNone) generation_++;
+}
+
 void Channel::AddPeer(uint32_t node, const Pairing& pairing) {
   const std::lock_guard<std::mutex> guard(lock_);
   const uint64_t now = Now();
+  std::string error;
+  auto packetCipher = CipherFor(pairing, gaps_, &error);
+  if (pairing.isRenewal && error.empty()) {
+    if (remotes_.count(node) > 0 && packetCipher) remotes_[node]->AddKey(std::move(packetCipher));
+    return;
+  }
   Remove(node, now);
   std::vector<Remote::Path> paths;
   size_t packet = kMaxPacket;
@@ -158,12 +173,10 @@ void Channel::AddPeer(uint32_t node, const Pairing& pairing) {
     packet = std::min<size_t>({packet, place.packet, cards_[link]->place().packet});
     paths.insert(paths.begin(), {link, {}, cards_[link].get(), CardTarget::Find(cards_[link]->device(), place)});
   }
-  if (paths.empty()) return;
-  std::string error;
-  auto packetCipher = CipherFor(pairing, &error);
-  // The peer requires encryption and OpenSSL is missing here, so the peer is ignored.
-  if (!error.empty()) return;
-  if (packetCipher) packet -= packetCipher->Overhead();
+  // An error means that the peer requires encryption and OpenSSL is missing here, so the peer is ignored.
+  if (paths.empty() || !error.empty()) return Notify();
+  // Also without a cipher, since a renewal can bring one.
+  packet -= kCipherOverhead;
   auto other = std::make_unique<Remote>(node, std::move(paths), std::move(packetCipher), &sockets_, static_cast<Listener*>(this));
   other->Begin({pairing.own.incarnation, pairing.other.incarnation, packet, options_.failAfter}, now);
   Push(Event::kJoined, node);

@@ -57,6 +57,8 @@ class Channel : private Receiver, private Listener {
   bool Listen(int other);
   /** Each announcement has a new random incarnation and key. */
   Announcement Announce();
+  /** Makes the next announcement replace the keys of all pairings. An encrypted channel stays encrypted. */
+  void Renew(Cipher cipher);
 
   void AddPeer(uint32_t node, const Pairing& pairing);
   /** The peer's received messages are delivered first; undelivered messages to it fail. */
@@ -110,6 +112,9 @@ class Channel : private Receiver, private Listener {
   void Completed(uint32_t node, uint64_t tag, bool isDelivered) override;
 
   const ChannelOptions options_;
+  Cipher cipher_ = options_.cipher;
+  uint32_t generation_ = 1;
+  const std::shared_ptr<ClockGaps> gaps_ = std::make_shared<ClockGaps>();
   std::mutex lock_;
   Sockets sockets_;
   /** For each socket's address; null where no RDMA card has it. */

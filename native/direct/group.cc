@@ -13,7 +13,8 @@ struct Head {
   uint8_t version;
   uint8_t cipher;
   uint8_t addresses;
-  uint8_t reserved[5];
+  uint8_t reserved;
+  uint32_t generation;
   uint64_t incarnation;
   uint8_t key[kKey];
 };
@@ -36,7 +37,7 @@ Cipher CipherNamed(const std::string& cipher, const std::string& secauth) {
 std::string GroupNamed(const std::string& name) { return "chorale-direct:" + name; }
 
 std::vector<uint8_t> Announcement::Write() const {
-  Head head = {kVersion, static_cast<uint8_t>(cipher), static_cast<uint8_t>(addresses.size()), {}, incarnation, {}};
+  Head head = {kVersion, static_cast<uint8_t>(cipher), static_cast<uint8_t>(addresses.size()), 0, generation, incarnation, {}};
   std::memcpy(head.key, key.data(), kKey);
   std::vector<uint8_t> bytes(sizeof(head) + addresses.size() * (sizeof(Place) + sizeof(CardAddress)));
   std::memcpy(bytes.data(), &head, sizeof(head));
@@ -60,6 +61,7 @@ std::optional<Announcement> Announcement::Read(const uint8_t* bytes, size_t leng
       head.addresses > kMaxAddresses || length < sizeof(head) + head.addresses * (sizeof(Place) + sizeof(CardAddress)))
     return std::nullopt;
   Announcement read;
+  read.generation = head.generation;
   read.incarnation = head.incarnation;
   std::memcpy(read.key.data(), head.key, kKey);
   read.cipher = static_cast<Cipher>(head.cipher);

@@ -21,17 +21,22 @@ enum class Cipher : uint8_t { kNone, kAesGcm, kChaCha };
 /** Derives the cipher from the ring's `totem.crypto_cipher` and `totem.secauth`. */
 Cipher CipherNamed(const std::string& cipher, const std::string& secauth);
 
+/** A channel renews its keys when one of these cmap keys changes. */
+constexpr const char* kRingKeys[] = {"totem.crypto_cipher", "totem.secauth", "runtime.totem.rotated_key"};
+
 /** Maximum length of a channel name in bytes; the prefix takes the rest of the group name. */
 constexpr size_t kMaxName = 112;
 /** The process group of the programs that have opened a name. */
 std::string GroupNamed(const std::string& name);
 
-/** A program multicasts this to the group whenever a member joins. */
+/** A program multicasts this to the group whenever a member joins, or the ring's key has changed. */
 struct Announcement {
   /** Random, and new in each announcement. */
   uint64_t incarnation = 0;
   std::array<uint8_t, kKey> key{};
   Cipher cipher = Cipher::kNone;
+  /** Counts the ring's keys from 1. Releases up to 9951e65b send 0, and keep the first key of a pairing. */
+  uint32_t generation = 0;
   std::vector<Address> addresses;
   /** One per address; `packet` is 0 if no RDMA card has the address. */
   std::vector<CardAddress> cards;
@@ -45,6 +50,8 @@ struct Announcement {
 struct Pairing {
   Announcement own;
   Announcement other;
+  /** Only the key and the cipher of an existing pairing have changed. */
+  bool isRenewal = false;
 };
 
 /**
@@ -65,15 +72,19 @@ class Group {
   bool Joined(const Member& member);
   /** Returns true if the member was paired with this program. */
   bool Left(const Member& member);
-  /** Calls `meet(node, pairing)` for each pairing that this announcement completes. */
+  /** Calls `meet(node, pairing)` for each pairing that this announcement completes or renews. */
   template <typename Each>
   void Announced(const Member& member, const Announcement& announcement, const Each& meet) {
     for (auto& [other, known] : members_) {
       auto& place = member.node == self_.node && member.process == self_.process ? known.own : known.other;
       if (&place == &known.other && (other < member || member < other)) continue;
-      if (place) continue;
-      place = announcement;
-      if (known.own && known.other) meet(other.node, Pairing{*known.own, *known.other});
+      if (!place) {
+        place = announcement;
+        if (known.own && known.other) meet(other.node, Pairing{*known.own, *known.other});
+      } else if (known.own && known.other && known.other->generation != 0 && announcement.generation > place->generation) {
+        place = announcement;
+        meet(other.node, Pairing{*known.own, *known.other, true});
+      }
     }
   }
 

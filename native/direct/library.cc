@@ -70,19 +70,17 @@ std::vector<Address> AddressesOf(uint32_t node) {
 }
 
 /** The cipher that matches the ring's encryption settings. */
-Cipher CipherOfRing() {
-  cmap_handle_t cmap;
-  Check(cmap_initialize(&cmap), "the cmap service");
+Cipher CipherOfRing(cmap_handle_t cmap) {
   const auto text = [cmap](const char* key) {
     char* value = nullptr;
-    if (cmap_get_string(cmap, key, &value) != CS_OK) return std::string();
+    const cs_error_t result = cmap_get_string(cmap, key, &value);
+    if (result == CS_ERR_NOT_EXIST) return std::string();
+    Check(result, key);
     const std::string read = value;
     free(value);
     return read;
   };
-  const Cipher cipher = CipherNamed(text("totem.crypto_cipher"), text("totem.secauth"));
-  cmap_finalize(cmap);
-  return cipher;
+  return CipherNamed(text("totem.crypto_cipher"), text("totem.secauth"));
 }
 
 }  // namespace
@@ -95,12 +93,14 @@ struct chorale_direct {
       Open(name, options);
     } catch (...) {
       cpg_finalize(cpg);
+      if (cmap != 0) cmap_finalize(cmap);
       throw;
     }
   }
   ~chorale_direct() {
     cpg_leave(cpg, &name);
     cpg_finalize(cpg);
+    cmap_finalize(cmap);
   }
 
   void Open(const char* name, const chorale_direct_options& options) {
@@ -109,17 +109,21 @@ struct chorale_direct {
     self = {node, static_cast<uint32_t>(getpid())};
     group.emplace(self);
     cpg_context_set(cpg, this);
+    Check(cmap_initialize(&cmap), "the cmap service");
+    cmap_track_handle_t track;
+    for (const char* key : kRingKeys)
+      Check(cmap_track_add(cmap, key, CMAP_TRACK_ADD | CMAP_TRACK_MODIFY | CMAP_TRACK_DELETE, KeyChanged, this, &track), key);
     std::string error;
-    channel = Channel::Open({node, AddressesOf(node), options.port, CipherOfRing(),
+    channel = Channel::Open({node, AddressesOf(node), options.port, CipherOfRing(cmap),
                              kMillisecond * (options.fail_after == 0 ? kFailAfter : options.fail_after),
                              options.look == UINT32_MAX ? 0 : uint64_t{1000} * (options.look == 0 ? kDefaultPoll : options.look)},
                             &error);
     if (!channel) throw Failure{error};
-    int fd = -1;
-    cpg_fd_get(cpg, &fd);
-    watched = {fd, POLLIN, 0};
+    cpg_fd_get(cpg, &watched[0].fd);
+    cmap_fd_get(cmap, &watched[1].fd);
     again.Reset(timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC));
-    if (!channel->Listen(fd) || !channel->Listen(again)) throw Failure{std::strerror(errno)};
+    for (const int fd : {watched[0].fd, watched[1].fd, int{again}})
+      if (!channel->Listen(fd)) throw Failure{std::strerror(errno)};
     Join(name);
   }
 
@@ -145,7 +149,7 @@ struct chorale_direct {
   template <typename Waits>
   void DispatchWhile(const Waits& waits, int64_t until) {
     while (waits() && Now() < until) {
-      if (poll(&watched, 1, 10) <= 0) continue;
+      if (poll(watched, 1, 10) <= 0) continue;
       const cs_error_t result = cpg_dispatch(cpg, CS_DISPATCH_ONE_NONBLOCKING);
       if (result != CS_ERR_TRY_AGAIN) Check(result, "the group");
     }
@@ -163,11 +167,23 @@ struct chorale_direct {
 
   /** Dispatches the daemon's events. Returns false if the daemon is gone. */
   bool Dispatch(bool* dispatched) {
-    *dispatched = poll(&watched, 1, 0) > 0;
+    *dispatched = poll(watched, 2, 0) > 0;
     if (*dispatched && cpg_dispatch(cpg, CS_DISPATCH_ALL) != CS_OK) return false;
+    if (*dispatched && cmap_dispatch(cmap, CS_DISPATCH_ALL) != CS_OK) return false;
     uint64_t count;
     if (mustAnnounce && read(again, &count, sizeof(count)) > 0) Announce();
     return true;
+  }
+
+  static void KeyChanged(cmap_handle_t cmap, cmap_track_handle_t, int32_t, const char*, cmap_notify_value, cmap_notify_value, void* self) {
+    auto& direct = *static_cast<chorale_direct*>(self);
+    try {
+      direct.channel->Renew(CipherOfRing(cmap));
+    } catch (const Failure&) {
+      // Unknown settings may ask for encryption.
+      direct.channel->Renew(Cipher::kAesGcm);
+    }
+    direct.Announce();
   }
 
   static chorale_direct& Of(cpg_handle_t cpg) {
@@ -206,7 +222,9 @@ struct chorale_direct {
 
   cpg_handle_t cpg = 0;
   cpg_name name = {};
-  pollfd watched = {};
+  cmap_handle_t cmap = 0;
+  /** The connections to cpg and cmap. */
+  pollfd watched[2] = {{-1, POLLIN, 0}, {-1, POLLIN, 0}};
   OwnedFd again;
   Group::Member self = {};
   std::optional<Group> group;

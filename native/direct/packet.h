@@ -9,6 +9,8 @@ constexpr size_t kMaxMessage = 65536;
 
 /** Larger packets gain nothing and cost memory. */
 constexpr size_t kMaxPacket = 8960;
+/** The header and the tag of a cipher session. */
+constexpr size_t kCipherOverhead = 32;
 
 constexpr uint64_t kMillisecond = 1'000'000;
 

@@ -18,18 +18,50 @@ void Remote::ReceiveBy(size_t link, const Card* card, const uint8_t* bytes, size
   receivedAt_ = now;
   if (card != nullptr) receivedByCardAt_ = now;
   SelectPath(link, card);
-  if (!packetCipher_) {
-    peer->Receive(bytes, length, now);
-    return;
-  }
-  if (plaintext_.size() < length) plaintext_.resize(length);
   Reply reply;
-  const int decrypted = packetCipher_->Decrypt(bytes, length, plaintext_.data(), &reply);
-  if (reply.bytes > 0) {
-    Send(reply.data, reply.bytes);
-    sockets_->Send();
-  }
+  const int decrypted = Decrypt(bytes, length, &reply);
+  if (!packetCipher_) return peer->Receive(bytes, length, now);
+  SendNow(reply);
+  if (packetCipher_->Probe(&probedAt_, &reply)) SendNow(reply);
   if (decrypted > 0) peer->Receive(plaintext_.data(), static_cast<size_t>(decrypted), now);
+}
+
+/** A packet under a later key retires all earlier ones. The streams retransmit what was in flight under those. */
+int Remote::Decrypt(const uint8_t* bytes, size_t length, Reply* reply) {
+  if (plaintext_.size() < length) plaintext_.resize(length);
+  for (auto later = laterCiphers_.begin(); later != laterCiphers_.end(); ++later) {
+    const int decrypted = (*later)->Decrypt(bytes, length, plaintext_.data(), reply);
+    if (decrypted == kForeign) continue;
+    packetCipher_ = std::move(*later);
+    laterCiphers_.erase(laterCiphers_.begin(), later + 1);
+    SendFiller(packetCipher_.get());
+    return decrypted;
+  }
+  return packetCipher_ ? packetCipher_->Decrypt(bytes, length, plaintext_.data(), reply) : kForeign;
+}
+
+void Remote::AddKey(std::unique_ptr<PacketCipher> packetCipher) {
+  laterCiphers_.push_back(std::move(packetCipher));
+  OfferKey();
+}
+
+void Remote::OfferKey() {
+  for (const auto& later : laterCiphers_) SendFiller(later.get());
+}
+
+/** The peer verifies the session and ignores the packet, which is shorter than a header even in its encrypted form. */
+void Remote::SendFiller(PacketCipher* packetCipher) {
+  uint8_t zero = 0;
+  const iovec part = {&zero, 1};
+  Reply packet;
+  packet.bytes = packetCipher->Encrypt(&part, 1, packet.data);
+  SendNow(packet);
+}
+
+void Remote::SendNow(const Reply& packet) {
+  if (packet.bytes == 0) return;
+  Send(packet.data, packet.bytes);
+  sockets_->Send();
 }
 
 /** Replies on the path that the peer's packet took, but prefers RDMA if both sides have a card. */
@@ -54,7 +86,7 @@ void Remote::SelectPath(size_t link, const Card* card) {
 void Remote::Transmit(const uint8_t* packet, size_t bytes) {
   if (packetCipher_) {
     // The sockets flush their queue before all these buffers are in use.
-    if (ciphertexts_.size() < Sockets::kMaxWaiting) ciphertexts_.emplace_back(new uint8_t[kMaxPacket + packetCipher_->Overhead()]);
+    if (ciphertexts_.size() < Sockets::kMaxWaiting) ciphertexts_.emplace_back(new uint8_t[kMaxPacket + kCipherOverhead]);
     uint8_t* ciphertext = ciphertexts_[nextCiphertext_ % ciphertexts_.size()].get();
     nextCiphertext_ = (nextCiphertext_ + 1) % Sockets::kMaxWaiting;
     const iovec part = {const_cast<uint8_t*>(packet), bytes};

@@ -48,6 +48,11 @@ class Remote : public PeerSink {
   void Receive(size_t link, const uint8_t* bytes, size_t length, uint64_t now) { ReceiveBy(link, nullptr, bytes, length, now); }
   void Receive(const Card* card, const uint8_t* bytes, size_t length, uint64_t now) { ReceiveBy(0, card, bytes, length, now); }
 
+  /** The current key stays in use until a packet shows that the peer has a later one. */
+  void AddKey(std::unique_ptr<PacketCipher> packetCipher);
+  /** Shows the peer that this program has a later key, if it has one. */
+  void OfferKey();
+
   void Transmit(const uint8_t* packet, size_t bytes) override;
   void TimedOut() override;
   void Arrived(const uint8_t* fragment, size_t bytes, uint16_t flags) override;
@@ -64,6 +69,9 @@ class Remote : public PeerSink {
 
  private:
   void ReceiveBy(size_t link, const Card* card, const uint8_t* bytes, size_t length, uint64_t now);
+  int Decrypt(const uint8_t* bytes, size_t length, Reply* reply);
+  void SendFiller(PacketCipher* packetCipher);
+  void SendNow(const Reply& packet);
   void SelectPath(size_t link, const Card* card);
   void Send(const uint8_t* packet, size_t bytes);
 
@@ -78,7 +86,9 @@ class Remote : public PeerSink {
   /** Time at which a card that timed out is tried again. */
   uint64_t retryCardAt_ = 0;
   int timeouts_ = 0;
-  const std::unique_ptr<PacketCipher> packetCipher_;
+  std::unique_ptr<PacketCipher> packetCipher_;
+  std::vector<std::unique_ptr<PacketCipher>> laterCiphers_;
+  uint64_t probedAt_ = 0;
   /** Buffers for encrypted packets that are queued, and for one decrypted packet. */
   std::vector<std::unique_ptr<uint8_t[]>> ciphertexts_;
   size_t nextCiphertext_ = 0;

@@ -3,6 +3,7 @@
 #include <uv.h>
 
 #include <cstring>
+#include <vector>
 
 namespace chorale {
 
@@ -16,21 +17,18 @@ Napi::Error SystemError(Napi::Env env, int error, const char* syscall, const std
   return thrown;
 }
 
-void CallBack(Napi::Env env, Napi::Object self, const Napi::FunctionReference& function, int32_t argument) {
-  napi_value called = function.Value();
-  napi_value number = nullptr;
-  napi_create_int32(env, argument, &number);
-  napi_value result = nullptr;
-  if (napi_make_callback(env, nullptr, self, called, 1, &number, &result) != napi_pending_exception) return;
-  napi_value thrown = nullptr;
-  napi_get_and_clear_last_exception(env, &thrown);
-  napi_fatal_exception(env, thrown);
+static auto& Definitions() {
+  static std::vector<void (*)(Napi::Object)> definitions;
+  return definitions;
 }
 
-Napi::Uint8Array BytesArgument(Napi::Value value) {
-  if (!value.IsTypedArray() || value.As<Napi::TypedArray>().TypedArrayType() != napi_uint8_array)
-    throw Napi::TypeError::New(value.Env(), "A Uint8Array is required.");
-  return value.As<Napi::Uint8Array>();
+Exports::Exports(void (*define)(Napi::Object)) { Definitions().push_back(define); }
+
+static Napi::Object Init(Napi::Env, Napi::Object exports) {
+  for (const auto define : Definitions()) define(exports);
+  return exports;
 }
+
+NODE_API_MODULE(chorale, Init)
 
 }  // namespace chorale

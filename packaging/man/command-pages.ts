@@ -116,11 +116,11 @@ function options(page: ManualPage, root: CommandNode): void {
   for (const option of root.options) page.entry(option.flags, optionText(option));
 }
 
-function optionText({ description, choices, defaultText }: OptionNode): string {
+function optionText({ description, argChoices: choices = [], defaultValue = false }: OptionNode): string {
   return [
     sentence(description),
     ...(choices.length > 0 ? [`One of ${choices.join(', ')}.`] : []),
-    ...(defaultText === undefined ? [] : [`Default: ${defaultText}.`]),
+    ...(defaultValue === false ? [] : [`Default: ${defaultValue}.`]),
   ].join(' ');
 }
 

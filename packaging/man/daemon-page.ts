@@ -57,8 +57,8 @@ export function daemonPage(version: string): ManualPage {
       'it without a configuration, run `chorale demo`.',
   );
   page.heading('Options');
-  for (const { flags, description, defaultText } of tree.options) {
-    const defaultNote = defaultText === undefined ? '' : ` Default: ${defaultText}.`;
+  for (const { flags, description, defaultValue } of tree.options) {
+    const defaultNote = defaultValue === undefined ? '' : ` Default: ${defaultValue}.`;
     page.entry(flags, `${description.charAt(0).toUpperCase()}${description.slice(1)}.${defaultNote}`);
   }
   page.heading('Signals');

@@ -25,11 +25,8 @@ interface Dependencies {
 
 /** Serves the calls of the AMF library. */
 export function serveComponents(dependencies: Dependencies): void {
-  serveChanges(dependencies);
+  const { change, model, hasOlderMembers } = dependencies;
   serveLocalOperations(dependencies);
-}
-
-function serveChanges({ change, model, hasOlderMembers }: Dependencies): void {
   change(Operations.register, (request, { owner }) => {
     const component = registrable(model().cluster, request, owner, hasOlderMembers());
     model().registered(component, owner, request.proxy || undefined, request.namedWork);
@@ -73,13 +70,13 @@ function serveLocalOperations({ serveLocal, model, duty, groups, machine }: Depe
   act(Operations.healthcheckConfirm, (request) => duty.healthChecks.confirm(request));
   act(Operations.healthcheckStop, (request) => duty.healthChecks.stop(request));
   act(Operations.healthcheckAnswer, ({ invocation, ok }) => duty.healthChecks.answer(invocation, ok));
-  act(Operations.pmStart, (request, { owner }) => {
+  act(Operations.pmStart, (request) => {
     checkRecovery(request.recovery);
     componentOf(model(), request.component);
     if (machine.processName(request.pid) === '') {
       throw new SaError('ERR_NOT_EXIST', `there is no process ${request.pid} on this node`);
     }
-    duty.monitors.start(owner, request);
+    duty.monitors.start(request);
   });
   act(Operations.pmStop, (request) => {
     componentOf(model(), request.component);

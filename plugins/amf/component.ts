@@ -1,7 +1,7 @@
 import { B_01_01, flushAndExit } from 'chorale/sdk/library';
 import type { LibraryOptions } from 'chorale/sdk/library';
 import { AmfLibrary, CsiFlags, HaState } from './client.js';
-import type { Amf, CsiDescriptor, Result } from './client.js';
+import type { Amf, AmfCallbacks, CsiDescriptor, Result } from './client.js';
 
 /** A reader that is stuck must not keep a terminated component alive. */
 const FLUSH_MS = 500;
@@ -32,70 +32,43 @@ export interface ComponentWork {
  * once it is registered, with a handle for other calls such as health checks.
  */
 export async function runComponent(work: ComponentWork, options: LibraryOptions = {}): Promise<Amf> {
-  const component = new Component(work);
-  const library = new AmfLibrary(options);
-  component.amf = await library.initialize(component.callbacks, B_01_01, { dispatch: 'automatic' });
-  await component.amf.componentRegister(component.amf.componentNameGet());
-  return component.amf;
+  const assigned = new Map<string, Work>();
+  const concerned = (name?: string): Work[] => (name === undefined ? [...assigned.values()] : [assigned.get(name)!]);
+  const handlers = { [HaState.ACTIVE]: 'active', [HaState.STANDBY]: 'standby', [HaState.QUIESCED]: 'release' } as const;
+  const set = async (invocation: bigint, haState: HaState, descriptor: CsiDescriptor): Promise<void> => {
+    const { csiName, csiFlags } = descriptor;
+    if (csiName !== undefined && csiFlags === CsiFlags.ADD_ONE) assigned.set(csiName, workOf(csiName, descriptor));
+    const works = concerned(csiName);
+    if (haState !== HaState.QUIESCING)
+      return amf.response(invocation, await outcomeOf(works, (one) => work[handlers[haState]]?.(one)));
+    // Responds at once, and reports again when quiescing is complete.
+    await amf.response(invocation, 'OK');
+    const result = await outcomeOf(works, (one) => (work.finish ?? work.release).call(work, one));
+    await amf.csiQuiescingComplete(invocation, result);
+  };
+  const remove = async (one: Work): Promise<void> => {
+    await work.release(one);
+    assigned.delete(one.name);
+  };
+  const terminate = async (invocation: bigint): Promise<void> => {
+    await amf.response(invocation, 'OK');
+    await work.stop?.();
+    await flushAndExit(undefined, FLUSH_MS);
+  };
+  const callbacks: Partial<AmfCallbacks> = {
+    csiSet: (invocation, _name, haState, descriptor) => void set(invocation, haState, descriptor),
+    csiRemove: (invocation, _name, csiName) =>
+      void outcomeOf(concerned(csiName), remove).then((result) => amf.response(invocation, result)),
+    componentTerminate: (invocation) => void terminate(invocation),
+  };
+  const amf = await new AmfLibrary(options).initialize(callbacks, B_01_01, { dispatch: 'automatic' });
+  await amf.componentRegister(amf.componentNameGet());
+  return amf;
 }
 
-class Component {
-  amf!: Amf;
-  private readonly works = new Map<string, Work>();
-
-  constructor(private readonly does: ComponentWork) {}
-
-  readonly callbacks = {
-    csiSet: (invocation: bigint, _name: string, haState: HaState, descriptor: CsiDescriptor): void => {
-      const works = this.concerned(descriptor);
-      if (haState === HaState.QUIESCING) this.finish(invocation, works);
-      else void this.answer(invocation, works, (work) => this.set(haState, work));
-    },
-    csiRemove: (invocation: bigint, _name: string, csiName: string | undefined): void => {
-      const works = csiName === undefined ? [...this.works.values()] : [this.works.get(csiName)!];
-      void this.answer(invocation, works, async (work) => {
-        await this.does.release(work);
-        this.works.delete(work.name);
-      });
-    },
-    componentTerminate: (invocation: bigint): void => {
-      void this.answer(invocation, [], () => undefined).then(async () => {
-        await this.does.stop?.();
-        await flushAndExit(undefined, FLUSH_MS);
-      });
-    },
-  };
-
-  /** The CSIs that a callback applies to. A new CSI is recorded. */
-  private concerned({ csiFlags, csiName, csiAttr }: CsiDescriptor): Work[] {
-    if (csiName === undefined) return [...this.works.values()];
-    if (csiFlags === CsiFlags.ADD_ONE) {
-      const names = new Set(csiAttr.map(({ name }) => name));
-      const valuesOf = (name: string): string[] => csiAttr.filter((one) => one.name === name).map(({ value }) => value);
-      const attributes = Object.fromEntries([...names].map((name) => [name, valuesOf(name)]));
-      this.works.set(csiName, { name: csiName, attributes });
-    }
-    return [this.works.get(csiName)!];
-  }
-
-  private async set(haState: HaState, work: Work): Promise<void> {
-    if (haState === HaState.ACTIVE) await this.does.active(work);
-    else if (haState === HaState.STANDBY) await this.does.standby?.(work);
-    else await this.does.release(work);
-  }
-
-  /** Responds at once, and reports again when quiescing is complete. */
-  private finish(invocation: bigint, works: readonly Work[]): void {
-    const { does, amf } = this;
-    void this.answer(invocation, [], () => undefined).then(async () => {
-      const result = await outcomeOf(works, (work) => (does.finish ?? does.release).call(does, work));
-      await amf.csiQuiescingComplete(invocation, result);
-    });
-  }
-
-  private async answer(invocation: bigint, works: readonly Work[], act: (work: Work) => unknown): Promise<void> {
-    await this.amf.response(invocation, await outcomeOf(works, act));
-  }
+function workOf(name: string, { csiAttr }: CsiDescriptor): Work {
+  const valuesOf = (key: string): string[] => csiAttr.filter((one) => one.name === key).map(({ value }) => value);
+  return { name, attributes: Object.fromEntries(csiAttr.map((one) => [one.name, valuesOf(one.name)])) };
 }
 
 async function outcomeOf(works: readonly Work[], act: (work: Work) => unknown): Promise<Result> {

@@ -24,9 +24,9 @@ import type {
   Workers,
 } from 'chorale/sdk/engine';
 import { serveComponents } from './component-operations.js';
-import { ConfigurationRequests } from './configuration-requests.js';
 import { readInitial } from './configuration/initial.js';
 import type { ClusterConfiguration } from './configuration/types.js';
+import { Loader } from './loader.js';
 import { AdminOperation } from './states.js';
 import { FenceWatch } from './fence-watch.js';
 import { healthOf } from './health.js';
@@ -66,7 +66,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private readonly duty: NodeDuty;
   private readonly groups: ProtectionGroups;
   private readonly followers = new Set<OwnerId>();
-  private readonly configurations: ConfigurationRequests;
+  private readonly loader: Loader;
   private readonly fenceWatch: FenceWatch;
   private ringId = '';
   readonly quorum: LeasedQuorum;
@@ -79,7 +79,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.machineView = context.capability<Machine>('machine');
     this.groups = new ProtectionGroups((owner, group) => this.notify(owner, protectionGroup, group));
     this.duty = this.newDuty();
-    this.configurations = this.newRequests();
+    this.loader = this.newLoader();
     this.fenceWatch = new FenceWatch({
       clock: this.clock,
       quorum: context.quorum,
@@ -199,7 +199,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.ringId = formatRingId(ringId);
     this.fenceWatch.restart();
     this.membersChanged(undefined);
-    this.configurations.resume();
+    this.loader.resume();
     this.duty.synchronized();
   }
 
@@ -208,7 +208,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.reviewLeftovers();
     this.fenceWatch.wake();
     this.membersChanged(undefined);
-    this.configurations.loader.decideIfComplete();
+    this.loader.decideIfComplete();
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
@@ -273,16 +273,16 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
         this.model.administer(operation as AdminOperation, name);
     });
     this.serve(Operations.configure, (source, context) => {
-      this.configurations.delivered(source, context);
+      this.loader.delivered(source, context);
       return LATER;
     });
     this.serve(Operations.checked, (checked, context) => {
       assertFromNode(context);
-      this.configurations.loader.checked(context.node, checked);
+      this.loader.checked(context.node, checked);
       return LATER;
     });
     this.serveLocal(Operations.preview, (source, to) => {
-      this.configurations.preview(source, to);
+      this.loader.preview(source, to);
       return LATER;
     });
     this.serveLocal(Operations.tree, () => ({ json: JSON.stringify(this.dump()) }));
@@ -386,8 +386,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.membersChanged(undefined);
   }
 
-  private newRequests(): ConfigurationRequests {
-    return new ConfigurationRequests({
+  private newLoader(): Loader {
+    return new Loader({
       workers: this.context.capability<Workers>('workers'),
       log: this.log,
       state: () => this.state,

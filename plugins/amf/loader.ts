@@ -1,10 +1,13 @@
-import type { ReplyTo, Workers } from 'chorale/sdk/engine';
+import { isFromNode } from 'chorale/sdk/engine';
+import type { Logger, OrderedContext, OwnerId, ReplyTo, Workers } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import { usesAgents } from './configuration/agents.js';
 import parseTask from './configuration/parse-task.js';
 import type { Parsed } from './configuration/parse-task.js';
 import type { ClusterConfiguration } from './configuration/types.js';
 import type { Checked, ConfigurationText } from './messages.proto.js';
+import { planOf } from './reconfiguration.js';
+import type { AmfState } from './replicated-state.js';
 
 /** Each holds up to a megabyte. */
 const MAX_PENDING = 8;
@@ -18,20 +21,27 @@ export interface Proposal extends ConfigurationText {
   checkedBy: number[];
 }
 
-export interface LoaderDependencies {
+interface Dependencies {
   readonly workers: Workers;
-  proposals(): Proposal[];
+  readonly log: Logger;
+  state(): AmfState;
   members(): readonly number[];
-  /** This node has parsed the proposal; other members may still be parsing. */
-  parsed(proposal: Proposal, configuration: ClusterConfiguration): void;
+  hasOlderMembers(): boolean;
+  isLocal(owner: OwnerId): boolean;
+  readInitial(): ConfigurationText | undefined;
+  /** Multicasts this node's own file. */
+  propose(source: ConfigurationText): void;
   /** Multicasts the result of this node's check. */
   announce(checked: Checked): void;
   /** Called on all members at the same point of the message order. */
-  decided(proposal: Proposal, result: ClusterConfiguration | SaError): void;
+  configure(configuration: ClusterConfiguration): void;
+  answer(to: ReplyTo, plan: string[] | SaError): void;
 }
 
 /**
- * Keeps parsing off the ring's event loop. Every member parses a delivered configuration on a worker thread and multicasts the result.
+ * Loads and previews the configurations of clients, and proposes this node's own file.
+ *
+ * Parsing stays off the ring's event loop. Every member parses a delivered configuration on a worker thread and multicasts the result.
  * The last success puts it to use and the first failure rejects it, so all members change at the same point of the message order.
  */
 export class Loader {
@@ -40,15 +50,92 @@ export class Loader {
   /** A file is often parsed twice in a row: for a preview or at the start, and then as a proposal. */
   private last: (ConfigurationText & { readonly parsed: Parsed }) | undefined;
   private running = 0;
+  /** Calls of this node's clients that wait for a proposal. */
+  private loading: (ReplyTo & { plan?: string[] })[] = [];
+  private hasRead = false;
+  /** This node's own configuration, once it is known to be valid, until the cluster has one. */
+  private initial: ConfigurationText | undefined;
 
-  constructor(private readonly dependencies: LoaderDependencies) {}
+  constructor(private readonly dependencies: Dependencies) {}
 
-  get isBusy(): boolean {
-    return this.running >= MAX_PENDING;
+  preview(source: ConfigurationText, to: ReplyTo): void {
+    if (this.running >= MAX_PENDING)
+      throw new SaError('ERR_TRY_AGAIN', 'other configurations are being checked; try again');
+    this.parse(source, (result) =>
+      this.dependencies.answer(to, result instanceof SaError ? result : this.planFor(result)),
+    );
+  }
+
+  delivered(source: ConfigurationText, context: OrderedContext): void {
+    const client = isFromNode(context) ? undefined : { owner: context.owner, call: context.call };
+    if (client === undefined && this.dependencies.state().configuration !== undefined) return;
+    if (this.dependencies.hasOlderMembers()) this.loaded(client, this.parseAsEarlierRelease(source));
+    else {
+      this.propose({ ...source, id: context.sequence, ...(client && { client }), checkedBy: [] });
+      if (client !== undefined && this.dependencies.isLocal(client.owner)) this.loading.push({ ...client });
+    }
+  }
+
+  /** `client` is undefined for a node's own file, which applies only while the cluster has no configuration. */
+  private loaded(client: ReplyTo | undefined, result: ClusterConfiguration | SaError): void {
+    const plan = this.loading.find((one) => isSameCall(one, client))?.plan;
+    this.loading = this.loading.filter((one) => !isSameCall(one, client));
+    if (result instanceof SaError) {
+      if (client === undefined) this.cannotStart(result.advice);
+      else this.dependencies.answer(client, result);
+    } else if (client !== undefined || this.dependencies.state().configuration === undefined) {
+      const lines =
+        client !== undefined && this.dependencies.isLocal(client.owner) ? (plan ?? this.planFor(result)) : [];
+      this.dependencies.configure(result);
+      if (client !== undefined) this.dependencies.answer(client, lines);
+    }
+  }
+
+  /** Proposals are lost with the losing side of a merge, and when a node of an earlier release joins. */
+  resume(): void {
+    const state = this.dependencies.state();
+    if (this.dependencies.hasOlderMembers()) state.proposals = [];
+    const lost = this.loading.filter((one) => !state.proposals.some(({ client }) => isSameCall(one, client)));
+    for (const client of lost)
+      this.loaded(client, new SaError('ERR_TRY_AGAIN', 'the membership has changed; load it again'));
+    this.restart();
+    if (this.hasRead) this.offerInitial();
+    else this.checkInitial();
+  }
+
+  private checkInitial(): void {
+    this.hasRead = true;
+    let found: ConfigurationText | undefined;
+    try {
+      found = this.dependencies.readInitial();
+    } catch (error) {
+      this.cannotStart((error as Error).message);
+    }
+    if (found === undefined) return;
+    this.parse(found, (result) => {
+      if (result instanceof SaError) return this.cannotStart(result.advice);
+      this.initial = found;
+      this.offerInitial();
+    });
+  }
+
+  /** Proposes this node's configuration if the cluster has none. */
+  private offerInitial(): void {
+    if (this.dependencies.state().configuration !== undefined) this.initial = undefined;
+    if (this.initial !== undefined) this.dependencies.propose(this.initial);
+  }
+
+  private cannotStart(problem: string): void {
+    this.dependencies.log.log('error', `${problem}. AMF runs no applications; correct this, then: chorale amf load`);
+  }
+
+  private planFor(configuration: ClusterConfiguration): string[] {
+    const { model } = this.dependencies.state();
+    return model === undefined ? ['AMF begins'] : planOf(model, configuration);
   }
 
   /** Parses on this node alone. */
-  parse({ file, text }: ConfigurationText, done: (result: ClusterConfiguration | SaError) => void): void {
+  private parse({ file, text }: ConfigurationText, done: (result: ClusterConfiguration | SaError) => void): void {
     const cached = this.cached({ file, text });
     if (cached !== undefined) return done(resultOf(cached));
     this.running++;
@@ -60,13 +147,12 @@ export class Loader {
     });
   }
 
-  /** For a ring with members of earlier releases, which use a configuration as soon as it is delivered. */
-  parseNow(source: ConfigurationText): ClusterConfiguration | SaError {
+  private parseNow(source: ConfigurationText): ClusterConfiguration | SaError {
     return resultOf(this.cached(source) ?? parseTask.run(source));
   }
 
-  /** Like `parseNow`, but rejects what those members reject. */
-  parseAsEarlierRelease(source: ConfigurationText): ClusterConfiguration | SaError {
+  /** For a ring with members of earlier releases, which use a configuration as soon as it is delivered, and know no agents. */
+  private parseAsEarlierRelease(source: ConfigurationText): ClusterConfiguration | SaError {
     const result = this.parseNow(source);
     if (result instanceof SaError || !usesAgents(result)) return result;
     const problem = 'it has components with an agent, and a member runs an earlier release: upgrade all nodes first';
@@ -74,8 +160,8 @@ export class Loader {
   }
 
   /** Throws an SaError if too many are waiting. */
-  propose(proposal: Proposal): void {
-    const proposals = this.dependencies.proposals();
+  private propose(proposal: Proposal): void {
+    const proposals = this.dependencies.state().proposals;
     if (proposal.client === undefined) {
       if (proposals.some(({ client }) => client === undefined)) return;
     } else if (proposals.length >= MAX_PENDING) {
@@ -87,7 +173,7 @@ export class Loader {
 
   /** A member's result has been delivered. */
   checked(node: number, { id, problem, isTemporary }: Checked): void {
-    const [proposal] = this.dependencies.proposals();
+    const [proposal] = this.dependencies.state().proposals;
     if (proposal?.id !== id) return;
     if (problem !== '')
       return this.decide(new SaError(isTemporary ? 'ERR_NO_RESOURCES' : 'ERR_INVALID_PARAM', problem));
@@ -96,9 +182,9 @@ export class Loader {
   }
 
   /** After a synchronization all members check again: some are new, and results may have been lost. */
-  restart(): void {
-    for (const proposal of this.dependencies.proposals()) proposal.checkedBy = [];
-    const [first] = this.dependencies.proposals();
+  private restart(): void {
+    for (const proposal of this.dependencies.state().proposals) proposal.checkedBy = [];
+    const [first] = this.dependencies.state().proposals;
     const parsing = this.current?.isDone ? undefined : this.current?.proposal;
     if (parsing === undefined || parsing.id !== first?.id || parsing.text !== first.text) this.current = undefined;
     this.check();
@@ -106,7 +192,7 @@ export class Loader {
 
   /** Also called when a member has stopped its service, and will not answer. */
   decideIfComplete(): void {
-    const [proposal] = this.dependencies.proposals();
+    const [proposal] = this.dependencies.state().proposals;
     if (proposal === undefined || !this.dependencies.members().every((node) => proposal.checkedBy.includes(node)))
       return;
     // It is missing only if a result from before a synchronization has overtaken this node's second check.
@@ -119,14 +205,14 @@ export class Loader {
   }
 
   private decide(result: ClusterConfiguration | SaError): void {
-    const proposal = this.dependencies.proposals().shift()!;
+    const proposal = this.dependencies.state().proposals.shift()!;
     this.current = this.last = undefined;
-    this.dependencies.decided(proposal, result);
+    this.loaded(proposal.client, result);
     this.check();
   }
 
   private check(): void {
-    const [proposal] = this.dependencies.proposals();
+    const [proposal] = this.dependencies.state().proposals;
     if (proposal === undefined || this.current !== undefined) return;
     const current: Loader['current'] = (this.current = { proposal });
     this.parse(proposal, (result) => {
@@ -135,7 +221,8 @@ export class Loader {
       const error = result instanceof SaError ? result : undefined;
       if (!(result instanceof SaError)) {
         current.configuration = result;
-        this.dependencies.parsed(proposal, result);
+        // Compute the plan now: the event loop turn that applies the configuration is long enough without it.
+        for (const call of this.loading) if (isSameCall(call, proposal.client)) call.plan = this.planFor(result);
       }
       const isTemporary = error?.spec === 'SA_AIS_ERR_NO_RESOURCES';
       this.dependencies.announce({ id: proposal.id, problem: error?.advice ?? '', isTemporary });
@@ -145,4 +232,8 @@ export class Loader {
 
 function resultOf(parsed: Parsed): ClusterConfiguration | SaError {
   return 'problem' in parsed ? new SaError('ERR_INVALID_PARAM', parsed.problem) : parsed.configuration;
+}
+
+function isSameCall(one: ReplyTo, other: ReplyTo | undefined): boolean {
+  return one.owner === other?.owner && one.call === other.call;
 }

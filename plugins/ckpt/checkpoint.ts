@@ -20,11 +20,11 @@ export interface Open {
 
 export class ElementError extends Error {
   constructor(
-    readonly error: SaErrorName,
     readonly element: number,
-    readonly why: string,
+    why: string,
+    readonly error: SaErrorName = 'ERR_INVALID_PARAM',
   ) {
-    super(`${error} in element ${element}: ${why}`);
+    super(why);
   }
 }
 
@@ -61,8 +61,7 @@ export class Checkpoint {
 
   /** For a merge. The copy shares the sections and the handles, and has its own history. */
   copy(): Checkpoint {
-    const history = new History();
-    for (const change of this.history) history.add(change);
+    const history = new History([...this.history.changes]);
     return Object.assign(new Checkpoint(this.id, this.name, this.created), this, { history });
   }
 
@@ -149,18 +148,14 @@ export class Checkpoint {
     let total = this.bytes;
     const targets = elements.map(({ id, offset, data }, index) => {
       const section = this.sections.get(idKey(id));
-      if (section === undefined) throw new ElementError('ERR_NOT_EXIST', index, NO_SECTION);
+      if (section === undefined) throw new ElementError(index, NO_SECTION, 'ERR_NOT_EXIST');
       if (offset + data.length > maxSectionSize) {
-        throw new ElementError(
-          'ERR_INVALID_PARAM',
-          index,
-          `the write would end past maxSectionSize, ${maxSectionSize} bytes`,
-        );
+        throw new ElementError(index, `the write would end past maxSectionSize, ${maxSectionSize} bytes`);
       }
       const size = sizes.get(section) ?? section.size;
       const end = data.length === 0 ? size : Math.max(size, offset + data.length);
       total += end - size;
-      if (!this.hasRoom(total)) throw new ElementError('ERR_NO_SPACE', index, this.noRoom(total));
+      if (!this.hasRoom(total)) throw new ElementError(index, this.noRoom(total), 'ERR_NO_SPACE');
       sizes.set(section, end);
       return section;
     });
@@ -189,16 +184,12 @@ export class Checkpoint {
     const { maxSectionSize } = this.created;
     return elements.map(({ id, offset, size }, index) => {
       const section = this.sections.get(idKey(id));
-      if (section === undefined) throw new ElementError('ERR_NOT_EXIST', index, NO_SECTION);
+      if (section === undefined) throw new ElementError(index, NO_SECTION, 'ERR_NOT_EXIST');
       if (offset > section.size) {
-        throw new ElementError(
-          'ERR_INVALID_PARAM',
-          index,
-          `the offset is past the section's end, ${section.size} bytes`,
-        );
+        throw new ElementError(index, `the offset is past the section's end, ${section.size} bytes`);
       }
       if (size !== undefined && size > maxSectionSize) {
-        throw new ElementError('ERR_INVALID_PARAM', index, `dataSize exceeds maxSectionSize, ${maxSectionSize} bytes`);
+        throw new ElementError(index, `dataSize exceeds maxSectionSize, ${maxSectionSize} bytes`);
       }
       return section.data.subarray(offset, size === undefined ? section.size : offset + size);
     });

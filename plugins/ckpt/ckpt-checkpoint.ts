@@ -1,4 +1,4 @@
-import { SA_TIME_END, SaError, SaErrorCode, badHandle, byteView, isTime, toBytes } from 'chorale/sdk/library';
+import { SA_TIME_END, SaError, SaErrorCode, badHandle, byteView, invalid, isTime, toBytes } from 'chorale/sdk/library';
 import type { Bytes, SaTime } from 'chorale/sdk/library';
 import { checkRetention } from './attributes.js';
 import type { CreationAttributes } from './attributes.js';
@@ -89,7 +89,7 @@ export class CkptCheckpoint {
    */
   async sectionCreate(attributes: SectionCreationAttributes, initialData?: Bytes | null): Promise<Uint8Array> {
     if (typeof attributes !== 'object' || attributes === null) {
-      throw new SaError('ERR_INVALID_PARAM', 'section creation attributes are required');
+      throw invalid('section creation attributes are required');
     }
     const { sectionId, expirationTime = SA_TIME_END } = attributes;
     const id = sectionIdBytes(sectionId);
@@ -121,7 +121,7 @@ export class CkptCheckpoint {
     expirationTime: SaTime = SA_TIME_END,
   ): Promise<CkptSectionIteration> {
     if (!Object.values<number>(SectionsChosen).includes(sectionsChosen)) {
-      throw new SaError('ERR_INVALID_PARAM', `${String(sectionsChosen)} is not a SectionsChosen value`);
+      throw invalid(`${String(sectionsChosen)} is not a SectionsChosen value`);
     }
     checkExpiration(expirationTime);
     this.check();
@@ -243,5 +243,5 @@ export class CkptCheckpoint {
 
 function checkExpiration(time: SaTime): void {
   if (isTime(time) && time >= 0n) return;
-  throw new SaError('ERR_INVALID_PARAM', 'the expiration time must be in nanoseconds, a bigint from 0n to SA_TIME_END');
+  throw invalid('the expiration time must be in nanoseconds, a bigint from 0n to SA_TIME_END');
 }

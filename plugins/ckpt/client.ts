@@ -1,5 +1,14 @@
-import { AisHandle, AisLibrary, B_01_01, HandleType, SaError, daemonBindings, nameBytes } from 'chorale/sdk/library';
-import type { CallOptions, LibraryOptions, Operation, Outcome, SaName, SaTime, Session } from 'chorale/sdk/library';
+import { AisHandle, AisLibrary, B_01_01, HandleType, daemonBindings, invalid, nameBytes } from 'chorale/sdk/library';
+import type {
+  CallOptions,
+  LibraryOptions,
+  Operation,
+  Outcome,
+  SaError,
+  SaName,
+  SaTime,
+  Session,
+} from 'chorale/sdk/library';
 import { checkAttributes } from './attributes.js';
 import type { CreationAttributes } from './attributes.js';
 import { CkptCheckpoint } from './ckpt-checkpoint.js';
@@ -167,7 +176,7 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
     checkOpenFlags(flags);
     const isCreate = (flags & OpenFlags.CREATE) !== 0;
     if (isCreate !== (typeof attributes === 'object' && attributes !== null)) {
-      throw new SaError('ERR_INVALID_PARAM', 'pass creation attributes with CREATE, and null without it');
+      throw invalid('pass creation attributes with CREATE, and null without it');
     }
     if (attributes !== null) checkAttributes(attributes);
     this.check();
@@ -189,6 +198,6 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
 
 function checkedName(name: SaName): Uint8Array {
   const bytes = nameBytes(name);
-  if (bytes.length === 0) throw new SaError('ERR_INVALID_PARAM', 'the checkpoint name must not be empty');
+  if (bytes.length === 0) throw invalid('the checkpoint name must not be empty');
   return bytes;
 }

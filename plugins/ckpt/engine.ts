@@ -1,5 +1,5 @@
 import { LATER, ReplicatedEngine, first, formatRingId, nodeOfOwner, runOfOwner } from 'chorale/sdk/engine';
-import { SaError, SaErrorCode, isTime, keyBytes, printableName } from 'chorale/sdk/library';
+import { SaError, SaErrorCode, attempt, invalid, isTime, keyBytes, printableName } from 'chorale/sdk/library';
 import type {
   Activation,
   Branch,
@@ -14,9 +14,9 @@ import { checkRetention } from './attributes.js';
 import { ElementError, idKey } from './checkpoint.js';
 import type { Checkpoint } from './checkpoint.js';
 import { LocalReads } from './local-reads.js';
-import { mergeSpaces, mergeSpacesInSteps } from './merge.js';
+import { mergeSpaces } from './merge.js';
 import type { MergedSpace } from './merge.js';
-import type { WriteReply, WriteRequest } from './messages.proto.js';
+import type * as proto from './messages.proto.js';
 import {
   ANY_TOTAL,
   OpenFlags,
@@ -28,6 +28,7 @@ import {
   replaced,
 } from './operations.js';
 import { RecordLoader, fromWire, recordsOf, toWire } from './records.js';
+import type { Section } from './section.js';
 import { CheckpointSpace } from './space.js';
 
 type Handler<Q, R> = (request: Q, context: OrderedContext) => R | typeof LATER;
@@ -40,7 +41,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   private readonly long = new Map<number, (body: Uint8Array, context: OrderedContext) => Uint8Array>();
   private readonly loaders = new WeakMap<CheckpointSpace, RecordLoader>();
   /** The result of a merge that is still in progress. */
-  private merged: Omit<MergedSpace, 'space'> = NOTHING_MERGED;
+  private merged: MergedSpace | undefined;
 
   constructor(context: PluginContext) {
     super(context, { ...SERVICE, generation: STAMPS_IN_ORDER }, new CheckpointSpace());
@@ -55,8 +56,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     this.serve(Operations.whole, ({ transfer, operation }, to) => {
       const body = this.state.transfers.take(to.owner, transfer);
       const handle = this.long.get(operation);
-      if (body === undefined || handle === undefined)
-        throw new SaError('ERR_INVALID_PARAM', 'unknown transfer or operation');
+      if (body === undefined || handle === undefined) throw invalid('unknown transfer or operation');
       return { reply: handle(body, to) };
     });
   }
@@ -96,11 +96,12 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   }
 
   protected override merge(branches: readonly Branch<CheckpointSpace>[]): CheckpointSpace {
-    return (this.merged = mergeSpaces(branches)).space;
+    Array.from(this.mergeInSteps(branches));
+    return this.merged!.space;
   }
 
-  protected override *mergeInSteps(branches: readonly Branch<CheckpointSpace>[]): Iterator<void, CheckpointSpace> {
-    return (this.merged = yield* mergeSpacesInSteps(branches)).space;
+  protected override *mergeInSteps(branches: readonly Branch<CheckpointSpace>[]): Generator<void, CheckpointSpace> {
+    return (this.merged = yield* mergeSpaces(branches)).space;
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
@@ -111,18 +112,14 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   protected override activated({ merged, ringId }: Activation): void {
     this.state.ring = formatRingId(ringId);
     // A new ring may have abandoned a merge after its last step.
-    if (!merged) this.merged = NOTHING_MERGED;
+    const merge = merged ? this.merged : undefined;
     if (this.generation < UNITES) this.state.forgetMade();
-    else for (const { checkpoint, sections } of this.merged.united) checkpoint.unite(this.state.ring, sections);
+    else for (const { checkpoint, sections } of merge?.united ?? []) checkpoint.unite(this.state.ring, sections);
     if (this.generation < ANY_TOTAL) this.state.forgetAnyTotal();
-    if (merged) {
-      // The partitions' timers may refer to content that the merge discarded.
-      const times = this.state.times(this.machine.epochNs(), (key) => this.expiries.remaining(key));
-      this.expiries.clear();
-      for (const { key, delayMs, stamp } of times) this.expiries.start(key, delayMs, stamp);
-    }
-    for (const { owner, handle } of this.merged.replaced) this.notify(owner, replaced, { handle });
-    this.merged = NOTHING_MERGED;
+    // The partitions' timers may refer to content that the merge discarded.
+    if (merged) this.state.restartTimers(this.expiries, this.machine.epochNs());
+    for (const { owner, handle } of merge?.replaced ?? []) this.notify(owner, replaced, { handle });
+    this.merged = undefined;
   }
 
   protected override expired(key: string): void {
@@ -186,46 +183,43 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   private serveSections(): void {
     this.serveLong(Operations.sectionCreate, ({ handle, id, expiration, data }, { owner, node, time }) => {
       const checkpoint = this.activeAt(owner, handle, OpenFlags.WRITE);
-      if (!isTime(expiration)) throw new SaError('ERR_INVALID_PARAM', 'invalid expiration time');
+      if (!isTime(expiration)) throw invalid('invalid expiration time');
       const section = checkpoint.createSection(idKey(id), data, expiration, time);
       checkpoint.history.changed(this.state.ring, node);
       if (this.generation >= UNITES) section.made = checkpoint.history.last!.count;
       this.state.setExpiration(checkpoint, section, expiration, time);
       return { id: keyBytes(section.id) };
     });
-    this.serve(Operations.sectionDelete, ({ handle, id }, { owner, node }) => {
-      const checkpoint = this.activeAt(owner, handle, OpenFlags.WRITE);
-      checkNotDefault(id);
-      this.state.deleteSection(checkpoint, checkpoint.section(idKey(id)));
-      checkpoint.history.changed(this.state.ring, node);
-      return {};
-    });
-    this.serve(Operations.expirationSet, ({ handle, id, expiration }, { owner, node, time }) => {
-      const checkpoint = this.activeAt(owner, handle, OpenFlags.WRITE);
-      checkNotDefault(id);
-      this.state.setExpiration(checkpoint, checkpoint.section(idKey(id)), expiration, time);
-      checkpoint.history.changed(this.state.ring, node);
-      return {};
-    });
-    const write: Handler<WriteRequest, WriteReply> = ({ handle, elements }, { owner, node, time }) =>
-      elementwise(() => {
-        const checkpoint = this.activeAt(owner, handle, OpenFlags.WRITE);
-        checkpoint.write(elements, time);
-        checkpoint.history.changed(this.state.ring, node);
-      });
+    const remove = this.changing<proto.SectionRequest>((checkpoint, { id }) =>
+      this.state.deleteSection(checkpoint, namedSection(checkpoint, id)),
+    );
+    this.serve(Operations.sectionDelete, remove);
+    const expire = this.changing<proto.ExpirationRequest>((checkpoint, { id, expiration }, time) =>
+      this.state.setExpiration(checkpoint, namedSection(checkpoint, id), expiration, time),
+    );
+    this.serve(Operations.expirationSet, expire);
+    const writeAll = this.changing<proto.WriteRequest>((checkpoint, { elements }, time) =>
+      checkpoint.write(elements, time),
+    );
+    const write: Handler<proto.WriteRequest, proto.WriteReply> = (request, to) =>
+      elementwise(() => writeAll(request, to));
     this.serveLong(Operations.write, write);
     this.serve(Operations.writeActive, write);
-    const overwrite: Handler<{ handle: number; id: Uint8Array; data: Uint8Array }, Nothing> = (
-      { handle, id, data },
-      { owner, node, time },
-    ) => {
-      const checkpoint = this.activeAt(owner, handle, OpenFlags.WRITE);
-      checkpoint.overwrite(idKey(id), data, time);
+    const overwrite = this.changing<proto.OverwriteRequest>((checkpoint, { id, data }, time) =>
+      checkpoint.overwrite(idKey(id), data, time),
+    );
+    this.serveLong(Operations.overwrite, overwrite);
+    this.serve(Operations.overwriteActive, overwrite);
+  }
+
+  /** A handler that changes the content of the client's checkpoint. */
+  private changing<Q extends proto.HandleRequest>(change: (checkpoint: Checkpoint, request: Q, time: bigint) => void) {
+    return (request: Q, { owner, node, time }: OrderedContext): Nothing => {
+      const checkpoint = this.activeAt(owner, request.handle, OpenFlags.WRITE);
+      change(checkpoint, request, time);
       checkpoint.history.changed(this.state.ring, node);
       return {};
     };
-    this.serveLong(Operations.overwrite, overwrite);
-    this.serve(Operations.overwriteActive, overwrite);
   }
 
   private serveReads(): void {
@@ -246,7 +240,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     this.serve(Operations.iterate, ({ handle, iteration, chosen, time }, { owner }) => {
       const checkpoint = this.activeAt(owner, handle);
       if (!Object.values<number>(SectionsChosen).includes(chosen)) {
-        throw new SaError('ERR_INVALID_PARAM', `${chosen} is not a SectionsChosen value`);
+        throw invalid(`${chosen} is not a SectionsChosen value`);
       }
       if (this.isLocal(owner)) {
         this.reads.iterate(owner, iteration, handle, checkpoint.chosen(chosen as SectionsChosen, time));
@@ -281,33 +275,27 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   private serveLong<Q, R>(operation: Operation<Q, R>, handle: Handler<Q, R>): void {
     this.serve(operation, handle);
     this.long.set(operation.id, (body, context) => {
-      let request: Q;
-      try {
-        request = operation.request.decode(body);
-      } catch {
-        // Each part was a valid message, so the error goes to the client only.
-        throw new SaError('ERR_INVALID_PARAM', 'the reassembled request is malformed');
-      }
+      const request = attempt(() => operation.request.decode(body));
+      // Each part was a valid message, so the error goes to the client only.
+      if (request === undefined) throw invalid('the reassembled request is malformed');
       const reply = handle(request, context);
       return reply === LATER ? new Uint8Array(0) : operation.reply.encode(reply);
     });
   }
 }
 
-const NOTHING_MERGED: Omit<MergedSpace, 'space'> = { replaced: [], united: [] };
-
 /** Runs a vector operation and reports the failing element, if any. */
-function elementwise(work: () => void): WriteReply {
+function elementwise(work: () => void): proto.WriteReply {
   try {
     work();
     return { error: SaErrorCode.OK, element: 0 };
   } catch (thrown) {
     if (!(thrown instanceof ElementError)) throw thrown;
-    return { error: SaErrorCode[thrown.error], element: thrown.element, cause: thrown.why };
+    return { error: SaErrorCode[thrown.error], element: thrown.element, cause: thrown.message };
   }
 }
 
-function checkNotDefault(id: Uint8Array): void {
-  if (id.length > 0) return;
-  throw new SaError('ERR_INVALID_PARAM', 'the default section cannot be deleted or expire');
+function namedSection(checkpoint: Checkpoint, id: Uint8Array): Section {
+  if (id.length > 0) return checkpoint.section(idKey(id));
+  throw invalid('the default section cannot be deleted or expire');
 }

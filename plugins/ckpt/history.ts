@@ -13,16 +13,12 @@ const MAX_RINGS = 16;
  * diverged. All members of a ring (and of its transitional configuration) apply changes in the same order, so a ring and a count
  * identify a content.
  */
-export class History implements Iterable<Change> {
-  /** The last entry describes the current content. */
-  private readonly changes: Change[] = [];
+export class History {
+  /** @param changes the last one describes the current content */
+  constructor(readonly changes: Change[] = []) {}
 
   get last(): Change | undefined {
     return this.changes.at(-1);
-  }
-
-  [Symbol.iterator](): Iterator<Change> {
-    return this.changes[Symbol.iterator]();
   }
 
   /** Records a change made in `ring` by a client of `node`. */

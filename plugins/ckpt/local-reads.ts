@@ -12,7 +12,6 @@ interface Reader {
   readonly iterations: Map<number, Iteration>;
   /** Copies of the data of large reads, kept until the client has fetched them. */
   readonly rests: Map<number, Uint8Array>;
-  bytes: number;
 }
 
 /** Maximum bytes that one client may read at once or have unfetched; more is ERR_NO_RESOURCES. */
@@ -28,28 +27,24 @@ export class LocalReads {
   /** Concatenates the data for one reply. Data that does not fit is kept under the number `rest`. */
   collect(owner: OwnerId, parts: readonly Uint8Array[]): { data: Uint8Array; rest: number } {
     const length = parts.reduce((sum, part) => sum + part.length, 0);
-    const waiting = this.readers.get(owner)?.bytes ?? 0;
+    const { rests } = this.reader(owner);
+    const waiting = rests.size && [...rests.values()].reduce((sum, { length }) => sum + length, 0);
     if (waiting + length > MAX_READ_BYTES) {
       throw new SaError('ERR_NO_RESOURCES', `a client can read at most ${MAX_READ_BYTES} bytes at a time`);
     }
     const data = concat(parts);
     if (length <= PART_BYTES) return { data, rest: 0 };
-    const reader = this.reader(owner);
     const rest = (this.lastRest = (this.lastRest % 0xffff_fffe) + 1);
-    reader.rests.set(rest, data);
-    reader.bytes += length;
+    rests.set(rest, data);
     return { data: data.subarray(0, PART_BYTES), rest };
   }
 
   /** Returns a chunk of a large read, and frees the read with its last chunk. Throws ERR_NOT_EXIST. */
   rest(owner: OwnerId, rest: number, offset: number): Uint8Array {
-    const reader = this.readers.get(owner);
-    const data = reader?.rests.get(rest);
-    if (reader === undefined || data === undefined) throw new SaError('ERR_NOT_EXIST', 'there is no such read');
-    if (offset + PART_BYTES >= data.length) {
-      reader.rests.delete(rest);
-      reader.bytes -= data.length;
-    }
+    const { rests } = this.reader(owner);
+    const data = rests.get(rest);
+    if (data === undefined) throw new SaError('ERR_NOT_EXIST', 'there is no such read');
+    if (offset + PART_BYTES >= data.length) rests.delete(rest);
     return data.subarray(offset, offset + PART_BYTES);
   }
 
@@ -85,7 +80,7 @@ export class LocalReads {
 
   private reader(owner: OwnerId): Reader {
     let reader = this.readers.get(owner);
-    if (reader === undefined) this.readers.set(owner, (reader = { iterations: new Map(), rests: new Map(), bytes: 0 }));
+    if (reader === undefined) this.readers.set(owner, (reader = { iterations: new Map(), rests: new Map() }));
     return reader;
   }
 }

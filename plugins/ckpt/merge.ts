@@ -1,18 +1,12 @@
 import { speaksFor } from 'chorale/sdk/engine';
-import type { Branch, OwnerId } from 'chorale/sdk/engine';
+import type { Branch } from 'chorale/sdk/engine';
 import { sameCheckpoint } from './attributes.js';
-import type { Checkpoint } from './checkpoint.js';
+import type { Checkpoint, Open } from './checkpoint.js';
 import type { Section } from './section.js';
 import { CheckpointSpace } from './space.js';
 
 /** Checkpoints that one step of a merge handles: a few milliseconds. */
 const STEP_SIZE = 250;
-
-/** An open handle whose content was replaced by that of another partition. */
-export interface ReplacedOpen {
-  readonly owner: OwnerId;
-  readonly handle: number;
-}
 
 /** Sections created only in other partitions. They are added to the kept content once the new ring id is known. */
 export interface United {
@@ -23,7 +17,8 @@ export interface United {
 /** The merged space, and the outcome for the contents that were not kept. */
 export interface MergedSpace {
   readonly space: CheckpointSpace;
-  readonly replaced: readonly ReplacedOpen[];
+  /** The open handles whose content was replaced by that of another partition. */
+  readonly replaced: readonly Open[];
   readonly united: readonly United[];
 }
 
@@ -48,21 +43,12 @@ interface Group {
  * then lowest node id), unless another version descends from it: a partition that changed nothing undoes nothing. Checkpoints created
  * independently under one name are merged if their attributes match; otherwise one keeps the name, and the others are unlinked and
  * remain usable through their open handles. Open handles of all partitions are kept; the branch of an owner's node is authoritative
- * for that owner.
+ * for that owner. It yields between its steps, and does not modify the branches.
  */
-export function mergeSpaces(branches: readonly Branch<CheckpointSpace>[]): MergedSpace {
-  const steps = mergeSpacesInSteps(branches);
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
-}
-
-/** Incremental form of `mergeSpaces`. Does not modify the branches. */
-export function* mergeSpacesInSteps(branches: readonly Branch<CheckpointSpace>[]): Generator<void, MergedSpace> {
+export function* mergeSpaces(branches: readonly Branch<CheckpointSpace>[]): Generator<void, MergedSpace> {
   const space = new CheckpointSpace();
   space.lastStamp = Math.max(...branches.map(({ state }) => state.lastStamp));
-  const replaced: ReplacedOpen[] = [];
+  const replaced: Open[] = [];
   const united: United[] = [];
   for (const { versions, best } of byName(yield* groupsOf(branches))) {
     if (space.checkpoints.size % STEP_SIZE === 0) yield;
@@ -84,7 +70,7 @@ export function* mergeSpacesInSteps(branches: readonly Branch<CheckpointSpace>[]
       for (const [key, open] of checkpoint === kept ? opens : checkpoint.opens) {
         if (!speaksFor(branches[branch]!, open.owner, branches)) continue;
         space.addOpen(kept, key, open);
-        if (!isSame) replaced.push({ owner: open.owner, handle: open.handle });
+        if (!isSame) replaced.push(open);
       }
     }
   }
@@ -119,14 +105,10 @@ function* groupsOf(branches: readonly Branch<CheckpointSpace>[]): Generator<void
 
 /** The sections that other versions have and the kept one never had. */
 function sectionsCreatedElsewhere(kept: Checkpoint, versions: readonly Version[]): Section[] {
-  const others = versions.filter(
-    ({ checkpoint }) =>
-      checkpoint !== kept && (checkpoint.id !== kept.id || !kept.history.includes(checkpoint.history)),
-  );
-  if (others.length === 0) return [];
   const found = new Map<string, Section>();
-  for (const { checkpoint } of others) {
+  for (const { checkpoint } of versions) {
     const isSameInstance = checkpoint.id === kept.id;
+    if (checkpoint === kept || (isSameInstance && kept.history.includes(checkpoint.history))) continue;
     const shared = isSameInstance ? kept.history.shared(checkpoint.history) : -1;
     for (const section of checkpoint.sections.values()) {
       if (section.made > shared && !kept.sections.has(section.id) && !found.has(section.id))

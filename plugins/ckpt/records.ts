@@ -58,7 +58,7 @@ function checkpointRecord(checkpoint: Checkpoint): Uint8Array {
       name: keyBytes(name),
       attributes: toWire(attributes),
       unlinked,
-      history: [...history],
+      history: history.changes,
       generated,
       active,
       opens: [...opens.values()],

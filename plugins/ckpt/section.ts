@@ -12,26 +12,22 @@ export class Section {
   made = 0;
   /** At least `size` bytes; the excess is undefined. */
   private bytes: Uint8Array = EMPTY;
-  private length = 0;
+  size = 0;
 
   constructor(
     readonly id: string,
     public expiration: SaTime,
   ) {}
 
-  get size(): number {
-    return this.length;
-  }
-
   /** A view, not a copy. */
   get data(): Uint8Array {
-    return this.bytes.subarray(0, this.length);
+    return this.bytes.subarray(0, this.size);
   }
 
   /** Replaces the content and takes ownership of `data`. */
   overwrite(data: Uint8Array): void {
     this.bytes = data;
-    this.length = data.length;
+    this.size = data.length;
   }
 
   /** Grows the section as needed, and fills gaps with zeros. */
@@ -42,8 +38,8 @@ export class Section {
       const grown = new Uint8Array(Math.max(end, this.bytes.length + Math.min(this.bytes.length, MAX_SPARE_BYTES)));
       grown.set(this.data);
       this.bytes = grown;
-    } else if (offset > this.length) this.bytes.fill(0, this.length, offset);
+    } else if (offset > this.size) this.bytes.fill(0, this.size, offset);
     this.bytes.set(data, offset);
-    this.length = Math.max(this.length, end);
+    this.size = Math.max(this.size, end);
   }
 }

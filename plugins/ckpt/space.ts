@@ -1,6 +1,6 @@
 import { openKey } from 'chorale/sdk/engine';
-import { SA_TIME_END, SaError, nameKey, toMilliseconds } from 'chorale/sdk/library';
-import type { OwnerId } from 'chorale/sdk/engine';
+import { SA_TIME_END, SaError, invalid, nameKey, toMilliseconds } from 'chorale/sdk/library';
+import type { Expiries, OwnerId } from 'chorale/sdk/engine';
 import type { SaTime } from 'chorale/sdk/library';
 import { checkAttributes, sameCheckpoint } from './attributes.js';
 import type { CreationAttributes } from './attributes.js';
@@ -10,19 +10,11 @@ import { OpenFlags } from './operations.js';
 import { Section } from './section.js';
 import { Transfers } from './transfers.js';
 
-/** Timers that expire on all nodes at the same point in the message order: see the SDK's Expiries. */
-export interface Timers {
-  start(key: string, delayMs: number, stamp: number): void;
-  stop(key: string): void;
-}
-
 /** More checkpoints are refused with ERR_NO_SPACE. */
 export const MAX_CHECKPOINTS = 10_000;
 
 /** Maximum total size of all checkpoints; more is refused with ERR_NO_SPACE. */
 export const MAX_BYTES = 1024 * 1024 * 1024;
-
-const NO_TIMERS: Timers = { start: () => undefined, stop: () => undefined };
 
 /** The replicated state: all checkpoints. A method that throws an SaError has changed nothing. */
 export class CheckpointSpace {
@@ -38,7 +30,7 @@ export class CheckpointSpace {
   /** Timer stamps increase monotonically. */
   lastStamp = 0;
   /** A staged space runs no timers. */
-  timers = NO_TIMERS;
+  timers: Pick<Expiries, 'start' | 'stop'> | undefined;
 
   private readonly room = (): number =>
     MAX_BYTES - [...this.checkpoints.values()].reduce((sum, { bytes }) => sum + bytes, 0);
@@ -47,11 +39,10 @@ export class CheckpointSpace {
   open(open: Open, nameBytes: Uint8Array, attributes: CreationAttributes | undefined): Checkpoint {
     const key = openKey(open.owner, open.handle);
     checkOpenFlags(open.flags);
-    if (this.opens.has(key)) throw new SaError('ERR_INVALID_PARAM', 'a handle with this number is already open');
+    if (this.opens.has(key)) throw invalid('a handle with this number is already open');
     const name = nameKey(nameBytes);
     const isCreate = (open.flags & OpenFlags.CREATE) !== 0;
-    if (isCreate !== (attributes !== undefined))
-      throw new SaError('ERR_INVALID_PARAM', 'pass creation attributes if and only if CREATE is set');
+    if (isCreate !== (attributes !== undefined)) throw invalid('pass creation attributes if and only if CREATE is set');
     if (attributes !== undefined) checkAttributes(attributes);
     let checkpoint = this.names.get(name);
     if (checkpoint === undefined) {
@@ -69,7 +60,7 @@ export class CheckpointSpace {
         'there is a checkpoint of this name with other creation attributes; pass the same ones',
       );
     }
-    if (checkpoint.opens.size === 0) this.timers.stop(checkpoint.id);
+    if (checkpoint.opens.size === 0) this.timers?.stop(checkpoint.id);
     this.addOpen(checkpoint, key, open);
     return checkpoint;
   }
@@ -103,26 +94,22 @@ export class CheckpointSpace {
     section.expiration = expiration;
     const key = sectionTimer(checkpoint, section.id);
     if (expiration <= now) this.deleteSection(checkpoint, section);
-    else if (expiration === SA_TIME_END) this.timers.stop(key);
-    else {
-      this.timers.start(key, toMilliseconds(expiration - now), ++this.lastStamp);
-    }
+    else if (expiration === SA_TIME_END) this.timers?.stop(key);
+    else this.startTimer(key, expiration - now);
   }
 
   deleteSection(checkpoint: Checkpoint, section: Section): void {
-    this.timers.stop(sectionTimer(checkpoint, section.id));
+    this.timers?.stop(sectionTimer(checkpoint, section.id));
     checkpoint.deleteSection(section);
   }
 
   /** Handles the expiry of a section or retention timer. */
   expired(key: string): void {
-    const [id, sectionId] = splitTimer(key);
-    const checkpoint = this.checkpoints.get(id);
-    if (checkpoint === undefined) return;
-    const section = sectionId === undefined ? undefined : checkpoint.sections.get(sectionId);
-    if (section !== undefined) {
-      checkpoint.deleteSection(section);
-    } else if (sectionId === undefined && checkpoint.opens.size === 0) this.remove(checkpoint);
+    const bar = key.indexOf('|');
+    const checkpoint = this.checkpoints.get(bar < 0 ? key : key.slice(0, bar));
+    const section = bar < 0 ? undefined : checkpoint?.sections.get(key.slice(bar + 1));
+    if (section !== undefined) checkpoint!.deleteSection(section);
+    else if (bar < 0 && checkpoint?.opens.size === 0) this.remove(checkpoint);
   }
 
   /** Closes the handles of departed clients or nodes. `inOrder`: all members support STAMPS_IN_ORDER. */
@@ -168,24 +155,26 @@ export class CheckpointSpace {
     if (checkpoint.opens.size > 0) return;
     const { id, retentionDuration, unlinked } = checkpoint;
     if (unlinked || retentionDuration === 0n) this.remove(checkpoint);
-    else this.timers.start(id, toMilliseconds(retentionDuration), ++this.lastStamp);
+    else this.startTimer(id, retentionDuration);
   }
 
-  /** Recomputes all timers. `left` returns the remaining milliseconds of a running one. */
-  times(now: SaTime, left: (key: string) => number | undefined): { key: string; delayMs: number; stamp: number }[] {
-    const times: { key: string; delayMs: number; stamp: number }[] = [];
+  /** Replaces all timers. A running retention timer keeps its remaining time. */
+  restartTimers(timers: Expiries, now: SaTime): void {
+    const delays: [key: string, delayMs: number][] = [];
     for (const checkpoint of this.checkpoints.values()) {
       const { id, retentionDuration } = checkpoint;
-      if (checkpoint.opens.size === 0) {
-        times.push({ key: id, delayMs: left(id) ?? toMilliseconds(retentionDuration), stamp: ++this.lastStamp });
-      }
-      for (const { id: sectionId, expiration } of checkpoint.sections.values()) {
-        if (expiration === SA_TIME_END) continue;
-        const delayMs = toMilliseconds(expiration - now);
-        times.push({ key: sectionTimer(checkpoint, sectionId), delayMs, stamp: ++this.lastStamp });
+      if (checkpoint.opens.size === 0) delays.push([id, timers.remaining(id) ?? toMilliseconds(retentionDuration)]);
+      for (const { id, expiration } of checkpoint.sections.values()) {
+        if (expiration !== SA_TIME_END) delays.push([sectionTimer(checkpoint, id), toMilliseconds(expiration - now)]);
       }
     }
-    return times;
+    timers.clear();
+    for (const [key, delayMs] of delays) timers.start(key, delayMs, ++this.lastStamp);
+  }
+
+  private startTimer(key: string, delay: SaTime): void {
+    this.lastStamp++;
+    this.timers?.start(key, toMilliseconds(delay), this.lastStamp);
   }
 
   private removeOpen(key: string): void {
@@ -194,9 +183,9 @@ export class CheckpointSpace {
   }
 
   private remove(checkpoint: Checkpoint): void {
-    this.timers.stop(checkpoint.id);
+    this.timers?.stop(checkpoint.id);
     for (const section of checkpoint.sections.values()) {
-      if (section.expiration !== SA_TIME_END) this.timers.stop(sectionTimer(checkpoint, section.id));
+      if (section.expiration !== SA_TIME_END) this.timers?.stop(sectionTimer(checkpoint, section.id));
     }
     this.checkpoints.delete(checkpoint.id);
     if (this.names.get(checkpoint.name) === checkpoint) this.names.delete(checkpoint.name);
@@ -213,9 +202,4 @@ export function checkOpenFlags(flags: number): void {
 /** The timer key of a section. A checkpoint's own timer key is its id, which contains no `|`. */
 function sectionTimer({ id }: Checkpoint, sectionId: string): string {
   return `${id}|${sectionId}`;
-}
-
-function splitTimer(key: string): [id: string, sectionId: string | undefined] {
-  const bar = key.indexOf('|');
-  return bar < 0 ? [key, undefined] : [key.slice(0, bar), key.slice(bar + 1)];
 }

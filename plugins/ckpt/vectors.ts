@@ -1,4 +1,4 @@
-import { SaError, SaErrorCode, toBytes, toWritableBytes } from 'chorale/sdk/library';
+import { SaError, SaErrorCode, invalid, toBytes, toWritableBytes } from 'chorale/sdk/library';
 import type { Bytes } from 'chorale/sdk/library';
 import { MAX_ID_BYTES } from './attributes.js';
 import type { ReadElement, WriteElement } from './messages.proto.js';
@@ -55,15 +55,14 @@ const ADVICE = new Map<number, string>([
 /** The bytes of a section id. Throws ERR_INVALID_PARAM. */
 export function sectionIdBytes(id: SectionId): Uint8Array {
   const bytes = toBytes(id, 'a section id', SaError);
-  if (bytes.length > MAX_ID_BYTES)
-    throw new SaError('ERR_INVALID_PARAM', `a section id has at most ${MAX_ID_BYTES} bytes`);
+  if (bytes.length > MAX_ID_BYTES) throw invalid(`a section id has at most ${MAX_ID_BYTES} bytes`);
   return bytes;
 }
 
 /** Throws ERR_INVALID_PARAM, CkptVectorError. */
 export function writeElements(vector: readonly WriteVectorInput[]): WriteElement[] {
-  return elements(vector, ({ sectionId, dataBuffer, dataSize, dataOffset = 0 }) => {
-    const bytes = isMissing(dataBuffer) ? undefined : toBytes(dataBuffer, 'dataBuffer', SaError);
+  return elements(vector, ({ sectionId, dataBuffer = null, dataSize, dataOffset = 0 }) => {
+    const bytes = dataBuffer === null ? undefined : toBytes(dataBuffer, 'dataBuffer', SaError);
     const size = dataSize === undefined ? bytes?.length : dataSize;
     if (!isSize(dataOffset) || !isSize(size) || size > (bytes?.length ?? 0)) return undefined;
     const data = bytes?.subarray(0, size) ?? new Uint8Array(0);
@@ -73,8 +72,8 @@ export function writeElements(vector: readonly WriteVectorInput[]): WriteElement
 
 /** Throws ERR_INVALID_PARAM, CkptVectorError. */
 export function readElements(vector: readonly ReadVectorElement[]): ReadElement[] {
-  return elements(vector, ({ sectionId, dataBuffer, dataSize, dataOffset = 0 }) => {
-    const target = isMissing(dataBuffer) ? undefined : toWritableBytes(dataBuffer, 'dataBuffer', SaError);
+  return elements(vector, ({ sectionId, dataBuffer = null, dataSize, dataOffset = 0 }) => {
+    const target = dataBuffer === null ? undefined : toWritableBytes(dataBuffer, 'dataBuffer', SaError);
     const size = dataSize === undefined ? target?.length : dataSize;
     if (!isSize(dataOffset)) return undefined;
     const element = { id: sectionIdBytes(sectionId), offset: dataOffset };
@@ -86,26 +85,17 @@ export function readElements(vector: readonly ReadVectorElement[]): ReadElement[
 
 function elements<F, T>(vector: readonly F[], make: (element: F) => T | undefined): T[] {
   if (!Array.isArray(vector) || vector.length === 0) {
-    throw new SaError('ERR_INVALID_PARAM', 'the I/O vector must have at least one element');
+    throw invalid('the I/O vector must have at least one element');
   }
   return vector.map((element: F, index) => {
-    let made: T | undefined;
-    let cause: string | undefined;
-    if (typeof element === 'object' && element !== null) {
-      try {
-        made = make(element);
-      } catch (thrown) {
-        if (!(thrown instanceof SaError)) throw thrown;
-        cause = thrown.advice;
-      }
+    try {
+      const made = typeof element === 'object' && element !== null ? make(element) : undefined;
+      if (made !== undefined) return made;
+    } catch (thrown) {
+      throw thrown instanceof SaError ? new CkptVectorError(ERR_INVALID_PARAM, index, thrown.advice) : thrown;
     }
-    if (made === undefined) throw new CkptVectorError(ERR_INVALID_PARAM, index, cause);
-    return made;
+    throw new CkptVectorError(ERR_INVALID_PARAM, index);
   });
-}
-
-function isMissing(value: unknown): boolean {
-  return value === undefined || value === null;
 }
 
 function isSize(value: unknown): value is number {

@@ -6,6 +6,7 @@ import {
   checkBuffer,
   daemonBindings,
   fillBuffer,
+  invalid,
   readTrackFlags,
 } from 'chorale/sdk/library';
 import type { LibraryOptions, SaTime, Session, TrackBuffer, TrackMode } from 'chorale/sdk/library';
@@ -166,5 +167,5 @@ function nodeOf({ node, about, initialView }: Member, member: boolean): ClusterN
 
 function checkedId(nodeId: number): number {
   if (Number.isInteger(nodeId) && nodeId >= 0 && nodeId <= LOCAL_NODE_ID) return nodeId;
-  throw new SaError('ERR_INVALID_PARAM', `${String(nodeId)} is not a node id; pass an unsigned 32-bit integer`);
+  throw invalid(`${String(nodeId)} is not a node id; pass an unsigned 32-bit integer`);
 }

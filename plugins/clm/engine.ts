@@ -1,5 +1,5 @@
 import { ReplicatedEngine } from 'chorale/sdk/engine';
-import { SaError } from 'chorale/sdk/library';
+import { invalid } from 'chorale/sdk/library';
 import type { Activation, Branch, OwnerId, PluginContext } from 'chorale/sdk/engine';
 import { parseAddress } from './address.js';
 import { Announcement, View } from './messages.proto.js';
@@ -44,7 +44,7 @@ export class ClmEngine extends ReplicatedEngine<State> {
     });
     this.serveLocal(Operations.nodeGet, ({ node }) => {
       const member = this.state.members.get(node === LOCAL_NODE_ID ? this.nodeId : node);
-      if (member === undefined) throw new SaError('ERR_INVALID_PARAM', `node ${node} is not a member`);
+      if (member === undefined) throw invalid(`node ${node} is not a member`);
       return member;
     });
   }
@@ -88,11 +88,6 @@ export class ClmEngine extends ReplicatedEngine<State> {
 
   protected override activated({ participants, ringId, merged }: Activation): void {
     const sides = merged ? this.sides : [{ nodes: [...participants.keys()], members: this.state.members }];
-    const present = [...participants].map(([node, { run, announcement }]) => ({
-      node,
-      run,
-      about: Announcement.decode(announcement),
-    }));
     // If a node was away so briefly that a partition did not notice, it is reported as left and rejoined, in two views. The first view
     // is specific to that partition.
     const stayed = ({ nodes, members }: Side): Members =>
@@ -108,13 +103,14 @@ export class ClmEngine extends ReplicatedEngine<State> {
       this.state.number = number;
     }
     const number = this.nextNumber(ringId.seq);
-    const members = new Map(
-      present.map(({ node, run, about }) => {
-        const known = merged ? undefined : this.state.members.get(node);
-        return [node, { node, run, about, initialView: known?.initialView ?? number }];
-      }),
-    );
-    const differs = members.size !== this.state.members.size || present.some((one) => this.hasChanged(one));
+    const members = new Map<number, Member>();
+    let differs = participants.size !== this.state.members.size;
+    for (const [node, { run, announcement }] of participants) {
+      const about = Announcement.decode(announcement);
+      const known = merged ? undefined : this.state.members.get(node);
+      members.set(node, { node, run, about, initialView: known?.initialView ?? number });
+      differs ||= !sameAnnouncement(known?.about, about);
+    }
     if (merged || differs) this.change(members, number);
     else this.shown = members;
   }
@@ -127,11 +123,6 @@ export class ClmEngine extends ReplicatedEngine<State> {
   /** A view takes the ring sequence number if that is higher, so that view numbers grow across a restart of all nodes. */
   private nextNumber(ringSeq: number): number {
     return Math.max(this.state.number + 1, ringSeq);
-  }
-
-  private hasChanged({ node, about }: { readonly node: number; readonly about: Announcement }): boolean {
-    const known = this.state.members.get(node);
-    return known === undefined || !sameAnnouncement(known.about, about);
   }
 
   /** Installs a new view and notifies the local trackers. */

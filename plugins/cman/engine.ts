@@ -21,7 +21,7 @@ import type {
 import { SERVICE_IDS, responseMessage } from 'chorale/sdk/library';
 import type { MessageView } from 'chorale/sdk/library';
 import { serveCcs } from './ccs/server.js';
-import { hasBit } from './libcman/fields.js';
+import { bitsOf, setBit } from './libcman/fields.js';
 import { confchgPacket, eventPacket } from './libcman/packet.js';
 import { Reason } from './libcman/protocol.js';
 import { commonPartOf, readConfiguration } from './model/configuration.js';
@@ -237,7 +237,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
   }
 
   holdPort(port: number, mayLeave: () => boolean): (() => void) | undefined {
-    if (this.ports.isBound(port)) return undefined;
+    if (this.ports.bound.has(port)) return undefined;
     const program = new Program(false, true, () => undefined);
     this.ports.bind(program, port);
     this.portHolders.add(mayLeave);
@@ -252,7 +252,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     const unknown = others.filter(({ ports }) => ports === undefined);
     for (const { id } of unknown) this.link.send(Uint8Array.of(Notice.PORT_ENQUIRY), id);
     if (unknown.length > 0) return undefined;
-    return others.filter(({ ports }) => hasBit(ports!, port)).map(({ id }) => id);
+    return others.filter(({ ports }) => bitsOf(ports!).includes(port)).map(({ id }) => id);
   }
 
   dump(): unknown {
@@ -439,9 +439,4 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     const text = String(this.keys.get(`runtime.members.${nodeId}.ip`) ?? '');
     return [...text.matchAll(/ip\(([^)]*)\)/g)].flatMap(([, address]) => ipBytes(address!) ?? []);
   }
-}
-
-function setBit(bits: Uint8Array, at: number, isSet: boolean): void {
-  const mask = 1 << (at & 7);
-  bits[at >> 3] = isSet ? bits[at >> 3]! | mask : bits[at >> 3]! & ~mask;
 }

@@ -1,16 +1,6 @@
 import { openKey } from 'chorale/sdk/engine';
 import { keyBytes, nameKey } from 'chorale/sdk/library';
-import type { OwnerId } from 'chorale/sdk/engine';
-import type { ChannelRecord, PublishedEvent } from './messages.proto.js';
-
-/** A client's open handle of a channel. */
-export interface Open {
-  readonly owner: OwnerId;
-  /** The client's number for the handle. */
-  readonly channel: number;
-  /** ChannelOpenFlags. */
-  readonly flags: number;
-}
+import type { ChannelRecord, PublishRequest, PublishedEvent } from './messages.proto.js';
 
 export interface Retained {
   readonly event: PublishedEvent;
@@ -21,7 +11,7 @@ export interface Retained {
 export class Channel {
   unlinked = false;
   /** By `openKey`. */
-  readonly opens = new Map<string, Open>();
+  readonly opens = new Map<string, ChannelRecord['opens'][number]>();
 
   /** `ids`: the channel's own id and those of channels merged into it. `retained`: by event id, in publication order. */
   constructor(
@@ -57,10 +47,6 @@ export function sameRetained(one: Channel, other: Channel): boolean {
 }
 
 /** The approximate size of an event, for the limits. */
-export function bytesOf({
-  patterns,
-  publisher,
-  data,
-}: Pick<PublishedEvent, 'patterns' | 'publisher' | 'data'>): number {
+export function bytesOf({ patterns, publisher, data }: PublishedEvent | PublishRequest): number {
   return patterns.reduce((sum, pattern) => sum + pattern.length, 64 + publisher.length + data.length);
 }

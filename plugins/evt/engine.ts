@@ -1,5 +1,5 @@
 import { ReplicatedEngine, nodeOfOwner } from 'chorale/sdk/engine';
-import { SaError, fromMilliseconds, printableName } from 'chorale/sdk/library';
+import { SaError, fromMilliseconds, invalid, printableName } from 'chorale/sdk/library';
 import type { Activation, Branch, OwnerId, PluginContext } from 'chorale/sdk/engine';
 import { EventSpace } from './event-space.js';
 import type { RetentionEffects } from './event-space.js';
@@ -36,7 +36,7 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
       return {};
     });
     this.serve(Operations.close, ({ channel: handle }, { owner }) => {
-      this.subscribers.closed(owner, handle, this.state.channelOf(owner, handle));
+      this.subscribers.closed(owner, handle);
       this.state.close(owner, handle);
       return {};
     });
@@ -47,7 +47,7 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
     for (const operation of [Operations.publish, Operations.retain]) {
       this.serve(operation, (request, { owner, time }) => {
         if (operation === Operations.publish && request.retention !== 0n) {
-          throw new SaError('ERR_INVALID_PARAM', 'an event with a retention time requires the retain operation');
+          throw invalid('an event with a retention time requires the retain operation');
         }
         const event = this.state.publish(owner, request, time);
         this.subscribers.published(this.state.channelOf(owner, request.channel), event);
@@ -127,5 +127,5 @@ function checkFilters({ filters }: SubscribeRequest): void {
   const isGood = filters.every(
     ({ type, pattern }) => type >= FilterType.PREFIX && type <= FilterType.PASS_ALL && pattern.length <= Limits.PATTERN,
   );
-  if (!isGood || filters.length > Limits.PATTERNS) throw new SaError('ERR_INVALID_PARAM', 'invalid filters');
+  if (!isGood || filters.length > Limits.PATTERNS) throw invalid('invalid filters');
 }

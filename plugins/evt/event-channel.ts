@@ -1,4 +1,4 @@
-import { SaError, badHandle } from 'chorale/sdk/library';
+import { SaError, badHandle, invalid } from 'chorale/sdk/library';
 import type { Evt } from './client.js';
 import { EvtEvent } from './event.js';
 import { ChannelOpenFlags, FilterType, LAST_RESERVED_EVENT_ID, Limits } from './operations.js';
@@ -80,7 +80,7 @@ export class EvtChannel {
   async eventSubscribe(filters: readonly EventFilter[], subscriptionId: number): Promise<void> {
     const wanted = filtersOf(filters);
     if (!Number.isInteger(subscriptionId) || subscriptionId < 0 || subscriptionId > 0xffff_ffff) {
-      throw new SaError('ERR_INVALID_PARAM', 'the subscription id must be an unsigned 32-bit integer');
+      throw invalid('the subscription id must be an unsigned 32-bit integer');
     }
     this.check();
     this.evt.checkDeliver();
@@ -120,7 +120,7 @@ export class EvtChannel {
    */
   async eventRetentionTimeClear(eventId: bigint): Promise<void> {
     if (typeof eventId !== 'bigint' || eventId <= LAST_RESERVED_EVENT_ID || eventId >= 2n ** 64n) {
-      throw new SaError('ERR_INVALID_PARAM', `the event id must be a bigint above ${LAST_RESERVED_EVENT_ID}`);
+      throw invalid(`the event id must be a bigint above ${LAST_RESERVED_EVENT_ID}`);
     }
     this.check();
     await this.evt.clear(this, eventId);
@@ -160,14 +160,13 @@ export class EvtChannel {
 /** Copies the filters into their wire form. Throws ERR_INVALID_PARAM. */
 function filtersOf(filters: readonly EventFilter[]): Filter[] {
   if (!Array.isArray(filters) || filters.length > Limits.PATTERNS) {
-    throw new SaError('ERR_INVALID_PARAM', `pass an array of at most ${Limits.PATTERNS} filters`);
+    throw invalid(`pass an array of at most ${Limits.PATTERNS} filters`);
   }
   return (filters as readonly (EventFilter | null | undefined)[]).map((one) => {
-    if (typeof one !== 'object' || one === null)
-      throw new SaError('ERR_INVALID_PARAM', 'each filter must be an object with a filterType');
+    if (typeof one !== 'object' || one === null) throw invalid('each filter must be an object with a filterType');
     const { filterType, filter = '' } = one;
     const isType = Object.values(FilterType).includes(filterType);
-    if (!isType) throw new SaError('ERR_INVALID_PARAM', `${String(filterType)} is not a filter type; see FilterType`);
+    if (!isType) throw invalid(`${String(filterType)} is not a filter type; see FilterType`);
     return { type: filterType, pattern: patternBytes(filter) };
   });
 }

@@ -9,7 +9,8 @@ const NEXT_PREFIX = 0x9e37_79b1;
  * node stores the highest counter of each prefix it has seen, so a merge can determine whether a branch ever had a given id.
  */
 export class EventIds {
-  private readonly last = new Map<number, number>();
+  /** The highest counter of each prefix. */
+  readonly last = new Map<number, number>();
 
   /** The next id for an event or channel created by a client of this engine run. */
   next(run: number): bigint {
@@ -33,10 +34,5 @@ export class EventIds {
   /** Records that the ids of a prefix have been seen up to `last`. */
   observe(prefix: number, last: number): void {
     if (last > (this.last.get(prefix) ?? 0)) this.last.set(prefix, last);
-  }
-
-  /** The highest counter of each prefix. */
-  entries(): IterableIterator<[number, number]> {
-    return this.last.entries();
   }
 }

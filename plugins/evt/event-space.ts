@@ -1,5 +1,5 @@
 import { openKey, runOfOwner } from 'chorale/sdk/engine';
-import { SaError, nameKey, toMilliseconds } from 'chorale/sdk/library';
+import { SaError, invalid, nameKey, toMilliseconds } from 'chorale/sdk/library';
 import type { OwnerId } from 'chorale/sdk/engine';
 import { Channel, bytesOf } from './channel.js';
 import { EventIds } from './event-ids.js';
@@ -15,11 +15,9 @@ export interface RetentionEffects {
   released(id: bigint, channel: Channel): void;
 }
 
-const NO_EFFECTS: RetentionEffects = { retained: () => undefined, released: () => undefined };
-
 /** The replicated state: all event channels, their open handles and their retained events. */
 export class EventSpace {
-  effects: RetentionEffects = NO_EFFECTS;
+  effects: RetentionEffects | undefined;
   readonly ids = new EventIds();
   /** Including unlinked channels. */
   readonly channels = new Set<Channel>();
@@ -28,14 +26,14 @@ export class EventSpace {
   /** The channel of each retained event. */
   private readonly events = new Map<bigint, Channel>();
   private retainedBytes = 0;
-  /** A cache: an event record usually belongs to the same channel as the previous one. */
+  /** The channel to which the next event records belong. */
   private lastLoaded: Channel | undefined;
 
   /** Throws ERR_NOT_EXIST without CREATE, ERR_NO_RESOURCES when there are too many channels. */
   open(owner: OwnerId, { channel: handle, name, flags }: OpenRequest): void {
     const key = nameKey(name);
     if (this.opens.has(openKey(owner, handle)) || flags === 0 || flags > 7) {
-      throw new SaError('ERR_INVALID_PARAM', 'the handle is open already, or the flags are invalid');
+      throw invalid('the handle is open already, or the flags are invalid');
     }
     let channel = this.names.get(key);
     if (channel === undefined) {
@@ -78,7 +76,7 @@ export class EventSpace {
     const channel = this.opened(owner, handle, ChannelOpenFlags.PUBLISHER);
     const size = bytesOf(request);
     if (priority > 3 || retention < 0n || publisher.length > 256 || !fits(patterns) || data.length > Limits.DATA) {
-      throw new SaError('ERR_INVALID_PARAM', 'the event has invalid attributes or too much data');
+      throw invalid('the event has invalid attributes or too much data');
     }
     const full = channel.retained.size >= Limits.RETAINED || this.retainedBytes + size > Limits.RETAINED_BYTES;
     if (retention > 0n && full) throw new SaError('ERR_NO_RESOURCES', 'too many events are retained');
@@ -86,7 +84,7 @@ export class EventSpace {
     const event = { id, time, patterns, priority, retention, publisher, data };
     if (retention > 0n) {
       this.retain(channel, event);
-      this.effects.retained(id, toMilliseconds(retention));
+      this.effects?.retained(id, toMilliseconds(retention));
     }
     return event;
   }
@@ -94,7 +92,7 @@ export class EventSpace {
   /** Throws ERR_BAD_HANDLE, ERR_INVALID_PARAM for a reserved id, ERR_NOT_EXIST if the channel does not retain the event. */
   clear(owner: OwnerId, handle: number, id: bigint): void {
     const channel = this.channelOf(owner, handle);
-    if (id <= LAST_RESERVED_EVENT_ID) throw new SaError('ERR_INVALID_PARAM', 'the event id is reserved');
+    if (id <= LAST_RESERVED_EVENT_ID) throw invalid('the event id is reserved');
     if (!channel.retained.has(id)) throw new SaError('ERR_NOT_EXIST', 'the event is not retained');
     this.release(channel, id);
   }
@@ -147,7 +145,7 @@ export class EventSpace {
   *records(): Iterable<Uint8Array> {
     const record = (some: Partial<StateRecord>): Uint8Array =>
       StateRecord.encode({ issued: [], channels: [], retained: [], ...some });
-    for (const [prefix, last] of this.ids.entries()) yield record({ issued: [{ prefix, last }] });
+    for (const [prefix, last] of this.ids.last) yield record({ issued: [{ prefix, last }] });
     for (const channel of this.channels) {
       yield record({ channels: [channel.record()] });
       for (const { event } of channel.retained.values()) {
@@ -160,16 +158,11 @@ export class EventSpace {
   load(bytes: Uint8Array): void {
     const { issued, channels, retained } = StateRecord.decode(bytes);
     for (const { prefix, last } of issued) this.ids.observe(prefix, last);
-    for (const record of channels) this.add(Channel.of(record));
+    for (const record of channels) this.add((this.lastLoaded = Channel.of(record)));
     for (const { channel: id, event } of retained) {
-      const channel = this.byId(id);
-      if (channel !== undefined) this.retain(channel, PublishedEvent.decode(event));
+      if (this.lastLoaded?.ids[0] !== id) this.lastLoaded = [...this.channels].find(({ ids }) => ids[0] === id);
+      if (this.lastLoaded !== undefined) this.retain(this.lastLoaded, PublishedEvent.decode(event));
     }
-  }
-
-  private byId(id: bigint): Channel | undefined {
-    if (this.lastLoaded?.ids[0] === id) return this.lastLoaded;
-    return (this.lastLoaded = [...this.channels].find((channel) => channel.ids[0] === id));
   }
 
   private retain(channel: Channel, event: PublishedEvent): void {
@@ -183,7 +176,7 @@ export class EventSpace {
     this.retainedBytes -= channel.retained.get(id)!.bytes;
     channel.retained.delete(id);
     this.events.delete(id);
-    this.effects.released(id, channel);
+    this.effects?.released(id, channel);
   }
 
   private closeHandle(channel: Channel, key: string): void {

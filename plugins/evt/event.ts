@@ -1,4 +1,13 @@
-import { SA_TIME_UNKNOWN, SaError, badHandle, isTime, nameBytes, toBytes, toWritableBytes } from 'chorale/sdk/library';
+import {
+  SA_TIME_UNKNOWN,
+  SaError,
+  badHandle,
+  invalid,
+  isTime,
+  nameBytes,
+  toBytes,
+  toWritableBytes,
+} from 'chorale/sdk/library';
 import type { Bytes, SaName, SaTime } from 'chorale/sdk/library';
 import type { Evt } from './client.js';
 import type { EvtChannel } from './event-channel.js';
@@ -88,24 +97,21 @@ export class EvtEvent {
   /** saEvtEventAttributesSet: everything is copied. Throws ERR_INVALID_PARAM, ERR_BAD_HANDLE, ERR_ACCESS for a delivered event. */
   attributesSet(settings: EventSettings): void {
     if (typeof settings !== 'object' || (settings as EventSettings | null) === null) {
-      throw new SaError('ERR_INVALID_PARAM', 'pass an object with a priority and a retentionTime');
+      throw invalid('pass an object with a priority and a retentionTime');
     }
     const { patterns, priority, retentionTime, publisherName } = settings;
     const isPriority =
       Number.isInteger(priority) && priority >= SA_EVT_HIGHEST_PRIORITY && priority <= SA_EVT_LOWEST_PRIORITY;
-    if (!isPriority) throw new SaError('ERR_INVALID_PARAM', 'the priority must be from 0 (highest) to 3');
+    if (!isPriority) throw invalid('the priority must be from 0 (highest) to 3');
     if (!isTime(retentionTime) || retentionTime < 0n) {
-      throw new SaError(
-        'ERR_INVALID_PARAM',
-        'the retention time must be in nanoseconds, a bigint from 0n to SA_TIME_END',
-      );
+      throw invalid('the retention time must be in nanoseconds, a bigint from 0n to SA_TIME_END');
     }
     if (patterns !== undefined && patterns !== null && !Array.isArray(patterns)) {
-      throw new SaError('ERR_INVALID_PARAM', 'pass an array of patterns, or none');
+      throw invalid('pass an array of patterns, or none');
     }
     const copies = patterns?.map(patternBytes);
     if (copies !== undefined && copies.length > Limits.PATTERNS) {
-      throw new SaError('ERR_INVALID_PARAM', `an event can have at most ${Limits.PATTERNS} patterns`);
+      throw invalid(`an event can have at most ${Limits.PATTERNS} patterns`);
     }
     const publisher = publisherName === undefined || publisherName === null ? undefined : nameBytes(publisherName);
     this.check();
@@ -125,16 +131,9 @@ export class EvtEvent {
    */
   attributesGet(buffer?: PatternBuffer): EventAttributes {
     this.check();
-    const { patterns, priority, retentionTime, publisherName, publishTime, eventId } = this.attributes;
+    const { patterns, publisherName } = this.attributes;
     if (buffer !== undefined) fillPatterns(buffer, patterns);
-    return {
-      patterns: patterns.map((one) => one.slice()),
-      priority,
-      retentionTime,
-      publisherName: publisherName.slice(),
-      publishTime,
-      eventId,
-    };
+    return { ...this.attributes, patterns: patterns.map((one) => one.slice()), publisherName: publisherName.slice() };
   }
 
   /**
@@ -145,8 +144,7 @@ export class EvtEvent {
   dataGet(): Uint8Array;
   dataGet(buffer: DataBuffer): number;
   dataGet(buffer?: DataBuffer | null): Uint8Array | number {
-    if (buffer === null)
-      throw new SaError('ERR_INVALID_PARAM', 'the buffer must not be null; pass a DataBuffer or omit it');
+    if (buffer === null) throw invalid('the buffer must not be null; pass a DataBuffer or omit it');
     this.check();
     const { data } = this;
     if (data === undefined) throw badHandle('delivered event');
@@ -169,7 +167,7 @@ export class EvtEvent {
     const bytes = toBytes(eventData ?? noBytes, 'the data of an event', SaError);
     if (eventDataSize === undefined) eventDataSize = bytes.length;
     if (!Number.isInteger(eventDataSize) || eventDataSize < 0 || eventDataSize > bytes.length) {
-      throw new SaError('ERR_INVALID_PARAM', `the size is ${eventDataSize}, but the data has ${bytes.length} bytes`);
+      throw invalid(`the size is ${eventDataSize}, but the data has ${bytes.length} bytes`);
     }
     if (eventDataSize > Limits.DATA) {
       throw new SaError('ERR_TOO_BIG', `${eventDataSize} bytes of data; the maximum is ${Limits.DATA}`);

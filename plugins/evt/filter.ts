@@ -1,14 +1,9 @@
+import type { Filter } from './messages.proto.js';
 import { FilterType } from './operations.js';
-
-/** The wire form of SaEvtEventFilterT. */
-export interface PatternFilter {
-  readonly type: number;
-  readonly pattern: Uint8Array;
-}
 
 /** The events that a subscription asks for. */
 export interface Selection {
-  readonly filters: readonly PatternFilter[];
+  readonly filters: readonly Filter[];
   /** As in openais: a filter for which an event has no pattern matches. */
   readonly ignoreSurplusFilters: boolean;
 }
@@ -26,7 +21,7 @@ export function matches({ filters, ignoreSurplusFilters }: Selection, patterns: 
   );
 }
 
-function matchesOne({ type, pattern: filter }: PatternFilter, pattern: Uint8Array): boolean {
+function matchesOne({ type, pattern: filter }: Filter, pattern: Uint8Array): boolean {
   const surplus = pattern.length - filter.length;
   if (type === FilterType.PASS_ALL) return true;
   if (type === FilterType.PREFIX) return surplus >= 0 && equalAt(pattern, 0, filter);

@@ -23,7 +23,7 @@ export function mergeSpaces(branches: readonly Branch<EventSpace>[]): EventSpace
   const spaces = branches.map(({ state }) => state);
   const groups = byName(byId(spaces).map((group) => ({ ...group, unlinked: isUnlinked(group, spaces) })));
   const merged = new EventSpace();
-  for (const space of spaces) for (const [prefix, last] of space.ids.entries()) merged.ids.observe(prefix, last);
+  for (const space of spaces) for (const [prefix, last] of space.ids.last) merged.ids.observe(prefix, last);
   for (const { ids, versions, unlinked } of groups) {
     const channel = new Channel(versions[0]!.channel.name, [...ids], unite(versions, spaces));
     channel.unlinked = unlinked;

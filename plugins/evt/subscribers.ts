@@ -30,7 +30,7 @@ export class Subscribers {
   private readonly subscribers = new Map<OwnerId, Subscriber>();
   private readonly opens = new Map<string, LocalOpen>();
   private readonly byChannel = new Map<Channel, Set<LocalOpen>>();
-  private readonly byOwner = new Map<OwnerId, Set<string>>();
+  private readonly byOwner = new Map<OwnerId, Set<LocalOpen>>();
 
   constructor(
     private readonly outlet: Outlet,
@@ -44,18 +44,11 @@ export class Subscribers {
 
   /** Subscribes to future and retained events. Returns false if the subscription number is in use. */
   subscribe(owner: OwnerId, channel: Channel, request: SubscribeRequest): boolean {
-    const { channel: handle, subscription: number, filters, ignoreSurplusFilters } = request;
+    const { channel: handle, subscription: number } = request;
     const subscriber = this.subscribers.get(owner) ?? new Subscriber(owner, this.outlet, this.clock);
     if (subscriber.subscriptions.has(number)) return false;
     this.subscribers.set(owner, subscriber);
-    const subscription = {
-      channel: handle,
-      number,
-      filters,
-      ignoreSurplusFilters,
-      lossPending: false,
-      lastLossAt: undefined,
-    };
+    const subscription = { ...request, number, lossPending: false, lastLossAt: undefined };
     subscriber.subscriptions.set(number, subscription);
     const key = openKey(owner, handle);
     const open = this.opens.get(key) ?? {
@@ -69,7 +62,7 @@ export class Subscribers {
     };
     open.subscriptions.add(subscription);
     this.opens.set(key, open);
-    this.byOwner.set(owner, (this.byOwner.get(owner) ?? new Set<string>()).add(key));
+    this.byOwner.set(owner, (this.byOwner.get(owner) ?? new Set<LocalOpen>()).add(open));
     this.place(open, channel);
     this.catchUp(open);
     return true;
@@ -88,19 +81,17 @@ export class Subscribers {
     return true;
   }
 
-  closed(owner: OwnerId, handle: number, channel: Channel): void {
+  closed(owner: OwnerId, handle: number): void {
     const open = this.opens.get(openKey(owner, handle));
     if (open === undefined) return;
-    this.forget(open, channel);
+    this.forget(open);
     open.subscriber.drop((subscription) => subscription.channel === handle);
   }
 
   clientGone(owner: OwnerId): void {
     this.subscribers.delete(owner);
-    for (const key of this.byOwner.get(owner) ?? []) {
-      const open = this.opens.get(key)!;
-      this.forget(open, open.at);
-    }
+    for (const open of this.byOwner.get(owner) ?? []) this.forget(open);
+    this.byOwner.delete(owner);
   }
 
   taken(owner: OwnerId, taken: Taken): void {
@@ -138,17 +129,10 @@ export class Subscribers {
   /** Rebinds the handles after synchronization has replaced the channel objects, whose events may differ. */
   rebuild(find: (owner: OwnerId, handle: number) => Channel | undefined): void {
     this.byChannel.clear();
-    const dropped = new Map<Subscriber, Set<Subscription>>();
-    for (const open of [...this.opens.values()]) {
-      const channel = find(open.owner, open.channel);
-      if (channel !== undefined) continue;
-      this.forget(open, open.at);
-      const { subscriber, subscriptions } = open;
-      const lost = dropped.get(subscriber) ?? new Set();
-      dropped.set(subscriber, lost);
-      for (const one of subscriptions) lost.add(one);
-    }
-    for (const [subscriber, lost] of dropped) subscriber.drop((one) => lost.has(one));
+    const lost = [...this.opens.values()].filter(({ owner, channel }) => find(owner, channel) === undefined);
+    const ended = new Set(lost.flatMap(({ subscriptions }) => [...subscriptions]));
+    for (const open of lost) this.forget(open);
+    for (const subscriber of new Set(lost.map((open) => open.subscriber))) subscriber.drop((one) => ended.has(one));
     const diffs = new Map<Channel, RetainedDiff>();
     for (const open of this.opens.values()) {
       const before = open.at;
@@ -167,16 +151,11 @@ export class Subscribers {
     open.at = channel;
   }
 
-  private forget(open: LocalOpen, channel: Channel): void {
-    const { owner } = open;
-    const key = openKey(owner, open.channel);
-    this.opens.delete(key);
-    const keys = this.byOwner.get(owner);
-    keys?.delete(key);
-    if (keys?.size === 0) this.byOwner.delete(owner);
-    const opens = this.byChannel.get(channel);
-    opens?.delete(open);
-    if (opens?.size === 0) this.byChannel.delete(channel);
+  private forget(open: LocalOpen): void {
+    this.opens.delete(openKey(open.owner, open.channel));
+    this.byOwner.get(open.owner)?.delete(open);
+    const opens = this.byChannel.get(open.at);
+    if (opens?.delete(open) && opens.size === 0) this.byChannel.delete(open.at);
   }
 
   /** Delivers, once each, the matching events of `retained` that the handle has not had. */

@@ -20,7 +20,7 @@ export function serveNodes(server: OperationServer, local: LocalNode, { nodeId, 
   serve(NodeOperations.confirm, ({ ring, startup, watchdogMs }, domain, cause) => {
     if (ring !== domain.ring) return;
     domain.confirm(startup, watchdogMs, cause);
-    if (cause.reporter === nodeId) local.executor.confirmed();
+    if (cause.reporter === nodeId) local.executor.isConfirming = false;
   });
   serve(NodeOperations.begin, ({ ring, node, caseId }, domain, { reporter }, { owner, sequence }) => {
     if (ring !== domain.ring) return;
@@ -39,7 +39,7 @@ export function serveNodes(server: OperationServer, local: LocalNode, { nodeId, 
   });
   serve(NodeOperations.membership, (membership, domain, cause) => {
     domain.declare(cause.reporter, membership, cause);
-    if (cause.reporter === nodeId) local.declared();
+    if (cause.reporter === nodeId) local.isDeclaring = false;
   });
   serve(NodeOperations.readmit, (_nothing, domain, cause) => domain.readmit(cause.reporter, cause));
   serve(NodeOperations.external, ({ ring, node }, domain, cause) => {

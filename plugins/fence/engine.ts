@@ -55,9 +55,10 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     this.local = new LocalNode(context, source, {
       state: () => this.state,
       command: server.command,
-      updated: () => this.updated(),
+      updated: () => this.watchers.forEach((listener) => listener()),
     });
     this.tools = new FencedTools(context, this.local, server);
+    this.watch(() => this.tools.update());
     serveNodes(server, this.local, context);
     serveRequests(server);
     this.watch(serveDevices(server, this.local, context));
@@ -228,11 +229,6 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
       this.followers.add(owner);
       return {};
     });
-  }
-
-  private updated(): void {
-    this.tools.update();
-    for (const listener of this.watchers) listener();
   }
 
   private publish(happened: FenceEvent): void {

@@ -37,7 +37,8 @@ export class Executor {
   private interruptedAt = -Infinity;
   private readonly timer: Timer;
   private domain: Domain | undefined;
-  private isConfirming = false;
+  /** This node's confirmation has not been delivered yet. */
+  isConfirming = false;
 
   constructor(private readonly dependencies: ExecutorDependencies) {
     this.timer = dependencies.clock.timer(() => this.update());
@@ -47,11 +48,6 @@ export class Executor {
   setDomain(domain: Domain | undefined): void {
     this.domain = domain;
     this.ringAt = this.dependencies.clock.now();
-    this.isConfirming = false;
-  }
-
-  /** This node's confirmation has been delivered. */
-  confirmed(): void {
     this.isConfirming = false;
   }
 

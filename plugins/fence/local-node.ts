@@ -1,7 +1,6 @@
 import { ringExtension } from 'chorale/sdk/engine';
 import type { Files, PluginContext, Power, Processes, Timer } from 'chorale/sdk/engine';
 import { attempt } from 'chorale/sdk/library';
-import type { Operation } from 'chorale/sdk/library';
 import { Agents } from './agents/agents.js';
 import { Inventory } from './agents/inventory.js';
 import type { ConfigurationSource, FenceConfiguration } from './configuration/types.js';
@@ -11,6 +10,7 @@ import { Executor } from './executor.js';
 import type { Announcement, Membership } from './messages.proto.js';
 import { NodeOperations } from './operations.js';
 import { otherFencersOf } from './other-fencers.js';
+import type { OperationServer } from './server.js';
 import type { DomainState } from './state.js';
 import { statusOf } from './status.js';
 import type { FenceStatus } from './status.js';
@@ -24,10 +24,8 @@ const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 const SETTLING_POLL_MS = 10;
 
 /** The engine, as its local part sees it. */
-export interface Replica {
+export interface Replica extends Pick<OperationServer, 'command'> {
   state(): DomainState;
-  /** Multicasts an ordered operation in this node's name. */
-  command<Q>(operation: Operation<Q, unknown>, request: Q): void;
   /** Called after every change. */
   updated(): void;
 }
@@ -51,7 +49,7 @@ export class LocalNode {
   private hasServed = false;
   private isPrepared = false;
   /** This node's `membership` message has not been delivered yet. */
-  private isDeclaring = false;
+  isDeclaring = false;
   private whenLeft: (() => void) | undefined;
 
   constructor(
@@ -94,7 +92,9 @@ export class LocalNode {
   }
 
   get announcement(): Announcement {
-    return { ...this.membership, served: this.hasServed, hasKernelState: this.hasKernelState, bootId: this.bootId };
+    const { hasKernelState } = this;
+    const bootId = attempt(() => this.context.capability<Files>('files').read(BOOT_ID))?.trim() ?? '';
+    return { ...this.membership, served: this.hasServed, hasKernelState, bootId };
   }
 
   get status(): FenceStatus {
@@ -135,11 +135,6 @@ export class LocalNode {
     this.executor.setDomain(domain);
     this.wait.setDomain(domain);
     this.update();
-  }
-
-  /** This node's `membership` message has been delivered. */
-  declared(): void {
-    this.isDeclaring = false;
   }
 
   join(): void {
@@ -221,10 +216,6 @@ export class LocalNode {
 
   private get isMember(): boolean {
     return this.domain !== undefined && this.replica.state().stateOf(this.context.nodeId) === 'member';
-  }
-
-  private get bootId(): string {
-    return attempt(() => this.context.capability<Files>('files').read(BOOT_ID))?.trim() ?? '';
   }
 
   get hasKernelState(): boolean {

@@ -6,10 +6,12 @@ import {
   SaError,
   checkFlags,
   daemonBindings,
+  invalid,
   nameBytes,
 } from 'chorale/sdk/library';
 import type { LibraryOptions, SaName, SaTime, Session } from 'chorale/sdk/library';
 import { LckResource } from './lock-resource.js';
+import type { OpenRequest } from './messages.proto.js';
 import {
   LockFlags,
   LockMode,
@@ -176,7 +178,8 @@ export class Lck extends AisHandle<LckCallbacks> {
       } catch (thrown) {
         this.forget(held);
         // Removes the request from the queue, or releases a grant that is in flight.
-        if (timeout > 0n && isTimeout(thrown)) void this.insist(Operations.unlock, { lock: number });
+        if (timeout > 0n && (thrown as SaError).spec === 'SA_AIS_ERR_TIMEOUT')
+          void this.insist(Operations.unlock, { lock: number });
         throw thrown;
       }
     };
@@ -186,7 +189,7 @@ export class Lck extends AisHandle<LckCallbacks> {
 
   /** @internal See LckResource. */
   lockAsync(resource: LckResource, invocation: bigint, mode: LockMode, flags: number, signal: bigint): bigint {
-    const held = this.requested(resource, mode, flags, signal, () => this.needed('lockGrant'));
+    const held = this.requested(resource, mode, flags, signal, true);
     const callback = this.needed('lockGrant');
     const { patient } = this;
     const { number, id } = held;
@@ -217,10 +220,7 @@ export class Lck extends AisHandle<LckCallbacks> {
     await this.call(Operations.purge, { resource: resource.number });
   }
 
-  private openRequest(
-    name: SaName,
-    flags: number,
-  ): { resource: number; name: Uint8Array; create: boolean; process: string } {
+  private openRequest(name: SaName, flags: number): OpenRequest {
     const bytes = nameBytes(name);
     checkFlags(flags, ResourceOpenFlags.RESOURCE_CREATE);
     // Deadlock detection is per library handle: another handle of the process may belong to another task, which will unlock.
@@ -235,22 +235,16 @@ export class Lck extends AisHandle<LckCallbacks> {
   }
 
   /** Validates a new request and assigns its id. */
-  private requested(
-    resource: LckResource,
-    mode: LockMode,
-    flags: number,
-    signal: bigint,
-    init: () => void = () => undefined,
-  ): Held {
+  private requested(resource: LckResource, mode: LockMode, flags: number, signal: bigint, isAsync = false): Held {
     if (mode !== LockMode.PR && mode !== LockMode.EX) {
-      throw new SaError('ERR_INVALID_PARAM', `${String(mode)} is not a lock mode: use PR (1) or EX (2)`);
+      throw invalid(`${String(mode)} is not a lock mode: use PR (1) or EX (2)`);
     }
     if (typeof signal !== 'bigint' || signal < 0n || signal >= 2n ** 64n) {
-      throw new SaError('ERR_INVALID_PARAM', 'the waiter signal must be an unsigned 64-bit bigint');
+      throw invalid('the waiter signal must be an unsigned 64-bit bigint');
     }
     checkFlags(flags, LockFlags.NO_QUEUE | LockFlags.ORPHAN);
     resource.check();
-    init();
+    if (isAsync) this.needed('lockGrant');
     const number = this.number();
     const held: { resource: LckResource; number: number; id: bigint } = { resource, number, id: 0n };
     held.id = this.open(LOCK, held);
@@ -275,8 +269,4 @@ export class Lck extends AisHandle<LckCallbacks> {
   private number(): number {
     return (this.lastNumber = (this.lastNumber + 1) >>> 0);
   }
-}
-
-function isTimeout(thrown: unknown): boolean {
-  return thrown instanceof SaError && thrown.spec === 'SA_AIS_ERR_TIMEOUT';
 }

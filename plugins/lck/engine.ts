@@ -3,7 +3,7 @@ import { printableName } from 'chorale/sdk/library';
 import type { Activation, Branch, Client, OwnerId, PluginContext } from 'chorale/sdk/engine';
 import { LockSpace } from './lock-space.js';
 import type { LockEffects } from './lock-space.js';
-import { mergeSpaces, mergeSpacesInSteps } from './merge.js';
+import { mergeSpaces } from './merge.js';
 import type { MergedSpace } from './merge.js';
 import { OpenerField } from './messages.proto.js';
 import { Operations, PATIENT_REQUESTS, SERVICE, stripped, waiter } from './operations.js';
@@ -29,7 +29,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
       this.notify(owner, waiter, { signal, lock, held, requested }),
   });
   /** While a merge is in progress: the stripped locks, and the branch of each node. */
-  private merged: { readonly lost: readonly Lock[]; readonly branchOf: ReadonlyMap<number, number> } | undefined;
+  private merged: (MergedSpace & { readonly branchOf: ReadonlyMap<number, number> }) | undefined;
 
   constructor(context: PluginContext) {
     super(context, { ...SERVICE, generation: PATIENT_REQUESTS }, new LockSpace());
@@ -92,18 +92,14 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   }
 
   protected override merge(branches: readonly Branch<LockSpace>[]): LockSpace {
-    return this.keep(mergeSpaces(branches), branches);
+    Array.from(this.mergeInSteps(branches));
+    return this.merged!.space;
   }
 
-  protected override *mergeInSteps(branches: readonly Branch<LockSpace>[]): Iterator<void, LockSpace> {
-    return this.keep(yield* mergeSpacesInSteps(branches), branches);
-  }
-
-  /** Saves the merge results that `activated` needs. */
-  private keep({ space, stripped: lost }: MergedSpace, branches: readonly Branch<LockSpace>[]): LockSpace {
+  protected override *mergeInSteps(branches: readonly Branch<LockSpace>[]): Generator<void, LockSpace> {
     const branchOf = new Map(branches.flatMap(({ nodes }, index) => nodes.map((node) => [node, index] as const)));
-    this.merged = { lost, branchOf };
-    return space;
+    this.merged = { ...(yield* mergeSpaces(branches)), branchOf };
+    return this.merged.space;
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
@@ -115,7 +111,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     const { merged: merge } = this;
     this.merged = undefined;
     if (!merged || merge === undefined) return;
-    for (const lock of merge.lost) if (!lock.orphan) this.notify(lock.owner, stripped, { lock: lock.lock });
+    for (const lock of merge.stripped) if (!lock.orphan) this.notify(lock.owner, stripped, { lock: lock.lock });
     this.state.settleAll(this.generation >= PATIENT_REQUESTS);
     // A holder has not yet been notified of waiters from another partition.
     const sideOf = ({ owner }: Lock): number | undefined => merge.branchOf.get(nodeOfOwner(owner));

@@ -1,12 +1,12 @@
 import { openKey } from 'chorale/sdk/engine';
-import { SaError, nameKey } from 'chorale/sdk/library';
+import { SaError, invalid, nameKey } from 'chorale/sdk/library';
 import type { OwnerId, ReplyTo } from 'chorale/sdk/engine';
 import { inCycles } from './cycles.js';
 import { closesCycle } from './deadlock.js';
 import type { LockRequest, OpenRequest } from './messages.proto.js';
 import { LockFlags, LockMode, LockStatus } from './operations.js';
 import { Resource, conflict, lockKey, mayBeOrphan } from './resource.js';
-import type { Lock, Open, Place } from './resource.js';
+import type { Lock, Place } from './resource.js';
 
 /** Maximum locks and pending requests per resource; more are refused with NO_MORE. */
 export const MAX_LOCKS = 4096;
@@ -21,8 +21,6 @@ export interface LockEffects {
   /** `requests` are pending, and each lock in `held` blocks those that conflict with it. */
   waiting(held: Iterable<Lock>, requests: Iterable<Lock>): void;
 }
-
-const NO_EFFECTS: LockEffects = { decided: () => undefined, cancelled: () => undefined, waiting: () => undefined };
 
 /**
  * All lock resources of the cluster, as a replicated state machine.
@@ -39,20 +37,21 @@ export class LockSpace {
   /** The locks and requests of each process, excluding orphans. */
   private readonly processes = new Map<string, Set<Place>>();
 
-  constructor(public effects: LockEffects = NO_EFFECTS) {}
+  constructor(public effects?: LockEffects) {}
 
   /** Throws ERR_NOT_EXIST if the resource does not exist and `create` is false. */
   open(owner: OwnerId, { resource: handle, name, create, process, opener }: OpenRequest): void {
     const key = nameKey(name);
     if (this.opens.has(openKey(owner, handle)) || process.length > MAX_PROCESS_LENGTH) {
-      throw new SaError('ERR_INVALID_PARAM', 'the handle is open already');
+      throw invalid('the handle is open already');
     }
     const found = this.resources.get(key);
     if (found === undefined && !create)
       throw new SaError('ERR_NOT_EXIST', 'there is no lock resource of this name; create it with RESOURCE_CREATE');
     const resource = found ?? new Resource(key);
     this.resources.set(key, resource);
-    this.addOpen(resource, { owner, resource: handle, process, ...(opener && { opener }) });
+    resource.opens.set(openKey(owner, handle), { owner, resource: handle, process, ...(opener && { opener }) });
+    this.opens.set(openKey(owner, handle), resource);
   }
 
   /** Releases the locks acquired through the handle. Throws ERR_BAD_HANDLE. */
@@ -71,7 +70,7 @@ export class LockSpace {
     const { process } = resource.opens.get(openKey(owner, handle))!;
     const request: Lock = { ...asked, owner, call, orphan: false, process };
     if ((mode !== LockMode.PR && mode !== LockMode.EX) || flags > 3 || this.locks.has(lockKey(request))) {
-      throw new SaError('ERR_INVALID_PARAM', 'invalid lock mode, flags or lock number');
+      throw invalid('invalid lock mode, flags or lock number');
     }
     if (resource.granted.size + resource.queue.size >= MAX_LOCKS) return LockStatus.NO_MORE;
     const blocking = resource.blocking(mode);
@@ -82,7 +81,7 @@ export class LockSpace {
     if (first === undefined && (resource.queue.size === 0 || this.holds(resource, process))) {
       resource.granted.add(request);
       this.enter({ resource, lock: request });
-      this.effects.waiting([request], resource.queue);
+      this.effects?.waiting([request], resource.queue);
       return LockStatus.GRANTED;
     }
     if ((flags & LockFlags.NO_QUEUE) !== 0) return LockStatus.NOT_QUEUED;
@@ -92,7 +91,7 @@ export class LockSpace {
     if (mayClose && closesCycle(place, (other) => this.waitsOf(other))) return LockStatus.DEADLOCK;
     resource.queue.add(request);
     this.enter(place);
-    this.effects.waiting(blocking, [request]);
+    this.effects?.waiting(blocking, [request]);
     return undefined;
   }
 
@@ -103,7 +102,7 @@ export class LockSpace {
     const { resource, lock } = place;
     const isWaiting = resource.queue.has(lock);
     this.drop(resource, lock);
-    if (isWaiting) this.effects.cancelled(lock, false);
+    if (isWaiting) this.effects?.cancelled(lock, false);
     this.settle(resource);
   }
 
@@ -160,7 +159,7 @@ export class LockSpace {
         }
         hasEnded = true;
         this.drop(resource, request);
-        this.effects.decided(request, LockStatus.DEADLOCK);
+        this.effects?.decided(request, LockStatus.DEADLOCK);
         this.settle(resource);
       }
     }
@@ -170,12 +169,6 @@ export class LockSpace {
     const resource = this.opens.get(openKey(owner, handle));
     if (resource === undefined) throw new SaError('ERR_BAD_HANDLE', 'the resource is not open');
     return resource;
-  }
-
-  private addOpen(resource: Resource, open: Open): void {
-    const key = openKey(open.owner, open.resource);
-    resource.opens.set(key, open);
-    this.opens.set(key, resource);
   }
 
   private removeOpen(resource: Resource, key: string): void {
@@ -188,7 +181,7 @@ export class LockSpace {
     for (const request of resource.queue) {
       if (!isOf(request)) continue;
       this.drop(resource, request);
-      this.effects.cancelled(request, true);
+      this.effects?.cancelled(request, true);
     }
     let orphan: Lock | undefined;
     for (const lock of resource.granted) {
@@ -203,7 +196,7 @@ export class LockSpace {
     for (const request of resource.queue) {
       if (!mayBeOrphan(request) || !conflict(orphan.mode, request.mode)) continue;
       this.drop(resource, request);
-      this.effects.decided(request, LockStatus.ORPHANED);
+      this.effects?.decided(request, LockStatus.ORPHANED);
     }
   }
 
@@ -216,9 +209,9 @@ export class LockSpace {
       resource.granted.add(next);
       granted.push(next);
     }
-    for (const lock of granted) this.effects.decided(lock, LockStatus.GRANTED);
+    for (const lock of granted) this.effects?.decided(lock, LockStatus.GRANTED);
     // New holders are notified of the requests that are already queued.
-    if (granted.length > 0) this.effects.waiting(granted, resource.queue);
+    if (granted.length > 0) this.effects?.waiting(granted, resource.queue);
     if (resource.unused) this.resources.delete(resource.name);
   }
 

@@ -18,18 +18,9 @@ export interface MergedSpace {
  * then the one with the lowest node id) are kept. A grant of another branch is kept unless it conflicts with a kept one, in which case
  * it is stripped. Requests are queued branch by branch, each in its previous order. The branch of an owner's node is authoritative for
  * that owner, unless the node was restarted and so does not know what its clients left behind. An orphan known to several branches is
- * kept once.
+ * kept once. It yields between its steps, and does not modify the branches.
  */
-export function mergeSpaces(branches: readonly Branch<LockSpace>[]): MergedSpace {
-  const steps = mergeSpacesInSteps(branches);
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
-}
-
-/** Incremental form of `mergeSpaces`. Does not modify the branches. */
-export function* mergeSpacesInSteps(branches: readonly Branch<LockSpace>[]): Generator<void, MergedSpace> {
+export function* mergeSpaces(branches: readonly Branch<LockSpace>[]): Generator<void, MergedSpace> {
   let work = 0;
   const isPauseDue = ({ opens, granted, queue }: Resource): boolean => {
     work += 1 + opens.size + granted.size + queue.size;

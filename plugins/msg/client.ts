@@ -13,15 +13,16 @@ import {
   nameKey,
   readTrackFlags,
 } from 'chorale/sdk/library';
-import type { LibraryOptions, Operation, SaName, SaTime, Session } from 'chorale/sdk/library';
-import { GroupTracking, notificationsOf } from './group-tracking.js';
-import type { QueueGroupNotificationBuffer, TrackCallbackArguments } from './group-tracking.js';
-import { attributesOf, capacityOf, contentOf, messageOf, tooSmall } from './message.js';
+import type { LibraryOptions, Operation, SaName, SaTime, Session, TrackMode } from 'chorale/sdk/library';
+import { changesOf, notificationsOf } from './group-tracking.js';
+import type { QueueGroupNotification, QueueGroupNotificationBuffer } from './group-tracking.js';
+import { attributesOf, capacityOf, contentOf, messageOf, nameOf, tooSmall } from './message.js';
 import type { MessageBuffer, MsgMessageInput, QueueCreationAttributes } from './message.js';
-import type { OpenRequest } from './messages.proto.js';
+import type { GroupView, OpenRequest } from './messages.proto.js';
 import { MsgQueue } from './msg-queue.js';
 import {
   AckFlags,
+  GroupChange,
   GroupPolicy,
   OpenFlags,
   Operations,
@@ -74,7 +75,8 @@ export class MsgLibrary extends AisLibrary<MsgCallbacks, Msg> {
 export class Msg extends AisHandle<MsgCallbacks> {
   private lastNumber = 0;
   private readonly queues = new Map<number, MsgQueue>();
-  private readonly tracking = new GroupTracking();
+  /** The tracked groups, by the key of the name. */
+  private readonly tracking = new Map<string, TrackMode>();
 
   constructor(session: Session<MsgCallbacks>) {
     super(session);
@@ -84,8 +86,10 @@ export class Msg extends AisHandle<MsgCallbacks> {
       if (messageReceived && queue) this.queue(() => messageReceived(queue), { valid: () => queue.isOpen });
     });
     this.onNotice(groupChanged, (change) => {
-      const shown = this.tracking.changed(nameKey(change.name), change);
-      if (shown) this.show(shown);
+      const mode = this.tracking.get(nameKey(change.name));
+      if (change.deleted) this.tracking.delete(nameKey(change.name));
+      const members = change.changes.filter((one) => one.change !== GroupChange.REMOVED).length;
+      if (mode !== undefined) this.show(nameOf(change.name), change.policy, changesOf(change, mode), members);
     });
     this.onNotice(lost, ({ queue: number }) => {
       const queue = this.queues.get(number);
@@ -212,21 +216,12 @@ export class Msg extends AisHandle<MsgCallbacks> {
     if (target !== undefined) checkBuffer(target);
     this.check();
     if (mode !== undefined || (current && target === undefined)) this.needed('queueGroupTrack');
-    const view = await this.call(
-      Operations.track,
-      { name, changes: mode !== undefined },
-      {
-        arrived: (there) => {
-          const fits = there.members.length <= (target?.capacity ?? Infinity);
-          if (fits && mode !== undefined) this.tracking.track(nameKey(name), mode);
-          if (!current || target !== undefined) return;
-          const notification = notificationsOf(there);
-          const numberOfItems = notification.length;
-          const shown = { queueGroupPolicy: there.policy as GroupPolicy, numberOfItems, notification };
-          this.show({ groupName, buffer: shown, numberOfMembers: numberOfItems });
-        },
-      },
-    );
+    const arrived = (view: GroupView): void => {
+      const { length } = view.members;
+      if (length <= (target?.capacity ?? Infinity) && mode !== undefined) this.tracking.set(nameKey(name), mode);
+      if (current && target === undefined) this.show(groupName, view.policy, notificationsOf(view), length);
+    };
+    const view = await this.call(Operations.track, { name, changes: mode !== undefined }, { arrived });
     if (target === undefined) return;
     fillBuffer(target, notificationsOf(view));
     target.queueGroupPolicy = view.policy as GroupPolicy;
@@ -236,7 +231,11 @@ export class Msg extends AisHandle<MsgCallbacks> {
   async queueGroupTrackStop(groupName: SaName): Promise<void> {
     const name = nameBytes(groupName);
     this.check();
-    this.tracking.stop(nameKey(name));
+    if (!this.tracking.delete(nameKey(name)))
+      throw new SaError(
+        'ERR_NOT_EXIST',
+        'this handle does not track the group; start tracking with queueGroupTrack and CHANGES',
+      );
     await this.call(Operations.trackStop, { name });
   }
 
@@ -274,7 +273,8 @@ export class Msg extends AisHandle<MsgCallbacks> {
       return { message: messageOf(reply!, buffer), replySendTime: time };
     } catch (thrown) {
       // A later reply then fails with ERR_NOT_EXIST.
-      if (timeout > 0n && isTimeout(thrown)) this.callIgnoringResult(Operations.giveUp, { request: number });
+      if (timeout > 0n && (thrown as SaError).spec === 'SA_AIS_ERR_TIMEOUT')
+        this.callIgnoringResult(Operations.giveUp, { request: number });
       throw thrown;
     }
   }
@@ -322,9 +322,10 @@ export class Msg extends AisHandle<MsgCallbacks> {
     });
   }
 
-  private show({ groupName, buffer, numberOfMembers }: TrackCallbackArguments): void {
+  private show(groupName: SaName, policy: number, notification: QueueGroupNotification[], members: number): void {
+    const buffer = { queueGroupPolicy: policy as GroupPolicy, numberOfItems: notification.length, notification };
     const { queueGroupTrack } = this.callbacks;
-    if (queueGroupTrack) this.queue(() => queueGroupTrack(groupName, buffer, numberOfMembers, undefined));
+    if (queueGroupTrack) this.queue(() => queueGroupTrack(groupName, buffer, members, undefined));
   }
 
   private openRequest(
@@ -401,8 +402,4 @@ export class Msg extends AisHandle<MsgCallbacks> {
 function checkedSender(senderId: bigint): bigint {
   if (typeof senderId === 'bigint' && senderId > 0n && senderId < 2n ** 64n) return senderId;
   throw invalid('pass the nonzero sender id of a message that expects a reply');
-}
-
-function isTimeout(thrown: unknown): boolean {
-  return thrown instanceof SaError && thrown.spec === 'SA_AIS_ERR_TIMEOUT';
 }

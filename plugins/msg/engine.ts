@@ -55,8 +55,6 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   private lost: readonly LostHandle[] = [];
   /** The members of the transitional configuration, until the following synchronization completes. */
   private survivors: readonly number[] | undefined;
-  /** For each staged space, the queue that message records are loaded into. */
-  private readonly loading = new WeakMap<MsgSpace, Queue>();
 
   private readonly effects: MsgEffects = {
     arrived: (queue) => this.readers.offer(queue),
@@ -215,19 +213,14 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   protected override load(stage: MsgSpace, record: Uint8Array): void {
     const { queue, message, group, request, stamps, taken } = StateRecord.decode(record);
     if (stamps !== undefined) stage.stamps = stamps;
-    if (queue !== undefined) {
-      const loaded = Queue.decode(queue);
-      stage.add(loaded);
-      this.loading.set(stage, loaded);
-    }
+    if (queue !== undefined) stage.add((stage.loading = Queue.decode(queue)));
+    if ((message ?? taken) && !stage.loading) throw new Error('a message record precedes its queue record');
+    const into = stage.loading!;
     if (message !== undefined) {
       const whole = checkedMessage(message);
-      this.loaded(stage).areas[whole.content.priority]!.push(whole);
+      into.areas[whole.content.priority]!.push(whole);
     }
-    if (taken !== undefined) {
-      const into = this.loaded(stage);
-      into.taken = [...into.taken, { ...taken, message: checkedMessage(taken.message) }];
-    }
+    if (taken !== undefined) into.taken = [...into.taken, { ...taken, message: checkedMessage(taken.message) }];
     if (group !== undefined) stage.groups.set(nameKey(group.name), groupOf(group));
     if (request !== undefined) stage.requests.set(request.senderId, request);
   }
@@ -314,13 +307,6 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
 
   private get keepsTaken(): boolean {
     return this.generation >= KEEPS_TAKEN;
-  }
-
-  /** The queue that the stage's current records belong to. */
-  private loaded(stage: MsgSpace): Queue {
-    const queue = this.loading.get(stage);
-    if (queue === undefined) throw new Error('a message record precedes its queue record');
-    return queue;
   }
 
   private serveCommand<Q>(

@@ -99,7 +99,7 @@ export class Queue {
   take(): Message | undefined {
     const message = this.areas.find(({ length }) => length > 0)?.shift();
     if (message === undefined) return undefined;
-    this.mark(message);
+    this.remember(markKey(message.owner, message.content.priority), message);
     const isDoubted = !message.redelivered && this.doubt !== undefined && message.sequence <= this.doubt.until;
     return isDoubted ? { ...message, redelivered: true } : message;
   }
@@ -173,26 +173,14 @@ export class Queue {
   }
 
   encode(): QueueRecord {
-    const { id, name, attributes, unlinked, owner, handle, closeTime, stamp, doubt, away } = this;
+    const { doubt, ...fields } = this as Queue;
     const consumed = [...this.consumed].map(([key, { call, sequence }]) => ({
       owner: key.slice(2),
       priority: Number(key[0]),
       sequence,
       call,
     }));
-    const about = {
-      id,
-      name: keyBytes(name),
-      attributes,
-      unlinked,
-      owner,
-      handle,
-      closeTime,
-      stamp,
-      consumed,
-      away: [...away],
-    };
-    return doubt === undefined ? about : { ...about, doubt };
+    return { ...fields, name: keyBytes(this.name), consumed, away: [...this.away], ...(doubt && { doubt }) };
   }
 
   static decode({ id, name, attributes, consumed, ...rest }: QueueRecord): Queue {
@@ -202,10 +190,6 @@ export class Queue {
       queue.consumed.set(markKey(owner, priority), { call, sequence });
     }
     return queue;
-  }
-
-  private mark({ owner, call, sequence, content }: Message): void {
-    this.remember(markKey(owner, content.priority), { call, sequence });
   }
 }
 

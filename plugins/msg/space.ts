@@ -37,17 +37,6 @@ export interface MsgEffects {
   answered(request: ReplyTo, answer: Answer): void;
 }
 
-const noop = (): undefined => undefined;
-const NO_EFFECTS: MsgEffects = {
-  arrived: noop,
-  waits: noop,
-  opened: noop,
-  closed: noop,
-  removed: noop,
-  changed: noop,
-  answered: noop,
-};
-
 /** The replicated state: all queues and queue groups, and the requests that await a reply. */
 export class MsgSpace {
   /** By id, including unlinked queues. */
@@ -57,12 +46,14 @@ export class MsgSpace {
   readonly requests = new Map<bigint, PendingRecord>();
   /** The last retention stamp assigned to a queue. */
   stamps = 0;
+  /** In a staged space: the queue that message records are loaded into. */
+  loading: Queue | undefined;
   private readonly names = new Map<string, Queue>();
   /** Open queues, by owner and handle number. */
   private readonly handles = new Map<OwnerId, Map<number, Queue>>();
   private bytes = 0;
 
-  constructor(public effects: MsgEffects = NO_EFFECTS) {}
+  constructor(public effects?: MsgEffects) {}
 
   /** Throws ERR_NOT_EXIST, ERR_EXIST, ERR_BUSY, ERR_NO_RESOURCES. */
   open({ owner, sequence }: OrderedContext, { queue: handle, name, create, flags }: OpenRequest): void {
@@ -87,7 +78,7 @@ export class MsgSpace {
     if ((flags & OpenFlags.EMPTY) !== 0) queue.empty();
     Object.assign(queue, { owner, handle, closeTime: 0n });
     this.addHandle(queue);
-    this.effects.opened(queue);
+    this.effects?.opened(queue);
   }
 
   close({ owner, time }: OrderedContext, handle: number): void {
@@ -104,10 +95,7 @@ export class MsgSpace {
 
   unlink(name: Uint8Array): void {
     const queue = this.named(name);
-    if (!queue.isOpen) {
-      this.remove(queue);
-      return;
-    }
+    if (!queue.isOpen) this.drop(queue);
     this.unname([queue]);
     queue.unlinked = true;
   }
@@ -135,7 +123,7 @@ export class MsgSpace {
     const message: Message = { content, owner, call, sequence, time, senderId, redelivered: false };
     for (const queue of queues) {
       queue.areas[content.priority]!.push(message);
-      this.effects.arrived(queue);
+      this.effects?.arrived(queue);
     }
     return senderId;
   }
@@ -160,10 +148,10 @@ export class MsgSpace {
     if (request === undefined) throw new SaError('ERR_NOT_EXIST', 'no sender is waiting for this reply');
     this.requests.delete(senderId);
     if (content.data.length > (request.capacity ?? Infinity)) {
-      this.effects.answered(request, { time, needed: content.data.length });
+      this.effects?.answered(request, { time, needed: content.data.length });
       throw new SaError('ERR_NO_SPACE', 'the reply is larger than the buffer of the waiting sender');
     }
-    this.effects.answered(request, { time, content });
+    this.effects?.answered(request, { time, content });
   }
 
   /** Dequeues the first message. With `keeps`, the queue retains it until confirmed, if the reader sends confirmations. */
@@ -193,7 +181,7 @@ export class MsgSpace {
     const kept = queue.settle(whole);
     if (kept?.read === true) return;
     if (kept === undefined && !queue.takesBack(whole.content)) throw full();
-    if (queue.areas[whole.content.priority]!.insert([kept?.message ?? whole])) this.effects.arrived(queue);
+    if (queue.areas[whole.content.priority]!.insert([kept?.message ?? whole])) this.effects?.arrived(queue);
   }
 
   /** Treats all taken messages as read, confirmed or not, as members before KEEPS_TAKEN do. */
@@ -215,20 +203,20 @@ export class MsgSpace {
     if (group.members.has(queue.name)) throw new SaError('ERR_EXIST', 'the queue is in the group');
     if (group.members.size >= MAX_MEMBERS) throw new SaError('ERR_NO_RESOURCES', 'the group has too many queues');
     group.members.add(queue.name);
-    this.effects.changed(group.name);
+    this.effects?.changed(group.name);
   }
 
   groupRemove(name: Uint8Array, queueName: Uint8Array): void {
     const group = this.group(name);
     if (!group.remove(new Set([nameKey(queueName)])))
       throw new SaError('ERR_NOT_EXIST', 'the queue is not in the group');
-    this.effects.changed(group.name);
+    this.effects?.changed(group.name);
   }
 
   groupDelete(name: Uint8Array): void {
     const group = this.group(name);
     this.groups.delete(group.name);
-    this.effects.changed(group.name);
+    this.effects?.changed(group.name);
   }
 
   group(name: Uint8Array): Group {
@@ -240,7 +228,9 @@ export class MsgSpace {
   /** Deletes a queue whose retention time has expired. */
   expire(id: string): void {
     const queue = this.queues.get(id);
-    if (queue !== undefined && !queue.isOpen) this.remove(queue);
+    if (queue === undefined || queue.isOpen) return;
+    this.drop(queue);
+    this.unname([queue]);
   }
 
   /** Whether a queue whose owner was lost has no close time yet. */
@@ -295,7 +285,7 @@ export class MsgSpace {
   private closeQueue(queue: Queue, time: bigint): boolean {
     const handles = this.handles.get(queue.owner);
     if (handles?.delete(queue.handle) === true && handles.size === 0) this.handles.delete(queue.owner);
-    this.effects.closed(queue);
+    this.effects?.closed(queue);
     queue.takeBack();
     Object.assign(queue, { owner: '', handle: 0, closeTime: time, stamp: ++this.stamps });
     const { retentionMs } = queue;
@@ -303,19 +293,14 @@ export class MsgSpace {
       this.drop(queue);
       return true;
     }
-    if (retentionMs !== Infinity) this.effects.waits(queue, retentionMs);
+    if (retentionMs !== Infinity) this.effects?.waits(queue, retentionMs);
     return false;
-  }
-
-  private remove(queue: Queue): void {
-    this.drop(queue);
-    this.unname([queue]);
   }
 
   private drop(queue: Queue): void {
     this.queues.delete(queue.id);
     this.bytes -= bytesOf(queue.attributes);
-    this.effects.removed(queue);
+    this.effects?.removed(queue);
   }
 
   /** Frees the queues' names and removes them from all groups. */
@@ -323,7 +308,7 @@ export class MsgSpace {
     const gone = new Set(queues.filter((queue) => this.names.get(queue.name) === queue).map(({ name }) => name));
     if (gone.size === 0) return;
     for (const name of gone) this.names.delete(name);
-    for (const group of this.groups.values()) if (group.remove(gone)) this.effects.changed(group.name);
+    for (const group of this.groups.values()) if (group.remove(gone)) this.effects?.changed(group.name);
   }
 }
 
@@ -346,14 +331,9 @@ function sameAttributes(a: Attributes, b: Attributes): boolean {
 }
 
 function checkAttributes({ flags, size, retention }: Attributes): void {
-  if (
-    size.length === PRIORITIES &&
-    (flags | CreationFlags.PERSISTENT) === CreationFlags.PERSISTENT &&
-    retention >= 0n
-  ) {
-    return;
-  }
-  throw invalid('invalid queue creation attributes');
+  const hasKnownFlags = (flags & ~CreationFlags.PERSISTENT) === 0;
+  if (size.length !== PRIORITIES || !hasKnownFlags || retention < 0n)
+    throw invalid('invalid queue creation attributes');
 }
 
 function checkContent(content: Content | undefined): asserts content is Content {

@@ -63,11 +63,7 @@ export class Tmr extends AisHandle<TmrCallbacks> {
     private readonly wallClock: Calendar,
   ) {
     super(session);
-    this.timers = new Timers({
-      clock: this.clock,
-      wallClock,
-      expired: (run, valid) => this.queue(run, { valid }),
-    });
+    this.timers = new Timers(this.clock, wallClock, (run, valid) => this.queue(run, { valid }));
     this.open(SERVICE_HOLD, this, () => (this.ended = true));
   }
 

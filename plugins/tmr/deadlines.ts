@@ -2,8 +2,6 @@ import type { SaTime } from 'chorale/sdk/library';
 
 export interface Deadline {
   due: SaTime;
-  /** Breaks ties between equal due times, lowest first. */
-  order: number;
   /** The index in the heap, or -1. Maintained by `Deadlines`. */
   index: number;
 }
@@ -43,7 +41,7 @@ export class Deadlines<T extends Deadline> {
     while (one.index > 0) {
       const { index } = one;
       const parent = this.heap[(index - 1) >> 1]!;
-      if (!isBefore(one, parent)) return;
+      if (one.due >= parent.due) return;
       this.put(one, parent.index);
       this.put(parent, index);
     }
@@ -53,14 +51,10 @@ export class Deadlines<T extends Deadline> {
     for (;;) {
       const { index } = one;
       const [left, right] = [this.heap[2 * index + 1], this.heap[2 * index + 2]];
-      const child = left && right && isBefore(right, left) ? right : left;
-      if (child === undefined || !isBefore(child, one)) return;
+      const child = left && right && right.due < left.due ? right : left;
+      if (child === undefined || child.due >= one.due) return;
       this.put(one, child.index);
       this.put(child, index);
     }
   }
-}
-
-function isBefore(a: Deadline, b: Deadline): boolean {
-  return a.due < b.due || (a.due === b.due && a.order < b.order);
 }

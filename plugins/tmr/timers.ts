@@ -1,4 +1,4 @@
-import { SaError, fromMilliseconds } from 'chorale/sdk/library';
+import { SaError, fromMilliseconds, invalid } from 'chorale/sdk/library';
 import type { Clock, Timer } from 'chorale/sdk/engine';
 import type { SaTime } from 'chorale/sdk/library';
 import type { TimerAttributes } from './attributes.js';
@@ -10,15 +10,6 @@ import { TimeType } from './operations.js';
 const WALL_CLOCK_POLL_MS = 1000;
 /** Maximum delay of the underlying timer. Later deadlines are checked again then. */
 const MAX_WAIT_MS = 2 ** 30;
-
-export interface TimersOptions {
-  /** The monotonic clock, for durations. */
-  readonly clock: Clock;
-  /** Nanoseconds since 1970. */
-  readonly wallClock: () => SaTime;
-  /** Queues an expiration: `run` is to be called if `valid` still returns true. */
-  readonly expired: (run: () => void, valid: () => boolean) => void;
-}
 
 /** A timer, from its start until it is cancelled or its single expiration is dispatched. */
 export class RunningTimer implements Deadline {
@@ -52,8 +43,15 @@ export class Timers {
   private readonly alarm: Timer;
   private started = 0;
 
-  constructor(private readonly options: TimersOptions) {
-    this.alarm = options.clock.timer(() => this.expireDue());
+  constructor(
+    /** The monotonic clock, for durations. */
+    private readonly clock: Clock,
+    /** Nanoseconds since 1970. */
+    private readonly wallClock: () => SaTime,
+    /** Queues an expiration: `run` is to be called if `valid` still returns true. */
+    private readonly expired: (run: () => void, valid: () => boolean) => void,
+  ) {
+    this.alarm = clock.timer(() => this.expireDue());
   }
 
   start(attributes: TimerAttributes, taken: (timer: RunningTimer) => void): RunningTimer {
@@ -70,7 +68,7 @@ export class Timers {
     this.expireDue();
     if (timer.pending && !timer.isPeriodic) throw new SaError('ERR_NOT_EXIST', 'the timer has expired; start another');
     if (timer.isPeriodic !== attributes.timerPeriodDuration > 0n) {
-      throw new SaError('ERR_INVALID_PARAM', 'a timer cannot switch between periodic and single-event; start another');
+      throw invalid('a timer cannot switch between periodic and single-event; start another');
     }
     this.withdraw(timer);
     this.set(timer, attributes);
@@ -100,10 +98,9 @@ export class Timers {
   expireDue(): void {
     const due: { timer: RunningTimer; late: SaTime }[] = [];
     // Each clock is read once: a stall between two readings could reorder the timers.
-    const { clock, wallClock } = this.options;
     const readings = [
-      [this.onClock, fromMilliseconds(clock.now())],
-      [this.onWallClock, wallClock()],
+      [this.onClock, fromMilliseconds(this.clock.now())],
+      [this.onWallClock, this.wallClock()],
     ] as const;
     for (const [deadlines, now] of readings) {
       for (let timer = deadlines.first; timer !== undefined; timer = deadlines.first) {
@@ -122,7 +119,7 @@ export class Timers {
     timer.count++;
     timer.due += timer.attributes.timerPeriodDuration;
     const expiry = (timer.pending = {});
-    this.options.expired(
+    this.expired(
       () => this.take(timer),
       () => timer.pending === expiry,
     );
@@ -167,8 +164,7 @@ export class Timers {
 
   /** The current time on the timer's clock. */
   private now({ attributes }: RunningTimer): SaTime {
-    const { clock, wallClock } = this.options;
-    return attributes.type === TimeType.ABSOLUTE ? wallClock() : fromMilliseconds(clock.now());
+    return attributes.type === TimeType.ABSOLUTE ? this.wallClock() : fromMilliseconds(this.clock.now());
   }
 
   private arm(): void {

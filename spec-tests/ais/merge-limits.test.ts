@@ -10,6 +10,7 @@ import { mergeSpaces as mergeQueues } from '../../plugins/msg/merge.js';
 import { Queue } from '../../plugins/msg/queue.js';
 import { MAX_QUEUES, MsgSpace } from '../../plugins/msg/space.js';
 import { expectProportional } from '../support/growth.js';
+import { resultOf } from '../support/run-steps.js';
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
 const nothing = new Uint8Array(0);
@@ -78,7 +79,7 @@ describe('thousands of things of a service', () => {
         for (const i of range(size)) space.add(new Checkpoint(`${i}`, `C${i}`, created));
         return space;
       });
-      return () => expect(mergeCheckpoints(branches).space.checkpoints.size).to.equal(size);
+      return () => expect(resultOf(mergeCheckpoints(branches)).space.checkpoints.size).to.equal(size);
     });
   });
 

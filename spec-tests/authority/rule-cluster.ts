@@ -63,7 +63,7 @@ export class RuleCluster {
   private writes = 0;
   private lastRevision = 0;
 
-  constructor(options: RuleClusterOptions) {
+  constructor(private readonly options: RuleClusterOptions) {
     const { size, seed = 1, device, quorum = {}, deviceVotes = device === 'ffsplit' ? 1 : size - 1 } = options;
     const nodes = (this.nodeIds = Array.from({ length: size }, (_, at) => at + 1));
     const votes = new Map(nodes.map((node) => [node, options.votes?.[node - 1] ?? 1]));
@@ -120,7 +120,12 @@ export class RuleCluster {
     for (const node of nodes.filter((node) => !this.programs.has(node))) {
       const program = this.simulated.program(node);
       this.programs.set(node, program);
+      const { volume } = this.simulated.disk(node);
+      const { errors } = volume;
+      // An unreadable `ev_tracking` stops a start by design, so this is the attempt that can read it.
+      if (this.options.quorum?.['allow_downscale'] === 1) volume.errors = undefined;
       this.simulated.start(node);
+      volume.errors = errors;
       const timer = program.clock.timer(() => {
         if (this.programs.get(node) !== program) return;
         if (this.isPaused(node) || !this.simulated.node(node).hub.ready) return timer.start(100);

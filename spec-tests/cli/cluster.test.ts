@@ -41,6 +41,7 @@ describe('cli: three daemons on one machine', function () {
     expect(text).to.match(/^node +2 \(n2\) of cluster test$/m);
     expect(text).to.match(/^state +operational \(on a ring\)$/m);
     expect(text).to.match(/^members +1 2 3$/m);
+    expect(text).to.match(/^versions +\d+\.\d+\.\d+ on nodes 1 2 3$/m);
     expect(text).to.match(/^quorum +quorate/m);
     expect(text).to.match(/^ +3 +n3 +127\.0\.0\.3 .*member$/m);
     expect((await cluster.command(2, 'plugin', 'list')).stdout).to.match(/^cpg +2 .*running/m);

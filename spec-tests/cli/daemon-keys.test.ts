@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import type { Logger } from '../../core/base/logger.js';
-import { ClientKeys } from '../../core/daemon/cmap/client-keys.js';
+import { publishClients } from '../../core/daemon/cmap/client-keys.js';
 import { PauseKeys } from '../../core/daemon/cmap/pause-keys.js';
-import { RingKeys } from '../../core/daemon/cmap/ring-keys.js';
+import { publishRingStatistics } from '../../core/daemon/cmap/ring-keys.js';
 import { publishServices } from '../../core/daemon/cmap/service-keys.js';
 import { Icmap, StatisticsMap } from '../../core/services/cmap/index.js';
 import { readNumber, textOf } from '../../core/protocol/cmap.js';
@@ -71,11 +71,9 @@ describe('the keys that a daemon fills', () => {
     const cluster = new TestCluster([1, 2], () => [{ plugin: counter }]);
     const { id, name } = counter.service;
     const map = new StatisticsMap(cluster.clock, () => undefined);
-    const ring = new RingKeys(cluster.clock, map);
-    const clients = new ClientKeys(map, (pid) => `process ${pid}`);
     cluster.startAll();
-    ring.attach(cluster.node(1));
-    clients.attach(cluster.node(1));
+    const ring = { clear: publishRingStatistics(map, cluster.node(1), cluster.clock) };
+    publishClients(map, cluster.node(1), (pid) => `process ${pid}`);
     await cluster.formed(1, 2);
     for (const name of [
       'orf_token_rx',

@@ -59,7 +59,8 @@ describe('cli: chorale keygen', () => {
     await keygen('--force');
     expect(readFileSync(file)).to.not.deep.equal(before);
     expect(statSync(file).mode & 0o7777).to.equal(0o400);
-    expect(readdirSync(join(directory, 'etc'))).to.deep.equal(['authkey']);
+    expect(readdirSync(join(directory, 'etc'))).to.deep.equal(['authkey', 'authkey.previous']);
+    expect(readFileSync(`${file}.previous`)).to.deep.equal(before);
   });
 
   it('refuses sizes that Corosync does not take', async () => {

@@ -8,6 +8,15 @@ import { client, overview, without } from './overviews.js';
 import { WARNED, withFailover, withQuorum, withRoundTrip, withStatus, withTotals } from './warnings.js';
 
 describe('cli: chorale status', () => {
+  it('shows the version of each node and the features that wait, without a warning', () => {
+    const nodes = overview().nodes.map((node, at) => ({ ...node, version: ['0.3', '0.10.0', 'Corosync'][at]! }));
+    expect(statusText(overview({ nodes }), plainStyle))
+      .to.match(/^versions +0\.3 on node 1; /m)
+      .and.match(/^waiting for Chorale 0\.3 on node 3: leases/m)
+      .and.match(/^waiting for Chorale 0\.4 on node 1, 3: key rotate/m);
+    expect(warningsOf(overview({ nodes }))).to.deep.equal([]);
+  });
+
   it('is the whole picture on a screen of 80 by 24 for a cluster of three', () => {
     const lines = statusText(overview({ clients: [], groups: [] }), plainStyle).split('\n');
     expect(lines.length).to.be.at.most(23);

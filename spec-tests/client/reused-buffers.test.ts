@@ -2,7 +2,8 @@ import { expect } from 'chai';
 import evt, { ChannelOpenFlags, EvtLibrary } from 'chorale/evt';
 import { B_01_01, CsError, SA_TIME_END } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
-import { LibqbWire, PollResult } from '../../core/client/libqb/wire.js';
+import { LibqbWire } from '../../core/client/libqb/wire.js';
+import type { Offered } from '../../core/client/libqb/wire.js';
 import { ClientConnection } from '../../core/protocol/client-connection.js';
 
 /** Accepts messages only while it is open. */
@@ -16,7 +17,7 @@ class GatedWire extends LibqbWire {
     return this.isOpen;
   }
 
-  protected takeEvent = (): PollResult => PollResult.NOTHING;
+  protected takeEvent = (): boolean => false;
   protected awaitResponse = (): void => undefined;
   protected release = (): void => undefined;
 }
@@ -24,7 +25,7 @@ class GatedWire extends LibqbWire {
 describe('a Buffer that a program reuses under back-pressure', () => {
   it('does not change a message that the connection has accepted', async () => {
     const connection = new ClientConnection('test');
-    const wire = new GatedWire(connection, 100);
+    const wire = new GatedWire(connection, { offer: { maxMessage: 100 } } as Offered);
     connection.attach(wire);
     const buffer = Buffer.from('first');
     connection.send(buffer);

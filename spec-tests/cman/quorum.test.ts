@@ -11,7 +11,7 @@ describe('cman: votes and quorum', () => {
     const members = (...votes: number[]): { votes: number; expectedVotes: number }[] =>
       votes.map((one) => ({ votes: one, expectedVotes: 5 }));
     const rules = { deviceVotes: 0, twoNode: false, minQuorum: 0 };
-    expect(count(members(1, 1, 1), rules)).to.deep.equal({ quorum: 3, total: 3, highestExpected: 5 });
+    expect(count(members(1, 1, 1), rules)).to.deep.equal({ quorum: 3, total: 3 });
     expect(count(members(3, 3, 2), rules).quorum, 'a majority of the votes that are here').to.equal(5);
     expect(count(members(1, 1), { ...rules, deviceVotes: 1 }).total).to.equal(3);
     expect(count(members(1, 1), { ...rules, minQuorum: 4 }).quorum, 'it does not fall by itself').to.equal(4);

@@ -211,14 +211,17 @@ describe('cluster.conf: the node', () => {
     ]);
   });
 
-  it('shows of what is for programs only whether it is the same', async () => {
-    const shown = async (password: string) => {
-      const more = `<fencedevices><fencedevice passwd="${password}"/></fencedevices>`;
-      return effectiveSettings((await loadCluster(clusterConf(more))).config).get('cluster.fencedevices');
+  it('shows the elements of other programs, and of a password only whether it is the same', async () => {
+    const shown = async (password: string, key = 'passwd') => {
+      const more = `<fencedevices><fencedevice port="7" passwd="${password}"/></fencedevices>`;
+      return effectiveSettings((await loadCluster(clusterConf(more))).config).get(
+        `cluster.fencedevices.fencedevice.${key}`,
+      );
     };
     expect(await shown('one'))
       .to.match(/^\(not shown\) \w{8}$/)
       .and.equal(await shown('one'));
+    expect(await shown('one', 'port')).to.equal('7');
     expect(await shown('two')).to.not.equal(await shown('one'));
   });
 

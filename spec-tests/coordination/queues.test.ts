@@ -162,7 +162,7 @@ describe('work queues', () => {
     for (const record of queues.snapshot(state)) queues.load(stage, record);
     const content = (table: JobTable): unknown => [
       [...table.queues].map(([name, { jobs, idle }]) => [name, jobs.map((ids) => [...ids]), [...idle]]),
-      table.workersOf([...state.queues.get('idle')!.idle][0]!.session),
+      table.workers.of([...state.queues.get('idle')!.idle][0]!.session),
       [...queues.snapshot(table)],
       table.bytes,
     ];

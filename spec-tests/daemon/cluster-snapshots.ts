@@ -35,6 +35,7 @@ export function clusterPicture(changes: Partial<ClusterSnapshot['overview']> = {
         local: nodeId === 2,
         member: nodeId !== 3,
         votes: 1,
+        ...(nodeId !== 3 && { version: nodeId === 4 ? 'Corosync' : '0.4.0' }),
       })),
       quorum: { ...base.quorum, needed: 3, totalVotes: 3, expectedVotes: 4 },
       links: [0, 1].map((link) => ({
@@ -56,6 +57,9 @@ export function clusterPicture(changes: Partial<ClusterSnapshot['overview']> = {
       groups: [
         { name: 'orders', processes: 3, nodes: [1, 2, 4] },
         { name: 'pacemakerd', processes: 3, nodes: [1, 2, 4] },
+      ],
+      plugins: [
+        { service: 'coordination', fields: [{ name: 'durable', value: 'revision 7' }], warnings: [], commands: [] },
       ],
       ...changes,
     },
@@ -83,6 +87,7 @@ export function clusterPicture(changes: Partial<ClusterSnapshot['overview']> = {
       delivered,
       rotationMs: 0.3 + at,
     })),
+    waitingFeatures: [{ features: ['leases'], version: '0.3', nodes: [4] }],
     plainMembers: [4],
     locks: { entries: { printer: { open: 2, granted: ['1.1.4#7 EX'], waiting: ['2.1.9#8 EX'] } }, more: false },
     checkpoints: { entries: { tickets: { open: 3, sections: 12, bytes: 48_000 } }, more: false },

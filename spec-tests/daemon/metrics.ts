@@ -26,6 +26,6 @@ export const ALL_METRICS = [
 
 /** The table of docs/reference/metrics.md. */
 export function metricsTable(): string {
-  const rows = ALL_METRICS.map(({ name, type, help }) => `| \`${name}\` | ${type} | ${help} |`);
-  return ['| name | type | description |', '| --- | --- | --- |', ...rows].join('\n');
+  const rows = ALL_METRICS.map(({ name, help }) => `| \`${name}\` | ${help} |`);
+  return ['| name | description |', '| --- | --- |', ...rows].join('\n');
 }

@@ -108,11 +108,14 @@ describe('daemon: the page (needs chromium)', () => {
     await page.getByRole('heading', { level: 1, name: 'home' }).waitFor();
     const rowOf = (name: string): Promise<string> => page.locator('#nodes').getByRole('row', { name }).innerText();
     expect(await rowOf('berlin-3')).to.match(/offline\s+for 8 min: its host has been silent for 350 ms/);
-    expect(await rowOf('berlin-4')).to.contain('Corosync, or an older version');
+    expect(await rowOf('berlin-4')).to.contain('Corosync');
+    expect(await rowOf('berlin-1')).to.contain('0.4.0');
     const text = await page.locator('main').innerText();
     for (const part of [
       '3 of 4 votes, 3 needed',
       'reaches 1 of 2',
+      'Waiting for Chorale 0.3 on berlin-4: leases',
+      'coordination: revision 7',
       'berlin-4 left: it left gracefully',
       'services resumed after 480 ms',
       'link 1 to berlin-4 is down',

@@ -120,6 +120,37 @@ describe('direct messages between hosts', function () {
     return program;
   }
 
+  it('follow the ring when it turns encryption on and rotates its key, and no peer leaves', async () => {
+    const settings = { nodes: 2, transport: 'knet' } as const;
+    lab = new Lab(settings);
+    const [one, two] = lab.start('chorale', 'chorale') as [Daemon, Daemon];
+    await lab.oneRing();
+    const [c, typescript] = [run(one, 'C'), run(two, 'TypeScript')];
+    await Promise.all([c.says('joined 2'), typescript.says('joined 1')]);
+    // An encrypted message of 1000 bytes has this length, and begins with its cipher session.
+    const rule = 'udp dport != 5405 udp length 1084 add @sessions { @th,64,32 }';
+    const set = 'set sessions { typeof @th,64,32; flags dynamic; }';
+    one.exec('nft', `table inet direct { ${set}; chain input { type filter hook input priority 0; ${rule}; }; }`);
+    let tag = 0;
+    const sessions = async (): Promise<number> => {
+      c.send(2, 1000, ++tag);
+      typescript.send(1, 1000, tag);
+      await Promise.all([c, typescript].map((program) => program.says(`delivered ${tag}`)));
+      return one.exec('nft', 'list set inet direct sessions').match(/0x\w+/g)?.length ?? 0;
+    };
+    expect(await sessions()).to.equal(0);
+
+    lab.configure({ ...settings, encryption: ['aes256-gcm', 'none'] });
+    for (let rotation = 0; rotation < 2; rotation++) {
+      const [before, from] = [await sessions(), one.output.count];
+      lab.makeKey();
+      one.exec('corosync-cfgtool', '-R');
+      await one.output.find(/complete, now/, from, one.name);
+      await eventually('another session', async () => (await sessions()) > before);
+    }
+    expect([...c.lines, ...typescript.lines].filter((line) => /^(left|failed)/.test(line))).to.deep.equal([]);
+  });
+
   it('are told as delivered or failed, in C and TypeScript, on an encrypted ring of Chorale and on links', async () => {
     lab = new Lab({ nodes: 3, transport: 'knet', networks: 2, encryption: ['aes256-gcm', 'none'] });
     const [one, two, three] = lab.start('chorale', 'chorale', 'chorale') as [Daemon, Daemon, Daemon];

@@ -1,5 +1,5 @@
 // @slow
-import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
@@ -7,13 +7,21 @@ import { execFileSync } from '../support/commands.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 
+/** The files that the manual links to. */
+const linked = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
+  .filter((page) => page.endsWith('.md'))
+  .flatMap((page) => {
+    const links = readFileSync(join(ROOT, 'docs', page), 'utf8').match(/(?<=\]\()\.\.\/[^)#]+/g) ?? [];
+    return links.map((link) => join('docs', page, '..', link));
+  });
+
 describe('the npm package', () => {
   let folder: string;
   let files: string[];
 
   before(() => {
     folder = mkdtempSync(join(tmpdir(), 'chorale-files-'));
-    for (const path of ['docs', 'examples', 'packaging', 'package.json']) {
+    for (const path of new Set(['docs', 'examples', 'packaging', 'package.json', ...linked])) {
       cpSync(join(ROOT, path), join(folder, path), { recursive: true });
     }
     const run = (command: string, ...args: string[]): string =>
@@ -35,6 +43,10 @@ describe('the npm package', () => {
       .map(({ name }) => `examples/${name}/README.md`);
     expect(files).to.include.members([...services, ...examples, 'examples/counter/engine.ts']);
     expect(files.filter((file) => file.includes('.test.'))).to.deep.equal([]);
+  });
+
+  it('contains every file that the manual links to', () => {
+    expect(linked.filter((path) => !files.includes(path))).to.deep.equal([]);
   });
 
   it('keeps the systemd units, the MIB and the dashboard at their released paths too', () => {

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import { embeddedConfig } from '../../core/daemon/embedded/config.js';
+import { RejectedPackets } from '../../core/daemon/encryption/rejected-packets.js';
 import { decodeReport, encodedReport } from '../../core/daemon/node-report.js';
 import { readKeys } from '../../core/daemon/node-transport.js';
 import { examine } from '../../core/doctor/index.js';
@@ -72,6 +73,9 @@ describe('chorale doctor', () => {
       'settings.nodelist\\.node(7)\\.name': 'seven',
     });
     expect([decodeReport(line, other.keys), decodeReport(line, clear.keys)]).to.deep.equal(['other key', 'other key']);
+    const cleartext = await encodedReport(clear.config, clear.keys);
+    expect(decodeReport(cleartext, own.keys)).to.equal('cleartext');
+    expect(decodeReport(cleartext, clear.keys)).to.include({ nodeId: 7 });
     for (const text of [
       '',
       'bye',
@@ -81,6 +85,16 @@ describe('chorale doctor', () => {
     ]) {
       expect(decodeReport(text, own.keys), text).to.equal(undefined);
     }
+  });
+
+  it("blames a former member's key only for packets after its departure", () => {
+    const rejected = new RejectedPackets({ now: () => 0, cipher: () => 'aes256', log: silentLogger });
+    const packet = { address: '10.0.0.3', port: 5405, packets: 1, undecryptable: Buffer.alloc(1) };
+    rejected.add(packet);
+    rejected.memberLeft([packet.address]);
+    expect(rejected.view.undecryptable).to.have.length(0);
+    rejected.add(packet);
+    expect(rejected.view.undecryptable).to.have.length(1);
   });
 
   it('says what it could not check without a configuration', async () => {

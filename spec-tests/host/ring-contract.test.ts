@@ -1,11 +1,11 @@
 import { silentLogger } from '../../core/base/logger.js';
-import { Conditions, partition } from '../../core/sim/conditions.js';
-import { VirtualNetwork } from '../../core/sim/network.js';
+import { FaultyConditions, partition } from '../sim/harness/faulty-conditions.js';
+import { FaultyNetwork } from '../sim/harness/faulty-network.js';
 import { Random } from '../../core/sim/random.js';
 import { Scheduler } from '../../core/sim/scheduler.js';
 import { SimFrameMemory } from '../../core/sim/sim-frame-memory.js';
 import { VirtualClock } from '../../core/sim/virtual-clock.js';
-import { VirtualTransport } from '../../core/sim/virtual-transport.js';
+import { FaultyTransport } from '../sim/harness/faulty-transport.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { SingleRing } from '../../core/totem/srp/single-ring.js';
 import { Totem } from '../../core/totem/totem.js';
@@ -16,16 +16,16 @@ import type { RingFixture } from './ring-contract.js';
 function simulatedTotem(): RingFixture {
   const scheduler = new Scheduler();
   const random = new Random(1);
-  const conditions = new Conditions(NODE_IDS.length, random.split('conditions'));
+  const conditions = new FaultyConditions(NODE_IDS.length, random.split('conditions'));
   const times = { latencyMs: 0.2, jitterMs: 0.02, selfLatencyMs: 0.05, wakeMs: 0 };
   const traits = { style: 'udpu', ...times, batchMost: 64, queueFrames: 4096 } as const;
   const observer = { sent: () => undefined, arrived: () => undefined, lost: () => undefined };
-  const network = new VirtualNetwork(scheduler, traits, conditions, random.split('network'), NODE_IDS.length, observer);
+  const network = new FaultyNetwork(scheduler, traits, conditions, random.split('network'), observer);
   const positions = new Map(NODE_IDS.map((nodeId, position) => [nodeId, position]));
   const nodes = NODE_IDS.map((nodeId, position) => {
     const clock = new VirtualClock(scheduler, 1);
     const frames = SimFrameMemory.take(2048, 1024, 4);
-    const transport = new VirtualTransport(frames, network, position, positions, (callback) => callback());
+    const transport = new FaultyTransport(frames, network, position, positions, (callback) => callback());
     const srp = new SingleRing({
       nodeId,
       transport,

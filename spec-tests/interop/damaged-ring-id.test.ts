@@ -21,8 +21,13 @@ describe('a damaged ring id file', function () {
     const seqOf = (ringId: string): number => parseInt(ringId.split('.')[1]!, 16);
     expect(seqOf(ring)).to.be.greaterThan(1000);
     const next = await three!.kill().then(() => two!.on([1, 2]));
-    expect(seqOf(next)).to.equal(seqOf(ring) + 4);
+    // A slow disk is the only reason for a second random sequence.
+    const slowDisk = new RegExp(`random ring sequence ${seqOf(next)},.* the state directory in time`);
+    if (seqOf(next) !== seqOf(ring) + 4) await one!.output.find(slowDisk, 0, one!.name);
     three!.start();
-    expect(seqOf(await lab.oneRing())).to.be.greaterThan(seqOf(next));
+    const whole = seqOf(await lab.oneRing());
+    expect(whole).to.be.greaterThan(seqOf(next));
+    await one!.kill();
+    expect(seqOf(await two!.on([2, 3])), 'the sequence that Corosync chooses').to.be.greaterThan(whole);
   });
 });

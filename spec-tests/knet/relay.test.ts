@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
-import { Conditions } from '../../core/sim/conditions.js';
-import type { NetworkFault } from '../../core/sim/conditions.js';
-import { VirtualNetwork } from '../../core/sim/network.js';
+import { FaultyConditions } from '../sim/harness/faulty-conditions.js';
+import type { NetworkFault } from '../sim/harness/faulty-conditions.js';
+import { FaultyNetwork } from '../sim/harness/faulty-network.js';
 import { Random } from '../../core/sim/random.js';
 import { Scheduler } from '../../core/sim/scheduler.js';
 import { SimFrameMemory } from '../../core/sim/sim-frame-memory.js';
@@ -30,7 +30,7 @@ class Transports {
   obstacle: string | undefined;
   private readonly nodeIds: number[];
   private readonly scheduler = new Scheduler();
-  private readonly network: VirtualNetwork;
+  private readonly network: FaultyNetwork;
   private receivers: number[] = [];
 
   constructor(
@@ -39,7 +39,7 @@ class Transports {
   ) {
     const random = new Random(1, 'relay');
     this.members = this.nodeIds = Array.from({ length: count }, (_, i) => i + 1);
-    this.network = new VirtualNetwork(this.scheduler, LAN, new Conditions(count, random), random, count, {
+    this.network = new FaultyNetwork(this.scheduler, LAN, new FaultyConditions(count, random), random, {
       sent: ({ bytes }, to) => void (bytes[1]! & TARGETED && this.targeted.add(to + 1)),
     });
     for (const nodeId of this.nodeIds) this.start(nodeId);

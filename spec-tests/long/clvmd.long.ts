@@ -6,7 +6,8 @@ import { Machines, terminate } from './storage/machines.js';
 
 /** The folder with `lvm` and `clvmd` of LVM2 2.02, which no current distribution ships. */
 const OLD_LVM = process.env['CLVMD_SBIN'];
-const OLD = `PATH='${OLD_LVM}':$PATH`;
+/** clvmd finds the active volumes with LVM_BINARY, which defaults to the system's `lvm`. */
+const OLD = `PATH='${OLD_LVM}':$PATH LVM_BINARY='${OLD_LVM}/lvm'`;
 
 const BOTH = [1, 2];
 const node = (id: number): string => `<clusternode name="n${id}" nodeid="${id}" votes="${id === 1 ? 2 : 1}">

@@ -1,7 +1,8 @@
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { execFileSync } from '../support/commands.js';
@@ -25,7 +26,8 @@ export function blocksOf(page: string, heading: string): string[] {
 
 /** Hosts with a Debian of their own and its systemd, where the commands of a page run as they are written. */
 export class DebianHosts {
-  private readonly files = mkdtempSync(join(tmpdir(), 'chorale-debian-'));
+  /** The folder that the hosts have, read-only, as /mnt. */
+  readonly files = mkdtempSync(join(tmpdir(), 'chorale-debian-'));
   private readonly env: NodeJS.ProcessEnv;
 
   /** `root` is the folder with their system; / is a copy of this machine's. `buildEnv` has variables for the package's build. */
@@ -38,15 +40,15 @@ export class DebianHosts {
     this.env = { ...process.env, DEBIAN_LAB_FILES: this.files, DPKG_DEB_COMPRESSOR_TYPE: 'none', ...buildEnv };
   }
 
-  /** Builds the Debian package from what `npm run build` has made, and boots all hosts; the package is in their /mnt. */
-  async start(): Promise<void> {
+  /** Builds the Debian package from what `npm run build` has made, and boots the hosts; the package is in their /mnt. */
+  async start(booted = this.hosts): Promise<void> {
     const inFolder = { cwd: this.files, env: this.env };
     const pack = ['pack', '--ignore-scripts', '--silent', '--pack-destination', this.files];
     await run('npm', pack, { cwd: CHECKOUT });
     const [tarball] = readdirSync(this.files);
     await run(join(CHECKOUT, 'packaging/debian/build'), [tarball!], inFolder);
     execFileSync(join(CHECKOUT, 'spec-tests/lab/netlab'), ['up', `${this.hosts.length}`, '1500', '2']);
-    await this.boot(...this.hosts);
+    await this.boot(...booted);
   }
 
   get packageFile(): string {
@@ -97,6 +99,12 @@ export class DebianHosts {
       };
       throw new Error(`n${host}# ${line}\n${stdout}${stderr}(ended with ${signal ?? code})`, { cause: error });
     }
+  }
+
+  /** Starts a line of a shell, which ends with the host at the latest, and returns its output. */
+  spawn(host: number, line: string): Readable {
+    const words = ['exec', `${host}`, line];
+    return spawn(join(CHECKOUT, 'spec-tests/lab/debian'), words, { stdio: ['ignore', 'pipe', 'ignore'] }).stdout;
   }
 
   /** Runs the lines of a page's block, and waits for what the page says that they show. */

@@ -1,5 +1,6 @@
 // @minutes 24
 // @parts 3
+// @needs sbd
 import { fileURLToPath } from 'node:url';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
@@ -119,9 +120,9 @@ describe('failure detection on laboratory hosts', function () {
     each(MODES, 'a stateful firewall gives no two quorate sides', async (mode) => {
       const cluster = await startIn(mode, { transport: 'udpu' });
       const from = Date.now();
+      const sender = await cluster.daemon(1).client('traffic', 'corosync');
       // Lease requests open the firewall for the ring's port, so the node may stay, if messages reach it.
       if (mode.leases) {
-        const sender = await cluster.daemon(1).client('traffic', 'corosync');
         const receiver = await cluster.daemon(3).client('traffic', 'corosync');
         cluster.lab.firewall(3, ...STATEFUL);
         sender.send(100, 10);
@@ -133,7 +134,10 @@ describe('failure detection on laboratory hosts', function () {
         cluster.lab.heal();
         await cluster.settled();
       }
-      await firewallOff(cluster, 3, mode.leases ? STATEFUL_WITHOUT_UDP : STATEFUL);
+      const excluded = firewallOff(cluster, 3, mode.leases ? STATEFUL_WITHOUT_UDP : STATEFUL);
+      // A node's unicasts can open the firewall for the token, which is all that an idle ring needs.
+      sender.send(100, 10);
+      await excluded;
       expect(cluster.overlapMs(from), 'ms with two quorate sides').to.be.at.most(mode.leases ? 0 : TOKEN_HOLD_MS);
     });
 
@@ -403,9 +407,10 @@ describe('failure detection on laboratory hosts', function () {
             await unnoticed(cluster, 'an idle ring', () => sleep(2000));
             // Among themselves, nodes of 4eb924b exclude a silent host after 0.35 s.
             const hasFastFailover = name === '4eb924b';
+            const hasLeases = leases && name === '9951e65b';
             const outages = [
               [1, leases ? WITHIN_LEASE_MS : 1500],
-              ...(hasFastFailover && count === 2 ? [] : [[3, 1500]]),
+              ...(hasFastFailover && count === 2 ? [] : [[3, hasLeases ? WITHIN_LEASE_MS : 1500]]),
             ];
             for (const [host, ms] of outages as [number, number][]) {
               const from = await cluster.lab.block([host], ms);

@@ -78,6 +78,14 @@ describe('the checks of the fault runs', () => {
       expect(oneOrder(history([saw('a', 'a1 b1 a2 b3 -b a3'), saw('b', 'a1 b1 b2 a2 b3 -a')]))).to.have.length(2);
     });
 
+    it('may end differently for a ring node and a satellite, if the satellite sees that node leave', () => {
+      const check = (leaver: string): string[] =>
+        oneOrder(history([saw('a', 'a1 a2 a3 -b'), saw('1004/1', `a1 b1 a2 a3 -${leaver}`)]));
+      expect(check('a')).to.deep.equal([]);
+      expect(check('c')).to.have.length(1);
+      expect(check('b')).to.have.length(1);
+    });
+
     it("may have a place on each side of a partition, if they are a satellite's", () => {
       const program = (stay: string, members: string[], ...senders: string[]): Entry[] => [
         { is: 'changed', at: 0, stay, members, joined: [], left: [] },

@@ -12,7 +12,7 @@ const RECOVERY_SEEDS = 100;
 const OVERLOADS: readonly Overload[] = [
   { sites: 3, megabits: 2, queueMs: 200, cutOff: 5 },
   { sites: 3, megabits: 2, queueMs: 50, oneWayMs: 0.5 },
-  { sites: 5, megabits: 2, queueMs: 5 },
+  { sites: 5, megabits: 2, queueMs: 20, seconds: 15 },
   { sites: 5, megabits: 2, queueMs: 1000 },
   { sites: 3, megabits: 5, queueMs: 50, bytes: 100 },
   { sites: 3, megabits: 5, queueMs: 50, bytes: 100_000 },
@@ -44,6 +44,12 @@ describe('simulated sites with overloaded lines', function () {
       expect(violationsOf(result)).to.deep.equal([]);
     });
   }
+
+  it('lose only throughput if the queue of a line holds a single packet', () => {
+    // Four senders collide in that queue at any rate, and the order advances in bursts that are seconds apart.
+    const result = runOverload({ sites: 5, megabits: 2, queueMs: 5, seconds: 30 });
+    expect(violationsOf(result, { minShare: 0.4, maxDropped: 0.25 })).to.deep.equal([]);
+  });
 
   it("keep extended virtual synchrony with the backbone's shared recovery", async () => {
     for (const seed of seeds(RECOVERY_SEEDS)) {

@@ -15,6 +15,8 @@ describe('four simulated sites 50 ms apart', function () {
     for (const seed of SEEDS)
       it(`keep their membership and carry 2,000 messages of 1 kB a second for ${MINUTES} minutes, with ${name} and seed ${seed}`, () => {
         const wan = fourSites(seed, 2, lose);
+        // The send windows begin with a slow start, in which an early loss holds the senders back.
+        expect(wan.run(2, RATE), 'messages refused in the slow start').to.be.below(RATE / 2);
         let refused = 0;
         for (let minute = 1; minute <= MINUTES; minute++) {
           refused += wan.run(60, RATE);

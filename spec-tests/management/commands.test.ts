@@ -1,4 +1,5 @@
 // @slow
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import {
   appendFileSync,
@@ -203,11 +204,63 @@ describe('management: init, join, node and config push on real daemons', () => {
     expect(await failureOf(push(2, before[1]!))).to.include('has moved on');
   });
 
+  it('shows a dry run, and rolls back an edit that was made in place', async () => {
+    const before = textOf(2);
+    const { stdout } = await chorale(2, 'config', 'rollback', '--dry-run');
+    expect(stdout).to.include('totem.token: 21000 -> 20000 (at once)').and.include('would be accepted');
+    expect(textOf(2)).to.equal(before);
+    expect((await chorale(2, 'config', 'rollback')).code).to.equal(0);
+    for (const id of [1, 2, 3]) expect(textOf(id)).to.include('token: 20000');
+  });
+
+  it('refuses a file that separates nodes or has an unknown directive', async () => {
+    const before = textOf(1);
+    for (const [from, to, reason] of [
+      [/ token:/, ' tokne:', 'did you mean "totem.token"'],
+      [/mcastport: \d+/, 'mcastport: 7', 'mcastport changes'],
+      [/cluster_name: shop/, 'cluster_name: other', 'cluster_name changes'],
+      [/ring0_addr/g, 'ring1_addr', 'no working link to n2'],
+      [/ring0_addr: 127.0.36.(\d)/g, '$&\nring1_addr: 192.0.2.20$1', 'n3: the host does not have its ring1_addr'],
+    ] as const) {
+      const text = Buffer.from(before.replace(from, to)).toString('base64');
+      const { refusal } = await control(1, (client) => client.manage({ kind: 'check', text, allowDown: false }));
+      expect(refusal).to.include(reason).and.include('--force');
+    }
+    expect(textOf(1)).to.equal(before);
+  });
+
+  it('returns to the previous file if one node cannot run the new one, and keeps the edit', async () => {
+    const before = [1, 2, 3].map(textOf);
+    const taken = await freePort([11, 12, 13].map(addressOf));
+    const socket = createSocket('udp4').bind(taken, addressOf(13));
+    await once(socket, 'listening');
+    const edited = textOf(1)
+      .replace(/ring0_addr: 127.0.36.(\d)/g, '$&\nring1_addr: 127.0.36.1$1')
+      .replace('totem {', `$&\ninterface {\nlinknumber: 1\nmcastport: ${taken}\n}`);
+    writeFileSync(fileOf(1), edited);
+    const { code, stderr } = await chorale(1, 'config', 'push').finally(() => socket.close());
+    expect(code, stderr).to.equal(5);
+    expect([1, 2, 3].map(textOf)).to.deep.equal(before);
+    expect(readFileSync(`${fileOf(1)}.edited`, 'utf8')).to.equal(edited);
+    expect((await control(2, (client) => client.overview())).links).to.have.length(1);
+  });
+
+  it('applies a setting to a single node, which warns of the pending restart until a rollback', async () => {
+    const pending = () =>
+      Promise.all([1, 3].map(async (id) => (await control(id, (client) => client.overview())).pendingRestart));
+    await push(1, textOf(1).replace('name: n3', '$&\nsystem.busy_poll: 7'));
+    expect(await pending()).to.deep.equal([undefined, 'system.busy_poll']);
+    await control(1, (client) => client.manage({ kind: 'rollback', allowDown: false }));
+    expect(await pending()).to.deep.equal([undefined, undefined]);
+  });
+
   it('updates a node that was down during a push', async () => {
     const pid = pidOf(3);
     await control(3, (client) => client.leave());
     await eventually('the end', () => !processesWith(fileOf(3)).includes(pid));
     await eventually('the ring', async () => (await control(1, (client) => client.status())).members.length === 2);
+    const otherCipher = textOf(1).replace('secauth: on', 'crypto_cipher: aes256-gcm');
+    expect(await failureOf(push(1, otherCipher, true))).to.include('with its old cipher');
     await push(1, `${textOf(1)}# while down\n`, true);
     expect((await run(CHORALED, ['-c', fileOf(3)], env())).code).to.equal(0);
     await eventually('the update', () => textOf(3).includes('# while down'));
@@ -224,7 +277,7 @@ describe('management: init, join, node and config push on real daemons', () => {
     await eventually('the wait', () => stderr.includes('Waiting for the other nodes'));
     process.kill(killed, 'SIGKILL');
     process.kill(stopped, 'SIGCONT');
-    expect((await closed)[0]).to.equal(1);
+    expect((await closed)[0]).to.equal(6);
     await eventually('the end', () => !processesWith(fileOf(3)).includes(killed));
     expect((await run(CHORALED, ['-c', fileOf(3)], env())).code).to.equal(0);
     await eventually(
@@ -259,7 +312,7 @@ describe('management: init, join, node and config push on real daemons', () => {
     const { code, stdout, stderr } = await run(CHORALE, ['replay', '--verify', recording]);
     expect(code, stderr).to.equal(0);
     // The recording stops early if the disk is too slow for it.
-    expect(stdout).to.include('n2 is joining');
+    expect(stdout).to.include('n2 is joining').and.not.include('reentered');
   });
 
   function expectNoSecrets(bytes: Buffer): void {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { ConfigText } from '../../core/config/config-text.js';
-import { useHostSettings } from '../../core/config/managed.js';
+import { dropUnusableListeners, keepOwnSettings, useHostSettings } from '../../core/config/managed.js';
 
 const FILE = `# Our cluster { really }
 totem {
@@ -78,5 +78,28 @@ describe('management: editing corosync.conf', () => {
 
   it('refuses a file with wrong syntax, and names the line', () => {
     expect(() => edited('totem {\n  token 1\n}\n', () => undefined)).to.throw(/corosync.conf:2: .*write "token: 1"/);
+  });
+});
+
+describe('management: the listeners of a node', () => {
+  const fileWith = (http: string) => new ConfigText(Buffer.from(`system {\nhttp: ${http}\n}\n`), 'file');
+
+  for (const [pushed, own, result] of [
+    ['203.0.113.1:9165', '203.0.113.2:9165', '203.0.113.2:9165'],
+    ['[2001:db8::1]:9165', undefined, undefined],
+    ['no', '203.0.113.2:9165', '203.0.113.2:9165'],
+    ['[::]:9165', '127.0.0.1:9165', '[::]:9165'],
+  ] as const) {
+    it(`are ${result} after a push of ${pushed} over ${own}`, () => {
+      const text = fileWith(pushed);
+      keepOwnSettings(text, (path) => (path === 'system.http' ? own : undefined));
+      expect(text.get('system.http')).to.equal(result);
+    });
+  }
+
+  it('are omitted if a joining host lacks their address or a file', () => {
+    const texts = ['203.0.113.1:9165', '0.0.0.0:9165\nhttp_token_file: /no/such/file', '127.0.0.1:9165'].map(fileWith);
+    texts.forEach(dropUnusableListeners);
+    expect(texts.map((text) => text.get('system.http'))).to.deep.equal([undefined, undefined, '127.0.0.1:9165']);
   });
 });

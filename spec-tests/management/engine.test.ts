@@ -120,7 +120,7 @@ describe('management: changes of a simulated cluster', () => {
       send(step, fields);
     };
     const outcome = cluster.push(1, 'a', true);
-    await cluster.sim.until(() => labelsAt(1) === 'a', 'the commit');
+    await cluster.sim.until(() => cluster.host(1).daemon!.inUse.version === 2, 'the commit');
     cluster.start(3);
     await cluster.sim.formed(1, 2, 3);
     cluster.host(2).trouble = undefined;
@@ -142,10 +142,65 @@ describe('management: changes of a simulated cluster', () => {
     coordinator.send = send;
     await cluster.sim.run(10_000);
     expect([labelsAt(1), labelsAt(2)]).to.deep.equal(['', '']);
-    expect(result).to.match(/^unconfirmed: .*version 2[^]*repeat the command/);
+    expect(result).to.match(/^refused: n3 is down/);
     expect(result).not.to.include('was committed');
     cluster.start();
     await cluster.sim.formed(1, 2, 3);
+    expect(await resultOf(cluster.push(1, 'a'))).to.equal('applied');
+  });
+
+  for (const [network, what] of [
+    [-1, 'all nodes'],
+    [-3, 'one node'],
+  ] as const) {
+    it(`returns from a file that separates ${what}, also across a crash`, async () => {
+      await formed(3);
+      const outcome = cluster.push(1, 'a', false, { network });
+      await cluster.sim.run(1000);
+      cluster.crash(2);
+      cluster.start();
+      expect(await resultOf(outcome)).to.match(/^reverted: no quorate ring/);
+      expect(cluster.installed).to.deep.equal([]);
+      expect(await resultOf(cluster.push(3, 'b'))).to.equal('applied');
+    });
+  }
+
+  it('returns to the previous votes if one node cannot reload', async () => {
+    await formed(3);
+    cluster.host(2).trouble = 'reload';
+    const nodes = [1, 2, 3, 4].map(activeNode);
+    expect(await resultOf(cluster.push(1, 'a', false, { nodes }))).to.equal('reverted: n2: the port is in use');
+    await down(3);
+    expect([cluster.installed, cluster.isQuorate(1)]).to.deep.equal([[], true]);
+  });
+
+  for (const size of [2, 3, 4]) {
+    it(`reunites ${size} nodes after a power failure that left one on another network`, async () => {
+      await formed(size);
+      void cluster.push(1, 'a', false, { network: 1 });
+      while (cluster.installed.length === 0) await cluster.sim.run(0.1);
+      for (const nodeId of cluster.running) cluster.crash(nodeId);
+      expect(cluster.installed).to.have.length(1);
+      cluster.start();
+      const isDone = (nodeId: number) => labelsAt(nodeId) === 'a' && cluster.host(nodeId).alternates!.length === 0;
+      await cluster.sim.until(() => cluster.running.every(isDone), 'one file', 60_000);
+      await cluster.sim.formed(...cluster.running);
+    });
+  }
+
+  it('applies a push whose ring ends when the first node has the commit', async () => {
+    await formed(4);
+    const outcome = cluster.push(1, 'a');
+    const isOnTrial = (nodeId: number) =>
+      (cluster.sim.node(nodeId).host.service('management')!.engine as { trial?: unknown }).trial !== undefined;
+    while (!cluster.running.some(isOnTrial)) await cluster.sim.run(0.02);
+    expect(cluster.running.every(isOnTrial)).to.equal(false);
+    for (const nodeId of cluster.running) cluster.sim.node(nodeId).reform();
+    expect(await resultOf(outcome)).to.equal('applied');
+  });
+
+  it('pushes without a trial while a member has none', async () => {
+    await formed(3, () => Object.assign(cluster.host(3), { lacksTrials: true, trouble: 'reload' }));
     expect(await resultOf(cluster.push(1, 'a'))).to.equal('applied');
   });
 

@@ -16,6 +16,7 @@ import { QUICK_RING } from '../sim/mutations/cluster-run.js';
 import { FakeClock } from '../support/fake-clock.js';
 
 export const HOSTS = [1, 2, 3, 4, 5, 6];
+export const TRIAL_MS = 4000;
 const RELOADING = 'config.totemconfig_reload_in_progress';
 
 /** A configuration file: the nodelist, and a label for each edit that was pushed. */
@@ -23,6 +24,8 @@ export interface File {
   readonly version: number;
   readonly nodes: readonly ListedNode[];
   readonly labels: readonly string[];
+  /** Nodes reach each other only on the same network. A negative one is blocked for the nodes from that id on. */
+  readonly network?: number;
 }
 
 export const activeNode = (nodeId: number): ListedNode => ({
@@ -35,8 +38,11 @@ export const activeNode = (nodeId: number): ListedNode => ({
 export interface Host {
   file: File | undefined;
   readonly prepared: Map<number, File>;
+  alternates?: readonly File[];
+  /** The daemon has the service of a release without trials. */
+  lacksTrials?: boolean;
   /** The step at which the disk fails. */
-  trouble?: 'prepare' | 'install' | 'hangs' | undefined;
+  trouble?: 'prepare' | 'reload' | 'install' | 'hangs' | undefined;
   /** The daemon lacks the service. */
   program?: 'corosync' | 'released';
   isInUse?: boolean;
@@ -122,10 +128,12 @@ export class ManagedCluster {
 
   applyNodelists(): void {
     const { conditions } = this.sim as unknown as { conditions: Conditions };
-    const lists = (a: number, b: number) =>
-      this.host(a).daemon?.running.nodes.some(({ nodeId }) => nodeId === b) ?? true;
+    const lists = (a: number, b: number) => this.host(a).daemon?.inUse.nodes.some(({ nodeId }) => nodeId === b) ?? true;
+    const networkOf = (node: number) => this.host(node).daemon?.inUse.network ?? 0;
+    const reaches = (a: number, b: number) =>
+      lists(a, b) && networkOf(a) === networkOf(b) && (networkOf(a) >= 0 || a < -networkOf(a));
     const pairs = HOSTS.flatMap((a) => HOSTS.map((b): [number, number] => [a, b]));
-    const links = pairs.filter(([a, b]) => a !== b && !(lists(a, b) && lists(b, a)));
+    const links = pairs.filter(([a, b]) => a !== b && !(reaches(a, b) && reaches(b, a)));
     if (this.cut !== undefined) conditions.end(this.cut);
     this.cut = { kind: 'cut', links: links.map(([a, b]) => [a - 1, b - 1]) };
     conditions.begin(this.cut);
@@ -140,12 +148,17 @@ class Daemon implements ManagedConfig {
   private listener!: (event: ConfigEvent) => void;
   private timer!: Timer;
   private requests = 0;
+  private onTrial: File | undefined;
 
   constructor(
     private readonly cluster: ManagedCluster,
     private readonly nodeId: number,
     public running: File,
   ) {}
+
+  get inUse(): File {
+    return this.onTrial ?? this.running;
+  }
 
   private get host(): Host {
     return this.cluster.host(this.nodeId);
@@ -212,12 +225,38 @@ class Daemon implements ManagedConfig {
       for (const old of host.prepared.keys()) if (old <= version) host.prepared.delete(old);
       this.steps.unshift(() => {
         this.running = file;
-        this.publish();
-        cluster.applyNodelists();
+        this.reload(undefined);
         this.announce(0);
         done(undefined);
       });
     });
+
+  tryOut: ManagedConfig['tryOut'] = (version, done) =>
+    this.later(() => {
+      const { trouble, prepared, alternates } = this.host;
+      if (trouble === 'reload') return done('the port is in use');
+      this.reload(alternates?.find((file) => file.version === version) ?? prepared.get(version));
+      done(undefined);
+    });
+
+  revert(done: () => void): void {
+    this.later(() => {
+      this.reload(undefined);
+      done();
+    });
+  }
+
+  keepAlternate: ManagedConfig['keepAlternate'] = (version, done) =>
+    this.later(() => {
+      const file = this.host.prepared.get(version)!;
+      if (file.network !== this.running.network) this.host.alternates = [this.running, file];
+      this.announce(0);
+      done(undefined);
+    });
+
+  forgetAlternate(): void {
+    this.later(() => (this.host.alternates = []));
+  }
 
   discard(version: number): void {
     this.later(() => this.host.prepared.delete(version));
@@ -251,14 +290,28 @@ class Daemon implements ManagedConfig {
   }
 
   private announce(promised: number): void {
-    this.listener({ kind: 'running', summary: summaryOf(this.running), promised });
+    const { alternates = [], lacksTrials } = this.host;
+    const summary = { ...summaryOf(this.running), ...(!lacksTrials && { trialMs: TRIAL_MS }) };
+    const others = alternates.filter(({ version }) => version !== summary.version);
+    this.listener({
+      kind: 'running',
+      summary,
+      promised,
+      ...(others.length === 1 && { alternate: others[0]!.version }),
+    });
+  }
+
+  private reload(onTrial: File | undefined): void {
+    this.onTrial = onTrial;
+    this.publish();
+    this.cluster.applyNodelists();
   }
 
   private publish(): void {
     const { map } = this;
     map.setNumber(RELOADING, ValueType.U8, 1);
     for (const key of [...map.keys('nodelist.node.')]) map.delete(key);
-    for (const { nodeId, votes } of this.running.nodes) {
+    for (const { nodeId, votes } of this.inUse.nodes) {
       map.setNumber(`nodelist.node.${nodeId}.nodeid`, ValueType.U32, nodeId);
       map.setNumber(`nodelist.node.${nodeId}.quorum_votes`, ValueType.U32, votes);
     }

@@ -1,10 +1,14 @@
 // @slow
 import { createCipheriv, createDecipheriv, createHmac } from 'node:crypto';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import fc from 'fast-check';
+import { freePort } from '../../core/platform/free-port.js';
 import { loadNative } from '../../core/platform/native.js';
 import type { NativeCryptor } from '../../core/platform/native.js';
+import { eventually } from '../support/wait.js';
 
 const CIPHERS = ['aes256-gcm', 'chacha20-poly1305'] as const;
 const KEY = new Uint8Array(128).fill(5);
@@ -16,8 +20,8 @@ class Life {
   readonly cryptor: NativeCryptor = new (loadNative().Cryptor)();
   readonly got: string[] = [];
 
-  constructor(cipher: string, key = KEY) {
-    this.cryptor.set(0, { cipher, hash: 'none', key });
+  constructor(cipher: string, key = KEY, limit: { sessionBytes?: number } = {}) {
+    this.cryptor.set(0, { cipher, hash: 'none', key, ...limit });
     this.cryptor.sendWith(0);
     this.cryptor.acceptClear(false);
   }
@@ -173,6 +177,51 @@ for (const cipher of CIPHERS) {
       a.cryptor.setMaxGap(10);
       await sleep(30);
       expect(sessionOf(a.say('third'))).to.not.deep.equal(session);
+    });
+
+    it('change their session within its byte limit, and none is lost or taken twice', () => {
+      const [a, b, late] = [new Life(cipher, KEY, { sessionBytes: 1000 }), new Life(cipher), new Life(cipher)];
+      b.hear(a.say('proof'), a);
+      const packets = Array.from({ length: 300 }, (_, i) => a.say(`${i}`));
+      const bytes = new Map<string, number>();
+      for (const packet of packets) {
+        const session = sessionOf(packet).toString('hex');
+        bytes.set(session, (bytes.get(session) ?? 0) + packet.length);
+      }
+      expect(Math.max(...bytes.values())).to.be.at.most(1000);
+      const order = packets.map((_, i) => i ^ 3);
+      for (const i of [...order, ...order]) for (const receiver of [b, late]) receiver.hear(packets[i]!, a);
+      expect([b.got, late.got, a.cryptor.takeRenewals()]).to.deep.equal([order.map(String), [], 0]);
+    });
+
+    it('come in a next session that a silent node of 9951e65b could verify beforehand', async () => {
+      const [a, b] = [new Life(cipher, KEY, { sessionBytes: 100_000 }), new Life(cipher)];
+      const port = await freePort(['127.0.0.1', '127.0.0.2']);
+      const { Arena, UdpEndpoints } = loadNative();
+      const endpoints = new UdpEndpoints(new Arena(2048, 256, 64), () => undefined);
+      const [silent, talking] = [createSocket('udp4').bind(port, '127.0.0.2'), createSocket('udp4')];
+      try {
+        await once(silent, 'listening');
+        endpoints.bind({ address: '127.0.0.1', port, role: 'data' });
+        endpoints.setDestinations([{ address: '127.0.0.2', port, inAll: true }]);
+        endpoints.setSources(['127.0.0.2'], false);
+        endpoints.setCryptor(a.cryptor);
+        endpoints.start();
+        const first = sessionOf(a.say('x'.repeat(50_000)));
+        talking.send(b.say('anything'), port, '127.0.0.1');
+        const [probe] = (await once(silent, 'message')) as [Buffer];
+        // That release challenges data of an unknown session, and delivers no counter below the response's.
+        expect([probe.readBigUInt64BE(8), decrypt(cipher, probe).length]).to.deep.equal([0n, 1]);
+        const next = sessionOf(probe);
+        expect(next).to.not.deep.equal(first);
+        const challenge = Buffer.concat([next, Buffer.from('salt1234')]);
+        let response!: Uint8Array;
+        a.cryptor.decrypt(encrypt(cipher, Buffer.from('9951e65b'), 1, 1, challenge), (bytes) => (response = bytes));
+        expect([sessionOf(response), `${decrypt(cipher, response)}`]).to.deep.equal([next, '9951e65bsalt1234']);
+        await eventually('the next session', () => sessionOf(a.say('x')).equals(next));
+      } finally {
+        for (const socket of [endpoints, silent, talking]) socket.close();
+      }
     });
 
     it('that were changed, cut, or sealed with another key are nobody’s', () => {

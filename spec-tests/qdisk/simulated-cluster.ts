@@ -230,7 +230,7 @@ export class DiskNode {
       members: () => this.members,
       kill: killed,
       reportHung: () => {
-        for (const id of this.members) if (id !== this.id) cluster.node(id).keeper?.peerHung(this.id);
+        for (const id of this.members) if (id !== this.id) cluster.node(id).keeper?.member.giveTime(this.id);
       },
     });
     return { clock, cman, path: new DiskPath(cluster.disk, this.id, onNode) };

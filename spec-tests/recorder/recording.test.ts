@@ -7,7 +7,7 @@ import { requestMessage } from '../../core/protocol/client-message.js';
 import { silentLogger } from '../../core/base/logger.js';
 import { BlockFile } from '../../core/recorder/block-file.js';
 import { BLOCK_HEADER_BYTES, DATA_BLOCK, MAGIC, Tag } from '../../core/recorder/format.js';
-import { isInput, parseRecording, readRecording, RecordingError } from '../../core/recorder/recording.js';
+import { checkRecording, isInput, readRecording, RecordingError } from '../../core/recorder/recording.js';
 import type { Recording } from '../../core/recorder/recording.js';
 import { Replay } from '../../core/recorder/replay.js';
 import type { ReplayOutcome } from '../../core/recorder/replay.js';
@@ -261,4 +261,9 @@ function seal(file: Uint8Array): void {
     view.setUint32(at + 12, crc32(file.subarray(start, start + size)), true);
     at = start + size;
   }
+}
+
+function parseRecording(bytes: Uint8Array, name: string): ReturnType<typeof checkRecording> {
+  const chunk = (position: number, length: number): Uint8Array => bytes.subarray(position, position + length);
+  return checkRecording(chunk, () => undefined, name);
 }

@@ -82,10 +82,16 @@ class ShapeReader {
     else if (value && ts.isObjectLiteralExpression(value)) {
       for (const property of value.properties) {
         if (property.name) this.#shape[text(property.name)] ??= '';
-        else if (ts.isSpreadAssignment(property)) this.#made(file, property.expression);
+        else if (ts.isSpreadAssignment(property)) this.#spread(file, property.expression);
       }
     } else if (type) this.#type(file, type);
     else if (value) this.#made(file, value);
+  }
+
+  #spread(file: string, value: ts.Expression): void {
+    const table = ts.isIdentifier(value) ? this.#sources.find(file, value.text) : undefined;
+    if (table) this.#declaration(table.file, table.node);
+    else this.#made(file, value);
   }
 
   /** What a function of the file makes, by the interface that it returns: a codec. */

@@ -13,6 +13,7 @@ import { fullNameOf } from '../../plugins/rgmanager/types.js';
 import type { ManagerRequest, RequestResult, ServiceState, ServiceStatus } from '../../plugins/rgmanager/types.js';
 import { votequorumPlugins } from '../durable/journal-cluster.js';
 import type { QuorumKeys } from '../durable/journal-cluster.js';
+import { FaultyRecords, recordsOf } from '../sim/harness/faulty-records.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
 import { verifiedAgents } from './verified-agents.js';
 
@@ -120,6 +121,7 @@ export class ManagerCluster {
       ],
       capabilities: (nodeId) => this.capabilities(nodeId),
     });
+    for (const id of this.ids) this.cluster.disk(id).records = new FaultyRecords();
   }
 
   /** The starts, stops and migrations, as `start script:web on 1`. */
@@ -138,7 +140,7 @@ export class ManagerCluster {
 
   /** The node's start records. Release 9951e65b leaves none. */
   recordsOf(nodeId: number): Map<string, string> {
-    return this.cluster.disk(nodeId).records.of('rgmanager');
+    return recordsOf(this.cluster.disk(nodeId)).of('rgmanager');
   }
 
   nodesWith(id: string): number[] {
@@ -206,7 +208,7 @@ export class ManagerCluster {
     this.killDaemon(nodeId);
     this.resources.get(nodeId)!.clear();
     this.delegated.delete(nodeId);
-    if (this.options.keepsBootId !== true) this.cluster.disk(nodeId).records.reboot();
+    if (this.options.keepsBootId !== true) recordsOf(this.cluster.disk(nodeId)).reboot();
   }
 
   async shutDown(nodeId: number): Promise<void> {

@@ -5,7 +5,7 @@ import { runManager } from '../sim/mutations/rgmanager-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('rgmanager: whole clusters under faults', () => {
-  for (const seed of seeds(32)) {
+  for (const seed of seeds(32, [24])) {
     it(`hold their properties with seed ${seed}`, async () => {
       expect((await runManager(seed)).violations).to.deep.equal([]);
     });

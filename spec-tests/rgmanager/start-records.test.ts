@@ -1,6 +1,7 @@
 // @slow
 import { expect } from 'chai';
 import type { ClusterElement } from 'chorale/sdk';
+import { recordsOf } from '../sim/harness/faulty-records.js';
 import { element, script, service } from './cluster.js';
 import type { Behaviour, ManagerCluster } from './cluster.js';
 import { on, useClusters } from './scenario.js';
@@ -133,6 +134,16 @@ describe('rgmanager: start records', () => {
       expect(world.status('web')).to.include({ state: 'started', owner: 2 });
     });
 
+    it('gives up a service that its previous daemon has stopped without quorum', async () => {
+      const world = await started([service('web')]);
+      world.canFence = false;
+      world.cluster.partition([1], [2, 3]);
+      await world.cluster.until(() => !world.recordsOf(1).has('service:web'), 'the stop');
+      world.cluster.partition();
+      await restart(world, [1], [EDITED]);
+      await world.reaches('web', 'started', 2);
+    });
+
     it('keeps a service of release 9951e65b that it cannot probe or stop, also if it starts alone', async () => {
       const world = await started([service('web')]);
       world.recordsOf(1).clear();
@@ -180,13 +191,13 @@ describe('rgmanager: start records', () => {
   for (const trouble of ['full', 'hangs', 'unreadable'] as const) {
     it(`make a node ineligible while its disk fails (${trouble})`, async () => {
       const world = await started([service('web')]);
-      world.cluster.disk(2).records.trouble = trouble;
+      recordsOf(world.cluster.disk(2)).trouble = trouble;
       if (trouble === 'unreadable') await restart(world, [2]);
       await world.request('relocate', 'web', 2);
       expect(world.actions).not.to.include('start script:web on 2');
       expect(world.nodesWith(WEB)).to.have.length(1);
       expect(warningsOf(world)).to.contain('n2 cannot run service:web, because the start records cannot be');
-      world.cluster.disk(2).records.trouble = undefined;
+      recordsOf(world.cluster.disk(2)).trouble = undefined;
       await world.cluster.until(() => warningsOf(world) === '', 'the disk');
       expect(await world.request('relocate', 'web', 2)).to.include({ owner: 2 });
     });

@@ -6,7 +6,7 @@ import { VirtualClock } from '../../core/sim/virtual-clock.js';
 describe('satellites: what is sent to groups', () => {
   it('is not taken for sent because something of the life before has come in the order', () => {
     const outgoing = new Outgoing(new VirtualClock(new Scheduler(), 1));
-    outgoing.begin(8);
+    outgoing.run = 8;
     outgoing.send(0, [new Uint8Array(10)], false);
     outgoing.cameBack(7, 45);
     let written = 0;

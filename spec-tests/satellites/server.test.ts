@@ -101,7 +101,7 @@ describe('the server of satellites', () => {
     world.run(1100);
     expect(silent.ended).to.contain('closed');
     expect(logOf(parent)).to.contain('is not a satellite of this cluster: it uses another protocol');
-    expect(parent.server.count).to.equal(0);
+    expect(parent.server.links.size).to.equal(0);
   });
 
   it('changes nothing for a greeting that somebody repeats: he cannot read the answer', () => {
@@ -159,7 +159,7 @@ describe('the server of satellites', () => {
     world.run(100);
     world.satellite(1001, [1]);
     world.run(50);
-    expect(server.count).to.equal(1);
+    expect(server.links.size).to.equal(1);
     expect(idle.filter(({ ended }) => ended !== '')).to.have.length(1);
   });
 
@@ -191,7 +191,7 @@ describe('the server of satellites', () => {
       const { server, reports } = world.parent(1);
       const { keys, satellite } = world.satellite(1001, [1]);
       for (let step = 0; step < 10_000 && satellite.linkStatus.state !== 'live'; step++) world.run(0.01);
-      expect([satellite.linkStatus.state, server.count]).to.deep.equal(['live', 0]);
+      expect([satellite.linkStatus.state, server.links.size]).to.deep.equal(['live', 0]);
       server.setRules({ ...RULES, ...change });
       world.run(1000);
       expect(reports.map(({ kind }) => kind)).to.not.include('attach');

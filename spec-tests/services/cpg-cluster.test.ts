@@ -232,7 +232,7 @@ describe('CPG on several nodes', () => {
         const alive = world.participants.filter(({ gone, left }) => !gone && !left);
         const expected = alive.map(({ client, node, group }) => `${group} ${node.id} ${client.pid}`).sort();
         expect(world.processes(world.cluster.nodes[0]!)).to.deep.equal(expected);
-        for (const node of world.cluster.nodes) expect(world.engine(node).refused).to.equal(0);
+        for (const node of world.cluster.nodes) expect(world.engine(node).refusals.count).to.equal(0);
       }),
       { numRuns: 150 },
     );
@@ -317,7 +317,7 @@ describe('CPG on several nodes', () => {
           if (!gone) expect(own).to.deep.equal(sent);
           messages += own.length;
         }
-        for (const node of world.cluster.nodes) expect(world.engine(node).refused).to.equal(0);
+        for (const node of world.cluster.nodes) expect(world.engine(node).refusals.count).to.equal(0);
       }),
       { numRuns: 100 },
     );

@@ -121,7 +121,7 @@ describe('CPG engine: requests', () => {
       const before = ring.sent.length;
       client.request(multicastRequest(hello));
       expect(ring.sent.length > before).to.equal(mcast);
-      expect(engine.refused).to.equal(mcast ? 0 : 1);
+      expect(engine.refusals.count).to.equal(mcast ? 0 : 1);
     });
   }
 
@@ -204,7 +204,7 @@ describe('CPG engine: requests', () => {
     expect(client.ask(fragmentRequest(1, 2e6, new Uint8Array(1047553)))).to.equal(ERR_INVALID_PARAM);
     expect(ring.sent).to.deep.equal([]);
     expect(client.ask(fragmentRequest(1, 2e6, new Uint8Array(1047552)))).to.equal(OK);
-    expect(engine.refused).to.equal(3);
+    expect(engine.refusals.count).to.equal(3);
   });
 
   it('says TRY_AGAIN to joins, leaves and fragments while the ring is full or services are synchronized', () => {

@@ -122,7 +122,7 @@ describe('CPG lists of messages', () => {
       }
       for (const cut of [4, 5, 12]) client.request(good.subarray(0, good.length - cut));
       expect(node.ring.sent).to.have.length(0);
-      expect(node.engine.refused).to.equal(8);
+      expect(node.engine.refusals.count).to.equal(8);
       client.request(good);
       node.ring.loop(node.engine);
       expect(received(client)).to.deep.equal(['one', 'two', 'three']);

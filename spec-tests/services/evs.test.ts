@@ -172,11 +172,11 @@ describe('EVS', () => {
       new Packet(24 + 51 * 32).u32(16, 51).body,
     ];
     for (const body of bodies) deliver(engine, 0, body, 2);
-    expect(engine.refused).to.equal(bodies.length);
+    expect(engine.refusals.count).to.equal(bodies.length);
     client.request(request(2, 32).u32(24, 9).bytes);
     client.request(request(2, 32).u32(28, 9).bytes);
     client.request(request(0, 24).u32(16, 2).bytes);
-    expect(engine.refused).to.equal(bodies.length + 3);
+    expect(engine.refusals.count).to.equal(bodies.length + 3);
     expect(ring.sent).to.deep.equal([]);
     expect(client.events).to.deep.equal([]);
   });

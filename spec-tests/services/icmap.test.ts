@@ -318,7 +318,7 @@ describe('cmap: the statistics map', () => {
   it('can only be cleared', () => {
     const cleared: string[] = [];
     const map = new StatisticsMap(new FakeClock(), (kind) => cleared.push(kind));
-    map.supplyString('stats.name', () => 'x');
+    map.supplyNumber('stats.name', ValueType.U32, () => 1);
     expect(['stats.name', 'stats.clear.nothing'].map((key) => map.isReadOnly(key))).to.deep.equal([true, false]);
     expect(map.isReadOnly('stats.clear.totem')).to.equal(false);
     expect(map.set('stats.clear.totem')).to.equal(OK);

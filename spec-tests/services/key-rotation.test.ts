@@ -93,7 +93,7 @@ describe('key rotation on a simulated cluster', function () {
   });
 
   it('converges after reloads, restarts and partitions once all files agree and one node reloads', async () => {
-    for (const seed of seeds(160)) {
+    for (const seed of seeds(160, [7327582])) {
       const random = new Random(seed, 'faults');
       await begin([1, 2, 3, 4], seed);
       const some = (): number[] => cluster.nodes.filter(() => random.chance(0.6));

@@ -88,7 +88,8 @@ export class KeyedCluster {
       const heard = [...this.keys].filter(([other]) => other !== nodeId && this.reaches(other, nodeId));
       const onWire = heard.map(([, { sending }]) => sending);
       const file = this.files.get(nodeId)!;
-      if (onWire.includes(file) && !keys.accepted.includes(file)) keys.load(file);
+      const waitsForAnother = new Set([keys.wanted, keys.sending, file]).size === 3;
+      if (onWire.includes(file) && (waitsForAnother || !keys.accepted.includes(file))) keys.load(file);
       const seen = onWire.filter((key) => key !== keys.sending && keys.accepted.includes(key));
       if (seen.length > 0) this.cfg(nodeId).keyRotation.seen(seen);
     }

@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
+import { PloadEngine, START_PHRASE } from '../../core/services/pload/engine.js';
+import { LoadGenerator } from '../support/load-generator.js';
 import type { Multicast } from './stub-ring.js';
 import { StubRing, deliver } from './stub-ring.js';
 import { FakeClock } from '../support/fake-clock.js';
 import { Icmap, ValueType } from '../../core/services/cmap/index.js';
 import { ringMessage } from '../../core/protocol/packet.js';
-import { START_PHRASE } from '../../core/services/pload/final-load.js';
-import { PloadEngine } from '../../core/services/pload/index.js';
 
 const SIZE = 64;
 
@@ -17,18 +17,18 @@ function configuration(members: readonly number[], left: readonly number[]) {
 describe('The load generator', () => {
   let clock: FakeClock;
   let ring: StubRing;
-  let engine: PloadEngine;
+  let engine: LoadGenerator;
 
   beforeEach(() => {
     clock = new FakeClock();
     ring = new StubRing(1);
-    engine = new PloadEngine({ ring, clock, logger: silentLogger });
+    engine = new LoadGenerator({ ring, clock, logger: silentLogger });
   });
 
   /** Messages of a load of `count`, as another node sends them. */
   function loadOf(count: number, size = SIZE): Multicast[] {
     const other = new StubRing(2);
-    new PloadEngine({ ring: other, clock, logger: silentLogger }).startLoad(count, size);
+    new LoadGenerator({ ring: other, clock, logger: silentLogger }).startLoad(count, size);
     return other.sent;
   }
 
@@ -66,7 +66,7 @@ describe('The load generator', () => {
   it('notices a message of a sender that is lost, repeated or out of order', () => {
     const [a, b, c, d] = loadOf(4) as [Multicast, Multicast, Multicast, Multicast];
     const disorderOf = (messages: Multicast[]): number => {
-      const receiver = new PloadEngine({ ring, clock, logger: silentLogger });
+      const receiver = new LoadGenerator({ ring, clock, logger: silentLogger });
       for (const { fn, body } of messages) deliver(receiver, fn, body, 2);
       return receiver.reading.disorder;
     };
@@ -125,8 +125,8 @@ describe("Corosync's load", () => {
     const clock = new FakeClock();
     const map = new Icmap();
     const results: string[] = [];
-    const finalLoad = { map, finished: (result: string) => void results.push(result) };
-    const engine = new PloadEngine({ ring, clock, logger: silentLogger, finalLoad });
+    const finished = (result: string) => void results.push(result);
+    const engine = new PloadEngine({ ring, clock, logger: silentLogger, map, finished });
     engine.start();
     return { ring, clock, map, results, engine };
   }
@@ -161,8 +161,8 @@ describe("Corosync's load", () => {
     const ring = new StubRing(1);
     const map = new Icmap();
     map.setString('pload.start', START_PHRASE);
-    const finalLoad = { map, finished: () => undefined };
-    const engine = new PloadEngine({ ring, clock: new FakeClock(), logger: silentLogger, finalLoad });
+    const finished = () => undefined;
+    const engine = new PloadEngine({ ring, clock: new FakeClock(), logger: silentLogger, map, finished });
     engine.start();
     expect(ring.sent).to.deep.equal([]);
     const start = (messages: number, size: number): void =>
@@ -175,10 +175,24 @@ describe("Corosync's load", () => {
     expect(ring.sent.map(({ body }) => body.length)).to.deep.equal([0, 0, 0, 0, 0]);
   });
 
-  it('is only counted where no daemon can end', () => {
-    const ring = new StubRing(1);
-    const engine = new PloadEngine({ ring, clock: new FakeClock(), logger: silentLogger });
+  it('shows its progress in the dump', () => {
+    const { ring, engine } = node(1);
+    ring.full = true;
+    deliver(engine, 0, ringMessage(24).u32(16, 5).u32(20, 100).body, 2);
+    deliver(engine, 1, new Uint8Array(84), 2);
+    expect(engine.dump()).to.deep.equal({ messages: 1, remaining: 5, sent: 0 });
+    ring.full = false;
+    ring.tokenPassed();
+    expect(engine.dump()).to.deep.equal({ messages: 1, remaining: 0, sent: 5 });
+  });
+
+  it('waits for room in the send queue', () => {
+    const { ring, engine } = node(1);
+    ring.full = true;
     deliver(engine, 0, ringMessage(24).u32(16, 5).u32(20, 100).body, 2);
     expect(ring.sent).to.deep.equal([]);
+    ring.full = false;
+    ring.tokenPassed();
+    expect(ring.sent).to.have.length(5);
   });
 });

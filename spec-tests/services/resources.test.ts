@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import type { Logger } from '../../core/base/logger.js';
 import { Icmap, ValueType } from '../../core/services/cmap/index.js';
 import { numberValue } from '../../core/protocol/cmap.js';
-import { MonEngine } from '../../core/services/mon/index.js';
-import { WdEngine } from '../../core/services/wd/index.js';
+import { MonEngine } from '../../core/services/mon/engine.js';
+import { WdEngine } from '../../core/services/wd/engine.js';
 import { FakeClock } from '../support/fake-clock.js';
 
 const MEMORY = 'resources.system.memory_used';

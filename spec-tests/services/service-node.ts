@@ -115,6 +115,8 @@ export class ServiceNode {
 
   /** Messages and requests that any engine refused. */
   get refused(): number {
-    return this.cmap.refused + this.cfg.refused + this.cpg.refused + this.votequorum.refused;
+    return (
+      this.cmap.refusals.count + this.cfg.refusals.count + this.cpg.refusals.count + this.votequorum.refusals.count
+    );
   }
 }

@@ -1,7 +1,7 @@
 // @simulation
 // @minutes 3
 import { expect } from 'chai';
-import { PacketType } from '../../core/sim/conditions.js';
+import { PacketType } from './harness/faulty-conditions.js';
 import { FAILOVER_KINDS } from './harness/failover.js';
 import { generatePlan } from './harness/generate.js';
 import { without } from './harness/plan.js';

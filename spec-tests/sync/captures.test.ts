@@ -51,10 +51,11 @@ describe('synchronization of real Corosync nodes', () => {
       const log: string[] = [];
       const engine = new SyncEngine({
         totem: packing,
-        participants: [0, 2, 3].map((id) => new TestParticipant(id, log)),
+
         logger: silentLogger,
         onComplete: () => log.push('complete'),
       });
+      for (const id of [0, 2, 3]) engine.add(new TestParticipant(id, log));
       const sync: MessageView[] = [];
       packing.join('a', () => undefined);
       packing.start();

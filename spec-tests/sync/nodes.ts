@@ -53,6 +53,8 @@ export class SyncNode extends TestNode {
   readonly participants: readonly TestParticipant[];
   readonly engine: SyncEngine;
   completed = 0;
+  /** Called just before a new ring's synchronization begins. */
+  onStart: (() => void) | undefined;
 
   constructor(port: FakePort, serviceIds: readonly number[], options: Partial<SyncOptions>, logger: Logger) {
     super(port, logger, (node, received) => {
@@ -60,11 +62,11 @@ export class SyncNode extends TestNode {
     });
     this.packing.onConfiguration(({ kind, ringId, members }) => {
       this.log.push(`${kind} ${formatRingId(ringId)} [${members}]`);
+      if (kind === 'regular') this.onStart?.();
     });
     this.participants = serviceIds.map((id) => new TestParticipant(id, this.log));
     this.engine = new SyncEngine({
       totem: this.packing,
-      participants: this.participants,
       logger,
       littleEndian: port.littleEndian,
       onComplete: (members, ringId) => {
@@ -73,6 +75,7 @@ export class SyncNode extends TestNode {
       },
       ...options,
     });
+    for (const participant of this.participants) this.engine.add(participant);
     this.packing.start();
   }
 

@@ -115,11 +115,9 @@ describe('synchronization', () => {
     const fill = (node: SyncNode): void => {
       while (node.send(body(node.port.nodeId, 9, 8)));
     };
-    const all: SyncNode[] = [];
-    const onStart = (): void => all.forEach(fill);
-    const { rings, nodes } = syncRings([[1], [1]], [{ capacity: 1 }, { capacity: 1 }], { onStart });
-    all.push(...nodes);
+    const { rings, nodes } = syncRings([[1], [1]], [{ capacity: 1 }, { capacity: 1 }]);
     for (const node of nodes) {
+      node.onStart = () => nodes.forEach(fill);
       node.participants[0]!.process = () => {
         fill(node);
         return true;
@@ -362,29 +360,29 @@ describe('synchronization: services that come and go', () => {
     const clock = new ManualClock();
     const lines: string[] = [];
     const logger: Logger = { enabled: () => true, log: (severity, text) => severity === 'warning' && lines.push(text) };
-    const { rings, nodes } = syncRings([[2], [2], [9]], [], { clock, slowPhaseMs: 5000 }, logger);
+    const { rings, nodes } = syncRings([[2], [2], [9]], [], { clock }, logger);
     let stuck = true;
     nodes[1]!.participants[0]!.process = () => !stuck;
     rings.form([1, 2, 3]);
     nodes[1]!.port.left = true;
     rings.rotate();
     rings.rotate();
-    clock.advance(5000);
+    clock.advance(10_000);
     expect(lines.splice(0)[0]).to.equal(
-      'Synchronization of service lists has waited 5 s for node 2; check the log of that node',
+      'Synchronization of service lists has waited 10 s for node 2; check the log of that node',
     );
     nodes[1]!.port.left = false;
     for (let i = 0; i < 5; i++) rings.rotate();
-    clock.advance(12_000);
+    clock.advance(24_000);
     const phase = (name: string, seconds: number): string =>
       `Synchronization of service ${name} has waited ${seconds} s for node 2; check the log of that node`;
     expect(lines.splice(0)).to.have.members([
-      phase('service2 (2)', 5),
-      phase('service2 (2)', 5),
-      phase('2 (not on this node)', 5),
       phase('service2 (2)', 10),
       phase('service2 (2)', 10),
       phase('2 (not on this node)', 10),
+      phase('service2 (2)', 20),
+      phase('service2 (2)', 20),
+      phase('2 (not on this node)', 20),
     ]);
     stuck = false;
     rings.settle();

@@ -190,6 +190,24 @@ describe('totem srp: several nodes', () => {
     expect(node.ring.trouble).to.equal(undefined);
   });
 
+  it('a node that failed to receive returns as quickly if the others have changed their ring meanwhile', () => {
+    const rings = new Rings([1, 2, 3, 4], { parameters: { ...QUICK, tokenMs: 1000, consensusMs: 1200 } });
+    rings.until([1, 2, 3, 4], 3000);
+    const node = rings.nodes.get(2)!;
+    const receive = node.receive.bind(node);
+    node.receive = (...frames) => receive(...frames.filter((frame) => frame.length <= 800));
+    rings.nodes.get(1)!.sendBytes(new Uint8Array(1300).fill(65));
+    for (let i = 0; i < 100; i++) {
+      rings.send(1);
+      rings.run(50);
+    }
+    expect(rings.formed([1, 3, 4])).to.equal(true);
+    rings.kill(4);
+    rings.until([1, 3], 5000);
+    node.receive = receive;
+    expect(rings.until([1, 2, 3], 60_000)).to.be.below(3000);
+  });
+
   it('at 20 % loss of messages everything is delivered everywhere, without a change of membership', () => {
     const rings = three();
     const configurations = rings.events.get(1)!.filter((event) => event.startsWith('regular')).length;

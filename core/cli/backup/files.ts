@@ -1,11 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { nodeIdOf } from '../../state/owner.js';
-import { CommandError } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
-
-export function failed(text: string): CommandError {
-  return new CommandError(CommandExit.FAILED, text);
-}
+import { failed } from '../../command/context.js';
 
 /** Converts an error of the file system. */
 export function explainedAs(what: string, error: unknown): unknown {

@@ -1,5 +1,7 @@
 import { chown, readdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { failed } from '../../command/context.js';
+import { printable } from '../../base/printable.js';
 import { diskDirectoryOf } from '../../base/service-disk.js';
 import type { ServiceDisk } from '../../base/service-disk.js';
 import { DirectoryDisk, syncDirectory } from '../../platform/directory-disk.js';
@@ -13,7 +15,7 @@ import { REPLACED, replacedSuffix } from '../../state/owner.js';
 import { perform } from '../../state/stored-log.js';
 import { BackupReader, Section } from './backup-file.js';
 import type { BackupTrailer, ServiceHeader } from './backup-file.js';
-import { explainedAs, failed, namesIn } from './files.js';
+import { explainedAs, namesIn, progressOf } from './files.js';
 
 const SERVICE_NAME = /^[a-z][a-z0-9_-]{0,31}$/;
 const STAGED = '.restoring';
@@ -39,6 +41,20 @@ export function checkBackup(file: string): Promise<BackupContents> {
       while (records.next().done !== true);
     }
   });
+}
+
+/** Verifies a backup for `chorale init`, and resolves to the function that restores it. */
+export async function openBackup(file: string, say: (line: string) => void) {
+  const { missing = [] } = await checkBackup(file);
+  for (const { service, reason } of missing) say(printable(`Warning: the backup lacks service ${service}: ${reason}`));
+  return async (stateDir: string, nodeId: number): Promise<string[]> => {
+    const restored = await restoreBackup({ file, stateDir, nodeId, replace: false, progress: progressOf(say) });
+    const names = restored.services.map(({ service }) => service);
+    say(`Restored the backup of ${printable(restored.takenAt)}: ${names.join(', ')}.`);
+    if (names.some((name) => name !== 'coordination'))
+      say('Before other hosts join, add the "service" sections of its plugins with "chorale config push".');
+    return names.map((name) => join(stateDir, diskDirectoryOf(name, nodeId)));
+  };
 }
 
 /** Writes the services' directories beside their places, and renames them once the whole backup has been read. The caller holds the lock. */

@@ -1,6 +1,7 @@
 import { open, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { failed } from '../../command/context.js';
 import { diskDirectoryOf } from '../../base/service-disk.js';
 import { DirectoryDisk, syncDirectory } from '../../platform/directory-disk.js';
 import { using } from '../../platform/file-disk.js';
@@ -12,7 +13,7 @@ import { Recovery } from '../../replication/storage/recovery.js';
 import { SnapshotCursor } from '../../replication/storage/snapshot-file.js';
 import { perform } from '../../state/stored-log.js';
 import { BackupWriter, Section } from './backup-file.js';
-import { explainedAs, failed, namesIn } from './files.js';
+import { explainedAs, namesIn } from './files.js';
 
 /** A running node may compact its log during each attempt, however long the attempt takes. */
 const MIN_ATTEMPTS = 3;

@@ -5,9 +5,9 @@ import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import { identityOf } from '../../platform/directory-disk.js';
 import type { DurableState } from '../../protocol/control.js';
 import { StateDirectoryInUse, StateLock } from '../../state/lock.js';
-import { explainedAs, failed, namesIn, onlyNodeOf, progressOf } from '../backup/files.js';
+import { explainedAs, namesIn, onlyNodeOf, progressOf } from '../backup/files.js';
 import type { CommandFamily } from '../../command/command-io.js';
-import { CommandError, explained, socketOf, timeoutOf, withControl } from '../../command/context.js';
+import { explained, socketOf, timeoutOf, withControl, failed, usage } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 import { done, positive, withExamples, withJson } from '../../command/options.js';
@@ -126,7 +126,7 @@ async function currentState(choice: DaemonChoice): Promise<DurableState> {
 
 async function namedDirectory({ stateDir, node }: BackupFlags): Promise<Target | undefined> {
   if (stateDir !== undefined) return { stateDir, nodeId: node ?? (await onlyNodeOf(stateDir)) };
-  if (node !== undefined) throw new CommandError(CommandExit.USAGE, '--node needs --state-dir');
+  if (node !== undefined) throw usage('--node needs --state-dir');
   return undefined;
 }
 

@@ -8,7 +8,7 @@ import { done, show, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import type { Style } from '../../command/style.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
-import { right, tableLines } from '../../command/table.js';
+import { right, tableLines, tableOf } from '../../command/table.js';
 import type { Command } from 'commander';
 
 /** `chorale cfg`, the equivalent of corosync-cfgtool. */
@@ -149,16 +149,13 @@ async function readStates(client: CfgClient, choice: DaemonChoice): Promise<Name
 }
 
 function linkRows(link: number, nodes: readonly NamedNode[], style: Style): string[] {
-  const columns = [right('nodeid'), 'name', 'state'];
-  return tableLines(
-    columns,
-    nodes.map(({ nodeId, name, local, links }) => {
-      const { connected, enabled } = links[link]!;
-      const state = connected ? style.green('connected') : style.red(enabled ? 'disconnected' : 'disabled');
-      return [`${nodeId}`, name ?? '-', local ? 'this node' : state];
-    }),
-    style,
-  );
+  const stateOf = ({ connected, enabled }: NodeState['links'][number]): string =>
+    connected ? style.green('connected') : style.red(enabled ? 'disconnected' : 'disabled');
+  return tableOf(nodes, style, [
+    [right('nodeid'), ({ nodeId }) => nodeId],
+    ['name', ({ name }) => name ?? '-'],
+    ['state', ({ local, links }) => (local ? 'this node' : stateOf(links[link]!))],
+  ]);
 }
 
 function nodeRows(nodes: readonly NamedNode[], style: Style): string[] {

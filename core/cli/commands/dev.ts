@@ -4,9 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { attempt, messageOf } from '../../base/errors.js';
 import type { CommandFamily, CommandIo } from '../../command/command-io.js';
-import { CommandError } from '../../command/context.js';
+import { failed } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
 import { EmbeddedNode } from '../../client/embedded/embedded-node.js';
 import { answers } from '../../client/libqb/connect.js';
 import { importPlugin } from '../../host/import-plugin.js';
@@ -41,7 +40,7 @@ async function develop(
   const { instance, socket: path = instancePath(instance) } = choice;
   if (answers(path) || answers(socketName('cpg', { path }))) {
     const remedy = 'stop it, or set CHORALE_RUN_DIR to a directory of your own, for this command and for your programs';
-    throw new CommandError(CommandExit.FAILED, `another node already serves the programs of this host: ${remedy}`);
+    throw failed(`another node already serves the programs of this host: ${remedy}`);
   }
   const directory = process.cwd();
   const places = [...new Set(files.map((file) => locatePlugin(file, { directory })))];

@@ -28,7 +28,14 @@ const family = (heading: string, commands: string, load: Family['load']): Family
 
 /** In the order of the help text. */
 const FAMILIES: readonly Family[] = [
-  family(CLUSTER, 'init join node', async () => (await import('../../management/cli/index.js')).setupFamily),
+  family(CLUSTER, 'init join node recover', async () => {
+    const { addSetupCommands } = await import('../../management/cli/index.js');
+    return (program, context) =>
+      addSetupCommands(program, context, async (...args) =>
+        (await import('../backup/restore-backup.js')).openBackup(...args),
+      );
+  }),
+  family(CLUSTER, 'key', async () => (await import('../../management/cli/key.js')).keyFamily),
   family(NODE, 'status top dump reload leave', async () => (await import('./node.js')).nodeFamily),
   family(NODE, 'list', async () => (await import('./list.js')).listFamily),
   family(NODE, 'doctor', async () => (await import('./doctor.js')).doctorFamily),

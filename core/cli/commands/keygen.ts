@@ -1,4 +1,14 @@
-import { closeSync, existsSync, fchmodSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  fchmodSync,
+  linkSync,
+  mkdirSync,
+  openSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { InvalidArgumentError } from 'commander';
 import { messageOf } from '../../base/errors.js';
@@ -6,6 +16,7 @@ import { parseNodeIds } from '../../base/node-ids.js';
 import type { NodeIds } from '../../base/node-ids.js';
 import { satelliteKey } from '../../base/satellite-keys.js';
 import type { CommandError } from '../../command/context.js';
+import { KeyFile } from '../../platform/key-file.js';
 import { MASTER_FILE, readMaster } from '../../config/satellite-keys.js';
 import { systemCipher } from '../../platform/system-cipher.js';
 import { failed } from '../../command/context.js';
@@ -48,7 +59,7 @@ export const keygenFamily: CommandFamily = (program, { io }) => {
       )
       .option('-k, --key-file <file>', 'the file to write', DEFAULT_KEY_FILE)
       .option('-s, --size <bytes>', `${MIN_SIZE} to ${MAX_SIZE}`, keySize, DEFAULT_SIZE)
-      .option('-f, --force', 'overwrite an existing key')
+      .option('-f, --force', 'replace an existing key, and keep it as FILE.previous')
       .option(
         '--satellites <ids>',
         `derive the keys of these satellites (1001, or 1001-1100) from the master key in ${MASTER_FILE} or --key-file`,
@@ -85,6 +96,11 @@ export function writeKey(file: string, size: number, force: boolean): void {
     writable(() => mkdirSync(dirname(file), { recursive: true }));
     if (existsSync(place)) throw existing(place);
     writable(() => writeNew(place, key));
+    if (force && existsSync(file)) {
+      const { previous } = new KeyFile(file);
+      writable(() => rmSync(previous, { force: true }));
+      writable(() => linkSync(file, previous));
+    }
     if (force) writable(() => renameSync(place, file));
   } finally {
     key.fill(0);

@@ -94,7 +94,14 @@ async function showLog(
 ): Promise<void> {
   const choice = daemon();
   const sources = logs.length > 0 ? logs : [socketOf(choice)];
-  const print = printer(io, json === true, sources.length > 1);
+  let width = 0;
+  // With several logs, each line is prefixed with its node.
+  const print = (entry: LogEntry): void => {
+    if (json) return io.out(plainJson(entry));
+    const name = printable(String(entry.nodeId ?? entry.host ?? basename(entry.source)));
+    width = Math.max(width, name.length);
+    io.out(`${sources.length > 1 ? `${name.padEnd(width)} | ` : ''}${textOf(entry, io)}`);
+  };
   const options = {
     ...wanted,
     timeoutMs: timeoutOf(choice),
@@ -118,20 +125,6 @@ async function showLog(
     if (error instanceof LogError) throw failed(error.message);
     throw error instanceof CsError ? explained(error, choice, last !== undefined) : error;
   }
-}
-
-/** With `several` logs, each line is prefixed with its node. */
-function printer(io: CommandIo, json: boolean, several: boolean): (entry: LogEntry) => void {
-  let width = 0;
-  return (entry) => {
-    if (json) {
-      io.out(plainJson(entry));
-      return;
-    }
-    const name = printable(String(entry.nodeId ?? entry.host ?? basename(entry.source)));
-    width = Math.max(width, name.length);
-    io.out(`${several ? `${name.padEnd(width)} | ` : ''}${textOf(entry, io)}`);
-  };
 }
 
 function textOf({ timeMs, severity, subsystem, text }: LogEntry, { style }: CommandIo): string {

@@ -1,22 +1,10 @@
 import { spawn } from 'node:child_process';
 import { messageOf } from '../../base/errors.js';
 import { createNotifier } from '../../notify/index.js';
+import type { NotifyOptions } from '../../notify/index.js';
 import { SyslogTarget } from '../../notify/line-target.js';
 import { socketOf, timeoutOf, usage } from '../../command/context.js';
 import type { CommandFamily, CommandIo } from '../../command/command-io.js';
-
-interface NotifyFlags {
-  readonly foreground?: true;
-  readonly log?: true;
-  readonly print?: true;
-  readonly snmp?: true;
-  readonly manager?: string;
-  readonly community?: string;
-  readonly dbus?: true;
-  readonly numeric?: true;
-  readonly webhook?: readonly string[];
-  readonly webhookSecretFile?: string;
-}
 
 const several = (text: string, before: readonly string[] = []): string[] => [...before, text];
 
@@ -40,30 +28,17 @@ export const notifyFamily: CommandFamily = (program, { io, daemon }) => {
     .option('-n, --numeric', 'show node addresses without DNS lookups')
     .option('--webhook <url>', 'post events as JSON to this URL, or to the URL in @FILE; repeatable', several)
     .option('--webhook-secret-file <file>', 'sign webhook requests with the secret in this file')
-    .action(async (flags: NotifyFlags) => {
-      const { foreground, print, manager, community, webhook: webhooks = [], webhookSecretFile: secretFile } = flags;
-      const snmpManager = manager ?? (flags.snmp && 'localhost');
-      if (!flags.log && !print && snmpManager === undefined && !flags.dbus && webhooks.length === 0) {
+    .action(async (flags: NotifyOptions & { foreground?: true }) => {
+      const { foreground, print } = flags;
+      if (!flags.log && !print && !flags.snmp && flags.manager === undefined && !flags.dbus && !flags.webhook) {
         throw usage('no notification target is selected: give -l, -o, -s, -m HOST, -d or --webhook URL');
       }
       if (print && !foreground) throw usage('-o cannot print in the background: add -f');
-      const notifier = await createNotifier(
-        {
-          print: print === true,
-          syslog: flags.log === true || print === true,
-          ...(snmpManager !== undefined && { snmpManager }),
-          ...(community !== undefined && { community }),
-          dbus: flags.dbus === true,
-          webhooks,
-          ...(secretFile !== undefined && { secretFile }),
-          names: !flags.numeric,
-        },
-        {
-          daemon: { path: socketOf(daemon()), timeoutMs: timeoutOf(daemon()) },
-          print: (line) => io.out(line),
-          complain: errorReporter(io),
-        },
-      ).catch((error: unknown) => {
+      const notifier = await createNotifier(flags, {
+        daemon: { path: socketOf(daemon()), timeoutMs: timeoutOf(daemon()) },
+        print: (line) => io.out(line),
+        complain: errorReporter(io),
+      }).catch((error: unknown) => {
         throw usage(messageOf(error));
       });
       if (foreground) await notifier(io.untilInterrupted());

@@ -5,9 +5,8 @@ import { Command } from 'commander';
 import { messageOf } from '../../base/errors.js';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import type { CommandFamily } from '../../command/command-io.js';
-import { CommandError, withControl } from '../../command/context.js';
+import { withControl, failed } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
 import { importOnce } from '../../host/import-module.js';
 import { daemonOptions } from './program.js';
 
@@ -35,10 +34,7 @@ export async function findPluginCommand(
     if (typeof family !== 'function') throw new Error('its default export is not a function');
     return family as CommandFamily;
   } catch (error) {
-    throw new CommandError(
-      CommandExit.FAILED,
-      `the command "${name}" cannot be loaded from ${url}: ${messageOf(error)}`,
-    );
+    throw failed(`the command "${name}" cannot be loaded from ${url}: ${messageOf(error)}`);
   }
 }
 

@@ -1,16 +1,17 @@
 import { Option } from 'commander';
 import { CsError, CsErrorCode } from '../../base/errors.js';
+import { openQuorum } from '../../client/quorum/index.js';
 import type { VotequorumClient } from '../../client/votequorum/index.js';
 import { nodeIdOf } from '../../command/cluster-nodes.js';
-import { failed, withService } from '../../command/context.js';
+import { failed, followService, withService } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 import { countOption, done, show, votes, withJson } from '../../command/options.js';
 import type { CountOption, JsonOption } from '../../command/options.js';
-import { NODE_ORDERS, nodeRows, readQuorum, statusLines } from './quorum/status.js';
+import { formatTime } from '../../log/line.js';
+import { decisions } from './quorum/decisions.js';
+import { NODE_ORDERS, nodeRows, openVotes, readQuorum, statusLines, statusOf } from './quorum/status.js';
 import type { QuorumStatusOptions } from './quorum/status.js';
 import { removeQdevice } from './quorum/qdevice.js';
-import { openVotes } from './quorum/votes.js';
-import { watchQuorum } from './quorum/watch.js';
 import type { CommandFamily } from '../../command/command-io.js';
 import type { Command } from 'commander';
 
@@ -69,9 +70,18 @@ export const quorumFamily: CommandFamily = (program, { io, daemon, finish }) => 
     'one JSON object per change, as in "quorum status --json"',
   )
     .addOption(countOption('exit after this many reports, including the initial one'))
-    .action((options: QuorumStatusOptions & JsonOption & CountOption) =>
-      watchQuorum(daemon(), options, io, io.untilInterrupted()),
-    );
+    .action((options: QuorumStatusOptions & JsonOption & CountOption) => {
+      const stop = io.untilInterrupted();
+      return followService(daemon(), openQuorum, async (client) => {
+        let shown = 0;
+        for await (const decision of decisions(client, stop)) {
+          const status = await statusOf(daemon(), decision);
+          const heading = io.style.bold(`${shown === 0 ? '' : '\n'}${formatTime(Date.now(), 'on')}`);
+          show(io, options, status, () => [heading, ...statusLines(status, options, io.style)].join('\n'));
+          if (++shown === options.count) break;
+        }
+      });
+    });
   withJson(
     quorum
       .command('remove-qdevice')

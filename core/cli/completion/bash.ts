@@ -1,4 +1,4 @@
-import { allCommands, optionWords } from './tree.js';
+import { allCommands, optionWords, pathsOf } from './tree.js';
 import type { CommandNode, ValueKind } from './tree.js';
 
 /** Generates a self-contained bash completion script. It calls the program only for values that come from the daemon. */
@@ -7,26 +7,20 @@ export function bashCompletion(program: string, tree: CommandNode): string {
   const cases = nodes.map((node) => {
     const path = node.path.join(' ');
     const commands = node.children.flatMap((child) => [child.path.at(-1)!, ...child.aliases]).join(' ');
-    const options = node.options.flatMap(({ short, long }) => (short ? [short, long] : [long])).join(' ');
+    const options = node.options.flatMap(({ names }) => names).join(' ');
     const places = node.arguments.map(({ value, variadic }) => `${word(value)}${variadic ? '+' : ''}`).join(' ');
     return `    '${path}') commands='${commands}' options='${options}' places='${places}' ;;`;
   });
-  const values = new Map<string, string>();
-  for (const node of nodes) {
-    for (const { short, long, takesValue, value } of node.options) {
-      if (!takesValue) continue;
-      for (const name of [short, long])
-        if (name !== undefined) values.set(`${node.path.join(' ')}|${name}`, word(value));
-    }
-  }
   const { valued, everywhere, plain } = optionWords(tree);
   const patterns = (keys: readonly string[]): string => keys.map((key) => `'${key}'`).join('|');
-  const valueCases = [...values].map(([key, kind]) => `    '${key}') kind='${kind}' ;;`);
-  const aliases = nodes.flatMap((node) =>
-    node.aliases.map(
-      (alias) => `    '${[...node.path.slice(0, -1), alias].join(' ')}') path='${node.path.join(' ')}' ;;`,
-    ),
+  const valueCases = nodes.flatMap(({ path, options }) =>
+    options
+      .filter(({ takesValue }) => takesValue)
+      .flatMap(({ names, value }) => names.map((name) => `    '${path.join(' ')}|${name}') kind='${word(value)}' ;;`)),
   );
+  const aliases = nodes
+    .map(pathsOf)
+    .flatMap(([path, ...others]) => others.map((one) => `    '${one}') path='${path}' ;;`));
   return `# bash completion of ${program}; made by "${program} completion bash"
 _${program}_describe() {
   commands='' options='' places=''
@@ -96,12 +90,6 @@ complete -F _${program} ${program}
 
 /** Encodes a value kind as one shell word. */
 function word(value: ValueKind): string {
-  switch (value.kind) {
-    case 'words':
-      return `words=${value.words.join(',')}`;
-    case 'live':
-      return `live=${value.name}`;
-    default:
-      return value.kind;
-  }
+  if (value === 'none' || value === 'file') return value;
+  return typeof value === 'string' ? `live=${value}` : `words=${value.join(',')}`;
 }

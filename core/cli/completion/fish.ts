@@ -1,16 +1,14 @@
-import { allCommands, optionWords } from './tree.js';
+import { allCommands, optionWords, pathsOf } from './tree.js';
 import type { CommandNode, ValueKind } from './tree.js';
 
 export function fishCompletion(program: string, tree: CommandNode): string {
   const nodes = allCommands(tree);
-  const paths = nodes
-    .filter(({ path }) => path.length > 0)
-    .flatMap(({ path, aliases }) => [path, ...aliases.map((alias) => [...path.slice(0, -1), alias])]);
+  const paths = nodes.slice(1).flatMap(pathsOf);
   const { valued, everywhere, plain } = optionWords(tree);
   const lines = nodes.flatMap((node) => linesOf(program, node));
   return `# fish completion of ${program}; made by "${program} completion fish"
 function __${program}_path
-  set -l paths ${paths.map((path) => quoted(path.join(' '))).join(' ')}
+  set -l paths ${paths.map(quoted).join(' ')}
   set -l path ''
   set -l skip 0
   for word in (commandline -opc)[2..-1]
@@ -45,32 +43,25 @@ ${lines.join('\n')}
 }
 
 function linesOf(program: string, node: CommandNode): string[] {
-  const here = [node.path, ...node.aliases.map((alias) => [...node.path.slice(0, -1), alias])];
-  return here.flatMap((path) => {
-    const at = `complete -c ${program} -n ${quoted(`__${program}_at "${path.join(' ')}"`)}`;
+  return pathsOf(node).flatMap((path) => {
+    const at = `complete -c ${program} -n ${quoted(`__${program}_at "${path}"`)}`;
     const commands = node.children.map(
       (child) => `${at} -a ${quoted([child.path.at(-1)!, ...child.aliases].join(' '))} -d ${quoted(child.summary)}`,
     );
     const options = node.options.map(({ short, long, description, takesValue, value }) => {
       const names = `${short === undefined ? '' : `-s ${short.slice(1)} `}-l ${long.slice(2)}`;
-      return `${at} ${names}${takesValue ? ` ${value.kind === 'file' ? '-r -F' : `-x${source(program, value)}`}` : ''} -d ${quoted(description)}`;
+      return `${at} ${names}${takesValue ? ` ${value === 'file' ? '-r -F' : `-x${source(program, value)}`}` : ''} -d ${quoted(description)}`;
     });
     const places = node.arguments
-      .filter(({ value }) => value.kind !== 'none')
-      .map(({ value }) => `${at}${value.kind === 'file' ? ' -F' : source(program, value)}`);
+      .filter(({ value }) => value !== 'none')
+      .map(({ value }) => `${at}${value === 'file' ? ' -F' : source(program, value)}`);
     return [...commands, ...options, ...places];
   });
 }
 
 function source(program: string, value: ValueKind): string {
-  switch (value.kind) {
-    case 'words':
-      return ` -a ${quoted(value.words.join(' '))}`;
-    case 'live':
-      return ` -a ${quoted(`(__${program}_live ${value.name})`)}`;
-    default:
-      return '';
-  }
+  if (value === 'none' || value === 'file') return '';
+  return ` -a ${quoted(typeof value === 'string' ? `(__${program}_live ${value})` : value.join(' '))}`;
 }
 
 function quoted(text: string): string {

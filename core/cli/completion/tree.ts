@@ -2,35 +2,23 @@ import type { Argument, Command, Option } from 'commander';
 import { examplesOf } from '../../command/options.js';
 import type { Example } from '../../command/options.js';
 
-/** The kind of value that an argument or option takes. */
-export type ValueKind =
-  | { readonly kind: 'none' }
-  | { readonly kind: 'file' }
-  | { readonly kind: 'words'; readonly words: readonly string[] }
-  /** Names from the daemon, printed by `chorale complete NAME`. */
-  | { readonly kind: 'live'; readonly name: LiveName };
+/** The value that an argument or option takes: a file, one of some words, or a name that `chorale complete NAME` gets from the daemon. */
+export type ValueKind = 'none' | 'file' | readonly string[] | LiveName;
 
 /** The arguments of `chorale complete`. */
 export const LIVE_NAMES = ['keys', 'stats', 'services', 'groups', 'nodes'] as const;
 export type LiveName = (typeof LIVE_NAMES)[number];
 
-export interface OptionNode {
-  readonly short: string | undefined;
+export interface OptionNode extends Pick<Option, 'short' | 'flags' | 'description' | 'defaultValue' | 'argChoices'> {
   readonly long: string;
-  /** As in help: `-n, --count <number>`. */
-  readonly flags: string;
-  readonly description: string;
+  /** The short name, if any, and the long one. */
+  readonly names: readonly string[];
   readonly takesValue: boolean;
   readonly value: ValueKind;
-  readonly defaultText: string | undefined;
-  readonly choices: readonly string[];
 }
 
-export interface ArgumentNode {
+export interface ArgumentNode extends Pick<Argument, 'description' | 'required' | 'variadic'> {
   readonly name: string;
-  readonly description: string;
-  readonly required: boolean;
-  readonly variadic: boolean;
   readonly value: ValueKind;
 }
 
@@ -76,8 +64,7 @@ export interface OptionWords {
 }
 
 export function optionWords(tree: CommandNode): OptionWords {
-  const namesOf = (options: readonly OptionNode[]): string[] =>
-    options.flatMap(({ short, long }) => (short === undefined ? [long] : [short, long]));
+  const namesOf = (options: readonly OptionNode[]): string[] => options.flatMap(({ names }) => names);
   const everywhere = namesOf(tree.options.filter(({ takesValue }) => takesValue));
   const keys = (takes: boolean): string[] =>
     tree.children
@@ -96,34 +83,20 @@ export function allCommands(node: CommandNode): CommandNode[] {
 
 function optionNode(option: Option): OptionNode {
   const takesValue = option.required || option.optional;
-  const value = option.defaultValue as unknown;
-  return {
-    short: option.short,
-    long: option.long ?? option.flags,
-    flags: option.flags,
-    description: option.description,
-    takesValue,
-    value: takesValue ? valueKind(option.flags.replace(/^.*<|>.*$/g, ''), option.argChoices) : { kind: 'none' },
-    defaultText: value === undefined || value === false ? undefined : String(value),
-    choices: option.argChoices ?? [],
-  };
+  const { short, flags, long = flags, argChoices } = option;
+  const value: ValueKind = takesValue ? valueKind(flags.replace(/^.*<|>.*$/g, ''), argChoices) : 'none';
+  return { ...option, long, names: short === undefined ? [long] : [short, long], takesValue, value };
 }
 
 function argumentNode(argument: Argument, path: readonly string[]): ArgumentNode {
   const name = argument.name();
-  const stats = path[0] === 'cmap' && path[1] === 'stats';
-  return {
-    name,
-    description: argument.description,
-    required: argument.required,
-    variadic: argument.variadic,
-    value: stats ? { kind: 'live', name: 'stats' } : argumentKind(argument, path),
-  };
+  if (path.join(' ') === 'cmap stats') return { ...argument, name, value: 'stats' };
+  return { ...argument, name, value: valueKind(name, WORDS[path.join(' ')]?.[name] ?? argument.argChoices) };
 }
 
-function argumentKind(argument: Argument, path: readonly string[]): ValueKind {
-  const words = WORDS[path.join(' ')]?.[argument.name()];
-  return valueKind(argument.name(), words ?? argument.argChoices);
+/** The command's path, and then the same with each of its aliases. */
+export function pathsOf({ path, aliases }: CommandNode): string[] {
+  return [path, ...aliases.map((alias) => path.with(-1, alias))].map((words) => words.join(' '));
 }
 
 /** Choices of arguments that the command validates itself, to give a better error message. */
@@ -141,8 +114,5 @@ const LIVE: Readonly<Record<string, LiveName>> = {
 };
 
 function valueKind(name: string, words: readonly string[] | undefined): ValueKind {
-  if (words !== undefined) return { kind: 'words', words };
-  const live = LIVE[name];
-  if (live !== undefined) return { kind: 'live', name: live };
-  return ['file', 'path', 'plugin'].includes(name) ? { kind: 'file' } : { kind: 'none' };
+  return words ?? LIVE[name] ?? (['file', 'path', 'plugin'].includes(name) ? 'file' : 'none');
 }

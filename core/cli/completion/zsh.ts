@@ -67,17 +67,10 @@ ${cases.join('\n')}
 }
 
 function action(program: string, value: ValueKind): string {
-  switch (value.kind) {
-    case 'file':
-      return '_files';
-    case 'words':
-      return `(${value.words.join(' ')})`;
-    case 'live':
-      // The leading space makes `_arguments` call the action unchanged.
-      return ` _${program}_live ${value.name}`;
-    case 'none':
-      return ' ';
-  }
+  if (value === 'none') return ' ';
+  if (value === 'file') return '_files';
+  // The leading space makes `_arguments` call the action unchanged.
+  return typeof value === 'string' ? ` _${program}_live ${value}` : `(${value.join(' ')})`;
 }
 
 /** Escapes the special characters of `_arguments`. */

@@ -1,6 +1,5 @@
 import { spawn } from 'node:child_process';
-import type { ChildProcessByStdio } from 'node:child_process';
-import type { Writable } from 'node:stream';
+import { once } from 'node:events';
 
 /**
  * Waits until the demo has exited, then up to 10 s for its nodes (they exit when their standard input closes, and remove their pid
@@ -13,26 +12,16 @@ const SCRIPT = [
   'rm -rf "$1"',
 ].join('\n');
 
-/** Removes the demo's files even if the demo is killed. */
-export class CleanupProcess {
-  private readonly shell: ChildProcessByStdio<Writable, null, null>;
-  private readonly ended: Promise<void>;
-
-  constructor(directory: string) {
-    this.shell = spawn('/bin/sh', ['-c', SCRIPT, 'chorale-demo', directory], {
-      stdio: ['pipe', 'ignore', 'ignore'],
-      detached: true,
-    });
-    this.shell.stdin.on('error', () => undefined);
-    this.ended = new Promise((resolve) => {
-      this.shell.on('error', () => resolve());
-      this.shell.on('close', () => resolve());
-    });
-  }
-
-  /** Call it after the nodes have exited. */
-  finish(): Promise<void> {
-    this.shell.stdin.end();
-    return this.ended;
-  }
+/** Removes the demo's files even if the demo is killed. Call the function returned after the nodes have exited. */
+export function startCleanup(directory: string): () => Promise<unknown> {
+  const shell = spawn('/bin/sh', ['-c', SCRIPT, 'chorale-demo', directory], {
+    stdio: ['pipe', 'ignore', 'ignore'],
+    detached: true,
+  });
+  shell.stdin.on('error', () => undefined);
+  const ended = once(shell, 'close').catch(() => undefined);
+  return () => {
+    shell.stdin.end();
+    return ended;
+  };
 }

@@ -40,7 +40,7 @@ export class DemoCluster {
     private readonly onEvent: (event: DemoEvent) => void,
   ) {
     this.hasRings = layout.ringsPort !== undefined;
-    this.nodes = layout.nodeIds.map((id) => new DemoNode(id, layout, this.listener));
+    this.nodes = layout.nodeIds.map((id) => new DemoNode(id, layout, this.check, this.listener));
   }
 
   get elapsedMs(): number {
@@ -126,11 +126,6 @@ export class DemoCluster {
       .join(', ');
   }
 
-  /** With many nodes, only the first that logs an event is shown. */
-  private isRepeated(text: string): boolean {
-    return !this.shown.admits(text, this.elapsedMs);
-  }
-
   private report(text: string): void {
     this.onEvent({ atMs: this.elapsedMs, nodes: [], text });
   }
@@ -147,15 +142,12 @@ export class DemoCluster {
   }
 
   private readonly listener: NodeListener = {
-    changed: (node, key, members) => this.check.begin(node, key, members),
-    delivered: (node, delivery) => this.check.deliver(node, delivery),
     logged: (node, line) => {
-      if (!isClusterEvent(line) || (this.hasRings && this.isRepeated(line.text))) return;
+      // With many nodes, only the first that logs an event is shown.
+      if (!isClusterEvent(line) || (this.hasRings && !this.shown.admits(line.text, this.elapsedMs))) return;
       this.onEvent({ atMs: this.elapsedMs, nodes: [node], text: line.text });
     },
-    ended: (node, failure) => {
-      this.check.gone(node);
-      if (failure === undefined) return;
+    failed: (node, failure) => {
       for (const line of `node ${node} exited unexpectedly: ${failure}`.split('\n')) this.report(line);
     },
   };

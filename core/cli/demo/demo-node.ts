@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcessByStdio } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
+import { extname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,8 +19,9 @@ import { configFile, instanceOf } from '../../platform/loopback-layout.js';
 import type { LoopbackLayout } from '../../platform/loopback-layout.js';
 import { readLogLine } from './log-line.js';
 import type { LogLine } from './log-line.js';
-import type { Delivery } from './order-check.js';
+import type { OrderCheck } from './order-check.js';
 
+const DAEMON = fileURLToPath(new URL(`../choraled${extname(import.meta.url)}`, import.meta.url));
 const GROUP = 'demo';
 /** Intervals of connection attempts to a starting daemon, and of status polls. */
 const RETRY_MS = 50;
@@ -36,12 +37,9 @@ const MAX_LOG_LINES = 12;
 export type NodeLife = 'starting' | 'up' | 'stopping' | 'killed' | 'left' | 'failed';
 
 export interface NodeListener {
-  /** The membership of the ring or of the group has changed. */
-  changed(node: number, key: string, members: readonly number[]): void;
-  delivered(node: number, delivery: Delivery): void;
   logged(node: number, line: LogLine): void;
-  /** The process has exited. `failure` is the cause of an unexpected exit. */
-  ended(node: number, failure?: string): void;
+  /** The process has exited unexpectedly. */
+  failed(node: number, cause: string): void;
 }
 
 type DaemonProcess = ChildProcessByStdio<Writable, null, Readable>;
@@ -67,6 +65,7 @@ export class DemoNode {
   constructor(
     readonly id: number,
     private readonly layout: LoopbackLayout,
+    private readonly check: OrderCheck,
     private readonly listener: NodeListener,
   ) {}
 
@@ -83,7 +82,16 @@ export class DemoNode {
     if (this.child !== undefined) return;
     const child: DaemonProcess = spawn(
       process.execPath,
-      [...process.execArgv, daemonFile(), '-f', '--with-stdin', ...this.daemonArguments()],
+      [
+        ...process.execArgv,
+        DAEMON,
+        '-f',
+        '--with-stdin',
+        '-c',
+        configFile(this.layout, this.id),
+        '-i',
+        instanceOf(this.id),
+      ],
       {
         stdio: ['pipe', 'ignore', 'pipe'],
         // Detached from the terminal, so that Ctrl-C and SIGHUP reach only the demo, which stops the nodes in order.
@@ -138,17 +146,13 @@ export class DemoNode {
     for (let i = 0; i < count && this.pending < MAX_PENDING; i++) {
       this.pending++;
       this.sent++;
-      client.multicast(messageOf(this.sent)).then(settled, settled);
+      client.multicast(`${this.sent} of the messages in one order, everywhere the same`).then(settled, settled);
     }
   }
 
   /** Whether the node has delivered every message that it sent. */
   get hasDeliveredOwnMessages(): boolean {
     return this.pending === 0 && this.delivered === this.sent;
-  }
-
-  private daemonArguments(): string[] {
-    return ['-c', configFile(this.layout, this.id), '-i', instanceOf(this.id)];
   }
 
   private get socket(): string {
@@ -192,22 +196,21 @@ export class DemoNode {
 
   private event(event: CpgEvent): void {
     if (event.kind === 'message') {
-      const number = numberOf(event.data);
+      const number = Number.parseInt(Buffer.from(event.data).toString(), 10);
       if (event.sender.nodeId === this.id) this.delivered++;
-      this.listener.delivered(this.id, { sender: event.sender.nodeId, number, data: event.data });
+      this.check.deliver(this.id, { sender: event.sender.nodeId, number, data: event.data });
       return;
     }
     if (event.kind === 'ring') this.ringId = formatRingId(event.ringId);
     else this.members = event.members.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
     if (this.layout.ringsPort !== undefined) {
       // A ring's own changes are no part of a wide group's order.
-      if (event.kind !== 'ring')
-        this.listener.changed(this.id, `the group with ${this.members.join(' ')}`, this.members);
+      if (event.kind !== 'ring') this.check.begin(this.id, `the group with ${this.members.join(' ')}`, this.members);
       return;
     }
     // The ring event follows the first group change; nothing is delivered in between.
     if (this.ringId === undefined) return;
-    this.listener.changed(this.id, `ring ${this.ringId} with ${this.members.join(' ')}`, this.members);
+    this.check.begin(this.id, `ring ${this.ringId} with ${this.members.join(' ')}`, this.members);
   }
 
   private line(text: string): void {
@@ -226,15 +229,9 @@ export class DemoNode {
     this.ringId = undefined;
     this.members = [];
     this.life = this.asked ?? 'failed';
-    if (this.asked !== undefined) this.listener.ended(this.id);
-    else this.listener.ended(this.id, `${how}; the end of its log:\n${this.lastLines.join('\n')}`);
+    this.check.gone(this.id);
+    if (!this.asked) this.listener.failed(this.id, `${how}; the end of its log:\n${this.lastLines.join('\n')}`);
   }
-}
-
-/** The daemon is in the parent folder, with the extension of this file: .ts, or .js in a build. */
-function daemonFile(): string {
-  const self = fileURLToPath(import.meta.url);
-  return fileURLToPath(new URL(`../choraled${self.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url));
 }
 
 /** Retries until the daemon is ready; undefined if it exits first. */
@@ -248,15 +245,4 @@ async function untilConnected<T>(alive: () => boolean, attempt: () => Promise<T>
     }
   }
   return undefined;
-}
-
-const encoder = new TextEncoder();
-const decoder = new TextDecoder();
-
-function messageOf(number: number): Uint8Array {
-  return encoder.encode(`${number} of the messages in one order, everywhere the same`);
-}
-
-function numberOf(data: Uint8Array): number {
-  return Number.parseInt(decoder.decode(data), 10);
 }

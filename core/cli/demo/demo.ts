@@ -2,14 +2,14 @@ import { rm } from 'node:fs/promises';
 import { styleFor } from '../../command/style.js';
 import { makeLayout, temporaryDirectory } from '../../platform/loopback-layout.js';
 import type { LoopbackLayout } from '../../platform/loopback-layout.js';
-import { CleanupProcess } from './cleanup-process.js';
+import { startCleanup } from './cleanup-process.js';
 import { DemoCluster } from './demo-cluster.js';
 import type { Verdict } from './demo-cluster.js';
 import type { DemoEvent } from './event-log.js';
 import { EventLog } from './event-log.js';
 import { runLive } from './live-run.js';
 import type { DemoOptions } from '../../command/demo-options.js';
-import { eventLine, runPlain } from './plain-run.js';
+import { eventLine, print, runPlain } from './plain-run.js';
 
 /**
  * Runs three production daemons for each ring on this machine: interactively on a terminal, otherwise for a bounded time. Resolves to whether all
@@ -23,7 +23,7 @@ export async function runDemo(options: DemoOptions): Promise<boolean> {
   // Many daemons on few CPUs would miss short leases.
   const totem = rings === 1 ? ['host_timeout: 400'] : [];
   const layout = await makeLayout(await temporaryDirectory('chorale-demo-'), totem, rings);
-  const cleanup = new CleanupProcess(layout.directory);
+  const finishCleanup = startCleanup(layout.directory);
   const log = new EventLog();
   const onEvent = (event: DemoEvent): void => (live ? log.add(event) : print(event.atMs, eventLine(event)));
   const cluster = new DemoCluster(layout, onEvent);
@@ -34,11 +34,11 @@ export async function runDemo(options: DemoOptions): Promise<boolean> {
     cluster.start();
     verdict = live
       ? await runLive(cluster, options, log, styleFor(process.stdout), stop.signal)
-      : await runPlain(cluster, options, print, stop.signal);
+      : await runPlain(cluster, options, stop.signal);
   } finally {
     await cluster.stop();
     await rm(layout.directory, { recursive: true, force: true });
-    await cleanup.finish();
+    await finishCleanup();
   }
   process.stdout.write(`${verdict.text}\n`);
   return verdict.good;
@@ -52,8 +52,4 @@ function startText({ nodeIds, port, ringsPort }: LoopbackLayout): string {
 
 function isTerminal(): boolean {
   return process.stdin.isTTY === true && process.stdout.isTTY === true && process.env['TERM'] !== 'dumb';
-}
-
-function print(atMs: number, text: string): void {
-  process.stdout.write(`${(atMs / 1000).toFixed(1).padStart(5)}s  ${text}\n`);
 }

@@ -14,17 +14,14 @@ const MAX_EVENTS = 200;
 
 /** The most recent events, with equal events of several nodes merged. */
 export class EventLog {
-  private events: DemoEvent[] = [];
+  private readonly events: DemoEvent[] = [];
 
   add(event: DemoEvent): void {
-    for (let i = this.events.length - 1; i >= Math.max(0, this.events.length - MERGE_WINDOW); i--) {
-      const known = this.events[i]!;
-      if (!isSameEvent(known, event)) continue;
-      this.events[i] = { ...known, nodes: [...known.nodes, ...event.nodes].sort((a, b) => a - b) };
-      return;
-    }
-    this.events.push(event);
-    if (this.events.length > MAX_EVENTS) this.events = this.events.slice(-MAX_EVENTS);
+    const { events } = this;
+    const known = events.slice(-MERGE_WINDOW).findLast((one) => isSameEvent(one, event));
+    if (known)
+      events[events.indexOf(known)] = { ...known, nodes: [...known.nodes, ...event.nodes].sort((a, b) => a - b) };
+    else if (events.push(event) > MAX_EVENTS) events.shift();
   }
 
   /** The last `count`, oldest first. */

@@ -26,6 +26,8 @@ interface Track {
   compared: string;
   latest: string;
   length: number;
+  /** By sender: the number delivered last. */
+  readonly numbers: Map<number, number>;
   /** The node's next epoch; absent while it is in this one. */
   next?: string;
 }
@@ -61,8 +63,6 @@ export class OrderCheck {
   private readonly epochs = new Map<string, Epoch>();
   /** The current epoch, by node. */
   private readonly current = new Map<number, string>();
-  /** By node and sender: the number delivered last in the epoch. */
-  private readonly numbers = new Map<number, Map<number, number>>();
   private readonly proven: string[] = [];
   /** Messages that were compared on two or more nodes. */
   compared = 0;
@@ -78,9 +78,8 @@ export class OrderCheck {
       this.epochs.set(key, epoch);
     }
     const start = digestOf('', key);
-    epoch.tracks.set(node, { pending: [], compared: start, latest: start, length: 0 });
+    epoch.tracks.set(node, { pending: [], compared: start, latest: start, length: 0, numbers: new Map() });
     this.current.set(node, key);
-    this.numbers.set(node, new Map());
     this.forgetOldest();
   }
 
@@ -91,7 +90,11 @@ export class OrderCheck {
       this.proven.push(`node ${node} delivered a message before its first membership event`);
       return;
     }
-    this.checkNumber(node, sender, number);
+    // Within an epoch, a sender's messages must have no gaps or duplicates.
+    const last = track.numbers.get(sender) ?? number - 1;
+    track.numbers.set(sender, number);
+    if (number !== last + 1)
+      this.proven.push(`node ${node} delivered message ${number} of node ${sender} after its message ${last}`);
     track.latest = digestOf(track.latest, `${sender} ${number} `, data);
     track.length++;
     track.pending.push(track.latest);
@@ -146,15 +149,6 @@ export class OrderCheck {
   private epochOf(node: number): Epoch | undefined {
     const key = this.current.get(node);
     return key === undefined ? undefined : this.epochs.get(key);
-  }
-
-  /** Within an epoch, a sender's messages must have no gaps or duplicates. */
-  private checkNumber(node: number, sender: number, number: number): void {
-    const seen = this.numbers.get(node)!;
-    const last = seen.get(sender);
-    seen.set(sender, number);
-    if (last === undefined || number === last + 1) return;
-    this.proven.push(`node ${node} delivered message ${number} of node ${sender} after its message ${last}`);
   }
 
   private close(node: number, key: string, next: string): void {

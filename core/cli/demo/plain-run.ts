@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { DemoOptions } from '../../command/demo-options.js';
 import type { NodeStatus } from '../../protocol/node-status.js';
 import { ringNameOf, ringOf } from '../../platform/loopback-layout.js';
 import { ringsText } from '../../rings/cli/rings-text.js';
@@ -17,7 +18,9 @@ const LINE_MS = 1000;
 const VICTIM = 3;
 
 /** Prints a line that begins with the time since the start. */
-export type PrintAt = (atMs: number, text: string) => void;
+export function print(atMs: number, text: string): void {
+  process.stdout.write(`${(atMs / 1000).toFixed(1).padStart(5)}s  ${text}\n`);
+}
 
 export function eventLine({ nodes, text }: DemoEvent): string {
   return nodes.length === 0 ? text : `[${nodes.join(' ')}] ${text}`;
@@ -27,12 +30,7 @@ export function eventLine({ nodes, text }: DemoEvent): string {
  * Runs the non-interactive demo: the cluster forms, sends, loses a node and readmits it. A failure resolves to a verdict too. It takes
  * `seconds` plus the time of the membership changes.
  */
-export async function runPlain(
-  cluster: DemoCluster,
-  options: { readonly seconds: number; readonly rate: number },
-  print: PrintAt,
-  interrupt: AbortSignal,
-): Promise<Verdict> {
+export async function runPlain(cluster: DemoCluster, options: DemoOptions, interrupt: AbortSignal): Promise<Verdict> {
   const stop = AbortSignal.any([interrupt, AbortSignal.timeout(options.seconds * 1000 + OVERHEAD_MS)]);
   const all = cluster.nodes.map(({ id }) => id);
   const phaseMs = (options.seconds * 1000) / 3;
@@ -41,7 +39,7 @@ export async function runPlain(
     const formed = cluster.hasRings ? 'the rings to find each other' : 'three nodes to form one ring';
     await until(cluster, () => cluster.isCluster(all) && hasAllGateways(cluster), formed, stop);
     print(cluster.elapsedMs, `the cluster has formed; each node sends ${options.rate} messages per second`);
-    printRings(cluster, print);
+    printRings(cluster);
     cluster.rate = options.rate;
     await pause(phaseMs, stop);
     const victim = cluster.nodes.at(-1)!.rings?.activeGateway || VICTIM;
@@ -52,7 +50,7 @@ export async function runPlain(
     const mates = ringOf(victim).filter((id) => id !== victim);
     await until(cluster, () => cluster.isCluster(survivors), `nodes ${mates.join(' and ')} to form a new ring`, stop);
     await pause(phaseMs, stop);
-    printRings(cluster, print);
+    printRings(cluster);
     cluster.restart(victim);
     await until(cluster, () => cluster.isCluster(all), `node ${victim} to rejoin`, stop);
     await pause(phaseMs, stop);
@@ -70,7 +68,7 @@ function hasAllGateways({ rings }: DemoCluster): boolean {
   return rings?.rings.every(({ gateways, quorate }) => quorate && gateways.length > 1) ?? true;
 }
 
-function printRings({ rings, elapsedMs }: DemoCluster, print: PrintAt): void {
+function printRings({ rings, elapsedMs }: DemoCluster): void {
   if (rings === undefined) return;
   print(elapsedMs, `"chorale rings" on node ${rings.nodeId}:`);
   for (const line of ringsText(rings, styleFor(process.stdout)).split('\n').filter(Boolean))

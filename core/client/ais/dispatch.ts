@@ -1,3 +1,5 @@
+import { deferred } from '../../base/deferred.js';
+import type { Deferred } from '../../base/deferred.js';
 import { SaError } from '../../protocol/ais/error.js';
 
 /** SaDispatchFlagsT. */
@@ -31,11 +33,6 @@ interface Pending {
   readonly valid: (() => boolean) | undefined;
 }
 
-interface Waiter {
-  resolve(readable: boolean): void;
-  reject(error: Error): void;
-}
-
 export interface QueueOptions {
   /** Lower priorities run first, and equal ones in order. Default: 0. */
   readonly priority?: number;
@@ -49,7 +46,7 @@ export interface QueueOptions {
  */
 export class CallbackQueue implements SelectionObject {
   private readonly pending: Pending[] = [];
-  private readonly waiters: Waiter[] = [];
+  private change: Deferred<boolean> | undefined;
   private ended = false;
   private failure: SaError | undefined;
   private scheduled = false;
@@ -57,7 +54,8 @@ export class CallbackQueue implements SelectionObject {
   constructor(private readonly automatic: boolean) {}
 
   get readable(): boolean {
-    this.skip();
+    // Drops invalidated callbacks from the front.
+    while (this.pending[0]?.valid?.() === false) this.pending.shift();
     return this.pending.length > 0;
   }
 
@@ -65,7 +63,7 @@ export class CallbackQueue implements SelectionObject {
     if (this.readable) return Promise.resolve(true);
     if (this.failure !== undefined) return Promise.reject(this.failure);
     if (this.ended) return Promise.resolve(false);
-    return new Promise((resolve, reject) => this.waiters.push({ resolve, reject }));
+    return (this.change ??= deferred()).promise;
   }
 
   async *[Symbol.asyncIterator](): AsyncIterator<void> {
@@ -78,7 +76,8 @@ export class CallbackQueue implements SelectionObject {
     while (at > 0 && this.pending[at - 1]!.priority > priority) at--;
     this.pending.splice(at, 0, { run, priority, valid });
     if (this.automatic) this.schedule();
-    for (const waiter of this.waiters.splice(0)) waiter.resolve(true);
+    this.change?.resolve(true);
+    this.change = undefined;
   }
 
   /** Runs pending callbacks. Rejects with ERR_INVALID_PARAM for unknown flags. */
@@ -96,26 +95,16 @@ export class CallbackQueue implements SelectionObject {
   /** Ends the queue. Without `failure` (finalize) pending callbacks are dropped; with it (service lost) they can still run. */
   end(failure?: SaError): void {
     this.failure = failure;
-    if (failure === undefined) {
-      this.ended = true;
-      this.pending.length = 0;
-    }
-    for (const waiter of this.waiters.splice(0)) {
-      if (failure === undefined) waiter.resolve(false);
-      else waiter.reject(failure);
-    }
+    if (failure !== undefined) return this.change?.reject(failure);
+    this.ended = true;
+    this.pending.length = 0;
+    this.change?.resolve(false);
   }
 
   private one(): boolean {
-    this.skip();
-    const next = this.pending.shift();
+    const next = this.readable ? this.pending.shift() : undefined;
     next?.run();
     return next !== undefined;
-  }
-
-  /** Drops invalidated callbacks from the front. */
-  private skip(): void {
-    while (this.pending.length > 0 && this.pending[0]!.valid?.() === false) this.pending.shift();
   }
 
   private schedule(): void {

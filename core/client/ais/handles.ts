@@ -10,12 +10,6 @@ export class HandleType<T extends object> {
   constructor(readonly what: string) {}
 }
 
-interface Entry {
-  readonly type: HandleType<object>;
-  readonly object: object;
-  readonly check: number;
-}
-
 const INDEX_BITS = 32n;
 const INDEX_MASK = (1n << INDEX_BITS) - 1n;
 
@@ -24,26 +18,26 @@ const INDEX_MASK = (1n << INDEX_BITS) - 1n;
  * was destroyed is detected even if its entry has been reused. 0 is never a valid handle.
  */
 export class HandleDatabase {
-  private readonly entries: (Entry | undefined)[] = [];
-  private readonly free: number[] = [];
+  private readonly entries = new Map<bigint, { readonly type: HandleType<object>; readonly object: object }>();
+  private readonly free: bigint[] = [];
 
   constructor(private readonly entropy: Entropy) {}
 
   /** The number of live handles. */
   get size(): number {
-    return this.entries.length - this.free.length;
+    return this.entries.size;
   }
 
   create<T extends object>(type: HandleType<T>, object: T): bigint {
-    const index = this.free.pop() ?? this.entries.length;
-    const check = 1 + this.entropy.below(2 ** 32 - 1);
-    this.entries[index] = { type, object, check };
-    return (BigInt(check) << INDEX_BITS) | BigInt(index);
+    const index = this.free.pop() ?? BigInt(this.size);
+    const handle = (BigInt(1 + this.entropy.below(2 ** 32 - 1)) << INDEX_BITS) | index;
+    this.entries.set(handle, { type, object });
+    return handle;
   }
 
   /** The handle's object, or undefined. */
   find<T extends object>(type: HandleType<T>, handle: bigint): T | undefined {
-    const entry = this.entry(handle);
+    const entry = this.entries.get(handle);
     return entry !== undefined && entry.type === type ? (entry.object as T) : undefined;
   }
 
@@ -56,16 +50,7 @@ export class HandleDatabase {
 
   /** Invalidates the handle. Idempotent. */
   destroy(handle: bigint): void {
-    if (this.entry(handle) === undefined) return;
-    const index = Number(handle & INDEX_MASK);
-    this.entries[index] = undefined;
-    this.free.push(index);
-  }
-
-  private entry(handle: bigint): Entry | undefined {
-    if (typeof handle !== 'bigint' || handle <= 0n) return undefined;
-    const entry = this.entries[Number(handle & INDEX_MASK)];
-    return entry !== undefined && BigInt(entry.check) === handle >> INDEX_BITS ? entry : undefined;
+    if (this.entries.delete(handle)) this.free.push(handle & INDEX_MASK);
   }
 }
 

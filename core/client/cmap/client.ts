@@ -69,7 +69,7 @@ export class CmapClient extends ServiceClient<CmapChange> {
   /** The listener for the change being emitted. */
   private tracker: ((change: CmapChange) => void) | undefined;
   private lastInstance = 0n;
-  private chosen: Promise<void> | undefined;
+  private chosen: Promise<unknown> | undefined;
 
   constructor(
     connection: ServiceConnection,
@@ -161,14 +161,9 @@ export class CmapClient extends ServiceClient<CmapChange> {
    */
   async track(key: string, options: CmapTrackOptions = {}): Promise<EventStream<CmapChange>> {
     let stop = (): Promise<void> => Promise.resolve();
-    const stream: EventStream<CmapChange> = new EventStream(
-      this.streamOwner(() => stop()),
-      options.signal,
-    );
-    this.ended.then(
-      (reason) => stream.end(reason),
-      () => undefined,
-    );
+    const owner = this.streamOwner(() => stop());
+    const stream = new EventStream<CmapChange>(owner, options.signal);
+    void this.ended.then((reason) => stream.end(reason));
     ({ stop } = await this.onChange(key, (change) => stream.push(change), options));
     return stream;
   }
@@ -241,13 +236,9 @@ export class CmapClient extends ServiceClient<CmapChange> {
   }
 
   /** Selects the map once; a connection starts on `icmap`. */
-  private choose(): Promise<void> {
-    const { map = 'icmap' } = this.options;
-    this.chosen ??=
-      map === 'icmap'
-        ? Promise.resolve()
-        : this.ask(request(RequestId.SET_MAP, 24).u32(16, 1).bytes, 'select the stats map').then(() => undefined);
-    return this.chosen;
+  private choose(): Promise<unknown> | undefined {
+    if ((this.options.map ?? 'icmap') === 'icmap') return undefined;
+    return (this.chosen ??= this.ask(request(RequestId.SET_MAP, 24).u32(16, 1).bytes, 'select the stats map'));
   }
 }
 

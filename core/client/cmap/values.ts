@@ -32,21 +32,8 @@ export type CmapTypeName = keyof CmapTypes;
 /** A value with its type, as a union discriminated by `type`. */
 export type CmapEntry = { [T in CmapTypeName]: { readonly type: T; readonly value: CmapTypes[T] } }[CmapTypeName];
 
-const NAMES: readonly (CmapTypeName | undefined)[] = [
-  undefined,
-  'i8',
-  'u8',
-  'i16',
-  'u16',
-  'i32',
-  'u32',
-  'i64',
-  'u64',
-  'float',
-  'double',
-  'string',
-  'binary',
-];
+/** By type number. */
+const NAMES = [undefined, ...Object.keys(ValueType).map((name) => name.toLowerCase() as CmapTypeName)];
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

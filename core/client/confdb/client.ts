@@ -99,10 +99,7 @@ export class ConfdbClient implements Disposable, AsyncDisposable {
       cmap.streamOwner(async () => void (await Promise.all(trackers.map((tracker) => tracker.stop())))),
       signal,
     );
-    cmap.ended.then(
-      (reason) => stream.end(reason),
-      () => undefined,
-    );
+    void cmap.ended.then((reason) => stream.end(reason));
     const tree = new KnownObjects();
     const changed = (change: CmapChange): void => {
       for (const event of this.eventsOf(change, tree)) {

@@ -17,6 +17,7 @@ import { CsError, messageOf } from '../../base/errors.js';
 import { loadNative } from '../../platform/native.js';
 import { openCfg } from '../cfg/index.js';
 import { openCmap } from '../cmap/index.js';
+import type { CmapClient } from '../cmap/index.js';
 import type { ConnectOptions } from '../connect.js';
 import { openCpg } from '../cpg/index.js';
 import type { CpgClient, CpgEvent, CpgMember } from '../cpg/index.js';
@@ -37,6 +38,8 @@ export interface OpenDirectOptions extends ConnectOptions {
 }
 
 const MAX_NAME_BYTES = 112;
+/** A channel renews its keys when one of these cmap keys changes. */
+const RING_KEYS = ['totem.crypto_cipher', 'totem.secauth', 'runtime.totem.rotated_key'];
 const LEAVING_MS = 1000;
 const MIN_FAIL_AFTER_MS = 500;
 const MAX_FAIL_AFTER_MS = 3_600_000;
@@ -53,10 +56,16 @@ export async function openDirect(name: string, options: OpenDirectOptions = {}):
   check(within(lookMicroseconds, 0, 1000), 'lookMicroseconds is 0 to 1000.');
   check(Number.isInteger(port) && within(port, 0, 65535), 'port is 0 to 65535.');
 
-  const { addresses, cipher, secauth } = await readNode(where);
+  const addresses = await readAddresses(where);
   const cpg = await openCpg(where);
   let channel: DirectChannel | undefined;
+  let cmap: CmapClient | undefined;
   try {
+    cmap = await openCmap(where);
+    let isStale = false;
+    let renew = (): unknown => (isStale = true);
+    for (const key of RING_KEYS) await cmap.onChange(key, () => renew());
+    const [cipher, secauth] = await readEncryption(cmap);
     const nodeId = await cpg.localNode();
     const native = loadNative();
     const settings = { nodeId, pid: process.pid, addresses, port, cipher, secauth, failAfterMs, lookMicroseconds };
@@ -71,10 +80,20 @@ export async function openDirect(name: string, options: OpenDirectOptions = {}):
       throw new CsError('ERR_EXIST', `process ${other.pid} of this node has "${name}" open: use it, or another name.`);
     }
     announce();
+    renew = async () => {
+      // Unknown settings may ask for encryption.
+      const next = await readEncryption(cmap!).catch(() => ['', 'on'] as const);
+      carrier.renew(next[0], next[1]);
+      announce();
+    };
+    if (isStale) renew();
+    void cmap.ended.then((reason) => channel!.end(reason ?? undefined));
+    void channel.ended.then(() => cmap!.close());
     carrier.pause(false);
     return channel;
   } catch (thrown) {
     channel?.close();
+    cmap?.close();
     cpg.close();
     throw thrown instanceof CsError ? thrown : new CsError('ERR_FAILED_OPERATION', messageOf(thrown));
   }
@@ -86,16 +105,14 @@ function check(holds: boolean, advice: string): void {
 
 const within = (value: number, min: number, max: number): boolean => value >= min && value <= max;
 
-/** The node's ring addresses and encryption settings. */
-async function readNode(where: ConnectOptions): Promise<{ addresses: string[]; cipher: string; secauth: string }> {
+async function readAddresses(where: ConnectOptions): Promise<string[]> {
   await using cfg = await openCfg(where);
-  await using cmap = await openCmap(where);
-  const [addresses, cipher = '', secauth = ''] = await Promise.all([
-    cfg.nodeAddresses(),
-    cmap.get('totem.crypto_cipher', 'string'),
-    cmap.get('totem.secauth', 'string'),
-  ]);
-  return { addresses, cipher, secauth };
+  return await cfg.nodeAddresses();
+}
+
+async function readEncryption(cmap: CmapClient): Promise<readonly [cipher: string, secauth: string]> {
+  const text = async (key: string): Promise<string> => (await cmap.get(key, 'string')) ?? '';
+  return Promise.all([text('totem.crypto_cipher'), text('totem.secauth')]);
 }
 
 /** A process that has just ended, or been killed, may still be in the group. */
@@ -142,6 +159,6 @@ function follow(
   });
   return () => {
     isOpen = true;
-    announce();
+    if (!isOver) announce();
   };
 }

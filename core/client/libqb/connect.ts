@@ -27,49 +27,40 @@ export interface LibqbConnectOptions {
 }
 
 /** Connects to a service of Corosync or Chorale on this host by libqb's protocol. Rejects with a CsError; see `connect`. */
-export function connectLibqb(
+export async function connectLibqb(
   service: string,
-  { name, daemon, timeoutMs, background = false }: LibqbConnectOptions,
+  { name, daemon = name, timeoutMs, background = false }: LibqbConnectOptions,
 ): Promise<ServiceConnection> {
-  return new Promise((resolve, reject) => {
-    const poller = clientPoller(background);
-    let socket: number;
-    try {
-      socket = poller.native.connect(name);
-    } catch (error) {
-      poller.closeIfIdle();
-      const refused = connectError(name, error);
-      const withoutService = refused.code === CsErrorCode.ERR_LIBRARY && daemon !== undefined && answers(daemon);
-      reject(withoutService ? missingService(service) : refused);
-      return;
-    }
-    const handshake = new Handshake(poller, socket, (outcome) => {
-      clearTimeout(timer);
-      if (outcome instanceof CsError) {
-        poller.close(socket);
-        reject(outcome);
-        return;
-      }
-      const connection = new ClientConnection(service);
-      try {
-        const Wire = outcome.type === ConnectionType.SHM ? ShmWire : SocketWire;
-        const wire = new Wire(connection, poller, { socket, offer: outcome, serverPid: handshake.serverPid });
-        connection.attach(wire);
-        resolve(connection);
-      } catch (error) {
-        poller.close(socket);
-        reject(new CsError('ERR_LIBRARY', `the connection to ${service} cannot be set up: ${messageOf(error)}.`));
-      }
+  const poller = clientPoller(background);
+  let socket: number;
+  try {
+    socket = poller.native.connect(name);
+  } catch (error) {
+    poller.closeIfIdle();
+    const refused = connectError(name, error);
+    const withoutService = refused.code === CsErrorCode.ERR_LIBRARY && daemon !== name && answers(daemon);
+    throw withoutService ? missingService(service) : refused;
+  }
+  let timer: NodeJS.Timeout | undefined;
+  try {
+    const { answer, serverPid } = await new Promise<Answer>((resolve, reject) => {
+      const late = `the daemon at ${name} did not answer within ${timeoutMs} ms; see its log`;
+      timer = setTimeout(() => reject(new CsError('ERR_TIMEOUT', late)), timeoutMs);
+      if (background) timer.unref();
+      handshake(poller, socket, resolve, () => reject(gone()));
     });
-    const timer = setTimeout(() => {
-      handshake.settle(
-        new CsError('ERR_TIMEOUT', `the daemon at ${name} did not answer within ${timeoutMs} ms; see its log`),
-      );
-    }, timeoutMs);
-    if (background) timer.unref();
-    poller.watch(socket, (ready) => handshake.ready(ready));
-    handshake.begin();
-  });
+    const offer = offerIn(answer);
+    const connection = new ClientConnection(service);
+    const Wire = offer.type === ConnectionType.SHM ? ShmWire : SocketWire;
+    connection.attach(new Wire(connection, { poller, socket, offer, serverPid }));
+    return connection;
+  } catch (error) {
+    poller.close(socket);
+    if (error instanceof CsError) throw error;
+    throw new CsError('ERR_LIBRARY', `the connection to ${service} cannot be set up: ${messageOf(error)}.`);
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 /** Whether a server listens on the socket. */
@@ -85,61 +76,42 @@ export function answers(name: string): boolean {
   }
 }
 
-/** The connection handshake: one request and one response. */
-class Handshake {
-  serverPid = 0;
-  private readonly answer = new Uint8Array(CONNECTION_RESPONSE_BYTES);
-  private received = 0;
-  private settled = false;
+type Answer = { readonly answer: Uint8Array; readonly serverPid: number };
 
-  constructor(
-    private readonly poller: ClientPoller,
-    private readonly socket: number,
-    private readonly outcome: (outcome: ConnectionResponse | CsError) => void,
-  ) {}
-
-  begin(): void {
-    const sent = this.poller.native.send(this.socket, writeConnectionRequest(MAX_CLIENT_MESSAGE_BYTES));
-    if (sent < 0) this.settle(gone());
-  }
-
-  ready(ready: number): void {
-    while (this.received < this.answer.length) {
-      const got = this.poller.native.receive(this.socket, this.answer.subarray(this.received));
-      if (got <= 0) {
-        if (got === 0 || isHungUp(ready)) this.settle(gone());
-        return;
-      }
-      const [known, pid] = this.poller.native.credentials;
-      if (this.received === 0 && known === 1) this.serverPid = pid!;
-      this.received += got;
+/** Sends the connection request, and reads the response. */
+function handshake(poller: ClientPoller, socket: number, done: (answer: Answer) => void, ended: () => void): void {
+  const { native } = poller;
+  const answer = new Uint8Array(CONNECTION_RESPONSE_BYTES);
+  let received = 0;
+  let serverPid = 0;
+  poller.watch(socket, (ready) => {
+    while (received < answer.length) {
+      const got = native.receive(socket, answer.subarray(received));
+      if (got === 0 || (got < 0 && isHungUp(ready))) ended();
+      if (got <= 0) return;
+      const [known, pid] = native.credentials;
+      if (received === 0 && known === 1) serverPid = pid!;
+      received += got;
     }
-    this.poller.native.passCredentials(this.socket, false);
-    this.settle(this.read());
-  }
+    native.passCredentials(socket, false);
+    done({ answer, serverPid });
+  });
+  if (native.send(socket, writeConnectionRequest(MAX_CLIENT_MESSAGE_BYTES)) < 0) ended();
+}
 
-  settle(outcome: ConnectionResponse | CsError): void {
-    if (this.settled) return;
-    this.settled = true;
-    this.outcome(outcome);
+function offerIn(answer: Uint8Array): ConnectionResponse {
+  const offer = readConnectionResponse(answer);
+  if (offer === undefined)
+    throw new CsError('ERR_MESSAGE_ERROR', 'the server on this socket does not speak the libqb protocol');
+  const { error, type, maxMessage } = offer;
+  if (error !== 0) throw refusal(-error);
+  if (type !== ConnectionType.SHM && type !== ConnectionType.SOCKET) {
+    throw new CsError('ERR_NOT_SUPPORTED', `the daemon offers connections of type ${type}; set qb_ipc_type to shm`);
   }
-
-  private read(): ConnectionResponse | CsError {
-    const response = readConnectionResponse(this.answer);
-    if (response === undefined)
-      return new CsError('ERR_MESSAGE_ERROR', 'the server on this socket does not speak the libqb protocol');
-    if (response.error !== 0) return refusal(-response.error);
-    if (response.type !== ConnectionType.SHM && response.type !== ConnectionType.SOCKET) {
-      return new CsError(
-        'ERR_NOT_SUPPORTED',
-        `the daemon offers connections of type ${response.type}; set qb_ipc_type to shm`,
-      );
-    }
-    if (response.maxMessage < CONNECTION_RESPONSE_BYTES || response.maxMessage > MAX_CLIENT_MESSAGE_BYTES) {
-      return new CsError('ERR_MESSAGE_ERROR', `the daemon offers messages of ${response.maxMessage} bytes`);
-    }
-    return response;
+  if (maxMessage < CONNECTION_RESPONSE_BYTES || maxMessage > MAX_CLIENT_MESSAGE_BYTES) {
+    throw new CsError('ERR_MESSAGE_ERROR', `the daemon offers messages of ${maxMessage} bytes`);
   }
+  return offer;
 }
 
 function missingService(service: string): CsError {

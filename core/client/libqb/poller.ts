@@ -14,18 +14,14 @@ export type SocketListener = (ready: number) => void;
 const ONCE_PER_TURN: WakeupTime = { soon: (flush) => process.nextTick(flush), maxBatch: 64 };
 
 /** The poller shared by all daemon connections of this process. It runs while a connection is open. */
-class ClientPoller {
+export class ClientPoller {
   readonly native: NativeIpcPoller;
   /** Batches the wake-ups of all connections: one for each turn of the event loop. */
   readonly wakeups: Wakeups;
   private readonly listeners = new Map<number, SocketListener>();
 
-  constructor(
-    background: boolean,
-    private readonly idle: () => void,
-  ) {
-    const addon = loadNative();
-    this.native = new addon.IpcPoller((count) => this.wake(count));
+  constructor(private readonly background: boolean) {
+    this.native = new (loadNative().IpcPoller)((count) => this.wake(count));
     this.native.start(background);
     this.wakeups = new Wakeups(this.native, ONCE_PER_TURN);
   }
@@ -44,7 +40,7 @@ class ClientPoller {
   /** Closes the poller if no socket is watched. */
   closeIfIdle(): void {
     if (this.listeners.size > 0) return;
-    this.idle();
+    shared.delete(this.background);
     this.native.close();
   }
 
@@ -65,11 +61,8 @@ const shared = new Map<boolean, ClientPoller>();
 
 /** The shared poller, created on demand. It keeps the process alive, unless it is the one for the background. Throws if the native addon is not built. */
 export function clientPoller(background = false): ClientPoller {
-  let poller = shared.get(background);
-  if (poller === undefined)
-    shared.set(background, (poller = new ClientPoller(background, () => shared.delete(background))));
-  return poller;
+  if (!shared.has(background)) shared.set(background, new ClientPoller(background));
+  return shared.get(background)!;
 }
-export type { ClientPoller };
 
 export const isHungUp = (ready: number): boolean => (ready & IPC_READY.HUNG_UP) !== 0;

@@ -6,17 +6,16 @@ import { CsError, attempt } from '../../base/errors.js';
 import { loadNative } from '../../platform/native.js';
 import { IPC_READY } from '../../platform/native-ipc.js';
 import type { NativeSharedMemory } from '../../platform/native-ipc.js';
-import type { ClientPoller } from './poller.js';
 import { isHungUp } from './poller.js';
-import type { Offered } from './shm-wire.js';
-import { LibqbWire, PollResult } from './wire.js';
+import type { Offered } from './wire.js';
+import { LibqbWire } from './wire.js';
 import { CONTROL_BYTES, ControlWord, FlowControl } from '../../protocol/libqb/layout.js';
 
 const { EAGAIN, ENOBUFS, EMSGSIZE } = constants.errno;
 
 /** The client's side of a connection over datagram sockets. */
 export class SocketWire extends LibqbWire {
-  protected fault: string | undefined;
+  protected readonly fault = undefined;
   private readonly control: NativeSharedMemory;
   private readonly words: Int32Array;
   private readonly requests: number;
@@ -25,13 +24,9 @@ export class SocketWire extends LibqbWire {
   private awaiting = false;
 
   /** Throws the system's Error if the sockets cannot be created. */
-  constructor(
-    connection: ClientConnection,
-    private readonly poller: ClientPoller,
-    private readonly offered: Offered,
-  ) {
-    const { offer, socket } = offered;
-    super(connection, offer.maxMessage);
+  constructor(connection: ClientConnection, offered: Offered) {
+    super(connection, offered);
+    const { poller, offer, socket } = offered;
     const { native } = poller;
     const addon = loadNative();
     this.buffer = new Uint8Array(offer.maxMessage);
@@ -67,7 +62,7 @@ export class SocketWire extends LibqbWire {
 
   protected trySend(message: Uint8Array): boolean {
     if (Atomics.load(this.words, ControlWord.FLOW_CONTROL) !== FlowControl.OPEN) return false;
-    const sent = this.poller.native.send(this.requests, message);
+    const sent = this.offered.poller.native.send(this.requests, message);
     if (sent === message.length) {
       Atomics.add(this.words, ControlWord.REQUESTS, 1);
       return true;
@@ -84,15 +79,14 @@ export class SocketWire extends LibqbWire {
     this.takeResponse();
   }
 
-  protected takeEvent(): PollResult {
+  protected takeEvent(): boolean {
     const event = this.receive(this.events, ControlWord.EVENTS);
-    if (event === undefined) return PollResult.NOTHING;
-    this.connection.occurred(event);
-    return PollResult.TAKEN;
+    if (event !== undefined) this.connection.occurred(event);
+    return event !== undefined;
   }
 
   protected release(): void {
-    for (const socket of [this.requests, this.events, this.offered.socket]) this.poller.close(socket);
+    for (const socket of [this.requests, this.events, this.offered.socket]) this.offered.poller.close(socket);
     this.control.close();
     // As libqb's clients do; the server removes it too.
     // The file may have been removed already, and the server may still have files in the directory.
@@ -109,7 +103,7 @@ export class SocketWire extends LibqbWire {
   }
 
   private receive(socket: number, counter: number): Uint8Array | undefined {
-    const length = this.poller.native.receive(socket, this.buffer);
+    const length = this.offered.poller.native.receive(socket, this.buffer);
     if (length < 0) return undefined;
     Atomics.sub(this.words, counter, 1);
     return this.buffer.slice(0, Math.min(length, this.buffer.length));

@@ -1,3 +1,5 @@
+import type { ConnectionResponse } from '../../protocol/libqb/handshake.js';
+import type { ClientPoller } from './poller.js';
 import type { ClientConnection, Wire } from '../../protocol/client-connection.js';
 import { CsError } from '../../base/errors.js';
 
@@ -6,40 +8,40 @@ const EVENT_BATCH = 256;
 /** Polling interval while the service refuses requests; libqb has no notification for this. */
 const RETRY_MS = 1;
 
-/** The result of polling for an event. */
-export const PollResult = {
-  NOTHING: 0,
-  /** An event was passed to the connection. */
-  TAKEN: 1,
-  /** The data is not a valid event. */
-  BROKEN: 2,
-} as const;
-export type PollResult = (typeof PollResult)[keyof typeof PollResult];
+/** The result of the handshake. */
+export interface Offered {
+  readonly poller: ClientPoller;
+  readonly socket: number;
+  readonly offer: ConnectionResponse;
+  /** 0 if the kernel passed no credentials. */
+  readonly serverPid: number;
+}
 
 /**
  * Base class of the shared memory and socket transports. A request that does not fit is held and blocks later ones. Events are read in
  * batches, and only while the listener keeps up.
  */
 export abstract class LibqbWire implements Wire {
-  private held: { readonly message: Uint8Array; readonly answered: boolean } | undefined;
   private retry: NodeJS.Timeout | undefined;
   private paused = false;
   private turn: NodeJS.Immediate | undefined;
   protected closed = false;
+  readonly maxBytes: number;
 
   constructor(
     protected readonly connection: ClientConnection,
-    readonly maxBytes: number,
-  ) {}
+    protected readonly offered: Offered,
+  ) {
+    this.maxBytes = offered.offer.maxMessage;
+  }
 
   write(message: Uint8Array, answered: boolean): boolean {
-    if (this.trySend(message)) {
-      if (answered) this.awaitResponse();
-      return true;
-    }
-    if (this.closed) return true;
-    this.held = { message: new Uint8Array(message), answered };
-    this.retry = setTimeout(this.again, RETRY_MS);
+    if (this.send(message, answered) || this.closed) return true;
+    const held = new Uint8Array(message);
+    this.retry = setTimeout(() => {
+      if (this.send(held, answered)) this.connection.drained();
+      else if (!this.closed) this.retry!.refresh();
+    }, RETRY_MS);
     return false;
   }
 
@@ -68,8 +70,8 @@ export abstract class LibqbWire implements Wire {
   protected abstract trySend(message: Uint8Array): boolean;
   /** Waits for the response to the request just sent, and then calls `responded`. */
   protected abstract awaitResponse(): void;
-  /** Passes the next event to the connection. */
-  protected abstract takeEvent(): PollResult;
+  /** Passes the next event to the connection. Returns false if there is none. */
+  protected abstract takeEvent(): boolean;
   /** The reason why the connection is unusable, if it is. */
   protected abstract readonly fault: string | undefined;
   /** Releases all resources. */
@@ -77,17 +79,8 @@ export abstract class LibqbWire implements Wire {
 
   /** Reads a batch of pending events. */
   protected takeEvents(): void {
-    for (let taken = 0; !this.paused && !this.closed; taken++) {
-      if (taken === EVENT_BATCH) {
-        this.takeEventsSoon();
-        return;
-      }
-      const result = this.takeEvent();
-      if (result === PollResult.NOTHING) break;
-      if (result === PollResult.BROKEN) {
-        this.broken('it sent a malformed event');
-        return;
-      }
+    for (let taken = 1; !this.paused && !this.closed && this.takeEvent(); taken++) {
+      if (taken === EVENT_BATCH) return this.takeEventsSoon();
     }
     const { fault } = this;
     if (fault !== undefined) this.broken(fault);
@@ -95,7 +88,7 @@ export abstract class LibqbWire implements Wire {
 
   /** Delivers the remaining events of a daemon that has hung up, then ends the connection. */
   protected hungUp(): void {
-    while (!this.closed && this.takeEvent() === PollResult.TAKEN);
+    while (!this.closed && this.takeEvent());
     this.broken('the daemon closed it');
   }
 
@@ -109,15 +102,9 @@ export abstract class LibqbWire implements Wire {
     this.turn = setImmediate(() => this.takeEvents());
   }
 
-  private readonly again = (): void => {
-    const { held } = this;
-    if (!held || this.closed) return;
-    if (!this.trySend(held.message)) {
-      this.retry = setTimeout(this.again, RETRY_MS);
-      return;
-    }
-    this.held = undefined;
-    if (held.answered) this.awaitResponse();
-    this.connection.drained();
-  };
+  private send(message: Uint8Array, answered: boolean): boolean {
+    const isSent = this.trySend(message);
+    if (isSent && answered) this.awaitResponse();
+    return isSent;
+  }
 }

@@ -1,12 +1,14 @@
 /** As NodeJS.Signals, for programs without Node's types. */
 export type SignalName = `SIG${string}`;
 
+/** A request of a supervised process that its supervisor answers. */
+export type Call =
+  | { readonly sam: 'start' | 'stop' | 'failed' }
+  | { readonly sam: 'store'; readonly data: Uint8Array | undefined }
+  | { readonly sam: 'warn signal'; readonly signal: SignalName };
+
 /** Messages from a supervised process to its supervisor, over Node's IPC channel. */
-export type ToSupervisor =
-  | { readonly sam: 'start' | 'stop' | 'failed'; readonly call: number }
-  | { readonly sam: 'heartbeat' }
-  | { readonly sam: 'store'; readonly call: number; readonly data: Uint8Array | undefined }
-  | { readonly sam: 'warn signal'; readonly call: number; readonly signal: SignalName };
+export type ToSupervisor = (Call & { readonly call: number }) | { readonly sam: 'heartbeat' };
 
 /** The supervisor's reply to a call; a failure has a cs_error_t and a message. */
 export interface FromSupervisor {

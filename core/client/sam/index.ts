@@ -23,8 +23,8 @@ import { openQuorum } from '../quorum/index.js';
 import { ENVIRONMENT } from './channel.js';
 import type { Supervised } from './channel.js';
 import { SamProcess } from './process.js';
-import { supervise } from './supervisor.js';
-import type { ProcessKeys, QuorumView, RecoveryPolicy } from './supervisor.js';
+import { Supervisor } from './supervisor.js';
+import type { RecoveryPolicy } from './supervisor.js';
 
 export { CsError } from '../../base/errors.js';
 export { SamProcess } from './process.js';
@@ -63,56 +63,7 @@ export async function register(options: SamOptions = {}): Promise<SamProcess> {
   if (!Number.isFinite(intervalMs) || intervalMs < 0) {
     throw new CsError('ERR_INVALID_PARAM', `an interval of ${intervalMs} ms is invalid: use 0 or more.`);
   }
-  const exitCode = await supervise({
-    program: process.argv[1]!,
-    args: process.argv.slice(2),
-    execArgv: process.execArgv,
-    intervalMs,
-    recovery,
-    quorum: options.quorum ? await watchQuorum(options.daemon) : undefined,
-    keys: options.cmap ? await openKeys(options.daemon) : undefined,
-  });
-  return flushAndExit(exitCode);
-}
-
-/** Losing the daemon counts as losing quorum. */
-async function watchQuorum(daemon: ConnectOptions | undefined): Promise<QuorumView> {
-  const client = await openQuorum(daemon);
-  let quorate = await client.quorate();
-  let changed = (): void => undefined;
-  const set = (now: boolean): void => {
-    if (now === quorate) return;
-    quorate = now;
-    changed();
-  };
-  client.listen((event) => {
-    if (event.kind === 'quorum') set(event.quorate);
-  });
-  void client.ended.then(() => set(false));
-  await client.trackStart();
-  return {
-    get quorate() {
-      return quorate;
-    },
-    onChange: (listener) => (changed = listener),
-    close: () => client.close(),
-  };
-}
-
-async function openKeys(daemon: ConnectOptions | undefined): Promise<ProcessKeys> {
-  const cmap = await openCmap(daemon);
-  const prefix = `resources.process.${process.pid}.`;
-  return {
-    recovery: async (policy, intervalMs) => {
-      await cmap.set(`${prefix}recovery`, 'string', policy);
-      await cmap.set(`${prefix}poll_period`, 'u64', Math.round(intervalMs));
-    },
-    state: (state) => cmap.set(`${prefix}state`, 'string', state),
-    // Nanoseconds of CLOCK_MONOTONIC, as in libsam.
-    updated: () => cmap.set(`${prefix}last_updated`, 'u64', process.hrtime.bigint()),
-    remove: async () => {
-      for await (const { key } of cmap.keys(prefix)) await cmap.delete(key);
-    },
-    close: () => cmap.close(),
-  };
+  const quorum = options.quorum ? await openQuorum(options.daemon) : undefined;
+  const cmap = options.cmap ? await openCmap(options.daemon) : undefined;
+  return flushAndExit(await new Supervisor(intervalMs, recovery, quorum, cmap).run());
 }

@@ -1,13 +1,10 @@
 import { toBytes } from '../../base/bytes.js';
 import type { Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
-import type { FromSupervisor, SignalName, Supervised, ToSupervisor } from './channel.js';
+import type { Call, FromSupervisor, SignalName, Supervised, ToSupervisor } from './channel.js';
 
 /** Health checks in one interval, so that a late one is not a failure. */
 const CHECKS = 4;
-
-/** A call to the supervisor, without its call number. */
-type Call = ToSupervisor extends infer T ? (T extends { call: number } ? Omit<T, 'call'> : never) : never;
 
 /** The API of a supervised process. Every call rejects with ERR_LIBRARY if the supervisor is gone. */
 export class SamProcess {
@@ -103,16 +100,10 @@ export class SamProcess {
 
   private call(call: Call): Promise<void> {
     return new Promise((resolve, reject) => {
-      const number = ++this.calls;
-      this.open.set(number, { resolve, reject });
+      send({ ...call, call: ++this.calls });
+      this.open.set(this.calls, { resolve, reject });
       // Keep the process alive until the reply arrives.
       process.channel?.ref();
-      try {
-        send({ ...call, call: number } as ToSupervisor);
-      } catch (error) {
-        this.open.delete(number);
-        reject(error as Error);
-      }
     });
   }
 
@@ -143,12 +134,7 @@ export class SamProcess {
 
   /** Heartbeats stop once a check throws or returns false. */
   private async checkHealth(): Promise<void> {
-    let healthy = false;
-    try {
-      healthy = (await this.check?.()) ?? false;
-    } catch {
-      healthy = false;
-    }
+    const healthy = await (async () => this.check?.())().catch(() => false);
     if (!healthy) this.disarmCheck();
     else if (this.started && this.timer && process.connected) this.heartbeat();
   }

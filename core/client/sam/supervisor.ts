@@ -2,8 +2,10 @@ import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { CsError, CsErrorCode } from '../../base/errors.js';
+import type { CmapClient } from '../cmap/client.js';
+import type { QuorumClient } from '../quorum/client.js';
 import { ENVIRONMENT } from './channel.js';
-import type { FromSupervisor, Supervised, ToSupervisor } from './channel.js';
+import type { FromSupervisor, SignalName, Supervised, ToSupervisor } from './channel.js';
 
 /** Time from the warning signal to SIGKILL, if there is no interval. */
 const DEFAULT_GRACE_MS = 1000;
@@ -14,79 +16,69 @@ export type RecoveryPolicy = 'quit' | 'restart';
 /** States of a supervised process, as cmap shows them. */
 export type SamState = 'stopped' | 'running' | 'failed' | 'waiting for quorum';
 
-/** Whether this node is quorate, now and as it changes. */
-export interface QuorumView {
-  readonly quorate: boolean;
-  /** Called at each change. */
-  onChange(listener: () => void): void;
-  close(): void;
-}
+/** The prefix of the process's cmap keys. */
+const KEYS = `resources.process.${process.pid}.`;
 
-/** The process's cmap keys, `resources.process.PID.*`. */
-export interface ProcessKeys {
-  recovery(policy: RecoveryPolicy, intervalMs: number): Promise<void>;
-  state(state: SamState): Promise<void>;
-  updated(): Promise<void>;
-  remove(): Promise<void>;
-  close(): void;
-}
-
-export interface SupervisorOptions {
-  /** The program, followed by its arguments and Node's options. */
-  readonly program: string;
-  readonly args: readonly string[];
-  readonly execArgv: readonly string[];
-  /** Maximum time between heartbeats; with 0 only process exit is detected. */
-  readonly intervalMs: number;
-  readonly recovery: RecoveryPolicy;
-  readonly quorum: QuorumView | undefined;
-  readonly keys: ProcessKeys | undefined;
-}
-
-interface InstanceEnd {
-  readonly exitCode: number;
-  /** The process was killed, or exited while health checking was active. */
-  readonly failed: boolean;
-}
-
-/** The settings that an instance can change, and that later instances inherit. */
-interface Settings {
-  recovery: RecoveryPolicy;
-  warnSignal: NodeJS.Signals;
+/** Runs and monitors this program as a child process, and restarts it when it fails. */
+export class Supervisor {
+  // An instance can change these and `recovery`, and later instances inherit them.
+  warnSignal: SignalName = 'SIGTERM';
   data: Uint8Array | undefined;
-}
+  /** Stays true if quorum is not watched. */
+  quorate = true;
+  private current: Instance | undefined;
 
-/**
- * Runs and monitors a program, and restarts it when it fails. Resolves to the program's exit code once it is no longer restarted.
- * Rejects with a CsError if it cannot be started.
- */
-export async function supervise(options: SupervisorOptions): Promise<number> {
-  const { keys, quorum, intervalMs, recovery } = options;
-  const settings: Settings = { recovery, warnSignal: 'SIGTERM', data: undefined };
-  let current: Instance | undefined;
-  quorum?.onChange(() => current?.quorumChanged());
-  try {
-    await keys?.recovery(recovery, intervalMs);
+  /** @param intervalMs maximum time between heartbeats; with 0 only process exit is detected */
+  constructor(
+    readonly intervalMs: number,
+    public recovery: RecoveryPolicy,
+    private readonly quorum: QuorumClient | undefined,
+    readonly cmap: CmapClient | undefined,
+  ) {}
+
+  /** Resolves to the program's exit code once it is no longer restarted. Rejects with a CsError if it cannot be started. */
+  async run(): Promise<number> {
+    using quorum = this.quorum;
+    using cmap = this.cmap;
+    if (quorum) await this.watch(quorum);
+    await cmap?.set(`${KEYS}recovery`, 'string', this.recovery);
+    await cmap?.set(`${KEYS}poll_period`, 'u64', Math.round(this.intervalMs));
     for (let instance = 1; ; instance++) {
-      await keys?.state('stopped');
-      const data = settings.data && { data: Buffer.from(settings.data).toString('base64') };
-      const child = launch(options, { instance, intervalMs, cmap: keys !== undefined, ...data });
-      current = new Instance(child, intervalMs, quorum, keys, settings);
-      const { exitCode, failed } = await current.ended().finally(() => (current = undefined));
-      if (failed && settings.recovery === 'restart') continue;
-      if (failed) await keys?.state('failed');
-      else await keys?.remove();
+      await this.publish('stopped');
+      const data = this.data && { data: Buffer.from(this.data).toString('base64') };
+      this.current = new Instance(
+        launch({ instance, intervalMs: this.intervalMs, cmap: cmap !== undefined, ...data }),
+        this,
+      );
+      const { exitCode, failed } = await this.current.ended().finally(() => (this.current = undefined));
+      if (failed && this.recovery === 'restart') continue;
+      if (failed) await this.publish('failed');
+      else if (cmap) for await (const { key } of cmap.keys(KEYS)) await cmap.delete(key);
       return exitCode;
     }
-  } finally {
-    keys?.close();
-    quorum?.close();
+  }
+
+  async publish(state: SamState): Promise<void> {
+    await this.cmap?.set(`${KEYS}state`, 'string', state);
+  }
+
+  /** Losing the daemon counts as losing quorum. */
+  private async watch(quorum: QuorumClient): Promise<void> {
+    const set = (quorate: boolean): void => {
+      if (quorate === this.quorate) return;
+      this.quorate = quorate;
+      this.current?.quorumChanged();
+    };
+    set(await quorum.quorate());
+    quorum.listen((event) => event.kind === 'quorum' && set(event.quorate));
+    void quorum.ended.then(() => set(false));
+    await quorum.trackStart();
   }
 }
 
-function launch({ program, args, execArgv }: SupervisorOptions, supervised: Supervised): ChildProcess {
-  return fork(program, args, {
-    execArgv: [...execArgv],
+function launch(supervised: Supervised): ChildProcess {
+  return fork(process.argv[1]!, process.argv.slice(2), {
+    execArgv: [...process.execArgv],
     env: { ...process.env, [ENVIRONMENT]: JSON.stringify(supervised) },
     serialization: 'advanced',
   });
@@ -102,15 +94,12 @@ class Instance {
 
   constructor(
     private readonly child: ChildProcess,
-    private readonly intervalMs: number,
-    private readonly quorum: QuorumView | undefined,
-    private readonly keys: ProcessKeys | undefined,
-    private readonly settings: Settings,
+    private readonly supervisor: Supervisor,
   ) {
     child.on('message', (message: ToSupervisor) => void this.handleMessage(message));
   }
 
-  async ended(): Promise<InstanceEnd> {
+  async ended(): Promise<{ readonly exitCode: number; readonly failed: boolean }> {
     try {
       const [code] = (await once(this.child, 'exit')) as [number | null];
       // Any exit while started is a failure; a process must call `stop` before it exits normally.
@@ -124,9 +113,8 @@ class Instance {
 
   /** Losing quorum ends a started process; gaining it completes a pending `start`. */
   quorumChanged(): void {
-    if (!this.quorum) return;
-    if (!this.quorum.quorate && this.started) this.late();
-    else if (this.quorum.quorate && this.waitingStart !== undefined) {
+    if (!this.supervisor.quorate && this.started) this.late();
+    else if (this.supervisor.quorate && this.waitingStart !== undefined) {
       const call = this.waitingStart;
       this.waitingStart = undefined;
       void this.answering(call, () => this.begin());
@@ -134,45 +122,42 @@ class Instance {
   }
 
   private async handleMessage(message: ToSupervisor): Promise<void> {
+    const { supervisor } = this;
     switch (message.sam) {
       case 'heartbeat':
-        this.beat();
-        return;
+        return this.beat();
       case 'start':
-        if (this.quorum && !this.quorum.quorate) {
-          this.waitingStart = message.call;
-          await this.keys?.state('waiting for quorum').catch(() => undefined);
-        } else await this.answering(message.call, () => this.begin());
-        return;
+        if (supervisor.quorate) return this.answering(message.call, () => this.begin());
+        this.waitingStart = message.call;
+        return supervisor.publish('waiting for quorum').catch(() => undefined);
       case 'stop':
-        await this.answering(message.call, async () => {
-          await this.keys?.state('stopped');
+        return this.answering(message.call, async () => {
+          await supervisor.publish('stopped');
           this.started = false;
           clearTimeout(this.timer);
         });
-        return;
       case 'store':
-        await this.answering(message.call, () => (this.settings.data = message.data));
-        return;
+        return this.answering(message.call, () => (supervisor.data = message.data));
       case 'warn signal':
-        await this.answering(message.call, () => (this.settings.warnSignal = message.signal as NodeJS.Signals));
-        return;
+        return this.answering(message.call, () => (supervisor.warnSignal = message.signal));
       case 'failed':
-        this.settings.recovery = 'quit';
+        supervisor.recovery = 'quit';
         this.kill();
     }
   }
 
   private async begin(): Promise<void> {
-    await this.keys?.state('running');
+    await this.supervisor.publish('running');
     this.started = true;
     this.beat();
   }
 
   private beat(): void {
-    void this.keys?.updated().catch(() => undefined);
+    const { cmap, intervalMs } = this.supervisor;
+    // Nanoseconds of CLOCK_MONOTONIC, as in libsam.
+    void cmap?.set(`${KEYS}last_updated`, 'u64', process.hrtime.bigint()).catch(() => undefined);
     clearTimeout(this.timer);
-    if (this.started && this.intervalMs > 0) this.timer = setTimeout(() => this.late(), this.intervalMs);
+    if (this.started && intervalMs > 0) this.timer = setTimeout(() => this.late(), intervalMs);
   }
 
   /** Sends the warning signal the first time, and SIGKILL the second. */
@@ -182,9 +167,9 @@ class Instance {
       return;
     }
     this.warned = true;
-    this.child.kill(this.settings.warnSignal);
+    this.child.kill(this.supervisor.warnSignal as NodeJS.Signals);
     clearTimeout(this.timer);
-    this.timer = setTimeout(() => this.late(), this.intervalMs > 0 ? this.intervalMs : DEFAULT_GRACE_MS);
+    this.timer = setTimeout(() => this.late(), this.supervisor.intervalMs || DEFAULT_GRACE_MS);
   }
 
   private kill(): void {

@@ -54,12 +54,7 @@ export function sessionBindings(
     connect: async (service) => {
       const path = daemon.path ?? instancePath(daemon.instance);
       const name = socketName(service, { path });
-      return connectLibqb(service, {
-        name,
-        timeoutMs: HANDSHAKE_MS,
-        background: true,
-        ...(name === path ? {} : { daemon: path }),
-      });
+      return connectLibqb(service, { name, daemon: path, timeoutMs: HANDSHAKE_MS, background: true });
     },
     clock: backgroundClock,
     entropy: new NodeEntropy(),

@@ -56,15 +56,9 @@ export class UnitFiles {
   replace(unit: string): void {
     this.refuseOverrides();
     const dropIn = corosyncDropIn(unit);
-    if (this.read(DROP_IN) !== dropIn) {
-      this.write(DROP_IN, dropIn);
-      this.say(`Wrote ${DROP_IN}`);
-    }
+    if (this.read(DROP_IN) !== dropIn) this.write(DROP_IN, dropIn);
     const base = this.corosyncUnit() ?? `${LOCAL}/${COROSYNC}`;
-    if (!this.has(base)) {
-      this.write(base, EMPTY_UNIT);
-      this.say(`Wrote ${base}, because Corosync is not installed`);
-    }
+    if (!this.has(base)) this.write(base, EMPTY_UNIT, ', because Corosync is not installed');
     this.moveDependencies(CHORALED, base);
     if (this.usesAlias) this.remove(`${ETC}/${COROSYNC}`, 'the alias ');
     if (this.target(SECOND_NAME) !== base) {
@@ -76,10 +70,7 @@ export class UnitFiles {
 
   /** Undoes `replace`. If Corosync is not installed, choraled.service takes over the start at boot. */
   restore(): void {
-    if (this.has(SAVED_UNIT) && !this.has(`${ETC}/${CHORALED}`)) {
-      fs.renameSync(this.at(SAVED_UNIT), this.at(`${ETC}/${CHORALED}`));
-      this.say(`Renamed ${SAVED_UNIT} to ${CHORALED}`);
-    }
+    if (this.has(SAVED_UNIT) && !this.has(`${ETC}/${CHORALED}`)) this.rename(SAVED_UNIT, `${ETC}/${CHORALED}`);
     if (basename(this.target(SECOND_NAME) ?? '') === COROSYNC) this.remove(SECOND_NAME);
     if (this.read(`${LOCAL}/${COROSYNC}`) === EMPTY_UNIT) this.remove(`${LOCAL}/${COROSYNC}`);
     if (!this.isReplaced) return;
@@ -92,9 +83,7 @@ export class UnitFiles {
 
   /** Writes choraled.service if the system has none, as after an installation with npm. */
   installOwnUnit(unit: string): void {
-    if (this.choraledUnit() !== undefined) return;
-    this.write(`${ETC}/${CHORALED}`, unit);
-    this.say(`Wrote ${ETC}/${CHORALED}`);
+    if (this.choraledUnit() === undefined) this.write(`${ETC}/${CHORALED}`, unit);
   }
 
   /** Corosync's command line options, which Chorale does not read. */
@@ -131,8 +120,7 @@ export class UnitFiles {
     const withoutPaths = (line: string): string => line.replace(/=.*\/(choraled?)\.js"?/, '=$1');
     const standard = new Set(settingsOf(unit, 'Service').map(withoutPaths));
     const own = settingsOf(this.read(path) ?? '', 'Service').filter((line) => !standard.has(withoutPaths(line)));
-    fs.renameSync(this.at(path), this.at(SAVED_UNIT));
-    this.say(`Renamed ${path} to ${basename(SAVED_UNIT)}`);
+    this.rename(path, SAVED_UNIT);
     if (own.length === 0) return;
     this.say('These settings of it no longer apply. Add those that you need with "systemctl edit corosync":');
     for (const line of own) this.say(`  ${line}`);
@@ -190,8 +178,14 @@ export class UnitFiles {
       : [];
   }
 
-  private write(path: string, text: string): void {
+  private write(path: string, text: string, why = ''): void {
     this.create(path, (temporary) => fs.writeFileSync(temporary, text, { flush: true }));
+    this.say(`Wrote ${path}${why}`);
+  }
+
+  private rename(from: string, to: string): void {
+    fs.renameSync(this.at(from), this.at(to));
+    this.say(`Renamed ${from} to ${basename(to)}`);
   }
 
   private link(path: string, target: string): void {

@@ -76,7 +76,8 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
   readonly sync: SyncParticipant = this;
   private readonly logger: Logger;
   private readonly changes: ClientChanges;
-  private readonly exchange: Exchange;
+  /** Exists during a synchronization. */
+  private exchange: Exchange | undefined;
   private readonly published: PublishedKeys;
   private readonly stored: StoredMap;
   private readonly bridge: Bridge | undefined;
@@ -101,7 +102,6 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
       mayChange: this.mayChange,
       ringId: this.ending ? undefined : this.agreement?.ringId,
     }));
-    this.exchange = new Exchange(ring);
     this.published = new PublishedKeys(
       cmap.map,
       (key) => this.owns(key),
@@ -122,8 +122,8 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
       });
     this.messages = [
       (message, sender) => this.ordered(Order.decode(bodyOf(message)), sender),
-      (message, sender) => this.exchange.offered(message, sender),
-      (message, sender) => this.exchange.received(message, sender),
+      (message, sender) => this.exchange?.offered(message, sender),
+      (message, sender) => this.exchange?.received(message, sender),
     ];
   }
 
@@ -166,15 +166,17 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
 
   syncInit(_transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     this.forming = { ringId, members };
+    this.exchange = new Exchange(this.dependencies.ring);
     this.exchange.begin(ringId, this.map, this.open, this.dependencies.durable?.keys.count);
   }
 
   syncProcess(): boolean {
-    return this.exchange.send(this.map);
+    return this.exchange!.send(this.map);
   }
 
   syncActivate(): void {
-    const { offers, winner, taken, wasOpen } = this.exchange.end(this.map);
+    const { offers, winner, taken, wasOpen } = this.exchange!.end(this.map);
+    this.exchange = undefined;
     this.isBehind = taken === 'incomplete';
     if (taken === 'incomplete') {
       this.logger.log(
@@ -207,7 +209,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
   }
 
   syncAbort(): void {
-    this.exchange.abort();
+    this.exchange = undefined;
   }
 
   dump(): unknown {

@@ -52,7 +52,7 @@ export function choose(offers: readonly Offer[]): Offer | undefined {
 }
 
 /**
- * Synchronizes the map. Each member announces its version when synchronization begins. The announcements arrive before this service's
+ * Synchronizes the map on one ring. Each member announces its version when synchronization begins. The announcements arrive before this service's
  * phase, because each member's barrier message for an earlier service follows its announcement. So all members know all versions, and
  * no data is sent if these are equal. Of a large map, only the buckets in which a member differs are sent.
  */
@@ -64,27 +64,17 @@ export class Exchange {
   private complete = false;
   /** A received entry was corrupt. */
   private isCorrupt = false;
-  private records: Iterator<SharedEntry> | undefined;
-  private waiting: Uint8Array | undefined;
-  private hasLastChunk = false;
+  /** The entries of the chunks that remain to be sent. */
+  private unsent: Uint8Array[][] | undefined;
 
   constructor(private readonly ring: ServiceRing) {}
 
   /** Announces this node's version on a new ring. Throws if even that message cannot be queued. */
   begin(ringId: RingId, map: SharedMap, open: boolean, durable: number | undefined): void {
-    this.abort();
     this.ringId = ringId;
-    const { representative, seq } = ringId;
     const { version } = map;
     const buckets = map.size.bytes > CHUNK_BYTES ? map.bucketDigests : [];
-    const hello = Hello.encode({
-      representative,
-      seq,
-      version,
-      open,
-      buckets,
-      ...(durable !== undefined && { durable }),
-    });
+    const hello = Hello.encode({ ...ringId, version, open, buckets, ...(durable !== undefined && { durable }) });
     if (this.ring.multicast(HELLO, [hello])) return;
     throw new Error('cannot announce the cluster map: the ring is out of frame memory');
   }
@@ -97,16 +87,15 @@ export class Exchange {
   /** Sends this node's map if other members need it. Returns false while chunks remain. */
   send(map: SharedMap): boolean {
     const { winner } = this.choice;
-    if (winner?.node !== this.ring.nodeId || this.allSent) return true;
+    if (winner?.node !== this.ring.nodeId) return true;
     if ([...this.offers.values()].every(({ version }) => sameVersion(version, winner.version))) return true;
-    const common = this.commonBuckets(winner);
-    this.records ??= [...map.entries.values()].filter(({ bucket }) => !common[bucket]).values();
-    for (let sent = 0; sent < CHUNKS_PER_VISIT && !this.allSent; sent++) {
-      this.waiting ??= this.nextChunk(this.records);
-      if (!this.ring.multicast(CHUNK, [this.waiting])) return false;
-      this.waiting = undefined;
+    const unsent = (this.unsent ??= chunksOf(map, this.commonBuckets(winner)));
+    for (const entries of unsent.slice(0, CHUNKS_PER_VISIT)) {
+      const chunk = Chunk.encode({ ...this.ringId!, entries, last: unsent.length === 1 });
+      if (!this.ring.multicast(CHUNK, [chunk])) return false;
+      unsent.shift();
     }
-    return this.allSent;
+    return unsent.length === 0;
   }
 
   received(message: MessageView, sender: number): void {
@@ -134,20 +123,7 @@ export class Exchange {
       for (const [key, entry] of map.entries) if (common[entry.bucket]) this.taking?.set(key, entry);
     }
     const taken = isOther ? (this.complete ? new SharedMap(winner.version, this.taking) : 'incomplete') : undefined;
-    this.abort();
     return { offers, winner, wasOpen, taken };
-  }
-
-  abort(): void {
-    this.ringId = undefined;
-    this.offers.clear();
-    this.chosen = undefined;
-    this.taking = undefined;
-    this.complete = false;
-    this.isCorrupt = false;
-    this.records = undefined;
-    this.waiting = undefined;
-    this.hasLastChunk = false;
   }
 
   /** Identical on all members, because no offer arrives after this service's phase has begun. */
@@ -161,22 +137,21 @@ export class Exchange {
     return buckets.map((digest, at) => receivers.every((offer) => offer.buckets?.[at] === digest));
   }
 
-  private get allSent(): boolean {
-    return this.hasLastChunk && this.waiting === undefined;
-  }
-
-  private nextChunk(records: Iterator<SharedEntry>): Uint8Array {
-    const entries: Uint8Array[] = [];
-    for (let bytes = 0; bytes < CHUNK_BYTES && !this.hasLastChunk;) {
-      const { done, value } = records.next() as IteratorResult<SharedEntry, undefined>;
-      if (done === true) this.hasLastChunk = true;
-      else bytes += entries.push(value.record) && value.record.length;
-    }
-    const { representative, seq } = this.ringId!;
-    return Chunk.encode({ representative, seq, entries, last: this.hasLastChunk });
-  }
-
   private isOfRing(representative: number, seq: number): boolean {
     return this.ringId?.representative === representative && this.ringId.seq === seq;
   }
+}
+
+/** Splits the entries outside the common buckets into chunks. The last one may be empty. */
+function chunksOf(map: SharedMap, common: readonly boolean[]): Uint8Array[][] {
+  const chunks: Uint8Array[][] = [[]];
+  let bytes = 0;
+  for (const { bucket, record } of map.entries.values()) {
+    if (common[bucket]) continue;
+    chunks.at(-1)!.push(record);
+    if ((bytes += record.length) < CHUNK_BYTES) continue;
+    chunks.push([]);
+    bytes = 0;
+  }
+  return chunks;
 }

@@ -8,7 +8,7 @@ import type { QuorumEngine } from '../../services/quorum/index.js';
 import { CLUSTER_MAP_SERVICE_ID, ClusterMapEngine } from './engine.js';
 import type { ClusterMapDependencies } from './engine.js';
 
-export { CLUSTER_MAP_SERVICE_ID, ClusterMapEngine } from './engine.js';
+export { CLUSTER_MAP_SERVICE_ID } from './engine.js';
 
 export interface ClusterMapOptions extends Pick<
   ClusterMapDependencies,

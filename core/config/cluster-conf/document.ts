@@ -12,26 +12,25 @@ export const SETTINGS_ELEMENTS = ['cman', 'totem', 'logging', 'uidgid', 'service
 /** An element as clients receive it: name, attributes and children, in document order. */
 export type DocumentNode = [name: string, attributes: Record<string, string>, children: DocumentNode[]];
 
-/** An attribute that cman sets on a child of the root; with `keeps`, a value in the file takes precedence. */
-type Addition = readonly [element: string, attribute: string, value: string, keeps?: 'keeps'];
-
-/** The attributes that cman adds to the configuration for its clients. */
-export function addedByCman(cluster: ClusterElement): readonly Addition[] {
-  const number: Addition = ['cman', 'cluster_id', `${effectiveClusterId(cluster).number}`];
-  if (!isUpgrading(cluster)) return [number];
-  return [
-    number,
-    ['cman', 'disallowed', '1', 'keeps'],
-    ['group', 'groupd_compat', '1', 'keeps'],
-    ['clvmd', 'interface', 'cman', 'keeps'],
-  ];
+/** Adds the attributes that cman sets for its clients. Except for the id, a value in the file takes precedence. */
+function addCmanAttributes([, , children]: DocumentNode, cluster: ClusterElement): void {
+  const attributesOf = (element: string): Record<string, string> => {
+    let child = children.find(([name]) => name === element);
+    if (child === undefined) children.push((child = [element, {}, []]));
+    return child[1];
+  };
+  attributesOf('cman')['cluster_id'] = `${effectiveClusterId(cluster).number}`;
+  if (!isUpgrading(cluster)) return;
+  attributesOf('cman')['disallowed'] ??= '1';
+  attributesOf('group')['groupd_compat'] ??= '1';
+  attributesOf('clvmd')['interface'] ??= 'cman';
 }
 
 /** The whole configuration as JSON, from which other programs read their settings. */
-export function documentSections(cluster: ClusterElement, additions: readonly Addition[], report: Report): Section[] {
+export function documentSections(cluster: ClusterElement, trimmed: ClusterElement, report: Report): Section[] {
   const { origin } = cluster;
   const document = nodeOf(cluster);
-  for (const addition of additions) add(document, addition);
+  addCmanAttributes(document, trimmed);
   const text = JSON.stringify(document);
   const size = Buffer.byteLength(text);
   if (size >= CONFIGURED_VALUE_LIMIT) {
@@ -49,13 +48,6 @@ export function documentSections(cluster: ClusterElement, additions: readonly Ad
 export function resourceLines(cluster: ClusterElement): number[] {
   const linesOf = ({ origin, children }: ClusterElement): number[] => [origin.line, ...children.flatMap(linesOf)];
   return childrenOf(cluster, 'rm').flatMap(linesOf);
-}
-
-function add([, , children]: DocumentNode, [element, attribute, value, keeps]: Addition): void {
-  let child = children.find(([name]) => name === element);
-  if (child === undefined) children.push((child = [element, {}, []]));
-  const [, attributes] = child;
-  if (keeps === undefined || attributes[attribute] === undefined) attributes[attribute] = value;
 }
 
 export function nodeOf({ name, attributes, children }: ClusterElement): DocumentNode {

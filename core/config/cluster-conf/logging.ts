@@ -12,15 +12,9 @@ export const LOG_DIRECTORY = '/var/log/cluster';
 const DEFAULTS = { timestamp: 'on', to_syslog: 'yes', syslog_facility: 'local4', syslog_priority: 'info' };
 const FILE_DEFAULTS = { to_logfile: 'yes', logfile: `${LOG_DIRECTORY}/corosync.log`, logfile_priority: 'info' };
 
-/** A service that replaces a daemon of the cluster suite. */
-interface Successor {
-  readonly service: string;
-  readonly daemon: string;
-  readonly subsystem: string;
-}
-
-const FENCE: Successor = { service: 'chorale/fence', daemon: 'fenced', subsystem: 'FENCE' };
-const RESOURCE_MANAGER: Successor = { service: 'chorale/rgmanager', daemon: 'rgmanager', subsystem: 'RGMANAGER' };
+/** The services that replace a daemon of the cluster suite. */
+const FENCE = { service: 'chorale/fence', daemon: 'fenced', subsystem: 'FENCE' };
+const RESOURCE_MANAGER = { service: 'chorale/rgmanager', daemon: 'rgmanager', subsystem: 'RGMANAGER' };
 
 /** The logging section of this daemon, and those of its subsystems and of other daemons. */
 export function loggingSections(cluster: ClusterElement, hasLogDirectory: boolean): Section[] {
@@ -59,7 +53,7 @@ const valueOf = ({ attributes }: ClusterElement, key: string): string | undefine
 /** A service takes over the overrides of the daemon that it replaces, unless it has its own. */
 function serviceLogging(
   cluster: ClusterElement,
-  { service, daemon, subsystem }: Successor,
+  { service, daemon, subsystem }: typeof FENCE,
   debug: Attribute | undefined,
   defaults: readonly (readonly [string, Attribute])[],
 ): Section[] {

@@ -4,7 +4,7 @@ import type { Environment } from '../environment.js';
 import type { Report } from '../errors.js';
 import { checkClusterId } from './cluster-id.js';
 import { copied, keyed } from './copies.js';
-import { addedByCman, documentSections } from './document.js';
+import { documentSections } from './document.js';
 import { childrenOf, clusterNodesOf, descendant, withTrimmedValues } from './element.js';
 import type { ClusterElement } from './element.js';
 import { LOG_DIRECTORY, loggingSections } from './logging.js';
@@ -46,7 +46,7 @@ export async function clusterSectionsOn(host: Environment, written: ClusterEleme
     ...childrenOf(cluster, 'uidgid').map(uidGidSection),
     ...childrenOf(cluster, 'system').map((element) => copied(element)),
     ...serviceSections(cluster, host),
-    ...documentSections(written, addedByCman(cluster), report),
+    ...documentSections(written, cluster, report),
   ]);
 }
 

@@ -3,7 +3,6 @@ import { ConfigError } from '../errors.js';
 import type { Origin, Report } from '../errors.js';
 import { firstInvisible } from '../text/invisible.js';
 import type { ClusterElement } from './element.js';
-import { TextPositions } from './text-positions.js';
 
 /** The deepest trees are those of resources, and have about ten levels. */
 const MAX_DEPTH = 50;
@@ -35,7 +34,9 @@ export function parseClusterXml(text: string, file: string, report: Report): Clu
 
 class XmlReader {
   private readonly parser = new SaxesParser();
-  private readonly positions: TextPositions;
+  /** The start offset of each line, and the index of the line that was looked up last. */
+  private readonly lineStarts: number[];
+  private line = 0;
   private readonly open: ClusterElement[] = [];
   private root: ClusterElement | undefined;
   /** The element that ended last. */
@@ -46,10 +47,10 @@ class XmlReader {
 
   constructor(
     private readonly text: string,
-    file: string,
+    private readonly file: string,
     private readonly report: Report,
   ) {
-    this.positions = new TextPositions(text, file);
+    this.lineStarts = [0, ...Array.from(text.matchAll(/\n/g), ({ index }) => index + 1)];
   }
 
   read(): ClusterElement {
@@ -63,13 +64,19 @@ class XmlReader {
     return this.root!;
   }
 
+  private originAt(offset: number): Origin {
+    while (offset >= (this.lineStarts[this.line + 1] ?? Infinity)) this.line++;
+    while (this.line > 0 && offset < this.lineStarts[this.line]!) this.line--;
+    return { file: this.file, line: this.line + 1, column: offset - this.lineStarts[this.line]! + 1 };
+  }
+
   private get here(): Origin {
-    return this.positions.at(Math.max(0, this.parser.position - 1));
+    return this.originAt(Math.max(0, this.parser.position - 1));
   }
 
   private element(name: string): void {
     const start = this.text.lastIndexOf('<', this.parser.position - 1);
-    const element: ClusterElement = { name, origin: this.positions.at(start), attributes: new Map(), children: [] };
+    const element: ClusterElement = { name, origin: this.originAt(start), attributes: new Map(), children: [] };
     if (this.open.length === MAX_DEPTH) {
       this.refuse(element.origin, `elements are nested more than ${MAX_DEPTH} deep; is this a cluster.conf?`);
     }
@@ -80,7 +87,7 @@ class XmlReader {
   }
 
   private attribute(name: string, value: string): void {
-    const origin = this.positions.at(this.text.indexOf(name, this.next));
+    const origin = this.originAt(this.text.indexOf(name, this.next));
     this.open.at(-1)!.attributes.set(name, { value, origin });
     this.next = this.parser.position;
   }
@@ -114,7 +121,7 @@ class XmlReader {
   private wrongEnd(): never {
     const start = this.text.lastIndexOf('</', this.parser.position - 1);
     const [, name] = /^<\/([^\s>]*)/.exec(this.text.slice(start, start + MAX_NAME))!;
-    const origin = this.positions.at(start);
+    const origin = this.originAt(start);
     if (this.open.some((element) => element.name === name))
       this.neverClosed(this.closed!, `before line ${origin.line}`);
     this.refuse(origin, `</${name}> closes nothing; remove it`);
@@ -123,11 +130,11 @@ class XmlReader {
   private endsEarly(): void {
     const comment = this.text.lastIndexOf('<!--');
     if (comment >= 0 && !this.text.includes('-->', comment)) {
-      this.refuse(this.positions.at(comment), 'this comment never ends; add "-->"');
+      this.refuse(this.originAt(comment), 'this comment never ends; add "-->"');
     }
     // The parser reads an entity up to the next semicolon.
     const ampersand = this.text.slice(this.next).search(/&(?![#\w.:-]+;)/);
-    if (ampersand >= 0) this.refuse(this.positions.at(this.next + ampersand), 'write "&amp;" for a literal "&"');
+    if (ampersand >= 0) this.refuse(this.originAt(this.next + ampersand), 'write "&amp;" for a literal "&"');
     const innermost = this.open.at(-1);
     if (innermost === undefined) this.refuse(this.here, 'the file ends within a "<"; complete or remove it');
     this.neverClosed(innermost, 'at its end');

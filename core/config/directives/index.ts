@@ -8,7 +8,7 @@ import { TOTEM_DIRECTIVES } from './totem.js';
 import { nearest, normalizeName } from '../text/words.js';
 import type { Directive } from './directive.js';
 
-export type { Directive, DirectiveStatus } from './directive.js';
+export type { Directive } from './directive.js';
 
 /** Every directive of Corosync 3.1.7 and Chorale's own. */
 export const DIRECTIVES: readonly Directive[] = [

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { connect, isIP } from 'node:net';
 import type { ConnectionOptions, SecureContext } from 'node:tls';
-import type { Client, ClientOptions, Entry } from 'ldapts';
+import type { ClientOptions, Entry } from 'ldapts';
 import { messageOf } from '../../base/errors.js';
 import type { Environment } from '../environment.js';
 import { ConfigError } from '../errors.js';
@@ -107,7 +107,8 @@ export class LdapSource implements ConfigSource {
     const client = new Client({ ...(await this.endpoint(trust)), timeout: TIMEOUT_MS, connectTimeout: TIMEOUT_MS });
     try {
       if (this.usesStartTls) await client.startTLS();
-      await this.bind(client);
+      const { COROSYNC_LDAP_BINDDN: name, COROSYNC_LDAP_BINDPWD: password } = this.environment.variables ?? {};
+      if (name) await client.bind(name, password);
       for (const entry of ENTRIES) {
         try {
           const found = await client.search(`${entry},${this.base}`, { scope, paged: scope === 'sub' });
@@ -156,11 +157,6 @@ export class LdapSource implements ConfigSource {
     const extraFile = this.environment.variables?.['NODE_EXTRA_CA_CERTS'];
     const extra = extraFile ? await readFile(extraFile, 'latin1').catch(() => []) : [];
     return { secureContext: createSecureContext({ ca: [...new Set([rootCertificates, extra, named].flat())] }) };
-  }
-
-  private async bind(client: Client): Promise<void> {
-    const { COROSYNC_LDAP_BINDDN: name, COROSYNC_LDAP_BINDPWD: password } = this.environment.variables ?? {};
-    if (name) await client.bind(name, password);
   }
 
   private nameOf(distinguishedName: string): string {

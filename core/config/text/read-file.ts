@@ -1,11 +1,11 @@
-import { open, stat } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { decodeText } from '../../base/text-encoding.js';
 import type { DecodedText, Oddity } from '../../base/text-encoding.js';
 import type { Report } from '../errors.js';
 
 /** The configuration of the largest cluster is about 60 KB. */
 export const MAX_FILE_BYTES = 4 * 1024 * 1024;
-const CHUNK_BYTES = 64 * 1024;
 
 const WARNINGS: Readonly<Record<Oddity, string>> = {
   'utf-16': 'is UTF-16, which Corosync cannot read; save it as UTF-8',
@@ -34,19 +34,10 @@ export async function readTextFile(path: string, maxBytes = MAX_FILE_BYTES): Pro
   const isInheritedPipe = found.isFIFO() && /^\/(?:dev|proc)\//.test(path);
   if (!found.isFile() && !isInheritedPipe) throw new Error(`it is ${kindOf(found)}, not a file`);
   if (found.size > maxBytes) throw tooLarge(found.size, maxBytes);
-  const file = await open(path);
-  try {
-    const chunks: Buffer[] = [];
-    for (let length = 0; length <= maxBytes;) {
-      const { bytesRead, buffer } = await file.read(Buffer.allocUnsafe(CHUNK_BYTES), 0, CHUNK_BYTES);
-      if (bytesRead === 0) return decodeText(Buffer.concat(chunks));
-      chunks.push(buffer.subarray(0, bytesRead));
-      length += bytesRead;
-    }
-    throw tooLarge(undefined, maxBytes);
-  } finally {
-    await file.close();
-  }
+  // `end` is inclusive, so one byte beyond the limit is read.
+  const bytes = Buffer.concat(await createReadStream(path, { end: maxBytes }).toArray());
+  if (bytes.length > maxBytes) throw tooLarge(undefined, maxBytes);
+  return decodeText(bytes);
 }
 
 function kindOf(found: Awaited<ReturnType<typeof stat>>): string {

@@ -86,8 +86,11 @@ export class Claims {
       }
       // A request that does not wait for the lock still waits for the cluster's answer.
       const timeoutMs = request.timeoutMs || link.timeoutMs;
-      if (timeoutMs < Infinity)
-        this.after(timeoutMs, claim.cleanups, () => claim.isHeld || this.timedOut(claim, timeoutMs));
+      if (timeoutMs < Infinity) {
+        const timer = link.clock.timer(() => claim.isHeld || this.timedOut(claim, timeoutMs));
+        timer.start(timeoutMs);
+        claim.cleanups.push(() => timer.stop());
+      }
       this.all.add(claim);
       this.unsent.add(claim);
       // The renewal overtakes the request, so a free lock needs no further round trip.
@@ -101,12 +104,12 @@ export class Claims {
     if (!this.all.has(claim)) return;
     const released = this.end(claim, claim.loss !== undefined);
     claim.controller.abort(RELEASED);
-    const cleanups: (() => void)[] = [];
+    let timer: Timer | undefined;
     await new Promise<void>((resolve) => {
       void released.then(resolve);
-      this.after(this.lease.requestedMs, cleanups, resolve);
+      (timer = this.link.clock.timer(resolve)).start(this.lease.requestedMs);
     });
-    for (const cleanup of cleanups) cleanup();
+    timer!.stop();
   }
 
   /** The client is closing: withdraws the requests of this call, and tells its holders to stop. They keep their locks until they have. */
@@ -116,12 +119,6 @@ export class Claims {
       if (!claim.isHeld) this.fail(claim, closedError());
       else if (call !== 'lock') claim.controller.abort((claim.loss = lossOf(claim, 'the client was closed')));
     }
-  }
-
-  private after(delayMs: number, cleanups: (() => void)[], expired: () => void): void {
-    const timer: Timer = this.link.clock.timer(expired);
-    timer.start(delayMs);
-    cleanups.push(() => timer.stop());
   }
 
   /** Sends the requests and starts the holders that have waited for the lease. */

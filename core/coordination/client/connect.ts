@@ -3,8 +3,9 @@ import { COORDINATION_SERVICE } from '../protocol/service.js';
 import { sessionBindings } from '../../client/session/daemon-bindings.js';
 import { SessionClient } from '../../client/session/session-client.js';
 import type { SessionBindings, SessionOptions } from '../../client/session/session-client.js';
+import { invalid } from '../protocol/values.js';
 import { Cluster } from './cluster.js';
-import { WAIT_OPTIONS, checkName, checkOptions, invalid } from './options.js';
+import { WAIT_OPTIONS, checkName, checkOptions } from './options.js';
 
 export interface ConnectOptions extends SessionOptions {
   /** The daemon's instance name (`system.instance`), if this user runs several on one host. */

@@ -1,6 +1,6 @@
 import { typeName } from '../../base/bytes.js';
-import { ClusterError } from '../../protocol/cluster-error.js';
-import { isWellFormed } from '../protocol/values.js';
+import { MAX_NAME_BYTES } from '../protocol/locks.js';
+import { invalid, isWellFormed, limitExceeded } from '../protocol/values.js';
 
 /** The options of every call that waits. */
 export interface WaitOptions {
@@ -9,9 +9,6 @@ export interface WaitOptions {
   /** Default: the `timeoutMs` of `connect`. */
   readonly timeoutMs?: number | undefined;
 }
-
-/** The longest name of a lock, queue or topic, in bytes of UTF-8. */
-export const MAX_NAME_BYTES = 255;
 
 const KINDS = {
   signal: ['an AbortSignal', (value) => typeof (value as AbortSignal | null)?.throwIfAborted === 'function'],
@@ -26,10 +23,6 @@ const KINDS = {
 export type OptionKinds = Readonly<Record<string, keyof typeof KINDS>>;
 
 export const WAIT_OPTIONS = { signal: 'signal', timeoutMs: 'milliseconds' } as const satisfies OptionKinds;
-
-export function invalid(message: string): ClusterError {
-  return new ClusterError('INVALID_ARGUMENT', message);
-}
 
 /** Throws INVALID_ARGUMENT for an unknown option, because a misspelled condition or timeout must not be ignored. `call` names the function. */
 export function checkOptions(call: string, options: unknown, kinds: OptionKinds): void {
@@ -54,6 +47,5 @@ export function checkName(what: string, name: unknown, maxBytes = MAX_NAME_BYTES
   if (name === '') throw invalid(`${what} must not be empty`);
   if (!isWellFormed(name)) throw invalid(`${what} must be valid Unicode, without a lone surrogate`);
   const bytes = Buffer.byteLength(name);
-  if (bytes > maxBytes)
-    throw new ClusterError('LIMIT_EXCEEDED', `${what} has ${bytes} bytes, and the limit is ${maxBytes}`);
+  if (bytes > maxBytes) throw limitExceeded(`${what} has ${bytes} bytes, and the limit is ${maxBytes}`);
 }

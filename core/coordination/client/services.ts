@@ -14,7 +14,8 @@ import {
 import type { Thrown } from '../protocol/defined.js';
 import type { Invocation } from '../protocol/defined.proto.js';
 import type { Defined, ServiceDefinition } from '../protocol/definition.js';
-import { WAIT_OPTIONS, checkOptions, invalid } from './options.js';
+import { invalid } from '../protocol/values.js';
+import { WAIT_OPTIONS, checkOptions } from './options.js';
 import type { WaitOptions } from './options.js';
 import { untilStopped } from './until-stopped.js';
 

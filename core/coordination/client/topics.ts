@@ -1,3 +1,4 @@
+import { Fifo } from '../../base/fifo.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
 import { MAX_UNREAD_BYTES, TopicNotices, Topics } from '../protocol/topics.js';
 import type { TopicMessage } from '../protocol/topics.proto.js';
@@ -119,9 +120,7 @@ class Inbox implements Subscription<unknown> {
   readonly ready: Promise<void>;
   registered!: () => void;
   private notRegistered!: (reason: unknown) => void;
-  private incoming: TopicMessage[] = [];
-  /** The oldest messages, in reverse order. */
-  private outgoing: TopicMessage[] = [];
+  private readonly unread = new Fifo<TopicMessage>();
   private bytes = 0;
   private isEnded = false;
   private failure: unknown;
@@ -139,7 +138,7 @@ class Inbox implements Subscription<unknown> {
   push(message: TopicMessage): void {
     if (this.bytes >= MAX_UNREAD_BYTES) return this.end(overflow(message.topic));
     this.bytes += message.value.length + MESSAGE_BYTES;
-    this.incoming.push(message);
+    this.unread.push(message);
     this.readers.shift()?.();
   }
 
@@ -154,16 +153,14 @@ class Inbox implements Subscription<unknown> {
   }
 
   abort(): void {
-    this.incoming = [];
-    this.outgoing = [];
+    this.unread.clear();
     this.end();
     this.failure = undefined;
   }
 
   async next(): Promise<IteratorResult<Message<unknown>>> {
     for (;;) {
-      if (this.outgoing.length === 0) [this.outgoing, this.incoming] = [this.incoming.reverse(), this.outgoing];
-      const message = this.outgoing.pop();
+      const message = this.unread.shift();
       if (message !== undefined) {
         this.bytes -= message.value.length + MESSAGE_BYTES;
         return { done: false, value: { data: decodeValue(message.value), nodeId: message.nodeId } };

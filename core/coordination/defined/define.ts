@@ -1,6 +1,6 @@
 import { USER_SERVICE_IDS, USER_SERVICE_IDS_TEXT } from '../../base/service-table.js';
 import { PluginError } from '../../host/errors.js';
-import { SERVICE_NAME, definePlugin, describe } from '../../host/plugin.js';
+import { SERVICE_NAME, definePlugin, describe, isRecord } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { StatusSection } from '../../host/plugin-monitoring.js';
 import { DEFINITION } from '../../protocol/sessions.js';
@@ -81,7 +81,7 @@ function checkHandler(field: string, handler: unknown): void {
 }
 
 function entriesOf(field: string, value: unknown = {}): [string, unknown][] {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) bad(field, value, 'an object');
+  if (!isRecord(value)) bad(field, value, 'an object');
   return Object.entries(value);
 }
 

@@ -17,11 +17,9 @@ import { Entry } from '../engine/map/entry.js';
 import { Effects, Invocation, NodeCode, Piece, Submission } from '../protocol/defined.proto.js';
 import type { Defined } from '../protocol/definition.js';
 import { Executor } from './executor.js';
-import type { ExecutorHost } from './executor.js';
 import { Reads } from './reads.js';
 import { DefinedState, TIMER_PREFIX } from './state.js';
 import { Submissions } from './submissions.js';
-import type { SubmissionsHost } from './submissions.js';
 import { Transaction } from './transaction.js';
 import type { Input } from './transaction.js';
 import { obstacleOf } from './versions.js';
@@ -30,6 +28,8 @@ const SUBMIT = ordered(32, Submission, Nothing);
 const PIECE = ordered(33, Piece, Nothing);
 /** The time does not go back with a change of executor, unless a clock was wrong by more than this. */
 const MAX_SKEW_MS = 60_000;
+
+type Code = Defined[typeof DEFINITION];
 
 class StatePart implements Part<DefinedState> {
   readonly id = 1;
@@ -43,22 +43,23 @@ class StatePart implements Part<DefinedState> {
 }
 
 /** The sessions of a defined service, whose log has the effects of calls and not the calls. See README.md. */
-export class DefinedEngine extends SessionEngine implements ExecutorHost, SubmissionsHost {
+export class DefinedEngine extends SessionEngine {
   readonly [DEFINITION] = true;
+  /** The members whose code fits the state. */
   candidates: readonly number[] = [];
   obstacle: string | undefined;
   /** For the simulator's checks. */
   observer: { ran(transaction: Transaction): void; applied(revision: number): void } | undefined;
   private readonly host = this.part(StatePart).host;
   private readonly replica = this[DURABLE]!.replica;
-  private readonly reads = new Reads(this.host, this);
-  private readonly submissions = new Submissions(this.nodeId, this.clock, this);
+  private readonly reads: Reads = new Reads(this.host, this);
+  private readonly submissions: Submissions = new Submissions(this.nodeId, this.clock, this);
   private readonly executor: Executor;
-  private readonly earlier: readonly ExecutorHost['code'][];
+  private readonly earlier: readonly Code[];
 
   constructor(
     readonly context: PluginContext,
-    readonly installed: ExecutorHost['code'],
+    readonly installed: Code,
     logLimits: EngineIdentity['logLimits'] = {},
   ) {
     super(context, { id: installed.id, name: installed.name, logLimits }, [(host) => new StatePart(host)]);
@@ -79,7 +80,7 @@ export class DefinedEngine extends SessionEngine implements ExecutorHost, Submis
   }
 
   /** After a reload the previous code serves until all voters have the new one. */
-  get code(): ExecutorHost['code'] {
+  get code(): Code {
     if (this.current.header.version === this.installed.version) return this.installed;
     return this.earlierCode(this.current.agreedVersion) ?? this.installed;
   }
@@ -92,10 +93,12 @@ export class DefinedEngine extends SessionEngine implements ExecutorHost, Submis
     return this.availability.state === 'serving' && !this.replica.isReplaying && this.replica.requests.takesChanges;
   }
 
+  /** Whether this node is the one to run timers and migrations. */
   get isInCharge(): boolean {
     return this.submissions.executor === this.nodeId;
   }
 
+  /** A timer or a migration waits for an executor. */
   get hasDueWork(): boolean {
     return this.candidates.length > 0 && (this.current.due.size > 0 || this.isMigrating);
   }
@@ -110,6 +113,7 @@ export class DefinedEngine extends SessionEngine implements ExecutorHost, Submis
     return { isMigrating: this.isMigrating, isOutdated: this.installed.version < version, problem };
   }
 
+  /** The size up to which the disks let the state grow. */
   get quota(): number {
     return this.replica.quota ?? Infinity;
   }
@@ -144,10 +148,6 @@ export class DefinedEngine extends SessionEngine implements ExecutorHost, Submis
       else this.command(SUBMIT, submission);
     }
     return true;
-  }
-
-  resend(end: ClientEnd): void {
-    this[SESSIONS].sendState(end, true);
   }
 
   proceed(): void {
@@ -195,7 +195,7 @@ export class DefinedEngine extends SessionEngine implements ExecutorHost, Submis
     this.proceed();
   }
 
-  private earlierCode(version: number): ExecutorHost['code'] | undefined {
+  private earlierCode(version: number): Code | undefined {
     return this.earlier.find((code) => code.version === version);
   }
 

@@ -1,17 +1,16 @@
 import type { Timer } from '../../base/clock.js';
-import type { PluginContext } from '../../host/plugin.js';
 import { ClusterError, FRAGMENT_BYTES, SessionChange } from '../../protocol/sessions.js';
 import { ChangeBatch } from '../../protocol/sessions.proto.js';
 import type { Call } from '../../protocol/sessions.proto.js';
 import { DISKS_NEARLY_FULL } from '../../replication/sessions/admission.js';
 import { DONE, unknownOperation } from '../../replication/sessions/client-end.js';
 import { applyCall, lastNumber } from '../../replication/sessions/table.js';
-import type { SessionEntry } from '../../replication/sessions/table.js';
 import { Entry } from '../engine/map/entry.js';
 import { DefinedOperations, NO_BYTES, invocationOf, own } from '../protocol/defined.js';
 import { Effects, Invocation } from '../protocol/defined.proto.js';
-import type { CallResult, Piece, Submission } from '../protocol/defined.proto.js';
-import type { ServiceCaller, ServiceDefinition } from '../protocol/definition.js';
+import type { CallResult, Submission } from '../protocol/defined.proto.js';
+import type { ServiceCaller } from '../protocol/definition.js';
+import type { DefinedEngine } from './engine.js';
 import { Layer } from './state.js';
 import type { DefinedState } from './state.js';
 import { errorText } from './transaction.js';
@@ -24,39 +23,18 @@ const TURN_COST = 1024 * 1024;
 const TURN_MS = 20;
 const SKIP: Call = { operation: SessionChange.SKIP, body: NO_BYTES, number: 0 };
 
-/** The engine as its executor sees it. */
-export interface ExecutorHost {
-  readonly context: PluginContext;
-  readonly code: ServiceDefinition & { readonly version: number };
-  readonly current: DefinedState;
-  readonly mayExecute: boolean;
-  readonly hasDueWork: boolean;
-  /** Whether this node is the one to run timers and migrations. */
-  readonly isInCharge: boolean;
-  /** The size up to which the disks let the state grow. */
-  readonly quota: number;
-  sessionOf(owner: string): SessionEntry | undefined;
-  timeAfter(last: number): number;
-  transact(input: Input): Transaction;
-  propose(piece: Piece): void;
-}
-
 interface Progress {
   next: number;
   fragments: Uint8Array[];
 }
 
 /** The state as it will be when the pieces that this node has proposed are applied. */
-interface Draft {
+interface Draft extends Pick<DefinedState['header'], 'head' | 'time' | 'version' | 'failure'> {
   readonly keys: Layer;
   /** By the owner of a session. */
   readonly sessions: Map<string, Progress>;
   /** By the id of a piece: the function that drops what the state has from then on. */
   readonly proposed: Map<number, (() => void) | undefined>;
-  head: number;
-  time: number;
-  version: number;
-  failure: string;
 }
 
 /** Runs handlers ahead of the log, and proposes their effects. README.md explains why any node may do that at any time. */
@@ -69,7 +47,7 @@ export class Executor {
   private began = 0;
   private readonly timer: Timer;
 
-  constructor(private readonly host: ExecutorHost) {
+  constructor(private readonly host: DefinedEngine) {
     this.timer = host.context.clock.timer(() => this.work());
   }
 
@@ -106,16 +84,7 @@ export class Executor {
     const { host, inbox } = this;
     if (!host.mayExecute) return;
     const { keys, header, agreedVersion, due } = host.current;
-    const { head, time, version, failure } = header;
-    const draft = (this.draft ??= {
-      keys: new Layer(keys),
-      sessions: new Map(),
-      proposed: new Map(),
-      head,
-      time,
-      version,
-      failure,
-    });
+    const draft = (this.draft ??= { ...header, keys: new Layer(keys), sessions: new Map(), proposed: new Map() });
     draft.time = host.timeAfter(draft.time);
     this.cost = 0;
     this.began = host.context.clock.now();

@@ -4,7 +4,7 @@ import { LATER } from '../../replication/replicated-engine.js';
 import type { Connection, OpenCall, PartHost } from '../../replication/sessions/part.js';
 import { DefinedOperations, NOT_HERE, hashOf, own } from '../protocol/defined.js';
 import type { Invocation } from '../protocol/defined.proto.js';
-import type { ExecutorHost } from './executor.js';
+import type { DefinedEngine } from './engine.js';
 import type { Transaction } from './transaction.js';
 
 /** The interval of a watch whose read uses the time, or runs on another node. */
@@ -21,7 +21,7 @@ export class Reads {
 
   constructor(
     part: PartHost<unknown>,
-    private readonly host: ExecutorHost,
+    private readonly host: DefinedEngine,
   ) {
     part.serveRead(DefinedOperations.read, (invocation, { connection }) => {
       const result = this.run(invocation, connection)?.result ?? new ClusterError(NOT_HERE, '');

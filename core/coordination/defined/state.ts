@@ -1,3 +1,4 @@
+import { concatenated, encodeEach } from '../../replication/records.js';
 import { Entry, storedSize } from '../engine/map/entry.js';
 import { SortedKeys } from '../engine/map/sorted-keys.js';
 import { Header, Write } from '../protocol/defined.proto.js';
@@ -79,11 +80,7 @@ export class DefinedState {
 
   snapshot(): Iterable<Uint8Array> {
     const header = Header.encode({ ...this.header, due: [...this.due] });
-    const entries = [...this.keys.entries.values()];
-    return (function* () {
-      yield header;
-      for (const entry of entries) yield Write.encode(entry);
-    })();
+    return concatenated([header], encodeEach([...this.keys.entries.values()], Write.encode));
   }
 
   load(record: Uint8Array): void {

@@ -1,6 +1,8 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { ClientEnd } from '../../replication/sessions/client-end.js';
+import { SESSIONS } from '../../replication/sessions/session-engine.js';
 import type { Piece } from '../protocol/defined.proto.js';
+import type { DefinedEngine } from './engine.js';
 
 /** Clients wait while this much of their changes has no result. */
 const MAX_BYTES = 4 * 1024 * 1024;
@@ -9,16 +11,6 @@ const STALL_MS = 1000;
 const MAX_STALL_MS = 16_000;
 /** A node takes over after this many consecutive batches of its own clients, which saves them a message. */
 const TAKEOVER_BATCHES = 32;
-
-export interface SubmissionsHost {
-  /** The members whose code fits the state. */
-  readonly candidates: readonly number[];
-  /** A timer or a migration waits for an executor. */
-  readonly hasDueWork: boolean;
-  readonly isMigrating: boolean;
-  resend(end: ClientEnd): void;
-  proceed(): void;
-}
 
 /** Chooses the executor for this node's clients, and has them repeat the changes that it loses. The choice affects only speed. */
 export class Submissions {
@@ -33,7 +25,7 @@ export class Submissions {
   constructor(
     private readonly nodeId: number,
     clock: Clock,
-    private readonly host: SubmissionsHost,
+    private readonly host: DefinedEngine,
   ) {
     this.timer = clock.timer(() => this.stalled());
   }
@@ -90,7 +82,7 @@ export class Submissions {
     const ends = new Set(Array.from(this.open.values(), ({ end }) => end));
     this.open.clear();
     this.bytes = 0;
-    for (const end of ends) this.host.resend(end);
+    for (const end of ends) this.host[SESSIONS].sendState(end, true);
   }
 
   expectProgress(): void {

@@ -18,7 +18,7 @@ import type { Thrown } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import type { ServiceCaller, ServiceContext, ServiceDefinition, ServiceStore } from '../protocol/definition.js';
 import { MAX_KEYS, MAX_STEPS, MAX_TOTAL_BYTES, checkSizes } from '../protocol/map.js';
-import { decodeValue, encodeValue, isWellFormed } from '../protocol/values.js';
+import { decodeValue, encodeValue, invalid, isWellFormed, limitExceeded } from '../protocol/values.js';
 import { Layer, TIMER_PREFIX } from './state.js';
 
 export const SYNCHRONOUS =
@@ -84,8 +84,7 @@ export class Transaction {
     if (isAbandoned(returned)) throw invalid(`${this.name} has returned a promise, but ${SYNCHRONOUS}`);
     const { size, bytes } = this.writes;
     if (size > Math.max(MAX_KEYS, input.keys.size) || bytes > Math.max(MAX_TOTAL_BYTES, input.keys.bytes)) {
-      throw new ClusterError(
-        'LIMIT_EXCEEDED',
+      throw limitExceeded(
         `service ${code.name} may have 100,000 keys and timers, and 256 MiB of values: delete keys first`,
       );
     }
@@ -177,18 +176,11 @@ export class Transaction {
     const { entries } = this.writes;
     const bytes = this.writtenBytes + value.length - (entries.get(key)?.length ?? 0);
     if (kind !== 'migrate' && (bytes > MAX_CHANGE_BYTES || (entries.size >= MAX_STEPS && !entries.has(key))))
-      throw new ClusterError(
-        'LIMIT_EXCEEDED',
-        `${this.name} may write ${MAX_STEPS} keys and 4 MiB in one call: split it`,
-      );
+      throw limitExceeded(`${this.name} may write ${MAX_STEPS} keys and 4 MiB in one call: split it`);
     this.writtenBytes = bytes;
     this.cost += KEY_COST + value.length;
     this.writes.put(new Entry(key, value, 0));
   }
-}
-
-function invalid(message: string): ClusterError {
-  return new ClusterError('INVALID_ARGUMENT', message);
 }
 
 function checkedKey(key: unknown): string {

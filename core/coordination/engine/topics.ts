@@ -1,8 +1,8 @@
 import { MAX_TOPICS, MAX_UNREAD_BYTES, TopicNotices, Topics } from '../protocol/topics.js';
 import type { TopicMessage } from '../protocol/topics.proto.js';
-import { ClusterError } from '../../protocol/sessions.js';
 import type { Connection, LocalPart, PartHost } from '../../replication/sessions/part.js';
 import type { WideTopics } from '../../rings/wide/topics.js';
+import { limitExceeded } from '../protocol/values.js';
 import { WidePublisher } from './wide-publisher.js';
 
 /** Passes published messages, in the ring's order, to the subscribers on this node. Nothing is stored or replicated. */
@@ -15,7 +15,7 @@ export class TopicsPart implements LocalPart {
     host.serveQuery(Topics.subscribe, ({ topic }, { connection }) => {
       const topics = this.topics.get(connection) ?? new Set();
       if (topics.size >= MAX_TOPICS && !topics.has(topic)) {
-        throw new ClusterError('LIMIT_EXCEEDED', `a client may subscribe to ${MAX_TOPICS} topics: end a subscription`);
+        throw limitExceeded(`a client may subscribe to ${MAX_TOPICS} topics: end a subscription`);
       }
       this.topics.set(connection, topics.add(topic));
       this.subscribers.set(topic, (this.subscribers.get(topic) ?? new Set<Connection>()).add(connection));

@@ -5,6 +5,7 @@ import type { Nothing } from '../../protocol/operations.js';
 import { ClusterError } from '../../protocol/sessions.js';
 import type { Connection, OpenCall } from '../../replication/sessions/part.js';
 import type { WideTopics } from '../../rings/wide/topics.js';
+import { limitExceeded } from '../protocol/values.js';
 
 /** The most that one client's unsent messages may take of the node's memory. The client library stays below it. */
 const MAX_WAITING_BYTES = 16 * 1024 * 1024;
@@ -42,7 +43,7 @@ export class WidePublisher {
     if (!this.topics.isWide(encoder.encode(message.topic))) return false;
     const call = open();
     if ((this.waitingBytes.get(call.connection) ?? 0) >= MAX_WAITING_BYTES)
-      throw new ClusterError('LIMIT_EXCEEDED', 'too many messages wait for the other rings: see "chorale rings"');
+      throw limitExceeded('too many messages wait for the other rings: see "chorale rings"');
     const number = ++this.lastNumber;
     const publication = { number, bytes: WideTopicMessage.encode({ message, number }), call };
     call.onCancel = () => {

@@ -1,7 +1,7 @@
-import { ClusterError, Nothing, Raw, change, query, read } from '../../protocol/sessions.js';
+import { Nothing, Raw, change, query, read } from '../../protocol/sessions.js';
 import { Invocation } from './defined.proto.js';
 import type { ServiceDefinition, StandardSchema, Validation } from './definition.js';
-import { decodeValue, encodeValue } from './values.js';
+import { decodeValue, encodeValue, invalid } from './values.js';
 
 export const DefinedOperations = {
   change: change(8, Invocation, Raw),
@@ -66,10 +66,7 @@ export function validatorsOf(service: ServiceDefinition, name: string, input: re
           return keys.length === 0 ? message : `${keys.join('.')}: ${message}`;
         });
         const what = isList ? `argument ${at + 1}` : 'the array of arguments';
-        throw new ClusterError(
-          'INVALID_ARGUMENT',
-          `${what} of ${service.name}.${name} is invalid: ${texts.join('; ')}`,
-        );
+        throw invalid(`${what} of ${service.name}.${name} is invalid: ${texts.join('; ')}`);
       }
       if (isList) args[at] = value;
       else args.splice(0, Infinity, ...(value as unknown[]));

@@ -1,7 +1,7 @@
-import { change, ClusterError, Nothing, query, read } from '../../protocol/sessions.js';
+import { change, Nothing, query, read } from '../../protocol/sessions.js';
 import { CmapChange, Import, Outcome, Page, Poll, Range, Transaction } from './map.proto.js';
 import type { Item } from './map.proto.js';
-import { MAX_VALUE_BYTES } from './values.js';
+import { MAX_VALUE_BYTES, limitExceeded } from './values.js';
 
 export const MAX_KEYS = 100_000;
 export const MAX_KEY_BYTES = 1024;
@@ -38,14 +38,11 @@ export function quoted(key: string): string {
 /** Throws unless the key and the encoded value are within the limits. */
 export function checkSizes(key: string, value?: Uint8Array): void {
   if (key.length * 3 > MAX_KEY_BYTES && new TextEncoder().encode(key).length > MAX_KEY_BYTES) {
-    throw new ClusterError(
-      'LIMIT_EXCEEDED',
-      `the key ${quoted(key)} is longer than the limit of ${MAX_KEY_BYTES} bytes`,
-    );
+    throw limitExceeded(`the key ${quoted(key)} is longer than the limit of ${MAX_KEY_BYTES} bytes`);
   }
   if (valueSize(value) <= MAX_VALUE_BYTES) return;
   const text = `the value of ${quoted(key)} has ${valueSize(value)} bytes, and the limit is 1 MiB: split it over several keys`;
-  throw new ClusterError('LIMIT_EXCEEDED', text);
+  throw limitExceeded(text);
 }
 
 /** The limits of the `cluster.` keys, which bound their transfer to a joining node. The byte limit covers all keys and values together. */

@@ -52,9 +52,12 @@ function allocate(tag: number, length: number, what: string): Buffer {
   return encoded;
 }
 
+export const invalid = (message: string): ClusterError => new ClusterError('INVALID_ARGUMENT', message);
+export const limitExceeded = (message: string): ClusterError => new ClusterError('LIMIT_EXCEEDED', message);
+
 function tooLarge(what: string, size: string): ClusterError {
   const limit = `the limit is ${MAX_VALUE_BYTES} bytes (1 MiB)`;
-  return new ClusterError('LIMIT_EXCEEDED', `${what} has ${size}, and ${limit}: split it, or store it elsewhere`);
+  return limitExceeded(`${what} has ${size}, and ${limit}: split it, or store it elsewhere`);
 }
 
 /** JSON.stringify would silently turn a Date into a string, a Map into {} and NaN into null. */
@@ -64,10 +67,7 @@ function checkJson(root: unknown, what: string): void {
   const refuse = (found: string): ClusterError => {
     const keys = path.slice(0, 8).map((key) => `[${JSON.stringify(key)}]`);
     const where = path.length === 0 ? '' : ` at ${keys.join('')}`;
-    return new ClusterError(
-      'INVALID_ARGUMENT',
-      `${what} must be a JSON value, a string or bytes, but has ${found}${where}: convert it first`,
-    );
+    return invalid(`${what} must be a JSON value, a string or bytes, but has ${found}${where}: convert it first`);
   };
   const visit = (key: string | number, value: unknown): void => {
     path.push(key);

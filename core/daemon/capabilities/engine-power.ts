@@ -11,7 +11,7 @@ export function enginePower(power: LocalPower, user: CapabilityUser, ports: Even
     restartMachine: () => power.restartMachine(),
     powerOff: () => power.powerOff(),
     arm: (device, seconds, listener) => {
-      const port = ports.open(user, `watchdog ${device}`, listener);
+      const port = ports.once(user, `watchdog ${device}`, listener);
       let watchdog: Watchdog | undefined;
       let outcome: Arming;
       try {
@@ -21,10 +21,7 @@ export function enginePower(power: LocalPower, user: CapabilityUser, ports: Even
       } catch (error) {
         outcome = { error: messageOf(error) };
       }
-      process.nextTick(() => {
-        port.emit(outcome);
-        port.close();
-      });
+      process.nextTick(() => port.emit(outcome));
       return { keepAlive: () => watchdog?.keepAlive(), close: () => watchdog?.close() };
     },
   };

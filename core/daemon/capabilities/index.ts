@@ -1,13 +1,15 @@
+import type { ConfigurationView } from '../../base/configuration.js';
 import type { Power } from '../../base/power.js';
 import type { Processes } from '../../base/processes.js';
 import type { ServiceDisk } from '../../base/service-disk.js';
 import type { Sockets } from '../../base/sockets.js';
 import { runTask } from '../../base/workers.js';
 import type { Workers } from '../../base/workers.js';
-import type { Capabilities } from '../../host/capabilities.js';
+import { fromWire } from '../../client/cmap/values.js';
+import type { Capabilities, CapabilityUser } from '../../host/capabilities.js';
 import type { Icmap } from '../../services/cmap/index.js';
 import type { LocalPower } from '../machine/local-power.js';
-import { StoredFiles, StoredMachine } from '../machine/machine-store.js';
+import { StoredFiles, storedMachine } from '../machine/machine-store.js';
 import type { ProcessHelper } from '../process-helper/helper.js';
 import { enginePower } from './engine-power.js';
 import type { EventPorts } from './event-ports.js';
@@ -15,7 +17,6 @@ import { LocalProcesses, endListener } from './local-processes.js';
 import { LocalSockets } from './local-sockets.js';
 import { LocalWorkers } from './local-workers.js';
 import type { TaskEnd } from './local-workers.js';
-import { MapConfiguration } from './map-configuration.js';
 import { recordDiskOf } from './record-disks.js';
 
 export function daemonCapabilities(
@@ -36,19 +37,16 @@ export function daemonCapabilities(
 /** The capabilities of a replayed node: they have no external effects, and their events come from the recording through the same ports. */
 export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilities {
   const noop = (): void => undefined;
-  const power: Power = {
-    open: () => {
-      throw new Error('this is a replay');
-    },
-    restartMachine: noop,
-    powerOff: noop,
-  };
   return {
     ...internalCapabilities(map),
     disk: (user): ServiceDisk => ({ submit: (_request, done) => void ports.once(user, 'a disk request', done) }),
     recordDisk: (user) => recordDiskOf(user, ports),
     power: (user): Power => ({
-      ...power,
+      open: () => {
+        throw new Error('this is a replay');
+      },
+      restartMachine: noop,
+      powerOff: noop,
       arm: (device, _seconds, listener) => {
         ports.open(user, `watchdog ${device}`, listener);
         return { keepAlive: noop, close: noop };
@@ -83,8 +81,21 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
 /** Capabilities that need only the node's cmap and store. */
 function internalCapabilities(map: Icmap): Capabilities {
   return {
-    configuration: (user) => new MapConfiguration(map, user),
+    configuration: (user) => configurationView(map, user),
     files: ({ store }) => new StoredFiles(store),
-    machine: ({ store }) => new StoredMachine(store),
+    machine: ({ store }) => storedMachine(store),
+  };
+}
+
+/** An engine's read-only view of the node's cmap. */
+function configurationView(map: Icmap, user: CapabilityUser): ConfigurationView {
+  return {
+    get: (key) => {
+      const value = map.get(key);
+      return value && fromWire(value.type, value.bytes.slice())?.value;
+    },
+    keys: (prefix) => [...map.keys(prefix)],
+    follow: (prefix, changed) =>
+      user.onEnd(map.follow(prefix, ({ key }) => user.run('configuration', () => changed(key)))),
   };
 }

@@ -8,7 +8,7 @@ import type { CapabilityUser } from '../../host/capabilities.js';
 import { removeDeadSocket } from '../../platform/dead-socket.js';
 import { loadNative } from '../../platform/native.js';
 import type { EventPort, EventPorts } from './event-ports.js';
-import { LocalFifo } from './local-fifo.js';
+import { openFifo } from './local-fifo.js';
 import { holdLockFile } from './lock-file.js';
 
 /** A connection is closed when more output than this is waiting for its program. */
@@ -31,7 +31,7 @@ export class LocalSockets implements Sockets {
     const port = this.ports.open(this.user, `socket ${options.path}`, listener);
     const closed = (): void => void this.open.delete(socket);
     const socket: ListeningSocket = options.fifo
-      ? new LocalFifo(options.path, port, closed)
+      ? openFifo(options.path, port, closed)
       : new LocalSocket(options, port, closed);
     this.open.add(socket);
     return socket;

@@ -38,13 +38,12 @@ export class LocalWorkers implements Workers {
   ): void {
     // The output can be megabytes, so it is not recorded: a replay recomputes it.
     let output: unknown;
-    const port = this.ports.open<TaskEnd>(this.user, 'a task', ({ failure }) =>
+    const port = this.ports.once<TaskEnd>(this.user, 'a task', ({ failure }) =>
       done(failure === undefined ? { output: output as Output } : { failure }),
     );
     const finish = (result: WorkerResult<unknown>): void => {
       if ('output' in result) output = result.output;
       port.emit('output' in result ? {} : result);
-      port.close();
     };
     if (this.jobs.push({ module: task.module, input, done: finish }) === 1) this.next();
   }

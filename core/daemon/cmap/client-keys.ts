@@ -1,80 +1,66 @@
-import type { ClientFollower, ClientSession } from '../../host/client-hub.js';
+import type { ClientSession } from '../../host/client-hub.js';
 import type { ChoraleNode } from '../../node/node.js';
+import type { NumericType } from '../../protocol/cmap.js';
+import { numberValue, stringValue } from '../../protocol/cmap.js';
 import { ValueType } from '../../services/cmap/index.js';
 import type { StatisticsMap } from '../../services/cmap/index.js';
 
-type Counted = 'handled' | 'responses' | 'events' | 'delayed' | 'invalid';
+const { I32, U32, U64 } = ValueType;
 
-interface Published {
-  readonly keys: readonly string[];
-  /** The counter values at the last clear. */
-  base: Readonly<Partial<Record<Counted, number>>>;
-}
+const NO_COUNTS = { handled: 0, responses: 0, events: 0, delayed: 0, invalid: 0 };
 
-/** The statistics of client connections: `stats.ipcs.*`, a group of keys for each connection to a service. */
-export class ClientKeys implements ClientFollower {
-  private readonly published = new Map<ClientSession, Published>();
-  private closed = 0;
-  private node: ChoraleNode | undefined;
+/** Publishes `stats.ipcs.*`, a group of keys for each connection to a service. The function returned resets the counters. */
+export function publishClients(
+  statistics: StatisticsMap,
+  node: ChoraleNode,
+  processName: (pid: number) => string,
+): () => void {
+  /** `base` has the counts at the last reset. */
+  const published = new Map<ClientSession, { readonly keys: string[]; base: typeof NO_COUNTS }>();
+  let closed = 0;
 
-  constructor(
-    private readonly statistics: StatisticsMap,
-    private readonly processName: (pid: number) => string,
-  ) {}
-
-  attach(node: ChoraleNode): void {
-    this.node = node;
-    this.statistics.supplyNumber('stats.ipcs.global.active', ValueType.U64, () => this.published.size);
-    this.statistics.supplyNumber('stats.ipcs.global.closed', ValueType.U64, () => this.closed);
-    node.hub.follow(this);
-  }
-
-  connected(session: ClientSession): void {
+  const connected = (session: ClientSession): void => {
     // The control service is not a cluster service.
-    const id = this.node?.host.service(session.service.name)?.id;
+    const id = node.host.service(session.service.name)?.id;
     if (id === undefined) return;
-    const prefix = `stats.ipcs.service${id}.${session.pid}.0x${session.id.toString(16)}`;
-    const keys: string[] = [];
-    const published: Published = { keys, base: {} };
-    this.published.set(session, published);
-    const number = (name: string, type: 5 | 6 | 8, read: () => number): void => {
-      keys.push(`${prefix}.${name}`);
-      this.statistics.supplyNumber(`${prefix}.${name}`, type, read);
-    };
-    const counter = (name: string, counted: Counted): void =>
-      number(name, ValueType.U64, () => session[counted] - (published.base[counted] ?? 0));
-    const procname = this.processName(session.pid);
+    const own = { keys: [] as string[], base: NO_COUNTS };
+    published.set(session, own);
+    const counter = (name: keyof typeof NO_COUNTS, type: NumericType = U64) =>
+      numberValue(type, session[name] - own.base[name]);
+    const procname = processName(session.pid);
     // Keys are added in Corosync's order, because trackers are notified of each.
-    number('queueing', ValueType.I32, () => Number((session.load?.queued ?? 0) > 0));
-    number('queued', ValueType.U32, () => session.load?.queued ?? 0);
-    counter('invalid_request', 'invalid');
-    counter('overload', 'delayed');
-    number('sent', ValueType.U32, () => session.events - (published.base.events ?? 0));
-    keys.push(`${prefix}.procname`);
-    this.statistics.supplyString(`${prefix}.procname`, () => procname);
-    counter('requests', 'handled');
-    counter('responses', 'responses');
-    counter('dispatched', 'events');
-    number('send_retries', ValueType.U64, () => session.load?.sendRetries ?? 0);
-    number('recv_retries', ValueType.U64, () => session.load?.receiveRetries ?? 0);
-    number('flow_control', ValueType.U32, () => Number(session.waiting));
-    counter('flow_control_count', 'delayed');
-  }
-
-  disconnected(session: ClientSession): void {
-    const published = this.published.get(session);
-    if (published === undefined) return;
-    this.published.delete(session);
-    this.closed++;
-    for (const key of published.keys) this.statistics.withdraw(key);
-  }
-
-  /** Resets the counters that clients see. */
-  clear(): void {
-    this.closed = 0;
-    for (const [session, published] of this.published) {
-      const { handled, responses, events, delayed, invalid } = session;
-      published.base = { handled, responses, events, delayed, invalid };
+    const suppliers = {
+      queueing: () => numberValue(I32, Number((session.load?.queued ?? 0) > 0)),
+      queued: () => numberValue(U32, session.load?.queued ?? 0),
+      invalid_request: () => counter('invalid'),
+      overload: () => counter('delayed'),
+      sent: () => counter('events', U32),
+      procname: () => stringValue(procname),
+      requests: () => counter('handled'),
+      responses: () => counter('responses'),
+      dispatched: () => counter('events'),
+      send_retries: () => numberValue(U64, session.load?.sendRetries ?? 0),
+      recv_retries: () => numberValue(U64, session.load?.receiveRetries ?? 0),
+      flow_control: () => numberValue(U32, Number(session.waiting)),
+      flow_control_count: () => counter('delayed'),
+    };
+    for (const [name, supplier] of Object.entries(suppliers)) {
+      own.keys.push(`stats.ipcs.service${id}.${session.pid}.0x${session.id.toString(16)}.${name}`);
+      statistics.supply(own.keys.at(-1)!, supplier);
     }
-  }
+  };
+
+  const disconnected = (session: ClientSession): void => {
+    for (const key of published.get(session)?.keys ?? []) statistics.withdraw(key);
+    if (published.delete(session)) closed++;
+  };
+
+  statistics.supplyNumber('stats.ipcs.global.active', U64, () => published.size);
+  statistics.supplyNumber('stats.ipcs.global.closed', U64, () => closed);
+  node.hub.follow({ connected, disconnected });
+  return () => {
+    closed = 0;
+    for (const [{ handled, responses, events, delayed, invalid }, own] of published)
+      own.base = { handled, responses, events, delayed, invalid };
+  };
 }

@@ -73,8 +73,8 @@ const HANDLING: readonly (readonly [string, (handling: Handling) => number | big
 
 /** The statistics of links: `stats.knet.node<ID>.link<N>.*`. */
 export class LinkKeys {
-  private readonly bases = new Map<string, number>();
-  private keys = new Set<string>();
+  /** The published keys. A counter has the function that resets it. */
+  private keys = new Map<string, (() => void) | undefined>();
 
   constructor(
     private readonly statistics: StatisticsMap,
@@ -83,49 +83,36 @@ export class LinkKeys {
 
   /** Publishes the links of this configuration and removes all others. */
   publish({ totem, nodes, localNode }: ClusterConfig): void {
-    const published = new Set<string>();
-    if (totem.links !== undefined) this.publishHandling(published);
+    const stale = this.keys;
+    this.keys = new Map();
+    const add = (key: string, type: NumericType, read: () => number | bigint, reset?: () => void): void => {
+      this.keys.set(key, stale.get(key) ?? reset);
+      if (!stale.delete(key)) this.statistics.supplyNumber(key, type, read);
+    };
+    for (const [name, read] of totem.links ? HANDLING : [])
+      add(`stats.knet.handle.${name}`, U64, () => read(this.links().handling));
     for (const { link } of totem.links ?? []) {
-      for (const { nodeId } of nodes) {
-        // A node's loopback is published as its first link.
-        if (nodeId !== localNode.nodeId || link === totem.links![0]!.link) this.publishLink(nodeId, link, published);
+      // A node's loopback is published as its first link.
+      for (const { nodeId } of nodes.filter(
+        (one) => one.nodeId !== localNode.nodeId || link === totem.links![0]!.link,
+      )) {
+        for (const row of [...STATES, ...COUNTERS]) {
+          const [name, type, read] = row;
+          let base = 0;
+          const value = (): number => {
+            const found = this.links().statistics(nodeId, link);
+            return found === undefined ? 0 : read(found) - base;
+          };
+          const reset = COUNTERS.includes(row) ? () => (base += value()) : undefined;
+          add(`stats.knet.node${nodeId}.link${link}.${name}`, type, value, reset);
+        }
       }
     }
-    for (const key of this.keys) {
-      if (published.has(key)) continue;
-      this.statistics.withdraw(key);
-      this.bases.delete(key);
-    }
-    this.keys = published;
+    for (const key of stale.keys()) this.statistics.withdraw(key);
   }
 
   /** Resets the counters that clients see. */
   clear(): void {
-    for (const key of this.keys) {
-      const [, nodeId, link, name] = /^stats\.knet\.node(\d+)\.link(\d+)\.(.*)$/.exec(key) ?? [];
-      const row = COUNTERS.find((one) => one[0] === name);
-      const read = this.links().statistics(Number(nodeId), Number(link));
-      if (row !== undefined && read !== undefined) this.bases.set(key, row[2](read));
-    }
-  }
-
-  private publishHandling(published: Set<string>): void {
-    for (const [name, read] of HANDLING) {
-      const key = `stats.knet.handle.${name}`;
-      published.add(key);
-      if (!this.keys.has(key)) this.statistics.supplyNumber(key, U64, () => read(this.links().handling));
-    }
-  }
-
-  private publishLink(nodeId: number, link: number, published: Set<string>): void {
-    for (const [name, type, read] of [...STATES, ...COUNTERS]) {
-      const key = `stats.knet.node${nodeId}.link${link}.${name}`;
-      published.add(key);
-      if (this.keys.has(key)) continue;
-      this.statistics.supplyNumber(key, type, () => {
-        const found = this.links().statistics(nodeId, link);
-        return found === undefined ? 0 : read(found) - (this.bases.get(key) ?? 0);
-      });
-    }
+    for (const reset of this.keys.values()) reset?.();
   }
 }

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../base/clock.js';
+import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import { ValueType } from '../../services/cmap/index.js';
 import type { StatisticsMap } from '../../services/cmap/index.js';
@@ -26,17 +26,20 @@ const CHECKS_PER_TIMEOUT = 3;
 /** Detects scheduling pauses of this process. Each is logged and published under `stats.schedmiss.*`. */
 export class PauseKeys {
   private pauses: Pause[] = [];
-  private watch: PauseWatch | undefined;
-  private timer: Timer | undefined;
-  private checkedAt = 0;
 
   constructor(private readonly statistics: StatisticsMap) {}
 
   start(watch: PauseWatch): void {
-    this.watch = watch;
-    this.timer = watch.clock.timer(() => this.check());
-    this.checkedAt = watch.clock.now();
-    this.schedule(watch.tokenMs());
+    const { clock, tokenMs } = watch;
+    const schedule = (): void => timer.start(tokenMs() / CHECKS_PER_TIMEOUT, tokenMs() / CHECKS_PER_TIMEOUT / 2);
+    const timer = clock.timer(() => {
+      const now = clock.now();
+      if (now - checkedAt > tokenMs() * THRESHOLD) this.paused(watch, now - checkedAt, tokenMs() * THRESHOLD);
+      checkedAt = now;
+      schedule();
+    });
+    let checkedAt = clock.now();
+    schedule();
   }
 
   clear(): void {
@@ -47,37 +50,18 @@ export class PauseKeys {
     this.pauses = [];
   }
 
-  private check(): void {
-    const watch = this.watch!;
-    const now = watch.clock.now();
-    const tokenMs = watch.tokenMs();
-    const delayMs = now - this.checkedAt;
-    this.checkedAt = now;
-    const thresholdMs = tokenMs * THRESHOLD;
-    if (delayMs > thresholdMs) this.paused(delayMs, thresholdMs);
-    this.schedule(tokenMs);
-  }
-
-  private schedule(tokenMs: number): void {
-    const ms = tokenMs / CHECKS_PER_TIMEOUT;
-    this.timer!.start(ms, ms / 2);
-  }
-
-  private paused(delayMs: number, thresholdMs: number): void {
-    const watch = this.watch!;
+  private paused(watch: PauseWatch, delayMs: number, thresholdMs: number): void {
     const timestamp = watch.epochMs();
     watch.log.log(
       'warning',
       `this process was not scheduled (@${timestamp}) for ${delayMs.toFixed(4)} ms (threshold is ${thresholdMs.toFixed(4)} ms): ` +
         'raise its priority, or increase totem.token',
     );
-    const published = this.pauses.length;
+    const index = this.pauses.length;
     this.pauses = [{ timestamp, delayMs }, ...this.pauses].slice(0, MAX_PAUSES);
-    for (let index = published; index < this.pauses.length; index++) {
-      const at = (): Pause => this.pauses[index]!;
-      const key = `stats.schedmiss.${index}`;
-      this.statistics.supplyNumber(`${key}.timestamp`, ValueType.U64, () => at().timestamp);
-      this.statistics.supplyNumber(`${key}.delay`, ValueType.FLOAT, () => at().delayMs);
-    }
+    if (index === MAX_PAUSES) return;
+    const key = `stats.schedmiss.${index}`;
+    this.statistics.supplyNumber(`${key}.timestamp`, ValueType.U64, () => this.pauses[index]!.timestamp);
+    this.statistics.supplyNumber(`${key}.delay`, ValueType.FLOAT, () => this.pauses[index]!.delayMs);
   }
 }

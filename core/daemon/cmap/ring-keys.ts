@@ -1,5 +1,6 @@
 import type { Clock } from '../../base/clock.js';
 import type { ChoraleNode } from '../../node/node.js';
+import type { NumericType } from '../../protocol/cmap.js';
 import { MAX_CONTINUOUS_GATHER } from '../../protocol/node-status.js';
 import { ValueType } from '../../services/cmap/index.js';
 import type { StatisticsMap } from '../../services/cmap/index.js';
@@ -34,68 +35,36 @@ const COUNTERS: Readonly<Record<string, readonly (keyof RingStatistics)[]>> = {
 
 const SEND_FAILURES = ['sendErrors', 'sendUnreachable', 'sendForbidden'];
 
-/** The statistics of the ring: `stats.srp.*`, `stats.pg.*`, and `stats.tuning.*`, which Corosync does not have. */
-export class RingKeys {
-  private readonly bases = new Map<string, number>();
-  private node: ChoraleNode | undefined;
-  /** The counts of send failures and tokens when a new token was last seen. */
-  private failuresBefore = 0;
-  private tokensBefore = 0;
+/** Publishes `stats.srp.*`, `stats.pg.*`, and `stats.tuning.*`, which Corosync does not have. The function returned resets the counters. */
+export function publishRingStatistics(statistics: StatisticsMap, node: ChoraleNode, clock: Clock): () => void {
+  const { U8, U32, U64 } = ValueType;
+  const ring = (): Readonly<RingStatistics> => node.ringCounters.ring;
+  const supply = (name: string, read: () => number, type: NumericType = U32): void =>
+    statistics.supplyNumber(`stats.${name}`, type, () => Math.round(read()));
+  let base: Partial<RingStatistics> = {};
+  for (const [name, counters] of Object.entries(COUNTERS))
+    supply(`srp.${name}`, () => counters.reduce((sum, one) => sum + ring()[one] - (base[one] ?? 0), 0), U64);
 
-  constructor(
-    private readonly clock: Clock,
-    private readonly statistics: StatisticsMap,
-  ) {}
-
-  attach(node: ChoraleNode): void {
-    this.node = node;
-    const { statistics } = this;
-    const ring = (): Readonly<RingStatistics> => node.ringCounters.ring;
-    const srp = (name: string, read: () => number, type: 2 | 6 | 8 = ValueType.U32): void =>
-      statistics.supplyNumber(`stats.srp.${name}`, type, () => Math.round(read()));
-    for (const name of Object.keys(COUNTERS)) {
-      srp(name, () => this.sum(name) - (this.bases.get(name) ?? 0), ValueType.U64);
-    }
-    const sinceToken = (): number => (ring().lastTokenAt > 0 ? this.clock.now() - ring().lastTokenAt : 0);
-    srp('time_since_token_last_received', sinceToken, ValueType.U64);
-    srp('continuous_gather', () => ring().continuousGather);
-    srp('continuous_sendmsg_failures', () => this.failuresSinceToken());
-    srp('firewall_enabled_or_nic_failure', () => Number(ring().continuousGather > MAX_CONTINUOUS_GATHER), ValueType.U8);
-    srp('mtt_rx_token', () => ring().rotationMs);
-    srp('avg_token_workload', () => ring().workloadMs);
-    srp('avg_backlog_calc', () => ring().backlog);
-    const pg = (name: string, read: () => number): void =>
-      statistics.supplyNumber(`stats.pg.${name}`, ValueType.U32, read);
-    pg('msg_queue_avail', () => node.ringCounters.available);
-    pg('msg_reserved', () => node.ringCounters.waiting);
-    const tuning = (name: string, read: () => number): void =>
-      statistics.supplyNumber(`stats.tuning.${name}`, ValueType.U32, read);
-    tuning('agreed', () => Number(node.tuning !== undefined));
-    tuning('window_size', () => node.window.windowSize);
-    tuning('max_messages', () => node.window.maxMessages);
-    // Kept for scripts that read the keys of earlier releases.
-    tuning('accelerated', () => 0);
-  }
-
-  /** Resets the counters that clients see; the ring's own are unaffected. */
-  clear(): void {
-    if (this.node === undefined) return;
-    for (const name of Object.keys(COUNTERS)) this.bases.set(name, this.sum(name));
-  }
-
-  /** A received token proves that sending works, so failures count from the last reading that saw a new token. */
-  private failuresSinceToken(): number {
-    const { ring, transport } = this.node!.ringCounters;
-    const failures = SEND_FAILURES.reduce((sum, name) => sum + (transport[name] ?? 0), 0);
-    if (ring.tokensReceived !== this.tokensBefore) {
-      this.tokensBefore = ring.tokensReceived;
-      this.failuresBefore = failures;
-    }
-    return failures - this.failuresBefore;
-  }
-
-  private sum(name: string): number {
-    const counters = this.node!.ringCounters.ring;
-    return COUNTERS[name]!.reduce((sum, counter) => sum + counters[counter], 0);
-  }
+  // A received token proves that sending works, so failures count from the last reading that saw a new token.
+  let before = { tokens: 0, failures: 0 };
+  supply('srp.continuous_sendmsg_failures', () => {
+    const failures = SEND_FAILURES.reduce((sum, name) => sum + (node.ringCounters.transport[name] ?? 0), 0);
+    if (ring().tokensReceived !== before.tokens) before = { tokens: ring().tokensReceived, failures };
+    return failures - before.failures;
+  });
+  const sinceToken = (): number => (ring().lastTokenAt > 0 ? clock.now() - ring().lastTokenAt : 0);
+  supply('srp.time_since_token_last_received', sinceToken, U64);
+  supply('srp.continuous_gather', () => ring().continuousGather);
+  supply('srp.firewall_enabled_or_nic_failure', () => Number(ring().continuousGather > MAX_CONTINUOUS_GATHER), U8);
+  supply('srp.mtt_rx_token', () => ring().rotationMs);
+  supply('srp.avg_token_workload', () => ring().workloadMs);
+  supply('srp.avg_backlog_calc', () => ring().backlog);
+  supply('pg.msg_queue_avail', () => node.ringCounters.available);
+  supply('pg.msg_reserved', () => node.ringCounters.waiting);
+  supply('tuning.agreed', () => Number(node.tuning !== undefined));
+  supply('tuning.window_size', () => node.window.windowSize);
+  supply('tuning.max_messages', () => node.window.maxMessages);
+  // Kept for scripts that read the keys of earlier releases.
+  supply('tuning.accelerated', () => 0);
+  return () => (base = { ...ring() });
 }

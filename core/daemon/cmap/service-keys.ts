@@ -4,30 +4,20 @@ import { FIRST_OWN_SERVICE_ID } from '../../host/service-engine.js';
 import { ValueType } from '../../services/cmap/index.js';
 import type { Icmap } from '../../services/cmap/index.js';
 
-/** The cmap keys of one service. */
-interface Published {
-  readonly service: HostedService;
-  /** Keys stored in the map. */
-  readonly set: readonly string[];
-  /** Keys computed on each read. */
-  readonly supplied: readonly string[];
-}
-
 /** Updates `internal_configuration.service.*` and `runtime.services.*` as services are loaded and unloaded. */
 export function publishServices(map: Icmap, host: PluginHost): void {
-  let published: Published[] = [];
+  const published = new Map<HostedService, () => void>();
   const refresh = (): void => {
-    const services = host.services;
-    for (const gone of published.filter(({ service }) => !services.includes(service))) unpublish(map, gone);
-    const kept = published.filter(({ service }) => services.includes(service));
-    const added = services.filter((service) => !kept.some((one) => one.service === service));
-    published = [...kept, ...added.map((service) => publish(map, service))];
+    for (const [service, remove] of published)
+      if (!host.services.includes(service) && published.delete(service)) remove();
+    for (const service of host.services) if (!published.has(service)) published.set(service, publish(map, service));
   };
   host.onServicesChanged(refresh);
   refresh();
 }
 
-function publish(map: Icmap, service: HostedService): Published {
+/** Returns the function that removes the service's keys. */
+function publish(map: Icmap, service: HostedService): () => void {
   const { id, name, counters } = service;
   const own = id >= FIRST_OWN_SERVICE_ID;
   const configuration = `internal_configuration.service.${id}`;
@@ -43,10 +33,8 @@ function publish(map: Icmap, service: HostedService): Published {
       supplied.push(key);
     }
   }
-  return { service, set: [`${configuration}.name`, `${configuration}.ver`, `${runtime}.service_id`], supplied };
-}
-
-function unpublish(map: Icmap, { set, supplied }: Published): void {
-  for (const key of set) map.delete(key);
-  for (const key of supplied) map.withdraw(key);
+  return () => {
+    for (const key of [`${configuration}.name`, `${configuration}.ver`, `${runtime}.service_id`]) map.delete(key);
+    for (const key of supplied) map.withdraw(key);
+  };
 }

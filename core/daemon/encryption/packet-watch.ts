@@ -40,8 +40,8 @@ export class PacketWatch {
       else if (!blockUnlistedIps && transport !== 'knet') continue;
       this.rejected.add(suspect);
     }
-    void this.missedKey.check();
     const seen = keys.takeSeen();
+    void this.missedKey.check(seen);
     if (seen.length > 0) keysSeen(seen);
     keys.cryptor.setMaxGap(Math.max(MIN_GAP_MS, 2 * tokenMs));
     if (keys.cryptor.takeRenewals() > 0) {

@@ -13,6 +13,7 @@ interface Sender {
   readonly firstAt: number;
   lastAt: number;
   loggedAt: number;
+  isObsolete?: boolean;
 }
 
 export interface RejectedPacketsOptions {
@@ -56,12 +57,18 @@ export class RejectedPackets {
     );
   }
 
+  /** A member had the right key, so its earlier packets do not explain why it has left. */
+  memberLeft(addresses: readonly (string | undefined)[]): void {
+    for (const [address, sender] of this.undecryptable) if (addresses.includes(address)) sender.isObsolete = true;
+  }
+
   /** True if the sender is due for a log line. */
   private note(senders: Map<string, Sender>, address: string): boolean {
     const now = this.options.now();
-    const sender = senders.get(address) ?? { firstAt: now, lastAt: now, loggedAt: -Infinity };
+    const sender: Sender = senders.get(address) ?? { firstAt: now, lastAt: now, loggedAt: -Infinity };
     senders.set(address, sender);
     sender.lastAt = now;
+    sender.isObsolete = false;
     if (now - sender.loggedAt < WINDOW_MS) return false;
     sender.loggedAt = now;
     return true;
@@ -76,8 +83,10 @@ export class RejectedPackets {
 }
 
 function viewsOf(senders: ReadonlyMap<string, Sender>): RejectedSender[] {
-  return [...senders].map(([address, { firstAt, lastAt }]) => ({
-    address,
-    persistent: lastAt - firstAt >= PERSISTENT_MS,
-  }));
+  return [...senders]
+    .filter(([, { isObsolete }]) => !isObsolete)
+    .map(([address, { firstAt, lastAt }]) => ({
+      address,
+      persistent: lastAt - firstAt >= PERSISTENT_MS,
+    }));
 }

@@ -7,7 +7,7 @@ import { systemCipher } from '../../platform/system-cipher.js';
 import type { KeyId } from '../../services/cfg/key-store.js';
 
 const MIN_BYTES = 128;
-const MAX_BYTES = 4096;
+export const MAX_KEY_BYTES = 4096;
 /** Earlier versions of Chorale ended an inline key with this byte, where Corosync has a zero. */
 const LEGACY_TERMINATOR = 0xdb;
 const KEY_ID_BYTES = 8;
@@ -23,12 +23,12 @@ export interface Secret {
  * the key is unusable. Only the first 4096 bytes of a file count.
  */
 export function withSecret<Result>(source: KeySource, cipher: string, use: (secret: Secret) => Result): Result {
-  const memory = sodium()?.sodium_malloc(2 * MAX_BYTES) ?? Buffer.alloc(2 * MAX_BYTES);
+  const memory = sodium()?.sodium_malloc(2 * MAX_KEY_BYTES) ?? Buffer.alloc(2 * MAX_KEY_BYTES);
   try {
     memory.fill(0);
-    const key = readSecret(source, memory.subarray(0, MAX_BYTES));
+    const key = readSecret(source, memory.subarray(0, MAX_KEY_BYTES));
     if (!('text' in source) || key.at(-1) !== 0) return use({ key });
-    const legacyKey = memory.subarray(MAX_BYTES, MAX_BYTES + key.length);
+    const legacyKey = memory.subarray(MAX_KEY_BYTES, MAX_KEY_BYTES + key.length);
     key.copy(legacyKey);
     legacyKey[key.length - 1] = LEGACY_TERMINATOR;
     // Corosync does not have Chorale's own ciphers, so there is one form of their key, and it stays.
@@ -41,7 +41,7 @@ export function withSecret<Result>(source: KeySource, cipher: string, use: (secr
 function readSecret(source: KeySource, key: Buffer): Buffer {
   if ('bytes' in source) return key.subarray(0, Buffer.from(source.bytes).copy(key));
   const isFile = 'file' in source;
-  const bytes = isFile ? readFile(source.file, key) : Math.min(key.write(source.text) + 1, MAX_BYTES);
+  const bytes = isFile ? readFile(source.file, key) : Math.min(key.write(source.text) + 1, MAX_KEY_BYTES);
   const what = isFile ? `the key file ${source.file}` : 'totem.key';
   if (bytes < MIN_BYTES) {
     throw new Error(

@@ -123,49 +123,28 @@ export interface LinkReadings {
 }
 
 /** Reads link status and statistics through the node's store. */
-export class StoredLinks implements LinkReadings {
-  constructor(private readonly store: Store) {}
-
-  get status(): readonly LinkStatus[] {
-    return readingOf<readonly LinkStatus[]>(this.store, 'links') ?? [];
-  }
-
-  get handling(): Handling {
-    return readingOf<Handling>(this.store, 'handling') ?? new Handling();
-  }
-
-  statistics(nodeId: number, link: number): LinkStatistics | undefined {
-    return readingOf<LinkStatistics>(this.store, `link.${nodeId}.${link}`);
-  }
+export function storedLinks(store: Store): LinkReadings {
+  return {
+    get status() {
+      return readingOf<readonly LinkStatus[]>(store, 'links') ?? [];
+    },
+    get handling() {
+      return readingOf<Handling>(store, 'handling') ?? new Handling();
+    },
+    statistics: (nodeId, link) => readingOf(store, `link.${nodeId}.${link}`),
+  };
 }
 
 /** Reads the machine's state through the node's store. */
-export class StoredMachine implements Machine {
-  constructor(private readonly store: Store) {}
-
-  memoryUsedPercent(): number | undefined {
-    return readingOf(this.store, 'memory_used', Number);
-  }
-
-  load15(): number | undefined {
-    return readingOf(this.store, 'load_15min', Number);
-  }
-
-  monotonicNs(): bigint {
-    return BigInt(textOf(this.store, 'monotonic') ?? 0);
-  }
-
-  epochMs(): number {
-    return readingOf(this.store, 'epoch', Number) ?? 0;
-  }
-
-  userId(): number {
-    return readingOf(this.store, 'user', Number) ?? 0;
-  }
-
-  processName(pid: number): string {
-    return textOf(this.store, `process.${pid}`) ?? '';
-  }
+export function storedMachine(store: Store): Machine {
+  return {
+    memoryUsedPercent: () => readingOf(store, 'memory_used'),
+    load15: () => readingOf(store, 'load_15min'),
+    monotonicNs: () => BigInt(textOf(store, 'monotonic') ?? 0),
+    epochMs: () => Number(textOf(store, 'epoch') ?? 0),
+    userId: () => Number(textOf(store, 'user') ?? 0),
+    processName: (pid) => textOf(store, `process.${pid}`) ?? '',
+  };
 }
 
 function textOf(store: Store, name: string): string | undefined {
@@ -173,11 +152,7 @@ function textOf(store: Store, name: string): string | undefined {
   return bytes && decoder.decode(bytes);
 }
 
-function readingOf<Reading>(
-  store: Store,
-  name: string,
-  parse: (text: string) => Reading = JSON.parse,
-): Reading | undefined {
+function readingOf<Reading>(store: Store, name: string): Reading | undefined {
   const text = textOf(store, name);
-  return text === undefined ? undefined : parse(text);
+  return text === undefined ? undefined : (JSON.parse(text) as Reading);
 }

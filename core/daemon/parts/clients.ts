@@ -106,6 +106,7 @@ export const httpPart = definePart('http', (daemon): Part => {
       service = new HttpService(config.system.http, answers, loadNative(), log);
       service.start();
     },
+    extendOverview: (overview) => (service?.failure ? { ...overview, httpFailure: service.failure } : overview),
     stop: () => {
       rates?.stop();
       service?.close();

@@ -4,14 +4,16 @@ import { runtimeEntries } from '../../config/entries.js';
 import type { ClusterConfig, CmapEntry } from '../../config/model.js';
 import type { Plugin } from '../../host/plugin.js';
 import { StatisticsMap, cmapPlugin, requireTypes, setEntries } from '../../services/cmap/index.js';
-import { ClientKeys } from '../cmap/client-keys.js';
+import type { ClearableKind } from '../../services/cmap/index.js';
+import { publishClients } from '../cmap/client-keys.js';
 import { LinkKeys } from '../cmap/link-keys.js';
 import { PauseKeys } from '../cmap/pause-keys.js';
-import { RingKeys } from '../cmap/ring-keys.js';
+import { publishRingStatistics } from '../cmap/ring-keys.js';
 import { publishServices } from '../cmap/service-keys.js';
 import { publishTriggers } from '../cmap/trigger-keys.js';
 import { trackTunables } from '../cmap/tunable-keys.js';
-import { StoredLinks, StoredMachine } from '../machine/machine-store.js';
+import type { LinkReadings } from '../machine/machine-store.js';
+import { storedLinks, storedMachine } from '../machine/machine-store.js';
 import { NetworkView } from '../network-view.js';
 import { definePurePart } from './part.js';
 import { recorderPart } from './recorder.js';
@@ -24,17 +26,17 @@ export const cmapPart = definePurePart('cmap', (daemon) => {
   const { clock } = daemon.get(recorderPart);
   // Both read through the node's store, which exists once the service is created.
   let machine: Machine;
-  let storedLinks: StoredLinks;
-  const statistics: StatisticsMap = new StatisticsMap(clock, (kind) => {
-    for (const [name, keys] of Object.entries({ totem, knet, ipc, schedmiss })) {
-      if (kind === 'all' || kind === name) keys.clear();
-    }
+  let links: LinkReadings;
+  const statistics = new StatisticsMap(clock, (kind) => {
+    for (const [name, reset] of Object.entries(resets)) if (kind === 'all' || kind === name) reset();
   });
-  const totem = new RingKeys(clock, statistics);
-  const knet = new LinkKeys(statistics, () => storedLinks);
-  const ipc = new ClientKeys(statistics, (pid) => machine.processName(pid));
+  const knet = new LinkKeys(statistics, () => links);
   const schedmiss = new PauseKeys(statistics);
-  const network = new NetworkView(daemon, () => storedLinks);
+  const resets: Partial<Record<ClearableKind, () => void>> = {
+    knet: () => knet.clear(),
+    schedmiss: () => schedmiss.clear(),
+  };
+  const network = new NetworkView(daemon, () => links);
   knet.publish(daemon.config);
   requireTypes(map, typeOfKey);
   return {
@@ -48,8 +50,8 @@ export const cmapPart = definePurePart('cmap', (daemon) => {
         addressOf: (nodeId) => network.textOf(nodeId),
         isRemote,
         begin: ({ store, clock }) => {
-          machine = new StoredMachine(store);
-          storedLinks = new StoredLinks(store);
+          machine = storedMachine(store);
+          links = storedLinks(store);
           schedmiss.start({ clock, log, epochMs: () => machine.epochMs(), tokenMs: () => daemon.config.totem.tokenMs });
         },
         shutdown: (reason) => effects.shutdown(0, reason),
@@ -61,14 +63,13 @@ export const cmapPart = definePurePart('cmap', (daemon) => {
     },
     attach: (node) => {
       publishServices(map, node.host);
-      totem.attach(node);
-      ipc.attach(node);
+      resets.totem = publishRingStatistics(statistics, node, clock);
+      resets.ipc = publishClients(statistics, node, (pid) => machine.processName(pid));
       publishTriggers(map, effects);
-      const retuned = (next: ClusterConfig): void => {
+      trackTunables(daemon, (next) => {
         effects.retune(next);
         setEntries(map, runtimeEntries(next));
-      };
-      trackTunables({ map, log, config: () => daemon.config, retuned });
+      });
     },
   };
 });

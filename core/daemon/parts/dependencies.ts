@@ -1,5 +1,6 @@
 import type { Disk } from '../../base/disk.js';
 import type { Encryption } from '../../config/encryption.js';
+import type { loadConfig } from '../../config/load.js';
 import type { ClusterConfig } from '../../config/model.js';
 import type { Logging } from '../../log/logging.js';
 import type { RecentLines } from '../../log/recent-lines.js';
@@ -18,8 +19,10 @@ export interface DaemonOptions {
   readonly recent?: RecentLines;
   /** Missing: the default path for the configuration's instance. */
   readonly socketPath?: string;
-  /** Reads the configuration again for a reload, or another `file` in the same way; missing: the file of `config`. */
-  readonly readConfig?: (file?: string) => Promise<ClusterConfig>;
+  /** Reads the configuration again for a reload; missing: the file of `config`. */
+  readonly readConfig?: () => Promise<ClusterConfig>;
+  /** Loads another configuration in the same way. */
+  readonly loadSource?: typeof loadConfig;
   /** Reads the encryption settings again; missing: from the file of `config`. */
   readonly readEncryption?: () => Promise<Encryption>;
   /** Missing: the role that the configuration describes. */

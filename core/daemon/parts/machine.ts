@@ -65,12 +65,9 @@ export const capabilitiesPart = definePart(
     const { ports } = daemon.get(portsPart);
     // A node that is given a disk, as for a check of the configuration, must leave the state directory alone.
     const usesStateDir = daemon.get(dependencies.options).disk === undefined;
-    const disk = usesStateDir
-      ? localDisks(daemon.config.system.stateDir, daemon.config.localNode.nodeId, ports, stateLock?.hold)
-      : () => IDLE_DISK;
-    const recordDisk = usesStateDir
-      ? localRecordDisks(daemon.config.system.stateDir, daemon.config.localNode.nodeId, ports)
-      : () => IDLE_DISK;
+    const [{ stateDir }, { nodeId }] = [daemon.config.system, daemon.config.localNode];
+    const disk = usesStateDir ? localDisks(stateDir, nodeId, ports, stateLock?.hold) : () => IDLE_DISK;
+    const recordDisk = usesStateDir ? localRecordDisks(stateDir, nodeId, ports) : () => IDLE_DISK;
     if (usesStateDir && daemon.configured.some(({ request }) => request.plugin.urgentProcesses))
       await helper.start(HELPER_START_MS);
     return {

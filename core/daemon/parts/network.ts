@@ -53,7 +53,13 @@ export const networkPart = definePart('network', async (daemon) => {
   const options = { ...nodeOptionsOf(config, transport.packetMost), tuning: tuningLimitsOf(config, transport) };
   return {
     keys,
+    attach: (node) =>
+      node.onConfiguration(({ left }) => {
+        for (const { nodeId, address, addresses = [address] } of daemon.config.nodes)
+          if (left.includes(nodeId)) packets.rejected.memberLeft(addresses);
+      }),
     links: knet?.transport,
+    keysSeen,
     readEncryption,
     bindings: { transport, options },
     status: {

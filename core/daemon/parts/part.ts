@@ -39,6 +39,8 @@ export interface Part<Prepared = unknown> {
   abortReload?(prepared: Prepared, committed: boolean): void;
   /** A reload has changed `Composition.config`. A replay repeats this call, but none of the reload steps. */
   configChanged?(config: ClusterConfig): void;
+  /** `chorale key rotate` has changed the files of a key other than the ring's. */
+  keyFilesChanged?(): void;
   /** A client has changed a Totem parameter through cmap. */
   retune?(config: ClusterConfig): void;
   /** Called in reverse order, after the node has ended or failed to start. */

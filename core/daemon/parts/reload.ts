@@ -3,6 +3,7 @@ import { CsErrorCode, messageOf } from '../../base/errors.js';
 import { loadConfig } from '../../config/load.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { reloadConfig } from '../../config/reload.js';
+import type { Overview } from '../../protocol/overview.js';
 import type { CfgEffects, ReloadProgress } from '../../services/cfg/index.js';
 import { withoutKey } from '../flight-recorder.js';
 import type { DaemonCommands } from '../flight-recorder.js';
@@ -28,7 +29,12 @@ export const pluginsPart = definePart('plugins', (daemon): Part<PluginChanges> &
 /** Runs reloads. Its own commit switches `Composition.config`, so later parts of the list commit with the new one in use. */
 export const reloadPart = definePart('reload', (daemon) => new Reloader(daemon, daemon.get(recorderPart)));
 
-class Reloader implements Part {
+export class Reloader implements Part {
+  /** The configuration as it was last read, with the settings that wait for a restart. */
+  loaded: ClusterConfig;
+  /** While set, reloads use it in place of the file. */
+  substitute: ClusterConfig | undefined;
+  private pending: readonly string[] = [];
   /** The result of the last reload, for the operator. */
   private outcome = '';
   /** A reload has begun, and may still replace the configuration. */
@@ -38,7 +44,13 @@ class Reloader implements Part {
   constructor(
     private readonly daemon: Composition,
     private readonly access: NodeAccess,
-  ) {}
+  ) {
+    this.loaded = daemon.config;
+  }
+
+  extendOverview(overview: Overview): Overview {
+    return this.pending.length === 0 ? overview : { ...overview, pendingRestart: this.pending.join(', ') };
+  }
 
   commitReload(config: ClusterConfig): void {
     this.access.command('reloadConfig', { config: withoutKey(config) }, () => this.daemon.useConfig(config));
@@ -66,7 +78,7 @@ class Reloader implements Part {
 
   /** @param read the result of `readNext`; if missing, the configuration is read now */
   async run(progress: ReloadProgress, read?: ClusterConfig): Promise<void> {
-    const { daemon, access } = this;
+    const { daemon, access, substitute } = this;
     const finish = (error: number, problem?: string): void => {
       this.isRunning = false;
       access.command('reloadFinished', { error, ...(problem !== undefined && { problem }) }, () =>
@@ -77,10 +89,14 @@ class Reloader implements Part {
     try {
       // Before anything slow: the other nodes change their keys now.
       const { keys, readEncryption } = daemon.get(networkPart);
-      keys.load(await readEncryption());
+      // Awaited in either case, because the caller is inside a recorded input, and those do not nest.
+      keys.load(await (substitute?.totem ?? readEncryption()));
       access.command('reloadKey', { wanted: keys.wanted }, () => progress.keyLoaded());
-      const { config, changes, notApplied } = reloadConfig(daemon.config, read ?? (await this.read()));
+      const loaded = substitute ?? read ?? (await this.read());
+      const { config, changes, notApplied, pending } = reloadConfig(daemon.config, loaded, substitute !== undefined);
       await reloadParts(daemon.parts, config, () => access.command('reloadParsed', null, () => progress.parsed()));
+      this.loaded = loaded;
+      this.pending = pending;
       for (const line of notApplied) daemon.log.log('warning', line);
       const waiting = notApplied.length > 0 ? `; ${notApplied.length} require a restart of the node (see the log)` : '';
       this.outcome = `configuration reloaded from ${config.file}: ${changes.length} keys changed${waiting}`;
@@ -97,7 +113,7 @@ class Reloader implements Part {
   private async check(): Promise<DaemonCommands['nextRead']> {
     let config: ClusterConfig | undefined;
     try {
-      config = await this.read();
+      config = this.substitute ?? (await this.read());
       const next = reloadConfig(this.daemon.config, config).config;
       for (const part of this.daemon.parts) await part.checkReload?.(next);
       return { config };

@@ -4,6 +4,7 @@ import { statSync } from 'node:fs';
 import type { NativeAddon } from '../../platform/native.js';
 import { atOrdinaryPriority } from '../../platform/ordinary-priority.js';
 import type { HelperAnswer, HelperRequest } from './messages.js';
+import { abort } from './messages.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './main.js', import.meta.url);
 /** The helper keeps little state. */
@@ -49,24 +50,15 @@ export class ProcessHelper {
   ask(request: WithoutId<HelperRequest>, listener: Listener): number {
     const id = ++this.lastId;
     this.listeners.set(id, listener);
-    this.send({ ...request, id } as HelperRequest);
+    (this.child ??= this.begin()).send({ ...request, id }, (error) => {
+      // A listener that retries at once would otherwise block the event loop, which has yet to report the helper's exit.
+      if (error !== null) setImmediate(() => this.listeners.has(id) && abort(listener, { failure: error.message }));
+    });
     return id;
   }
 
   forget(id: number): void {
     if (this.listeners.delete(id)) this.child?.send({ kind: 'forget', id } satisfies HelperRequest, () => undefined);
-  }
-
-  private send(request: HelperRequest): void {
-    this.child ??= this.begin();
-    this.child.send(request, (error) => {
-      if (error === null) return;
-      // A listener that retries at once would otherwise block the event loop, which has yet to report the helper's exit.
-      setImmediate(() => {
-        const listener = this.listeners.get(request.id);
-        if (listener !== undefined) abort(listener, error.message);
-      });
-    });
   }
 
   private begin(): ChildProcess {
@@ -95,13 +87,8 @@ export class ProcessHelper {
     this.child = undefined;
     const listeners = [...this.listeners.values()];
     this.listeners.clear();
-    for (const listener of listeners) abort(listener, 'the process helper has died');
+    for (const listener of listeners) abort(listener, { failure: 'the process helper has died' });
   }
-}
-
-function abort(listener: Listener, failure: string): void {
-  listener({ kind: 'ended', failure });
-  listener({ kind: 'closed' });
 }
 
 type WithoutId<T> = T extends unknown ? Omit<T, 'id'> : never;

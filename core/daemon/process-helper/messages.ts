@@ -1,4 +1,4 @@
-import type { ProcessCommand, ProcessEvent, WatchedEnd } from '../../base/processes.js';
+import type { ProcessCommand, ProcessEnd, ProcessEvent, WatchedEnd } from '../../base/processes.js';
 
 /** A message from the daemon to its helper. Events for a request carry its `id`. */
 export type HelperRequest =
@@ -24,4 +24,10 @@ export type EndEvent = { readonly kind: 'denied'; readonly pid: number } | { rea
 export interface HelperAnswer {
   readonly id: number;
   readonly event: ProgramEvent | EndEvent | { readonly kind: 'watched'; readonly end: WatchedEnd };
+}
+
+/** Reports the end of a program that has no subreaper to do so. */
+export function abort(listener: (event: ProgramEvent) => void, how: ProcessEnd): void {
+  listener({ kind: 'ended', ...how });
+  listener({ kind: 'closed' });
 }

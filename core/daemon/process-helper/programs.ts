@@ -3,6 +3,7 @@ import type { ProcessCommand, ProcessEnd } from '../../base/processes.js';
 import { removeCgroup } from './cgroups.js';
 import type { Cgroups } from './cgroups.js';
 import type { EndEvent, ProgramEvent } from './messages.js';
+import { abort } from './messages.js';
 import { Orphans } from './orphans.js';
 import { ProcessRecords } from './process-records.js';
 import { RemainingProcesses } from './remaining-processes.js';
@@ -103,7 +104,7 @@ export class Programs {
     for (const request of this.queued) {
       if (!matches(request)) continue;
       this.queued.delete(request);
-      abort(request, { signal: 'SIGKILL' });
+      abort(request.listener, { signal: 'SIGKILL' });
     }
     return matching;
   }
@@ -137,7 +138,7 @@ export class Programs {
       if (guarded !== undefined) this.guards.set(guarded, subreaper);
     } catch (error) {
       if (cgroup !== undefined) removeCgroup(cgroup);
-      abort(request, { failure: messageOf(error) });
+      abort(request.listener, { failure: messageOf(error) });
     }
   }
 
@@ -188,9 +189,4 @@ export class Programs {
 
 function isAbortable({ outlives, abortOnStop }: ProcessCommand): boolean {
   return outlives === true && abortOnStop === true;
-}
-
-function abort({ listener }: StartRequest, how: ProcessEnd): void {
-  listener({ kind: 'ended', ...how });
-  listener({ kind: 'closed' });
 }

@@ -42,20 +42,16 @@ export async function startInBackground(args: readonly string[]): Promise<number
 
 /** The child's first message, or a failure if it exits without one. */
 function reportOf(child: ChildProcess): Promise<StartMessage> {
-  return new Promise((resolve) => {
-    const forward = (signal: NodeJS.Signals): void => void child.kill(signal);
-    const settle = (message: StartMessage): void => {
-      for (const signal of FORWARDED) process.off(signal, forward);
-      resolve(message);
-    };
-    for (const signal of FORWARDED) process.on(signal, forward);
-    child.on('message', (message) => settle(message as StartMessage));
+  const forward = (signal: NodeJS.Signals): void => void child.kill(signal);
+  for (const signal of FORWARDED) process.on(signal, forward);
+  return new Promise<StartMessage>((resolve) => {
+    child.on('message', resolve);
     child.on('error', (error) => {
-      settle({ kind: 'failed', exitCode: DaemonExit.FORK, text: `the daemon cannot be started: ${error.message}` });
+      resolve({ kind: 'failed', exitCode: DaemonExit.FORK, text: `the daemon cannot be started: ${error.message}` });
     });
     child.on('close', (code, signal) => {
       const text = `the daemon ended before it had started (${signal ?? `exit code ${code}`}); see its log`;
-      settle({ kind: 'failed', exitCode: code || DaemonExit.FORK, text });
+      resolve({ kind: 'failed', exitCode: code || DaemonExit.FORK, text });
     });
-  });
+  }).finally(() => FORWARDED.forEach((signal) => process.off(signal, forward)));
 }

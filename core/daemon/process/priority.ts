@@ -23,39 +23,32 @@ export function raisePriority(
 ): void {
   if (system.moveToRootCgroup === 'yes') leaveGroup(group, log);
   if (system.schedRr) {
-    if (!setRoundRobin(system, native, log, group)) setNice(MIN_NICE, native, log);
+    if (!setRoundRobin(system.moveToRootCgroup === 'auto', native, log, group)) setNice(MIN_NICE, native, log);
   } else if (system.priority !== undefined) {
     setNice(niceValue(system.priority), native, log);
   }
   lockMemory(native, log);
 }
 
-function setRoundRobin(system: SystemConfig, native: PriorityCalls, log: Logger, group: OwnGroup): boolean {
+function setRoundRobin(mayLeave: boolean, native: PriorityCalls, log: Logger, group: OwnGroup): boolean {
   const { max } = native.roundRobinRange();
-  const attempt = (): string | undefined => {
-    try {
-      native.setRoundRobin(max);
-      return undefined;
-    } catch (error) {
-      return messageOf(error);
-    }
-  };
-  let failure = attempt();
-  if (failure !== undefined && system.moveToRootCgroup === 'auto') {
-    // A cgroup without real-time runtime refuses SCHED_RR even to root.
-    leaveGroup(group, log);
-    failure = attempt();
-  }
-  if (failure === undefined) {
+  try {
+    native.setRoundRobin(max);
     log.log('info', `Running with real-time priority (SCHED_RR ${max})`);
     return true;
+  } catch (error) {
+    if (mayLeave) {
+      // A cgroup without real-time runtime refuses SCHED_RR even to root.
+      leaveGroup(group, log);
+      return setRoundRobin(false, native, log, group);
+    }
+    log.log(
+      'warning',
+      `Could not set SCHED_RR at priority ${max}: ${messageOf(error)}. A busy machine can delay the token past its timeout: ` +
+        `${remedy(group)}; or set "system { sched_rr: no }" to do without`,
+    );
+    return false;
   }
-  log.log(
-    'warning',
-    `Could not set SCHED_RR at priority ${max}: ${failure}. A busy machine can delay the token past its timeout: ` +
-      `${remedy(group)}; or set "system { sched_rr: no }" to do without`,
-  );
-  return false;
 }
 
 function setNice(value: number, native: PriorityCalls, log: Logger): void {

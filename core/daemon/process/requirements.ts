@@ -28,23 +28,32 @@ export interface Call {
   readonly instance?: string | undefined;
 }
 
-/** Throws a StartError with one line per problem. Creates nothing. */
-type Requirement = (config: ClusterConfig, call?: Call) => void;
-
-/** The host's prerequisites, checked before the node creates anything, and by `choraled -t`. */
-const REQUIREMENTS: readonly Requirement[] = [instanceName, logFiles, addon, runDirectory, stateDirectory, httpFiles];
-
-/** One error for each unmet prerequisite. A running daemon has no `call` to check. */
+/**
+ * One error for each prerequisite that the host lacks. They are checked before the node creates anything, and by `choraled -t`. A running
+ * daemon has no `call` to check.
+ */
 export function missingOnHost(config: ClusterConfig, call?: Call): StartError[] {
-  return REQUIREMENTS.flatMap((requirement) => {
-    try {
-      requirement(config, call);
-      return [];
-    } catch (error) {
-      if (error instanceof StartError) return [error];
-      throw error;
-    }
-  });
+  const { http, stateDir } = config.system;
+  const exitWith = (exitCode: number) => (cause: unknown) => new StartError(exitCode, messageOf(cause), { cause });
+  const requirements: [check: () => unknown, errorOf: (cause: unknown) => StartError][] = [
+    [() => instanceName(config, call), exitWith(DaemonExit.CONFIGURATION)],
+    [() => logFiles(config), exitWith(DaemonExit.LOGGING)],
+    [loadNative, exitWith(DaemonExit.TRANSPORT)],
+    [() => runDirectory(config), (cause) => pidFileError(pidFilePath(config), cause)],
+    [() => stateDirectory(config), (cause) => stateDirectoryError(stateDir, cause)],
+    [() => http && checkHttpFiles(http), exitWith(DaemonExit.CONFIGURATION)],
+  ];
+  return requirements.flatMap(([check, errorOf]) => failureOf(check).map(errorOf));
+}
+
+/** The error that `check` throws, if any. */
+function failureOf(check: () => unknown): unknown[] {
+  try {
+    check();
+    return [];
+  } catch (error) {
+    return [error];
+  }
 }
 
 /** Warnings about problems that do not prevent a start. */
@@ -95,9 +104,7 @@ export function hostWarnings(config: ClusterConfig, call: Call): string[] {
   const recording = system.flightRecorder?.file;
   // The state directory is checked separately, and may not exist yet.
   if (recording !== undefined && dirname(recording) !== system.stateDir) {
-    try {
-      writableFile(recording);
-    } catch (error) {
+    for (const error of failureOf(() => writableFile(recording))) {
       warnings.push(
         `the flight recorder cannot write ${recording}: ${messageOf(error)}; the node would run without it`,
       );
@@ -167,8 +174,7 @@ export function stateDirectoryError(stateDir: string, cause: unknown): StartErro
 function instanceName({ nodes, file }: ClusterConfig, call?: Call): void {
   const instance = call?.instance;
   if (instance === undefined || !call?.role.isInNodelist || nodes.some(({ name }) => name === instance)) return;
-  throw new StartError(
-    DaemonExit.CONFIGURATION,
+  throw new Error(
     `${file}: no node of the nodelist has the name "${instance}" that -i gives (${namesOf(nodes)}): correct it, or write "name: ${instance}" ` +
       'into the section of this node.',
   );
@@ -180,34 +186,19 @@ function logFiles({ logging }: ClusterConfig): void {
   );
   const problems: string[] = [];
   for (const file of new Set(files)) {
-    try {
-      writableFile(file);
-    } catch (error) {
+    for (const error of failureOf(() => writableFile(file))) {
       problems.push(
         `the log file ${file} cannot be written: ${messageOf(error)}; create its directory, writable by the daemon, or correct logging.logfile`,
       );
     }
   }
-  if (problems.length > 0) throw new StartError(DaemonExit.LOGGING, problems.join('\n'));
-}
-
-function addon(): void {
-  try {
-    loadNative();
-  } catch (error) {
-    throw new StartError(DaemonExit.TRANSPORT, messageOf(error), { cause: error });
-  }
+  if (problems.length > 0) throw new Error(problems.join('\n'));
 }
 
 function runDirectory(config: ClusterConfig): void {
-  const path = pidFilePath(config);
-  const directory = dirname(path);
-  try {
-    checkDirectory(resolve(socketPath(config.system.runName)));
-    writableDirectory(statSync(directory, { throwIfNoEntry: false }) ? directory : dirname(directory));
-  } catch (error) {
-    throw pidFileError(path, error);
-  }
+  const directory = dirname(pidFilePath(config));
+  checkDirectory(resolve(socketPath(config.system.runName)));
+  writableDirectory(statSync(directory, { throwIfNoEntry: false }) ? directory : dirname(directory));
 }
 
 function stateDirectory(config: ClusterConfig): void {
@@ -218,15 +209,7 @@ function stateDirectory(config: ClusterConfig): void {
     writableDirectory(place);
   } catch (error) {
     // The node can run on a read-only file system, but missing permissions are a configuration error.
-    if ((error as NodeJS.ErrnoException).code !== 'EROFS') throw stateDirectoryError(stateDir, error);
-  }
-}
-
-function httpFiles({ system: { http } }: ClusterConfig): void {
-  try {
-    if (http !== undefined) checkHttpFiles(http);
-  } catch (error) {
-    throw new StartError(DaemonExit.CONFIGURATION, messageOf(error), { cause: error });
+    if ((error as NodeJS.ErrnoException).code !== 'EROFS') throw error;
   }
 }
 

@@ -40,6 +40,12 @@ export class BlockPool {
   }
 }
 
+/** The total size of all clients' queues, and their shared memory pool. */
+export class QueueBudget {
+  bytes = 0;
+  readonly blocks = new BlockPool();
+}
+
 function sizeFor(length: number): number {
   return length <= MIN_BLOCK_BYTES ? MIN_BLOCK_BYTES : 2 ** Math.ceil(Math.log2(length));
 }

@@ -1,10 +1,10 @@
 import { STALL_TIMEOUT_MS, backlogLevel } from '../../base/backlog-level.js';
 import type { EventList, SharedEvent } from '../../protocol/list.js';
 import { BacklogThrottle } from './backlog-throttle.js';
+import { QueueBudget } from './block-pool.js';
 import { SharedLogs } from './event-log.js';
 import { EventQueue, sendList } from './event-queue.js';
 import type { EventBuffer } from './event-queue.js';
-import { MessageQueue, QueueBudget } from './message-queue.js';
 
 const QUEUE_BYTES = 64 * 1024 * 1024;
 const ALL_QUEUES_BYTES = 256 * 1024 * 1024;
@@ -53,7 +53,7 @@ export interface BacklogOwner {
 
 /** The queued responses and events of one client. The backlog decides when the client slows down its group, and when it is disconnected. */
 export class ClientBacklog {
-  readonly responses: MessageQueue;
+  readonly responses: EventQueue;
   readonly events: EventQueue;
   readonly throttle: BacklogThrottle;
   /** See `backlogLevel`. */
@@ -69,7 +69,7 @@ export class ClientBacklog {
     private readonly pool: BacklogPool,
     private readonly owner: BacklogOwner,
   ) {
-    this.responses = new MessageQueue(pool.budget);
+    this.responses = new EventQueue(pool.budget, pool.logs);
     this.events = new EventQueue(pool.budget, pool.logs);
     this.throttle = new BacklogThrottle(pool.queueBytes);
   }

@@ -1,5 +1,5 @@
 import { setU32 } from '../../base/bytes.js';
-import type { QueueBudget } from './message-queue.js';
+import type { QueueBudget } from './block-pool.js';
 
 /** A record begins with its u32 length, which does not count these bytes. */
 export const RECORD_HEADER_BYTES = 4;

@@ -5,7 +5,7 @@ import { EventList } from '../../protocol/list.js';
 import type { SharedEvent } from '../../protocol/list.js';
 import { EventLog, RECORD_HEADER_BYTES } from './event-log.js';
 import type { LogBlock, SharedLogs } from './event-log.js';
-import type { QueueBudget } from './message-queue.js';
+import type { QueueBudget } from './block-pool.js';
 
 /** The u32 fields in front of a queued list's header and entries. A single event has only the first, which is then 0. */
 const COUNT_AT = 0;
@@ -35,7 +35,7 @@ interface Cursor {
 
 /**
  * The events that do not fit into a client's buffer, as cursors into shared logs and a log of its own. A list stays a list, so that
- * its header is stored once.
+ * its header is stored once. A second queue holds the client's responses.
  */
 export class EventQueue {
   /** The number of events. */

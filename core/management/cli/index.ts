@@ -3,20 +3,21 @@ import type { Command } from 'commander';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import { DEFAULT_JOIN_PORT } from '../protocol/join-channel.js';
 import { MAX_TOKENS } from '../../protocol/management.js';
-import type { CommandFamily } from '../../command/command-io.js';
+import type { CommandContext, CommandFamily } from '../../command/command-io.js';
 import { seconds, withExamples, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
-import type { InitOptions } from './init.js';
+import type { InitOptions, OpenBackup } from './init.js';
 import type { JoinOptions } from './join.js';
 import type { TokenOptions } from './manage.js';
+import type { RecoverOptions } from './recover.js';
 
 const TOKEN_LIFETIME_S = 900;
 
 const collect = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
 const manage = () => import('./manage.js');
 
-/** `chorale init`, `chorale join` and `chorale node`. */
-export const setupFamily: CommandFamily = (program, context) => {
+/** `chorale init`, `join`, `node` and `recover`. */
+export function addSetupCommands(program: Command, context: CommandContext, openBackup: OpenBackup): void {
   const init = program
     .command('init')
     .summary('create a cluster with this host as its first node')
@@ -29,12 +30,16 @@ export const setupFamily: CommandFamily = (program, context) => {
     .option('--link <address>', "this host's address; repeat it for each further link (default: its only one)", collect)
     .addOption(new Option('--tokens <count>', 'the number of join commands to print').argParser(count(0)).default(2))
     .addOption(lifetimeOption())
+    .option('--from-backup <file>', 'start with the state in a file of "chorale backup"')
     .option('--set <key=value>', 'a further directive, such as totem.token=5000; may be repeated', collect);
   withHostOptions(init)
     .option('--no-start', 'only write the files')
-    .action(async (name: string, options: InitOptions) => (await import('./init.js')).init(name, options, context));
+    .action(async (name: string, options: InitOptions) =>
+      (await import('./init.js')).init(name, options, context, openBackup),
+    );
   withExamples(init, [
     ['Create a cluster with two links:', ['chorale init shop --link 192.0.2.1 --link 198.51.100.1']],
+    ['Restore a cluster onto new hosts, which then join:', ['chorale init shop --from-backup cluster.backup']],
   ]);
 
   const join = program
@@ -93,7 +98,23 @@ export const setupFamily: CommandFamily = (program, context) => {
       .addOption(lifetimeOption())
       .addOption(new Option('--revoke', 'revoke all tokens of this node instead').conflicts(['count', 'ttl'])),
   ).action(async (options: TokenOptions) => (await manage()).issueTokens(options, context));
-};
+
+  const recover = withJson(
+    program
+      .command('recover')
+      .summary('go on with the survivors after a majority is gone for good')
+      .description(
+        'Forces quorum, removes all other nodes from a managed nodelist, and lets the durable services go on with the latest ' +
+          'state of the survivors. Changes that only the other nodes have are lost. Power those off first, and run the command ' +
+          'on one survivor. It says what can be lost, and asks before it changes anything.',
+      )
+      .argument('<survivors...>', 'the name, id or address of every node that is left')
+      .option('-y, --yes', 'do not ask'),
+  ).action(async (names: string[], options: RecoverOptions) =>
+    (await import('./recover.js')).recover(names, options, context),
+  );
+  withExamples(recover, [['Go on with two of five nodes:', ['chorale recover n1 n4']]]);
+}
 
 function withHostOptions(command: Command): Command {
   return withJson(command)
@@ -101,7 +122,7 @@ function withHostOptions(command: Command): Command {
     .option('-i, --instance <name>', 'the name of this daemon, if several run on this host')
     .option('-c, --config <file>', 'the file to write; the key goes beside it', DEFAULT_CONFIG_FILE)
     .option('--state-dir <directory>', 'the state directory (default with --config: "state" beside the file)')
-    .option('-f, --force', 'replace an existing configuration, and keep a backup of it');
+    .option('-f, --force', 'replace an existing configuration and state, and keep a backup of them');
 }
 
 function lifetimeOption(): Option {
@@ -115,19 +136,24 @@ function count(min: number): (text: string) => number {
   };
 }
 
-/** `chorale config push`. */
+/** `chorale config push` and `chorale config rollback`. */
 export const pushFamily: CommandFamily = (config, context) => {
-  withJson(
-    config
-      .command('push')
-      .summary('check a file on all nodes, and apply it on all or none')
-      .description(
-        'Sends an edited corosync.conf to the running daemon. Every node checks it and writes it beside its own; only if all ' +
-          'succeed do they replace their files and reload. The cluster must have "system.manage_config: yes".',
-      )
-      .argument('[file]', "the edited file (default: the daemon's own)")
-      .option('--allow-down', 'push although nodes are down; they take over the file when they return'),
-  ).action(async (file: string | undefined, _options, command) =>
-    (await manage()).pushConfig(file, command.optsWithGlobals(), context),
-  );
+  const add = (kind: 'push' | 'rollback'): Command =>
+    withJson(config.command(kind))
+      .option('--dry-run', 'only check the file on all nodes, and show the differences and their effects')
+      .option('-f, --force', 'accept a file that may separate nodes, has unknown directives or is an older version')
+      .option('--allow-down', 'proceed although nodes are down; they take over the file when they return')
+      .action(async function (this: Command) {
+        await (await manage()).pushConfig(kind, this.args[0], this.optsWithGlobals(), context);
+      });
+  add('push')
+    .summary('check a file on all nodes, and apply it on all or none')
+    .description(
+      'Sends an edited corosync.conf to the running daemon. Every node checks it and runs it on trial; unless all confirm it on ' +
+        'a quorate ring, they return to the previous file. The cluster must have "system.manage_config: yes".',
+    )
+    .argument('[file]', "the edited file (default: the daemon's own)");
+  add('rollback')
+    .summary('undo the last push')
+    .description("Pushes this node's corosync.conf.previous as a new version. A second rollback undoes the first.");
 };

@@ -9,7 +9,7 @@ import { done } from '../../command/options.js';
 import { openQuorum } from '../../client/quorum/index.js';
 import { localAddressOf, onlyAddress } from './addresses.js';
 import { LocalNode, checkName } from './local-node.js';
-import type { HostOptions } from './local-node.js';
+import type { HostOptions, Restore } from './local-node.js';
 import { invitationOf, invitationText } from './manage.js';
 
 const KEY_BYTES = 256;
@@ -19,18 +19,29 @@ export interface InitOptions extends HostOptions {
   readonly tokens: number;
   readonly ttl: number;
   readonly set?: readonly string[];
+  readonly fromBackup?: string;
 }
 
-export async function init(cluster: string, options: InitOptions, context: CommandContext): Promise<void> {
+/** Rejects if the backup is damaged. */
+export type OpenBackup = (file: string, say: (line: string) => void) => Promise<Restore>;
+
+export async function init(
+  cluster: string,
+  options: InitOptions,
+  context: CommandContext,
+  openBackup: OpenBackup,
+): Promise<void> {
   checkName(cluster, "the cluster's name");
   const node = new LocalNode(options, context);
   const links = options.link === undefined ? [onlyAddress()] : await Promise.all(options.link.map(localAddressOf));
   if (links.length > MAX_LINKS) throw usage(`a cluster has at most ${MAX_LINKS} links`);
   const text = new ConfigText(Buffer.from(template(cluster, node.name, links)), node.file);
   for (const setting of options.set ?? []) text.set(...directiveOf(setting));
-  await node.check();
+  const restore = options.fromBackup === undefined ? undefined : await openBackup(options.fromBackup, node.say);
+  await node.check('init');
   try {
-    await node.write(text, randomBytes(KEY_BYTES), 1);
+    const config = await node.write(text, randomBytes(KEY_BYTES), 1);
+    if (restore !== undefined) await node.restore(config, restore);
     await node.start();
     const invitation = options.start ? await invite(node, options) : undefined;
     const created = `Created the cluster ${cluster}, with ${node.name} (${links.join(', ')}) as node 1.`;

@@ -8,6 +8,7 @@ import type { CommandContext, StandardInput } from '../../command/command-io.js'
 import { failed, timeoutOf, usage } from '../../command/context.js';
 import { done } from '../../command/options.js';
 import { addressesFor, localAddressOf } from './addresses.js';
+import { readLine } from './input.js';
 import { POLL_MS, isRunning } from './local-daemon.js';
 import { LocalNode } from './local-node.js';
 import type { HostOptions } from './local-node.js';
@@ -21,7 +22,6 @@ const CANCEL_MS = 30_000;
 /** After this time without an answer the command says what it waits for. */
 const PROGRESS_MS = 3000;
 const INTERRUPTED = 'the join was interrupted';
-const MAX_TOKEN_INPUT = 1024;
 
 export interface JoinOptions extends HostOptions {
   readonly token: string;
@@ -34,7 +34,7 @@ export async function join(target: string, options: JoinOptions, context: Comman
   if (options.wait > 60) throw usage('--wait is at most 60: the cluster then undoes the join');
   const node = new LocalNode(options, context);
   const given = await Promise.all((options.link ?? []).map(localAddressOf));
-  await node.check();
+  await node.check('join');
   const link = await SponsorLink.open(host, port, token, timeoutOf(node.daemon));
   const interrupted = context.io.untilInterrupted();
   const within = (ms: number): AbortSignal => {
@@ -54,10 +54,16 @@ export async function join(target: string, options: JoinOptions, context: Comman
       () => node.say('Waiting for the cluster, which may be busy with another join.'),
       PROGRESS_MS,
     );
-    const { nodeId, text, key } = await link.next('accepted', within(ANSWER_MS)).finally(() => clearTimeout(progress));
+    const {
+      nodeId,
+      text,
+      key,
+      files = [],
+    } = await link.next('accepted', within(ANSWER_MS)).finally(() => clearTimeout(progress));
     const until = within(options.wait * 1000);
     try {
       const file = new ConfigText(Buffer.from(text, 'base64'), node.file);
+      for (const shared of files) node.writeShared(shared);
       const config = await node.write(file, key === undefined ? undefined : Buffer.from(key, 'base64'), nodeId);
       await node.start();
       await untilJoined(node, config, options.start, until);
@@ -75,12 +81,7 @@ export async function join(target: string, options: JoinOptions, context: Comman
 
 /** The error never repeats the text, which may be a valid token with a typing error. */
 async function tokenOf(option: string, stdin: StandardInput): Promise<JoinToken> {
-  let text = option === '-' ? '' : option;
-  for await (const chunk of option === '-' ? stdin : []) {
-    text += Buffer.from(chunk).toString();
-    if (text.includes('\n') || text.length > MAX_TOKEN_INPUT) break;
-  }
-  const token = parseToken(text);
+  const token = parseToken(option === '-' ? await readLine(stdin) : option);
   if (token !== undefined) return token;
   throw usage('that is not a token: copy all of it, 8 hexadecimal digits, a dot and 32 more');
 }

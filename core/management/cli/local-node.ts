@@ -10,18 +10,21 @@ import { modeFor, restrictIfSecret } from '../../config/file-mode.js';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import { thisHost } from '../../config/host.js';
 import { loadConfig } from '../../config/load.js';
-import { isPlainName, useHostSettings } from '../../config/managed.js';
+import { dropUnusableListeners, isPlainName, useHostSettings } from '../../config/managed.js';
 import type { ClusterConfig } from '../../config/model.js';
+import { defaultStateDir } from '../../config/system.js';
 import { packageFolder } from '../../platform/package-folder.js';
 import { runningCorosync } from '../../platform/running-corosync.js';
 import { socketPath } from '../../protocol/socket-path.js';
 import { StateDirectoryInUse, StateLock, isLocked, unlessMissing } from '../../state/lock.js';
-import { nodeIdOf } from '../../state/owner.js';
+import { REPLACED, nodeIdOf } from '../../state/owner.js';
+import { inspectLog } from '../../state/stored-log.js';
 import { disableAndStopNode, enableAndStartNode } from '../../command/systemd/node-unit.js';
 import type { CommandContext } from '../../command/command-io.js';
 import { failed, usage } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
 import type { JsonOption } from '../../command/options.js';
+import type { SharedFile } from '../protocol/join-channel.js';
 import { askDaemon, isRunning, isUnitOf, untilStopped } from './local-daemon.js';
 import { NewFiles } from './new-files.js';
 
@@ -36,6 +39,9 @@ export interface HostOptions extends JsonOption {
   readonly force?: true;
   readonly start: boolean;
 }
+
+/** Puts a backup into a locked state directory, and resolves to the directories that it has created. */
+export type Restore = (stateDir: string, nodeId: number) => Promise<string[]>;
 
 export function checkName(name: string, what: string): void {
   if (isPlainName(name)) return;
@@ -83,7 +89,7 @@ export class LocalNode {
   }
 
   /** Rejects unless the host is free for a new node. It changes nothing, but stops the daemon of an interrupted join. */
-  async check(): Promise<void> {
+  async check(command: 'init' | 'join'): Promise<void> {
     const { file, options } = this;
     const corosync = this.daemon.instance === undefined && file === DEFAULT_CONFIG_FILE ? runningCorosync() : undefined;
     if (corosync !== undefined) {
@@ -106,6 +112,8 @@ export class LocalNode {
     if (keyUser !== undefined)
       throw failed(`${keyUser} uses ${this.keyFile} too: give each node a directory of its own`);
     for (const directory of [dirname(file), this.stateDir ?? dirname(file)]) checkWritable(directory);
+    // The cluster has all the state of a node that it has removed, or that never got its vote.
+    if (!options.force) await this.refuseState(command === 'join' && (isLeftOver || existsSync(`${file}.removed`)));
   }
 
   /** Writes the key, and the file with this host's own paths. Rejects if the host could not run it as node `nodeId`. */
@@ -117,6 +125,8 @@ export class LocalNode {
       'system.instance': this.daemon.instance,
     };
     useHostSettings(text, (path) => own[path]);
+    // Only the first node has written its file itself.
+    if (nodeId !== 1) for (const note of dropUnusableListeners(text)) this.say(`Warning: ${note}`);
     files.directory(dirname(file));
     if (stateDir !== undefined) files.directory(stateDir);
     if (key !== undefined) files.write(keyFile, key, 0o400);
@@ -133,6 +143,20 @@ export class LocalNode {
     await this.setStateAside(config.system.stateDir, nodeId);
     this.say(`Wrote ${file}${key === undefined ? '' : ` and ${keyFile}`}.`);
     return config;
+  }
+
+  async restore({ system: { stateDir }, localNode: { nodeId } }: ClusterConfig, restore: Restore): Promise<void> {
+    this.files.directory(stateDir);
+    this.stateLock = new StateLock(stateDir, nodeId);
+    for (const path of await this.stateLock.during(() => restore(stateDir, nodeId))) this.oldState.created(path);
+  }
+
+  writeShared({ path, bytes, isKey }: SharedFile): void {
+    const content = Buffer.from(bytes, 'base64');
+    if (existsSync(path) && (!isKey || readFileSync(path).subarray(0, content.length).equals(content))) return;
+    this.files.directory(dirname(path));
+    this.files.write(path, content, 0o400);
+    this.say(`Wrote ${path}.`);
   }
 
   async start(): Promise<void> {
@@ -159,6 +183,23 @@ export class LocalNode {
       ?.during(() => this.oldState.undo())
       .catch((error: unknown) => this.say(`Cannot put the previous state back: ${messageOf(error)}`));
     this.files.undo();
+  }
+
+  /** Rejects if `write` would set data aside. A restored backup is never obsolete. */
+  private async refuseState(isObsolete: boolean): Promise<void> {
+    const directory = this.stateDir ?? defaultStateDir(this.daemon.instance, thisHost());
+    for (const name of (await readdir(directory).catch(unlessMissing)) ?? []) {
+      const owner = nodeIdOf(name);
+      if (!CLUSTER_STATE.test(name) || name.includes(REPLACED)) continue;
+      if (owner !== undefined && (await isLocked(directory, owner))) continue;
+      const log = name.endsWith('.durable') ? await inspectLog(join(directory, name)) : undefined;
+      if (!(isObsolete ? log?.isRestored : (log?.isUsed ?? name.startsWith('clustermap.')))) continue;
+      throw failed(
+        `${directory} has ${log?.isRestored ? 'a restored backup' : "an earlier cluster's state"} (${name}). To go on without it, ` +
+          'add --force, which renames it. To create a cluster with it, run "chorale init --force --from-backup FILE"' +
+          (log?.isRestored === false ? `, after "chorale backup --state-dir ${directory} FILE"` : ''),
+      );
+    }
   }
 
   /** It leaves the files of the running daemons that share the directory. */

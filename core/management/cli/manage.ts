@@ -4,7 +4,8 @@ import { messageOf } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
 import { DEFAULT_JOIN_PORT } from '../protocol/join-channel.js';
-import type { ManageReplies, ManageRequest } from '../../protocol/management.js';
+import { PUSH_FAILURES } from '../../protocol/management.js';
+import type { ManageReplies, ManageRequest, PushDifference, PushReply } from '../../protocol/management.js';
 import { disableAndStopNode } from '../../command/systemd/node-unit.js';
 import { nodeIdOf } from '../../command/cluster-nodes.js';
 import type { CommandContext } from '../../command/command-io.js';
@@ -17,7 +18,7 @@ import { isUnitOf, untilStopped } from './local-daemon.js';
 import { readNodeRows } from './node-rows.js';
 
 /** Longer than the daemon takes to give up, so that the command reports a definite result. */
-const CHANGE_TIMEOUT_S = 90;
+const CHANGE_TIMEOUT_S = 180;
 const PROGRESS_MS = 3000;
 
 export interface TokenOptions extends JsonOption {
@@ -50,7 +51,7 @@ export async function removeNode(name: string, options: JsonOption, context: Com
   const { version, isLocal } = await ask({ kind: 'remove', nodeId }, context);
   if (isLocal && isUnitOf(daemon())) await disableUnit(context);
   const rest = isLocal ? '' : ' On that host, keep the daemon from starting at boot.';
-  const text = `Removed node ${nodeId} from the cluster.${rest}\nThe host still has the key: see "Key rotation" in docs/operating/encryption.md.`;
+  const text = `Removed node ${nodeId} from the cluster.${rest}\nThe host still has the key: replace it with "chorale key rotate".`;
   done(io, options, text, { nodeId, version });
 }
 
@@ -91,15 +92,41 @@ export function invitationText({ commands, ttl }: Invitation): string {
   return [head, '', ...commands.map((command) => `  ${command}`)].join('\n');
 }
 
+export interface PushOptions extends JsonOption {
+  readonly allowDown?: true;
+  readonly force?: true;
+  readonly dryRun?: true;
+}
+
 export async function pushConfig(
+  kind: 'push' | 'rollback',
   file: string | undefined,
-  options: JsonOption & { readonly allowDown?: true },
+  options: PushOptions,
   context: CommandContext,
 ): Promise<void> {
+  const { allowDown = false, force = false, dryRun } = options;
   const sent = file === undefined ? {} : { name: file, text: (await readEdited(file)).toString('base64') };
-  const { version, notes } = await ask({ kind: 'push', allowDown: options.allowDown === true, ...sent }, context);
-  const lines = [`All ${options.allowDown ? 'running ' : ''}nodes use version ${version} of the configuration.`];
-  done(context.io, options, [...lines, ...notes.map((note) => `Note: ${note}`)].join('\n'), { version, notes });
+  const request = { allowDown, force, previous: kind === 'rollback', ...sent };
+  const reply: PushReply = await ask({ kind: dryRun ? 'check' : kind, ...request }, context);
+  const { version, notes, differences, refusal } = reply;
+  const verdict = refusal === undefined ? 'accepted.' : `refused:\n${refusal}`;
+  const lines = [
+    ...(differences?.length === 0 && refusal === undefined
+      ? ['No setting differs.']
+      : (differences ?? []).map(differenceLine)),
+    dryRun
+      ? `No node was changed. The ${kind} would be ${verdict}`
+      : `All ${allowDown ? 'running ' : ''}nodes use version ${version} of the configuration.`,
+    ...notes.map((note) => `Note: ${note}`),
+  ];
+  done(context.io, options, lines.join('\n'), { ...reply, done: !dryRun });
+  if (refusal !== undefined) context.finish(CommandExit.FAILED);
+}
+
+function differenceLine({ key, before, after, needsRestart }: PushDifference): string {
+  return printable(
+    `${key}: ${before ?? 'unset'} -> ${after ?? 'unset'} (${needsRestart ? 'needs a restart' : 'at once'})`,
+  );
 }
 
 async function readEdited(file: string): Promise<Buffer> {
@@ -121,18 +148,23 @@ async function ask<Request extends ManageRequest>(request: Request, { io, daemon
   try {
     return await withControl(choice, (control) => control.manage(request));
   } catch (error) {
-    const isChange = request.kind === 'push' || request.kind === 'remove';
-    throw isChange && error instanceof CommandError ? withUnknownResult(error) : error;
+    throw error instanceof CommandError ? withResult(error, request) : error;
   } finally {
     clearTimeout(progress);
   }
 }
 
-/** The other nodes can complete a change that the daemon has not answered. */
-function withUnknownResult(error: CommandError): CommandError {
+/** Gives a failed change the exit code of its result. */
+function withResult(error: CommandError, { kind }: ManageRequest): CommandError {
   const { exitCode, code, message } = error;
+  // An earlier daemon takes a request that it does not know for a removal.
+  if (message.includes('no node undefined')) return failed('the daemon runs an earlier release: restart it first');
+  if (message.includes(PUSH_FAILURES.reverted)) return new CommandError(CommandExit.REVERTED, message, code);
+  if (message.includes(PUSH_FAILURES.unconfirmed)) return new CommandError(CommandExit.UNKNOWN, message, code);
+  if (kind !== 'push' && kind !== 'rollback' && kind !== 'remove') return error;
+  // The other nodes can complete a change that the daemon has not answered.
   if (exitCode !== CommandExit.FAILED || (code !== 'CS_ERR_LIBRARY' && code !== 'CS_ERR_TIMEOUT')) return error;
   const cause = code === 'CS_ERR_LIBRARY' ? 'the connection to the daemon was lost' : message;
   const remedy = 'The change may still take effect on all nodes: see "chorale node list" before you repeat the command';
-  return new CommandError(exitCode, `${cause}.\n${remedy}`, code);
+  return new CommandError(kind === 'remove' ? exitCode : CommandExit.UNKNOWN, `${cause}.\n${remedy}`, code);
 }

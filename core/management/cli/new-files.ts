@@ -18,6 +18,11 @@ export class NewFiles {
     syncParentOf(path);
   }
 
+  /** Takes note of a directory that something else has written. */
+  created(path: string): void {
+    this.undoSteps.push(() => rmSync(path, { recursive: true, force: true }));
+  }
+
   /** Renames a file or directory, if it exists. */
   setAside(path: string): void {
     if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return;

@@ -1,10 +1,9 @@
 import { once } from 'node:events';
-import { isIPv6 } from 'node:net';
-import { connect } from 'node:tls';
+import { connect, isIPv6 } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { messageOf } from '../../base/errors.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
-import { DEFAULT_JOIN_PORT, TLS_OPTIONS, readLines, sendLine } from '../protocol/join-channel.js';
+import { DEFAULT_JOIN_PORT, connectWithToken, readLines, sendLine } from '../protocol/join-channel.js';
 import type { JoinToken, JoinerMessage, SponsorMessage } from '../protocol/join-channel.js';
 import { failed, usage } from '../../command/context.js';
 
@@ -25,7 +24,7 @@ export class SponsorLink {
   private wake = (): void => undefined;
 
   private constructor(private readonly socket: TLSSocket) {
-    socket.on('error', () => undefined).on('close', () => this.wake());
+    socket.on('close', () => this.wake());
     readLines(socket, 2 * MAX_MANAGED_BYTES, (message) => {
       this.received.push(message as SponsorMessage);
       this.wake();
@@ -33,23 +32,14 @@ export class SponsorLink {
   }
 
   /** Resolves once both sides have proved to have the token. */
-  static async open(host: string, port: number, { identity, key }: JoinToken, timeoutMs: number): Promise<SponsorLink> {
-    const socket = connect({
-      ...TLS_OPTIONS,
-      host,
-      port,
-      pskCallback: () => ({ identity, psk: key }),
-      // No certificate is trusted. The check below does not depend on these options, which the environment can weaken.
-      ca: [],
-      checkServerIdentity: () => undefined,
-    });
+  static async open(host: string, port: number, token: JoinToken, timeoutMs: number): Promise<SponsorLink> {
+    const socket = connect({ host, port });
+    const signal = AbortSignal.timeout(timeoutMs);
     let isConnected = false;
-    socket.once('connect', () => (isConnected = true));
     try {
-      await once(socket, 'secureConnect', { signal: AbortSignal.timeout(timeoutMs) });
-      // OpenSSL reports a handshake with a pre-shared key as a resumed session.
-      if (!socket.isSessionReused() || socket.getPeerX509Certificate() !== undefined) throw new Error('a certificate');
-      return new SponsorLink(socket);
+      await once(socket, 'connect', { signal });
+      isConnected = true;
+      return new SponsorLink(await connectWithToken(socket, token, signal));
     } catch (error) {
       socket.destroy();
       throw failed(explanationOf(error as NodeJS.ErrnoException, host, port, isConnected));

@@ -9,6 +9,10 @@ export interface ConfigWork {
   answer(id: number, outcome: Outcome): void;
   prepare(version: number, change: Change): Promise<Prepared>;
   install(version: number): Promise<string | undefined>;
+  tryOut(version: number): Promise<string | undefined>;
+  revert(): Promise<void>;
+  keepAlternate(version: number): Promise<string | undefined>;
+  forgetAlternate(): void;
   discard(version: number): void;
   read(): Promise<string | undefined>;
   retire(): void;
@@ -31,6 +35,10 @@ export function managedConfigOf(user: CapabilityUser, ports: EventPorts, work?: 
     answer: (id, outcome) => work?.answer(id, outcome),
     prepare: (version, change, done) => call('a prepared configuration', work?.prepare(version, change), done),
     install: (version, done) => call('an installed configuration', work?.install(version), done),
+    tryOut: (version, done) => call('a configuration on trial', work?.tryOut(version), done),
+    revert: (done) => call('a reverted configuration', work?.revert(), done),
+    keepAlternate: (version, done) => call('an alternate configuration', work?.keepAlternate(version), done),
+    forgetAlternate: () => work?.forgetAlternate(),
     discard: (version) => work?.discard(version),
     read: (done) => call('the configuration file', work?.read(), done),
     retire: () => work?.retire(),

@@ -6,8 +6,8 @@ import { syncDirectory } from '../../platform/directory-disk.js';
 import { using } from '../../platform/file-disk.js';
 
 /**
- * The configuration file of a managed node, and the files beside it: `FILE.VERSION.prepared` for each version that is prepared, and
- * `FILE.previous`. All access is asynchronous, so that a hanging disk does not stall the ring.
+ * The configuration file of a managed node, and the files beside it: `FILE.VERSION.prepared` for each version that is prepared,
+ * `FILE.VERSION.alternate`, `FILE.edited` and `FILE.previous`. All access is asynchronous, so that a hanging disk does not stall the ring.
  */
 export class ConfigFile {
   constructor(private readonly named: string) {}
@@ -23,22 +23,44 @@ export class ConfigFile {
     return Math.max(0, ...(await preparedVersions(await this.path())));
   }
 
-  /** Writes a version durably, with the owner of the file in use, and its mode unless there are passwords. Resolves to its path. */
+  /** Undefined if no change has replaced the file yet. */
+  async previous(): Promise<Buffer | undefined> {
+    return readFile(`${await this.path()}.previous`).catch(() => undefined);
+  }
+
+  /** Writes a version durably. Resolves to its path. */
   async prepare(version: number, bytes: Uint8Array): Promise<string> {
     const path = await this.path();
-    const { mode, uid, gid } = await stat(path);
     const prepared = preparedPath(path, version);
     await this.discard(version);
-    await using(await open(prepared, 'wx', 0o600), async (file) => {
-      await file.writeFile(bytes);
-      await file.chmod(modeFor(bytes, mode));
-      if (process.getuid?.() === 0) await file.chown(uid, gid);
-      await file.sync();
-    });
+    await this.write(prepared, bytes);
     // Fails now where the rename would fail after the commit: for an immutable file, or one that is a mount point.
     await link(path, `${prepared}.old`);
-    await syncDirectory(dirname(path));
     return prepared;
+  }
+
+  /** Makes this the content of the file, and of `FILE.previous` once `version` is installed. Keeps other content as `FILE.edited`. */
+  async restore(version: number, bytes: Buffer): Promise<void> {
+    const path = await this.path();
+    const found = await readFile(path);
+    if (found.equals(bytes)) return;
+    await this.write(`${path}.edited`, found);
+    await this.write(`${preparedPath(path, version)}.old`, bytes);
+    await this.write(path, bytes);
+  }
+
+  async alternates(): Promise<Map<number, Buffer>> {
+    const path = await this.path();
+    const texts = new Map<number, Buffer>();
+    for (const version of await versionsOf(path, 'alternate'))
+      texts.set(version, await readFile(`${path}.${version}.alternate`));
+    return texts;
+  }
+
+  async setAlternates(texts: ReadonlyMap<number, Buffer>): Promise<void> {
+    const path = await this.path();
+    for (const [version, bytes] of texts) await this.write(`${path}.${version}.alternate`, bytes);
+    for (const old of await versionsOf(path, 'alternate')) if (!texts.has(old)) await rm(`${path}.${old}.alternate`);
   }
 
   async install(version: number): Promise<void> {
@@ -60,6 +82,7 @@ export class ConfigFile {
   /** Renames the file, so that the daemon does not start with it again. Resolves to the new name. */
   async setAside(): Promise<string> {
     const path = await this.path();
+    await this.setAlternates(new Map());
     await rename(path, `${path}.removed`);
     await syncDirectory(dirname(path));
     await restrictIfSecret(`${path}.removed`);
@@ -67,6 +90,21 @@ export class ConfigFile {
       for (const end of ['', '.old']) await rm(`${preparedPath(path, version)}${end}`, { force: true });
     }
     return `${path}.removed`;
+  }
+
+  /** Writes atomically and durably, with the owner of the file in use, and its mode unless there are passwords. */
+  private async write(target: string, bytes: Uint8Array): Promise<void> {
+    const { mode, uid, gid } = await stat(this.named);
+    const partial = `${await this.path()}.partial`;
+    await rm(partial, { force: true });
+    await using(await open(partial, 'wx', 0o600), async (file) => {
+      await file.writeFile(bytes);
+      await file.chmod(modeFor(bytes, mode));
+      if (process.getuid?.() === 0) await file.chown(uid, gid);
+      await file.sync();
+    });
+    await rename(partial, target);
+    await syncDirectory(dirname(target));
   }
 
   /** A symbolic link stays, and its target is replaced. */
@@ -81,9 +119,11 @@ export function tooLarge(name: string, size: number): Error {
 
 const preparedPath = (path: string, version: number): string => `${path}.${version}.prepared`;
 
-async function preparedVersions(path: string): Promise<number[]> {
+const preparedVersions = (path: string): Promise<number[]> => versionsOf(path, 'prepared');
+
+async function versionsOf(path: string, suffix: string): Promise<number[]> {
   return (await readdir(dirname(path))).flatMap((name) => {
-    const [, file, version] = /^(.*)\.(\d{1,16})\.prepared$/.exec(name) ?? [];
+    const [, file, version] = new RegExp(`^(.*)\\.(\\d{1,16})\\.${suffix}$`).exec(name) ?? [];
     return file === basename(path) && Number.isSafeInteger(Number(version)) ? [Number(version)] : [];
   });
 }

@@ -3,6 +3,8 @@ import type { ClusterConfig } from '../../config/model.js';
 import { ChangeKind, NodeState } from '../engine/messages.proto.js';
 import type { Change, Summary } from '../engine/messages.proto.js';
 
+/** The time for the reloads and the confirmation of a pushed file, beyond that for a new ring. */
+const TRIAL_MS = 10_000;
 const STATES: Readonly<Record<string, NodeState>> = { joining: NodeState.JOINING, leaving: NodeState.LEAVING };
 
 export function summaryOf({ totem, nodes, quorum, entries }: ClusterConfig): Summary {
@@ -12,15 +14,21 @@ export function summaryOf({ totem, nodes, quorum, entries }: ClusterConfig): Sum
     return { nodeId, name, votes, state };
   });
   listed.sort((a, b) => a.nodeId - b.nodeId);
-  return { version: Number(totem.configVersion), nodes: listed, expectedVotes: quorum.expectedVotes };
+  const trialMs = TRIAL_MS + Math.ceil(totem.tokenMs + totem.consensusMs);
+  return { version: Number(totem.configVersion), nodes: listed, expectedVotes: quorum.expectedVotes, trialMs };
 }
 
 /** Applies a change of one node to the text of the running configuration. Throws an Error with the remedy. */
 export function editNodelist(
   text: ConfigText,
-  { kind, nodeId, name, addresses }: Change,
+  { kind, nodeId, name, addresses, gone }: Change,
   running: ClusterConfig,
 ): void {
+  if (gone.length > 0) {
+    const positions = running.nodes.filter((node) => gone.includes(node.nodeId)).map(({ position }) => position);
+    for (const position of positions.sort((a, b) => b - a)) text.removeNode(position);
+    return text.set('quorum.expected_votes', undefined);
+  }
   if (Number(text.get('quorum.expected_votes') ?? 0) !== 0) {
     throw new Error('quorum.expected_votes would not follow the nodelist: delete that line, and push the file');
   }

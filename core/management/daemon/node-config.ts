@@ -3,25 +3,37 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { ConfigText } from '../../config/config-text.js';
+import type { SettingValue } from '../../config/directives/fields.js';
 import { ConfigError, formatProblem } from '../../config/errors.js';
-import { useHostSettings } from '../../config/managed.js';
+import { differentSettings, effectiveSettings } from '../../config/effective.js';
+import { withAddressesInUse } from '../../config/host-names.js';
+import type { LoadedConfig } from '../../config/load.js';
+import { keepOwnSettings } from '../../config/managed.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { reloadConfig } from '../../config/reload.js';
+import type { ConfigSource } from '../../config/sources/source.js';
+import type { Reloader } from '../../daemon/parts/reload.js';
+import type { PushDifference } from '../../protocol/management.js';
 import type { ConfigEvent, Outcome, Prepared, Request } from '../engine/contract.js';
 import { ChangeKind } from '../engine/messages.proto.js';
 import type { Change } from '../engine/messages.proto.js';
 import type { EventPort } from '../../daemon/capabilities/event-ports.js';
-import { withSecret } from '../../daemon/encryption/secret.js';
+import { keyIdOf, withSecret } from '../../daemon/encryption/secret.js';
 import { missingOnHost } from '../../daemon/process/requirements.js';
 import type { ConfigWork } from './capability.js';
 import { ConfigFile } from './config-file.js';
 import { editNodelist, summaryOf } from './edits.js';
+import { changesCipher, dropsLink, risksAtStart, risksNow } from './risks.js';
+import type { Connectivity } from './risks.js';
 
 /** Bounds a node's answer on the ring. */
 const MAX_PROBLEM_LENGTH = 2000;
 const MAX_NOTES = 20;
 const SETTLE_MS = 5000;
 const POLL_MS = 50;
+const RETRY_MS = 1000;
+const NODE_SETTING_AT_START = /^nodelist\.node\(\d+\)\.(system|satellites|rings)\./;
+const NEW_FILE = 'the new file';
 /** Lets the answer to "chorale node remove" out before the sockets close. */
 const RETIRE_DELAY_MS = 100;
 /** The configuration is no file, or its directory is closed to the daemon, which then refuses every change. */
@@ -30,10 +42,11 @@ const CANNOT_PREPARE: ReadonlySet<string | undefined> = new Set(['ENOENT', 'ENAM
 export interface NodeConfigDependencies {
   running(): ClusterConfig;
   /** Loads a file as a reload would. */
-  load(file: string): Promise<ClusterConfig>;
+  load(source: ConfigSource): Promise<LoadedConfig>;
   /** Rejects if a reload to this configuration would. */
   checkReload(next: ClusterConfig): Promise<void>;
-  reload(): Promise<unknown>;
+  reloader(): Pick<Reloader, 'request' | 'loaded' | 'substitute'>;
+  connectivity(): Connectivity;
   /** No durable service is still changing its voters. */
   isSettled(): boolean;
   shutdown(reason: string): void;
@@ -47,9 +60,20 @@ export class NodeConfig implements ConfigWork {
   private queue: Promise<unknown> = Promise.resolve();
   private readonly waiting = new Map<number, (outcome: Outcome) => void>();
   private requests = 0;
+  private readonly prepared = new Map<number, { readonly config: ClusterConfig; readonly bytes: Buffer }>();
+  private alternates: ReadonlyMap<number, Buffer> = new Map();
+  /** The file at the last start or reload, since an operator may edit it in place before a push. */
+  private bytes: Buffer | undefined;
+  /** The file's configuration while the node runs another. */
+  private displaced: ClusterConfig | undefined;
 
   constructor(private readonly dependencies: NodeConfigDependencies) {
     this.file = new ConfigFile(dependencies.running().file);
+  }
+
+  /** The configuration of the file in use, with the settings that wait for a restart. */
+  get stored(): ClusterConfig {
+    return this.displaced ?? this.dependencies.reloader().loaded;
   }
 
   request(request: Request): Promise<Outcome> {
@@ -62,14 +86,34 @@ export class NodeConfig implements ConfigWork {
 
   /** The running configuration has changed. */
   reloaded(): void {
-    void this.inTurn(async () => this.announce(0));
+    if (this.displaced === undefined) void this.inTurn(() => this.fileLoaded(0));
+  }
+
+  async isEdited(): Promise<boolean> {
+    return this.bytes?.equals(await this.file.read().catch(() => this.bytes!)) === false;
+  }
+
+  /** The effect of a pushed file on this node. */
+  async preview(bytes: Buffer): Promise<{ differences: PushDifference[]; warnings: readonly string[] }> {
+    const { config, warnings } = await this.load((await this.withOwnSettings(bytes)).text);
+    const reloaded = effectiveSettings(reloadConfig(this.dependencies.running(), config, true).config);
+    const differences = differentSettings(effectiveSettings(this.stored), effectiveSettings(config))
+      .filter(({ key }) => key !== 'totem.config_version')
+      .map(({ key, before, after }) => ({
+        key,
+        before: asWritten(this.stored, key, before),
+        after: asWritten(config, key, after),
+        needsRestart: reloaded.get(key) !== after || NODE_SETTING_AT_START.test(key),
+      }))
+      .filter(({ before, after }) => before !== after);
+    return { differences, warnings };
   }
 
   /** The file's text. Rejects if it has edits that the node does not run, which a change must neither spread nor apply. */
   async textInUse(): Promise<ConfigText> {
-    const running = this.dependencies.running();
+    const running = this.stored;
     const text = new ConfigText(await this.file.read(), running.file);
-    const { changes } = reloadConfig(running, await this.dependencies.load(running.file));
+    const { changes } = reloadConfig(running, (await this.load(text)).config);
     if (changes.length === 0) return text;
     const edited = `${running.file} has edits that are not in use (${changes[0]!.path})`;
     throw new Error(`${edited}: apply them there with "chorale config push", or undo them`);
@@ -77,7 +121,7 @@ export class NodeConfig implements ConfigWork {
 
   follow(events: EventPort<ConfigEvent>): void {
     this.events = events;
-    void this.inTurn(async () => this.announce(await this.promised()));
+    void this.inTurn(async () => this.fileLoaded(await this.promised()));
   }
 
   answer(id: number, outcome: Outcome): void {
@@ -88,42 +132,88 @@ export class NodeConfig implements ConfigWork {
   prepare(version: number, change: Change): Promise<Prepared> {
     return this.inTurn(async () => {
       const { file } = this.dependencies.running();
-      let path: string | undefined;
-      const shown = (text: string): string => (path === undefined ? text : text.replaceAll(path, 'the new file'));
       try {
-        const text = await this.changed(change);
+        const { text, kept } = await this.changed(change);
         text.set('totem.config_version', version);
-        path = await this.file.prepare(version, text.bytes).catch((error: unknown) => {
+        await this.file.prepare(version, text.bytes).catch((error: unknown) => {
           const remedy = `make ${dirname(file)} writable for the daemon, with free space`;
           throw new Error(`${file} cannot be replaced: ${messageOf(error)}; ${remedy}`);
         });
-        const { summary, notes } = await this.check(path);
-        return { summary, notes: change.kind === ChangeKind.REPLACE ? notes.slice(0, MAX_NOTES).map(shown) : [] };
+        const { config, summary, notApplied } = await this.check(text);
+        const notes =
+          change.kind === ChangeKind.REPLACE
+            ? [...this.acceptedRisks(change, text, config), ...notApplied, ...kept]
+            : [];
+        this.prepared.set(version, { config, bytes: text.bytes });
+        return { summary, notes: notes.slice(0, MAX_NOTES) };
       } catch (error) {
         await this.file.discard(version).catch(() => undefined);
         // Without the warnings, which differ between nodes and would repeat the error for each.
         const problem = error instanceof ConfigError ? error.problems.map(formatProblem).join('\n') : messageOf(error);
-        return { problem: shown(problem).slice(0, MAX_PROBLEM_LENGTH) };
+        return { problem: problem.slice(0, MAX_PROBLEM_LENGTH) };
       }
     });
   }
 
   install(version: number): Promise<string | undefined> {
-    return this.inTurn(async () => {
+    return this.attempt(async () => {
+      const { config, bytes } = this.prepared.get(version)!;
+      const reloader = this.dependencies.reloader();
+      if (this.bytes !== undefined) await this.file.restore(version, this.bytes);
+      await this.file.install(version);
       try {
-        await this.file.install(version);
-        await this.dependencies.reload();
-        await this.settled();
-        this.announce(0);
-        return undefined;
-      } catch (error) {
-        return messageOf(error).slice(0, MAX_PROBLEM_LENGTH);
+        if (reloader.substitute !== config) await this.run(config);
+      } finally {
+        this.displaced = reloader.substitute = undefined;
+      }
+      this.bytes = bytes;
+      for (const old of this.prepared.keys()) if (old <= version) this.prepared.delete(old);
+      await this.settled();
+      this.announce(0);
+    });
+  }
+
+  tryOut(version: number): Promise<string | undefined> {
+    return this.attempt(async () => {
+      const alternate = this.alternates.get(version);
+      if (alternate !== undefined) return this.run((await this.load(new ConfigText(alternate, NEW_FILE))).config);
+      // After a crash the node must start with the previous file.
+      if (this.bytes !== undefined) await this.file.restore(version, this.bytes);
+      await this.run(this.prepared.get(version)!.config);
+    });
+  }
+
+  /** Retries, because another program may have taken the port of a removed link. The reload logs the cause. */
+  revert(): Promise<void> {
+    return this.inTurn(async () => {
+      while (this.displaced !== undefined) {
+        await this.run(this.displaced).then(
+          () => (this.displaced = this.dependencies.reloader().substitute = undefined),
+          () => delay(RETRY_MS, undefined, { ref: false }),
+        );
       }
     });
   }
 
+  keepAlternate(version: number): Promise<string | undefined> {
+    return this.attempt(async () => {
+      const { stored } = this;
+      const { config, bytes } = this.prepared.get(version)!;
+      if (!dropsLink(stored, config) && !changesCipher(stored, config)) return;
+      const both = new Map([[version, bytes]]).set(summaryOf(stored).version, await this.file.read());
+      await this.file.setAlternates(both);
+      this.alternates = both;
+      this.announce(0);
+    });
+  }
+
+  forgetAlternate(): void {
+    void this.attempt(() => this.file.setAlternates((this.alternates = new Map())));
+  }
+
   discard(version: number): void {
-    this.inTurn(() => this.file.discard(version)).catch(() => undefined);
+    this.prepared.delete(version);
+    void this.attempt(() => this.file.discard(version));
   }
 
   read(): Promise<string | undefined> {
@@ -143,41 +233,79 @@ export class NodeConfig implements ConfigWork {
     setTimeout(stop, 30 * RETIRE_DELAY_MS).unref();
   }
 
-  private async changed(change: Change): Promise<ConfigText> {
+  private async run(config: ClusterConfig): Promise<void> {
+    const reloader = this.dependencies.reloader();
+    this.displaced = this.stored;
+    reloader.substitute = config;
+    await reloader.request();
+  }
+
+  /** Loads a text as if it were the file. */
+  private load(text: ConfigText): Promise<LoadedConfig> {
+    const { file } = this.stored;
+    const read: ConfigSource['read'] = async (report) => ({ root: text.tree(report) });
+    return this.dependencies.load({ name: file, directory: dirname(file), read });
+  }
+
+  private async changed(change: Change): Promise<{ text: ConfigText; kept: string[] }> {
+    if (change.kind === ChangeKind.REPLACE) return this.withOwnSettings(Buffer.from(change.text, 'base64'));
+    const text = await this.textInUse();
+    this.bytes = text.bytes;
+    editNodelist(text, change, this.stored);
+    return { text, kept: [] };
+  }
+
+  private async withOwnSettings(pushed: Buffer): Promise<{ text: ConfigText; kept: string[] }> {
     const running = this.dependencies.running();
-    if (change.kind !== ChangeKind.REPLACE) {
-      const text = await this.textInUse();
-      editNodelist(text, change, running);
-      return text;
-    }
-    const text = new ConfigText(Buffer.from(change.text, 'base64'), 'the new file');
+    const text = new ConfigText(pushed, NEW_FILE);
     // A push also repairs a broken file. The running values are the next best source then.
     const own = await this.file
       .read()
       .then((bytes) => new ConfigText(bytes, running.file))
       .catch(() => undefined);
     const inUse = (path: string) => running.entries.find((entry) => entry.path === path)?.value.toString();
-    useHostSettings(text, (path) => (own?.get('totem.version') === undefined ? inUse(path) : own.get(path)));
-    return text;
+    const kept = keepOwnSettings(text, (path) =>
+      own?.get('totem.version') === undefined ? inUse(path) : own.get(path),
+    );
+    return { text, kept };
   }
 
   /** The file must suit a reload now, and a start later. */
-  private async check(path: string): Promise<Exclude<Prepared, { problem: string }>> {
-    const { running, load, checkReload } = this.dependencies;
-    const next = await load(path);
-    const { config, notApplied } = reloadConfig(running(), next);
+  private async check(text: ConfigText) {
+    const { running, checkReload } = this.dependencies;
+    const { config: next } = await this.load(text);
+    const { config, notApplied } = reloadConfig(running(), next, true);
     await checkReload(config);
     const [missing] = missingOnHost(next);
     if (missing !== undefined) throw missing;
-    const { keySource, cryptoCipher } = next.totem;
-    if (keySource !== undefined) withSecret(keySource, cryptoCipher, () => undefined);
-    return { summary: summaryOf(next), notes: notApplied };
+    const { keySource, cryptoCipher, cryptoHash } = next.totem;
+    const keyId = keySource && withSecret(keySource, cryptoCipher, ({ key }) => keyIdOf(cryptoCipher, cryptoHash, key));
+    return { config: next, summary: { ...summaryOf(next), ...(keyId && { keyId }) }, notApplied };
+  }
+
+  /** Notes on the risks of a pushed file. Throws them instead unless the push is forced. */
+  private acceptedRisks({ trial, force }: Change, text: ConfigText, loaded: ClusterConfig): string[] {
+    const running = this.dependencies.running();
+    const next = withAddressesInUse(loaded, running);
+    const known = this.bytes && new ConfigText(this.bytes, running.file).unknownDirectives();
+    const unknown = [...text.unknownDirectives()].filter(([path]) => !known?.has(path)).map(([, warning]) => warning);
+    const risks = [
+      ...risksNow(running, next, this.dependencies.connectivity()),
+      ...risksAtStart(running, this.stored, next),
+    ];
+    if (force) return risks;
+    const mixed = 'a node runs an earlier release, so the push has fewer checks and no automatic rollback';
+    if (!trial && dropsLink(running, next)) risks.push('the file removes or changes a link');
+    if (risks.length + unknown.length === 0) return trial ? [] : [mixed];
+    const remedy = trial ? 'if you intend this, push with --force' : `${mixed}: upgrade it first`;
+    throw new Error([...unknown, ...risks, remedy].join('\n'));
   }
 
   /** The node takes part in no change before it knows which versions it has prepared. */
   private async promised(): Promise<number> {
     for (let attempt = 1; ; attempt++) {
       try {
+        this.alternates = await this.file.alternates();
         return await this.file.promised();
       } catch (error) {
         if (CANNOT_PREPARE.has((error as NodeJS.ErrnoException).code)) return 0;
@@ -193,8 +321,24 @@ export class NodeConfig implements ConfigWork {
     for (let waited = 0; waited < SETTLE_MS && !this.dependencies.isSettled(); waited += POLL_MS) await delay(POLL_MS);
   }
 
+  private async fileLoaded(promised: number): Promise<void> {
+    this.bytes = await this.file.read().catch(() => undefined);
+    this.announce(promised);
+  }
+
   private announce(promised: number): void {
-    this.events?.emit({ kind: 'running', summary: summaryOf(this.dependencies.running()), promised });
+    const summary = summaryOf(this.stored);
+    const alternate = [...this.alternates.keys()].find((version) => version !== summary.version);
+    const isOpen = alternate !== undefined && this.alternates.has(summary.version);
+    this.events?.emit({ kind: 'running', summary, promised, ...(isOpen && { alternate }) });
+  }
+
+  /** Resolves to the problem, if there is one. */
+  private attempt(work: () => Promise<void>): Promise<string | undefined> {
+    return this.inTurn(work).then(
+      () => undefined,
+      (error: unknown) => messageOf(error).slice(0, MAX_PROBLEM_LENGTH),
+    );
   }
 
   private inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -202,4 +346,11 @@ export class NodeConfig implements ConfigWork {
     this.queue = result.catch(() => undefined);
     return result;
   }
+}
+
+/** Totem's numbers derive from each other, so they are shown as the file has them. */
+function asWritten({ entries }: ClusterConfig, key: string, value: SettingValue | undefined): string | null {
+  if (typeof value !== 'number' || !key.startsWith('totem.')) return value?.toString() ?? null;
+  const path = key.replace('interface.', 'interface.0.').replace(/\((\d)\)/, '.$1');
+  return entries.find((entry) => entry.path === path)?.value.toString() ?? null;
 }

@@ -45,7 +45,7 @@ export class CatchUp {
     const { config } = this;
     if (this.isWriting || version !== this.wanted()) return;
     this.isWriting = true;
-    config.prepare(version, changeOf({ kind: ChangeKind.REPLACE, text }), (prepared) => {
+    config.prepare(version, changeOf({ kind: ChangeKind.REPLACE, text, trial: true, force: true }), (prepared) => {
       this.isWriting = false;
       if ('problem' in prepared) return this.failed(version, prepared.problem);
       if (version !== this.wanted()) return;

@@ -12,10 +12,13 @@ export type Request =
       /** The `config_version` in the text; 0 if it has none. */
       readonly version: number;
       readonly allowDown: boolean;
+      readonly force?: boolean;
+      /** The members check the file, and the outcome is `applied` if they would try it. */
+      readonly dryRun?: boolean;
     }
   | { readonly kind: 'add'; readonly name: string; readonly addresses: readonly string[] }
   | { readonly kind: 'promote'; readonly nodeId: number }
-  | { readonly kind: 'remove'; readonly nodeId: number }
+  | { readonly kind: 'remove'; readonly nodeId: number; readonly gone?: readonly number[] }
   /** Removes a node unless it has got its vote. */
   | { readonly kind: 'abandon'; readonly nodeId: number };
 
@@ -24,6 +27,8 @@ export type Outcome =
   | { readonly kind: 'applied'; readonly version: number; readonly nodeId: number; readonly notes: readonly string[] }
   /** The change was not committed, and never will be. */
   | { readonly kind: 'refused'; readonly reason: string }
+  /** The trial has failed, and no node installs the file. */
+  | { readonly kind: 'reverted'; readonly reason: string; readonly nodeId: number }
   /** The commit was sent, but not every member has confirmed it. All nodes take the change over, or none. */
   | { readonly kind: 'unconfirmed'; readonly reason: string; readonly nodeId: number };
 
@@ -31,7 +36,7 @@ export type Prepared = { readonly summary: Summary; readonly notes: readonly str
 
 export type ConfigEvent =
   /** The node runs this configuration, and has prepared no version above `promised`. The first event, and one after each reload. */
-  | { readonly kind: 'running'; readonly summary: Summary; readonly promised: number }
+  | { readonly kind: 'running'; readonly summary: Summary; readonly promised: number; readonly alternate?: number }
   | { readonly kind: 'request'; readonly id: number; readonly request: Request };
 
 /** This node's configuration file. Calls take effect in order, and each callback comes in a later turn. */
@@ -42,6 +47,13 @@ export interface ManagedConfig {
   prepare(version: number, change: Change, done: (prepared: Prepared) => void): void;
   /** Replaces the file with a prepared version and reloads. On success a `running` event precedes `done`. */
   install(version: number, done: (problem: string | undefined) => void): void;
+  /** Reloads with a prepared or the alternate version. The file stays, and so does the summary of `running` events. */
+  tryOut(version: number, done: (problem: string | undefined) => void): void;
+  /** Undoes `tryOut`. */
+  revert(done: () => void): void;
+  /** Stores this version and the file in use, if their nodes may not reach each other. The one that is not installed is the alternate. */
+  keepAlternate(version: number, done: (problem: string | undefined) => void): void;
+  forgetAlternate(): void;
   discard(version: number): void;
   /** The file in base64, or undefined if it differs from the running configuration. */
   read(done: (text: string | undefined) => void): void;

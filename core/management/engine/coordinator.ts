@@ -1,10 +1,11 @@
 import type { Clock } from '../../base/clock.js';
 import type { Outcome, Request } from './contract.js';
-import { ChangeKind, Step } from './messages.proto.js';
+import { ChangeKind, Phase, Step } from './messages.proto.js';
 import type { Change, Message } from './messages.proto.js';
 import type { RingView } from './ring-view.js';
 import { objectionTo, participantsOf, planOf, sameNodes } from './rules.js';
 import type { Situation } from './rules.js';
+import type { Trial } from './trial.js';
 
 /** The time that members have to prepare a change, and again to install it. */
 export const STEP_TIMEOUT_MS = 15_000;
@@ -36,6 +37,8 @@ interface Proposal {
   isCommitted: boolean;
   /** Its ring has ended after the commit, so the members' versions take the place of their reports. */
   isInterrupted?: true;
+  /** This node's part, once the commit has been delivered. */
+  trial?: Trial;
 }
 
 /** Carries this node's requests through a two-phase commit, one at a time. */
@@ -64,7 +67,8 @@ export class Coordinator {
    * @param isBusy a proposal has been delivered and is not decided
    */
   advance(situation: Situation | undefined, isBusy: boolean): void {
-    if (this.proposal?.isInterrupted) this.reviewVersions(this.proposal, situation?.view);
+    if (this.proposal?.trial) this.reviewTrial(this.proposal, this.proposal.trial, situation?.view);
+    else if (this.proposal?.isInterrupted) this.reviewVersions(this.proposal, situation);
     else if (this.proposal !== undefined && situation !== undefined) this.review(this.proposal, situation);
     for (const job of this.jobs) {
       if (job === this.proposal?.job) continue;
@@ -84,7 +88,13 @@ export class Coordinator {
   replied(message: Message, sender: number): void {
     const { proposal } = this;
     if (message.proposal !== proposal?.number || !proposal.awaited.includes(sender)) return;
-    if (proposal.isCommitted === (message.step === Step.INSTALLED)) proposal.replies.set(sender, message);
+    if (proposal.isCommitted === (message.step !== Step.VOTE)) proposal.replies.set(sender, message);
+  }
+
+  trialBegan(trial: Trial, deadline: number): void {
+    if (this.proposal?.version !== trial.version) return;
+    this.proposal.trial = trial;
+    this.proposal.deadline = deadline + STEP_TIMEOUT_MS;
   }
 
   /** Another proposal came first. The request is planned again afterwards. */
@@ -133,36 +143,50 @@ export class Coordinator {
     const { job, change, replies } = proposal;
     const silent = proposal.awaited.filter((node) => !replies.has(node));
     if (silent.length > 0 && this.clock.now() < proposal.deadline) return;
-    const problems = byNode(
-      [...replies].flatMap(([node, { problem }]) => (problem ? [[node, problem] as const] : [])),
-      view,
-    );
+    const problems = problemsOf(proposal, view);
     if (silent.length > 0) problems.push(`${view.names(silent)}: no answer; check the disk and the log there`);
     if (!proposal.isCommitted) {
       const reason = problems.join('\n') || objectionOf(proposal, view) || (quorate ? '' : 'this node has lost quorum');
-      if (reason === '') return this.commit(proposal, view);
+      const isDryRun = job.request.kind === 'push' && job.request.dryRun;
+      if (reason === '' && !isDryRun) return this.commit(proposal, view);
       this.send(Step.ABORT, { proposal: proposal.number });
-      this.finish(job, { kind: 'refused', reason });
+      this.finish(job, reason === '' ? applied(view, 0, notesOf(proposal, view)) : { kind: 'refused', reason });
     } else if (problems.length > 0) this.unconfirmed(proposal, notApplied(proposal, problems));
     // The request goes on: the node leaves, and its section is deleted.
     else if (change.kind === ChangeKind.DEMOTE && change.nodeId !== nodeId) this.proposal = undefined;
     else this.finish(job, applied(view, change.nodeId, proposal.notes));
   }
 
-  private reviewVersions(proposal: Proposal, view: RingView | undefined): void {
+  private reviewVersions(proposal: Proposal, situation: Situation | undefined): void {
+    const view = situation?.view;
     const { job, change, version, participants, deadline, notes } = proposal;
     const versions = view && participants.map((node) => view.states.get(node)?.summary.version);
-    if (versions?.every((one) => one === version)) this.finish(job, applied(view!, change.nodeId, notes));
+    // The commit was not delivered here, and no trial succeeds without this node, so the request is planned again.
+    if (change.trial && situation && participants.includes(situation.nodeId)) this.proposal = undefined;
+    else if (versions?.every((one) => one === version)) this.finish(job, applied(view!, change.nodeId, notes));
     else if (versions?.includes(undefined) || this.clock.now() >= deadline)
       this.unconfirmed(proposal, interrupted(proposal));
   }
 
+  /** Waits for the ring of all participants also after a failure, so that the command ends when the cluster works again. */
+  private reviewTrial(proposal: Proposal, trial: Trial, view: RingView | undefined): void {
+    const { job, version, participants, deadline, notes } = proposal;
+    const ended = view?.installing.size === 0 ? view.states : undefined;
+    const versions = participants.map((node) => ended?.get(node)?.summary.version ?? Infinity);
+    const problems = view === undefined ? [] : problemsOf(proposal, view);
+    const isLate = this.clock.now() >= deadline;
+    if (versions.every((one) => one === version)) this.finish(job, applied(view!, 0, notes));
+    else if (versions.every((one) => one < version) || (isLate && trial.phase === Phase.ENDED && !trial.hasConfirmed)) {
+      const unconfirmed = `no quorate ring of all nodes has confirmed version ${version}: the file separates nodes or costs quorum, or a node has failed`;
+      this.finish(job, { kind: 'reverted', reason: problems.join('\n') || unconfirmed, nodeId: 0 });
+    } else if (versions.includes(version) && problems.length > 0)
+      this.unconfirmed(proposal, notApplied(proposal, problems));
+    else if (isLate) this.unconfirmed(proposal, interrupted(proposal));
+  }
+
   private commit(proposal: Proposal, view: RingView): void {
     const votes = preparedBy(proposal);
-    proposal.notes = byNode(
-      votes.flatMap(([node, { notes }]) => notes.map((note) => [node, note] as const)),
-      view,
-    );
+    proposal.notes = notesOf(proposal, view);
     proposal.isCommitted = true;
     proposal.awaited = proposal.participants;
     proposal.deadline = this.clock.now() + STEP_TIMEOUT_MS;
@@ -205,9 +229,25 @@ function preparedBy({ replies, participants }: Proposal): [node: number, vote: M
   return participants.map((node) => [node, replies.get(node)!]);
 }
 
+function problemsOf({ replies }: Proposal, view: RingView): string[] {
+  const lines = [...replies].flatMap(([node, { problem }]) => problem.split('\n').map((line) => [node, line] as const));
+  return byNode(
+    lines.filter(([, line]) => line !== ''),
+    view,
+  );
+}
+
+function notesOf(proposal: Proposal, view: RingView): string[] {
+  const lines = preparedBy(proposal).flatMap(([node, { notes }]) => notes.map((note) => [node, note] as const));
+  return byNode(lines, view);
+}
+
 function objectionOf(proposal: Proposal, view: RingView): string | undefined {
   const votes = preparedBy(proposal);
   const [first, { summary }] = votes[0]!;
+  const keys = votes.flatMap(([node, { summary }]) => (summary!.keyId ? [[node, summary!.keyId] as const] : []));
+  if (byNode(keys, view).length > 1 && proposal.change.force === false)
+    return `the key files differ (${byNode(keys, view).join('; ')}), so a restart would separate nodes: give all the same key`;
   const others = votes.filter(([, vote]) => !sameNodes(vote.summary!, summary!)).map(([node]) => node);
   if (others.length === 0) return objectionTo(proposal.change, summary!, view);
   return `the nodelist of ${view.names(others)} differs from that of ${view.names([first])}: push the right file with "chorale config push"`;
@@ -216,6 +256,7 @@ function objectionOf(proposal: Proposal, view: RingView): string | undefined {
 /** One line for each text, with the nodes that reported it. */
 function byNode(texts: readonly (readonly [node: number, text: string])[], view: RingView): string[] {
   const nodes = new Map<string, number[]>();
-  for (const [node, text] of texts) nodes.set(text, [...(nodes.get(text) ?? []), node]);
-  return [...nodes].map(([text, ids]) => `${view.names(ids.sort((a, b) => a - b))}: ${text}`);
+  // In the order of their last occurrences, so that a common remedy follows all causes.
+  for (const [node, text] of [...texts].reverse()) nodes.set(text, [...(nodes.get(text) ?? []), node]);
+  return [...nodes].reverse().map(([text, ids]) => `${view.names(ids.sort((a, b) => a - b))}: ${text}`);
 }

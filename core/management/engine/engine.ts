@@ -11,12 +11,13 @@ import { CatchUp } from './catch-up.js';
 import type { ConfigEvent, ManagedConfig } from './contract.js';
 import { Coordinator } from './coordinator.js';
 import type { Send } from './coordinator.js';
-import { ChangeKind, Message, Step } from './messages.proto.js';
+import { ChangeKind, Message, Phase, Step } from './messages.proto.js';
 import type { Change, Summary } from './messages.proto.js';
 import { PendingNodes } from './pending-nodes.js';
 import { RingView } from './ring-view.js';
 import type { MemberState } from './ring-view.js';
 import { changeOf, participantsOf, sameVotes } from './rules.js';
+import { AlternateFile, Trial } from './trial.js';
 
 /** The interval at which timeouts are checked while something is pending. */
 const POLL_MS = 250;
@@ -69,6 +70,11 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
   /** Undefined from the end of a ring until the next is synchronized. */
   private view: RingView | undefined;
   private open: OpenProposal | undefined;
+  /** The proposal of the ring that has just ended. Its commit can still be delivered in the transitional configuration. */
+  private interrupted: OpenProposal | undefined;
+  /** The last one, which may have ended. */
+  private trial: Trial | undefined;
+  private readonly alternate: AlternateFile;
   private hasResigned = false;
 
   constructor(private readonly dependencies: ManagementDependencies) {
@@ -78,6 +84,7 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
     this.timer = clock.timer(() => this.advance());
     this.coordinator = new Coordinator(clock, this.send);
     this.pendingNodes = new PendingNodes(this.coordinator, clock, logger);
+    this.alternate = new AlternateFile(dependencies);
     this.catchUp = new CatchUp(config, clock, logger, this.send, () => this.missedVersion());
   }
 
@@ -99,6 +106,7 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
   /** A member that has left may have committed the open proposal, so its version is never used again. */
   configurationChanged(): void {
     if (this.open !== undefined) this.promise(this.open.version);
+    this.interrupted = this.open;
     this.view = this.open = undefined;
     this.hasResigned = false;
     this.outbox.forget();
@@ -108,6 +116,7 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
   syncInit(_transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     this.members = members;
     this.ringId = ringId;
+    this.interrupted = undefined;
   }
 
   syncProcess(): boolean {
@@ -142,7 +151,14 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
   };
 
   private sendState(step: Step, fields?: Partial<Message>): void {
-    if (this.own !== undefined) this.send(step, { summary: this.own.summary, version: this.own.promised, ...fields });
+    const { own, phase } = this;
+    if (own === undefined) return;
+    this.send(step, { summary: own.summary, version: own.promised, ...(phase !== undefined && { phase }), ...fields });
+  }
+
+  /** Undefined unless a trial is in progress. */
+  private get phase(): Phase | undefined {
+    return this.trial?.phase === Phase.ENDED ? undefined : this.trial?.phase;
   }
 
   private promise(version: number): void {
@@ -155,17 +171,23 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
       return this.advance();
     }
     this.own = { summary: event.summary, promised: Math.max(event.promised, this.own?.promised ?? 0) };
+    this.alternate.version = event.alternate;
     this.sendState(Step.STATE);
   }
 
   private receive(message: Message, sender: number): void {
-    const { view, open } = this;
-    if (view === undefined || !sameRing(message, this.ringId)) return;
-    const { step, summary, version } = message;
+    const { view, open = this.interrupted } = this;
+    if (!sameRing(message, this.ringId)) return;
+    const { summary, version, phase } = message;
+    // An earlier release accepts INSTALLED only on the ring of the commit.
+    const step = phase === Phase.ENDED ? Step.INSTALLED : message.step;
     const isForThisNode = message.nodeId === this.dependencies.ring.nodeId;
     const isOpen = open?.sender === sender && open.number === message.proposal;
+    if (step === Step.COMMIT && isOpen && open.change.trial) this.beginTrial(open, summary!);
+    if (view === undefined) return;
+    if (phase !== undefined) view.installing.add(sender);
     if (step === Step.STATE || step === Step.INSTALLED)
-      view.states.set(sender, { summary: summary!, promised: version });
+      view.states.set(sender, { summary: summary!, promised: version, phase });
     if (step === Step.INSTALLED) this.installed(view, sender);
     if ((step === Step.VOTE || step === Step.INSTALLED) && isForThisNode) this.coordinator.replied(message, sender);
     if (step === Step.PROPOSE) this.proposed(view, message, sender);
@@ -215,17 +237,32 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
     // Reloads end at different times. If each switched its own node's votes, a small cluster would lose quorum in between.
     if (!sameVotes(view.latest, summary)) this.useVotes(summary);
     for (const node of participants) view.installing.add(node);
-    if (!participants.includes(ring.nodeId)) return;
+    if (!participants.includes(ring.nodeId) || open.change.trial) return;
     this.config.install(version, (problem = '') => {
       if (problem !== '') logger.log('error', `this node cannot apply version ${version}, and retries: ${problem}`);
       if (this.view === view) this.sendState(Step.INSTALLED, { proposal: open.number, nodeId: sender, problem });
     });
   }
 
+  private beginTrial({ sender, number, version, participants }: OpenProposal, next: Summary): void {
+    const { ring, clock } = this.dependencies;
+    if (!participants.includes(ring.nodeId)) return;
+    const deadline = clock.now() + this.own!.summary.trialMs!;
+    const trial = new Trial(this.dependencies, version, participants, deadline, (problem) => {
+      const { summary } = this.own!;
+      if (trial.phase === Phase.ENDED && !sameVotes(summary, next)) this.useVotes(summary);
+      this.sendState(Step.STATE, { phase: trial.phase, proposal: number, nodeId: sender, problem });
+      this.timer.start(0);
+    });
+    this.trial = trial;
+    this.alternate.interrupt();
+    if (sender === ring.nodeId) this.coordinator.trialBegan(trial, deadline);
+  }
+
   private installed(view: RingView, sender: number): void {
     view.installing.delete(sender);
     // No member could install the change, so its votes must not count either.
-    if (view.installing.size === 0 && view.latest.version < view.states.get(sender)!.promised)
+    if (view.isComplete && view.installing.size === 0 && view.latest.version < view.states.get(sender)!.promised)
       this.useVotes(view.latest);
   }
 
@@ -258,6 +295,12 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
     return view.latest.version > this.own!.summary.version ? view.latest.version : undefined;
   }
 
+  /** Whether all nodes that may have taken part in the last trial run one version. */
+  private isAgreed(view: RingView | undefined): boolean {
+    const participants = this.trial?.hasConfirmed ? this.trial.participants : undefined;
+    return view?.behind.length === 0 && view.absent.every(({ nodeId }) => participants?.includes(nodeId) === false);
+  }
+
   private advance(): void {
     const { ring, quorum, isChorale } = this.dependencies;
     const { nodeId } = ring;
@@ -267,17 +310,21 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
     const hasPendingNodes = situation !== undefined && this.pendingNodes.advance(situation);
     this.coordinator.advance(situation, this.open !== undefined);
     const view = this.settledView();
+    this.trial?.advance(situation?.view);
+    if (this.own !== undefined && this.phase === undefined)
+      this.alternate.advance(this.own.summary, this.isAgreed(view));
     if (view !== undefined) this.catchUp.advance(view);
     if (view?.behind.length === 0 && view.isRemoved(nodeId) && !this.hasResigned) {
       this.hasResigned = true;
       this.send(Step.RESIGN);
     }
-    if (hasPendingNodes || !this.coordinator.isIdle || this.missedVersion() !== undefined) this.timer.start(POLL_MS);
+    const isWaiting = hasPendingNodes || this.phase !== undefined || this.alternate.isActive;
+    if (isWaiting || !this.coordinator.isIdle || this.missedVersion() !== undefined) this.timer.start(POLL_MS);
   }
 }
 
-function describe({ kind, nodeId, name }: Change, view: RingView): string {
-  const node = view.names([nodeId]);
+function describe({ kind, nodeId, name, gone }: Change, view: RingView): string {
+  const node = view.names(gone.length > 0 ? gone : [nodeId]);
   if (kind === ChangeKind.ADD) return `${name} is joining as node ${nodeId}`;
   if (kind === ChangeKind.PROMOTE) return `${node} has joined`;
   if (kind === ChangeKind.DEMOTE) return `${node} is leaving`;

@@ -1,10 +1,11 @@
 import { NodeState } from './messages.proto.js';
-import type { ListedNode, Summary } from './messages.proto.js';
+import type { ListedNode, Phase, Summary } from './messages.proto.js';
 
 export interface MemberState {
   readonly summary: Summary;
   /** The highest version that the member has prepared. Another partition may have committed it. */
   readonly promised: number;
+  readonly phase?: Phase | undefined;
 }
 
 /** The configurations of one ring's members. Only ordered messages change it, so it is the same on all of them. */

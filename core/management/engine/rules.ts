@@ -16,7 +16,7 @@ export interface Situation {
   isChorale(member: number): boolean;
 }
 
-const NO_CHANGE: Change = { kind: ChangeKind.REPLACE, text: '', nodeId: 0, name: '', addresses: [] };
+const NO_CHANGE: Change = { kind: ChangeKind.REPLACE, text: '', nodeId: 0, name: '', addresses: [], gone: [] };
 
 export const changeOf = (fields: Partial<Change>): Change => ({ ...NO_CHANGE, ...fields });
 const propose = (fields: Partial<Change>): Plan => ({ kind: 'propose', change: changeOf(fields) });
@@ -71,6 +71,10 @@ function stepOf(request: Request, view: RingView): Plan {
   if (node === undefined) return view.installing.size > 0 ? wait('') : { kind: 'done' };
   if (request.kind === 'abandon' && node.state === NodeState.ACTIVE)
     return refuse(`${view.names([nodeId])} has joined`);
+  const gone = (request.kind === 'remove' && request.gone?.filter((id) => view.listed(id) !== undefined)) || [];
+  const returned = gone.filter((id) => view.members.includes(id));
+  if (returned.length > 0) return refuse(`${view.names(returned)} is on the ring again`);
+  if (gone.length > 0) return propose({ kind: ChangeKind.DELETE, nodeId, gone });
   if (!view.members.includes(nodeId)) return propose({ kind: stepForAbsent(node, view), nodeId });
   if (node.state === NodeState.LEAVING) return wait(`${view.names([nodeId])} has not left the ring: stop its daemon`);
   if (!view.latest.nodes.some((other) => other !== node && other.votes > 0)) {
@@ -89,11 +93,11 @@ function stepForAbsent(node: ListedNode, { latest, members }: RingView): ChangeK
   return node.state !== NodeState.LEAVING && staysQuorate ? ChangeKind.DEMOTE : ChangeKind.DELETE;
 }
 
-function pushOf({ text, version, allowDown }: Request & { kind: 'push' }, view: RingView): Plan {
+function pushOf({ text, version, allowDown, force = false }: Request & { kind: 'push' }, view: RingView): Plan {
   const latest = view.latest.version;
   if (version !== 0 && version < latest) {
     return refuse(
-      `the file has config_version ${version}, and the cluster has moved on to ${latest}: make your edit in a copy of the current file`,
+      `the file has config_version ${version}, and the cluster has moved on to ${latest}: make your edit in a copy of the current file, or undo the last push with "chorale config rollback"`,
     );
   }
   const down = idsOf(view.absent.filter(({ state }) => state === NodeState.ACTIVE));
@@ -102,7 +106,8 @@ function pushOf({ text, version, allowDown }: Request & { kind: 'push' }, view: 
       `${view.names(down)} is down and cannot check the file: start it, or push with --allow-down to update it when it returns`,
     );
   }
-  return propose({ kind: ChangeKind.REPLACE, text });
+  const trial = view.managed.every((node) => view.states.get(node)!.summary.trialMs !== undefined);
+  return propose({ kind: ChangeKind.REPLACE, text, ...(trial && { trial, force }) });
 }
 
 function additionOf({ name, addresses }: Request & { kind: 'add' }, view: RingView): Plan {

@@ -1,5 +1,7 @@
-import { randomBytes } from 'node:crypto';
+import { constants, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import type { Socket } from 'node:net';
+import type { Server, TLSSocket, TlsOptions } from 'node:tls';
 import { attempt } from '../../base/errors.js';
 
 /*
@@ -9,10 +11,14 @@ import { attempt } from '../../base/errors.js';
 
 export const DEFAULT_JOIN_PORT = 5421;
 /** Node.js binds a pre-shared key to SHA-256, which rules out the suite with SHA-384. */
-export const TLS_OPTIONS = {
+const TLS_OPTIONS = {
   minVersion: 'TLSv1.3',
   ciphers: 'TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256',
-} as const;
+  // No certificate is trusted.
+  ca: [],
+} satisfies TlsOptions;
+/** Loaded on demand, since every managed daemon imports this file. */
+const tls = () => process.getBuiltinModule('node:tls');
 
 export interface JoinToken {
   /** Public: TLS sends it unencrypted. */
@@ -33,6 +39,26 @@ export function parseToken(text: string): JoinToken | undefined {
   return identity === undefined ? undefined : { identity, key: Buffer.from(key!, 'hex') };
 }
 
+/** Without a certificate and session tickets, only a token can complete a handshake. */
+export function tokenServer(pskCallback: (socket: TLSSocket, identity: string) => Uint8Array | null): Server {
+  return tls().createServer({ ...TLS_OPTIONS, secureOptions: constants.SSL_OP_NO_TICKET, pskCallback });
+}
+
+/** Resolves once both sides have proved to have the token. */
+export async function connectWithToken(
+  socket: Socket,
+  { identity, key }: JoinToken,
+  signal: AbortSignal,
+): Promise<TLSSocket> {
+  const pskCallback = () => ({ identity, psk: key });
+  const secure = tls().connect({ ...TLS_OPTIONS, socket, pskCallback, checkServerIdentity: () => undefined });
+  secure.on('error', () => undefined);
+  await once(secure, 'secureConnect', { signal });
+  // The environment can weaken the options, but not this check. OpenSSL reports a pre-shared key as a resumed session.
+  if (!secure.isSessionReused() || secure.getPeerX509Certificate() !== undefined) throw new Error('a certificate');
+  return secure;
+}
+
 /** The messages of the joining host, in this order. */
 export type JoinerMessage =
   /** `addresses` is by link number, and empty where the cluster has no link. */
@@ -40,16 +66,30 @@ export type JoinerMessage =
   /** The host has stopped waiting for its vote. Closing the connection means the same. */
   | { readonly kind: 'cancel' };
 
+export interface SharedFile {
+  readonly path: string;
+  /** In base64. */
+  readonly bytes: string;
+  /** A key must be the same on all nodes, but a host may have a token of its own. */
+  readonly isKey: boolean;
+}
+
 /** The messages of the node, in this order. `refused` can replace any of them, and ends the exchange. */
 export type SponsorMessage =
   /** The node's own addresses, as in `request`. */
   | { readonly kind: 'offer'; readonly clusterName: string; readonly addresses: readonly string[] }
   /** The file and the key, in base64. */
-  | { readonly kind: 'accepted'; readonly nodeId: number; readonly text: string; readonly key?: string }
+  | {
+      readonly kind: 'accepted';
+      readonly nodeId: number;
+      readonly text: string;
+      readonly key?: string;
+      readonly files?: readonly SharedFile[];
+    }
   | { readonly kind: 'cancelled'; readonly hasJoined: boolean }
   | { readonly kind: 'refused'; readonly reason: string };
 
-export function sendLine(socket: Socket, message: JoinerMessage | SponsorMessage): void {
+export function sendLine(socket: Socket, message: object): void {
   socket.write(`${JSON.stringify(message)}\n`);
 }
 

@@ -1,5 +1,6 @@
 import type { Logger } from '../../base/logger.js';
 import type { ChoraleNode } from '../../node/node.js';
+import { waitingFeaturesOf } from '../../protocol/node-versions.js';
 import { warningsOf } from '../../protocol/node-warnings.js';
 import type { NodeOverview } from '../overview/node-overview.js';
 import { searchLists } from '../overview/plugin-lists.js';
@@ -71,7 +72,8 @@ function clusterSnapshot(node: ChoraleNode, overview: NodeOverview): Omit<Cluste
     history: overview.history.changes,
     linkChanges: overview.linkHistory.changes,
     warnings: warningsOf(now),
-    plainMembers: plainMembers(node),
+    waitingFeatures: waitingFeaturesOf(now),
+    plainMembers: now.nodes.filter(({ version }) => version === 'Corosync').map(({ nodeId }) => nodeId),
     ...(locks !== undefined && { locks }),
     ...(checkpoints !== undefined && { checkpoints }),
     sections: [],
@@ -80,14 +82,6 @@ function clusterSnapshot(node: ChoraleNode, overview: NodeOverview): Omit<Cluste
     ([service, state]) => state !== undefined && !Object.hasOwn(snapshot, service),
   );
   return { ...snapshot, ...Object.fromEntries(states), sections: states.map(([service]) => service) };
-}
-
-function plainMembers(node: ChoraleNode): readonly number[] {
-  const { said = {} } = (node.host.service('tuning')?.dump() ?? {}) as {
-    readonly said?: Readonly<Record<string, unknown>>;
-  };
-  // Until the ring is operational, announcements may still arrive.
-  return node.state === 'operational' ? node.members.filter((nodeId) => said[nodeId] === undefined) : [];
 }
 
 function partOf(node: ChoraleNode, service: string): Part | undefined {

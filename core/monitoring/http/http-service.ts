@@ -20,6 +20,8 @@ export type HttpAnswers = {
 export interface ThreadLogLine {
   readonly severity: 'info' | 'error';
   readonly text: string;
+  /** After an attempt to listen: why it failed, or empty. */
+  readonly failure?: string;
 }
 
 /**
@@ -27,6 +29,8 @@ export interface ThreadLogLine {
  * the ring's event loop only takes a few snapshots per second.
  */
 export class HttpService {
+  /** Why the server does not listen, or empty. */
+  failure = '';
   private thread: RestartingThread | undefined;
 
   constructor(
@@ -38,9 +42,10 @@ export class HttpService {
 
   /** Never throws: on failure the node runs without HTTP and retries. */
   start(): void {
-    this.thread = new RestartingThread(this.native, this.createWorker, (error) =>
-      this.log.log('error', `The HTTP server failed and restarts in ${RESTART_SECONDS} s: ${messageOf(error)}`),
-    );
+    this.thread = new RestartingThread(this.native, this.createWorker, (error) => {
+      this.failure = messageOf(error);
+      this.log.log('error', `The HTTP server failed and restarts in ${RESTART_SECONDS} s: ${this.failure}`);
+    });
   }
 
   close(): void {
@@ -52,8 +57,9 @@ export class HttpService {
     const worker = new Worker(MAIN, { workerData: this.config, resourceLimits: MEMORY, name: 'http' });
     worker.unref();
     return worker.on('message', (message: QueryMessage | ThreadLogLine) => {
-      if ('severity' in message) this.log.log(message.severity, message.text);
-      else void this.answer(worker, message);
+      if (!('severity' in message)) return void this.answer(worker, message);
+      this.failure = message.failure ?? this.failure;
+      this.log.log(message.severity, message.text);
     });
   };
 

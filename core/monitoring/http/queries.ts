@@ -1,4 +1,5 @@
 import type { OperationRequest } from '../../host/plugin-monitoring.js';
+import type { WaitingFeatures } from '../../protocol/node-versions.js';
 import type { Overview } from '../../protocol/overview.js';
 import type { LinkFailures, TimedLinkChange } from '../overview/link-history.js';
 import type { Lists } from '../overview/plugin-lists.js';
@@ -42,7 +43,8 @@ export interface ClusterSnapshot {
   readonly linkChanges: readonly TimedLinkChange[];
   readonly rates: readonly RateSample[];
   readonly warnings: readonly string[];
-  /** Members without Chorale's protocol extensions: Corosync nodes and older versions. */
+  readonly waitingFeatures: readonly WaitingFeatures[];
+  /** The members that run Corosync. */
   readonly plainMembers: readonly number[];
   /** By name; absent if the service is not loaded. These are for released clients: the page reads /lists.json. */
   readonly locks?: Part;

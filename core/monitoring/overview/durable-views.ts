@@ -1,23 +1,17 @@
 import type { DurabilityStatus } from '../../host/durability.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import type { StatusSection } from '../../host/plugin-monitoring.js';
+import type { DurableServiceView } from '../../protocol/control.proto.js';
 
-interface DurableMetric {
-  readonly name: string;
-  readonly type: 'gauge';
-  readonly help: string;
-  of(status: DurabilityStatus): number;
-}
-
-const gauge = (name: string, help: string, of: DurableMetric['of']): DurableMetric => ({
+const gauge = (name: string, help: string, of: (status: DurabilityStatus) => number) => ({
   name: `chorale_durable_${name}`,
-  type: 'gauge',
+  type: 'gauge' as const,
   help,
   of,
 });
 
 /** Each has a sample for every durable service, with the label `service`. */
-export const DURABLE_METRICS: readonly DurableMetric[] = [
+export const DURABLE_METRICS = [
   gauge('serving', 'Whether a durable service answers requests on this node', ({ state }) =>
     Number(state === 'serving'),
   ),
@@ -43,6 +37,11 @@ export const DURABLE_METRICS: readonly DurableMetric[] = [
 
 export function durableStatusOf(service: HostedService): DurabilityStatus | undefined {
   return service.running ? service.durability?.status : undefined;
+}
+
+export function durableView(service: HostedService): DurableServiceView[] {
+  const status = durableStatusOf(service);
+  return status ? [{ service: service.name, state: status.state, text: status.text, revision: status.revision }] : [];
 }
 
 /** A durable service's lines in `chorale status`. One that nobody has used has only its warnings. */

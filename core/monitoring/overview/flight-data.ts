@@ -1,5 +1,6 @@
 import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Writer } from '../../base/writer.js';
 import type { Logger } from '../../base/logger.js';
 import { messageOf } from '../../base/errors.js';
 import type { RecentLine } from '../../log/recent-lines.js';
@@ -9,7 +10,6 @@ const FLIGHT_DATA_FILE = 'fdata';
 
 /** libqb's ring buffer consists of whole pages, and 64 KiB is a multiple of every page size. */
 const PAGE = 65536;
-const HEADER = 40;
 const CHUNK_HEADER = 8;
 const CHUNK_MAGIC = 0xa1a1a1a1;
 /** libqb rejects longer messages. The limit includes the format, the text and their terminators. */
@@ -43,44 +43,29 @@ export class FlightData {
 
 /** Encodes a libqb blackbox of version 2 around a ring buffer of version 1, with the chunks from offset 0. */
 export function flightData(lines: readonly RecentLine[]): Uint8Array {
-  const chunks = lines.flatMap(chunksOf);
-  const used = chunks.reduce((sum, { length }) => sum + length, 0);
+  const chunks = new Writer();
+  for (const line of lines) writeChunks(chunks, line);
+  const used = chunks.length;
   // The word after the last chunk must be free: in a full ring buffer it would wrap around to the first chunk.
   const ringBytes = Math.ceil((used + CHUNK_HEADER) / PAGE) * PAGE;
-  const file = Buffer.alloc(HEADER + ringBytes);
-  [0, 0xccbbccbb, 0xbbccbbcc, 2, 0].forEach((word, i) => file.writeUInt32LE(word, i * 4));
   const [words, writeAt, readAt, version] = [ringBytes / 4, used / 4, 0, 1];
-  [words, writeAt, readAt, version, words + writeAt + readAt + version].forEach((word, i) =>
-    file.writeUInt32LE(word, 20 + i * 4),
-  );
-  let at = HEADER;
-  for (const chunk of chunks) {
-    chunk.copy(file, at);
-    at += chunk.length;
-  }
-  return file;
+  const header = new Writer().u32s([0, 0xccbbccbb, 0xbbccbbcc, 2, 0]);
+  header.u32s([words, writeAt, readAt, version, words + writeAt + readAt + version]);
+  return Buffer.concat([header.bytes, chunks.bytes], header.length + ringBytes);
 }
 
 /** Encodes a line's severity, subsystem, time and text. A long text continues in further chunks. */
-function chunksOf({ rank, subsystem, timeMs, text }: RecentLine): Buffer[] {
-  return fragmentsOf(Buffer.from(text.replaceAll('\0', ' '))).map((fragment) => {
+function writeChunks(chunks: Writer, { rank, subsystem, timeMs, text }: RecentLine): void {
+  for (const fragment of fragmentsOf(Buffer.from(text.replaceAll('\0', ' ')))) {
     const name = Buffer.from(`${subsystem}\0`);
     const message = Buffer.concat([Buffer.from(FORMAT), fragment, Buffer.from('\0')]);
     const length = 13 + name.length + 16 + 4 + message.length;
-    const chunk = Buffer.alloc(CHUNK_HEADER + Math.ceil(length / 4) * 4);
-    chunk.writeUInt32LE(length, 0);
-    chunk.writeUInt32LE(CHUNK_MAGIC, 4);
-    // The line number and tags stay 0. The syslog severity follows.
-    let at = CHUNK_HEADER + 8;
-    at = chunk.writeUInt8(rank, at);
-    at = chunk.writeUInt32LE(name.length, at);
-    at += name.copy(chunk, at);
-    at = chunk.writeBigInt64LE(BigInt(Math.floor(timeMs / 1000)), at);
-    at = chunk.writeBigInt64LE(BigInt(Math.floor(timeMs % 1000) * 1_000_000), at);
-    at = chunk.writeUInt32LE(message.length, at);
-    message.copy(chunk, at);
-    return chunk;
-  });
+    // The line number and tags are 0. The syslog severity follows.
+    chunks.u32s([length, CHUNK_MAGIC, 0, 0]).u8(rank).u32(name.length).put(name);
+    chunks.u64(Math.floor(timeMs / 1000)).u64(Math.floor(timeMs % 1000) * 1_000_000);
+    chunks.u32(message.length).put(message);
+    chunks.put(new Uint8Array(-length & 3));
+  }
 }
 
 /** Splits a text at character boundaries. libqb cannot print an empty text. */

@@ -16,6 +16,8 @@ import type {
 } from '../../protocol/control.proto.js';
 import type { Overview } from '../../protocol/overview.js';
 import { packageVersion } from '../../platform/version.js';
+import { releaseOf } from '../../services/tuning/index.js';
+import { durableView } from './durable-views.js';
 import { LinkHistory } from './link-history.js';
 import { healthView, linkViews, type KnetPaths } from './link-views.js';
 import { pluginViews } from './plugin-views.js';
@@ -107,9 +109,10 @@ export class NodeOverview {
       rejected: this.dependencies.rejected(),
       clients: this.clients(cpg, names),
       groups: groupsOf(cpg),
-      ...(last === undefined ? {} : { lastChange: changeView(last, count) }),
+      ...(last === undefined ? {} : { lastChange: changeView(last, count, config) }),
       totals: this.totals(),
       plugins: pluginViews(node.host.services),
+      durable: { services: node.host.services.flatMap(durableView) },
       ...(ring.lastTokenAt > 0 ? { tokenAgeMs: Math.max(0, this.dependencies.now() - ring.lastTokenAt) } : {}),
       tokenTimeoutMs: config.totem.tokenMs,
       continuousGather: ring.continuousGather,
@@ -162,7 +165,14 @@ export class NodeOverview {
       member: node.members.includes(one.nodeId),
       ...(departures.has(one.nodeId) && { departure: departures.get(one.nodeId)! }),
       ...votesOf(node, one.nodeId),
+      ...this.versionOf(one.nodeId),
     }));
+  }
+
+  private versionOf(nodeId: number): Pick<NodeView, 'version'> {
+    const { node } = this.dependencies;
+    const version = nodeId === node.nodeId ? this.version : releaseOf(node.host, nodeId);
+    return version === undefined ? {} : { version };
   }
 
   private cpg(): CpgDump {
@@ -218,8 +228,15 @@ export class NodeOverview {
   }
 }
 
-function changeView({ timeMs, joined, left }: RingChange, count: number): ChangeView {
-  return { timeMs, joined: [...joined], left: left.map(({ nodeId }) => nodeId), count, departures: [...left] };
+function changeView(
+  { timeMs, joined, left }: RingChange,
+  count: number,
+  { nodes, entries }: ClusterConfig,
+): ChangeView {
+  const isRemoved = (id: number): boolean =>
+    !nodes.some(({ nodeId }) => nodeId === id) && entries.some(({ path }) => path.startsWith('nodelist.node.'));
+  const departures = left.map((one) => (isRemoved(one.nodeId) ? { ...one, removed: true } : one));
+  return { timeMs, joined: [...joined], left: left.map(({ nodeId }) => nodeId), count, departures };
 }
 
 function groupsOf({ processes }: CpgDump): GroupView[] {

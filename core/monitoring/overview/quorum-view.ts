@@ -26,7 +26,7 @@ export function quorumView(node: ChoraleNode, { provider }: QuorumConfig): Quoru
     flags: flagsOf(votequorum),
     waitingForAll: (us.flags & NodeFlag.WAIT_FOR_ALL_STATUS) !== 0,
     ...((us.flags & NodeFlag.QDEVICE_REGISTERED) === 0
-      ? {}
+      ? votequorum.options.device.canOperate && { qdeviceMissing: true }
       : {
           qdevice: {
             name: votequorum.qdevice.name,

@@ -32,10 +32,9 @@ type Node = Pick<ChoraleNode, 'onConfiguration' | 'onSynchronized' | 'failover'>
 export class RingHistory {
   /** Includes changes that are no longer kept. */
   count = 0;
-  private readonly all: RingChange[] = [];
-  private readonly counts = BUCKETS.map(() => 0);
-  private timed = 0;
-  private seconds = 0;
+  /** Oldest first. */
+  readonly changes: RingChange[] = [];
+  durations: ChangeDurations = { classes: BUCKETS.map((seconds) => ({ seconds, count: 0 })), count: 0, seconds: 0 };
 
   constructor(
     private readonly node: Node,
@@ -49,20 +48,7 @@ export class RingHistory {
   }
 
   get last(): RingChange | undefined {
-    return this.all.at(-1);
-  }
-
-  /** Oldest first. */
-  get changes(): readonly RingChange[] {
-    return this.all;
-  }
-
-  get durations(): ChangeDurations {
-    return {
-      classes: BUCKETS.map((seconds, at) => ({ seconds, count: this.counts[at]! })),
-      count: this.timed,
-      seconds: this.seconds,
-    };
+    return this.changes.at(-1);
   }
 
   private changed(ringId: string, members: readonly number[]): void {
@@ -72,7 +58,7 @@ export class RingHistory {
       .filter((id) => !members.includes(id))
       .map((nodeId) => departures.find((one) => one.nodeId === nodeId) ?? { nodeId, why: 'it was lost' });
     this.count++;
-    this.all.push({
+    this.changes.push({
       timeMs: this.machine.epochMs(),
       ringId,
       members: [...members],
@@ -80,7 +66,7 @@ export class RingHistory {
       left,
       cause: this.count === 1 ? '' : begin,
     });
-    if (this.all.length > MAX_CHANGES) this.all.shift();
+    if (this.changes.length > MAX_CHANGES) this.changes.shift();
   }
 
   private served(): void {
@@ -88,11 +74,9 @@ export class RingHistory {
     const { changeTookMs: tookMs } = this.node.failover;
     // Services that are loaded later are synchronized on the same ring.
     if (last === undefined || last.tookMs !== undefined || this.count === 1 || tookMs === undefined) return;
-    this.all[this.all.length - 1] = { ...last, tookMs };
-    this.timed++;
-    this.seconds += tookMs / 1000;
-    BUCKETS.forEach((bound, at) => {
-      if (tookMs <= bound * 1000) this.counts[at]!++;
-    });
+    this.changes[this.changes.length - 1] = { ...last, tookMs };
+    const { classes, count, seconds } = this.durations;
+    const counted = classes.map((one) => (tookMs <= one.seconds * 1000 ? { ...one, count: one.count + 1 } : one));
+    this.durations = { classes: counted, count: count + 1, seconds: seconds + tookMs / 1000 };
   }
 }

@@ -1,7 +1,7 @@
 import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import { mark, markedSocket } from './marked-sockets.js';
-import { canonicalAddress, withScope } from './options.js';
+import { connectOn, mark } from './marked-sockets.js';
+import { canonicalAddress } from './options.js';
 import type { FailureDetectorLink } from './options.js';
 
 /** The banner that a daemon sends on an accepted connection. 4eb924b sends the old one, and never a goodbye. */
@@ -11,6 +11,8 @@ export const BANNER = 'chorale 2\n';
 export const REPORT_REQUEST = 'report\n';
 /** Sent by an empty node, with the name of a durable service and a newline. Releases up to 9951e65b do not answer. */
 export const STATE_REQUEST = 'state ';
+/** Sent by the coordinator of a key rotation, before a TLS handshake. Releases up to 9951e65b do not answer. */
+export const KEY_REQUEST = 'key\n';
 const MAX_REQUEST = 512;
 /** Sent before a running daemon closes a connection, so that its peer does not mistake the close for a process exit. */
 const GOODBYE = 'bye\n';
@@ -28,6 +30,8 @@ const MAX_ACCEPTED = 8;
 export interface Answers {
   report?: () => Promise<string>;
   state?: (service: string) => Promise<'state' | 'empty'>;
+  /** Takes the connection over. */
+  key?: (socket: Socket) => Promise<void>;
 }
 
 /** This node's connection to another one. */
@@ -133,7 +137,10 @@ export class LivenessConnections {
     socket.setKeepAlive(true, KEEP_ALIVE_MS);
     socket.on('close', () => sockets.delete(socket));
     socket.once('data', (bytes: Buffer) => {
-      this.answer(bytes.toString('utf8', 0, MAX_REQUEST))?.then(
+      const request = bytes.toString('utf8', 0, MAX_REQUEST);
+      if (request === KEY_REQUEST && this.answers.key !== undefined && sockets.delete(socket))
+        this.answers.key(socket).catch(() => socket.destroy());
+      this.answer(request)?.then(
         (line) => socket.end(`${line}\n`),
         () => socket.destroy(),
       );
@@ -158,14 +165,9 @@ export class LivenessConnections {
 
   /** `onRefusal` is called if this connection is refused or reset before the peer's banner. */
   private connect(nodeId: number, connection: Connection, onRefusal?: () => void): void {
-    const { localAddress, port } = this.link;
     connection.retry = undefined;
     connection.received = '';
-    const socket = markedSocket(this.link).connect({
-      host: withScope(connection.address, localAddress),
-      port,
-      localAddress,
-    });
+    const socket = connectOn(this.link, connection.address);
     connection.socket = socket;
     socket.unref();
     socket.setKeepAlive(true, KEEP_ALIVE_MS);

@@ -1,20 +1,22 @@
 import { isIPv6, Socket } from 'node:net';
 import type { Server, SocketConstructorOpts } from 'node:net';
+import { attempt } from '../../base/errors.js';
 import { loadNative } from '../../platform/native.js';
+import { withScope } from './options.js';
 import type { FailureDetectorLink } from './options.js';
 
-/** A socket that is not connected yet, and whose packets have the link's DSCP from the SYN on. */
-export function markedSocket({ localAddress, dscp }: FailureDetectorLink): Socket {
+/** Connects to a peer's port on a link. The packets have the link's DSCP from the SYN on. */
+export function connectOn(link: FailureDetectorLink, address: string): Socket {
+  const { localAddress, port } = link;
+  return markedSocket(link).connect({ host: withScope(address, localAddress), port, localAddress });
+}
+
+function markedSocket({ localAddress, dscp }: FailureDetectorLink): Socket {
   if (!dscp) return new Socket();
-  const native = loadNative();
-  let fd: number;
-  try {
-    fd = native.openTcpSocket(isIPv6(localAddress));
-  } catch {
-    // Without a free descriptor the connection fails with an event, and is retried.
-    return new Socket();
-  }
-  native.setTypeOfService(fd, dscp << 2);
+  const fd = attempt(() => loadNative().openTcpSocket(isIPv6(localAddress)));
+  // Without a free descriptor the connection fails with an event, and is retried.
+  if (fd === undefined) return new Socket();
+  loadNative().setTypeOfService(fd, dscp << 2);
   // Node.js would start to read from a given descriptor at once, which fails before the connection exists.
   return new Socket({ fd, manualStart: true } as SocketConstructorOpts);
 }

@@ -1,7 +1,6 @@
 import type { PeerState } from '../../base/peer-states.js';
 import { BANNER, OLD_BANNER, STATE_REQUEST } from './liveness-connections.js';
-import { markedSocket } from './marked-sockets.js';
-import { withScope } from './options.js';
+import { connectOn } from './marked-sockets.js';
 import type { FailureDetectorLink, FailureDetectorOptions } from './options.js';
 
 /** Leaves time for one retransmitted SYN. */
@@ -26,8 +25,7 @@ export async function queryState(
 }
 
 function queryLink(link: FailureDetectorLink, address: string, service: string): Promise<PeerState | 'failed'> {
-  const { localAddress, port } = link;
-  const socket = markedSocket(link).connect({ host: withScope(address, localAddress), port, localAddress });
+  const socket = connectOn(link, address);
   let result: PeerState | 'failed' = 'down';
   let received = '';
   // After a pause of this process, timers expire before the socket's events are read.

@@ -32,35 +32,26 @@ export async function connectBus(environment = process.env): Promise<Socket> {
   throw new Error(`the system bus ${address} cannot be used: ${messageOf(problem)}`, { cause: problem });
 }
 
-function authenticate(path: string): Promise<Socket> {
-  return new Promise((resolve, reject) => {
-    const socket = connect({ path });
-    const fail = (error: Error): void => {
-      socket.destroy();
-      reject(error);
-    };
-    const timer = setTimeout(
-      () => fail(new Error(`it has not answered for ${AUTH_TIMEOUT_MS / 1000} s`)),
-      AUTH_TIMEOUT_MS,
-    );
-    const closed = (): void => fail(new Error('it closed the connection'));
+async function authenticate(path: string): Promise<Socket> {
+  const socket = connect({ path });
+  const late = new Error(`it has not answered for ${AUTH_TIMEOUT_MS / 1000} s`);
+  const timer = setTimeout(() => socket.destroy(late), AUTH_TIMEOUT_MS);
+  // A zero byte comes first; the kernel passes the sender's credentials with it.
+  socket.write(`\0AUTH EXTERNAL ${Buffer.from(`${process.getuid!()}`).toString('hex')}\r\n`);
+  try {
     let answer = '';
-    const read = (chunk: Buffer): void => {
-      answer += chunk.toString('latin1');
-      if (!answer.includes('\r\n')) return;
-      clearTimeout(timer);
-      if (!answer.startsWith('OK')) {
-        fail(new Error(`it rejects this user: ${answer.trim().slice(0, 100)}`));
-        return;
-      }
-      socket.off('data', read).off('error', fail).off('close', closed);
-      socket.write('BEGIN\r\n');
-      socket.write(hello());
-      resolve(socket);
-    };
-    socket.on('error', fail).on('close', closed).on('data', read);
-    // A zero byte comes first; the kernel passes the sender's credentials with it.
-    const uid = Buffer.from(`${process.getuid!()}`).toString('hex');
-    socket.write(`\0AUTH EXTERNAL ${uid}\r\n`);
-  });
+    for await (const chunk of socket.iterator({ destroyOnReturn: false })) {
+      answer += (chunk as Buffer).toString('latin1');
+      if (!answer.includes('\r\n')) continue;
+      if (!answer.startsWith('OK')) throw new Error(`it rejects this user: ${answer.trim().slice(0, 100)}`);
+      socket.on('error', () => undefined).write(Buffer.concat([Buffer.from('BEGIN\r\n'), hello()]));
+      return socket;
+    }
+    throw new Error('it closed the connection');
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  } finally {
+    clearTimeout(timer);
+  }
 }

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
 import type { ClusterEvent, Warn, Target } from '../events.js';
 import { connectBus } from './bus.js';
@@ -39,7 +40,7 @@ export class DbusTarget implements Target {
   private closed = false;
 
   constructor(private readonly complain: Warn) {
-    this.connect();
+    void this.keepConnected();
   }
 
   notify(event: ClusterEvent): void {
@@ -54,10 +55,8 @@ export class DbusTarget implements Target {
     this.closed = true;
     const { bus } = this;
     if (bus === undefined) return;
-    await Promise.race([
-      new Promise<void>((resolve) => bus.end(() => resolve())),
-      new Promise((resolve) => setTimeout(resolve, CLOSE_TIMEOUT_MS).unref()),
-    ]);
+    const ended = new Promise<void>((resolve) => bus.end(resolve));
+    await Promise.race([ended, sleep(CLOSE_TIMEOUT_MS, undefined, { ref: false })]);
     bus.destroy();
   }
 
@@ -70,30 +69,19 @@ export class DbusTarget implements Target {
     }
   }
 
-  private connect(): void {
-    connectBus().then(
-      (bus) => this.connected(bus),
-      (error: unknown) => {
+  private async keepConnected(): Promise<void> {
+    while (!this.closed) {
+      try {
+        // Incoming messages are ignored, but must be read.
+        const bus = (this.bus = (await connectBus()).resume());
+        bus.on('drain', () => this.send());
+        this.send();
+        if (!bus.closed) await new Promise((resolve) => bus.on('close', resolve));
+      } catch (error) {
         this.complain(messageOf(error));
-        this.again();
-      },
-    );
-  }
-
-  private connected(bus: Socket): void {
-    this.bus = bus;
-    // Incoming messages are ignored, but must be read.
-    bus.resume();
-    bus.on('drain', () => this.send());
-    bus.on('error', () => undefined);
-    bus.on('close', () => {
+      }
       this.bus = undefined;
-      this.again();
-    });
-    this.send();
-  }
-
-  private again(): void {
-    if (!this.closed) setTimeout(() => this.connect(), RETRY_MS).unref();
+      await sleep(RETRY_MS, undefined, { ref: false });
+    }
   }
 }

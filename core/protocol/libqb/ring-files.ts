@@ -8,7 +8,6 @@ import {
   HEADER_FILE_BYTES,
   HEADER_PATH_AT,
   HeaderWord,
-  PATH_BYTES,
   SEMAPHORE_AT,
   ringBytes,
 } from './layout.js';
@@ -32,7 +31,8 @@ export interface RingCreation {
 
 /** One ring's two files, mapped: `<base>-header` and `<base>-data`. */
 export class RingFiles implements RingMemory {
-  backed: number;
+  readonly header: ArrayBuffer;
+  readonly data: ArrayBuffer;
   private readonly words: Int32Array;
 
   private constructor(
@@ -40,10 +40,11 @@ export class RingFiles implements RingMemory {
     private readonly headerMemory: NativeSharedMemory,
     private readonly dataMemory: NativeSharedMemory,
     private readonly paths: readonly string[],
-    backed = dataMemory.buffer.byteLength,
+    public backed = dataMemory.buffer.byteLength,
   ) {
     this.words = new Int32Array(headerMemory.buffer);
-    this.backed = backed;
+    this.header = headerMemory.buffer;
+    this.data = dataMemory.buffer;
   }
 
   /** The server's side: creates both files, owned by the client. On failure it removes them and throws the system's Error. */
@@ -82,14 +83,6 @@ export class RingFiles implements RingMemory {
       header.close();
       throw error;
     }
-  }
-
-  get header(): ArrayBuffer {
-    return this.headerMemory.buffer;
-  }
-
-  get data(): ArrayBuffer {
-    return this.dataMemory.buffer;
   }
 
   /** Frees the memory that is not needed yet: libqb allocates the whole ring when the client opens it. */
@@ -141,32 +134,42 @@ export class RingFiles implements RingMemory {
   }
 
   private initialize(headerPath: string, dataPath: string): void {
-    const bytes = new Uint8Array(this.headerMemory.buffer);
-    for (const [at, path] of [
-      [HEADER_PATH_AT, headerPath],
-      [DATA_PATH_AT, dataPath],
-    ] as const) {
-      const text = Buffer.from(path);
-      if (text.length >= PATH_BYTES) throw new Error(`the path ${path} is too long for a ring's header`);
-      bytes.set(text, at);
-    }
+    // The system has accepted these paths, so they are shorter than PATH_BYTES.
+    Buffer.from(this.header).write(headerPath, HEADER_PATH_AT);
+    Buffer.from(this.header).write(dataPath, DATA_PATH_AT);
     this.headerMemory.initSemaphore(SEMAPHORE_AT);
     this.words[HeaderWord.SIZE] = this.data.byteLength / 4;
     Atomics.store(this.words, HeaderWord.REFERENCES, 1);
   }
 }
 
-/** Maps the three rings of a connection. If one fails, it closes the others and throws. */
-export function mapRings(
-  map: (kind: 'request' | 'response' | 'event') => RingFiles,
-): [RingFiles, RingFiles, RingFiles] {
-  const rings: RingFiles[] = [];
-  try {
-    for (const kind of ['request', 'response', 'event'] as const) rings.push(map(kind));
-    return rings as [RingFiles, RingFiles, RingFiles];
-  } catch (error) {
-    for (const files of rings) files.close();
-    throw error;
+/** The three rings of a connection. */
+export class ConnectionRings {
+  readonly requests: RingFiles;
+  readonly responses: RingFiles;
+  readonly events: RingFiles;
+
+  /** If one ring fails, this closes the others and throws. */
+  constructor(map: (kind: 'request' | 'response' | 'event') => RingFiles) {
+    try {
+      this.requests = map('request');
+      this.responses = map('response');
+      this.events = map('event');
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+  }
+
+  /** The reason why the peer's memory is unusable, if it is. `isBroken` is that of this side's writers. */
+  fault(isBroken: boolean): string | undefined {
+    if (isBroken) return 'its read pointer is outside the ring';
+    const cut = this.requests.faulted || this.responses.faulted || this.events.faulted;
+    return cut ? 'it truncated a shared memory file' : undefined;
+  }
+
+  close(): void {
+    for (const files of [this.responses, this.events, this.requests]) files?.close();
   }
 }
 

@@ -1,3 +1,4 @@
+import { aligned } from '../list.js';
 import { CHUNK_HEADER_WORDS, CHUNK_ROOM_BYTES, HeaderWord, Magic } from './layout.js';
 
 /** The memory of one ring: both files, mapped. */
@@ -14,8 +15,6 @@ export interface RingMemory {
 
 /** Up to this length a part is copied byte by byte: that is cheaper than a call of TypedArray.set. */
 const SHORT_PART_BYTES = 24;
-/** Data appended to a message begins at a multiple of this, counted from the message's start. */
-export const JOIN_ALIGNMENT = 8;
 /** The offset of a message's length field, in words. */
 const MESSAGE_SIZE_WORD = 2;
 
@@ -37,11 +36,6 @@ abstract class Ring {
     this.words = new Int32Array(memory.data);
     this.header = new Int32Array(memory.header, 0, Math.floor(memory.header.byteLength / 4));
     this.size = this.words.length;
-  }
-
-  /** Both sides are attached: the reference count is 2. */
-  get attached(): boolean {
-    return Atomics.load(this.header, HeaderWord.REFERENCES) === 2;
   }
 
   /** The byte at which this side's next chunk begins. */
@@ -128,7 +122,7 @@ export class RingWriter extends Ring {
   join(parts: readonly Uint8Array[], limit: number): boolean {
     if (parts[0] !== this.lastHead) return false;
     const { last, lastLength, words } = this;
-    const start = (lastLength + JOIN_ALIGNMENT - 1) & -JOIN_ALIGNMENT;
+    const start = aligned(lastLength);
     let length = start;
     for (let i = 1; i < parts.length; i++) length += parts[i]!.length;
     if (length > limit) return false;
@@ -189,32 +183,14 @@ export class RingWriter extends Ring {
   }
 }
 
-/** A contiguous copy of a message that wraps around the end of its ring. */
-interface Joined {
-  readonly bytes: Uint8Array;
-  readonly data: DataView;
-}
-
-const empty = newJoined(0);
-/** An idle buffer for such messages. Rings are long, so one is enough. */
-let spare = empty;
-
-function newJoined(limit: number): Joined {
-  const bytes = new Uint8Array(limit);
-  return { bytes, data: new DataView(bytes.buffer) };
-}
-
-function takeJoined(limit: number): Joined {
-  const one = spare;
-  spare = empty;
-  return one.bytes.length >= limit ? one : newJoined(limit);
-}
+/** An idle buffer for the contiguous copy of a message that wraps around the end of its ring. Rings are long, so one is enough. */
+let spare: Uint8Array | undefined;
 
 /** The reading side of a ring. It keeps its own read pointer, and reads only a chunk's two header words from shared memory. */
 export class RingReader extends Ring {
   /** The message selected by `peek`: its memory, a view of all that memory, its offset and its length. */
-  bytes: Uint8Array = empty.bytes;
-  data: DataView = empty.data;
+  bytes: Uint8Array;
+  data: DataView;
   offset = 0;
   length = 0;
   private readonly whole: DataView;
@@ -293,16 +269,17 @@ export class RingReader extends Ring {
 
   private join(limit: number): void {
     const { ring, offset, length } = this;
-    const { bytes, data } = takeJoined(limit);
+    const bytes = spare !== undefined && spare.length >= limit ? spare : new Uint8Array(limit);
+    spare = undefined;
     bytes.set(ring.subarray(offset));
     bytes.set(ring.subarray(0, offset + length - ring.length), ring.length - offset);
     this.bytes = bytes;
-    this.data = data;
+    this.data = new DataView(bytes.buffer);
     this.offset = 0;
   }
 
   private part(): void {
-    spare = { bytes: this.bytes, data: this.data };
+    spare = this.bytes;
     this.bytes = this.ring;
     this.data = this.whole;
   }

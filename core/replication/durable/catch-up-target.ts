@@ -1,5 +1,5 @@
-import { concat } from '../../base/bytes.js';
 import { invariant } from '../../base/invariant.js';
+import { wholeRecords } from '../snapshot-chunks.js';
 import type { DurableLog, Position } from '../storage/durable-log.js';
 import { logHas } from './catch-up-source.js';
 import type { Plan } from './election.js';
@@ -52,13 +52,10 @@ export class CatchUpTarget<S> {
   receive(part: Part, source: number): boolean {
     const { snapshot, records, last } = part;
     const incoming = snapshot && this.incoming(source, snapshot);
-    const pieces = incoming?.pieces ?? this.pieces;
     for (const { length } of records) this.bytes += length;
-    for (const record of wholeRecords(part, pieces)) {
-      if (incoming === undefined) this.takeEntry(this.context.log, record);
-      else incoming.staged.load(record);
-    }
+    incoming?.staged.loadPart(part);
     if (incoming !== undefined) incoming.parts++;
+    else for (const record of wholeRecords(part, this.pieces)) this.takeEntry(this.context.log, record);
     if (!last) return this.report(false);
     // An answer without a snapshot may be the refusal to resume one.
     const isRefused = incoming === undefined && this.context.transfers.incoming !== undefined;
@@ -77,7 +74,7 @@ export class CatchUpTarget<S> {
 
   private incoming(source: number, position: Position): IncomingSnapshot<S> {
     const { transfers, service } = this.context;
-    return (transfers.incoming ??= { source, position, staged: new StagedSnapshot(service), pieces: [], parts: 0 });
+    return (transfers.incoming ??= { source, position, staged: new StagedSnapshot(service), parts: 0 });
   }
 
   /** Asks for the rest of a snapshot that began in an earlier epoch, if its sender is a member and this node can apply what follows it. */
@@ -150,16 +147,4 @@ export class CatchUpTarget<S> {
     );
     return isDone;
   }
-}
-
-/** The records that end in this part. `pieces` has the beginning of the first, and keeps that of the next. */
-export function* wholeRecords({ records, cut }: Part, pieces: Uint8Array[]): Generator<Uint8Array, void> {
-  for (const [at, piece] of records.entries()) {
-    pieces.push(piece);
-    if (!cut || at < records.length - 1) yield joined(pieces.splice(0));
-  }
-}
-
-function joined(pieces: readonly Uint8Array[]): Uint8Array {
-  return pieces.length === 1 ? pieces[0]! : concat(pieces);
 }

@@ -1,4 +1,3 @@
-import type { Clock } from '../../base/clock.js';
 import { nodeList } from './availability.js';
 import type { DigestReader } from './digest.js';
 import type { LocalCopy } from './local-copy.js';
@@ -12,8 +11,6 @@ const COST_PER_MS = 2500;
 const STEP_PAUSE_MS = 10;
 
 export interface ComparisonsOptions<S> {
-  readonly nodeId: number;
-  readonly clock: Clock;
   readonly copy: LocalCopy<S>;
   readonly reader: DigestReader<S>;
   readonly members: readonly Member[];
@@ -34,13 +31,13 @@ export class Comparisons<S> {
 
   constructor(private readonly options: ComparisonsOptions<S>) {
     this.codes = new Map(options.members.flatMap(({ node, code }) => (code ? [[node, codeName(code)] as const] : [])));
-    this.dueAt = options.clock.now() + MIN_INTERVAL_MS;
+    this.dueAt = options.copy.context.clock.now() + MIN_INTERVAL_MS;
   }
 
   /** Call it periodically while this node serves. */
   requestIfDue(): void {
-    const { clock, copy } = this.options;
-    if (!copy.machine.isUsed || copy.machine.applied === this.own?.index || clock.now() < this.dueAt) return;
+    const { machine, context } = this.options.copy;
+    if (!machine.isUsed || machine.applied === this.own?.index || context.clock.now() < this.dueAt) return;
     this.dueAt = Infinity;
     this.options.send({ number: this.number + 1, request: true });
   }
@@ -71,7 +68,8 @@ export class Comparisons<S> {
 
   private judge(digests: ReadonlyMap<number, number | undefined>): void {
     const { options, codes, own } = this;
-    const { nodeId, clock, members, copy } = options;
+    const { members, copy } = options;
+    const { nodeId, clock } = copy.context;
     this.digests = undefined;
     this.dueAt = clock.now() + Math.max(MIN_INTERVAL_MS, (own?.cost ?? 0) / COST_PER_MS);
     if (own === undefined) return;

@@ -1,12 +1,10 @@
-import type { Clock, Timer } from '../../base/clock.js';
+import type { Timer } from '../../base/clock.js';
 import { messageOf } from '../../base/errors.js';
 import { rethrowViolation } from '../../base/invariant.js';
-import type { Logger } from '../../base/logger.js';
 import { encoded } from '../snapshot-blocks.js';
+import type { LocalCopy } from './local-copy.js';
 import type { Checkpoint } from './messages.proto.js';
 import { codeName } from './operations.js';
-import type { DurableService } from './service.js';
-import type { StateMachine } from './state-machine.js';
 
 /** The work of one step, about a millisecond, in bytes of records, each of which also has a fixed cost. */
 const STEP_COST = 256 * 1024;
@@ -39,13 +37,8 @@ export class DigestReader<S> {
   private hasFailed = false;
   private readonly timer: Timer;
 
-  constructor(
-    private readonly service: DurableService<S>,
-    private readonly machine: StateMachine<S>,
-    clock: Clock,
-    private readonly logger: Logger,
-  ) {
-    this.timer = clock.timer(() => this.step());
+  constructor(private readonly copy: LocalCopy<S>) {
+    this.timer = copy.context.clock.timer(() => this.step());
   }
 
   /** Reads the present state. The result is undefined if the engine's snapshot throws. */
@@ -70,8 +63,9 @@ export class DigestReader<S> {
       checkpoint = next.value;
     } catch (thrown) {
       rethrowViolation(thrown);
-      const text = `The state of service ${this.service.name} is not checked, because its snapshot fails: ${messageOf(thrown)}`;
-      if (!this.hasFailed) this.logger.log('error', `${text}. Correct the plugin before its log is compacted`);
+      const text = `The state of service ${this.copy.service.name} is not checked, because its snapshot fails: ${messageOf(thrown)}`;
+      if (!this.hasFailed)
+        this.copy.context.log.log('error', `${text}. Correct the plugin before its log is compacted`);
       this.hasFailed = true;
     }
     this.cancel();
@@ -79,8 +73,8 @@ export class DigestReader<S> {
   }
 
   private *steps(): Generator<void, Checkpoint> {
-    const { position, revision, replies } = this.machine;
-    const { records, stable } = this.service.snapshot(true);
+    const { position, revision, replies } = this.copy.machine;
+    const { records, stable } = this.copy.service.snapshot(true);
     let [digest, cost, pauseAt] = [0, 0, STEP_COST];
     let last: Uint8Array = NO_SAMPLE;
     for (last of encoded(records)) {
@@ -88,10 +82,10 @@ export class DigestReader<S> {
       cost += RECORD_COST + last.length;
       if (cost < pauseAt) continue;
       pauseAt = cost + STEP_COST;
-      if (!stable) this.release ??= this.machine.hold();
+      if (!stable) this.release ??= this.copy.machine.hold();
       yield;
     }
     const sample = last.length > MAX_SAMPLE_BYTES ? NO_SAMPLE : new Uint8Array(last);
-    return { ...position, revision, digest, replies, cost, sample, code: codeName(this.service.operations.own) };
+    return { ...position, revision, digest, replies, cost, sample, code: codeName(this.copy.service.operations.own) };
   }
 }

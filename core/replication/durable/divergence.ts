@@ -3,7 +3,6 @@ import type { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { nodeList, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
-import { wholeRecords } from './catch-up-target.js';
 import { Comparisons } from './comparisons.js';
 import { DigestReader } from './digest.js';
 import type { Plan } from './election.js';
@@ -26,7 +25,6 @@ export interface DivergenceListener {
 interface Transfer<S> {
   readonly source: number;
   readonly staged: StagedSnapshot<S>;
-  readonly pieces: Uint8Array[];
   readonly release: () => void;
 }
 
@@ -51,7 +49,7 @@ export class Divergence<S> {
     private readonly outbox: Outbox,
     private readonly listener: DivergenceListener,
   ) {
-    this.reader = new DigestReader(service, copy.machine, context.clock, context.log);
+    this.reader = new DigestReader(copy);
   }
 
   /** Why this node refuses its clients. */
@@ -75,10 +73,9 @@ export class Divergence<S> {
 
   beginEpoch(plan: Plan): void {
     const { copy, reader, outbox } = this;
-    const { nodeId, clock } = this.context;
     this.plan = plan;
     this.comparisons = new Comparisons({
-      ...{ nodeId, clock, copy, reader, members: plan.start.members },
+      ...{ copy, reader, members: plan.start.members },
       send: (comparison) => outbox.send(Fn.BARRIER, pair(plan.epoch, COMPARISON, Comparison.encode(comparison))),
       compared: (difference, outvotedBy) => this.compared(difference, outvotedBy),
     });
@@ -126,10 +123,10 @@ export class Divergence<S> {
 
   onPart(message: Uint8Array, sender: number): void {
     if (this.transfer?.source !== sender || doubleAt(message, EPOCH_BYTES) !== this.context.nodeId) return;
-    const { staged, pieces } = this.transfer;
+    const { staged } = this.transfer;
     const { machine } = this.copy;
     const part = Part.decode(message.subarray(PAIR_BYTES));
-    for (const record of wholeRecords(part, pieces)) staged.load(record);
+    staged.loadPart(part);
     if (!part.last) return;
     if (staged.header!.stopped !== undefined) return this.giveUp(`node ${sender} has diverged too`);
     // No entry is applied twice. This node applies none meanwhile, so the source overtakes it.
@@ -180,7 +177,7 @@ export class Divergence<S> {
     if (source === undefined || !nodes.includes(source))
       return this.giveUp(`choose the state of ${nodes.length > 1 ? 'one of ' : ''}${nodeList(nodes)} with --from`);
     const release = this.transfer?.release ?? this.copy.machine.hold();
-    this.transfer = { source, staged: new StagedSnapshot(this.service), pieces: [], release };
+    this.transfer = { source, staged: new StagedSnapshot(this.service), release };
     const fetch = { epoch, source, last: NOWHERE, committed: NOWHERE, through: 0, needsSnapshot: true, resumeAfter: 0 };
     this.outbox.send(Fn.FETCH, Fetch.encode(fetch));
   }

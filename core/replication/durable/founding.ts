@@ -1,21 +1,11 @@
 import type { PeerState, PeerStates } from '../../base/peer-states.js';
 import { nodeList, recovering, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
+import type { LocalCopy } from './local-copy.js';
 import type { Report } from './messages.proto.js';
+import type { Rounds } from './rounds.js';
 
 type Objection = Pick<Report, 'awaited' | 'asking'>;
-type Stored = Pick<Report, 'loading' | 'damaged' | 'history'>;
-
-export interface FoundingOptions {
-  readonly nodeId: number;
-  /** Undefined: this node cannot ask, and takes absent nodes to be down. */
-  readonly peers: PeerStates | undefined;
-  listed(): Iterable<number>;
-  ringMembers(): readonly number[];
-  stored(): Stored;
-  /** This node's report no longer holds. */
-  outdated(): void;
-}
 
 /** Keeps an empty node from founding a cluster while a listed node outside its ring may have a state. */
 export class Founding {
@@ -26,11 +16,20 @@ export class Founding {
   private reported = '';
   /** The last round ended without an epoch, and no other has begun. */
   private isWaiting = false;
+  /** Undefined: this node cannot ask, and takes absent nodes to be down. */
+  private readonly peers: PeerStates | undefined;
 
-  constructor(private readonly options: FoundingOptions) {}
+  /** @param outdated this node's report no longer holds */
+  constructor(
+    private readonly copy: Pick<LocalCopy<unknown>, 'context' | 'report' | 'isLoading'>,
+    private readonly rounds: Rounds,
+    private readonly outdated: () => void,
+  ) {
+    this.peers = copy.context.cluster!.peerStates;
+  }
 
   start(): void {
-    this.options.peers?.answerWith(() => hasState(this.options.stored()));
+    this.peers?.answerWith(() => (this.copy.isLoading ? undefined : hasState(this.copy.report())));
   }
 
   /** Asks the absent nodes. Call it periodically. */
@@ -38,7 +37,7 @@ export class Founding {
     for (const node of this.absent()) {
       if (this.asked.has(node)) continue;
       this.asked.add(node);
-      this.options.peers!.ask(node, (state) => this.onAnswer(node, state));
+      this.peers!.ask(node, (state) => this.onAnswer(node, state));
     }
   }
 
@@ -55,7 +54,7 @@ export class Founding {
   }
 
   decided(reports: readonly Report[], hasEpoch: boolean): void {
-    for (const node of this.options.ringMembers()) {
+    for (const node of this.rounds.ringMembers) {
       const report = reports.find(({ member }) => member?.node === node);
       if (report?.history !== undefined) this.known.set(node, 'state');
       else if (report?.loading !== true) this.known.delete(node);
@@ -66,14 +65,14 @@ export class Founding {
 
   private onAnswer(node: number, state: PeerState | 'failed'): void {
     this.asked.delete(node);
-    if (state === 'failed' || this.options.ringMembers().includes(node)) return;
+    if (state === 'failed' || this.rounds.ringMembers.includes(node)) return;
     // A node keeps its state while it restarts with the new nodelist.
     if (state !== 'down' || !this.mayHaveState(node)) this.known.set(node, state);
     this.review();
   }
 
   private review(): void {
-    if (this.isWaiting && this.reported !== JSON.stringify(this.objection())) this.options.outdated();
+    if (this.isWaiting && this.reported !== JSON.stringify(this.objection())) this.outdated();
   }
 
   private objection(): Objection {
@@ -89,17 +88,17 @@ export class Founding {
 
   /** The listed nodes outside the ring, if this node is empty. */
   private absent(): number[] {
-    const { options } = this;
-    if (this.isOver || options.peers === undefined) return [];
-    const stored = options.stored();
+    if (this.isOver || this.peers === undefined || this.copy.isLoading) return [];
+    const stored = this.copy.report();
     this.isOver = stored.history !== undefined;
-    if (hasState(stored) !== false) return [];
-    return [...options.listed()].filter((node) => node !== options.nodeId && !options.ringMembers().includes(node));
+    const { nodeId, cluster } = this.copy.context;
+    const listed = hasState(stored) ? [] : [...cluster!.rules().votes.keys()];
+    return listed.filter((node) => node !== nodeId && !this.rounds.ringMembers.includes(node));
   }
 }
 
-function hasState({ loading, damaged, history }: Stored): boolean | undefined {
-  return loading ? undefined : damaged || history !== undefined;
+function hasState({ damaged, history }: Pick<Report, 'damaged' | 'history'>): boolean {
+  return damaged || history !== undefined;
 }
 
 function objects({ awaited, asking }: Objection): boolean {

@@ -1,10 +1,7 @@
-import type { Clock } from '../../base/clock.js';
 import { invariant } from '../../base/invariant.js';
-import type { Logger } from '../../base/logger.js';
-import type { ServiceDisk } from '../../base/service-disk.js';
+import type { PluginContext } from '../../host/plugin.js';
 import { DurableLog } from '../storage/durable-log.js';
 import type { LogLimits, OpenedLog } from '../storage/durable-log.js';
-import { DigestReader } from './digest.js';
 import { Metadata } from './messages.proto.js';
 import { promisedEpochOf } from './metadata.js';
 import { ReplayCheck } from './replay-check.js';
@@ -16,13 +13,10 @@ import type { Report } from './wire.js';
 
 /** A node that has diverged compacts no log below this size, so that the log can be examined, or replayed by other code. */
 const KEPT_LOG_BYTES = 64 * 1024 * 1024;
+/** A membership change blocks the clients of all nodes for dozens of token rotations, and each would wait for a step of the replay. */
+const REPLAY_PAUSE_MS = 100;
 
-export interface LocalCopyOptions extends StateMachineListener {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly disk: ServiceDisk;
-  readonly limits: Partial<LogLimits>;
+export interface LocalCopyListener extends StateMachineListener {
   /** More of the log is on disk, or the disk's health has changed. */
   diskChanged(): void;
 }
@@ -42,31 +36,35 @@ export class LocalCopy<S> {
   damage: string | undefined;
   /** The log has committed entries that the other members lack. It then counts as a history of its own. */
   hasDiverged = false;
+  isRingForming = true;
   private phase: 'reading' | 'replaying' | 'loaded' = 'reading';
 
   constructor(
-    private readonly service: DurableService<S>,
-    private readonly options: LocalCopyOptions,
+    readonly context: PluginContext,
+    readonly service: DurableService<S>,
+    limits: Partial<LogLimits>,
+    private readonly listener: LocalCopyListener,
   ) {
-    const { disk, clock, logger, limits, nodeId } = options;
+    const { clock, log: logger, nodeId } = context;
     this.log = new DurableLog({
-      disk,
+      disk: context.disk!,
       clock,
       log: logger,
       limits,
       rankOf: promisedEpochOf,
-      onDurable: () => options.diskChanged(),
+      onDurable: () => listener.diskChanged(),
       onHealth: () => {
         if (this.phase !== 'reading') this.machine.saveIfDue();
-        options.diskChanged();
+        listener.diskChanged();
       },
     });
     this.machine = new StateMachine(service, this.log, nodeId, clock, {
-      ownEntry: (number) => options.ownEntry(number),
+      ownEntry: (number) => listener.ownEntry(number),
       progressed: () => this.progressed(),
       mayCompact: () => this.mayCompact(),
+      pauseMs: () => (this.isLoading && this.isRingForming ? REPLAY_PAUSE_MS : 0),
     });
-    this.replay = new ReplayCheck(service, this, new DigestReader(service, this.machine, clock, logger), logger);
+    this.replay = new ReplayCheck(this);
   }
 
   get isLoading(): boolean {
@@ -79,7 +77,7 @@ export class LocalCopy<S> {
   }
 
   stop(reason: string): void {
-    const { nodeId, logger } = this.options;
+    const { nodeId, log: logger } = this.context;
     this.machine.stopped ??= reason;
     logger.log(
       'crit',
@@ -138,15 +136,15 @@ export class LocalCopy<S> {
   }
 
   private opened({ state, problem }: OpenedLog, staged: StagedSnapshot<S>): void {
-    const { log, machine, options } = this;
+    const { log, machine, context } = this;
     this.metadata = Metadata.decode(log.metadata);
     if (this.metadata.restored) this.metadata.backup ||= log.last.epoch + log.last.index;
     if (state === 'damaged') {
       this.damage = problem;
       this.metadata = { ...this.metadata, intact: false, restored: false };
-      options.logger.log(
+      context.log.log(
         'error',
-        `The stored state of service ${this.service.name} on node ${options.nodeId} is damaged: ${problem}. The node fetches the state ` +
+        `The stored state of service ${this.service.name} on node ${context.nodeId} is damaged: ${problem}. The node fetches the state ` +
           'from the others, and does not count towards a majority until then. Check its disk',
       );
     }
@@ -170,6 +168,6 @@ export class LocalCopy<S> {
   private progressed(): void {
     if (this.replay.isPending) return;
     if (this.phase === 'replaying' && this.machine.applied === this.machine.committed) this.phase = 'loaded';
-    this.options.progressed();
+    this.listener.progressed();
   }
 }

@@ -1,13 +1,10 @@
 import { attempt } from '../../base/errors.js';
-import type { Logger } from '../../base/logger.js';
 import { encoded } from '../snapshot-blocks.js';
 import { logHas } from './catch-up-source.js';
-import { hashOf } from './digest.js';
-import type { DigestReader } from './digest.js';
+import { DigestReader, hashOf } from './digest.js';
 import type { LocalCopy } from './local-copy.js';
 import type { Checkpoint } from './messages.proto.js';
 import { codeName } from './operations.js';
-import type { DurableService } from './service.js';
 
 /** A digest up to this cost, of about 30,000 short records, does not noticeably delay a start or a stop. */
 const QUICK_COST = 16 * 1024 * 1024;
@@ -17,13 +14,11 @@ export class ReplayCheck<S> {
   isPending = false;
   /** The replay has given another result, which a new format of records or replies may explain. */
   doubt: string | undefined;
+  private readonly reader: DigestReader<S>;
 
-  constructor(
-    private readonly service: DurableService<S>,
-    private readonly copy: LocalCopy<S>,
-    private readonly reader: DigestReader<S>,
-    private readonly logger: Logger,
-  ) {}
+  constructor(private readonly copy: LocalCopy<S>) {
+    this.reader = new DigestReader(copy);
+  }
 
   /** A checkpoint that the replay has failed stays, so that the previous code can pass it. */
   store(checkpoint: Checkpoint): void {
@@ -45,12 +40,12 @@ export class ReplayCheck<S> {
   begin(done: () => void): void {
     const { machine, metadata, log } = this.copy;
     const stored = metadata.checkpoint;
-    const code = codeName(this.service.operations.own);
+    const code = codeName(this.copy.service.operations.own);
     const unchecked = log.lastIndex - Math.max(stored?.index ?? 0, log.snapshot.index);
     if (unchecked > 0 && stored !== undefined && stored.code !== code)
-      this.logger.log(
+      this.copy.context.log.log(
         'notice',
-        `Service ${this.service.name} has new code, and cannot check its replay of the last ${unchecked} entries`,
+        `Service ${this.copy.service.name} has new code, and cannot check its replay of the last ${unchecked} entries`,
       );
     if (stored === undefined || stored.index <= log.snapshot.index || !logHas(log, stored)) return;
     log.commit(stored.index);
@@ -83,12 +78,12 @@ export class ReplayCheck<S> {
     if (hasSameFormat || hasOtherReplies) this.doubt = text;
     const note =
       this.doubt === undefined ? 'the replies are equal, so it is taken for a new format' : 'see chorale status';
-    this.logger.log('warning', `Service ${this.service.name}: ${text}; ${note}`);
+    this.copy.context.log.log('warning', `Service ${this.copy.service.name}: ${text}; ${note}`);
   }
 
   /** Whether this code writes a record of the earlier code as it has read it. Undefined if the record cannot be loaded alone. */
   private keepsFormat(sample: Uint8Array): boolean | undefined {
-    const { service } = this;
+    const { service } = this.copy;
     if (sample.length === 0) return undefined;
     return attempt(() => {
       const stage = service.stage();

@@ -79,7 +79,7 @@ export class Replica<S> implements Durability {
     private readonly service: DurableService<S>,
     limits: Partial<LogLimits>,
   ) {
-    const { nodeId, clock, ring, disk, cluster, log: logger } = context;
+    const { nodeId, clock, ring, disk, cluster } = context;
     if (disk === undefined || cluster === undefined)
       throw new Error(`service ${service.name} is durable, but this node has no disk: give it the capability "disk"`);
     this.cluster = cluster;
@@ -90,8 +90,7 @@ export class Replica<S> implements Durability {
     this.contact = ring.extensions?.contact ?? assumedContact(clock);
     this.epochLease = new EpochLease(clock, this.contact, cluster, () => this.requests.mayServe);
     this.continuity = new Continuity(nodeId, clock, () => this.contact.timeoutMs);
-    this.copy = new LocalCopy(service, {
-      ...{ nodeId, clock, logger, disk, limits },
+    this.copy = new LocalCopy(context, service, limits, {
       ownEntry: (number) => this.requests.proposals.applied(number),
       progressed: () => this.progressed(),
       diskChanged: () => this.epoch?.acknowledge(),
@@ -103,14 +102,7 @@ export class Replica<S> implements Durability {
       },
       replacing: () => this.requests.proposals.forgetSent(),
     });
-    this.founding = new Founding({
-      nodeId,
-      peers: cluster.peerStates,
-      listed: () => cluster.rules().votes.keys(),
-      ringMembers: () => this.rounds.ringMembers,
-      stored: () => ({ ...this.copy.report(), loading: this.copy.isLoading }),
-      outdated: () => this.reported && this.requestRound(),
-    });
+    this.founding = new Founding(this.copy, this.rounds, () => this.reported && this.requestRound());
     const inEpoch =
       (handle: (epoch: Epoch<S>, body: Uint8Array, sender: number) => void): MessageReceiver =>
       (message, sender) => {
@@ -196,18 +188,9 @@ export class Replica<S> implements Durability {
   }
 
   get status(): DurabilityStatus {
-    const { copy, epoch, requests, service, context } = this;
+    const { copy, epoch, requests, isTwoNode } = this;
     const isUsed = this.isUsed || copy.machine.isUsed;
-    return statusOf({
-      name: service.name,
-      nodeId: context.nodeId,
-      copy,
-      epoch,
-      divergence: this.divergence,
-      isUsed,
-      isTwoNode: this.isTwoNode,
-      availability: requests.availability,
-    });
+    return statusOf(copy, this.divergence, { epoch, isUsed, isTwoNode, availability: requests.availability });
   }
 
   barrier(done: (error?: string) => void): void {
@@ -273,6 +256,7 @@ export class Replica<S> implements Durability {
     const voters = this.copy.machine.start?.voters;
     const has = (node: number): boolean => survivors.includes(node);
     const isCutOff = voters && !trustsQuorum(voters) && !blocksOthers(voters, has) && !needsDevice(voters, has);
+    this.copy.isRingForming = true;
     this.epochLease.keepOnly(survivors);
     if (isCutOff && this.requests.mayServe) this.verdict = NO_QUORUM;
     this.update();
@@ -287,6 +271,7 @@ export class Replica<S> implements Durability {
   }
 
   syncActivate(): void {
+    this.copy.isRingForming = false;
     this.decide();
   }
 
@@ -295,10 +280,8 @@ export class Replica<S> implements Durability {
   }
 
   private standing(): Standing {
-    const { nodeId, quorum } = this.context;
     const hasDiverged = this.divergence.refusal !== undefined;
-    const own = { nodeId, hasDiverged, acceptsLoss: this.accepted !== undefined, isStopping: this.isStopping };
-    return standingOf(this.cluster.rules(), quorum.quorate, this.copy, own);
+    return { ...standingOf(this.copy, this.isStopping), acceptsLoss: this.accepted !== undefined, hasDiverged };
   }
 
   /** A node of release 9951e65b does not resign before it stops, so its exit has to do. */

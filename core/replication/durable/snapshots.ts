@@ -1,5 +1,7 @@
 import type { Deadline } from '../expiries.js';
+import { wholeRecords } from '../snapshot-chunks.js';
 import { SnapshotHeader } from './messages.proto.js';
+import type { Part } from './messages.proto.js';
 import type { DurableService } from './service.js';
 
 /** A snapshot that is being loaded, from the disk or from another member. The engine's state is not affected. */
@@ -7,9 +9,15 @@ export class StagedSnapshot<S> {
   readonly state: S;
   readonly deadlines: Deadline[] = [];
   header: SnapshotHeader | undefined;
+  /** The beginning of a record that continues in the next part. */
+  private readonly pieces: Uint8Array[] = [];
 
   constructor(private readonly service: DurableService<S>) {
     this.state = service.stage();
+  }
+
+  loadPart(part: Part): void {
+    for (const record of wholeRecords(part, this.pieces)) this.load(record);
   }
 
   load(record: Uint8Array): void {
@@ -17,8 +25,4 @@ export class StagedSnapshot<S> {
     else if (this.deadlines.length < this.header.deadlines) this.deadlines.push(this.service.expiries.read(record));
     else this.service.load(this.state, record);
   }
-}
-
-export function* concatenated(...lists: Iterable<Uint8Array>[]): Generator<Uint8Array, void> {
-  for (const list of lists) yield* list;
 }

@@ -1,4 +1,3 @@
-import type { QuorumRules } from '../../host/durability.js';
 import { LOWEST_NODE, TieRule } from './authority.js';
 import type { LocalCopy } from './local-copy.js';
 import type { Report, Voters } from './messages.proto.js';
@@ -11,21 +10,12 @@ export type Standing = Pick<
 > &
   Required<Pick<Report, 'configured'>> & { hasDiverged: boolean };
 
-export function standingOf<S>(
-  rules: QuorumRules,
-  quorate: boolean,
-  copy: LocalCopy<S>,
-  {
-    nodeId,
-    acceptsLoss,
-    isStopping,
-    hasDiverged,
-  }: { nodeId: number; acceptsLoss: boolean; isStopping: boolean; hasDiverged: boolean },
-): Standing {
-  const { votes, ownVotes, expectedVotes, disjoint, tieBreaker = LOWEST_NODE } = rules;
+export function standingOf<S>(copy: LocalCopy<S>, isStopping: boolean): Omit<Standing, 'acceptsLoss' | 'hasDiverged'> {
+  const { nodeId, cluster, quorum } = copy.context;
+  const { votes, ownVotes, expectedVotes, disjoint, tieBreaker = LOWEST_NODE } = cluster!.rules();
   return {
     loading: copy.isLoading,
-    quorate,
+    quorate: quorum.quorate,
     configured: votersOf(votes, votes.size === 0 ? expectedVotes : 0),
     ownVotes,
     disjointQuorums: disjoint,
@@ -33,8 +23,6 @@ export function standingOf<S>(
     tieRank: tieBreaker.rankOf?.(nodeId) ?? 0,
     // A majority goes on without a disk. Only unanimous voters have to be replaced.
     resigns: isStopping || (disjoint && copy.log.health.state !== 'ok'),
-    acceptsLoss,
-    hasDiverged,
   };
 }
 

@@ -1,6 +1,7 @@
 import { u32At } from '../../base/bytes.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import { invariant, rethrowViolation } from '../../base/invariant.js';
+import { concatenated } from '../records.js';
 import { encoded } from '../snapshot-blocks.js';
 import type { DurableLog, Position } from '../storage/durable-log.js';
 import { hashOf } from './digest.js';
@@ -8,7 +9,6 @@ import { SnapshotHeader } from './messages.proto.js';
 import type { History, Member, Voters } from './messages.proto.js';
 import { absentVoters } from './operations.js';
 import type { DurableService } from './service.js';
-import { concatenated } from './snapshots.js';
 import type { StagedSnapshot } from './snapshots.js';
 import { sameVoters } from './voters.js';
 import { ENTRY_HEADER_BYTES, EntryField, EntryKind, checkedStart, includes, startOf } from './wire.js';
@@ -86,7 +86,7 @@ export class StateMachine<S> implements CurrentEntry {
     private readonly log: DurableLog,
     private readonly nodeId: number,
     clock: Clock,
-    private readonly listener: StateMachineListener & { mayCompact(): boolean },
+    private readonly listener: StateMachineListener & { mayCompact(): boolean; pauseMs(): number },
   ) {
     this.timer = clock.timer(() => this.step());
   }
@@ -252,7 +252,7 @@ export class StateMachine<S> implements CurrentEntry {
       this.breakpoint = undefined;
       breakpoint.reached();
     }
-    if (this.applied < this.committed) this.timer.start(0);
+    if (this.applied < this.committed) this.timer.start(this.listener.pauseMs());
     this.listener.progressed();
     this.saveIfDue();
   }

@@ -8,10 +8,6 @@ import { DISKS_FAIL } from './requests.js';
 import { EPOCH_STEP } from './wire.js';
 
 export interface StatusSources<S> {
-  readonly name: string;
-  readonly nodeId: number;
-  readonly copy: LocalCopy<S>;
-  readonly divergence: Divergence<S>;
   readonly epoch: Epoch<S> | undefined;
   readonly availability: Availability;
   /** Some member's state has had a change. */
@@ -24,16 +20,14 @@ export function needsOperator({ state, reason }: Availability, isUsed: boolean):
   return state === 'unavailable' && reason !== 'no-quorum' && isUsed;
 }
 
-export function statusOf<S>({
-  name,
-  nodeId,
-  copy,
-  divergence,
-  epoch,
-  availability,
-  isUsed,
-  isTwoNode,
-}: StatusSources<S>): DurabilityStatus {
+export function statusOf<S>(
+  copy: LocalCopy<S>,
+  divergence: Divergence<S>,
+  sources: StatusSources<S>,
+): DurabilityStatus {
+  const { epoch, availability, isUsed, isTwoNode } = sources;
+  const { name } = copy.service;
+  const { nodeId } = copy.context;
   const { log, machine, damage } = copy;
   const { health, sizes } = log;
   const voters = machine.start?.voters;

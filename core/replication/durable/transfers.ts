@@ -53,8 +53,6 @@ export interface IncomingSnapshot<S> {
   readonly source: number;
   readonly position: Position;
   readonly staged: StagedSnapshot<S>;
-  /** The beginning of a record that continues in the next part. */
-  readonly pieces: Uint8Array[];
   parts: number;
 }
 

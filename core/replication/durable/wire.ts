@@ -1,4 +1,4 @@
-import { setU32 } from '../../base/bytes.js';
+import { concat, setU32 } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import * as proto from './messages.proto.js';
 import type { LogPosition } from './messages.proto.js';
@@ -43,6 +43,7 @@ export type EntryKind = (typeof EntryKind)[keyof typeof EntryKind];
 
 /** An entry begins with four u32: its kind, and the node, the run and the number of its proposal. */
 export const ENTRY_HEADER_BYTES = 16;
+const BLANK_HEADER = new Uint8Array(ENTRY_HEADER_BYTES);
 export const EntryField = { KIND: 0, NODE: 4, RUN: 8, NUMBER: 12 } as const;
 
 /** The low bits of an epoch are random, so that two rings that cannot know of each other still take different ones. */
@@ -84,18 +85,11 @@ export function entryOf(
   number: number,
   parts: readonly Uint8Array[],
 ): Uint8Array {
-  let length = ENTRY_HEADER_BYTES;
-  for (const part of parts) length += part.length;
-  const entry = new Uint8Array(length);
+  const entry = concat([BLANK_HEADER, ...parts]);
   setU32(entry, EntryField.KIND, kind);
   setU32(entry, EntryField.NODE, node);
   setU32(entry, EntryField.RUN, run);
   setU32(entry, EntryField.NUMBER, number);
-  let at = ENTRY_HEADER_BYTES;
-  for (const part of parts) {
-    entry.set(part, at);
-    at += part.length;
-  }
   return entry;
 }
 

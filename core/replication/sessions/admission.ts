@@ -7,6 +7,7 @@ import { NEAR_QUOTA_BYTES } from '../storage/disk-space.js';
 import { failureOf, unknownOperation } from './client-end.js';
 import type { ClientEnd } from './client-end.js';
 import { FOOTPRINT } from './footprint.js';
+import type { LoggedCalls } from './logged-calls.js';
 import type { Result } from './messages.proto.js';
 import type { Parts } from './parts.js';
 import type { Sessions } from './table.js';
@@ -52,7 +53,7 @@ export class Admission<S> {
     private readonly replica: Replica<S>,
     private readonly parts: Parts,
     private readonly sessions: () => Sessions,
-    private readonly supported: (call: Call) => Call,
+    private readonly calls: LoggedCalls,
   ) {
     if (parts.all.some((part) => part[FOOTPRINT] !== undefined)) replica.storage.space.stateBytes = () => parts.size();
   }
@@ -83,7 +84,7 @@ export class Admission<S> {
       const result =
         call.operation === SessionChange.FRAGMENT
           ? this.fragment(call, stream)
-          : this.change(this.supported(call), stream);
+          : this.change(this.calls.supported(call), stream);
       if (result !== call) (admitted ??= [...calls])[at] = result;
     }
     stream.sent = Math.max(stream.sent, stream.next - 1);

@@ -13,6 +13,7 @@ import {
 import { EntryKind, Output } from '../../protocol/sessions.proto.js';
 import type { Call, OutputEntry } from '../../protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';
+import type { ClientEnds } from './client-ends.js';
 import type { Result } from './messages.proto.js';
 import type { Connection, OpenCall, Session } from './part.js';
 
@@ -39,15 +40,11 @@ export function unknownOperation(id: number): ClusterError {
   return new ClusterError('NOT_SUPPORTED', `the node does not know operation ${id}: upgrade the daemon`);
 }
 
-/** The engine as a client's end sees it. */
-export interface EndHost {
-  sessionOf(owner: OwnerId): Session | undefined;
-  /** The end has output, and wants a call of `flush`. */
-  wrote(end: ClientEnd): void;
-}
-
 /** The node's end of a client's connection: its open calls, and its output with flow control. */
 export class ClientEnd implements Connection {
+  readonly pid: number;
+  readonly uid: number;
+  readonly satellite: number;
   /** Reads and queries that may run, but wait for the client to read its output. Queries go first. */
   readonly waiting: Readonly<Record<'query' | 'read', Call[]>> = { query: [], read: [] };
   /** The bytes of its requests that wait in this node. */
@@ -66,19 +63,9 @@ export class ClientEnd implements Connection {
   constructor(
     readonly owner: OwnerId,
     readonly client: Client,
-    private readonly host: EndHost,
-  ) {}
-
-  get pid(): number {
-    return this.client.pid;
-  }
-
-  get uid(): number {
-    return this.client.uid;
-  }
-
-  get satellite(): number {
-    return this.client.satellite ?? 0;
+    private readonly host: ClientEnds,
+  ) {
+    ({ pid: this.pid, uid: this.uid, satellite: this.satellite = 0 } = client);
   }
 
   get backlog(): number {

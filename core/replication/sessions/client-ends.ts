@@ -5,7 +5,6 @@ import { FRAGMENT_BYTES } from '../../protocol/sessions.js';
 import type { Call } from '../../protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';
 import { ClientEnd } from './client-end.js';
-import type { EndHost } from './client-end.js';
 import type { Session } from './part.js';
 import type { Parts } from './parts.js';
 
@@ -15,7 +14,7 @@ const MAX_CLIENT_BYTES = 64 * 1024 * 1024;
 const CALL_BYTES = 128;
 
 /** The connections of this node's clients. */
-export class ClientEnds implements EndHost {
+export class ClientEnds {
   readonly byOwner = new Map<OwnerId, ClientEnd>();
   /** Reads and queries wait, because the state has diverged. */
   isPaused = false;
@@ -35,6 +34,7 @@ export class ClientEnds implements EndHost {
     return end;
   }
 
+  /** The end has output. */
   wrote(end: ClientEnd): void {
     if (this.depth > 0) this.unflushed.add(end);
     else this.flush(end);

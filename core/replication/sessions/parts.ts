@@ -1,9 +1,11 @@
+import { concat } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import { Nothing, viewed } from '../../protocol/operations.js';
 import type { Codec } from '../../protocol/operations.js';
 import { FIRST_PART_ID } from '../../protocol/sessions.js';
 import type { CallKind, SessionOperation } from '../../protocol/sessions.js';
 import type { Call } from '../../protocol/sessions.proto.js';
+import { concatenated, encodeEach } from '../records.js';
 import { LATER } from '../replicated-engine.js';
 import { DONE, failureOf, unknownOperation } from './client-end.js';
 import type { ClientEnd } from './client-end.js';
@@ -145,11 +147,11 @@ export class Parts {
     isForDigest = false,
   ): Iterable<Uint8Array> {
     spareBytes -= sessions.fragmentBytes;
-    return tagged([
-      [Tag.COUNTERS, [Counters.encode(counters)]],
-      [Tag.SESSION, sessions.snapshot(isForDigest)],
-      ...this.all.map((part, at) => [part.id!, part.snapshot?.(parts[at], spareBytes) ?? []] as const),
-    ]);
+    return concatenated(
+      tagged(Tag.COUNTERS, [Counters.encode(counters)]),
+      tagged(Tag.SESSION, sessions.snapshot(isForDigest)),
+      ...this.all.map((part, at) => tagged(part.id!, part.snapshot?.(parts[at], spareBytes) ?? [])),
+    );
   }
 
   load(stage: SessionState, record: Uint8Array): void {
@@ -174,13 +176,7 @@ export function emptyState(parts: readonly unknown[]): SessionState {
   return { counters: { revision: 0, timers: 0 }, sessions: new Sessions(), parts };
 }
 
-function* tagged(sources: readonly (readonly [tag: number, records: Iterable<Uint8Array>])[]): Iterable<Uint8Array> {
-  for (const [tag, records] of sources) {
-    for (const record of records) {
-      const whole = new Uint8Array(1 + record.length);
-      whole[0] = tag;
-      whole.set(record, 1);
-      yield whole;
-    }
-  }
+function tagged(tag: number, records: Iterable<Uint8Array>): Iterable<Uint8Array> {
+  const prefix = Uint8Array.of(tag);
+  return encodeEach(records, (record) => concat([prefix, record]));
 }

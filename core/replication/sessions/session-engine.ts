@@ -92,12 +92,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
     const mode = this[DURABLE]!;
     mode.operations.own.calls = this.parts.logged;
     mode.sessions = { digestRecords: () => this.parts.snapshot(this.state, 0, true) };
-    this.#admission = new Admission(
-      mode.replica,
-      this.parts,
-      () => this.state.sessions,
-      (call) => this.#calls.supported(call),
-    );
+    this.#admission = new Admission(mode.replica, this.parts, () => this.state.sessions, this.#calls);
     this.serveClients();
     this.serveRing();
   }
@@ -221,12 +216,10 @@ export class SessionEngine extends DurableEngine<SessionState> {
       checkAttach(request);
       end.hasAttached = true;
       this.#admission.onAttach(end, request.sent);
-      this.forward(end, Ordered.attach, { ...request, pid: end.pid, satellite: end.satellite }, 0);
+      this.forward(end, Ordered.attach, { ...request, pid: end.pid, satellite: end.satellite });
     });
     // A malformed batch is refused here, so that it never reaches the ring.
-    serve(Requests.changes, (batch, end) => {
-      this.forward(end, Ordered.changes, batch, batch.length, ChangeBatch.view(batch));
-    });
+    serve(Requests.changes, (batch, end) => this.forward(end, Ordered.changes, batch, ChangeBatch.view(batch)));
     serve(Requests.fragment, (bytes, end) => end.addFragment(bytes));
     serve(Requests.broadcast, (last, end) => {
       const whole = end.whole(last);
@@ -270,14 +263,8 @@ export class SessionEngine extends DurableEngine<SessionState> {
     });
   }
 
-  private forward<Q>(
-    end: ClientEnd,
-    operation: Operation<Q, unknown>,
-    request: Q,
-    length: number,
-    batch?: ChangeBatch,
-  ): void {
-    const bytes = REQUEST_BYTES + length;
+  private forward<Q>(end: ClientEnd, operation: Operation<Q, unknown>, request: Q, batch?: ChangeBatch): void {
+    const bytes = REQUEST_BYTES + (batch === undefined ? 0 : (request as Uint8Array).length);
     this.forwarded.push({ end, operation, request, bytes, batch });
     this.ends.charge(end, bytes);
     this.sendForwarded();

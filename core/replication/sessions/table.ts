@@ -5,6 +5,7 @@ import type { Notice } from '../../protocol/operations.js';
 import { ClusterError, MAX_CHANGE_BYTES, Notices, SessionChange, WINDOW_CALLS } from '../../protocol/sessions.js';
 import type { AttachRequest, Call, ChangeBatch } from '../../protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';
+import { encodeEach } from '../records.js';
 import { DONE, failureOf } from './client-end.js';
 import { SessionRecord } from './messages.proto.js';
 import type { Result } from './messages.proto.js';
@@ -20,13 +21,7 @@ export function checkAttach({ session, program }: AttachRequest): void {
   if (session.length + program.length > MAX_TEXT_LENGTH) throw new MalformedMessage('a session with too long a name');
 }
 
-export interface SessionEntry extends SessionRecord, Session {
-  id: string;
-  node: number;
-  satellite: number;
-  pid: number;
-  program: string;
-  attachment: number;
+export interface SessionEntry extends SessionRecord {
   isAttached: boolean;
 }
 
@@ -49,9 +44,7 @@ export class Sessions {
       results: one.results.map((result) => (isForDigest && result.error ? { ...DONE, error: result.error } : result)),
       fragments: one.fragments.slice(),
     }));
-    return (function* () {
-      for (const copy of copies) yield SessionRecord.encode(copy);
-    })();
+    return encodeEach(copies, SessionRecord.encode);
   }
 
   load(record: Uint8Array): void {

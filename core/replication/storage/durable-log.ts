@@ -56,10 +56,11 @@ export interface OpenedLog {
  */
 export class DurableLog {
   readonly space: DiskSpace;
+  /** Only the log changes these three. */
+  snapshot = NO_SNAPSHOT;
+  metadata: Uint8Array = NOTHING;
+  committed = 0;
   private entries = new Entries();
-  private snapshotFile = NO_SNAPSHOT;
-  private ownerMetadata: Uint8Array = NOTHING;
-  private committedIndex = 0;
   private readonly limits: LogLimits;
   private readonly writer: LogWriter;
   private readonly snapshotRetry: Timer;
@@ -83,8 +84,8 @@ export class DurableLog {
       mustWait: () =>
         (this.saving || this.writer.obsolete.isRemoving) &&
         this.logBytes - this.writer.queue.bytes > 1.5 * this.space.compactionBytes,
-      checkpoint: () => ({ last: this.last, snapshot: this.snapshotFile, metadata: this.ownerMetadata }),
-      committed: () => this.committedIndex,
+      checkpoint: () => ({ last: this.last, snapshot: this.snapshot, metadata: this.metadata }),
+      committed: () => this.committed,
       detach: () => this.detach(),
     });
   }
@@ -97,14 +98,14 @@ export class DurableLog {
   open(load: (record: Uint8Array) => void, done: (opened: OpenedLog) => void): void {
     const { disk, clock, rankOf } = this.options;
     const found = new Recovery(rankOf);
-    const reader = new RetryingReader(disk, clock, (error) => this.writer.report(error));
+    const reader = new RetryingReader(disk, clock, (error) => this.writer.disk.report(error));
     runSteps(reader, found.run(load), () => {
       invariant(this.files === 'closed' && this.writer.queue.sequence === 0, 'a log is read before it is changed');
       const { problem } = found;
       this.entries = found.entries;
-      this.snapshotFile = found.snapshot;
-      this.ownerMetadata = found.metadata;
-      this.committedIndex = found.committed;
+      this.snapshot = found.snapshot;
+      this.metadata = found.metadata;
+      this.committed = found.committed;
       this.lastSnapshotFile = found.lastFile;
       this.savedStateBytes = found.snapshot.size;
       this.space.listed(found.listing);
@@ -131,18 +132,6 @@ export class DurableLog {
     return this.entries.lastIndex;
   }
 
-  get snapshot(): Position {
-    return this.snapshotFile;
-  }
-
-  get metadata(): Uint8Array {
-    return this.ownerMetadata;
-  }
-
-  get committed(): number {
-    return this.committedIndex;
-  }
-
   /** The entries up to this index survive a power loss. */
   get durableIndex(): number {
     const { durableIndex } = this.writer;
@@ -151,12 +140,12 @@ export class DurableLog {
   }
 
   get health(): DiskHealth {
-    return this.writer.health;
+    return this.writer.disk.health;
   }
 
   /** The size of the entries in memory, of those that wait for the disk, and of the snapshot. */
   get sizes(): { readonly entries: number; readonly backlog: number; readonly snapshot: number } {
-    return { entries: this.entries.bytes, backlog: this.writer.queue.bytes, snapshot: this.snapshotFile.size };
+    return { entries: this.entries.bytes, backlog: this.writer.queue.bytes, snapshot: this.snapshot.size };
   }
 
   /** For the indices from `base` to `last`. */
@@ -184,7 +173,7 @@ export class DurableLog {
   /** Drops the entries after `index`, which must not be committed. */
   truncate(index: number): void {
     if (index >= this.entries.lastIndex) return;
-    invariant(index >= this.committedIndex, 'a committed entry is never truncated', index, this.committedIndex);
+    invariant(index >= this.committed, 'a committed entry is never truncated', index, this.committed);
     this.entries.truncate(index);
     this.writer.queue.add(Kind.TRUNCATE, this.epochAt(index), index, NOTHING);
     this.writer.truncated(index);
@@ -192,7 +181,7 @@ export class DurableLog {
   }
 
   setMetadata(bytes: Uint8Array): void {
-    this.ownerMetadata = new Uint8Array(bytes);
+    this.metadata = new Uint8Array(bytes);
     this.writer.queue.add(Kind.METADATA, 0, 0, bytes);
     this.writer.added();
   }
@@ -202,14 +191,14 @@ export class DurableLog {
    * cannot keep up, this call drops their entries.
    */
   commit(index: number): void {
-    const before = this.committedIndex;
+    const before = this.committed;
     if (index <= before) return;
     invariant(index <= this.lastIndex, 'only entries of the log are committed', index, this.lastIndex);
-    this.committedIndex = index;
+    this.committed = index;
     this.writer.commitChanged();
     if (this.files === 'current' && this.health.state === 'ok') return;
     // A snapshot in progress is useless without the entries after it.
-    const maxBytes = (this.saving ? 2 : 1) * this.limits.backlogBytes + this.snapshotFile.size;
+    const maxBytes = (this.saving ? 2 : 1) * this.limits.backlogBytes + this.snapshot.size;
     if (this.entries.bytes <= maxBytes) return;
     const drop = this.indexBefore(before, this.limits.retainedBytes);
     // Dropping copies the list of entries, so it waits until it frees half of them.
@@ -231,7 +220,7 @@ export class DurableLog {
     this.cancelSnapshot();
     this.repair();
     this.entries.reset(position);
-    this.committedIndex = position.index;
+    this.committed = position.index;
   }
 
   /** Accepts the readable part of a damaged log. As after `reset`, a snapshot then replaces the files. */
@@ -250,8 +239,8 @@ export class DurableLog {
   get wantsSnapshot(): boolean {
     if (this.files === 'closed' || this.save !== undefined || this.snapshotRetry.running) return false;
     if (this.files === 'stale') return true;
-    const dueBytes = Math.max(this.limits.snapshotAfterBytes, this.snapshotFile.size / 2);
-    if (this.committedIndex <= this.snapshotFile.index) return false;
+    const dueBytes = Math.max(this.limits.snapshotAfterBytes, this.snapshot.size / 2);
+    if (this.committed <= this.snapshot.index) return false;
     const { logBytes, space } = this;
     const stateBytes = space.stateBytes?.() ?? 0;
     // A snapshot that does not fit would fill the disk. It is tried in the end, because the sizes are estimates.
@@ -277,7 +266,7 @@ export class DurableLog {
   }
 
   private get storedBytes(): number {
-    return this.files === 'stale' ? this.staleBytes : this.snapshotFile.size + this.logBytes - this.writer.queue.bytes;
+    return this.files === 'stale' ? this.staleBytes : this.snapshot.size + this.logBytes - this.writer.queue.bytes;
   }
 
   /**
@@ -288,7 +277,7 @@ export class DurableLog {
     invariant(this.files !== 'closed', 'unread or damaged files are replaced only after a reset or repair');
     const position = this.entries.positionAt(index);
     this.cancelSnapshot();
-    if (index > this.committedIndex) this.committedIndex = index;
+    if (index > this.committed) this.committed = index;
     const saving = (this.save = { isCancelled: false });
     const file = ++this.lastSnapshotFile;
     const stateBytes = this.space.stateBytes?.() ?? 0;
@@ -307,7 +296,7 @@ export class DurableLog {
       // The log must go on taking the deletions that make the next snapshot fit.
       const canWait =
         error !== undefined && isLackOfSpace(error) && this.files === 'current' && this.space.quota < Infinity;
-      if (!saving.isCancelled) this.writer.report(canWait ? undefined : error);
+      if (!saving.isCancelled) this.writer.disk.report(canWait ? undefined : error);
       this.writer.flush();
       if (error !== undefined) done?.(error);
       else if (done !== undefined) this.sync(done);
@@ -322,19 +311,19 @@ export class DurableLog {
     if (index < this.base.index) return false;
     if (this.space.quota === Infinity) return true;
     const room = this.freeBytes - snapshotBytes - 2 * this.space.segmentBytes;
-    const isBehind = this.committedIndex > this.durableIndex;
+    const isBehind = this.committed > this.durableIndex;
     if (this.files === 'current' && (!isBehind || this.writer.queue.bytes <= room)) return true;
     this.detach();
-    return index === this.committedIndex || this.indexBefore(this.lastIndex, room) <= index;
+    return index === this.committed || this.indexBefore(this.lastIndex, room) <= index;
   }
 
   private useSnapshot(snapshot: SnapshotFile): void {
     const { index, epoch } = snapshot;
-    invariant(index <= this.committedIndex, 'a snapshot has only committed entries', index, this.committedIndex);
+    invariant(index <= this.committed, 'a snapshot has only committed entries', index, this.committed);
     invariant(Object.is(epoch, this.epochAt(index)), 'the log continues its snapshot', epoch, index);
-    const previous = this.files === 'stale' ? 0 : this.snapshotFile.index;
+    const previous = this.files === 'stale' ? 0 : this.snapshot.index;
     invariant(index >= previous, 'a snapshot never replaces a later one', index, previous);
-    this.snapshotFile = snapshot;
+    this.snapshot = snapshot;
     this.writer.snapshots.add(snapshot.file);
     if (this.files === 'stale') {
       this.files = 'current';
@@ -348,11 +337,10 @@ export class DurableLog {
   }
 
   private compact(): void {
-    const { entries, snapshotFile } = this;
-    entries.dropThrough(this.indexBefore(snapshotFile.index, this.limits.retainedBytes));
+    const { entries, snapshot } = this;
+    entries.dropThrough(this.indexBefore(snapshot.index, this.limits.retainedBytes));
     this.retainedBytes = 0;
-    for (let index = snapshotFile.index; index > entries.base.index; index--)
-      this.retainedBytes += entries.sizeAt(index);
+    for (let index = snapshot.index; index > entries.base.index; index--) this.retainedBytes += entries.sizeAt(index);
   }
 
   /** The index after which the entries up to `index` have at most `bytes`. */

@@ -4,7 +4,6 @@ import type { DurableLogOptions } from './durable-log.js';
 import { NO_SNAPSHOT, ORIGIN, TEMPORARY, segmentName, snapshotName } from './format.js';
 import type { Checkpoint } from './format.js';
 import { MonitoredDisk } from './monitored-disk.js';
-import type { DiskHealth } from './monitored-disk.js';
 import { ObsoleteFiles } from './obsolete-files.js';
 import type { Recovery } from './recovery.js';
 import { SegmentWriter, bodiesOfEntries } from './segment-writer.js';
@@ -36,7 +35,7 @@ export class LogWriter {
   /** The numbers of the complete snapshot files. */
   readonly snapshots = new Set<number>();
   durableIndex = 0;
-  private readonly disk: MonitoredDisk;
+  readonly disk: MonitoredDisk;
   private readonly nextTurn: Timer;
   private readonly commitDelay: Timer;
   /** Undefined while the files cannot be continued. */
@@ -88,10 +87,6 @@ export class LogWriter {
     });
   }
 
-  get health(): DiskHealth {
-    return this.disk.health;
-  }
-
   /** The files that the latest snapshot replaces still take their space. */
   get isCompacting(): boolean {
     return this.obsolete.isRemoving || this.state.checkpoint().snapshot.file !== this.storedSnapshot;
@@ -133,10 +128,6 @@ export class LogWriter {
 
   commitChanged(): void {
     if (!this.commitDelay.running) this.commitDelay.start(COMMIT_DELAY_MS);
-  }
-
-  report(error: string | undefined): void {
-    this.disk.report(error);
   }
 
   sync(done: () => void): void {

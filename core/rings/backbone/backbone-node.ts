@@ -39,6 +39,12 @@ export interface BackboneBindings {
   openLink(options: KnetOptions, log: Logger, done: (link: BackboneLink | string) => void): void;
 }
 
+interface BackboneSettings {
+  readonly gateways: readonly GatewayPeer[];
+  readonly parameters: RingParameters;
+  readonly hasRelay: boolean;
+}
+
 /** A gateway's node on the backbone, from its election until it steps down. */
 export class BackboneNode {
   /** Why the link cannot be opened. */
@@ -53,9 +59,7 @@ export class BackboneNode {
 
   constructor(
     private readonly end: BackboneEnd,
-    private gateways: readonly GatewayPeer[],
-    private parameters: RingParameters,
-    private hasRelay: boolean,
+    private settings: BackboneSettings,
     private readonly bindings: BackboneBindings,
     private readonly listener: (event: BackboneEvent) => void,
   ) {
@@ -71,7 +75,7 @@ export class BackboneNode {
     return {
       members,
       rotationMs,
-      tokenTimeoutMs: this.parameters.tokenMs,
+      tokenTimeoutMs: this.settings.parameters.tokenMs,
       retransmitted: this.streams.reduce((sum, stream) => sum + stream.retransmitted, retransmitted),
       tokensLost: operationalTokenLost,
     };
@@ -86,7 +90,7 @@ export class BackboneNode {
       this.orderingAt = Math.max(this.orderingAt, node.ringCounters.ring.lastTokenAt);
     }
     const [limit] = this.limits(now).sort((a, b) => a.bitsPerSecond - b.bitsPerSecond);
-    const stalledMs = Math.max(0, Math.round(now - this.orderingAt - this.parameters.tokenRetransmitMs));
+    const stalledMs = Math.max(0, Math.round(now - this.orderingAt - this.settings.parameters.tokenRetransmitMs));
     const reached = [...(link?.transport.links.hosts ?? [])].flatMap(([nodeId, host]) =>
       host.isReachable ? nodeId : [],
     );
@@ -98,15 +102,9 @@ export class BackboneNode {
     this.engine!.send(parts, isSafe);
   }
 
-  configure(gateways: readonly GatewayPeer[], parameters: RingParameters, hasRelay: boolean): void {
-    if (
-      JSON.stringify([gateways, parameters, hasRelay]) ===
-      JSON.stringify([this.gateways, this.parameters, this.hasRelay])
-    )
-      return;
-    this.gateways = gateways;
-    this.parameters = parameters;
-    this.hasRelay = hasRelay;
+  configure(settings: BackboneSettings): void {
+    if (JSON.stringify(settings) === JSON.stringify(this.settings)) return;
+    this.settings = settings;
     this.apply();
   }
 
@@ -123,7 +121,7 @@ export class BackboneNode {
 
   private limits(now: number): Limit[] {
     return this.streams.flatMap((stream) => {
-      const ring = this.gateways.find(({ nodeId, isPartner }) => nodeId === stream.nodeId && !isPartner)?.ring;
+      const ring = this.settings.gateways.find(({ nodeId, isPartner }) => nodeId === stream.nodeId && !isPartner)?.ring;
       return ring !== undefined && stream.isLimiting(now)
         ? [{ ring, bitsPerSecond: Math.round(8 * stream.bytesPerSecond) }]
         : [];
@@ -131,11 +129,11 @@ export class BackboneNode {
   }
 
   private get linkOptions(): KnetOptions {
-    return linkOptionsOf(this.end, this.gateways, this.parameters, this.hasRelay);
+    return linkOptionsOf(this.end, this.settings.gateways, this.settings.parameters, this.settings.hasRelay);
   }
 
   private get peers(): Peer[] {
-    return [{ nodeId: this.end.nodeId, address: this.end.address }, ...this.gateways];
+    return [{ nodeId: this.end.nodeId, address: this.end.address }, ...this.settings.gateways];
   }
 
   private open(): void {
@@ -167,7 +165,7 @@ export class BackboneNode {
       options: {
         nodeId: this.end.nodeId,
         peers: this.peers,
-        parameters: this.parameters,
+        parameters: this.settings.parameters,
         netmtu: frameBytesOf(this.end),
       },
     });
@@ -181,10 +179,10 @@ export class BackboneNode {
   private apply(): void {
     if (this.running === undefined) return;
     const { link, transport, node } = this.running;
-    transport.configure(this.gateways, this.parameters.tokenMs);
+    transport.configure(this.settings.gateways, this.settings.parameters.tokenMs);
     link.transport.reconfigure(this.linkOptions, new Map());
-    link.witness?.setPeers(this.gateways);
-    node.reconfigure(this.peers, this.parameters);
+    link.witness?.setPeers(this.settings.gateways);
+    node.reconfigure(this.peers, this.settings.parameters);
   }
 }
 

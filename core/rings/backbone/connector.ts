@@ -52,19 +52,11 @@ export class Connector implements RingLinks {
   }
 
   startBackbone(): void {
-    const { end, findings, settings, bindings } = this;
-    this.backbone ??= new BackboneNode(
-      end,
-      findings.gateways,
-      this.parameters,
-      settings.hasRelay,
-      bindings,
-      (event) => {
-        if (event.kind === 'regular')
-          this.bindings.log.log('notice', `The backbone has the gateways ${event.members.join(' ')}`);
-        this.listeners?.backbone(event);
-      },
-    );
+    this.backbone ??= new BackboneNode(this.end, this.settingsWith(this.findings.gateways), this.bindings, (event) => {
+      if (event.kind === 'regular')
+        this.bindings.log.log('notice', `The backbone has the gateways ${event.members.join(' ')}`);
+      this.listeners?.backbone(event);
+    });
     this.announceRole();
   }
 
@@ -85,8 +77,10 @@ export class Connector implements RingLinks {
     return this.leaving;
   }
 
-  private get parameters() {
-    return backboneParameters(Math.max(this.rotation.ms, this.findings.rotationMs), this.settings.minTokenMs);
+  private settingsWith(gateways: readonly GatewayPeer[]) {
+    const { minTokenMs, hasRelay } = this.settings;
+    const parameters = backboneParameters(Math.max(this.rotation.ms, this.findings.rotationMs), minTokenMs);
+    return { gateways, parameters, hasRelay };
   }
 
   /** Leaves out the gateways that do not reach a member of this backbone ring. Each attempt to merge with them would pause all sites. */
@@ -103,7 +97,7 @@ export class Connector implements RingLinks {
     this.findings = findings;
     this.rotation.sample(this.backbone?.view.rotationMs ?? 0, findings, now);
     this.announceRole();
-    this.backbone?.configure(this.peers, this.parameters, this.settings.hasRelay);
+    this.backbone?.configure(this.settingsWith(this.peers));
     this.report(findings);
   }
 

@@ -1,4 +1,6 @@
+import { concat } from '../../base/bytes.js';
 import type { Cipher } from '../../base/cipher.js';
+import { attempt } from '../../base/errors.js';
 import { Announcement } from './announcement.proto.js';
 import type { RingIdentity } from './announcement.proto.js';
 
@@ -8,8 +10,10 @@ const MAC_BYTES = 16;
 /** Longer datagrams are not parsed. */
 const MAX_BYTES = 4096;
 
+export type Heard = Announcement & { readonly ring: RingIdentity };
+
 export interface ReceivedAnnouncement {
-  readonly announcement: Announcement & { readonly ring: RingIdentity };
+  readonly announcement: Heard;
   /** If false, anybody may have written the announcement. */
   readonly isAuthentic: boolean;
 }
@@ -17,11 +21,7 @@ export interface ReceivedAnnouncement {
 /** The header, the announcement, and a keyed BLAKE2b of both. */
 export function writeDatagram(cipher: Cipher, key: Uint8Array, announcement: Announcement): Uint8Array {
   const body = Announcement.encode(announcement);
-  const bytes = new Uint8Array(HEADER.length + body.length + MAC_BYTES);
-  bytes.set(HEADER);
-  bytes.set(body, HEADER.length);
-  bytes.set(cipher.hash(key, HEADER, body).subarray(0, MAC_BYTES), bytes.length - MAC_BYTES);
-  return bytes;
+  return concat([HEADER, body, cipher.hash(key, HEADER, body).subarray(0, MAC_BYTES)]);
 }
 
 /** Undefined for a datagram of another protocol or version, or a malformed one. */
@@ -34,12 +34,8 @@ export function readDatagram(
   if (HEADER.some((byte, at) => bytes[at] !== byte)) return undefined;
   const [signed, mac] = [bytes.subarray(0, -MAC_BYTES), bytes.subarray(-MAC_BYTES)];
   const isAuthentic = keys.some((key) => startsWith(cipher.hash(key, signed), mac));
-  try {
-    const announcement = Announcement.decode(signed.subarray(HEADER.length));
-    return announcement.ring && ({ announcement, isAuthentic } as ReceivedAnnouncement);
-  } catch {
-    return undefined;
-  }
+  const announcement = attempt(() => Announcement.decode(signed.subarray(HEADER.length)));
+  return announcement?.ring && ({ announcement, isAuthentic } as ReceivedAnnouncement);
 }
 
 /** Takes the same time wherever the bytes differ. */

@@ -6,7 +6,7 @@ import { Announcement, Kind, RingIdentity } from './announcement.proto.js';
 import type { Paths } from './announcement.proto.js';
 import { BrokenLines } from './broken-lines.js';
 import { readDatagram, writeDatagram } from './datagram.js';
-import type { ReceivedAnnouncement } from './datagram.js';
+import type { Heard } from './datagram.js';
 import { NO_FINDINGS, findingsOf } from './findings.js';
 import type { Findings } from './findings.js';
 import { ALIVE_MS, Neighbour, ringKeyOf } from './neighbour.js';
@@ -57,8 +57,6 @@ export interface OwnRole {
   /** `reached` has the gateways that answer on the backbone's link. A full line may drop all of discovery's few probes. */
   readonly paths?: Paths | undefined;
 }
-
-type Heard = ReceivedAnnouncement['announcement'];
 
 /**
  * Finds the nodes of other rings by multicast, through seeds and through the gateways that those name. A node counts only when it has

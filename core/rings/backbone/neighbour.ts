@@ -1,6 +1,6 @@
 import type { Applicant } from './admission.js';
 import type { RingIdentity } from './announcement.proto.js';
-import type { ReceivedAnnouncement } from './datagram.js';
+import type { Heard } from './datagram.js';
 import type { Refusal } from './identity.js';
 
 /** A node that has not replied for this long no longer counts as reachable. */
@@ -8,8 +8,6 @@ export const ALIVE_MS = 12_000;
 /** After this silence another address of the node is tried. */
 const DOUBT_MS = 7000;
 const SMOOTHING = 0.25;
-
-type Heard = ReceivedAnnouncement['announcement'];
 
 export function ringKeyOf({ clusterName, name, nodeIds, addressTags, satelliteIds }: RingIdentity): string {
   return JSON.stringify([clusterName, name, nodeIds, addressTags, satelliteIds]);

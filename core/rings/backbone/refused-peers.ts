@@ -1,5 +1,5 @@
 import { printable } from '../../base/printable.js';
-import type { ReceivedAnnouncement } from './datagram.js';
+import type { Heard } from './datagram.js';
 import type { Refusal } from './identity.js';
 
 /** Anybody can send these datagrams, so their number and text are limited. */
@@ -25,12 +25,7 @@ export class UnauthenticatedSenders {
   private readonly byAddress = new Map<string, { peer: RefusedPeer; heardAt: number; answeredAt: number }>();
 
   /** Returns whether the sender may be answered now. */
-  heard(
-    { nodeId, ring }: ReceivedAnnouncement['announcement'],
-    address: string,
-    wantsAnswer: boolean,
-    now: number,
-  ): boolean {
+  heard({ nodeId, ring }: Heard, address: string, wantsAnswer: boolean, now: number): boolean {
     const known = this.byAddress.get(address);
     if (known === undefined && this.byAddress.size >= MAX_SENDERS) return false;
     const answeredAt = known?.answeredAt ?? -Infinity;

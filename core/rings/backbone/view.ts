@@ -1,6 +1,7 @@
 import type { BackboneView, LineLimitView, MajorityView, RingView, RingsView } from '../../protocol/control.proto.js';
 import type { WideStatus } from '../protocol/wide.js';
 import type { Findings } from './findings.js';
+import type { RingDescription } from './identity.js';
 import { refusalText } from './refused-peers.js';
 import type { RefusedPeer } from './refused-peers.js';
 
@@ -10,11 +11,7 @@ const STALL_WARNING_MS = 3000;
 /** The sources of a node's view of the rings. */
 export interface ViewSources {
   readonly nodeId: number;
-  readonly config: {
-    readonly name: string;
-    readonly wide: readonly string[];
-    readonly rings: readonly { readonly name: string; readonly votes: number }[];
-  };
+  readonly config: Pick<RingDescription, 'name' | 'wide' | 'rings'>;
   /** This node has an address in `rings.listen`. */
   readonly hasAddress: boolean;
   /** Undefined while the wide service does not run. */
@@ -57,11 +54,9 @@ export function ringsViewOf(sources: ViewSources): RingsView {
 function ringViews({ config, wide, findings, remembered }: ViewSources): RingView[] {
   const named = [config, ...config.rings, ...(wide?.rings ?? []), ...findings.rings].map(({ name }) => name);
   return [...new Set([...named, ...remembered])].sort().map((name) => {
-    const [reached, heard, listed] = [
-      byName(wide?.rings, name),
-      byName(findings.rings, name),
-      byName(config.rings, name),
-    ];
+    const reached = wide?.rings.find((ring) => ring.name === name);
+    const heard = findings.rings.find((ring) => ring.name === name);
+    const listed = config.rings.find((ring) => ring.name === name);
     const isLocal = name === config.name;
     return {
       name,
@@ -107,13 +102,6 @@ function lineWarnings(wide: WideStatus | undefined, { paths, brokenLines }: Find
     );
   }
   return warnings;
-}
-
-function byName<Ring extends { readonly name: string }>(
-  rings: readonly Ring[] | undefined,
-  name: string,
-): Ring | undefined {
-  return rings?.find((ring) => ring.name === name);
 }
 
 function majorityOf(rings: readonly RingView[]): MajorityView {
@@ -180,7 +168,7 @@ function warningsOf(
 /** A ring that reaches no other has a warning for that already. */
 function absentGateways(wide: WideStatus | undefined): number[] {
   if (wide?.state !== 'connected' || wide.rings.length < 2) return [];
-  const own = byName(wide.rings, wide.ring);
+  const own = wide.rings.find(({ name }) => name === wide.ring);
   return own === undefined ? [] : wide.gateways.filter((nodeId) => !own.gateways.includes(nodeId));
 }
 

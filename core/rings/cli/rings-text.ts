@@ -2,7 +2,7 @@ import { ROLES } from '../../command/rings-field.js';
 import type { RingView, RingsView } from '../../protocol/control.proto.js';
 import { shortBytes, short } from '../../command/short-number.js';
 import type { Style } from '../../command/style.js';
-import { fieldLines, right, tableLines } from '../../command/table.js';
+import { fieldLines, right, tableOf } from '../../command/table.js';
 
 /** The output of `chorale rings`. */
 export function ringsText(view: RingsView, style: Style): string {
@@ -54,27 +54,17 @@ function majorityText({ majority }: RingsView, style: Style): string {
 }
 
 function ringTable({ rings, activeGateway }: RingsView, style: Style): string[] {
-  const columns = [
-    'ring',
-    'state',
-    right('votes'),
-    'quorate',
-    right('round trip'),
-    right('processes'),
-    'gateways',
-    'nodes',
-  ];
-  const rows = rings.map((ring) => [
-    style.bold(ring.name),
-    ringState(ring, style),
-    `${ring.votes ?? '-'}`,
-    ring.nodes.length === 0 ? '-' : ring.quorate ? 'yes' : style.yellow('no'),
-    ring.roundTripMs === undefined ? '-' : milliseconds(ring.roundTripMs),
-    `${ring.processes}`,
-    ring.gateways.map((nodeId) => (nodeId === activeGateway ? `${nodeId}*` : nodeId)).join(' ') || '-',
-    ring.nodes.join(' ') || '-',
+  const gatewayText = (nodeId: number): string => `${nodeId}${nodeId === activeGateway ? '*' : ''}`;
+  return tableOf(rings, style, [
+    ['ring', ({ name }) => style.bold(name)],
+    ['state', (ring) => ringState(ring, style)],
+    [right('votes'), ({ votes }) => votes ?? '-'],
+    ['quorate', ({ nodes, quorate }) => (nodes.length === 0 ? '-' : quorate ? 'yes' : style.yellow('no'))],
+    [right('round trip'), ({ roundTripMs }) => (roundTripMs === undefined ? '-' : milliseconds(roundTripMs))],
+    [right('processes'), ({ processes }) => processes],
+    ['gateways', ({ gateways }) => gateways.map(gatewayText).join(' ') || '-'],
+    ['nodes', ({ nodes }) => nodes.join(' ') || '-'],
   ]);
-  return tableLines(columns, rows, style);
 }
 
 function ringState({ state, slow }: RingView, style: Style): string {

@@ -25,6 +25,7 @@ export class AnnouncementSocket {
     private readonly address: string,
     private readonly port: number,
     multicast: boolean,
+    private readonly receive: (bytes: Uint8Array, from: string) => void,
   ) {
     this.type = isIPv4(address) ? 'udp4' : 'udp6';
     this.isLoopback = scopeOf(address) === 'loopback';
@@ -32,13 +33,13 @@ export class AnnouncementSocket {
   }
 
   /** Rejects with a StartError. */
-  async open(receive: (bytes: Uint8Array, from: string) => void): Promise<void> {
+  async open(): Promise<void> {
     const { address, port } = this;
     try {
-      this.own = await this.bind(address, false, receive);
+      this.own = await this.bind(address, false);
       if (!this.usesMulticast) return;
       this.own.setMulticastTTL(this.isLoopback ? 0 : 1);
-      this.group = isWildcard(address) ? this.own : await this.bind(GROUPS[this.type], true, receive);
+      this.group = isWildcard(address) ? this.own : await this.bind(GROUPS[this.type], true);
     } catch (error) {
       const remedy =
         'Set rings.port to a free port in all rings, or give each node of this host its own address in rings.listen';
@@ -86,18 +87,14 @@ export class AnnouncementSocket {
     });
   }
 
-  private async bind(
-    address: string,
-    reuseAddr: boolean,
-    receive: (bytes: Uint8Array, from: string) => void,
-  ): Promise<Socket> {
+  private async bind(address: string, reuseAddr: boolean): Promise<Socket> {
     const { type } = this;
     const socket = createSocket({
       ...{ type, reuseAddr, ipv6Only: type === 'udp6' },
       // All addresses are numeric. The default lookup would delay a datagram until another multicast interface is selected.
       lookup: (host, _options, done) => done(null, host, type === 'udp4' ? 4 : 6),
     });
-    socket.on('message', (bytes, from) => this.mayTalkTo(from.address) && receive(bytes, from.address));
+    socket.on('message', (bytes, from) => this.mayTalkTo(from.address) && this.receive(bytes, from.address));
     socket.on('error', () => undefined);
     const bound = once(socket, 'listening');
     socket.bind({ address, port: this.port, exclusive: true });

@@ -67,7 +67,7 @@ export function serviceOf(
       reloaded = () => user.run('a reload', listener);
       user.onEnd(() => (reloaded = undefined));
     },
-    announce: (wide, acceptsOtherLists) => rings?.announce({ wide, acceptsOtherLists }),
+    announce: (wide, acceptsOtherLists) => rings?.configure({ wide, acceptsOtherLists }),
     reform: () => daemon.get(effectsPart).effects.reform(),
   });
   const linksOf = (user: CapabilityUser): RingLinks => ({
@@ -129,9 +129,10 @@ class Rings {
     node.hub.register(new RingsService(() => this.view));
     if (address === undefined)
       return log.log('notice', 'This node has no address in rings.listen, so it is never a gateway');
-    const socket = (this.socket = new AnnouncementSocket(address, port, multicast));
+    const receive = (bytes: Uint8Array, from: string): void => this.connector?.discovery.receive(bytes, from);
+    const socket = (this.socket = new AnnouncementSocket(address, port, multicast, receive));
     const keys = (this.backboneKeys = new BackboneKeys(this.keys, log));
-    await socket.open((bytes, from) => this.connector?.discovery.receive(bytes, from));
+    await socket.open();
     this.connector = new Connector({ nodeId: node.nodeId, address, port: port + 1, mtu }, this.settingsOf(config), {
       ...{ clock: nodeClock, entropy: new NodeEntropy(), cipher: systemCipher(), log },
       store: this.daemon.get(machinePart).bindings!.store!,
@@ -143,21 +144,18 @@ class Rings {
           done(messageOf(error)),
         ),
     });
-    this.seeds = new Seeds(isIPv4(address) ? 4 : 6, () =>
-      this.connector!.configure(this.settingsOf(this.daemon.config)),
-    );
+    this.seeds = new Seeds(isIPv4(address) ? 4 : 6, () => this.configure());
     this.seeds.use(seeds);
   }
 
   reload(keys: readonly RingsKey[]): void {
-    const { config } = this.daemon;
     this.keys = keys;
     this.backboneKeys?.use(keys);
-    this.seeds?.use(config.rings!.seeds);
-    this.connector?.configure(this.settingsOf(config));
+    this.seeds?.use(this.daemon.config.rings!.seeds);
+    this.configure();
   }
 
-  announce(list: ListInForce): void {
+  configure(list = this.list): void {
     this.list = list;
     this.connector?.configure(this.settingsOf(this.daemon.config));
   }

@@ -52,6 +52,8 @@ export class Gateway {
   private duties: Duties = { claimed: [], isActive: false, forwards: false };
   private isTransitional = false;
   private sentClaim = '';
+  /** The previous active gateway has led the ring beyond this log. The log has caught up when this gateway's next claim comes back. */
+  private isBehind = false;
   /** The rings that have a gateway on the backbone. */
   private rings = 0;
   private loss = NO_POSITION;
@@ -130,13 +132,13 @@ export class Gateway {
   /** The duties for a backbone ring end when it changes: the ring must first learn which of its gateways is cut off. */
   assign(duties: Duties): void {
     const before = this.duties;
+    const becomesActive = duties.isActive && !before.isActive;
     this.duties = duties;
+    if (becomesActive) this.isBehind = this.ring.cohorts.all.some((cohort) => this.isAhead(cohort));
+    if (becomesActive && this.isBehind) this.sentClaim = '';
     this.sendClaim();
     if (duties.forwards !== before.forwards) this.forwardAgain();
-    if (duties.isActive && !before.isActive) {
-      this.admissions.askAgain();
-      this.resume();
-    }
+    if (becomesActive) this.takeOver();
   }
 
   get claimed(): readonly NodeRun[] {
@@ -197,8 +199,13 @@ export class Gateway {
     return !sameRing(cohort.position.ringId, this.sequencer.backbone!.ringId) && !this.admissions.isRefused(cohort);
   }
 
+  private isAhead({ position }: Cohort): boolean {
+    const { head } = this.sequencer.log;
+    return sameRing(position.ringId, head.ringId) && ((position.frame - head.frame) | 0) > 0;
+  }
+
   private get isActive(): boolean {
-    return this.duties.isActive && this.sequencer.isStable;
+    return this.duties.isActive && this.sequencer.isStable && !this.isBehind;
   }
 
   private get ownChunk(): number | undefined {
@@ -229,11 +236,17 @@ export class Gateway {
     // The log copies a batch. Decoded messages keep views of their bytes.
     this.sequencer.receive(kind, kind === Kind.BATCH ? bytes : new Uint8Array(bytes), sender, this.isTransitional);
     if (kind === Kind.CLAIM) {
+      if (this.isBehind && sender === this.ring.nodeId) {
+        this.isBehind = false;
+        this.takeOver();
+      }
       this.channel.pump();
       // The claim may have freed a duplicate node id.
       if (this.isActive) this.admissions.ask();
       this.ring.reportChanged();
     }
+    // A late welcome from the previous active gateway can also lead the ring to a position that the log reaches only now.
+    if (this.cursor === undefined) this.resume();
     this.ring.channel.pump();
     if (this.sequencer.log.total - this.measuredAt >= MEASURE_BYTES) this.measure();
   }
@@ -272,6 +285,11 @@ export class Gateway {
       if (isWanted) return { kind: Kind.BATCH, parts: [batch.bytes], isSafe: batch.isSafe };
     }
     return undefined;
+  }
+
+  private takeOver(): void {
+    this.admissions.askAgain();
+    this.resume();
   }
 
   private resume(): void {

@@ -24,6 +24,7 @@ import { peerStatesPart } from '../../daemon/parts/peer-states.js';
 import { NO_RECORDER, recorderPart } from '../../daemon/parts/recorder.js';
 import { effectsPart } from '../../daemon/parts/services.js';
 import { roleOf } from '../index.js';
+import { recordedVersionKey } from '../ring-node.js';
 
 export interface ReplayedDaemonOptions {
   /** Stop at the first difference from the recording's outputs. */
@@ -75,6 +76,7 @@ export class ReplayedDaemon {
     const daemon = (this.daemon = new Composition(config, options.loggerOf(this), this.configured));
     daemon.bind(recorderPart, { ...NO_RECORDER, isRecording: true, clock: replay.clock });
     if (!(this.recording.header.composition as DaemonComposition).asksPeers) daemon.bind(peerStatesPart, {});
+    daemon.bind(recordedVersionKey, this.recording.header.version);
     daemon.bind(effectsPart, {
       effects: {
         shutdown: () => replay.out(),

@@ -1,15 +1,13 @@
 import { printable } from '../../base/printable.js';
-import { CsError, CsErrorCode } from '../../base/errors.js';
-import type { ConnectOptions } from '../../client/connect.js';
+import { right, tableOf } from '../../command/table.js';
 import { openSatellites } from '../client/index.js';
-import type { SatelliteInfo, SatellitesClient } from '../client/index.js';
+import type { MoveSatellites, SatelliteInfo } from '../client/index.js';
 import { formatTime } from '../../log/line.js';
-import { withService } from '../../command/context.js';
+import { withRemedy, withService } from '../../command/context.js';
 import { positive, show, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import type { Style } from '../../command/style.js';
 import type { CommandFamily } from '../../command/command-io.js';
-import { tableLines } from '../../command/table.js';
 
 export const satellitesFamily: CommandFamily = (program, { io, daemon }) => {
   const satellites = program
@@ -38,9 +36,8 @@ export const satellitesFamily: CommandFamily = (program, { io, daemon }) => {
       'Moves satellites to other ring nodes, transparently to their programs. Without arguments or options, it balances the ' +
         'satellites evenly across the ring nodes.',
     )
-    .action(async (ids: readonly number[], { from, to }: { readonly from?: number; readonly to?: number }) => {
-      const wanted = { satellites: ids, ...(from !== undefined && { from }), ...(to !== undefined && { to }) };
-      const asked = await withService(daemon(), open, (client) => client.move(wanted));
+    .action(async (ids: readonly number[], nodes: Pick<MoveSatellites, 'from' | 'to'>) => {
+      const asked = await withService(daemon(), open, (client) => client.move({ ...nodes, satellites: ids }));
       io.out(asked === 0 ? 'no satellite needs to move' : `moving ${asked}: see chorale satellites`);
     });
 };
@@ -50,33 +47,19 @@ function several(text: string, before: readonly number[] = []): readonly number[
   return [...before, positive(text)];
 }
 
-async function open(where: ConnectOptions): Promise<SatellitesClient> {
-  try {
-    return await openSatellites(where);
-  } catch (error) {
-    if (!(error instanceof CsError) || error.code !== CsErrorCode.ERR_NOT_SUPPORTED) throw error;
-    const text = 'this node does not accept satellites: add a "satellites" section to its configuration and restart it';
-    throw new CsError('ERR_NOT_SUPPORTED', text);
-  }
-}
+const open = withRemedy(
+  openSatellites,
+  'this node does not accept satellites: add a "satellites" section to its configuration and restart it',
+);
 
 function textOf(satellites: readonly SatelliteInfo[], style: Style): string {
   if (satellites.length === 0) return 'there are no satellites';
-  const columns = [
-    { title: 'nodeid', right: true },
-    { title: 'name' },
-    { title: 'address' },
-    { title: 'parent', right: true },
-    { title: 'state' },
-    { title: 'since' },
-  ] as const;
-  const rows = satellites.map(({ nodeId, name, address, parent, state, since }) => [
-    style.bold(`${nodeId}`),
-    printable(name),
-    address,
-    `${parent}`,
-    state === 'attached' ? style.green(state) : style.yellow(state),
-    formatTime(since.getTime(), 'on'),
-  ]);
-  return tableLines(columns, rows, style).join('\n');
+  return tableOf(satellites, style, [
+    [right('nodeid'), ({ nodeId }) => style.bold(`${nodeId}`)],
+    ['name', ({ name }) => printable(name)],
+    ['address', ({ address }) => address],
+    [right('parent'), ({ parent }) => parent],
+    ['state', ({ state }) => (state === 'attached' ? style.green(state) : style.yellow(state))],
+    ['since', ({ since }) => formatTime(since.getTime(), 'on')],
+  ]).join('\n');
 }

@@ -25,6 +25,7 @@ export const satelliteServerPart = definePart(
         [SATELLITE_LINKS]: (user): SatelliteLinks => ({ open: (listener) => server.open(user, listener) }),
       },
       extendOverview: (overview) => withSatellites(daemon.node, overview),
+      keyFilesChanged: () => server.setRules(rulesOf(daemon.config.satellites!)),
       prepareReload: (next) => next.satellites && rulesOf(next.satellites),
       commitReload: (_next, rules) => rules && server.setRules(rules),
     };

@@ -1,6 +1,8 @@
+import { existsSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
+import { KeyFile } from '../../platform/key-file.js';
 import type { SatellitesConfig } from '../../config/model.js';
 import { readMaster } from '../../config/satellite-keys.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
@@ -70,6 +72,7 @@ export class ServerThread {
 /** The server's admission rules. Throws if a master key is unusable. */
 export function rulesOf({ keyFile, secondKeyFile, tailMiB, nodeIds, refused, limit }: SatellitesConfig): ServerRules {
   const master = readMaster(systemCipher(), keyFile, 'satellites.keyfile');
-  const secondMaster = secondKeyFile && readMaster(systemCipher(), secondKeyFile, 'satellites.second_keyfile');
+  const second = secondKeyFile ?? [new KeyFile(keyFile).next].find(existsSync);
+  const secondMaster = second && readMaster(systemCipher(), second, 'satellites.second_keyfile');
   return { master, ...(secondMaster && { secondMaster }), nodeIds, refused, limit, tail: tailMiB * 2 ** 20 };
 }

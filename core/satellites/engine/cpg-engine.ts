@@ -33,25 +33,14 @@ export type AskParent = (question: number, body: Uint8Array, done: (error: numbe
 const HEAD_BYTES = 256;
 
 /** The ring as a satellite's CPG engine sees it: multicasts go through the parent. */
-class LinkRing implements ServiceRing {
-  readonly synchronizing = false;
-
-  constructor(
-    readonly nodeId: number,
-    private readonly outgoing: Outgoing,
-  ) {}
-
-  multicast(fn: number, parts: readonly Uint8Array[], guarantee: Guarantee = Guarantee.AGREED): boolean {
-    return this.outgoing.send(fn, parts, guarantee === Guarantee.SAFE);
-  }
-
-  canMulticast(length: number): boolean {
-    return this.outgoing.hasRoom(length + HEAD_BYTES);
-  }
-
-  whenRoom(listener: () => void): void {
-    this.outgoing.whenRoom(listener);
-  }
+function linkRing(nodeId: number, outgoing: Outgoing): ServiceRing {
+  return {
+    nodeId,
+    synchronizing: false,
+    multicast: (fn, parts, guarantee) => outgoing.send(fn, parts, guarantee === Guarantee.SAFE),
+    canMulticast: (length) => outgoing.hasRoom(length + HEAD_BYTES),
+    whenRoom: (listener) => outgoing.whenRoom(listener),
+  };
 }
 
 function nameOf({ key }: Group, pid: number): string {
@@ -84,7 +73,7 @@ export class SatelliteCpgEngine extends CpgEngine {
 
   constructor({ nodeId, clock, logger }: SatelliteCpgDependencies) {
     const outgoing = new Outgoing(clock);
-    super({ ring: new LinkRing(nodeId, outgoing), clock, logger, isRemote: true });
+    super({ ring: linkRing(nodeId, outgoing), clock, logger, isRemote: true });
     this.nodeId = nodeId;
     this.log = logger;
     this.outgoing = outgoing;
@@ -144,9 +133,7 @@ export class SatelliteCpgEngine extends CpgEngine {
     const group = this.membership.table.named(joining.name);
     const connection = group?.connections.find(({ pid, state }) => pid === joining.pid && state === 'join started');
     if (connection === undefined) return;
-    const text = `process ${connection.pid} cannot join group ${group!.text}: ${why}`;
-    this.log.log('warning', text);
-    connection.client.end?.(new CsError('ERR_LIBRARY', text));
+    this.endClient(connection, `process ${connection.pid} cannot join group ${group!.text}: ${why}`);
   }
 
   /** Forgets all groups and disconnects the programs that are in any. */
@@ -158,7 +145,7 @@ export class SatelliteCpgEngine extends CpgEngine {
     }
     this.followed.clear();
     this.ended.clear();
-    this.forgetUnsent();
+    this.outbox.forget();
     for (const connection of membership.connections) {
       if (connection.group === undefined) continue;
       // The other members have seen the process leave, or will.
@@ -206,9 +193,8 @@ export class SatelliteCpgEngine extends CpgEngine {
   /** The ring has removed a process that did not ask to leave. Libraries treat their own leave as final and would wait forever. */
   private expel(connection: CpgConnection, group: Group): void {
     const text = `process ${connection.pid} was removed from group ${group.text}, as the cluster had declared this satellite gone, or has lost the node that sent for it to a wide group; connect and join again`;
-    this.log.log('warning', text);
     this.membership.disconnect(connection);
-    connection.client.end?.(new CsError('ERR_LIBRARY', text));
+    this.endClient(connection, text);
   }
 
   /** A parent that is admitted to the wide order after a join never delivers that join, and the program would wait forever. */
@@ -218,9 +204,13 @@ export class SatelliteCpgEngine extends CpgEngine {
       const connection = group.connections.find((one) => one.pid === pid && one.state === 'join started');
       if (connection === undefined || !this.wide.has(connection)) continue;
       const text = `the parent has missed the join of process ${pid} to group ${group.text}; connect and join again`;
-      this.log.log('warning', text);
-      connection.client.end?.(new CsError('ERR_LIBRARY', text));
+      this.endClient(connection, text);
     }
+  }
+
+  private endClient({ client }: CpgConnection, text: string): void {
+    this.log.log('warning', text);
+    client.end?.(new CsError('ERR_LIBRARY', text));
   }
 
   /** Sends leaves for processes of this satellite that no longer exist, but that a node with stale state still lists. */
@@ -230,7 +220,7 @@ export class SatelliteCpgEngine extends CpgEngine {
       const isKnown = isHere || this.ended.has(nameOf(group, pid));
       if (nodeId !== this.nodeId || isKnown) continue;
       this.ended.add(nameOf(group, pid));
-      this.sendSoon(RingFn.PROCLEAVE, processBody(group.field, pid, Reason.PROCESS_DOWN));
+      this.outbox.send(RingFn.PROCLEAVE, processBody(group.field, pid, Reason.PROCESS_DOWN));
     }
   }
 }

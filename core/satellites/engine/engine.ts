@@ -85,6 +85,7 @@ type OwnLink = Extract<ServerReport, { kind: 'attach' }>;
  */
 export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   private readonly map: Icmap;
+  private readonly cpg: CpgEngine;
   private readonly quorum: QuorumEngine;
   private readonly votequorum: VotequorumEngine | undefined;
   private readonly programs: SatelliteRequests;
@@ -115,6 +116,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     // No catch-up: satellites wait for the ring change, which must end with synchronization.
     super(context, { ...SATELLITES_SERVICE, catchUp: false }, new SatelliteTable());
     this.map = context.capability<CmapEngine>('cmap').map;
+    this.cpg = context.capability<CpgEngine>('cpg');
     this.quorum = context.capability<QuorumEngine>('quorum');
     this.votequorum = options.counted ? context.capability<VotequorumEngine>('votequorum') : undefined;
     this.serve(Orders.attach, ({ name, address, resumes, ...link }, { node, time }) => {
@@ -153,7 +155,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     });
     // The operations above are for nodes only. Requests of programs replace them.
     this.programs = new SatelliteRequests(
-      (after, done) => done(CsErrorCode.OK, this.page(after)),
+      (after, done) => done(CsErrorCode.OK, pageOf(this.state.satellites.values(), after)),
       undefined,
       (order) => this.askToMove(order),
     );
@@ -170,7 +172,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     });
     this.groups = new SatelliteGroups({
       clock: this.clock,
-      cpg: context.capability<CpgEngine>('cpg'),
+      cpg: this.cpg,
       log: this.log,
       proxies: () => this.state.proxies,
       isChorale: options.isChorale,
@@ -368,7 +370,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       case 'ready':
         // The server may replace one that failed and lost all its links.
         this.own.clear();
-        this.groups.slowReaders.forgetLinks();
+        this.cpg.slowReaders.forgetLinks();
         this.tunnels.stop();
         this.news.sendSnapshot();
         this.sendParents();
@@ -380,7 +382,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       case 'send':
         return this.groups.send(report);
       case 'backlog':
-        return this.groups.slowReaders.linkIs(report.nodeId, report.level);
+        return this.cpg.slowReaders.linkIs(report.nodeId, report.level);
       case 'settled':
         if (sameRing(report.ringId, this.ringId)) this.handover.settled();
         return;
@@ -421,7 +423,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     }
     if (question !== Question.SATELLITES) return answer(CsErrorCode.ERR_NOT_SUPPORTED);
     if (body.length !== 4) return answer(CsErrorCode.ERR_INVALID_PARAM);
-    answer(CsErrorCode.OK, this.page(MessageView.over(body).u32(0)));
+    answer(CsErrorCode.OK, pageOf(this.state.satellites.values(), MessageView.over(body).u32(0)));
   }
 
   private askToMove(order: MoveOrder): { readonly error: number; readonly asked: number } {
@@ -437,10 +439,6 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
 
   private movesOf(order: MoveOrder): readonly Move[] {
     return movesOf(this.state.satellites.values(), [...this.participants.keys()], order);
-  }
-
-  private page(after: number): Uint8Array {
-    return pageOf(this.state.satellites.values(), after);
   }
 
   private order(order: ServerOrder): void {

@@ -25,8 +25,8 @@ export class GroupLimit {
     const key = keyOf(name);
     const process = `${nodeId} ${pid}`;
     if (fn !== RingFn.PROCJOIN) {
-      const isRefused =
-        fn === RingFn.PROCLEAVE ? this.refused.delete(`${process} ${key}`) : this.isRefused(process, key);
+      const isRefused = this.refused.size > 0 && this.refused.has(`${process} ${key}`);
+      if (fn === RingFn.PROCLEAVE) this.refused.delete(`${process} ${key}`);
       return isRefused ? 'its process is not in the group' : undefined;
     }
     this.refused.delete(`${process} ${key}`);
@@ -52,9 +52,5 @@ export class GroupLimit {
   /** Called when a satellite is removed. */
   forget(nodeId: number): void {
     for (const process of this.refused) if (process.startsWith(`${nodeId} `)) this.refused.delete(process);
-  }
-
-  private isRefused(process: string, key: string): boolean {
-    return this.refused.size > 0 && this.refused.has(`${process} ${key}`);
   }
 }

@@ -84,10 +84,6 @@ export class SatelliteGroups implements OutsideNodes {
     });
   }
 
-  get slowReaders(): CpgEngine['slowReaders'] {
-    return this.options.cpg.slowReaders;
-  }
-
   /** Chorale nodes that ignore proxied messages. Corosync nodes always deliver them. */
   get unsupportedMembers(): readonly number[] {
     const { ring } = this.outside;

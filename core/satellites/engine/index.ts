@@ -1,5 +1,5 @@
-import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
+import { corePlugin } from '../../services/core-plugin.js';
 import { SATELLITES_SERVICE } from '../protocol/satellites.js';
 import { cpgMonitoring } from '../../services/cpg/index.js';
 import { SatelliteCpgEngine } from './cpg-engine.js';
@@ -12,15 +12,11 @@ import type { Tunnel } from './tunnel.js';
 export { SATELLITE_LINKS, SatellitesEngine } from './engine.js';
 export { SatelliteEngine } from './satellite-engine.js';
 export { Tunnel } from './tunnel.js';
-export type { SatelliteBindings, SatelliteStatus } from './satellite-engine.js';
+export type { SatelliteStatus } from './satellite-engine.js';
 
 /** The plugin for ring nodes that accept satellites. */
 export function satellitesPlugin(options: SatellitesOptions): Plugin {
-  return definePlugin({
-    name: 'satellites',
-    version: '1.0.0',
-    sdk: 1,
-    service: SATELLITES_SERVICE,
+  return corePlugin(SATELLITES_SERVICE.id, SATELLITES_SERVICE.name, {
     requires: ['cmap', 'quorum', 'cpg', ...(options.counted ? ['votequorum'] : []), SATELLITE_LINKS],
     ringExtensions: ['safeDelivery', 'membershipHints', 'proxySend', 'orderPosition'],
     create: (context) => new SatellitesEngine(context, options),
@@ -29,11 +25,7 @@ export function satellitesPlugin(options: SatellitesOptions): Plugin {
 
 /** Replaces the CPG plugin on a satellite. */
 export function satelliteCpgPlugin(): Plugin {
-  return definePlugin({
-    name: 'cpg',
-    version: '1.0.0',
-    sdk: 1,
-    service: { id: 2, name: 'cpg' },
+  return corePlugin(2, 'cpg', {
     monitoring: cpgMonitoring,
     create: ({ nodeId, clock, log }) => new SatelliteCpgEngine({ nodeId, clock, logger: log }),
   });
@@ -41,11 +33,7 @@ export function satelliteCpgPlugin(): Plugin {
 
 /** Replaces `satellitesPlugin` on a satellite. */
 export function satellitePlugin(outside: SatelliteBindings, tunnel: Tunnel): Plugin {
-  return definePlugin({
-    name: 'satellites',
-    version: '1.0.0',
-    sdk: 1,
-    service: SATELLITES_SERVICE,
+  return corePlugin(SATELLITES_SERVICE.id, SATELLITES_SERVICE.name, {
     requires: ['cmap', 'quorum', 'votequorum', 'cpg'],
     create: (context) => new SatelliteEngine(context, outside, tunnel),
   });

@@ -39,8 +39,8 @@ export class SatelliteRequests {
       );
     };
     const follow: RequestHandler = (client, request) => {
-      if (FollowRequest.decode(bodyOf(request)).changes) this.add(client);
-      else this.remove(client);
+      if (!FollowRequest.decode(bodyOf(request)).changes) this.remove(client);
+      else if (this.followers.add(client).size === 1) followed(true);
       client.respond([responseMessage(SatelliteRequest.FOLLOW)]);
     };
     const moveSome: RequestHandler = (client, request) => {
@@ -59,11 +59,6 @@ export class SatelliteRequests {
 
   remove(client: Client): void {
     if (this.followers.delete(client) && this.followers.size === 0) this.followed(false);
-  }
-
-  private add(client: Client): void {
-    this.followers.add(client);
-    if (this.followers.size === 1) this.followed(true);
   }
 }
 

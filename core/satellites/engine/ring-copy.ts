@@ -51,8 +51,4 @@ export class RingCopy {
       return [{ nodeId, addresses, votes, ...(name !== undefined && { name }) }];
     });
   }
-
-  votesOf(nodeId: number): number {
-    return this.nodes.find((node) => node.nodeId === nodeId)?.votes ?? 1;
-  }
 }

@@ -3,9 +3,7 @@ import type { RingId } from '../../base/ring.js';
 import type { KeyChange, QuorumState } from '../link/entries.js';
 import type { Place } from '../../relay/place.js';
 import type { LinkTimes, ServerOrder } from '../server/messages.js';
-import { TrackEvent } from '../../protocol/cmap.js';
 import type { Icmap } from '../../services/cmap/icmap.js';
-import type { Tracker } from '../../services/cmap/key-trackers.js';
 
 /** Prefixes of the keys that are copied to satellites. */
 const COPIED = ['totem.', 'nodelist.', 'quorum.', 'runtime.members.', 'runtime.votequorum.'];
@@ -29,7 +27,7 @@ export class RingNews {
   private readonly pulse: Timer;
   private readonly keysTimer: Timer;
   private readonly changed = new Map<string, KeyChange>();
-  private trackers: Tracker[] = [];
+  private unfollow: (() => void)[] = [];
   private ring: { readonly ringId: RingId; readonly members: readonly number[] } | undefined;
   /** The ring is operational and synchronized, and no member is suspected. */
   private works = false;
@@ -48,10 +46,8 @@ export class RingNews {
   }
 
   start(): void {
-    const { ADD, DELETE, MODIFY, PREFIX } = TrackEvent;
-    const { map } = this.options;
-    this.trackers = COPIED.map((prefix) =>
-      map.track(prefix, ADD | DELETE | MODIFY | PREFIX, ({ key, newValue, oldValue }) => {
+    this.unfollow = COPIED.map((prefix) =>
+      this.options.map.follow(prefix, ({ key, newValue, oldValue }) => {
         if (KEPT.has(key)) return;
         this.changed.set(key, newsOf(key, newValue ?? oldValue, newValue === undefined));
         if (!this.keysTimer.running) this.keysTimer.start(0);
@@ -60,7 +56,7 @@ export class RingNews {
   }
 
   stop(): void {
-    for (const tracker of this.trackers) this.options.map.untrack(tracker);
+    for (const unfollow of this.unfollow) unfollow();
     this.pulse.stop();
     this.keysTimer.stop();
   }

@@ -136,7 +136,7 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
       quorum.syncInit(stayed, members, ringId);
       quorum.syncActivate();
     }
-    const votesOf = (nodeId: number): number => this.copy.votesOf(nodeId);
+    const votesOf = (id: number): number => this.copy.nodes.find(({ nodeId }) => nodeId === id)?.votes ?? 1;
     votequorum.counted({ ...word, ringId, quorate, votesOf });
     quorum.decide({ quorate, members: word.members, ringId });
   }

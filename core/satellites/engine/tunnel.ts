@@ -17,19 +17,17 @@ const MAX_UNHANDLED_BYTES = 256 << 10;
 
 /** The satellite's end of the tunnel: offers the parent's services to local programs. Their connections end with the link. */
 export class Tunnel {
-  readonly services: readonly ClientService[] = [...TUNNELLED, SERVICE_BY_NAME].map(
-    (name) => new TunnelledService(name, this),
-  );
   readonly room: RequestRoom = {
     synchronizing: false,
     canMulticast: () => this.unhandled < MAX_UNHANDLED_BYTES,
     whenRoom: (listener) => void this.waiting.push(listener),
   };
+  readonly services = [...TUNNELLED, SERVICE_BY_NAME].map((name) => tunnelledService(name, this));
   private readonly streams = new Map<Client, number>();
   private readonly clients = new Map<number, Client>();
   private last = 0;
   private unhandled = 0;
-  private waiting: (() => void)[] = [];
+  private readonly waiting: (() => void)[] = [];
   /** Sends an entry to the parent. Returns false if there is no parent. */
   send: (entry: TunnelEntry) => boolean = () => false;
 
@@ -88,9 +86,7 @@ export class Tunnel {
 
   private handled(bytes: number): void {
     this.unhandled = Math.max(0, this.unhandled - bytes);
-    const { waiting } = this;
-    this.waiting = [];
-    for (const listener of waiting) listener();
+    for (const listener of this.waiting.splice(0)) listener();
   }
 
   private forget(stream: number, client: Client): void {
@@ -99,51 +95,29 @@ export class Tunnel {
   }
 }
 
-class TunnelledService implements ClientService {
-  readonly alwaysOpen = false;
+function tunnelledService(name: string, tunnel: Tunnel): ClientService {
   /** The clients that have yet to name their service. */
-  private readonly unnamed = new WeakSet<Client>();
-
-  constructor(
-    readonly name: string,
-    private readonly tunnel: Tunnel,
-  ) {}
-
-  get requestRoom(): RequestRoom {
-    return this.tunnel.room;
-  }
-
-  isFlowControlled(): boolean {
-    return true;
-  }
-
-  isUnanswered(): boolean {
-    return false;
-  }
-
-  isKept(): boolean {
-    return true;
-  }
-
-  clientConnected(client: Client): void {
-    if (this.name === SERVICE_BY_NAME) this.unnamed.add(client);
-    else this.tunnel.open(this.name, client);
-  }
-
-  clientDisconnected(client: Client): void {
-    this.tunnel.close(client);
-  }
-
-  request(_id: number, client: Client, request: MessageView): void {
-    const bytes = request.copy(0, request.length);
-    if (!this.unnamed.delete(client)) return this.tunnel.request(client, bytes);
-    try {
-      this.tunnel.open(new TextDecoder().decode(bytes.subarray(REQUEST_HEADER_BYTES)), client);
-    } catch (error) {
-      if (!(error instanceof CsError)) throw error;
-      client.end?.(error);
-    }
-  }
+  const unnamed = new WeakSet<Client>();
+  return {
+    name,
+    alwaysOpen: false,
+    requestRoom: tunnel.room,
+    isFlowControlled: () => true,
+    isUnanswered: () => false,
+    isKept: () => true,
+    clientConnected: (client) => (name === SERVICE_BY_NAME ? void unnamed.add(client) : tunnel.open(name, client)),
+    clientDisconnected: (client) => tunnel.close(client),
+    request: (_id, client, request) => {
+      const bytes = request.copy(0, request.length);
+      if (!unnamed.delete(client)) return tunnel.request(client, bytes);
+      try {
+        tunnel.open(new TextDecoder().decode(bytes.subarray(REQUEST_HEADER_BYTES)), client);
+      } catch (error) {
+        if (!(error instanceof CsError)) throw error;
+        client.end?.(error);
+      }
+    },
+  };
 }
 
 /** Encodes the body of an END entry to the satellite. */

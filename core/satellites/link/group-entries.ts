@@ -9,7 +9,6 @@ import type { Writer } from '../../base/writer.js';
  */
 
 const decoder = new TextDecoder('latin1');
-const NO_GROUP = '';
 
 /** A group's name as a string with one character per byte. */
 export function nameText(name: Uint8Array): string {
@@ -174,6 +173,6 @@ export function audienceOf(
   isForOne: boolean,
 ): { readonly group: string; readonly satellite: number } {
   const length = body.u8(0);
-  const group = length === 0 ? NO_GROUP : nameText(body.subarray(1, length));
+  const group = length === 0 ? '' : nameText(body.subarray(1, length));
   return { group, satellite: isForOne ? body.u32(1 + length) : 0 };
 }

@@ -10,11 +10,7 @@ export function helloKey(cipher: Cipher, key: Uint8Array, satellite: Uint8Array)
 export function welcomeKey(
   cipher: Cipher,
   key: Uint8Array,
-  {
-    satellite,
-    parent,
-    shared,
-  }: { readonly satellite: Uint8Array; readonly parent: Uint8Array; readonly shared: Uint8Array },
+  { satellite, parent, shared }: Record<'satellite' | 'parent' | 'shared', Uint8Array>,
 ): Uint8Array {
   return cipher.hash(key, encoder.encode('welcome'), satellite, parent, shared);
 }

@@ -28,11 +28,11 @@ export class Outgoing {
   private opening = 0;
   private write: ((entries: EntryWriter) => void) | undefined;
   private readonly turn: Timer;
-  private waiting: (() => void)[] = [];
+  private readonly waiting: (() => void)[] = [];
   /** A parent may have received some of `messages`. */
   private wasGiven = false;
-  /** The satellite's current run. */
-  private run = 0;
+  /** The satellite's current run. Programs may have queued messages before it began. */
+  run = 0;
 
   constructor(clock: Clock) {
     this.turn = clock.timer(() => this.give());
@@ -109,11 +109,6 @@ export class Outgoing {
     return message;
   }
 
-  /** Starts a run. Programs may already have queued messages. */
-  begin(run: number): void {
-    this.run = run;
-  }
-
   /** Discards all messages. The listeners stay, because an Outbox does not register twice. */
   restart(): void {
     this.close();
@@ -123,9 +118,7 @@ export class Outgoing {
   }
 
   private roomMade(): void {
-    const { waiting } = this;
-    this.waiting = [];
-    for (const listener of waiting) listener();
+    for (const listener of this.waiting.splice(0)) listener();
   }
 
   private give(): void {

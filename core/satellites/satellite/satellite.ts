@@ -117,7 +117,7 @@ export class Satellite implements LinkOwner {
   private orderedTo: Place = NOWHERE;
   private members: readonly number[] = [];
   private word: QuorumState | undefined;
-  private where: LinkStatus = { state: 'seeking', parent: 0, address: '' };
+  linkStatus: LinkStatus = { state: 'seeking', parent: 0, address: '' };
   private calls = 0;
   private readonly questions = new Map<number, Answered>();
 
@@ -129,10 +129,6 @@ export class Satellite implements LinkOwner {
     this.byeTimer = clock.timer(() => this.stop());
   }
 
-  get linkStatus(): LinkStatus {
-    return this.where;
-  }
-
   /** Whether programs may rely on quorum. */
   get quorate(): boolean {
     return this.word?.quorate === true && this.lease.holds;
@@ -140,7 +136,7 @@ export class Satellite implements LinkOwner {
 
   start(): void {
     this.run = this.options.run();
-    this.options.cpg?.outgoing.begin(this.run);
+    if (this.options.cpg !== undefined) this.options.cpg.outgoing.run = this.run;
     this.seek();
   }
 
@@ -213,8 +209,11 @@ export class Satellite implements LinkOwner {
   ended(link: ParentLink, why: string): void {
     if (link !== this.link) return;
     this.parentLost();
-    if (this.where.state === 'leaving') return this.stop();
-    this.options.log.log('notice', `the link to node ${this.where.parent} is lost: ${why}; looking for another parent`);
+    if (this.linkStatus.state === 'leaving') return this.stop();
+    this.options.log.log(
+      'notice',
+      `the link to node ${this.linkStatus.parent} is lost: ${why}; looking for another parent`,
+    );
     this.move('seeking');
     // A running search for a better parent continues as the search for any parent.
     if (this.search === undefined) this.seek();
@@ -340,9 +339,9 @@ export class Satellite implements LinkOwner {
     this.wish = Wish.QUORATE;
     const { host, port } = link.address;
     const { parent } = link.welcome!;
-    this.where = { state: 'live', parent, address: `${host}:${port}` };
+    this.linkStatus = { state: 'live', parent, address: `${host}:${port}` };
     this.options.log.log('notice', `satellite of node ${parent} (${host} port ${port})`);
-    this.options.listener.moved(this.where);
+    this.options.listener.moved(this.linkStatus);
   }
 
   /** Programs are in groups, or may be soon, so the satellite needs everything after its position. */
@@ -370,7 +369,7 @@ export class Satellite implements LinkOwner {
     cpg?.restart(why);
     this.orderedTo = NOWHERE;
     this.run = run();
-    cpg?.outgoing.begin(this.run);
+    if (cpg !== undefined) cpg.outgoing.run = this.run;
     if (this.link === undefined) return;
     this.link.close();
     this.parentLost();
@@ -418,7 +417,7 @@ export class Satellite implements LinkOwner {
         .map((one) => ({ one, at: entropy.below(2 ** 32) }))
         .sort((a, b) => a.at - b.at)
         .map(({ one }) => one);
-    const present = this.link === undefined ? undefined : this.where.parent;
+    const present = this.link === undefined ? undefined : this.linkStatus.parent;
     if (present !== undefined && this.wanted !== 0) {
       return this.others
         .filter(({ nodeId }) => nodeId === this.wanted)
@@ -434,8 +433,8 @@ export class Satellite implements LinkOwner {
   }
 
   private move(state: SatelliteState): void {
-    this.where = { ...this.where, state };
-    this.options.listener.moved(this.where);
+    this.linkStatus = { ...this.linkStatus, state };
+    this.options.listener.moved(this.linkStatus);
   }
 
   private failQuestions(): void {

@@ -61,7 +61,7 @@ export class Acceptor {
     if (this.handshakes.size < MAX_HANDSHAKES) return true;
     const now = this.options.clock.now();
     const oldest = [...this.handshakes].find(({ protectedUntil }) => protectedUntil <= now);
-    oldest?.fail(undefined);
+    oldest?.fail();
     return oldest !== undefined;
   }
 
@@ -123,7 +123,7 @@ class Handshake implements StreamListener {
     const welcome = encryptWelcome(cipher, key, encrypted, answer);
     if (welcome === undefined) return this.fail('its public key is invalid');
     this.stream.write(welcome.bytes);
-    if (!isTaken(answer.answer)) return this.fail(undefined);
+    if (!isTaken(answer.answer)) return this.fail();
     const resumes = answer.answer === Answer.RESUMED;
     const id = { nodeId, run: hello.run, link: hello.link };
     const name = printable(hello.name);
@@ -140,7 +140,7 @@ class Handshake implements StreamListener {
     this.next = this.options.begun(link, frame);
   }
 
-  fail(why: string | undefined): void {
+  fail(why?: string): void {
     if (this.over) return;
     this.stream.close();
     this.finish(why);

@@ -54,7 +54,8 @@ export class Feed {
 
   sendBatch(link: SatelliteLink, batch: EncryptedFrames): void {
     this.write(link, batch);
-    link.countAsOwn(batch.frames.length);
+    // Frames of a batch also consume numbers of the link's own key: see frames.ts.
+    link.encryptor.count += batch.frames.length;
   }
 
   /** `isBatch`: group entries, for `sendBatch`. */

@@ -29,7 +29,7 @@ export class LinkBacklogs {
   check(link: SatelliteLink): void {
     const { order } = link;
     if (order === undefined) return;
-    const { position, backlogBytes } = order;
+    const { next: position, backlogBytes } = order;
     let backlog = this.behind.get(link);
     const level = backlogLevel(backlogBytes, backlog?.level ?? 0, this.tailBytes * FIRST_LEVEL, this.tailBytes);
     if (level === 0) return this.forget(link);

@@ -1,12 +1,10 @@
 import { u32Bytes } from '../../base/bytes.js';
 import type { Writer } from '../../base/writer.js';
+import { ValueType } from '../../protocol/cmap.js';
 import { EntryType, EntryWriter, FRAME_BYTES, KEYS_FULL, UNIT_HEAD, writeKey, writeQuorum } from '../link/entries.js';
 import type { KeyChange, MoveReason } from '../link/entries.js';
 import { beginOf } from '../../relay/place.js';
 import type { ClusterStatus, LinkTimes } from './messages.js';
-
-/** The cmap value type of a u32. */
-const U32 = 6;
 
 /** Entries for satellites that are applied atomically. A unit may span several frames. */
 export class Unit {
@@ -85,7 +83,7 @@ export function timeKeys({ beatMs, leaseMs, goneMs }: LinkTimes): KeyChange[] {
   const times = { beat: beatMs, lease: leaseMs, gone: goneMs };
   return Object.entries(times).map(([name, ms]) => ({
     key: `satellites.${name}`,
-    type: U32,
+    type: ValueType.U32,
     value: u32Bytes(Math.round(ms)),
   }));
 }

@@ -2,18 +2,16 @@ import type { MessageView } from '../../base/message-view.js';
 import { nameText } from '../link/group-entries.js';
 import { isNowhere } from '../../relay/place.js';
 import { PLACE_BYTES, readPlace } from '../link/entries.js';
-import type { Place } from '../../relay/place.js';
 import { Batches } from './batches.js';
 import type { Feed } from './feed.js';
 import { OrderLog } from '../../relay/order-log.js';
-import type { OrderChunk } from '../../relay/order-log.js';
-import { OrderReader, indexed } from './order-reader.js';
+import { OrderReader } from './order-reader.js';
 import type { LoggedChunk } from './order-reader.js';
 import type { SatelliteLink } from './satellite-link.js';
 
 /** Sends each satellite the entries of its groups at its own pace. Nothing is queued for a satellite beyond its socket buffer. */
 export class OrderFeed {
-  private readonly log: OrderLog<LoggedChunk>;
+  readonly log: OrderLog<LoggedChunk>;
   /** Delivery is paused while satellites search for a quorate parent. */
   isHeld = false;
 
@@ -23,23 +21,6 @@ export class OrderFeed {
     private readonly feed: Feed,
   ) {
     this.log = new OrderLog(tail);
-  }
-
-  get hasBegun(): boolean {
-    return this.log.place !== undefined;
-  }
-
-  /** Whether a satellite that has everything up to `place` can resume here. */
-  knows(place: Place, satellite: number): boolean {
-    return this.log.find(place, satellite) !== undefined;
-  }
-
-  add(chunk: OrderChunk): void {
-    this.log.add(indexed(chunk));
-  }
-
-  passed(place: Place): void {
-    this.log.passed(place);
   }
 
   /** Handles a FOLLOW entry. Returns false if the satellite cannot resume from its position. */
@@ -72,11 +53,7 @@ export class OrderFeed {
   }
 
   /** Keeps a satellite's position current while its groups are idle. */
-  sendPosition(link: SatelliteLink): void {
-    if (link.stream.unsent === 0) this.sendPlace(link);
-  }
-
-  private sendPlace(link: SatelliteLink): void {
+  sendPlace(link: SatelliteLink): void {
     const place = this.isHeld ? undefined : link.order?.positionUnit();
     if (place !== undefined) link.sendBody(place);
   }

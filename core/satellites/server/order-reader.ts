@@ -42,7 +42,7 @@ export class OrderReader {
   constructor(
     private readonly log: OrderLog<LoggedChunk>,
     private readonly satellite: number,
-    private next: number,
+    public next: number,
     private place: Place,
     private readonly groups: Set<string>,
   ) {}
@@ -50,11 +50,6 @@ export class OrderReader {
   /** The log has discarded entries that the satellite needs, or lacks messages that the satellite sent in another partition. */
   get isLost(): boolean {
     return !this.log.has(this.satellite, this.next);
-  }
-
-  /** The number of the next chunk to read. */
-  get position(): number {
-    return this.next;
   }
 
   /** The size of the unread part of the log, which includes other satellites' groups. */
@@ -135,7 +130,7 @@ export class OrderReader {
     const group = chunk.groups[i]!;
     if (satellite === 0) return group === '' || this.groups.has(group);
     if (satellite !== this.satellite) return false;
-    const type = typeAt(chunk, i);
+    const [type] = entryAt(chunk, i);
     if (type === EntryType.GROUP) this.groups.add(group);
     else if (type === EntryType.LEFT) this.groups.delete(group);
     this.groupsText = undefined;
@@ -148,16 +143,8 @@ function isBorder({ frames }: LoggedChunk, i: number): boolean {
   return i > 0 && frames[i] !== frames[i - 1];
 }
 
-function startOf({ ends }: LoggedChunk, i: number): number {
-  return i === 0 ? 0 : ends[i - 1]!;
-}
-
-function typeAt(chunk: LoggedChunk, i: number): number {
-  return chunk.bytes[startOf(chunk, i)]!;
-}
-
 function entryAt(chunk: LoggedChunk, i: number): Uint8Array {
-  return chunk.bytes.subarray(startOf(chunk, i), chunk.ends[i]);
+  return chunk.bytes.subarray(i === 0 ? 0 : chunk.ends[i - 1], chunk.ends[i]);
 }
 
 export function indexed(chunk: OrderChunk): LoggedChunk {

@@ -20,7 +20,7 @@ export class SatelliteLink {
   questions = 0;
   /** Undefined until the satellite has sent FOLLOW. */
   order: OrderReader | undefined;
-  private readonly encryptor: FrameEncryptor;
+  readonly encryptor: FrameEncryptor;
 
   constructor(
     cipher: Cipher,
@@ -45,11 +45,6 @@ export class SatelliteLink {
   /** Sends a unit under the link's own key. */
   send(unit: { readonly bodies: readonly Uint8Array[] }): void {
     for (const body of unit.bodies) this.sendBody(body);
-  }
-
-  /** Frames of a batch also consume numbers of the link's own key: see frames.ts. */
-  countAsOwn(frames: number): void {
-    this.encryptor.count += frames;
   }
 
   sendBody(body: Uint8Array): void {

@@ -10,7 +10,7 @@ import type { Writer } from '../../base/writer.js';
 import { EntryType, EntryWriter, MOVING_MS, MoveReason, UNIT_HEAD, entriesOf } from '../link/entries.js';
 import type { Entry, KeyChange } from '../link/entries.js';
 import { Answer, Wish } from '../link/handshake.js';
-import type { Hello, ParentInfo, Welcome } from '../link/handshake.js';
+import type { Hello, ParentInfo } from '../link/handshake.js';
 import { readTunnel, writeTunnel } from '../link/tunnel-entries.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
 import { beginOf, isNowhere } from '../../relay/place.js';
@@ -22,6 +22,7 @@ import { OrderFeed } from './order-feed.js';
 import { isNewer } from './messages.js';
 import type { ClusterStatus, LinkName, LinkTimes, ServerOrder, ServerReport, ServerRules } from './messages.js';
 import { Unit, timeKeys, writeMove } from './news.js';
+import { indexed } from './order-reader.js';
 import type { SatelliteLink } from './satellite-link.js';
 
 /** Retry interval when the address cannot be bound. */
@@ -61,7 +62,7 @@ export interface ServerOptions {
  * through `order`, so it can run on its own thread.
  */
 export class SatelliteServer {
-  private readonly links = new Map<number, SatelliteLink>();
+  readonly links = new Map<number, SatelliteLink>();
   private readonly acceptor: Acceptor;
   private readonly feed: Feed;
   private readonly groups: OrderFeed;
@@ -102,7 +103,11 @@ export class SatelliteServer {
       clock,
       cipher,
       rules: () => this.rules,
-      answer: (nodeId, hello) => this.answer(nodeId, hello),
+      answer: (nodeId, hello) => ({
+        answer: this.decide(nodeId, hello),
+        parent: options.nodeId,
+        parents: this.parents,
+      }),
       begun: (link, frame) => this.begun(link, frame),
       warn: (text) => this.log('warning', text),
     });
@@ -128,11 +133,6 @@ export class SatelliteServer {
     this.links.clear();
     this.backlogs.stop();
     this.options.closed?.();
-  }
-
-  /** The number of satellites linked to this parent. */
-  get count(): number {
-    return this.links.size;
   }
 
   /** The new rules also apply to satellites that are already linked. */
@@ -164,11 +164,11 @@ export class SatelliteServer {
         this.parents = order.parents;
         return;
       case 'ordered':
-        this.groups.add(order.chunk);
+        this.groups.log.add(indexed(order.chunk));
         this.startRound();
         return;
       case 'passed':
-        return this.groups.passed(order.place);
+        return this.groups.log.passed(order.place);
       case 'taken':
         return this.send(this.find(order.link), EntryType.TAKEN, (body) => body.u32(order.number).u32(order.opening));
       case 'refused':
@@ -232,10 +232,6 @@ export class SatelliteServer {
     return hasKey ? undefined : 'its master key is no longer configured';
   }
 
-  private answer(nodeId: number, hello: Hello): Welcome {
-    return { answer: this.decide(nodeId, hello), parent: this.options.nodeId, parents: this.parents };
-  }
-
   private decide(nodeId: number, { run, link, wish, place, resumes }: Hello): Answer {
     const here = this.links.get(nodeId);
     const newestRun = Math.max(here?.id.run ?? 0, this.newest.get(nodeId) ?? 0);
@@ -243,8 +239,8 @@ export class SatelliteServer {
     if (run < newestRun || (here !== undefined && !isNewer({ run, link }, here.id))) return Answer.IN_USE;
     if (this.status === undefined || this.leaving) return Answer.NOT_QUORATE;
     if (wish !== Wish.ANY && !this.serves) return Answer.NOT_QUORATE;
-    if (resumes && !this.groups.hasBegun) return Answer.NOT_QUORATE;
-    if (resumes && !this.groups.knows(place, nodeId)) return Answer.UNKNOWN_PLACE;
+    if (resumes && this.groups.log.place === undefined) return Answer.NOT_QUORATE;
+    if (resumes && this.groups.log.find(place, nodeId) === undefined) return Answer.UNKNOWN_PLACE;
     const room = this.rules.limit * (isNowhere(place) ? 1 : FAILOVER_FACTOR);
     if (here === undefined && this.links.size >= room) return Answer.FULL;
     if (wish !== Wish.ANY && isNowhere(place) && this.isOverloaded) return Answer.FULL;
@@ -334,7 +330,7 @@ export class SatelliteServer {
       const renews = link.attached && this.serves;
       const clock = body.subarray(UNIT_HEAD, 8);
       this.reply(link, 0, renews ? CsErrorCode.OK : CsErrorCode.ERR_TRY_AGAIN, clock);
-      this.groups.sendPosition(link);
+      if (link.stream.unsent === 0) this.groups.sendPlace(link);
     } else if (type === EntryType.SEND) {
       const [number, opening, isSafe] = [body.u32(0), body.u32(4), body.u32(8) !== 0];
       const message = body.copy(12, body.length - 12);

@@ -13,8 +13,9 @@ import type { ConfigurationCheck, NextConfiguration, NodeControl, ReloadOrder } 
 import type { CfgEffects, CfgNetwork, NextKeys } from './effects.js';
 import { KeyRotation } from './key-rotation.js';
 import { KeyIds } from './key-store.js';
-import { keyPhaseBody, keyReportOf, REASON_BYTES, RingFn, Size } from '../../protocol/cfg.js';
+import { REASON_BYTES, RingFn, Size, keyPhaseBody, keyReportOf, shutdownBody } from '../../protocol/cfg.js';
 import { CfgRequests, FLOW_CONTROLLED, ResponseId } from './requests.js';
+import { ShutdownVote } from './shutdown-vote.js';
 
 export interface CfgDependencies {
   readonly ring: ServiceRing;
@@ -46,25 +47,21 @@ export class CfgEngine implements ServiceEngine, NodeControl {
   readonly requests: readonly RequestHandler[];
   readonly flowControlled: ReadonlySet<number> = FLOW_CONTROLLED;
   readonly keyRotation: KeyRotation;
-  private readonly dependencies: CfgDependencies;
-  private readonly refusals: Refusals;
+  readonly refusals: Refusals;
   private readonly outbox: Outbox;
   private readonly clients: CfgRequests;
-  /** Local clients waiting for a reload, by connection id. */
-  private readonly reloading = new Map<number, Client>();
+  private readonly vote: ShutdownVote;
   /** The running reload, followed by the queued ones. */
   private readonly reloads: { readonly done: ReloadDone; readonly next?: NextKeys }[] = [];
   private reloadRunning = false;
   private order: ReloadOrder | undefined;
   private readonly checks = new Set<ConfigurationCheck>();
 
-  constructor(dependencies: CfgDependencies) {
-    this.dependencies = dependencies;
+  constructor(private readonly dependencies: CfgDependencies) {
     this.refusals = new Refusals(dependencies.logger);
     this.outbox = new Outbox(dependencies.ring, true);
-    this.clients = new CfgRequests(dependencies, this.outbox, this.refusals, (client) => {
-      this.reloading.set(client.id, client);
-    });
+    this.vote = new ShutdownVote(dependencies.clock, () => this.outbox.send(RingFn.SHUTDOWN, shutdownBody()));
+    this.clients = new CfgRequests(dependencies, this.outbox, this.refusals, this.vote);
     this.requests = this.clients.handlers;
     const { ring, logger, clock, effects } = dependencies;
     this.keyRotation = new KeyRotation({
@@ -73,6 +70,8 @@ export class CfgEngine implements ServiceEngine, NodeControl {
       clock,
       log: logger,
       announce: (phase, report) => this.outbox.send(RingFn.CRYPTO_RECONFIGURE, keyPhaseBody(phase, report)),
+      // Direct channels track this key, and then replace their own.
+      completed: (key) => dependencies.map.setString('runtime.totem.rotated_key', key),
     });
     const ignored: MessageReceiver = () => undefined;
     this.messages = ringHandlers(this.refusals, [
@@ -94,26 +93,22 @@ export class CfgEngine implements ServiceEngine, NodeControl {
 
   stop(): void {
     this.keyRotation.close();
-    this.clients.stop();
+    this.vote.close();
     this.outbox.close();
   }
 
   clientDisconnected(client: Client): void {
-    this.reloading.delete(client.id);
-    this.clients.disconnect(client);
+    this.clients.reloading.delete(client.id);
+    this.vote.disconnect(client);
   }
 
   /** The programs that are asked before a shutdown. */
   get trackers(): number {
-    return this.clients.trackers;
-  }
-
-  get refused(): number {
-    return this.refusals.count;
+    return this.vote.trackers.size;
   }
 
   dump(): unknown {
-    return { reloading: this.reloadRunning, trackers: this.clients.trackers, refused: this.refusals.count };
+    return { reloading: this.reloadRunning, trackers: this.vote.trackers.size, refused: this.refusals.count };
   }
 
   private killed(message: MessageView, sender: number): void {
@@ -138,7 +133,9 @@ export class CfgEngine implements ServiceEngine, NodeControl {
     const connection = Number(message.u64(24));
     logger.log('notice', `Config reload requested by node ${sender}`);
     this.reloadHere((error) => {
-      if (sender === ring.nodeId) this.answerReload(connection, error);
+      const client = sender === ring.nodeId ? this.clients.reloading.get(connection) : undefined;
+      if (client && this.clients.reloading.delete(connection))
+        client.respond([response(ResponseId.RELOAD, error).bytes]);
     });
   }
 
@@ -221,12 +218,5 @@ export class CfgEngine implements ServiceEngine, NodeControl {
     this.reloads.shift()?.done(error);
     this.reloadRunning = false;
     if (this.reloads.length > 0) this.beginReload();
-  }
-
-  private answerReload(connection: number, error: number): void {
-    const client = this.reloading.get(connection);
-    if (!client) return;
-    this.reloading.delete(client.id);
-    client.respond([response(ResponseId.RELOAD, error).bytes]);
   }
 }

@@ -4,10 +4,10 @@ import { corePlugin } from '../core-plugin.js';
 import type { CfgEffects, CfgNetwork } from './effects.js';
 import { CfgEngine } from './engine.js';
 
-export { CfgEngine, KILLED } from './engine.js';
+export { CfgEngine } from './engine.js';
 export { KeyIds } from './key-store.js';
 export type { KeyId } from './key-store.js';
-export type { CfgEffects, CfgNetwork, NextKeys, NodeLinks, OwnLink, ReloadProgress } from './effects.js';
+export type { CfgEffects, CfgNetwork, NodeLinks, OwnLink, ReloadProgress } from './effects.js';
 
 export function cfgPlugin(effects: CfgEffects, network: CfgNetwork): Plugin {
   return corePlugin(1, 'cfg', {

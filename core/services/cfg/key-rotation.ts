@@ -19,6 +19,8 @@ export interface KeyRotationDependencies {
   readonly log: Logger;
   /** Multicasts to all members, including this node. */
   readonly announce: (phase: KeyPhase, report: KeyReport) => void;
+  /** This node has retired its last other key, so no member sends with one. */
+  readonly completed?: (key: KeyId) => void;
 }
 
 /**
@@ -208,6 +210,7 @@ export class KeyRotation {
       keys.retire(key);
       this.lastUsed.delete(key);
     }
+    if (!this.isRotating) this.dependencies.completed?.(keys.sending);
     // Earlier versions of Chorale would count the last phase for their next rotation.
     if (!this.isRotating && this.hasLegacyMembers) this.report();
   }

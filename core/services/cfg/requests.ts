@@ -4,13 +4,12 @@ import type { Client, RequestHandler } from '../../host/service-engine.js';
 import { requestHandlers } from '../handlers.js';
 import type { Refusals } from '../handlers.js';
 import type { Outbox } from '../../host/outbox.js';
-import { event, response, textAt } from '../../protocol/packet.js';
+import { response, textAt } from '../../protocol/packet.js';
 import type { CfgDependencies } from './engine.js';
-import { killNodeBody, REASON_BYTES, reloadBody, RingFn, shutdownBody } from '../../protocol/cfg.js';
-import { ShutdownFlag, ShutdownVote } from './shutdown-vote.js';
-import type { Outcome } from './shutdown-vote.js';
+import { killNodeBody, REASON_BYTES, reloadBody, RingFn } from '../../protocol/cfg.js';
+import type { ShutdownVote } from './shutdown-vote.js';
 
-const { OK, ERR_TIMEOUT, ERR_ACCESS, ERR_BUSY, ERR_EXIST, ERR_NOT_EXIST, ERR_NOT_SUPPORTED } = CsErrorCode;
+const { OK, ERR_ACCESS, ERR_NOT_EXIST, ERR_NOT_SUPPORTED } = CsErrorCode;
 
 export const ResponseId = {
   RING_STATUS: 0,
@@ -47,45 +46,31 @@ const DEFAULT_SHUTDOWN_TIMEOUT_MS = 5000;
 
 export class CfgRequests {
   readonly handlers: readonly RequestHandler[];
-  private readonly following = new Set<Client>();
-  private readonly vote: ShutdownVote;
+  /** The clients that wait until their reload message has been delivered and the reload is done, by connection id. */
+  readonly reloading = new Map<number, Client>();
 
   constructor(
     private readonly dependencies: CfgDependencies,
     private readonly outbox: Outbox,
     refusals: Refusals,
-    /** Defers the response until the reload message has been delivered and the reload is done. */
-    private readonly awaitReload: (client: Client) => void,
+    vote: ShutdownVote,
   ) {
-    this.vote = new ShutdownVote(dependencies.clock, (requester, outcome) => this.decided(requester, outcome));
-    const { effects, ring } = dependencies;
+    const { effects, ring, map } = dependencies;
+    const timeoutMs = (): number => map.u32('cfg.shutdown_timeout') ?? DEFAULT_SHUTDOWN_TIMEOUT_MS;
     this.handlers = requestHandlers(refusals, [
       [16, ResponseId.RING_STATUS, () => this.ringStatus()],
       [16, ResponseId.RING_RE_ENABLE, () => ERR_NOT_SUPPORTED],
       [288, ResponseId.KILL_NODE, (_client, request) => this.killNode(request)],
-      [24, ResponseId.TRY_SHUTDOWN, (client, request) => this.tryShutdown(client, request.u32(16))],
-      [24, ResponseId.REPLY_TO_SHUTDOWN, (client, request) => this.replyToShutdown(client, request.u32(16) !== 0)],
+      [24, ResponseId.TRY_SHUTDOWN, (client, request) => vote.request(client, request.u32(16), timeoutMs())],
+      [24, ResponseId.REPLY_TO_SHUTDOWN, (client, request) => vote.reply(client, request.u32(16) !== 0)],
       [24, ResponseId.NODE_ADDRESSES, (_client, request) => this.addresses(request.u32(16))],
       [16, ResponseId.LOCAL_GET, () => response(ResponseId.LOCAL_GET, OK, 32).u32(24, ring.nodeId).bytes],
       [16, ResponseId.RELOAD, (client) => this.reload(client)],
       [16, ResponseId.REOPEN_LOGS, () => effects.reopenLogs()],
       [32, ResponseId.NODE_STATUS, (_client, request) => this.nodeStatus(request)],
-      [24, ResponseId.TRACK_START, (client) => this.trackStart(client)],
-      [16, ResponseId.TRACK_STOP, (client) => this.trackStop(client)],
+      [24, ResponseId.TRACK_START, (client) => vote.track(client)],
+      [16, ResponseId.TRACK_STOP, (client) => vote.untrack(client)],
     ]);
-  }
-
-  get trackers(): number {
-    return this.following.size;
-  }
-
-  disconnect(client: Client): void {
-    this.following.delete(client);
-    this.vote.forget(client);
-  }
-
-  stop(): void {
-    this.vote.close();
   }
 
   private ringStatus(): Uint8Array {
@@ -108,32 +93,6 @@ export class CfgRequests {
     return OK;
   }
 
-  private tryShutdown(client: Client, flags: number): void {
-    const others = [...this.following].filter((other) => other !== client);
-    if (flags !== ShutdownFlag.IMMEDIATE && this.vote.requester) {
-      client.respond([response(ResponseId.TRY_SHUTDOWN, ERR_EXIST).bytes]);
-    } else if (flags === ShutdownFlag.IMMEDIATE || others.length === 0) {
-      this.decided(client, { shutsDown: true, timedOut: false });
-    } else {
-      const timeout = this.dependencies.map.u32('cfg.shutdown_timeout') ?? DEFAULT_SHUTDOWN_TIMEOUT_MS;
-      this.vote.ask(client, flags, others, timeout);
-      for (const other of others) other.event([shutdownEvent(OK, flags)]);
-    }
-  }
-
-  private decided(requester: Client, { shutsDown, timedOut }: Outcome): void {
-    const { flags } = this.vote;
-    requester.respond([response(ResponseId.TRY_SHUTDOWN, shutsDown ? OK : ERR_BUSY).bytes]);
-    if (shutsDown) this.outbox.send(RingFn.SHUTDOWN, shutdownBody());
-    if (timedOut) for (const client of this.following) client.event([shutdownEvent(ERR_TIMEOUT, flags)]);
-  }
-
-  private replyToShutdown(client: Client, agrees: boolean): number {
-    if (this.vote.requester === undefined) return ERR_ACCESS;
-    this.vote.answer(client, agrees);
-    return OK;
-  }
-
   private addresses(asked: number): Uint8Array {
     const { network, ring } = this.dependencies;
     const addresses = network.addressesOf(asked === 0 ? ring.nodeId : asked);
@@ -146,7 +105,7 @@ export class CfgRequests {
   }
 
   private reload(client: Client): void {
-    this.awaitReload(client);
+    this.reloading.set(client.id, client);
     this.outbox.send(RingFn.RELOAD, reloadBody(this.dependencies.ring.nodeId, client.id));
   }
 
@@ -172,24 +131,4 @@ export class CfgRequests {
     }
     return answer.bytes;
   }
-
-  private trackStart(client: Client): number {
-    if (this.following.has(client)) return OK;
-    this.following.add(client);
-    if (this.vote.requester) {
-      this.vote.alsoAsk(client);
-      client.event([shutdownEvent(OK, this.vote.flags)]);
-    }
-    return OK;
-  }
-
-  private trackStop(client: Client): number {
-    this.following.delete(client);
-    this.vote.answer(client, true);
-    return OK;
-  }
-}
-
-function shutdownEvent(error: number, flags: number): Uint8Array {
-  return event(ResponseId.SHUTDOWN_EVENT, 32).u32(16, error).u32(24, flags).bytes;
 }

@@ -101,10 +101,10 @@ export function replaceEntries(
 
 /** Makes clients use the types that keys have in the configuration. */
 export function requireTypes(map: Icmap, typeOf: (path: string) => ConfigurationEntry['type'] | undefined): void {
-  map.requireTypes((key) => {
+  map.requiredType = (key) => {
     const type = typeOf(key);
     return type === undefined ? undefined : TYPES[type];
-  });
+  };
 }
 
 export function markReadOnlyKeys(map: Icmap): void {

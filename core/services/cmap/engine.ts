@@ -50,22 +50,18 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
   readonly sync?: SyncParticipant;
   readonly map: Icmap;
   private readonly ring: ServiceRing;
-  private readonly logger: Logger;
-  private readonly dependencies: CmapDependencies;
   private readonly outbox: Outbox;
-  private readonly refusals: Refusals;
+  readonly refusals: Refusals;
   private readonly clients: CmapRequests;
   private ownVersion = 0n;
   private highestVersion = 0n;
   private cameAlone = true;
   private firstSync = true;
 
-  constructor(dependencies: CmapDependencies) {
+  constructor(private readonly dependencies: CmapDependencies) {
     const { ring, logger, map, statistics } = dependencies;
-    this.dependencies = dependencies;
     if (dependencies.isRemote !== true) this.sync = this;
     this.ring = ring;
-    this.logger = logger;
     this.map = map;
     this.outbox = new Outbox(ring, false);
     this.refusals = new Refusals(logger);
@@ -100,10 +96,6 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
     this.clients.disconnect(client);
   }
 
-  get refused(): number {
-    return this.refusals.count;
-  }
-
   /** Members are marked as left at the transitional configuration, and as joined at the regular one. */
   configurationChanged({ left, joined }: Configuration): void {
     if (this.sync === undefined) return;
@@ -136,7 +128,7 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
     const reason =
       `another node has totem.config_version ${this.highestVersion}, this one has ${this.ownVersion}: ` +
       'copy the newer configuration file to this node and start it again';
-    this.logger.log('error', reason);
+    this.dependencies.logger.log('error', reason);
     this.dependencies.shutdown(reason);
   }
 

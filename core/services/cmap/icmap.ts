@@ -22,6 +22,7 @@ import { keyAfter } from './sorted-keys.js';
 import type { CmapValue, NumericType } from '../../protocol/cmap.js';
 
 const { OK, ERR_NOT_EXIST, ERR_INVALID_PARAM, ERR_NAME_TOO_LONG } = CsErrorCode;
+const ALL_EVENTS = TrackEvent.ADD | TrackEvent.DELETE | TrackEvent.MODIFY | TrackEvent.PREFIX;
 
 /** A map of typed keys as clients see one: the configuration map and the statistics map. */
 export interface KeyMap {
@@ -52,7 +53,8 @@ export class Icmap implements KeyMap {
   private readonly trackers = new KeyTrackers();
   private readonly readOnlyKeys = new Set<string>();
   private readonly readOnlyPrefixes = new Set<string>();
-  private typeFor: (key: string) => ValueType | undefined = () => undefined;
+  /** The type that clients must use for a key, because its readers would not find a value of another; undefined for any. */
+  requiredType: (key: string) => ValueType | undefined = () => undefined;
 
   get(key: string): CmapValue | undefined {
     return this.values.get(key) ?? this.suppliers.get(key)?.();
@@ -142,16 +144,6 @@ export class Icmap implements KeyMap {
     (prefix ? this.readOnlyPrefixes : this.readOnlyKeys).add(key);
   }
 
-  /** Restricts clients to one type for some keys, because readers would not find a value of another type. */
-  requireTypes(typeFor: (key: string) => ValueType | undefined): void {
-    this.typeFor = typeFor;
-  }
-
-  /** The type that a client must use for the key; undefined for any. */
-  requiredType(key: string): ValueType | undefined {
-    return this.typeFor(key);
-  }
-
   nextKey(prefix: string, after: string | undefined): string | undefined {
     const keys = (this.sorted ??= [...new Set([...this.values.keys(), ...this.suppliers.keys()])].sort());
     return keyAfter(keys, prefix, after);
@@ -163,8 +155,7 @@ export class Icmap implements KeyMap {
   }
 
   track(key: string, events: number, listener: KeyListener): Tracker {
-    const { DELETE, MODIFY, ADD, PREFIX } = TrackEvent;
-    if ((events & ~(DELETE | MODIFY | ADD | PREFIX)) !== 0) {
+    if ((events & ~ALL_EVENTS) !== 0) {
       throw new CsError('ERR_INVALID_PARAM', `invalid tracking events ${events}: use bits of TrackEvent.`);
     }
     return this.trackers.add(key, events, listener);
@@ -172,6 +163,12 @@ export class Icmap implements KeyMap {
 
   untrack(tracker: Tracker): void {
     this.trackers.remove(tracker);
+  }
+
+  /** Reports every change of the keys that begin with the prefix, until the function returned is called. */
+  follow(prefix: string, listener: KeyListener): () => void {
+    const tracker = this.track(prefix, ALL_EVENTS, listener);
+    return () => this.untrack(tracker);
   }
 
   /** Everything but secrets, as plain data: dumps go to logs and into bug reports. */

@@ -3,7 +3,7 @@ import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { CsErrorNumber } from '../../base/errors.js';
 import type { KeyMap } from './icmap.js';
 import { KeyTrackers } from './key-trackers.js';
-import { numberValue, sameValue, stringValue, TrackEvent } from '../../protocol/cmap.js';
+import { numberValue, sameValue, TrackEvent } from '../../protocol/cmap.js';
 import type { KeyListener, Tracker } from './key-trackers.js';
 import { keyAfter } from './sorted-keys.js';
 import type { CmapValue, NumericType } from '../../protocol/cmap.js';
@@ -44,15 +44,11 @@ export class StatisticsMap implements KeyMap {
   supply(key: string, supplier: Supplier): void {
     this.suppliers.set(key, supplier);
     this.sorted = undefined;
-    if (!this.trackers.empty) this.notify(key, TrackEvent.ADD, supplier());
+    this.notify(key, TrackEvent.ADD, supplier);
   }
 
   supplyNumber(key: string, type: NumericType, read: () => number | bigint): void {
     this.supply(key, () => numberValue(type, read()));
-  }
-
-  supplyString(key: string, read: () => string): void {
-    this.supply(key, () => stringValue(read()));
   }
 
   withdraw(key: string): void {
@@ -60,7 +56,7 @@ export class StatisticsMap implements KeyMap {
     if (!supplier) return;
     this.suppliers.delete(key);
     this.sorted = undefined;
-    if (!this.trackers.empty) this.notify(key, TrackEvent.DELETE, supplier());
+    this.notify(key, TrackEvent.DELETE, supplier);
   }
 
   /**
@@ -82,7 +78,7 @@ export class StatisticsMap implements KeyMap {
   }
 
   set(key: string): CsErrorNumber {
-    const kind = clearedBy(key);
+    const kind = CLEARABLE.find((one) => key.startsWith(CLEAR + one));
     if (!kind) return CsErrorCode.ERR_NOT_SUPPORTED;
     this.clear(kind);
     return CsErrorCode.OK;
@@ -124,12 +120,9 @@ export class StatisticsMap implements KeyMap {
   }
 
   /** Reports an added or deleted key. As in Corosync, both values are its latest one, and `stats.schedmiss` keys are not reported. */
-  private notify(key: string, event: number, value: CmapValue): void {
-    if (key.startsWith(PAUSES)) return;
+  private notify(key: string, event: number, supplier: Supplier): void {
+    if (this.trackers.empty || key.startsWith(PAUSES)) return;
+    const value = supplier();
     this.trackers.notify({ event, key, newValue: value, oldValue: value });
   }
-}
-
-function clearedBy(key: string): ClearableKind | undefined {
-  return CLEARABLE.find((kind) => key.startsWith(CLEAR + kind));
 }

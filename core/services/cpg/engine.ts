@@ -81,9 +81,9 @@ export class CpgEngine implements ServiceEngine {
   protected readonly membership: Membership;
   private readonly ring: ServiceRing;
   private readonly synchronization: CpgSynchronization;
-  private readonly outbox: Outbox;
+  protected readonly outbox: Outbox;
   private readonly buffers: ZeroCopyBuffers | undefined;
-  private readonly refusals: Refusals;
+  readonly refusals: Refusals;
   private readonly unknownSenders: Refusals;
   private readonly lists: Lists;
   /** The header and payload of the current event, reused for each. */
@@ -212,10 +212,6 @@ export class CpgEngine implements ServiceEngine {
     this.outbox.close();
   }
 
-  get refused(): number {
-    return this.refusals.count;
-  }
-
   /** The nodes that have a member of a group. */
   nodesOf(group: string): number[] {
     const processes = this.membership.table.named(new TextEncoder().encode(group))?.processes ?? [];
@@ -280,10 +276,15 @@ export class CpgEngine implements ServiceEngine {
     checkLength(message, Size.MCAST, length);
     if (isHold(message)) return this.holdDelivered(message, sender);
     if (!this.counts(message, RingFn.MCAST, sender) || this.isForWide(message, RingFn.MCAST, sender)) return;
-    if (this.outside !== undefined) this.follow(message, RingFn.MCAST, sender, message.u32(160));
+    const pid = message.u32(160);
+    const followed = this.followedGroup(message, sender);
+    if (followed) {
+      const data = message.subarray(Size.MCAST, length);
+      this.outside!.delivered({ group: followed, nodeId: sender, pid, mark: markOf(message, RingFn.MCAST), data });
+    }
     const group = this.receivingGroup(message, sender);
     if (!group) return;
-    this.deliverMessage(group, sender, message.u32(160), message.piece(Size.MCAST, length));
+    this.deliverMessage(group, sender, pid, message.piece(Size.MCAST, length));
   }
 
   private holdDelivered(message: MessageView, sender: number): void {
@@ -327,22 +328,12 @@ export class CpgEngine implements ServiceEngine {
     found(CsErrorCode.OK, this.membership.table);
   }
 
-  /** Multicasts through the outbox, as soon as the ring accepts it. */
-  protected sendSoon(fn: number, body: Uint8Array): void {
-    this.outbox.send(fn, body);
-  }
-
-  /** Discards the outbox. */
-  protected forgetUnsent(): void {
-    this.outbox.forget();
-  }
-
   private listDelivered(message: MessageView, sender: number): void {
     if (sender === this.membership.nodeId) this.lists.returned(message);
     if (!this.synchronization.allReadLists) return;
     const count = checkList(message, Size.MCAST);
     if (this.isForWide(message, RingFn.MULTICASTS, sender)) return;
-    if (this.outside !== undefined) this.followList(message, sender);
+    this.followList(message, sender);
     const group = this.receivingGroup(message, sender);
     if (!group) return;
     const pid = message.u32(160);
@@ -376,11 +367,15 @@ export class CpgEngine implements ServiceEngine {
     checkLength(message, Size.PARTIAL_MCAST, length);
     if (!this.counts(message, RingFn.PARTIAL_MCAST, sender) || this.isForWide(message, RingFn.PARTIAL_MCAST, sender))
       return;
-    if (this.outside !== undefined) this.follow(message, RingFn.PARTIAL_MCAST, sender, message.u32(168));
-    const group = this.receivingGroup(message, sender);
-    if (!group) return;
+    const [pid, data] = [message.u32(168), message.subarray(Size.PARTIAL_MCAST, length)];
     const part = { messageLength: message.u32(152), type: message.u32(176) };
-    this.deliverPart(group, sender, message.u32(168), message.subarray(Size.PARTIAL_MCAST, length), part);
+    const followed = this.followedGroup(message, sender);
+    if (followed) {
+      const mark = markOf(message, RingFn.PARTIAL_MCAST);
+      this.outside!.delivered({ group: followed, nodeId: sender, pid, mark, data, part });
+    }
+    const group = this.receivingGroup(message, sender);
+    if (group) this.deliverPart(group, sender, pid, data, part);
   }
 
   private deliverPart(
@@ -398,12 +393,15 @@ export class CpgEngine implements ServiceEngine {
       .u32(176, nodeId)
       .u32(184, pid)
       .u32(192, type).bytes;
-    this.deliver(group, head, data);
+    const parts = [head, data];
+    group.nextEvent();
+    for (const connection of group.connections)
+      if (connection.receives) connection.client.event(parts, false, group.plainEvent);
   }
 
   /** The group of a multicast, if it has members outside the ring and on the sending node. */
   private followedGroup(message: MessageView, sender: number): Group | undefined {
-    const group = this.membership.table.find(message, 16);
+    const group = this.outside && this.membership.table.find(message, 16);
     return group !== undefined && this.outside!.follows(group) && group.hasNode(sender) ? group : undefined;
   }
 
@@ -417,23 +415,6 @@ export class CpgEngine implements ServiceEngine {
     }
   }
 
-  /** Passes a multicast to the proxy, if a node outside the ring is in the group. */
-  private follow(message: MessageView, fn: number, nodeId: number, pid: number): void {
-    const group = this.followedGroup(message, nodeId);
-    if (group === undefined) return;
-    const isPart = fn === RingFn.PARTIAL_MCAST;
-    this.outside!.delivered({
-      group,
-      nodeId,
-      pid,
-      mark: markOf(message, fn),
-      data: isPart
-        ? message.subarray(Size.PARTIAL_MCAST, message.u32(160))
-        : message.subarray(Size.MCAST, message.u32(152)),
-      ...(isPart && { part: { messageLength: message.u32(152), type: message.u32(176) } }),
-    });
-  }
-
   /** The group of a multicast, if it has local connections and a member on the sending node. */
   private receivingGroup(message: MessageView, sender: number): Group | undefined {
     const group = this.membership.table.find(message, 16);
@@ -443,14 +424,6 @@ export class CpgEngine implements ServiceEngine {
       this.unknownSenders.note(`node ${sender} multicast to group ${group.text}, in which it has no process`);
     }
     return undefined;
-  }
-
-  private deliver(group: Group, head: Uint8Array, data: Uint8Array): void {
-    this.parts[0] = head;
-    this.parts[1] = data;
-    group.nextEvent();
-    for (const connection of group.connections)
-      if (connection.receives) connection.client.event(this.parts, false, group.plainEvent);
   }
 }
 

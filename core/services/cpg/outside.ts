@@ -1,8 +1,10 @@
+import { setU32 } from '../../base/bytes.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { RingId } from '../../base/ring.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import { RingFn } from '../../protocol/cpg.js';
 import type { Address } from '../../protocol/cpg.js';
+import { REQUEST_HEADER } from '../../protocol/packet.js';
 import type { Hold } from './hold-message.js';
 import type { Group, Process, ProcessTable } from './processes.js';
 
@@ -30,8 +32,6 @@ const MARKS: Readonly<Record<number, { readonly run: number; readonly number: nu
   [RingFn.MCAST]: { run: 180, number: 176 },
   [RingFn.PARTIAL_MCAST]: { run: 196, number: 192 },
 };
-/** The offsets include the header, which a body does not have. */
-const HEADER_BYTES = 16;
 
 export function markOf(message: MessageView, fn: number): OutsideMark {
   const { run, number } = MARKS[fn]!;
@@ -40,10 +40,8 @@ export function markOf(message: MessageView, fn: number): OutsideMark {
 
 /** `body` is the message without its header. */
 export function setMark(body: Uint8Array, fn: number, { run, number }: OutsideMark): void {
-  const data = new DataView(body.buffer, body.byteOffset, body.byteLength);
-  const at = MARKS[fn]!;
-  data.setUint32(at.run - HEADER_BYTES, run, true);
-  data.setUint32(at.number - HEADER_BYTES, number, true);
+  setU32(body, MARKS[fn]!.run - REQUEST_HEADER, run);
+  setU32(body, MARKS[fn]!.number - REQUEST_HEADER, number);
 }
 
 /** A delivered multicast. The data is valid until the call returns. */

@@ -9,7 +9,7 @@ import type { Outbox } from '../../host/outbox.js';
 import { response, RESPONSE_HEADER } from '../../protocol/packet.js';
 import { isCarrierGroup } from './hold-message.js';
 import type { Holds } from './holds.js';
-import { Iteration } from './iteration.js';
+import { iterationOver } from './iteration.js';
 import { checkList, Lists } from './lists.js';
 import {
   CpgGuarantee,
@@ -160,18 +160,22 @@ export class CpgRequests {
     return OK;
   }
 
+  /** Undefined unless the client may multicast. */
+  private senderOf(client: Client): CpgConnection | undefined {
+    const connection = this.membership.connection(client);
+    if (connection?.mayMulticast !== false) return connection;
+    this.refusals.note(`process ${client.pid} multicast without being in a group`);
+    return undefined;
+  }
+
   /** The client may overwrite the request meanwhile, so each field is read once. */
   private multicast(client: Client, request: MessageView): void {
-    const connection = this.membership.connection(client);
+    const connection = this.senderOf(client);
     if (!connection) return;
     const length = request.u32(32);
     const guarantee = request.u32(24);
     if (length > FRAGMENT_LIMIT || length > request.length - Size.REQUEST_MCAST) {
       this.refusals.note(`process ${client.pid} multicast ${length} bytes in a request of ${request.length}`);
-      return;
-    }
-    if (!connection.mayMulticast) {
-      this.refusals.note(`process ${client.pid} multicast without being in a group`);
       return;
     }
     connection.awaitQuota();
@@ -184,12 +188,8 @@ export class CpgRequests {
   }
 
   private multicasts(client: Client, request: MessageView): void {
-    const connection = this.membership.connection(client);
+    const connection = this.senderOf(client);
     if (!connection) return;
-    if (!connection.mayMulticast) {
-      this.refusals.note(`process ${client.pid} multicast without being in a group`);
-      return;
-    }
     connection.awaitQuota();
     const guarantee = ringGuarantee(request.u32(16));
     if (connection.group!.isWide) this.multicastWideList(connection, request, guarantee);
@@ -306,14 +306,14 @@ export class CpgRequests {
     this.find(name, (error, table) => {
       if (error !== OK) return answer(error);
       const handle = ++this.iterations;
-      connection.iterations.set(handle, Iteration.over(table.all, type, name && table.named(name)));
+      connection.iterations.set(handle, iterationOver(table.all, type, name && table.named(name)));
       answer(OK, handle);
     });
   }
 
   private next(client: Client, request: MessageView): void {
     const iteration = this.membership.connection(client)?.iterations.get(request.u64(16));
-    const entry = iteration?.next();
+    const entry = iteration?.();
     const error = !iteration ? CsErrorCode.ERR_LIBRARY : !entry ? CsErrorCode.ERR_NO_SECTIONS : OK;
     const answer = response(ResponseId.ITERATION_NEXT, error, RESPONSE_HEADER + NAME_BYTES + 8);
     if (entry) answer.put(24, entry.group.field).u32(160, entry.nodeId).u32(164, entry.pid);

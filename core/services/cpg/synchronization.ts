@@ -86,14 +86,11 @@ export class CpgSynchronization implements SyncParticipant {
       this.joinlistSent += part.length;
     }
     const { proxiedLists } = this;
-    let sent = 0;
-    while (sent < proxiedLists.length) {
-      const { nodeId: name, body } = proxiedLists[sent]!;
-      if (!ringExtension(this.ring, 'proxySend').multicastAs(name, RingFn.JOINLIST, [body])) break;
-      sent++;
-    }
-    proxiedLists.splice(0, sent);
-    return proxiedLists.length === 0;
+    const refused = proxiedLists.findIndex(
+      (list) => !ringExtension(this.ring, 'proxySend').multicastAs(list.nodeId, RingFn.JOINLIST, [list.body]),
+    );
+    proxiedLists.splice(0, refused < 0 ? Infinity : refused);
+    return refused < 0;
   }
 
   /** Each list fits one frame: several members may send for the same node, and their fragments could interleave. */

@@ -46,14 +46,9 @@ const LENGTH = 48;
 const DATA = 56;
 const PATH_ROOM = 128;
 
-interface Owned {
-  readonly mapping: ZeroCopyMapping;
-  readonly length: number;
-}
-
 /** The zero-copy buffers of all clients. A buffer's address is an opaque handle, valid only for its own client. */
 export class ZeroCopyBuffers {
-  private readonly owners = new Map<Client, Map<bigint, Owned>>();
+  private readonly owners = new Map<Client, Map<bigint, ZeroCopyMapping>>();
   private last = 0n;
 
   /** @param refused called with the reason when a buffer is rejected */
@@ -77,7 +72,7 @@ export class ZeroCopyBuffers {
       if (file.length < DATA) throw new Error(`it has ${file.length} bytes`);
       const mapping = this.memory.map(file);
       const address = ++this.last;
-      this.of(client).set(address, { mapping, length: file.length });
+      this.of(client).set(address, mapping);
       viewOf(mapping).setBigUint64(ADDRESS, address, true);
       return OK;
     } catch (thrown) {
@@ -95,7 +90,7 @@ export class ZeroCopyBuffers {
     const buffer = owned.get(address);
     if (!buffer) return ERR_NOT_EXIST;
     owned.delete(address);
-    buffer.mapping.close();
+    buffer.close();
     return OK;
   }
 
@@ -103,16 +98,16 @@ export class ZeroCopyBuffers {
   message(client: Client, request: MessageView): ZeroCopyMessage | number {
     const buffer = this.of(client).get(request.u64(16));
     if (!buffer) return ERR_NOT_EXIST;
-    const view = viewOf(buffer.mapping);
+    const view = viewOf(buffer);
     // Read once: the client may write another length meanwhile.
     const length = view.getUint32(LENGTH, true);
     if (length > FRAGMENT_LIMIT) return ERR_TOO_BIG;
-    if (length > buffer.length - DATA) return ERR_INVALID_PARAM;
-    return { guarantee: view.getUint32(GUARANTEE, true), data: buffer.mapping.bytes.subarray(DATA, DATA + length) };
+    if (length > buffer.bytes.length - DATA) return ERR_INVALID_PARAM;
+    return { guarantee: view.getUint32(GUARANTEE, true), data: buffer.bytes.subarray(DATA, DATA + length) };
   }
 
   disconnect(client: Client): void {
-    for (const { mapping } of this.owners.get(client)?.values() ?? []) mapping.close();
+    for (const mapping of this.owners.get(client)?.values() ?? []) mapping.close();
     this.owners.delete(client);
     this.memory.tidy();
   }
@@ -121,7 +116,7 @@ export class ZeroCopyBuffers {
     for (const client of [...this.owners.keys()]) this.disconnect(client);
   }
 
-  private of(client: Client): Map<bigint, Owned> {
+  private of(client: Client): Map<bigint, ZeroCopyMapping> {
     let owned = this.owners.get(client);
     if (!owned) this.owners.set(client, (owned = new Map()));
     return owned;

@@ -30,7 +30,6 @@ export interface EvsDependencies {
 
 interface EvsConnection {
   readonly client: Client;
-  readonly groups: Set<Group>;
   /** The number of the last message delivered to this client. */
   lastDelivered: number;
   /** The client has received its initial configuration. */
@@ -40,7 +39,7 @@ interface EvsConnection {
 /** A group that clients of this node have joined. */
 interface Group {
   readonly key: Uint8Array;
-  readonly connections: EvsConnection[];
+  connections: EvsConnection[];
 }
 
 const nowhere: RingId = { representative: 0, seq: 0 };
@@ -60,7 +59,7 @@ export class EvsEngine implements ServiceEngine {
   readonly unanswered: ReadonlySet<number> = new Set([RequestId.MCAST]);
   readonly bulk = this.unanswered;
   private readonly ring: ServiceRing;
-  private readonly refusals: Refusals;
+  readonly refusals: Refusals;
   private readonly connections = new Map<Client, EvsConnection>();
   private readonly groups: Group[] = [];
   /** The last regular one; undefined before the first. */
@@ -85,13 +84,13 @@ export class EvsEngine implements ServiceEngine {
   }
 
   clientConnected(client: Client): void {
-    this.connections.set(client, { client, groups: new Set(), lastDelivered: 0, hasConfiguration: false });
+    this.connections.set(client, { client, lastDelivered: 0, hasConfiguration: false });
   }
 
   clientDisconnected(client: Client): void {
     const connection = this.connections.get(client);
     if (!connection) return;
-    for (const group of connection.groups) this.remove(connection, group);
+    for (const group of [...this.groups]) this.remove(connection, group);
     this.connections.delete(client);
   }
 
@@ -99,10 +98,6 @@ export class EvsEngine implements ServiceEngine {
     if (configuration.kind === 'regular') this.configuration = configuration;
     const message = configurationEvent(configuration);
     for (const client of this.connections.keys()) client.event([message]);
-  }
-
-  get refused(): number {
-    return this.refusals.count;
   }
 
   dump(): unknown {
@@ -124,9 +119,7 @@ export class EvsEngine implements ServiceEngine {
     if (count > GROUP_LIMIT) return CsErrorCode.ERR_TOO_MANY_GROUPS;
     for (const key of groupsAt(request, GroupsAt.JOIN, count)) {
       const group = this.find(key) ?? this.open(key);
-      if (connection.groups.has(group)) continue;
-      connection.groups.add(group);
-      group.connections.push(connection);
+      if (!group.connections.includes(connection)) group.connections.push(connection);
     }
     if (!connection.hasConfiguration && this.configuration) client.event([configurationEvent(this.configuration)]);
     connection.hasConfiguration = true;
@@ -138,7 +131,7 @@ export class EvsEngine implements ServiceEngine {
     const connection = this.connections.get(client);
     if (!connection) return undefined;
     const left = groupsAt(request, GroupsAt.JOIN, request.u32(16)).map((key) => this.find(key));
-    const joined = left.every((group) => group !== undefined && connection.groups.has(group));
+    const joined = left.every((group) => group?.connections.includes(connection));
     if (joined) for (const group of new Set(left)) this.remove(connection, group!);
     return joined ? CsErrorCode.OK : CsErrorCode.ERR_NOT_EXIST;
   }
@@ -201,8 +194,7 @@ export class EvsEngine implements ServiceEngine {
   }
 
   private remove(connection: EvsConnection, group: Group): void {
-    connection.groups.delete(group);
-    group.connections.splice(group.connections.indexOf(connection), 1);
+    group.connections = group.connections.filter((other) => other !== connection);
     if (group.connections.length === 0) this.groups.splice(this.groups.indexOf(group), 1);
   }
 }

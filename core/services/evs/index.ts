@@ -3,8 +3,6 @@ import { corePlugin } from '../core-plugin.js';
 import { EvsEngine } from './engine.js';
 import { EVS_SERVICE_ID } from '../../protocol/evs.js';
 
-export { EvsEngine } from './engine.js';
-
 export function evsPlugin(): Plugin {
   return corePlugin(EVS_SERVICE_ID, 'evs', {
     ringExtensions: ['safeDelivery'],

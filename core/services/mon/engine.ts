@@ -26,23 +26,12 @@ export class MonEngine implements ServiceEngine {
   readonly messages = [];
   private readonly resources: readonly MonitoredResource[];
 
-  constructor({ logger, clock, map, machine }: MonDependencies) {
-    const now = (): bigint => machine.monotonicNs();
-    const memory = {
-      name: 'memory_used',
-      firstType: ValueType.I32,
-      type: ValueType.U32,
-      read: () => machine.memoryUsedPercent(),
-      now,
-    };
-    const load = {
-      name: 'load_15min',
-      firstType: ValueType.DOUBLE,
-      type: ValueType.DOUBLE,
-      read: () => machine.load15(),
-      now,
-    };
-    this.resources = [memory, load].map((watched) => new MonitoredResource(watched, map, logger, clock));
+  constructor(dependencies: MonDependencies) {
+    const { machine } = dependencies;
+    this.resources = [
+      new MonitoredResource('memory_used', ValueType.U32, () => machine.memoryUsedPercent(), dependencies),
+      new MonitoredResource('load_15min', ValueType.DOUBLE, () => machine.load15(), dependencies),
+    ];
   }
 
   start(): void {

@@ -3,8 +3,6 @@ import type { CmapEngine } from '../cmap/index.js';
 import { corePlugin } from '../core-plugin.js';
 import { MonEngine } from './engine.js';
 
-export { MonEngine } from './engine.js';
-
 export function monPlugin(): Plugin {
   return corePlugin(6, 'mon', {
     requires: ['cmap', 'machine'],

@@ -1,64 +1,34 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
-import type { MessageView } from '../../base/message-view.js';
-import type { Configuration, MessageReceiver } from '../../base/ring.js';
+import type { MessageReceiver } from '../../base/ring.js';
 import type { ServiceEngine, ServiceRing } from '../../host/service-engine.js';
 import { Outbox } from '../../host/outbox.js';
-import { FinalLoad, START_BYTES } from './final-load.js';
-import type { FinalLoadDependencies } from './final-load.js';
+import type { Icmap } from '../cmap/icmap.js';
 import { Refusals, ringHandlers } from '../handlers.js';
-import { REQUEST_HEADER } from '../../protocol/packet.js';
+import { REQUEST_HEADER, ringMessage } from '../../protocol/packet.js';
 
 export interface PloadDependencies {
   readonly ring: ServiceRing;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Without it, this node only counts a load that another node starts. */
-  readonly finalLoad?: FinalLoadDependencies;
+  /** Has `pload.start`, `pload.count` and `pload.size`. */
+  readonly map: Icmap;
+  /** Called after the load: the daemon exits at once, without a leave message. */
+  finished(result: string): void;
 }
 
-/** The deliveries to this node since `measure`. */
-export interface PloadReading {
-  readonly messages: number;
-  /** Of whole messages, their 16-byte headers included. */
-  readonly bytes: number;
-  /** Numbered messages out of sequence: lost, duplicated or reordered. */
-  readonly disorder: number;
-  /** Numbered messages by sender. */
-  readonly senders: Readonly<Record<number, number>>;
-  /** From the first delivery to the last clock reading, which is taken every STAMP_BYTES bytes. */
-  readonly elapsedMs: number;
-  readonly messagesPerSecond: number;
-  /** In units of 10^6 bytes. */
-  readonly megabytesPerSecond: number;
-}
-
-/** One sender's numbered messages. */
-interface Numbered {
-  readonly sender: number;
-  /** The number that has to come next; undefined before the first. */
-  next: number | undefined;
-  messages: number;
-}
-
-const MCAST = 1;
-
-/** A message with enough room carries u32 NUMBERED and a u32 number after its header. Corosync's load carries neither. */
-const NUMBERED = 0x64616f6c;
-const NUMBERED_BYTES = REQUEST_HEADER + 8;
-/** Reading the clock costs as much as a small message, so it is done only once per this many bytes. */
-const STAMP_BYTES = 16 * 1024;
-/** In a long load, the interval grows to this share of the bytes so far. */
-const STAMP_SHARE = 1 / 1000;
-const NOBODY: Numbered = { sender: 0, next: undefined, messages: 0 };
-
+/** The value that `pload.start` must be set to, so that nobody starts a load by accident. */
+export const START_PHRASE = 'i_totally_understand_pload_will_crash_my_cluster_and_kill_corosync_on_exit';
 /** Corosync's maximum message size. */
 export const PLOAD_SIZE_LIMIT = 1024 * 1024;
+const DEFAULT_COUNT = 1_500_000;
+const DEFAULT_SIZE = 300;
+const RingFn = { START: 0, MCAST: 1 } as const;
+const START_BYTES = 24;
 
 /**
- * The load generator (service 4): multicasts as fast as the ring allows, and counts deliveries from all nodes. Messages of 24 bytes or
- * more are numbered, and every node checks each sender's sequence. Daemons also take part in Corosync's own load test, which ends with
- * their exit; embedded nodes only count it.
+ * Corosync's load test (service 4): one node starts it, every node multicasts as fast as the ring allows, and each daemon exits when it
+ * has received as many messages as one node sends.
  */
 export class PloadEngine implements ServiceEngine {
   readonly name = 'pload';
@@ -66,178 +36,76 @@ export class PloadEngine implements ServiceEngine {
   readonly priority = 1;
   readonly version = 1;
   readonly messages: readonly MessageReceiver[];
-  private readonly ring: ServiceRing;
-  private readonly clock: Clock;
-  private readonly refusals: Refusals;
-  private readonly logger: Logger;
-  private readonly outbox: Outbox;
-  private readonly final: FinalLoad | undefined;
-  private parts: readonly Uint8Array[] = [];
-  /** A view of the outgoing message, if it is numbered. */
-  private body: DataView | undefined;
-  private toSend = 0;
-  private taken = 0;
-  private waiting = false;
-  private count = 0;
-  private bytes = 0;
-  private disorder = 0;
-  private readonly numbered = new Map<number, Numbered>();
-  /** Cached, because a sender's messages arrive in bursts. */
-  private lastSender = NOBODY;
-  private first = 0;
-  /** Time, messages and bytes at the last clock reading, and the byte count of the next reading. */
-  private stamp = 0;
-  private stampedCount = 0;
-  private stampedBytes = 0;
-  private stampAt = 0;
 
-  constructor({ ring, clock, logger, finalLoad }: PloadDependencies) {
-    this.ring = ring;
-    this.clock = clock;
-    this.refusals = new Refusals(logger);
-    this.logger = logger;
-    this.outbox = new Outbox(ring, true);
-    this.final =
-      finalLoad &&
-      new FinalLoad(finalLoad, clock, logger, this.outbox, PLOAD_SIZE_LIMIT, (count, size) =>
-        this.startLoad(count, size),
-      );
-    this.messages = ringHandlers(this.refusals, [
-      [START_BYTES, (message, sender) => this.ordered(message, sender)],
-      [REQUEST_HEADER, (message, sender) => this.delivered(message, sender)],
+  private readonly outbox: Outbox;
+  private unfollow: (() => void) | undefined;
+  /** The messages that each node sends; 0 until a load starts. */
+  private wanted = 0;
+  private size = 0;
+  private unsent = 0;
+  private delivered = 0;
+  private began = 0;
+
+  constructor(private readonly dependencies: PloadDependencies) {
+    this.outbox = new Outbox(dependencies.ring, true);
+    this.messages = ringHandlers(new Refusals(dependencies.logger), [
+      [START_BYTES, (message, sender) => this.begin(message.u32(16), message.u32(20), sender)],
+      [REQUEST_HEADER, () => this.count()],
     ]);
   }
 
-  /**
-   * Multicasts `count` messages of `size` bytes, including their 16-byte headers, as fast as possible. The count is added to that of a
-   * running load. Throws a RangeError for an invalid size.
-   */
-  startLoad(count: number, size: number): void {
-    if (!Number.isInteger(size) || size < REQUEST_HEADER || size > PLOAD_SIZE_LIMIT) {
-      throw new RangeError(`a load of ${size} bytes: give a size from ${REQUEST_HEADER} to ${PLOAD_SIZE_LIMIT}.`);
-    }
-    const body = new Uint8Array(size - REQUEST_HEADER);
-    this.parts = [body];
-    this.body = size < NUMBERED_BYTES ? undefined : new DataView(body.buffer);
-    this.body?.setUint32(0, NUMBERED, true);
-    this.toSend += count;
-    this.send();
-  }
-
-  stopLoad(): void {
-    this.toSend = 0;
-  }
-
+  /** Tracking starts only now, so that the phrase has no effect in the configuration file. */
   start(): void {
-    this.final?.start();
+    this.unfollow = this.dependencies.map.follow('pload.', () => this.keysChanged());
   }
 
   stop(): void {
-    this.stopLoad();
-    this.final?.stop();
+    this.unsent = 0;
+    this.unfollow?.();
     this.outbox.close();
   }
 
-  /** A node that left restarts its numbering when it returns. */
-  configurationChanged({ left }: Configuration): void {
-    for (const nodeId of left) this.forget(nodeId);
-  }
-
-  /** Messages still to be queued. */
-  get remaining(): number {
-    return this.toSend;
-  }
-
-  /** Messages queued since this node started. */
-  get sent(): number {
-    return this.taken;
-  }
-
-  /** Resets the counters. */
-  measure(): void {
-    this.count = this.bytes = this.disorder = 0;
-    this.stampedCount = this.stampedBytes = this.stampAt = 0;
-    for (const numbered of this.numbered.values()) numbered.messages = 0;
-  }
-
-  get reading(): PloadReading {
-    const { count, bytes, disorder, stampedCount, stampedBytes } = this;
-    const elapsedMs = stampedCount > 1 ? this.stamp - this.first : 0;
-    const perSecond = elapsedMs > 0 ? 1000 / elapsedMs : 0;
-    return {
-      messages: count,
-      bytes,
-      disorder,
-      senders: Object.fromEntries([...this.numbered.values()].map(({ sender, messages }) => [sender, messages])),
-      elapsedMs,
-      messagesPerSecond: stampedCount * perSecond,
-      megabytesPerSecond: (stampedBytes * perSecond) / 1e6,
-    };
-  }
-
   dump(): unknown {
-    return { ...this.reading, remaining: this.toSend, sent: this.taken };
+    return { messages: this.delivered, remaining: this.unsent, sent: this.wanted - this.unsent };
   }
 
-  private send(): void {
-    while (this.toSend > 0) {
-      this.body?.setUint32(4, this.taken, true);
-      if (!this.ring.multicast(MCAST, this.parts)) break;
-      this.toSend--;
-      this.taken++;
-    }
-    if (this.toSend === 0 || this.waiting) return;
-    this.waiting = true;
-    this.ring.whenRoom(this.room);
+  private keysChanged(): void {
+    const { map, logger } = this.dependencies;
+    if (this.wanted > 0 || map.string('pload.start') !== START_PHRASE) return;
+    const count = map.u32('pload.count') ?? DEFAULT_COUNT;
+    const wanted = map.u32('pload.size') ?? DEFAULT_SIZE;
+    const size = Math.min(wanted, PLOAD_SIZE_LIMIT);
+    if (size < wanted) logger.log('warning', `pload.size exceeds the maximum message size; using ${size}`);
+    this.outbox.send(RingFn.START, ringMessage(START_BYTES).u32(16, count).u32(20, size).body);
   }
 
-  private readonly room = (): void => {
-    this.waiting = false;
-    this.send();
-  };
-
-  private delivered(message: MessageView, sender: number): void {
-    this.count++;
-    this.bytes += message.length;
-    if (this.bytes > this.stampAt) this.readClock();
-    if (message.length >= NUMBERED_BYTES && message.u32(REQUEST_HEADER) === NUMBERED) {
-      this.follow(sender, message.u32(REQUEST_HEADER + 4));
-    }
-    this.final?.message();
+  /** Handles a start message. A second one is ignored. */
+  private begin(count: number, size: number, sender: number): void {
+    const { logger, ring } = this.dependencies;
+    if (this.wanted > 0) return;
+    if (count === 0 || size > PLOAD_SIZE_LIMIT)
+      return logger.log('warning', `node ${sender} requested a load of ${count} messages of ${size} bytes: ignored`);
+    logger.log('warning', `node ${sender} started a load test; this daemon exits when it completes`);
+    this.wanted = this.unsent = count;
+    this.size = size;
+    const parts = [new Uint8Array(Math.max(0, size - REQUEST_HEADER))];
+    const send = (): void => {
+      while (this.unsent > 0 && ring.multicast(RingFn.MCAST, parts)) this.unsent--;
+      if (this.unsent > 0) ring.whenRoom(send);
+    };
+    send();
   }
 
-  private ordered(message: MessageView, sender: number): void {
-    if (this.final) this.final.ordered(message, sender);
-    else this.logger.log('notice', `node ${sender} started a load test; this node only counts the messages`);
-  }
-
-  private readClock(): void {
-    this.stamp = this.clock.now();
-    if (this.count === 1) this.first = this.stamp;
-    this.stampedCount = this.count;
-    this.stampedBytes = this.bytes;
-    this.stampAt = this.bytes + Math.max(STAMP_BYTES, this.bytes * STAMP_SHARE);
-  }
-
-  private follow(sender: number, number: number): void {
-    if (this.lastSender.sender !== sender) this.lastSender = this.numberedOf(sender);
-    const { lastSender } = this;
-    if (lastSender.next !== undefined && lastSender.next !== number) this.disorder++;
-    lastSender.next = (number + 1) >>> 0;
-    lastSender.messages++;
-  }
-
-  private numberedOf(sender: number): Numbered {
-    let numbered = this.numbered.get(sender);
-    if (numbered === undefined) {
-      numbered = { sender, next: undefined, messages: 0 };
-      this.numbered.set(sender, numbered);
-    }
-    return numbered;
-  }
-
-  private forget(sender: number): void {
-    this.numbered.delete(sender);
-    if (this.lastSender.sender === sender) this.lastSender = NOBODY;
+  private count(): void {
+    const { clock, finished } = this.dependencies;
+    if (this.delivered++ === 0) this.began = clock.now();
+    if (this.delivered !== this.wanted) return;
+    const seconds = Math.max(clock.now() - this.began, 1e-3) / 1000;
+    const rate = this.wanted / seconds;
+    const megabytes = (rate * this.size) / (1024 * 1024);
+    finished(
+      `${this.wanted} Writes ${this.size} bytes per write ${seconds.toFixed(3)} seconds runtime, ` +
+        `${rate.toFixed(3)} TP/S, ${megabytes.toFixed(3)} MB/S.`,
+    );
   }
 }

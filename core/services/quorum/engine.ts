@@ -60,9 +60,10 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
   /** Newest first. */
   private trackers: readonly Client[] = [];
   private readonly listeners: ((report: QuorumReport) => void)[] = [];
-  private last: QuorumReport;
-  /** The result of the last report that was not interim. */
-  private decided: boolean;
+  /** The provider's last report. It has no members before the first. */
+  report: QuorumReport;
+  /** Whether the last synchronized ring was quorate when it ended: the last report that was not interim. */
+  wasQuorate: boolean;
 
   private syncRing = nowhere;
   private members: readonly number[] = [];
@@ -76,8 +77,8 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
     if (dependencies.isRemote !== true) this.sync = this;
     this.logger = dependencies.logger;
     this.refusals = new Refusals(this.logger);
-    this.last = { quorate: !dependencies.provided, members: [], ringId: nowhere };
-    this.decided = this.last.quorate;
+    this.report = { quorate: !dependencies.provided, members: [], ringId: nowhere };
+    this.wasQuorate = this.report.quorate;
     const kind = (): number => (dependencies.provided ? 1 : 0);
     this.requests = requestHandlers(this.refusals, [
       [16, ResponseId.GET_QUORATE, () => number(ResponseId.GET_QUORATE, Number(this.quorate))],
@@ -95,7 +96,7 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
   }
 
   get quorate(): boolean {
-    return this.last.quorate;
+    return this.report.quorate;
   }
 
   /** Without a provider every partition is quorate. */
@@ -103,29 +104,19 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
     return this.dependencies.provided;
   }
 
-  /** Whether the last synchronized ring was quorate when it ended. */
-  get wasQuorate(): boolean {
-    return this.decided;
-  }
-
-  /** The provider's last report. It has no members before the first. */
-  get report(): QuorumReport {
-    return this.last;
-  }
-
   onReport(listener: (report: QuorumReport) => void): void {
     this.listeners.push(listener);
   }
 
   decide(report: QuorumReport): void {
-    if (report.quorate !== this.last.quorate) {
+    if (report.quorate !== this.report.quorate) {
       const text = report.quorate
         ? 'This node is within the primary component and will provide service.'
         : 'This node is within the non-primary component and will NOT provide any services.';
       this.logger.log('notice', text);
     }
-    this.last = report;
-    if (report.interim !== true) this.decided = report.quorate;
+    this.report = report;
+    if (report.interim !== true) this.wasQuorate = report.quorate;
     this.logList('Members', report.members);
     for (const listener of this.listeners) listener(report);
     for (const client of this.trackers) this.sendQuorum(client);
@@ -165,7 +156,7 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
   }
 
   dump(): unknown {
-    return { ...this.last, provided: this.dependencies.provided, trackers: this.trackers.length };
+    return { ...this.report, provided: this.dependencies.provided, trackers: this.trackers.length };
   }
 
   private trackStart(client: Client, flags: number): number {
@@ -191,7 +182,7 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
   }
 
   private sendQuorum(client: Client): void {
-    const { quorate, members, ringId } = this.last;
+    const { quorate, members, ringId } = this.report;
     const size = 4 * members.length;
     const message =
       this.models.get(client) === 1

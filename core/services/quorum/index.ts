@@ -3,7 +3,6 @@ import { corePlugin } from '../core-plugin.js';
 import { QuorumEngine } from './engine.js';
 
 export { QuorumEngine } from './engine.js';
-export type { QuorumReport, QuorumSeat } from './engine.js';
 
 /**
  * The quorum service plugin. `provided` means that a provider such as votequorum is loaded; otherwise the node is always quorate. For

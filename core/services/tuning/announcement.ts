@@ -1,5 +1,4 @@
 import type { MessageView } from '../../base/message-view.js';
-import { sameRing } from '../../base/ring.js';
 import type { RingId, RingTuning } from '../../base/ring.js';
 import { REQUEST_HEADER } from '../../protocol/packet.js';
 
@@ -14,6 +13,8 @@ export const WINDOW_LIMIT = 4096;
 export interface Announcement {
   readonly ringId: RingId;
   readonly tuning: RingTuning;
+  /** See `encodeRelease`. */
+  readonly release?: number;
 }
 
 /**
@@ -26,9 +27,10 @@ export interface Announcement {
  * | 24     | u64  | the ring's sequence number                              |
  * | 32     | u32  | frames of all members in a rotation                     |
  * | 36     | u32  | frames of one member at a visit                         |
- * | 40     | u64  | 0: the previous release reads a lease offer here        |
+ * | 40     | u32  | 0: release 0.2 reads a lease offer here                 |
+ * | 44     | u32  | the sender's release; 0 before 0.4                      |
  */
-export function encodeAnnouncement({ ringId, tuning }: Announcement, littleEndian: boolean): Uint8Array {
+export function encodeAnnouncement({ ringId, tuning, release = 0 }: Announcement, littleEndian: boolean): Uint8Array {
   const bytes = new Uint8Array(ANNOUNCEMENT_BYTES - REQUEST_HEADER);
   const view = new DataView(bytes.buffer);
   view.setUint32(0, VERSION, littleEndian);
@@ -36,6 +38,7 @@ export function encodeAnnouncement({ ringId, tuning }: Announcement, littleEndia
   view.setBigUint64(8, BigInt(ringId.seq), littleEndian);
   view.setUint32(16, tuning.windowSize, littleEndian);
   view.setUint32(20, tuning.maxMessages, littleEndian);
+  view.setUint32(28, release, littleEndian);
   return bytes;
 }
 
@@ -48,35 +51,10 @@ export function decodeAnnouncement(message: MessageView): Announcement | string 
   if (windowSize < 1 || windowSize > WINDOW_LIMIT || maxMessages < 1 || maxMessages > windowSize) {
     return `has a window of ${windowSize} frames and ${maxMessages} of one member`;
   }
+  const release = message.u32(44);
   return {
     ringId: { representative: message.u32(20), seq: Number(message.u64(24)) },
     tuning: { windowSize, maxMessages },
+    ...(release !== 0 && { release }),
   };
-}
-
-/**
- * The announcements on the current ring. Every Chorale node announces itself on each ring and no Corosync node does, so they also
- * identify the implementation of each member.
- */
-export class Announcements {
-  /** The latest of each member. */
-  readonly byMember = new Map<number, RingTuning>();
-  private ringId: RingId | undefined;
-
-  /** @param ringId undefined between two rings */
-  reset(ringId: RingId | undefined): void {
-    this.ringId = ringId;
-    this.byMember.clear();
-  }
-
-  isChorale(member: number): boolean {
-    return this.byMember.has(member);
-  }
-
-  /** Returns false for an announcement that was queued on an earlier ring. */
-  add(sender: number, { ringId, tuning }: Announcement): boolean {
-    if (this.ringId === undefined || !sameRing(ringId, this.ringId)) return false;
-    this.byMember.set(sender, tuning);
-    return true;
-  }
 }

@@ -1,3 +1,4 @@
+import { sameRing } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
@@ -6,7 +7,8 @@ import type { ServiceEngine, ServiceRing } from '../../host/service-engine.js';
 import type { Configuration, MessageReceiver, RingId, RingTuning, TuningLimits } from '../../base/ring.js';
 import { Refusals, ringHandlers } from '../handlers.js';
 import { Outbox } from '../../host/outbox.js';
-import { ANNOUNCEMENT_BYTES, Announcements, decodeAnnouncement, encodeAnnouncement } from './announcement.js';
+import { ANNOUNCEMENT_BYTES, decodeAnnouncement, encodeAnnouncement } from './announcement.js';
+import { decodeRelease, encodeRelease, inferRelease } from './release.js';
 import { AdaptiveWindow } from './window.js';
 
 /** Outside Corosync's range (0 to 31), so Corosync ignores its messages. */
@@ -31,6 +33,8 @@ export interface TuningDependencies {
   readonly ring: ServiceRing;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** Of the package. */
+  readonly version?: string | undefined;
   node(): TunedNode;
   /** Called for each agreement. */
   tuned?(ringId: RingId, tuning: RingTuning): void;
@@ -47,7 +51,9 @@ export class TuningEngine implements ServiceEngine {
   readonly priority = 50;
   readonly version = 1;
   readonly messages: readonly MessageReceiver[];
-  readonly announcements = new Announcements();
+  /** The latest of each member of the current ring. Every Chorale node announces itself on each ring, and no Corosync node does. */
+  readonly announcements = new Map<number, RingTuning>();
+  private readonly releases = new Map<number, number | undefined>();
   private readonly refusals: Refusals;
   private readonly outbox: Outbox;
   private readonly timer: Timer;
@@ -77,7 +83,8 @@ export class TuningEngine implements ServiceEngine {
   configurationChanged(configuration: Configuration): void {
     const limits = this.dependencies.node().tuningLimits;
     this.configuration = configuration.kind === 'regular' ? configuration : undefined;
-    this.announcements.reset(this.configuration?.ringId);
+    this.announcements.clear();
+    this.releases.clear();
     this.agreed = undefined;
     this.timer.stop();
     if (limits === undefined || this.configuration === undefined) return;
@@ -86,10 +93,22 @@ export class TuningEngine implements ServiceEngine {
     this.timer.start(POLL_MS);
   }
 
+  /** The version that a member runs, or `Corosync`. Undefined while its announcement may still arrive. */
+  releaseOf(member: number): string | undefined {
+    const { ring } = this.dependencies;
+    const release = this.releases.get(member);
+    if (release !== undefined) return decodeRelease(release);
+    const [services, own] = [member, ring.nodeId].map((node) => ring.servicesOf?.(node));
+    if (ring.synchronizing || this.configuration === undefined || !services || !own) return undefined;
+    if (this.announcements.has(member)) return inferRelease(services, own);
+    // A restart of this service forgets the announcements, and a full queue delays them.
+    return [...services].some((id) => id >= SERVICE_IDS.clm) ? undefined : 'Corosync';
+  }
+
   dump(): unknown {
     return {
       agreed: this.agreed ?? null,
-      said: Object.fromEntries(this.announcements.byMember),
+      said: Object.fromEntries(this.announcements),
       refused: this.refusals.count,
     };
   }
@@ -97,7 +116,8 @@ export class TuningEngine implements ServiceEngine {
   private announce({ ringId }: Configuration, { tuning }: AdaptiveWindow): void {
     this.announcing = true;
     const { littleEndian } = this.dependencies.node();
-    this.outbox.send(ANNOUNCE, encodeAnnouncement({ ringId, tuning }, littleEndian));
+    const release = encodeRelease(this.dependencies.version);
+    this.outbox.send(ANNOUNCE, encodeAnnouncement({ ringId, tuning, release }, littleEndian));
   }
 
   private announced(message: MessageView, sender: number): void {
@@ -107,15 +127,18 @@ export class TuningEngine implements ServiceEngine {
       this.refusals.note(`the announcement of node ${sender} ${announcement}`);
       return;
     }
-    if (configuration === undefined || !this.announcements.add(sender, announcement)) return;
+    // An announcement may have been queued on an earlier ring.
+    if (configuration === undefined || !sameRing(announcement.ringId, configuration.ringId)) return;
+    this.announcements.set(sender, announcement.tuning);
+    this.releases.set(sender, announcement.release);
     if (sender === this.dependencies.ring.nodeId) this.announcing = false;
-    if (this.announcements.byMember.size === configuration.members.length) this.agree(configuration);
+    if (this.announcements.size === configuration.members.length) this.agree(configuration);
   }
 
   /** All members complete the set of announcements at the same message, so all switch to the same values there. */
   private agree({ ringId }: Configuration): void {
     const { dependencies } = this;
-    const all = [...this.announcements.byMember.values()];
+    const all = [...this.announcements.values()];
     const tuning = {
       windowSize: Math.min(...all.map(({ windowSize }) => windowSize)),
       maxMessages: Math.min(...all.map(({ maxMessages }) => maxMessages)),

@@ -5,18 +5,24 @@ import { corePlugin } from '../core-plugin.js';
 import { TUNING_SERVICE_ID, TuningEngine } from './engine.js';
 import type { TunedNode } from './engine.js';
 
-export { TUNING_SERVICE_ID, TuningEngine } from './engine.js';
-export type { TunedNode } from './engine.js';
-
 /** Whether a member of the current ring runs Chorale, of any version, and not Corosync. */
 export function isChorale(host: PluginHost, member: number): boolean {
-  return (host.service('tuning')!.engine as TuningEngine).announcements.isChorale(member);
+  return (host.service('tuning')!.engine as TuningEngine).announcements.has(member);
+}
+
+/** See `TuningEngine.releaseOf`. A satellite knows no versions. */
+export function releaseOf(host: PluginHost, member: number): string | undefined {
+  return (host.service('tuning')?.engine as TuningEngine | undefined)?.releaseOf(member);
 }
 
 /** The plugin that negotiates the ring's windows. `node` is called only once the node runs; `tuned` is called for each agreement. */
-export function tuningPlugin(node: () => TunedNode, tuned?: (ringId: RingId, tuning: RingTuning) => void): Plugin {
+export function tuningPlugin(
+  node: () => TunedNode,
+  tuned?: (ringId: RingId, tuning: RingTuning) => void,
+  version?: string,
+): Plugin {
   return corePlugin(TUNING_SERVICE_ID, 'tuning', {
     create: ({ ring, clock, log }) =>
-      new TuningEngine({ ring, clock, logger: log, node, ...(tuned === undefined ? {} : { tuned }) }),
+      new TuningEngine({ ring, clock, logger: log, node, version, ...(tuned === undefined ? {} : { tuned }) }),
   });
 }

@@ -9,8 +9,8 @@ import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../h
 import type { SyncParticipant } from '../../sync/participant.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import type { Icmap } from '../cmap/icmap.js';
-import type { Tracker } from '../cmap/key-trackers.js';
 import { TrackEvent, ValueType } from '../../protocol/cmap.js';
+import type { KeyListener } from '../cmap/key-trackers.js';
 import { Refusals, ringHandlers } from '../handlers.js';
 import type { QuorumRules } from '../../host/durability.js';
 import { Outbox } from '../../host/outbox.js';
@@ -32,6 +32,7 @@ import {
   RingFn,
   Size,
 } from '../../protocol/votequorum.js';
+import type { RemoteCount } from './observer.js';
 import { READ_ONLY_KEYS, readDeviceRule, readOptions, formatProblem, tieRank } from './options.js';
 import type { FixedOptions, VotequorumOptions } from './options.js';
 import { DEVICE_FLAGS, Qdevice } from './qdevice.js';
@@ -69,13 +70,13 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   /** Of the last synchronization. */
   ringId: RingId = { representative: 0, seq: 0 };
   private readonly fixed: FixedOptions;
-  private readonly dependencies: VotequorumDependencies;
   private readonly counting: Counting;
   private readonly outbox: Outbox;
-  private readonly refusals: Refusals;
+  readonly refusals: Refusals;
   private readonly clients: VotequorumRequests;
   private readonly lastManTimer: Timer;
-  private lastManStanding: boolean;
+  /** last_man_standing is in effect: it is configured, and no node has more than one vote. */
+  lastManStanding: boolean;
   /** True from startup, or from leaving a ring, until synchronization completes. Quorum can be lost but not gained meanwhile. */
   private synchronizing = true;
   /** The members that may still be with this node meanwhile, and the members of the previous ring. */
@@ -84,13 +85,12 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   /** The last report to clients and services. */
   private reported: QuorumReport;
   private sentInSync = 0;
-  private tracking: Tracker[] = [];
+  private unfollow: (() => void)[] = [];
 
   /** Throws a CsError with the remedy if the configuration is contradictory. */
-  constructor(dependencies: VotequorumDependencies) {
+  constructor(private readonly dependencies: VotequorumDependencies) {
     const { ring, logger, clock, store, map } = dependencies;
     const { nodeId } = ring;
-    this.dependencies = dependencies;
     this.outbox = new Outbox(ring, false);
     this.refusals = new Refusals(logger);
     const { options, fixed, problems } = readOptions(map);
@@ -112,7 +112,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     this.counting = new Counting({ electorate, logger, store, map, expectedVotesRaised, quorateChanged }, options);
     this.reported = { quorate: this.counting.quorate, members: [], ringId: this.ringId };
     if (fixed.tieBreaker.kind !== 'none') this.counting.publishTieBreaker(options);
-    this.qdevice = new Qdevice(this.electorate.us, clock, logger, { flagsChanged: () => this.deviceChanged() });
+    this.qdevice = new Qdevice(this.electorate.us, clock, logger, () => this.deviceChanged());
     this.configureQdevice();
     for (const key of READ_ONLY_KEYS) map.markReadOnly(key, false);
     this.clients = new VotequorumRequests(this, this.outbox, this.refusals);
@@ -127,12 +127,15 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
 
   /** A node's first message is sent before synchronization. */
   start(): void {
-    this.followConfiguration();
+    const { map } = this.dependencies;
+    const changed: KeyListener = ({ key }) => this.configurationKeyChanged(key);
+    const reloads = map.track(RELOADING, TrackEvent.ADD | TrackEvent.MODIFY, changed);
+    this.unfollow = [map.follow('nodelist.', changed), map.follow('quorum.', changed), () => map.untrack(reloads)];
     this.sendNodeInfo(this.us);
   }
 
   stop(): void {
-    for (const tracker of this.tracking) this.dependencies.map.untrack(tracker);
+    for (const unfollow of this.unfollow) unfollow();
     this.lastManTimer.stop();
     this.qdevice.stop();
     if (this.options.allowDownscale) {
@@ -150,10 +153,6 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   /** The quorum device's vote for the previous ring counts until it polls on the new one. */
   get asksOutside(): boolean {
     return this.qdevice.registered;
-  }
-
-  get refused(): number {
-    return this.refusals.count;
   }
 
   dump(): unknown {
@@ -248,12 +247,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   }
 
   /** The current count, for satellites and status reports. */
-  get voteCount(): {
-    readonly expected: number;
-    readonly total: number;
-    readonly needed: number;
-    readonly flags: number;
-  } {
+  get voteCount(): Pick<RemoteCount, 'expected' | 'total' | 'needed' | 'flags'> {
     const { highest, total, flags } = this.clients.countOf(this.us);
     return { expected: highest, total, needed: this.electorate.quorum, flags };
   }
@@ -266,11 +260,6 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   /** Multicasts the votes of a node or of the quorum device. */
   sendNodeInfo(node: NodeRecord): void {
     this.outbox.send(RingFn.NODEINFO, nodeInfoBody(node));
-  }
-
-  /** last_man_standing is in effect: it is configured, and no node has more than one vote. */
-  get isLastManStanding(): boolean {
-    return this.lastManStanding;
   }
 
   /** The state last reported. */
@@ -456,17 +445,6 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     if (device.canOperate === undefined) return;
     this.qdevice.canOperate = device.canOperate;
     this.counting.publish('qdevice_can_operate', Number(device.canOperate), ValueType.U8);
-  }
-
-  private followConfiguration(): void {
-    const { map } = this.dependencies;
-    const { ADD, DELETE, MODIFY, PREFIX } = TrackEvent;
-    const follow = (key: string, events: number): void => {
-      this.tracking.push(map.track(key, events, (change) => this.configurationKeyChanged(change.key)));
-    };
-    follow('nodelist.', ADD | DELETE | MODIFY | PREFIX);
-    follow('quorum.', ADD | DELETE | MODIFY | PREFIX);
-    follow(RELOADING, ADD | MODIFY);
   }
 
   /** A reload changes the keys one by one, so they are read only after it has succeeded. */

@@ -6,7 +6,6 @@ import { VotequorumEngine } from './engine.js';
 import { VotequorumObserver } from './observer.js';
 
 export { VotequorumEngine } from './engine.js';
-export { VotequorumObserver } from './observer.js';
 export { flagNames } from './requests.js';
 
 /** The plugin for a node without a vote, which reports the ring's count. */

@@ -5,11 +5,6 @@ import type { Client } from '../../host/service-engine.js';
 import type { NodeRecord } from './electorate.js';
 import { NodeFlag } from '../../protocol/votequorum.js';
 
-export interface QdeviceEffects {
-  /** This node's flags have changed and must be announced. */
-  flagsChanged(): void;
-}
-
 export const DEVICE_FLAGS =
   NodeFlag.QDEVICE_REGISTERED | NodeFlag.QDEVICE_ALIVE | NodeFlag.QDEVICE_CAST_VOTE | NodeFlag.QDEVICE_MASTER_WINS;
 
@@ -35,7 +30,8 @@ export class Qdevice implements DeviceVote {
     private readonly us: NodeRecord,
     private readonly clock: Clock,
     private readonly logger: Logger,
-    private readonly effects: QdeviceEffects,
+    /** Announces this node's flags. */
+    private readonly flagsChanged: () => void,
   ) {
     this.timer = clock.timer(() => this.lost());
   }
@@ -95,7 +91,7 @@ export class Qdevice implements DeviceVote {
     this.timer.stop();
     this.awaited = false;
     this.us.flags &= ~DEVICE_FLAGS;
-    this.effects.flagsChanged();
+    this.flagsChanged();
   }
 
   stop(): void {
@@ -113,6 +109,6 @@ export class Qdevice implements DeviceVote {
   private setFlags(flags: number): void {
     if (this.us.flags === flags) return;
     this.us.flags = flags;
-    this.effects.flagsChanged();
+    this.flagsChanged();
   }
 }

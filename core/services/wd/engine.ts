@@ -1,21 +1,14 @@
 import { messageOf } from '../../base/errors.js';
-import type { Clock, Timer } from '../../base/clock.js';
-import type { Logger } from '../../base/logger.js';
-import type { Machine } from '../../base/machine.js';
+import type { Timer } from '../../base/clock.js';
 import type { Power, Watchdog } from '../../base/power.js';
 import type { ServiceEngine } from '../../host/service-engine.js';
-import type { Icmap } from '../cmap/icmap.js';
 import type { Tracker } from '../cmap/key-trackers.js';
 import { TrackEvent, ValueType } from '../../protocol/cmap.js';
+import type { MonDependencies } from '../mon/engine.js';
 import { GuardedResource } from './resource.js';
 
-export interface WdDependencies {
-  readonly logger: Logger;
-  readonly clock: Clock;
-  /** Holds the resources and the device name. */
-  readonly map: Icmap;
+export interface WdDependencies extends MonDependencies {
   readonly power: Power;
-  readonly machine: Machine;
 }
 
 const TIMEOUT_KEY = 'resources.watchdog_timeout';
@@ -131,12 +124,8 @@ export class WdEngine implements ServiceEngine {
     if (!STATE_KEY.test(key)) return;
     const prefix = key.slice(0, -'state'.length);
     if (this.resources.has(prefix)) return;
-    const { map, logger, clock, machine } = this.dependencies;
     const resource = new GuardedResource(prefix, {
-      map,
-      logger,
-      clock,
-      now: () => machine.monotonicNs(),
+      ...this.dependencies,
       failed: (recovery) => this.failed(recovery),
       gone: (gone) => this.resources.delete(gone),
     });

@@ -3,8 +3,6 @@ import type { CmapEngine } from '../cmap/index.js';
 import { corePlugin } from '../core-plugin.js';
 import { WdEngine } from './engine.js';
 
-export { WdEngine } from './engine.js';
-
 export function wdPlugin(): Plugin {
   return corePlugin(7, 'wd', {
     // `mon` must publish its resources before this service reads them.

@@ -1,16 +1,10 @@
-import type { Clock, Timer } from '../../base/clock.js';
-import type { Logger } from '../../base/logger.js';
-import type { Icmap } from '../cmap/icmap.js';
-import type { KeyChange, Tracker } from '../cmap/key-trackers.js';
+import type { Timer } from '../../base/clock.js';
+import type { KeyChange } from '../cmap/key-trackers.js';
 import { TrackEvent, ValueType } from '../../protocol/cmap.js';
+import type { MonDependencies } from '../mon/engine.js';
 import { periodIn } from '../mon/period.js';
 
-export interface GuardDependencies {
-  readonly map: Icmap;
-  readonly logger: Logger;
-  readonly clock: Clock;
-  /** Nanoseconds since the machine started. */
-  now(): bigint;
+export interface GuardDependencies extends MonDependencies {
   /** The resource has failed; `recovery` is the action to take. */
   failed(recovery: string): void;
   /** The resource was deleted from cmap. */
@@ -22,8 +16,7 @@ const DEFAULT_PERIOD_MS = 6000;
 /** A cmap resource that another party updates. It fails when its state is `failed` or its updates stop. */
 export class GuardedResource {
   private readonly timer: Timer;
-  private readonly tracker: Tracker | undefined;
-  private state: 'stopped' | 'running' | 'failed' = 'stopped';
+  private readonly unfollow: () => void;
   private period = DEFAULT_PERIOD_MS;
 
   /** `prefix` is `resources.KIND.NAME.` */
@@ -33,26 +26,24 @@ export class GuardedResource {
   ) {
     const { map, logger, clock } = dependencies;
     this.timer = clock.timer(() => this.check());
-    const { ADD, DELETE, MODIFY, PREFIX } = TrackEvent;
     if (!map.get(`${prefix}poll_period`)) map.setNumber(`${prefix}poll_period`, ValueType.U64, this.period);
-    this.tracker = map.track(prefix, ADD | DELETE | MODIFY | PREFIX, (change) => this.changed(change));
+    this.unfollow = map.follow(prefix, (change) => this.changed(change));
     this.period = periodIn(map, prefix, logger) ?? this.period;
     if (map.string(`${prefix}recovery`) === undefined) {
       logger.log('info', `resource ${this.name} is not monitored: it has no recovery key`);
       return;
     }
-    this.state = 'running';
     // Allow time for the first update.
     this.timer.start(Math.max(2 * this.period, DEFAULT_PERIOD_MS));
   }
 
   get guarded(): boolean {
-    return this.state !== 'stopped';
+    return this.timer.running;
   }
 
   close(): void {
     this.timer.stop();
-    if (this.tracker) this.dependencies.map.untrack(this.tracker);
+    this.unfollow();
   }
 
   private get name(): string {
@@ -78,11 +69,7 @@ export class GuardedResource {
     const state = map.string(`${this.prefix}state`);
     const recovery = map.string(`${this.prefix}recovery`);
     this.timer.stop();
-    if (recovery === undefined || state === undefined || state === 'stopped') {
-      this.state = 'stopped';
-      return;
-    }
-    this.state = 'running';
+    if (recovery === undefined || state === undefined || state === 'stopped') return;
     // Use the longer period, because the updater may not have seen the new one yet.
     this.timer.start(Math.max(before, this.period));
   }
@@ -93,7 +80,6 @@ export class GuardedResource {
       return;
     }
     const recovery = this.dependencies.map.string(`${this.prefix}recovery`) ?? '';
-    this.state = 'failed';
     this.dependencies.logger.log('crit', `${recovery} resource ${this.name} failed`);
     this.dependencies.failed(recovery);
   }
@@ -104,7 +90,7 @@ export class GuardedResource {
     const state = map.string(`${this.prefix}state`);
     if (updated === undefined || state === undefined || state === 'disabled') return false;
     if (updated === 0n) return true;
-    const late = this.dependencies.now() - updated - BigInt(Math.round(this.period * 1.5 * 1e6));
+    const late = this.dependencies.machine.monotonicNs() - updated - BigInt(Math.round(this.period * 1.5 * 1e6));
     if (late <= 0n) return state !== 'failed';
     logger.log(
       'error',

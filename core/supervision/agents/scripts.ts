@@ -5,15 +5,25 @@ import { EXIT_REASON_PREFIX, reasonIn } from './steps.js';
 import type { Steps } from './steps.js';
 import { systemdSteps } from './systemd.js';
 
-export function stepsOf(call: ResourceAction, isQuery = false): Steps {
+export function* stepsOf(call: ResourceAction, isQuery = false): Steps {
   const { agent } = call;
-  if (agent.kind === 'systemd') return systemdSteps(agent.unit, call);
-  return agent.kind === 'ocf' ? ocfSteps(agent, call, isQuery) : lsbSteps(agent.path, call, isQuery);
+  if (agent.kind === 'systemd') return yield* systemdSteps(agent.unit, call);
+  const isOcf = agent.kind === 'ocf';
+  const action = !isOcf && call.action === 'monitor' ? 'status' : call.action;
+  const { exitCode, output } = yield {
+    program: agent.path,
+    arguments: [action, ...(call.arguments ?? [])],
+    environment: { ...(isOcf && ocfVariables(agent, call)), ...call.environment },
+    isQuery,
+  };
+  const result = !isOcf && action === 'status' ? fromLsbStatus(exitCode) : { code: exitCode };
+  if (exitCode === 0) return { ...result, outcome: 'succeeded' };
+  return { ...result, outcome: `exited with code ${isOcf ? ocfCodeText(exitCode) : exitCode}${reasonIn(output)}` };
 }
 
-function* ocfSteps(agent: ResourceAgent & { kind: 'ocf' }, call: ResourceAction, isQuery: boolean): Steps {
+function ocfVariables(agent: ResourceAgent & { kind: 'ocf' }, call: ResourceAction): Record<string, string> {
   const { action, parameters = {}, depth = 0 } = call;
-  const environment = {
+  return {
     OCF_ROOT: agent.root,
     OCF_RA_VERSION_MAJOR: '1',
     OCF_RA_VERSION_MINOR: '1',
@@ -26,30 +36,5 @@ function* ocfSteps(agent: ResourceAgent & { kind: 'ocf' }, call: ResourceAction,
     OCF_RESKEY_CRM_meta_timeout: `${call.timeoutMs}`,
     OCF_RESKEY_CRM_meta_interval: `${call.intervalMs ?? 0}`,
     ...Object.fromEntries(Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value])),
-    ...call.environment,
   };
-  const { exitCode, output } = yield {
-    program: agent.path,
-    arguments: [action, ...(call.arguments ?? [])],
-    environment,
-    isQuery,
-  };
-  return { code: exitCode, outcome: outcomeOf(exitCode, ocfCodeText(exitCode), output) };
-}
-
-function* lsbSteps(path: string, call: ResourceAction, isQuery: boolean): Steps {
-  const action = call.action === 'monitor' ? 'status' : call.action;
-  const environment = call.environment ?? {};
-  const { exitCode, output } = yield {
-    program: path,
-    arguments: [action, ...(call.arguments ?? [])],
-    environment,
-    isQuery,
-  };
-  const result = action === 'status' ? fromLsbStatus(exitCode) : { code: exitCode };
-  return { ...result, outcome: outcomeOf(exitCode, `${exitCode}`, output) };
-}
-
-function outcomeOf(exitCode: number, codeText: string, output: string): string {
-  return exitCode === 0 ? 'succeeded' : `exited with code ${codeText}${reasonIn(output)}`;
 }

@@ -58,7 +58,7 @@ export class ExcludedNodes {
   private accuser = 0;
   /** A node on the proc list sent no JOIN at all. */
   private hasSilentNode = false;
-  /** Nodes that left because they failed to receive. */
+  /** Nodes that left because they failed to receive, until their next attempt to join: they wait for a probe on later rings too. */
   private readonly receiveFailures = new Set<number>();
   /** This node failed to receive. It rejoins when a full-size frame arrives; until then it would only stall the ring. */
   hasReceiveFailure = false;
@@ -120,7 +120,6 @@ export class ExcludedNodes {
     this.joinSenders.clear();
     this.failedLists.clear();
     this.failed.clear();
-    this.receiveFailures.clear();
     this.accuser = 0;
   }
 
@@ -139,6 +138,7 @@ export class ExcludedNodes {
     if (from === ring.nodeId || ring.isWaiting) return;
     this.failedLists.set(from, failedList);
     this.unanswered.delete(from);
+    if (!joinSenders.has(from)) this.receiveFailures.delete(from);
     if (sender === 0) {
       joinSenders.delete(from);
       this.known.delete(from);

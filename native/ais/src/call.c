@@ -44,6 +44,7 @@ static struct call *take_call(struct session *session, uint32_t number) {
 /* Encodes a request. The parts may point into the request's data, which must stay valid. */
 static SaAisErrorT write_request(struct session *session, const struct operation *operation, const void *request,
                                  struct call *call, struct proto_parts *out) {
+    TRY(session_state(session));
     if (!proto_write(operation->request, request, sizeof(struct request_head), out)) return SA_AIS_ERR_NO_MEMORY;
     call->number = session->last_call = (session->last_call + 1) % CALLS;
     call->operation = operation;
@@ -190,34 +191,27 @@ static void again(struct session *session, struct background *background) {
     *last = background;
 }
 
-static void forget(struct session *session, struct background *background) {
+static void forget(struct session *session, struct call *background) {
     session->background--;
     free(background);
+}
+
+static void background_ended(struct session *session, struct call *call, SaAisErrorT error, const void *reply) {
+    (void)reply;
+    if (error == SA_AIS_ERR_TRY_AGAIN) again(session, (struct background *)call);
+    else forget(session, call);
 }
 
 static void send_background(struct session *session, struct background *background) {
     struct iovec part = {background->bytes, background->length};
     SaAisErrorT error = request_send(session, &part, 1, background->call.number, true);
     if (error == SA_AIS_OK) add_call(session, &background->call);
-    else if (error == SA_AIS_ERR_TRY_AGAIN) again(session, background);
-    else forget(session, background);
-}
-
-static void background_ended(struct session *session, struct call *call, SaAisErrorT error, const void *reply) {
-    (void)reply;
-    struct background *background = (struct background *)call;
-    if (error == SA_AIS_ERR_TRY_AGAIN) again(session, background);
-    else forget(session, background);
-}
-
-static void background_dropped(struct session *session, struct call *call) {
-    forget(session, (struct background *)call);
+    else background_ended(session, &background->call, error, NULL);
 }
 
 void session_call_background(struct session *session, const struct operation *operation, const void *request) {
-    struct call call = {.ended = background_ended, .dropped = background_dropped};
+    struct call call = {.ended = background_ended, .dropped = forget};
     struct proto_parts parts;
-    if (session_state(session) != SA_AIS_OK) return;
     if (write_request(session, operation, request, &call, &parts) != SA_AIS_OK) return;
     struct background *background = malloc(sizeof *background + parts.length);
     if (background != NULL) {
@@ -232,7 +226,6 @@ void session_call_background(struct session *session, const struct operation *op
 bool session_send(struct session *session, const struct operation *operation, const void *request) {
     struct call call = {0};
     struct proto_parts parts;
-    if (session_state(session) != SA_AIS_OK) return false;
     if (write_request(session, operation, request, &call, &parts) != SA_AIS_OK) return false;
     SaAisErrorT error = request_send(session, parts.parts, parts.count, call.number, true);
     proto_parts_free(&parts);
@@ -271,41 +264,24 @@ void calls_take(struct session *session, uint32_t number, SaAisErrorT error, con
     proto_free(&memory);
 }
 
-static void forget_unsent(struct session *session) {
+void calls_end(struct session *session) {
     requests_forget(session);
     while (session->unsent != NULL) {
         struct background *unsent = session->unsent;
         session->unsent = unsent->next_unsent;
-        forget(session, unsent);
+        forget(session, &unsent->call);
     }
-}
-
-void calls_end(struct session *session) {
-    forget_unsent(session);
     while (session->calls != NULL) {
         struct call *call = take_call(session, session->calls->number);
-        call->ended(session, call, SA_AIS_ERR_LIBRARY, NULL);
+        if (session->state == SESSION_LOST) call->ended(session, call, SA_AIS_ERR_LIBRARY, NULL);
+        else if (call->dropped != NULL) call->dropped(session, call);
     }
 }
 
 void calls_leave_waiting(struct session *session) {
     requests_forget(session);
-    struct call **link = &session->calls;
-    while (*link != NULL) {
-        if ((*link)->dropped != NULL) {
-            link = &(*link)->next;
-        } else {
-            *link = (*link)->next;
-            session->call_count--;
-        }
-    }
-    session->calls_end = link;
-}
-
-void calls_drop(struct session *session) {
-    forget_unsent(session);
-    while (session->calls != NULL) {
-        struct call *call = take_call(session, session->calls->number);
-        if (call->dropped != NULL) call->dropped(session, call);
+    for (struct call *next, *call = session->calls; call != NULL; call = next) {
+        next = call->next;
+        if (call->dropped == NULL) take_call(session, call->number);
     }
 }

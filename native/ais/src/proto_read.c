@@ -130,18 +130,13 @@ static bool get_value(struct reader *reader, const struct proto_field *field, vo
 
 static bool get_repeated(struct reader *reader, const struct proto_field *field, unsigned wire, void *list) {
     struct reader packed;
-    struct reader *from = reader;
-    bool is_packed = wire == 2 && proto_wire_type(field) != 2;
-    if (is_packed) {
-        if (!get_block(reader, &packed)) return false;
-        from = &packed;
-        if (packed.at == packed.end) return true;
-    }
-    do {
+    if (wire == proto_wire_type(field)) {
         void *value = add(reader->memory, list, proto_width(field));
-        if (value == NULL || !get_value(from, field, value)) return false;
-    } while (is_packed && packed.at < packed.end);
-    return true;
+        return value != NULL && get_value(reader, field, value);
+    }
+    bool is_valid = get_block(reader, &packed);
+    while (is_valid && packed.at < packed.end) is_valid = get_repeated(&packed, field, proto_wire_type(field), list);
+    return is_valid;
 }
 
 static bool get_field(struct reader *reader, const struct proto_field *field, unsigned wire, void *message) {

@@ -40,12 +40,6 @@ static bool keep(struct session *session, const struct iovec *parts, size_t coun
     return true;
 }
 
-static void forget_first(struct session *session) {
-    struct kept *kept = session->kept;
-    session->kept = kept->next;
-    free(kept);
-}
-
 bool requests_send(struct session *session) {
     bool is_refused = false;
     while (session->kept != NULL) {
@@ -56,7 +50,7 @@ bool requests_send(struct session *session) {
             break;
         }
         uint32_t call = session->kept->call;
-        forget_first(session);
+        requests_take_back(session, call);
         if (error == SA_AIS_OK) continue;
         calls_take(session, call, error, NULL, 0);
         is_refused = true;
@@ -81,5 +75,5 @@ void requests_take_back(struct session *session, uint32_t call) {
 }
 
 void requests_forget(struct session *session) {
-    while (session->kept != NULL) forget_first(session);
+    while (session->kept != NULL) requests_take_back(session, session->kept->call);
 }

@@ -20,10 +20,8 @@ extern const struct kind SESSION;
 /* ---- call.c ---- */
 
 void calls_take(struct session *session, uint32_t number, SaAisErrorT error, const void *body, size_t length);
-/* Fails all calls with ERR_LIBRARY, because the service is gone. */
+/* Fails all calls with ERR_LIBRARY if the service is gone, and drops them if the session is finalized. */
 void calls_end(struct session *session);
-/* Drops all calls when the session is finalized. */
-void calls_drop(struct session *session);
 /* Unlinks the synchronous calls in a forked child, where their threads and stacks are gone. */
 void calls_leave_waiting(struct session *session);
 /* Resends refused requests and sends batched ones, if they are due. */
@@ -83,8 +81,6 @@ void callbacks_drop(struct session *session);
 /* Makes the selection object readable exactly while there is something to dispatch. */
 void selection_update(struct session *session);
 void selection_close(struct session *session);
-/* Returns -1 if descriptors or memory run out. */
-int selection_descriptor(struct session *session);
 
 /* ---- cancel.c ---- */
 

@@ -43,13 +43,9 @@ void seat_sleep(struct session *session, struct seat *seat, bool is_cancellable)
     seat->is_asleep = false;
 }
 
-static void wake(struct session *session, uint64_t signalled) {
-    for (; signalled != 0; signalled &= signalled - 1) sem_post(&session->seats[__builtin_ctzll(signalled)]);
-}
-
 void session_unlock(struct session *session) {
     uint64_t signalled = session->signalled;
     session->signalled = 0;
     pthread_mutex_unlock(&session->lock);
-    wake(session, signalled);
+    for (; signalled != 0; signalled &= signalled - 1) sem_post(&session->seats[__builtin_ctzll(signalled)]);
 }

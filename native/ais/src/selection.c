@@ -61,21 +61,24 @@ void selection_update(struct session *session) {
     set_alarms(session);
 }
 
-int selection_descriptor(struct session *session) {
-    if (session->selection != NULL) return session->selection->epoll;
-    struct selection *selection = malloc(sizeof *selection);
-    if (selection == NULL) return -1;
+static bool selection_create(struct session *session) {
+    struct selection *selection = session->selection = malloc(sizeof *selection);
+    if (selection == NULL) return false;
     *selection = (struct selection){epoll_create1(EPOLL_CLOEXEC), eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK), false, true,
                                     {WIRE_NEVER, WIRE_NEVER}, getpid()};
-    session->selection = selection;
     struct wire *wire = session->wire;
-    if (add(selection, selection->pending) && add(selection, wire_descriptor(wire)) &&
-        add(selection, wire_alarm(wire, WIRE_MONOTONIC)) && add(selection, wire_alarm(wire, WIRE_REALTIME))) {
-        selection_update(session);
-        return selection->epoll;
-    }
-    selection_close(session);
-    return -1;
+    bool is_whole = add(selection, selection->pending) && add(selection, wire_descriptor(wire)) &&
+                    add(selection, wire_alarm(wire, WIRE_MONOTONIC)) && add(selection, wire_alarm(wire, WIRE_REALTIME));
+    if (!is_whole) selection_close(session);
+    return is_whole;
+}
+
+SaAisErrorT session_selection_object_get(const struct library *library, SaUint64T handle, SaSelectionObjectT *object) {
+    if (object == NULL) return SA_AIS_ERR_INVALID_PARAM;
+    ENTER(struct session *session, session_enter(library, handle));
+    if (session->selection == NULL && !selection_create(session)) return SA_AIS_ERR_NO_RESOURCES;
+    *object = (SaSelectionObjectT)session->selection->epoll;
+    return SA_AIS_OK;
 }
 
 void selection_close(struct session *session) {

@@ -24,35 +24,26 @@ static bool negotiate(const struct library *library, SaVersionT *version) {
 
 static SaAisErrorT create_session(const struct library *library, SaUint64T *handle, const void *callbacks) {
     struct session *session = calloc(1, library->size);
-    void *event = malloc(library->max_message);
-    struct wire *wire = NULL;
-    SaAisErrorT error = session == NULL || event == NULL ? SA_AIS_ERR_NO_MEMORY : SA_AIS_OK;
-    if (error == SA_AIS_OK && library->created != NULL) library->created(session);
-    if (error == SA_AIS_OK) error = wire_connect(library->service, library->max_message, &wire);
-    if (error != SA_AIS_OK) {
-        free(event);
-        free(session);
-        return error;
-    }
-    session->object.kind = &SESSION;
-    session->object.session = session;
-    atomic_init(&session->object.users, 1);
+    if (session == NULL) return SA_AIS_ERR_NO_MEMORY;
+    session->object = (struct object){.kind = &SESSION, .session = session, .users = 1};
     session->library = library;
-    session->wire = wire;
-    session->event = event;
+    session->event = malloc(library->max_message);
     session->calls_end = &session->calls;
     session->alarms[WIRE_MONOTONIC] = session->alarms[WIRE_REALTIME] = WIRE_NEVER;
     pthread_mutex_init(&session->lock, NULL);
     pthread_cond_init(&session->received, NULL);
     seats_prepare(session);
     if (callbacks != NULL) memcpy((char *)session + library->callbacks, callbacks, library->callbacks_size);
-    if (!object_register(&session->object)) {
-        wire_close(wire);
-        object_drop(&session->object);
-        return SA_AIS_ERR_NO_MEMORY;
+    if (library->created != NULL) library->created(session);
+    SaAisErrorT error = SA_AIS_ERR_NO_MEMORY;
+    if (session->event != NULL) error = wire_connect(library->service, library->max_message, &session->wire);
+    if (error == SA_AIS_OK && !object_register(&session->object)) {
+        wire_close(session->wire);
+        error = SA_AIS_ERR_NO_MEMORY;
     }
-    *handle = session->object.handle;
-    return SA_AIS_OK;
+    if (error == SA_AIS_OK) *handle = session->object.handle;
+    else object_drop(&session->object);
+    return error;
 }
 
 SaAisErrorT session_initialize(const struct library *library, SaUint64T *handle, const void *callbacks,
@@ -75,15 +66,6 @@ void *session_enter(const struct library *library, SaUint64T handle) {
 
 uint32_t session_number(struct session *session) { return ++session->last_number; }
 
-SaAisErrorT session_selection_object_get(const struct library *library, SaUint64T handle, SaSelectionObjectT *object) {
-    if (object == NULL) return SA_AIS_ERR_INVALID_PARAM;
-    ENTER(struct session *session, session_enter(library, handle));
-    int descriptor = selection_descriptor(session);
-    if (descriptor < 0) return SA_AIS_ERR_NO_RESOURCES;
-    *object = (SaSelectionObjectT)descriptor;
-    return SA_AIS_OK;
-}
-
 void session_alarm(struct session *session, enum wire_clock clock, int64_t at) {
     session->alarms[clock] = at;
     /* A wall clock alarm wakes the receiving thread at once, to recompute its deadline. */
@@ -96,7 +78,7 @@ SaAisErrorT session_finalize(const struct library *library, SaUint64T handle) {
     if (session->state == SESSION_OPEN) requests_send(session);
     session->state = SESSION_FINALIZED;
     object_invalidate(&session->object);
-    calls_drop(session);
+    calls_end(session);
     callbacks_drop(session);
     session_wake(session);
     while (session->receiver != NULL) pthread_cond_wait(&session->received, &session->lock);

@@ -18,7 +18,6 @@ struct waiter {
     bool is_signalled;
     /* The thread can be cancelled while it sleeps or receives without the lock. */
     bool is_cancellable;
-    bool is_receiving;
     struct session *session;
     struct seat seat;
 };
@@ -143,13 +142,11 @@ static bool receive(struct session *session, struct waiter *self, int64_t deadli
     session->receiver = self;
     session->receiving_until = deadline;
     selection_update(session);
-    self->is_receiving = true;
     session_unlock(session);
     unsigned before = self->is_cancellable ? cancel_begin() : 0;
     ssize_t length = wire_receive(session->wire, session->event, session->library->max_message, deadline);
     if (self->is_cancellable) cancel_end(before);
     pthread_mutex_lock(&session->lock);
-    self->is_receiving = false;
     session->receiver = NULL;
     if (session->state == SESSION_FINALIZED) {
         pthread_cond_signal(&session->received);
@@ -176,15 +173,6 @@ void session_poll(struct session *session) {
     hand_over(session);
 }
 
-static void begin_waiting(struct waiter *self) {
-    struct session *session = self->session;
-    seat_take(session, &self->seat);
-    self->next = session->waiters;
-    self->link = &session->waiters;
-    if (self->next != NULL) self->next->link = &self->next;
-    session->waiters = self;
-}
-
 static void end_waiting(struct waiter *self) {
     struct session *session = self->session;
     *self->link = self->next;
@@ -201,8 +189,14 @@ static void sleep_until_signalled(struct waiter *self) {
     seat_sleep(session, &self->seat, self->is_cancellable);
 }
 
+/* The caller then calls end_waiting. */
 static SaAisErrorT wait_for(struct waiter *self) {
     struct session *session = self->session;
+    seat_take(session, &self->seat);
+    self->next = session->waiters;
+    self->link = &session->waiters;
+    if (self->next != NULL) self->next->link = &self->next;
+    session->waiters = self;
     for (;;) {
         clear_signal(self);
         if (self->is(self->about)) return SA_AIS_OK;
@@ -216,7 +210,6 @@ static SaAisErrorT wait_for(struct waiter *self) {
 
 SaAisErrorT session_wait(struct session *session, bool (*is)(void *about), void *about, int64_t deadline) {
     struct waiter self = {.session = session, .is = is, .about = about, .deadline = deadline};
-    begin_waiting(&self);
     SaAisErrorT error = wait_for(&self);
     end_waiting(&self);
     return error;
@@ -228,7 +221,7 @@ static void wait_cancelled(void *cancelled) {
     struct session *session = self->session;
     cancel_forbid();
     pthread_mutex_lock(&session->lock);
-    if (self->is_receiving) {
+    if (session->receiver == self) {
         session->receiver = NULL;
         pthread_cond_signal(&session->received);
     }
@@ -239,7 +232,6 @@ static void wait_cancelled(void *cancelled) {
 SaAisErrorT session_wait_cancellable(struct session *session, bool (*is)(void *about), void *about) {
     struct waiter self = {.session = session, .is = is, .about = about, .deadline = WIRE_NEVER, .is_cancellable = true};
     SaAisErrorT error;
-    begin_waiting(&self);
     pthread_cleanup_push(wait_cancelled, &self);
     error = wait_for(&self);
     pthread_cleanup_pop(0);

@@ -29,24 +29,17 @@ AesCbc::AesCbc(const OpenSsl& ssl, const uint8_t* key, size_t keyBytes)
       blocks_(NewContext("ECB", key, keyBytes, true)),
       decryption_(NewContext("CBC", key, keyBytes, false)) {}
 
-AesCbc::~AesCbc() {
-  // This wipes the keys.
-  for (void* context : {chained_, blocks_, decryption_}) ssl_.EVP_CIPHER_CTX_free(context);
-}
-
 /** Null if OpenSSL refuses. The contexts are never initialized again, which would cost as much as encrypting 200 bytes. */
-void* AesCbc::NewContext(const char* mode, const uint8_t* key, size_t keyBytes, bool encrypts) const {
+OpenSsl::Owned AesCbc::NewContext(const char* mode, const uint8_t* key, size_t keyBytes, bool encrypts) const {
   const std::string name = "AES-" + std::to_string(8 * keyBytes) + "-" + mode;
   const uint8_t iv[kBlock] = {};
-  void* cipher = ssl_.EVP_CIPHER_fetch(nullptr, name.c_str(), nullptr);
-  void* context = ssl_.EVP_CIPHER_CTX_new();
+  const auto cipher = ssl_.FetchCipher(name.c_str());
+  auto context = ssl_.NewContext();
   const auto init = encrypts ? ssl_.EVP_EncryptInit_ex : ssl_.EVP_DecryptInit_ex;
-  const bool isReady = cipher != nullptr && context != nullptr && init(context, cipher, nullptr, key, iv) == 1 &&
-                       ssl_.EVP_CIPHER_CTX_set_padding(context, 0) == 1;
-  ssl_.EVP_CIPHER_free(cipher);
-  if (isReady) return context;
-  ssl_.EVP_CIPHER_CTX_free(context);
-  return nullptr;
+  const bool isReady = cipher && context && init(context.get(), cipher.get(), nullptr, key, iv) == 1 &&
+                       ssl_.EVP_CIPHER_CTX_set_padding(context.get(), 0) == 1;
+  if (!isReady) context.reset();
+  return context;
 }
 
 bool AesCbc::Encrypt(Packet* packets, size_t count) {
@@ -59,7 +52,7 @@ bool AesCbc::Encrypt(Packet* packets, size_t count) {
   }
   if (total >= kMinLanes * longest) return EncryptInterleaved(packets, count);
   // The context continues the chain of the previous packet. The random first block is encrypted too, and its ciphertext is the IV.
-  return std::all_of(packets, packets + count, [&](const Packet& one) { return EncryptInPlace(chained_, one.out, one.bytes); });
+  return std::all_of(packets, packets + count, [&](const Packet& one) { return EncryptInPlace(chained_.get(), one.out, one.bytes); });
 }
 
 /** Writes a random block, the plaintext and its padding. */
@@ -97,7 +90,7 @@ bool AesCbc::EncryptInterleaved(const Packet* packets, size_t count) {
     for (size_t i = 0; i < active; i++) bytes = std::min(bytes, static_cast<size_t>(lanes[i].end - lanes[i].at));
     for (size_t offset = 0; offset < bytes; offset += kBlock) {
       for (size_t i = 0; i < active; i++) row[i] ^= BlockAt(lanes[i].at + offset);
-      if (!EncryptInPlace(blocks_, reinterpret_cast<uint8_t*>(row), active * kBlock)) return false;
+      if (!EncryptInPlace(blocks_.get(), reinterpret_cast<uint8_t*>(row), active * kBlock)) return false;
       for (size_t i = 0; i < active; i++) std::memcpy(lanes[i].at + offset, &row[i], kBlock);
     }
     for (size_t i = active; i-- > 0;) {
@@ -120,8 +113,8 @@ int AesCbc::Decrypt(const uint8_t* in, size_t bytes, uint8_t* out) {
   const int length = static_cast<int>(bytes - kBlock);
   int written = 0;
   // Decrypting the IV as a block makes it the start of the chain; the result is overwritten.
-  const bool isWhole = ssl_.EVP_DecryptUpdate(decryption_, out, &written, in, kBlock) == 1 &&
-                       ssl_.EVP_DecryptUpdate(decryption_, out, &written, in + kBlock, length) == 1 && written == length;
+  const bool isWhole = ssl_.EVP_DecryptUpdate(decryption_.get(), out, &written, in, kBlock) == 1 &&
+                       ssl_.EVP_DecryptUpdate(decryption_.get(), out, &written, in + kBlock, length) == 1 && written == length;
   if (!isWhole) return kForeign;
   // The caller has checked the HMAC, so the time that this takes reveals nothing to a forger.
   const uint8_t padding = out[length - 1];

@@ -14,9 +14,6 @@ class AesCbc {
 
   /** `keyBytes` is 16, 24 or 32. */
   AesCbc(const OpenSsl& ssl, const uint8_t* key, size_t keyBytes);
-  ~AesCbc();
-  AesCbc(const AesCbc&) = delete;
-  AesCbc& operator=(const AesCbc&) = delete;
 
   bool usable() const { return chained_ != nullptr && blocks_ != nullptr && decryption_ != nullptr; }
   /** After a failure, the packets' memory may hold plaintext. */
@@ -28,15 +25,15 @@ class AesCbc {
   /** IVs are generated in batches: one at a time they cost nearly as much as the encryption. */
   static constexpr size_t kIvBatch = 64;
 
-  void* NewContext(const char* mode, const uint8_t* key, size_t keyBytes, bool encrypts) const;
+  OpenSsl::Owned NewContext(const char* mode, const uint8_t* key, size_t keyBytes, bool encrypts) const;
   bool Pad(Packet* packet);
   bool EncryptInterleaved(const Packet* packets, size_t count);
   bool EncryptInPlace(void* context, uint8_t* data, size_t bytes);
 
   const OpenSsl& ssl_;
-  void* const chained_;
-  void* const blocks_;
-  void* const decryption_;
+  const OpenSsl::Owned chained_;
+  const OpenSsl::Owned blocks_;
+  const OpenSsl::Owned decryption_;
   std::array<uint8_t, kBlock * kIvBatch> ivs_;
   size_t nextIv_ = kIvBatch;
 };

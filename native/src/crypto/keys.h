@@ -22,7 +22,7 @@ class Keys {
   bool none() const { return loaded_ == 0; }
   size_t Overhead() const { return sending_ == nullptr ? 0 : sending_->standard->Overhead(); }
   bool HasLegacyForm() const { return sending_ != nullptr && sending_->legacy != nullptr; }
-  size_t Encrypt(const iovec* parts, size_t count, uint8_t* out);
+  size_t Encrypt(const iovec* parts, size_t count, uint8_t* out) { return sending_->standard->Encrypt(parts, count, out); }
   /** `legacy` requires HasLegacyForm(). */
   void EncryptBatch(Packet* packets, size_t count, bool legacy);
   /** Returns the plaintext length, or a DecryptResult. */
@@ -35,10 +35,11 @@ class Keys {
   void AcceptClear(bool accept) { acceptsClear_ = accept; }
   /** A bit for each slot whose key has decrypted a packet since the last call while it was not the sending key. */
   uint32_t TakeSeen() { return std::exchange(seen_, 0); }
-  /** Sessions are renewed when the wall clock has moved by more than this between two packets; 0: never. */
-  void SetMaxGap(int64_t milliseconds) { maxGapMs_ = milliseconds; }
+  bool Probe(uint64_t* sentAt, Reply* probe) { return sending_ != nullptr && sending_->standard->Probe(sentAt, probe); }
   uint32_t TakeRenewals();
-  const std::shared_ptr<SaltSupport>& saltSupport() const { return saltSupport_; }
+
+  const std::shared_ptr<ClockGaps> gaps = std::make_shared<ClockGaps>();
+  const std::shared_ptr<SaltSupport> saltSupport = std::make_shared<SaltSupport>(SaltSupport::kUnknown);
 
  private:
   struct Slot {
@@ -47,39 +48,15 @@ class Keys {
     int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, KeyForm* form);
   };
 
-  void RenewAfterGap();
-
   std::array<Slot, kSlots> slots_;
   Slot* sending_ = nullptr;
   /** A bit for each slot that has a key. */
   uint32_t loaded_ = 0;
   uint32_t seen_ = 0;
-  int64_t maxGapMs_ = 0;
-  int64_t lastPacketMs_ = 0;
   bool acceptsClear_ = true;
-  const std::shared_ptr<SaltSupport> saltSupport_ = std::make_shared<SaltSupport>(SaltSupport::kUnknown);
 };
 
-/** The JavaScript side of keys: NativeCryptor in core/platform/native.ts. */
-class CryptorObject : public Napi::ObjectWrap<CryptorObject> {
- public:
-  static void Define(Napi::Env env, Napi::Object exports);
-  explicit CryptorObject(const Napi::CallbackInfo& info);
-  /** The keys behind a JavaScript value; throws a TypeError if there are none. */
-  static std::shared_ptr<Keys> From(Napi::Value value);
-
- private:
-  void Set(const Napi::CallbackInfo& info);
-  void Forget(const Napi::CallbackInfo& info);
-  void SendWith(const Napi::CallbackInfo& info);
-  void AcceptClear(const Napi::CallbackInfo& info);
-  Napi::Value TakeSeen(const Napi::CallbackInfo& info);
-  void SetMaxGap(const Napi::CallbackInfo& info);
-  Napi::Value TakeRenewals(const Napi::CallbackInfo& info);
-  Napi::Value Encrypt(const Napi::CallbackInfo& info);
-  Napi::Value Decrypt(const Napi::CallbackInfo& info);
-
-  std::shared_ptr<Keys> keys_ = std::make_shared<Keys>();
-};
+/** The keys of a Cryptor. Throws a TypeError for any other value. */
+std::shared_ptr<Keys> KeysArgument(Napi::Value value);
 
 }  // namespace chorale

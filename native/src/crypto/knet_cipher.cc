@@ -37,22 +37,11 @@ class KnetCipher : public PacketCipher {
  public:
   KnetCipher(const OpenSsl& ssl, const Cipher& cipher, const Hash& hash, const CipherOptions& options)
       : ssl_(ssl), digest_(hash.bytes) {
-    if (cipher.keyBytes > 0) usable_ = cbc_.emplace(ssl, options.key, cipher.keyBytes).usable();
-    if (digest_ > 0) {
-      void* fetched = ssl.EVP_MAC_fetch(nullptr, "HMAC", nullptr);
-      if (fetched != nullptr) authentication_ = ssl.EVP_MAC_CTX_new(fetched);
-      ssl.EVP_MAC_free(fetched);
-      const OpenSslParameter parameters[] = {
-          {"digest", kUtf8String, hash.fetched, std::char_traits<char>::length(hash.fetched), SIZE_MAX}, {}};
-      usable_ = usable_ && authentication_ != nullptr &&
-                ssl.EVP_MAC_init(authentication_, options.key, options.keyBytes, parameters) == 1;
-    }
+    if (cipher.keyBytes > 0) cbc_.emplace(ssl, options.key, cipher.keyBytes);
+    if (digest_ > 0) hmac_.emplace(ssl, hash.fetched, options.key, options.keyBytes);
   }
 
-  // This wipes the key.
-  ~KnetCipher() override { ssl_.EVP_MAC_CTX_free(authentication_); }
-
-  bool usable() const { return usable_; }
+  bool usable() const { return (!cbc_ || cbc_->usable()) && (!hmac_ || hmac_->usable()); }
 
   size_t Overhead() const override { return (cbc_ ? 2 * AesCbc::kBlock : 0) + digest_; }
 
@@ -66,7 +55,7 @@ class KnetCipher : public PacketCipher {
     const bool isEncrypted = !cbc_ || cbc_->Encrypt(packets, count);
     for (Packet* one = packets; one < packets + count; one++) {
       if (!cbc_) one->bytes = one->CopyTo(one->out);
-      const bool isDone = isEncrypted && (digest_ == 0 || Authenticate(one->out, one->bytes, one->out + one->bytes));
+      const bool isDone = isEncrypted && (digest_ == 0 || hmac_->Compute(one->out, one->bytes, one->out + one->bytes, digest_));
       one->bytes = isDone ? one->bytes + digest_ : 0;
     }
   }
@@ -75,26 +64,17 @@ class KnetCipher : public PacketCipher {
     if (bytes <= digest_) return kForeign;
     bytes -= digest_;
     uint8_t digest[kMaxDigest];
-    if (digest_ > 0 && (!Authenticate(in, bytes, digest) || ssl_.CRYPTO_memcmp(digest, in + bytes, digest_) != 0)) return kForeign;
+    if (digest_ > 0 && (!hmac_->Compute(in, bytes, digest, digest_) || ssl_.CRYPTO_memcmp(digest, in + bytes, digest_) != 0)) return kForeign;
     if (cbc_) return cbc_->Decrypt(in, bytes, out);
     std::copy_n(in, bytes, out);
     return static_cast<int>(bytes);
   }
 
  private:
-  bool Authenticate(const uint8_t* data, size_t bytes, uint8_t* out) {
-    size_t written = 0;
-    // A null key restarts the MAC with the previous key.
-    return ssl_.EVP_MAC_init(authentication_, nullptr, 0, nullptr) == 1 &&
-           ssl_.EVP_MAC_update(authentication_, data, bytes) == 1 &&
-           ssl_.EVP_MAC_final(authentication_, out, &written, kMaxDigest) == 1 && written == digest_;
-  }
-
   const OpenSsl& ssl_;
   const size_t digest_;
-  bool usable_ = true;
   std::optional<AesCbc> cbc_;
-  void* authentication_ = nullptr;
+  std::optional<Hmac> hmac_;
 };
 
 }  // namespace

@@ -63,14 +63,30 @@ class PacketCipher {
   }
   /** Decrypts a packet; `out` has room for `bytes`. Returns the plaintext length, or a DecryptResult. */
   virtual int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) = 0;
-  /** Starts a new session, if the format has sessions: the counter of the current one may have been rolled back. */
-  virtual void Renew() {}
-  /** The number of session renewals since the last call. */
+  /**
+   * Shortly before a session ends: a packet for all peers, which makes them verify the next one. False if none is due.
+   * `sentAt` is the caller's time of its last probe.
+   */
+  virtual bool Probe(uint64_t* /* sentAt */, Reply*) { return false; }
+  /** The number of sessions that a possible rollback has ended since the last call. */
   virtual uint32_t TakeRenewals() { return 0; }
 };
 
 /** Whether the peers read nonces with a random part. */
 enum class SaltSupport { kUnknown, kAll, kNotAll };
+
+/** A machine that resumes from a snapshot has its old counters. The wall clock is the one that hypervisors correct on resume. */
+struct ClockGaps {
+  /** The number of times that the wall clock has moved by more than `maxMs` between two calls. */
+  uint32_t Count();
+
+  int64_t maxMs = 10'000;
+  int64_t lastMs = 0;
+  uint32_t count = 0;
+};
+
+/** Below the limits for one AES-GCM key in libsodium's manual (350 GB) and in RFC 8446, section 5.5. */
+constexpr uint64_t kMaxSessionBytes = uint64_t{1} << 38;
 
 /** `cipher` and `hash` are values of totem.crypto_cipher and totem.crypto_hash. */
 struct CipherOptions {
@@ -78,8 +94,11 @@ struct CipherOptions {
   std::string hash;
   const uint8_t* key;
   size_t keyBytes;
+  /** Shared by all keys of a node or a channel, so that an idle key sees no gap. */
+  std::shared_ptr<ClockGaps> gaps;
   /** Shared by all keys of a node, because a peer may not send anything with a new key for a long time. */
   std::shared_ptr<SaltSupport> saltSupport = std::make_shared<SaltSupport>(SaltSupport::kUnknown);
+  uint64_t sessionBytes = kMaxSessionBytes;
 };
 
 /** Kronosnet's format: AES-CBC, then an HMAC over the result. Returns null and sets `error` on failure. */

@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <array>
 #include <bitset>
+#include <cstdlib>
 #include <cstring>
+#include <optional>
 #include <unordered_map>
 #include <utility>
 
@@ -42,6 +44,10 @@ constexpr size_t kWindow = 16384;
 constexpr size_t kMaxSessions = 4096;
 /** Minimum time between two challenges to a session, in nanoseconds. */
 constexpr uint64_t kChallengeInterval = 50'000'000;
+/** The next session is announced for this long, with a probe at this interval, in nanoseconds. */
+constexpr uint64_t kAnnounceTime = 1'000'000'000;
+constexpr uint64_t kProbeInterval = 250'000'000;
+static_assert(kMaxSessionBytes / (kHeader + kTag) < kMaxCounter, "the byte limit also bounds the counter");
 constexpr char kPurpose[] = "chorale session 1";
 
 /** The other seven bits of kSaltedPacket are salt too. */
@@ -63,9 +69,9 @@ void WriteNumber(uint64_t number, uint8_t* out) {
   for (size_t i = 8; i-- > 0; number >>= 8) out[i] = static_cast<uint8_t>(number);
 }
 
-uint64_t Now() {
+uint64_t Now(clockid_t clock = CLOCK_MONOTONIC) {
   timespec time;
-  clock_gettime(CLOCK_MONOTONIC, &time);
+  clock_gettime(clock, &time);
   return 1'000'000'000 * static_cast<uint64_t>(time.tv_sec) + static_cast<uint64_t>(time.tv_nsec);
 }
 
@@ -75,10 +81,7 @@ uint64_t Now() {
  */
 bool FillRandom(std::array<uint8_t, 8>* out) {
   if (getrandom(out->data(), out->size(), 0) != static_cast<ssize_t>(out->size())) return false;
-  timespec time;
-  clock_gettime(CLOCK_REALTIME, &time);
-  const uint64_t now = 1'000'000'000 * static_cast<uint64_t>(time.tv_sec) + static_cast<uint64_t>(time.tv_nsec);
-  WriteNumber(NumberOf(out->data()) ^ now, out->data());
+  WriteNumber(NumberOf(out->data()) ^ Now(CLOCK_REALTIME), out->data());
   return true;
 }
 
@@ -113,51 +116,69 @@ class Window {
 
 /** The receive state for one session of a sender. */
 struct Session {
-  void* decryption = nullptr;
+  OpenSsl::Owned decryption;
   /** The sender has answered a fresh challenge, so its packets are not replayed. */
   bool isProven = false;
+  /** The replay window of the following session has been evicted, so only a challenge can prove that session again. */
+  bool hasLostSuccessor = false;
   std::array<uint8_t, 8> challenge{};
   uint64_t challengedAt = 0;
   uint64_t reportedAt = 0;
   uint64_t usedAt = 0;
-  Window window;
+  Window window{};
+};
+
+/** The send state for one session of this node. */
+struct OwnSession {
+  OpenSsl::Owned encryption;
+  SessionId id;
+  uint64_t counter = 0;
+  uint64_t bytes = 0;
+  uint64_t announcedAt = 0;
 };
 
 class SessionCipher : public PacketCipher {
  public:
   SessionCipher(const OpenSsl& ssl, const char* cipher, const CipherOptions& options)
-      : ssl_(ssl), saltSupport_(options.saltSupport) {
-    cipher_ = ssl.EVP_CIPHER_fetch(nullptr, cipher, nullptr);
-    void* hmac = ssl.EVP_MAC_fetch(nullptr, "HMAC", nullptr);
-    if (hmac != nullptr) derivation_ = ssl.EVP_MAC_CTX_new(hmac);
-    ssl.EVP_MAC_free(hmac);
-    const OpenSslParameter parameters[] = {{"digest", kUtf8String, "SHA256", 6, SIZE_MAX}, {}};
-    encryption_ = ssl.EVP_CIPHER_CTX_new();
-    usable_ = cipher_ != nullptr && derivation_ != nullptr &&
-              ssl.EVP_MAC_init(derivation_, options.key, options.keyBytes, parameters) == 1 && StartSession();
+      : ssl_(ssl),
+        saltSupport_(options.saltSupport),
+        gaps_(options.gaps),
+        knownGaps_(gaps_->Count()),
+        maxBytes_(options.sessionBytes),
+        cipher_(ssl.FetchCipher(cipher)),
+        derivation_(ssl, "SHA256", options.key, options.keyBytes) {
+    if (cipher_ && derivation_.usable()) StartRandom();
   }
 
-  ~SessionCipher() override {
-    for (auto& [id, session] : sessions_) ssl_.EVP_CIPHER_CTX_free(session->decryption);
-    ssl_.EVP_CIPHER_CTX_free(encryption_);
-    ssl_.EVP_MAC_CTX_free(derivation_);
-    ssl_.EVP_CIPHER_free(cipher_);
-  }
-
-  bool usable() const { return usable_; }
+  bool usable() const { return own_.has_value(); }
 
   size_t Overhead() const override { return kHeader + kTag; }
 
   size_t Encrypt(const iovec* parts, size_t count, uint8_t* out) override {
-    return EncryptAs(*saltSupport_ == SaltSupport::kAll ? kSaltedPacket : kPacket, parts, count, out);
+    size_t bytes = Overhead();
+    for (size_t i = 0; i < count; i++) bytes += parts[i].iov_len;
+    if (!MakeRoom(bytes)) return 0;
+    return EncryptAs(&*own_, *saltSupport_ == SaltSupport::kAll ? kSaltedPacket : kPacket, parts, count, out);
+  }
+
+  /** A probe is data with counter 0, which earlier releases challenge and never deliver. All probes of a session are identical. */
+  bool Probe(uint64_t* sentAt, Reply* probe) override {
+    if (!next_ || Now() - *sentAt < kProbeInterval) return false;
+    *sentAt = Now();
+    if (next_->announcedAt == 0) next_->announcedAt = *sentAt;
+    uint8_t zero = 0;
+    const iovec part = {&zero, 1};
+    probe->bytes = EncryptWith(&*next_, 0, &part, 1, probe->data);
+    return probe->bytes > 0;
   }
 
   int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) override {
-    if (bytes <= kHeader + kTag) return kForeign;
+    // Replies are encrypted too.
+    if (bytes <= kHeader + kTag || !MakeRoom(sizeof(Reply::data))) return kForeign;
     SessionId id;
     std::copy_n(in, kSession, id.begin());
     // This node's own packet, reflected.
-    if (id == own_) return kForeign;
+    if (OwnNamed(in) != nullptr) return IsProbe(in) ? kNothing : kForeign;
     const auto found = sessions_.find(NumberOf(id.data()));
     std::unique_ptr<Session> fresh;
     Session* session = found == sessions_.end() ? nullptr : found->second.get();
@@ -166,56 +187,84 @@ class SessionCipher : public PacketCipher {
       session = fresh.get();
     }
     const int decrypted = session == nullptr ? kForeign : DecryptWith(*session, in, bytes, out);
-    if (decrypted < 0) {
-      if (fresh) ssl_.EVP_CIPHER_CTX_free(fresh->decryption);
-      return kForeign;
-    }
+    if (decrypted < 0) return kForeign;
     session->usedAt = Now();
     const int result = Dispatch(session, id, in, out, decrypted, reply);
     if (fresh) Keep(id, std::move(fresh));
     return result;
   }
 
-  void Renew() override {
-    StartSession();
-    renewals_++;
-  }
-
   uint32_t TakeRenewals() override { return std::exchange(renewals_, 0); }
 
  private:
-  /** After a failure nothing is encrypted until a later call succeeds. */
-  bool StartSession() {
-    std::array<uint8_t, kKey> key;
-    const bool isReady = FillRandom(&own_) && Derive(own_, &key) &&
-                         ssl_.EVP_EncryptInit_ex(encryption_, cipher_, nullptr, key.data(), nullptr) == 1;
-    Wipe(key.data(), key.size());
-    counter_ = isReady ? 0 : kMaxCounter;
-    return isReady;
+  static bool IsProbe(const uint8_t* header) { return NumberOf(header + kSession) == 0; }
+
+  OwnSession* OwnNamed(const uint8_t* id) {
+    if (std::memcmp(id, own_->id.data(), kSession) == 0) return &*own_;
+    return next_ && std::memcmp(id, next_->id.data(), kSession) == 0 ? &*next_ : nullptr;
+  }
+
+  std::optional<OwnSession> Start(uint64_t id) {
+    OwnSession session = {ssl_.NewContext(), {}};
+    WriteNumber(id, session.id.data());
+    if (!SetKey(session.id, ssl_.EVP_EncryptInit_ex, session.encryption.get())) return std::nullopt;
+    return session;
+  }
+
+  void StartRandom() {
+    SessionId id;
+    own_ = FillRandom(&id) ? Start(NumberOf(id.data())) : std::nullopt;
+    next_.reset();
+  }
+
+  /** The counter may have been rolled back, and the following sessions may have been used too. */
+  void Renew() {
+    StartRandom();
+    renewals_++;
+  }
+
+  /** Changes the session if it must not encrypt that many bytes, or if the next one has been announced. False if there is none. */
+  bool MakeRoom(size_t bytes) {
+    if (const uint32_t gaps = gaps_->Count(); std::exchange(knownGaps_, gaps) != gaps) Renew();
+    if (own_ && own_->bytes + bytes > maxBytes_ / 2) {
+      if (!next_) next_ = Start(NumberOf(own_->id.data()) + 1);
+      const bool isAnnounced = next_ && next_->announcedAt != 0 && Now() - next_->announcedAt > kAnnounceTime;
+      if (isAnnounced || own_->bytes + bytes > maxBytes_) own_ = std::exchange(next_, std::nullopt);
+    }
+    if (!own_) StartRandom();
+    return own_.has_value();
+  }
+
+  /** A sender answers for no session that it has left, so all data of the following one is newer than that session's proof. */
+  void InheritProof(Session* session, const SessionId& id) {
+    const auto before = sessions_.find(NumberOf(id.data()) - 1);
+    session->isProven = before != sessions_.end() && before->second->isProven && !before->second->hasLostSuccessor;
   }
 
   int Dispatch(Session* session, const SessionId& id, const uint8_t* in, const uint8_t* packet, int bytes, Reply* reply) {
-    const bool namesUs = bytes >= static_cast<int>(kProof) && std::equal(own_.begin(), own_.end(), packet);
-    const bool isForUs = namesUs && bytes == kProof;
+    OwnSession* named = bytes >= static_cast<int>(kProof) ? OwnNamed(packet) : nullptr;
+    const bool isForUs = named != nullptr && bytes == kProof;
     const uint8_t kind = std::min<uint8_t>(in[kSession], kSaltedPacket);
     const uint64_t counter = NumberOf(in + kSession) & (kind >= kSaltedAnswer ? kMaxCounter : kUnsaltedCounterMask);
     switch (kind) {
       case kPacket:
       case kSaltedPacket:
+        if (!session->isProven) InheritProof(session, id);
         if (!session->isProven) {
           SendChallenge(session, id, reply);
           return kNothing;
         }
+        if (IsProbe(in)) return kNothing;
         if (session->window.Take(counter)) return bytes;
         ReportRepeat(session, id, reply);
         return kRepeated;
       case kChallenge:
         if (isForUs) {
           const bool offersSalt = std::equal(std::begin(kSaltOffer), std::end(kSaltOffer), packet + kSession);
-          EncryptProof(offersSalt ? kSaltedAnswer : kAnswer, id, packet + kSession, reply);
+          EncryptProof(named, offersSalt ? kSaltedAnswer : kAnswer, id, packet + kSession, reply);
         }
         // A peer has seen a counter that this node has not reached. A replayed report can never contain one.
-        if (namesUs && bytes == kReport && NumberOf(packet + kSession) > counter_) Renew();
+        if (named != nullptr && bytes == kReport && NumberOf(packet + kSession) > named->counter) Renew();
         return kNothing;
       case kAnswer:
       case kSaltedAnswer:
@@ -240,7 +289,7 @@ class SessionCipher : public PacketCipher {
     if (session->challengedAt == 0 && !FillRandom(&session->challenge)) return;
     std::copy(std::begin(kSaltOffer), std::end(kSaltOffer), session->challenge.begin());
     session->challengedAt = session->usedAt;
-    EncryptProof(kChallenge, id, session->challenge.data(), reply);
+    EncryptProof(&*own_, kChallenge, id, session->challenge.data(), reply);
   }
 
   /** The packet is a replay, or its sender was rolled back. The sender can tell which from the highest counter. */
@@ -251,40 +300,45 @@ class SessionCipher : public PacketCipher {
     std::copy_n(id.begin(), kSession, report);
     WriteNumber(session->window.highest(), report + kSession);
     const iovec part = {report, kReport};
-    reply->bytes = EncryptAs(kChallenge, &part, 1, reply->data);
+    reply->bytes = EncryptAs(&*own_, kChallenge, &part, 1, reply->data);
   }
 
-  void EncryptProof(Kind kind, const SessionId& to, const uint8_t* challenge, Reply* reply) {
+  void EncryptProof(OwnSession* own, Kind kind, const SessionId& to, const uint8_t* challenge, Reply* reply) {
     if (reply == nullptr) return;
     uint8_t proof[kProof];
     std::copy_n(to.begin(), kSession, proof);
     std::copy_n(challenge, kProof - kSession, proof + kSession);
     const iovec part = {proof, kProof};
-    reply->bytes = EncryptAs(kind, &part, 1, reply->data);
+    reply->bytes = EncryptAs(own, kind, &part, 1, reply->data);
   }
 
-  size_t EncryptAs(Kind kind, const iovec* parts, size_t count, uint8_t* out) {
-    if (counter_ == kMaxCounter && !StartSession()) return 0;
-    std::copy(own_.begin(), own_.end(), out);
+  size_t EncryptAs(OwnSession* own, Kind kind, const iovec* parts, size_t count, uint8_t* out) {
     // 4eb924b ignores the counters of questions and answers, so those always have a salt.
     const uint64_t saltBits = kind == kSaltedPacket ? UINT64_MAX >> 1 : kUnsaltedCounterMask;
     const uint64_t salt = kind == kPacket ? 0 : NextSalt() & saltBits & ~kMaxCounter;
-    WriteNumber(uint64_t{kind} << 56 | salt | ++counter_, out + kSession);
+    return EncryptWith(own, uint64_t{kind} << 56 | salt | ++own->counter, parts, count, out);
+  }
+
+  size_t EncryptWith(OwnSession* own, uint64_t kindAndCounter, const iovec* parts, size_t count, uint8_t* out) {
+    void* context = own->encryption.get();
+    std::copy(own->id.begin(), own->id.end(), out);
+    WriteNumber(kindAndCounter, out + kSession);
     uint8_t nonce[kNonce];
     MakeNonce(out, nonce);
     int written = 0;
-    if (ssl_.EVP_EncryptInit_ex(encryption_, nullptr, nullptr, nullptr, nonce) != 1 ||
-        ssl_.EVP_EncryptUpdate(encryption_, nullptr, &written, out, kHeader) != 1)
+    if (ssl_.EVP_EncryptInit_ex(context, nullptr, nullptr, nullptr, nonce) != 1 ||
+        ssl_.EVP_EncryptUpdate(context, nullptr, &written, out, kHeader) != 1)
       return 0;
     size_t at = kHeader;
     for (size_t i = 0; i < count; i++) {
       const auto* part = static_cast<const uint8_t*>(parts[i].iov_base);
-      if (ssl_.EVP_EncryptUpdate(encryption_, out + at, &written, part, static_cast<int>(parts[i].iov_len)) != 1) return 0;
+      if (ssl_.EVP_EncryptUpdate(context, out + at, &written, part, static_cast<int>(parts[i].iov_len)) != 1) return 0;
       at += static_cast<size_t>(written);
     }
-    if (ssl_.EVP_EncryptFinal_ex(encryption_, out + at, &written) != 1 ||
-        ssl_.EVP_CIPHER_CTX_ctrl(encryption_, kGetTag, kTag, out + at) != 1)
+    if (ssl_.EVP_EncryptFinal_ex(context, out + at, &written) != 1 ||
+        ssl_.EVP_CIPHER_CTX_ctrl(context, kGetTag, kTag, out + at) != 1)
       return 0;
+    own->bytes += at + kTag;
     return at + kTag;
   }
 
@@ -305,11 +359,11 @@ class SessionCipher : public PacketCipher {
     int written = 0;
     int rest = 0;
     const bool isWhole =
-        ssl_.EVP_DecryptInit_ex(session.decryption, nullptr, nullptr, nullptr, nonce) == 1 &&
-        ssl_.EVP_DecryptUpdate(session.decryption, nullptr, &written, in, kHeader) == 1 &&
-        ssl_.EVP_DecryptUpdate(session.decryption, out, &written, in + kHeader, static_cast<int>(length)) == 1 &&
-        ssl_.EVP_CIPHER_CTX_ctrl(session.decryption, kSetTag, kTag, const_cast<uint8_t*>(in) + bytes - kTag) == 1 &&
-        ssl_.EVP_DecryptFinal_ex(session.decryption, out + written, &rest) == 1;
+        ssl_.EVP_DecryptInit_ex(session.decryption.get(), nullptr, nullptr, nullptr, nonce) == 1 &&
+        ssl_.EVP_DecryptUpdate(session.decryption.get(), nullptr, &written, in, kHeader) == 1 &&
+        ssl_.EVP_DecryptUpdate(session.decryption.get(), out, &written, in + kHeader, static_cast<int>(length)) == 1 &&
+        ssl_.EVP_CIPHER_CTX_ctrl(session.decryption.get(), kSetTag, kTag, const_cast<uint8_t*>(in) + bytes - kTag) == 1 &&
+        ssl_.EVP_DecryptFinal_ex(session.decryption.get(), out + written, &rest) == 1;
     return isWhole ? written + rest : -1;
   }
 
@@ -320,15 +374,8 @@ class SessionCipher : public PacketCipher {
   }
 
   std::unique_ptr<Session> Begin(const SessionId& id) {
-    auto session = std::make_unique<Session>();
-    std::array<uint8_t, kKey> key;
-    session->decryption = ssl_.EVP_CIPHER_CTX_new();
-    const bool isReady =
-        Derive(id, &key) && ssl_.EVP_DecryptInit_ex(session->decryption, cipher_, nullptr, key.data(), nullptr) == 1;
-    Wipe(key.data(), key.size());
-    if (isReady) return session;
-    ssl_.EVP_CIPHER_CTX_free(session->decryption);
-    return nullptr;
+    auto session = std::make_unique<Session>(Session{ssl_.NewContext()});
+    return SetKey(id, ssl_.EVP_DecryptInit_ex, session->decryption.get()) ? std::move(session) : nullptr;
   }
 
   void Keep(const SessionId& id, std::unique_ptr<Session> session) {
@@ -336,37 +383,46 @@ class SessionCipher : public PacketCipher {
       const auto oldest = std::min_element(sessions_.begin(), sessions_.end(), [](const auto& a, const auto& b) {
         return a.second->usedAt < b.second->usedAt;
       });
-      ssl_.EVP_CIPHER_CTX_free(oldest->second->decryption);
+      if (const auto before = sessions_.find(oldest->first - 1); before != sessions_.end()) before->second->hasLostSuccessor = true;
       sessions_.erase(oldest);
     }
     sessions_.emplace(NumberOf(id.data()), std::move(session));
   }
 
-  bool Derive(const SessionId& id, std::array<uint8_t, kKey>* key) {
-    size_t written = 0;
-    return ssl_.EVP_MAC_init(derivation_, nullptr, 0, nullptr) == 1 &&
-           ssl_.EVP_MAC_update(derivation_, reinterpret_cast<const uint8_t*>(kPurpose), sizeof(kPurpose) - 1) == 1 &&
-           ssl_.EVP_MAC_update(derivation_, id.data(), id.size()) == 1 &&
-           ssl_.EVP_MAC_final(derivation_, key->data(), &written, key->size()) == 1 && written == kKey;
+  /** Derives the key of a session, and initializes a context with it. */
+  bool SetKey(const SessionId& id, decltype(OpenSsl::EVP_EncryptInit_ex) init, void* context) {
+    uint8_t input[sizeof kPurpose - 1 + kSession], key[kKey];
+    std::copy(id.begin(), id.end(), std::copy_n(kPurpose, sizeof kPurpose - 1, input));
+    const bool isReady = derivation_.Compute(input, sizeof input, key, kKey) && init(context, cipher_.get(), nullptr, key, nullptr) == 1;
+    explicit_bzero(key, kKey);
+    return isReady;
   }
-
-  static void Wipe(uint8_t* data, size_t bytes) { explicit_bzero(data, bytes); }
 
   const OpenSsl& ssl_;
   const std::shared_ptr<SaltSupport> saltSupport_;
+  const std::shared_ptr<ClockGaps> gaps_;
+  uint32_t knownGaps_;
+  const uint64_t maxBytes_;
   std::array<uint8_t, 8> seed_{};
   uint64_t seededAt_ = 0;
-  void* cipher_ = nullptr;
-  void* derivation_ = nullptr;
-  void* encryption_ = nullptr;
-  SessionId own_{};
-  uint64_t counter_ = 0;
+  const OpenSsl::Owned cipher_;
+  Hmac derivation_;
+  /** Empty after a failure: nothing is encrypted until a session starts. */
+  std::optional<OwnSession> own_;
+  /** From half of the byte limit on. */
+  std::optional<OwnSession> next_;
   uint32_t renewals_ = 0;
-  bool usable_ = false;
   std::unordered_map<uint64_t, std::unique_ptr<Session>> sessions_;
 };
 
 }  // namespace
+
+uint32_t ClockGaps::Count() {
+  const auto now = static_cast<int64_t>(Now(CLOCK_REALTIME_COARSE) / 1'000'000);
+  const int64_t last = std::exchange(lastMs, now);
+  if (last != 0 && std::abs(now - last) > maxMs) count++;
+  return count;
+}
 
 std::unique_ptr<PacketCipher> MakeSessionCipher(const CipherOptions& options, std::string* error) {
   const char* cipher = options.cipher == "aes256-gcm"          ? "AES-256-GCM"

@@ -25,28 +25,28 @@ struct Bytes {
   size_t size;
 };
 
-void* ArrayArgument(const Napi::CallbackInfo& info, size_t index, napi_typedarray_type wanted, size_t* length) {
+void* ArrayArgument(Napi::Value value, napi_typedarray_type wanted, size_t* length) {
   napi_typedarray_type type;
   void* data = nullptr;
-  if (napi_get_typedarray_info(info.Env(), info[index], &type, length, &data, nullptr, nullptr) != napi_ok || type != wanted)
-    throw Napi::TypeError::New(info.Env(), "The arguments must be a Uint32Array of fields, followed by Uint8Arrays.");
+  if (napi_get_typedarray_info(value.Env(), value, &type, length, &data, nullptr, nullptr) != napi_ok || type != wanted)
+    throw Napi::TypeError::New(value.Env(), "The arguments must be a Uint32Array of fields, followed by Uint8Arrays.");
   return data;
 }
 
-Bytes BytesAt(const Napi::CallbackInfo& info, size_t index) {
+Bytes BytesOf(Napi::Value value) {
   size_t size = 0;
-  void* data = ArrayArgument(info, index, napi_uint8_array, &size);
+  void* data = ArrayArgument(value, napi_uint8_array, &size);
   return {static_cast<uint8_t*>(data), size};
 }
 
 /** The arguments that both functions begin with. The offsets in the fields are checked against the arrays. */
 struct Arguments {
-  explicit Arguments(const Napi::CallbackInfo& info) : ring(BytesAt(info, 1)), list(BytesAt(info, 2)) {
+  Arguments(Napi::Value fieldArray, Napi::Value ringArray, Napi::Value listArray) : ring(BytesOf(ringArray)), list(BytesOf(listArray)) {
     size_t length = 0;
-    fields = static_cast<uint32_t*>(ArrayArgument(info, 0, napi_uint32_array, &length));
+    fields = static_cast<uint32_t*>(ArrayArgument(fieldArray, napi_uint32_array, &length));
     if (length < kFields || fields[kRingAt] % 4 != 0 || reinterpret_cast<uintptr_t>(ring.data) % 4 != 0 ||
         fields[kRingEnd] > ring.size || fields[kListEnd] > list.size)
-      throw Napi::RangeError::New(info.Env(), "The fields describe memory outside the arrays, or an unaligned chunk.");
+      throw Napi::RangeError::New(fieldArray.Env(), "The fields describe memory outside the arrays, or an unaligned chunk.");
   }
 
   const Bytes ring;
@@ -70,11 +70,11 @@ void Store(uint8_t* at, size_t value) {
   std::memcpy(at, &word, sizeof word);
 }
 
-Napi::Value ExpandEvents(const Napi::CallbackInfo& info) {
-  const auto [ring, list, fields] = Arguments(info);
-  const Bytes head = BytesAt(info, 3);
+uint32_t ExpandEvents(Napi::Env env, Napi::Value fieldArray, Napi::Value ringArray, Napi::Value listArray, Napi::Value headArray) {
+  const auto [ring, list, fields] = Arguments(fieldArray, ringArray, listArray);
+  const Bytes head = BytesOf(headArray);
   const size_t ringEnd = fields[kRingEnd], listEnd = fields[kListEnd], lengthAt = fields[kLengthAt];
-  if (std::max(lengthAt, kSizeAt) + 4 > head.size) throw Napi::RangeError::New(info.Env(), "The header is too short.");
+  if (std::max(lengthAt, kSizeAt) + 4 > head.size) throw Napi::RangeError::New(env, "The header is too short.");
   size_t to = fields[kRingAt], from = fields[kListAt];
   uint32_t count = 0;
   for (const uint32_t maxCount = fields[kMaxCount]; count < maxCount && from + kEntryHeader <= listEnd; count++) {
@@ -94,15 +94,15 @@ Napi::Value ExpandEvents(const Napi::CallbackInfo& info) {
   }
   fields[kRingAt] = static_cast<uint32_t>(to);
   fields[kListAt] = static_cast<uint32_t>(from);
-  return Napi::Number::New(info.Env(), count);
+  return count;
 }
 
-Napi::Value MergeRequests(const Napi::CallbackInfo& info) {
-  const auto [ring, list, fields] = Arguments(info);
+uint32_t MergeRequests(Napi::Env env, Napi::Value fieldArray, Napi::Value ringArray, Napi::Value listArray) {
+  const auto [ring, list, fields] = Arguments(fieldArray, ringArray, listArray);
   const size_t ringEnd = fields[kRingEnd], listEnd = fields[kListEnd];
   const size_t lengthAt = fields[kLengthAt], keyAt = fields[kKeyAt], dataAt = fields[kDataAt];
   if (std::max({lengthAt, keyAt, kSizeAt}) + 4 > dataAt || (lengthAt | keyAt) % 4 != 0 || listEnd < kListHeader)
-    throw Napi::RangeError::New(info.Env(), "The length and the key must be aligned words before the data.");
+    throw Napi::RangeError::New(env, "The length and the key must be aligned words before the data.");
   size_t from = fields[kRingAt], end = kListHeader;
   uint32_t count = 0, key = 0;
   for (const uint32_t maxCount = fields[kMaxCount]; count < maxCount && from + kChunkHeader + dataAt <= ringEnd; count++) {
@@ -131,15 +131,15 @@ Napi::Value MergeRequests(const Napi::CallbackInfo& info) {
   Store(list.data + kMergedAt, count);
   fields[kRingAt] = static_cast<uint32_t>(from);
   fields[kListAt] = static_cast<uint32_t>(end);
-  return Napi::Number::New(info.Env(), count);
+  return count;
 }
 
 }  // namespace
 
 /** `expandEvents` and `mergeRequests` of core/platform/native-ipc.ts: conversions between lists and the chunks of a libqb ring buffer. */
-void DefineChunkLists(Napi::Object exports) {
-  Export(exports, "expandEvents", ExpandEvents);
-  Export(exports, "mergeRequests", MergeRequests);
-}
+static const Exports kExports([](Napi::Object exports) {
+  Export<ExpandEvents>(exports, "expandEvents");
+  Export<MergeRequests>(exports, "mergeRequests");
+});
 
 }  // namespace chorale

@@ -19,18 +19,21 @@ struct Guarded {
   std::atomic<size_t> bytes;
 };
 
-// Reached from a signal handler: plain memory that is never freed.
-Guarded* table = nullptr;
-int32_t* faults = nullptr;
+template <typename T>
+T* Plain(size_t entries) {
+  void* data = mmap(nullptr, entries * sizeof(T), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  return data == MAP_FAILED ? nullptr : static_cast<T*>(data);
+}
+
+// Reached from a signal handler: plain memory that is never freed. Without it the addon does not load.
+Guarded* const table = Plain<Guarded>(kMaxMappings);
+int32_t* const faults = Plain<int32_t>(kMaxMappings);
 std::atomic<int> used{0};
-uintptr_t page = 4096;
+const auto page = static_cast<uintptr_t>(sysconf(_SC_PAGESIZE));
 struct sigaction before;
 
 std::mutex mutex;
-std::vector<int>& FreeSlots() {
-  static std::vector<int> slots;
-  return slots;
-}
+std::vector<int> freeSlots;
 
 int SlotOf(uintptr_t address) {
   const int limit = used.load(std::memory_order_acquire);
@@ -65,22 +68,6 @@ void OnBusError(int number, siginfo_t* info, void* context) {
   errno = saved;
 }
 
-template <typename T>
-T* Plain(size_t entries) {
-  void* data = mmap(nullptr, entries * sizeof(T), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-  return data == MAP_FAILED ? nullptr : static_cast<T*>(data);
-}
-
-bool Prepare() {
-  if (faults != nullptr) return true;
-  page = static_cast<uintptr_t>(sysconf(_SC_PAGESIZE));
-  table = Plain<Guarded>(kMaxMappings);
-  int32_t* counts = Plain<int32_t>(kMaxMappings);
-  if (table == nullptr || counts == nullptr) return false;
-  faults = counts;
-  return true;
-}
-
 bool InstallHandler() {
   static bool installed = false;
   if (installed) return true;
@@ -96,11 +83,11 @@ bool InstallHandler() {
 
 int Register(void* base, size_t bytes, bool can_shrink) {
   const std::lock_guard<std::mutex> guard(mutex);
-  if (!Prepare() || (can_shrink && !InstallHandler())) return -1;
+  if (can_shrink && !InstallHandler()) return -1;
   int slot = used.load(std::memory_order_relaxed);
-  if (!FreeSlots().empty()) {
-    slot = FreeSlots().back();
-    FreeSlots().pop_back();
+  if (!freeSlots.empty()) {
+    slot = freeSlots.back();
+    freeSlots.pop_back();
   } else if (slot == kMaxMappings) {
     return -1;
   } else {
@@ -115,13 +102,10 @@ int Register(void* base, size_t bytes, bool can_shrink) {
 void Unregister(int slot) {
   const std::lock_guard<std::mutex> guard(mutex);
   table[slot].base.store(0, std::memory_order_release);
-  FreeSlots().push_back(slot);
+  freeSlots.push_back(slot);
 }
 
-int32_t* Faults() {
-  const std::lock_guard<std::mutex> guard(mutex);
-  return Prepare() ? faults : nullptr;
-}
+int32_t* Faults() { return table == nullptr ? nullptr : faults; }
 
 }  // namespace fault_guard
 }  // namespace chorale

@@ -31,33 +31,32 @@ bool SetEvents(int epoll, int operation, int fd, int32_t number, uint32_t events
 
 }  // namespace
 
-void IpcPoller::Define(Napi::Env env, Napi::Object exports) {
-  exports.Set("IpcPoller", DefineClass(env, "IpcPoller",
-                                       {
-                                           InstanceMethod<&IpcPoller::Start>("start"),
-                                           InstanceMethod<&IpcPoller::CloseFromScript>("close"),
-                                           InstanceMethod<&IpcPoller::Listen>("listen"),
-                                           InstanceMethod<&IpcPoller::Accept>("accept"),
-                                           InstanceMethod<&IpcPoller::Connect>("connect"),
-                                           InstanceMethod<&IpcPoller::BindDatagram>("bindDatagram"),
-                                           InstanceMethod<&IpcPoller::ConnectDatagram>("connectDatagram"),
-                                           InstanceMethod<&IpcPoller::Send>("send"),
-                                           InstanceMethod<&IpcPoller::Receive>("receive"),
-                                           InstanceMethod<&IpcPoller::PassCredentials>("passCredentials"),
-                                           InstanceMethod<&IpcPoller::PeerCredentials>("peerCredentials"),
-                                           InstanceMethod<&IpcPoller::Descriptor>("descriptor"),
-                                           InstanceMethod<&IpcPoller::Attach>("attach"),
-                                           InstanceMethod<&IpcPoller::AwaitSemaphore>("awaitSemaphore"),
-                                           InstanceMethod<&IpcPoller::CloseSocket>("closeSocket"),
-                                           CountMethod<IpcPoller, &IpcPoller::Ring>("ring"),
-                                       }));
+void IpcPoller::Define(Napi::Object exports) {
+  ExportClass(exports, "IpcPoller", {
+    Method<&IpcPoller::Start>("start"),
+    Method<&IpcPoller::CloseFromScript>("close"),
+    Method<&IpcPoller::Listen>("listen"),
+    Method<&IpcPoller::Accept>("accept"),
+    Method<&IpcPoller::Connect>("connect"),
+    Method<&IpcPoller::BindDatagram>("bindDatagram"),
+    Method<&IpcPoller::ConnectDatagram>("connectDatagram"),
+    Method<&IpcPoller::Send>("send"),
+    Method<&IpcPoller::Receive>("receive"),
+    Method<&IpcPoller::PassCredentials>("passCredentials"),
+    Method<&IpcPoller::PeerCredentials>("peerCredentials"),
+    Method<&IpcPoller::Descriptor>("descriptor"),
+    Method<&IpcPoller::Attach>("attach"),
+    Method<&IpcPoller::AwaitSemaphore>("awaitSemaphore"),
+    Method<&IpcPoller::CloseSocket>("closeSocket"),
+    Method<&IpcPoller::Ring>("ring"),
+  });
 }
 
-IpcPoller::IpcPoller(const Napi::CallbackInfo& info) : Napi::ObjectWrap<IpcPoller>(info) {
+static const Exports kExports(IpcPoller::Define);
+
+IpcPoller::IpcPoller(const Napi::CallbackInfo& info) : Wrapped(info) {
   Napi::Env env = info.Env();
-  if (info.Length() != 1 || !info[0].IsFunction())
-    throw Napi::TypeError::New(env, "IpcPoller(onReady) takes a function.");
-  onReady_ = Napi::Persistent(info[0].As<Napi::Function>());
+  onReady_ = Napi::Persistent(Argument<Napi::Function>(info[0]));
   epollFd_.Reset(epoll_create1(EPOLL_CLOEXEC));
   wakeFd_.Reset(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   spareFd_.Reset(open("/dev/null", O_RDONLY | O_CLOEXEC));
@@ -75,47 +74,35 @@ IpcSocket* IpcPoller::Find(int32_t number) const {
   return number >= 0 && static_cast<size_t>(number) < sockets_.size() ? sockets_[number].get() : nullptr;
 }
 
-IpcSocket& IpcPoller::SocketAt(Napi::Value number) const {
-  IpcSocket* socket = number.IsNumber() ? Find(number.As<Napi::Number>().Int32Value()) : nullptr;
-  if (socket == nullptr) throw Napi::RangeError::New(number.Env(), "There is no such socket.");
+IpcSocket& IpcPoller::SocketAt(int32_t number) const {
+  IpcSocket* socket = Find(number);
+  if (socket == nullptr) throw Napi::RangeError::New(Env(), "There is no such socket.");
   return *socket;
 }
 
 int32_t IpcPoller::Add(int fd, IpcSocketKind kind) {
-  int32_t number = static_cast<int32_t>(sockets_.size());
-  if (!free_.empty()) {
-    number = free_.back();
-    free_.pop_back();
-  } else if (number == kMaxSockets || ended_) {
-    close(fd);
-    errno = ended_ ? EBADF : EMFILE;
-    return -1;
-  } else {
-    sockets_.emplace_back();
-  }
+  const int32_t number = free_.empty() ? static_cast<int32_t>(sockets_.size()) : free_.back();
+  auto socket = std::make_unique<IpcSocket>();
+  socket->number = number;
+  socket->fd.Reset(fd);
+  socket->kind = kind;
   // Listening sockets are level-triggered, because a round of accepts is bounded.
   const uint32_t events = kind == IpcSocketKind::kListening ? static_cast<uint32_t>(EPOLLIN) : kAlways;
-  if (!SetEvents(epollFd_, EPOLL_CTL_ADD, fd, number, events)) {
-    const int error = errno;
-    close(fd);
-    free_.push_back(number);
-    errno = error;
-    return -1;
-  }
-  sockets_[number] = std::make_unique<IpcSocket>();
-  sockets_[number]->number = number;
-  sockets_[number]->fd = fd;
-  sockets_[number]->kind = kind;
+  errno = EMFILE;
+  if (number == kMaxSockets || !SetEvents(epollFd_, EPOLL_CTL_ADD, fd, number, events)) return -1;
+  if (free_.empty()) sockets_.emplace_back();
+  else free_.pop_back();
+  sockets_[number] = std::move(socket);
   return number;
 }
 
 void IpcPoller::Release(int32_t number) {
   std::unique_ptr<IpcSocket> socket = std::move(sockets_[number]);
-  if (socket->waiter != nullptr) socket->waiter->Stop();
+  socket->waiter.reset();
   // A child process may hold a copy of the descriptor; shutdown makes the peer see EOF anyway.
   if (socket->kind != IpcSocketKind::kListening) shutdown(socket->fd, SHUT_RDWR);
   epoll_ctl(epollFd_, EPOLL_CTL_DEL, socket->fd, nullptr);
-  close(socket->fd);
+  socket->fd.Reset();
   closed_.push_back(number);
   if (starved_ && !ended_) Starve(false);
 }
@@ -132,18 +119,17 @@ void IpcPoller::Starve(bool starved) {
     if (socket && socket->kind == IpcSocketKind::kListening) SetEvents(epollFd_, EPOLL_CTL_MOD, socket->fd, socket->number, events);
 }
 
-void IpcPoller::CloseSocket(const Napi::CallbackInfo& info) { Release(SocketAt(info[0]).number); }
+void IpcPoller::CloseSocket(int32_t number) { Release(SocketAt(number).number); }
 
-void IpcPoller::Attach(const Napi::CallbackInfo& info) {
-  IpcSocket& socket = SocketAt(info[0]);
-  const Napi::Object options = info[1].ToObject();
+void IpcPoller::Attach(int32_t number, Napi::Object options) {
+  IpcSocket& socket = SocketAt(number);
   const auto semaphore = [&](const char* name) {
     const Napi::Value value = options.Get(name);
     if (!value.IsObject()) return Semaphore();
     const Napi::Object place = value.As<Napi::Object>();
-    return SemaphoreAt(SharedMemory::From(place.Get("memory")), place.Get("offset"));
+    return Semaphore(MappingArgument(place.Get("memory")), place.Get("offset"));
   };
-  if (socket.waiter != nullptr) throw Napi::Error::New(info.Env(), "The socket is already attached.");
+  if (socket.waiter != nullptr) throw Napi::Error::New(Env(), "The socket is already attached.");
   socket.loud = semaphore("loud");
   socket.quiet = semaphore("quiet");
   socket.watched = semaphore("watched");
@@ -153,11 +139,10 @@ void IpcPoller::Attach(const Napi::CallbackInfo& info) {
   Watch(socket, false);
 }
 
-void IpcPoller::AwaitSemaphore(const Napi::CallbackInfo& info) {
-  IpcSocket& socket = SocketAt(info[0]);
-  if (!socket.awaited) throw Napi::Error::New(info.Env(), "The socket has no semaphore to wait for.");
-  if (socket.waiter == nullptr) socket.waiter = SemaphoreWaiter::Start(socket.awaited, wakeFd_);
-  if (socket.waiter == nullptr) throw SystemError(info.Env(), EAGAIN, "pthread_create", "to wait for a semaphore");
+void IpcPoller::AwaitSemaphore(int32_t number) {
+  IpcSocket& socket = SocketAt(number);
+  if (!socket.awaited) throw Napi::Error::New(Env(), "The socket has no semaphore to wait for.");
+  if (socket.waiter == nullptr) socket.waiter = std::make_unique<SemaphoreWaiter>(Env(), socket.awaited, wakeFd_);
   socket.waiter->Begin();
 }
 
@@ -165,16 +150,15 @@ void IpcPoller::Watch(const IpcSocket& socket, bool writable) {
   SetEvents(epollFd_, EPOLL_CTL_MOD, socket.fd, socket.number, kAlways | (writable ? static_cast<uint32_t>(EPOLLOUT) : 0u));
 }
 
-void IpcPoller::Start(const Napi::CallbackInfo& info) {
-  Napi::Env env = info.Env();
-  if (handles_ != nullptr || ended_) throw Napi::Error::New(env, "The poller is already started or closed.");
-  handles_ = std::make_unique<LoopHandles>(env, this, [this] { CloseAll(); });
+void IpcPoller::Start(bool isBackground) {
+  if (handles_ != nullptr || ended_) throw Napi::Error::New(Env(), "The poller is already started or closed.");
+  handles_ = std::make_unique<LoopHandles>(Env(), this, [this] { CloseAll(); });
   Ref();
   handles_->Poll(epollFd_, [](uv_poll_t* handle, int, int) { static_cast<IpcPoller*>(handle->data)->Wake(); });
-  handles_->KeepAlive(!info[0].ToBoolean());
+  handles_->KeepAlive(!isBackground);
 }
 
-void IpcPoller::CloseFromScript(const Napi::CallbackInfo&) {
+void IpcPoller::CloseFromScript() {
   const bool referenced = handles_ != nullptr;
   CloseAll();
   onReady_.Reset();
@@ -226,8 +210,7 @@ void IpcPoller::Wake() {
     if (left > 0) eventfd_write(wakeFd_, 1);
   }
   if (count == 0) return;
-  Napi::HandleScope scope(Env());
-  CallBack(Env(), Value(), onReady_, count);
+  CallBack(onReady_, count);
 }
 
 int32_t IpcPoller::Poll(IpcSocket* socket, uint32_t events) {
@@ -238,12 +221,9 @@ int32_t IpcPoller::Poll(IpcSocket* socket, uint32_t events) {
     else what |= kWritable;
   }
   if ((events & EPOLLIN) != 0) {
-    if (socket->isWakeupOnly && socket->kind == IpcSocketKind::kStream) {
-      DrainBytes(socket);
-      if (!socket->watched || socket->watched.Value() > 0) what |= kReadable;
-    } else {
-      what |= kReadable;
-    }
+    const bool drains = socket->isWakeupOnly && socket->kind == IpcSocketKind::kStream;
+    if (drains) DrainBytes(socket);
+    if (!drains || !socket->watched || socket->watched.Value() > 0) what |= kReadable;
   }
   return socket->hungUp ? what | kHungUp : what;
 }
@@ -262,24 +242,17 @@ void IpcPoller::DrainBytes(IpcSocket* socket) {
 void IpcPoller::SendWakeupBytes(IpcSocket* socket, uint32_t more) {
   static const char zeros[4096] = {};
   const bool blocked = socket->owed > 0;
-  uint32_t owed = socket->owed + more;
+  uint32_t& owed = socket->owed;
+  owed += more;
   // While bytes are pending, new ones wait too, until the socket is writable.
-  if (blocked && more > 0) {
-    socket->owed = owed;
-    return;
-  }
+  if (blocked && more > 0) return;
   while (owed > 0) {
-    const size_t part = std::min<size_t>(owed, sizeof zeros);
-    const ssize_t sent = send(socket->fd, zeros, part, MSG_DONTWAIT | MSG_NOSIGNAL);
+    const ssize_t sent = send(socket->fd, zeros, std::min<size_t>(owed, sizeof zeros), MSG_DONTWAIT | MSG_NOSIGNAL);
     if (sent < 0 && errno == EINTR) continue;
-    if (sent < 0 && errno != EAGAIN && errno != EWOULDBLOCK) {
-      owed = 0;  // The peer is gone, which epoll reports.
-      break;
-    }
+    if (sent < 0 && errno != EAGAIN) owed = 0;  // The peer is gone, which epoll reports.
     if (sent <= 0) break;
     owed -= static_cast<uint32_t>(sent);
   }
-  socket->owed = owed;
   if (blocked || owed > 0) Watch(*socket, owed > 0);
 }
 

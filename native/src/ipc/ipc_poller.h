@@ -18,33 +18,33 @@ namespace chorale {
  * `ready`; one `ring(count)` posts the semaphores and sends the bytes that the shared table of wake-ups lists. Sockets are identified
  * by small numbers. core/platform/native-ipc.ts describes the interface.
  */
-class IpcPoller : public Napi::ObjectWrap<IpcPoller> {
+class IpcPoller : public Wrapped<IpcPoller> {
  public:
-  static void Define(Napi::Env env, Napi::Object exports);
+  static void Define(Napi::Object exports);
   explicit IpcPoller(const Napi::CallbackInfo& info);
   ~IpcPoller() override;
   void CloseAll();
 
  private:
   // Methods called from JavaScript (ipc_poller.cc).
-  void Start(const Napi::CallbackInfo& info);
-  void CloseFromScript(const Napi::CallbackInfo& info);
-  void Attach(const Napi::CallbackInfo& info);
-  void AwaitSemaphore(const Napi::CallbackInfo& info);
-  void CloseSocket(const Napi::CallbackInfo& info);
+  void Start(bool isBackground);
+  void CloseFromScript();
+  void Attach(int32_t number, Napi::Object options);
+  void AwaitSemaphore(int32_t number);
+  void CloseSocket(int32_t number);
   void Ring(uint32_t count);
 
   // Methods called from JavaScript (ipc_socket.cc). Expected failures are returned as negative errno values.
-  Napi::Value Listen(const Napi::CallbackInfo& info);
-  Napi::Value Accept(const Napi::CallbackInfo& info);
-  Napi::Value Connect(const Napi::CallbackInfo& info);
-  Napi::Value BindDatagram(const Napi::CallbackInfo& info);
-  Napi::Value ConnectDatagram(const Napi::CallbackInfo& info);
-  Napi::Value Send(const Napi::CallbackInfo& info);
-  Napi::Value Receive(const Napi::CallbackInfo& info);
-  void PassCredentials(const Napi::CallbackInfo& info);
-  void PeerCredentials(const Napi::CallbackInfo& info);
-  Napi::Value Descriptor(const Napi::CallbackInfo& info);
+  int32_t Listen(const std::string& name, std::optional<int> backlog, std::optional<uint32_t> mode);
+  int32_t Accept(int32_t listener);
+  int32_t Connect(const std::string& name);
+  int32_t BindDatagram(const std::string& name, std::optional<int> buffer);
+  int ConnectDatagram(int32_t number, const std::string& name);
+  int64_t Send(int32_t number, Napi::Uint8Array bytes);
+  int64_t Receive(int32_t number, Napi::Uint8Array bytes);
+  void PassCredentials(int32_t number, bool on);
+  void PeerCredentials(int32_t number);
+  int Descriptor(int32_t number);
 
   void Wake();
   int32_t Poll(IpcSocket* socket, uint32_t events);
@@ -53,15 +53,17 @@ class IpcPoller : public Napi::ObjectWrap<IpcPoller> {
   void RingOne(int32_t number, int32_t quiet, int32_t loud);
 
   IpcSocket* Find(int32_t number) const;
-  IpcSocket& SocketAt(Napi::Value number) const;
+  IpcSocket& SocketAt(int32_t number) const;
   /** Takes the descriptor; its number, or -1 with errno set (and the descriptor closed). */
   int32_t Add(int fd, IpcSocketKind kind);
+  /** Creates a socket, lets `prepare(fd)` bind or connect it, and adds it. `prepare` returns the name of a failed call, or null. Throws. */
+  int32_t Open(IpcSocketKind kind, const std::string& name, const std::function<const char*(int)>& prepare);
   /** Sets the events to watch for. Current readiness is reported again. */
   void Watch(const IpcSocket& socket, bool writable);
   void Release(int32_t number);
   /** Switches the listening sockets to edge-triggered (true) or level-triggered (false). */
   void Starve(bool starved);
-  void SetCredentials(int32_t pid, uint32_t uid, uint32_t gid, bool known);
+  void SetCredentials(const ucred& credentials, bool known);
 
   static constexpr int kMaxReady = 1024;
   static constexpr int kReadyFields = 2;

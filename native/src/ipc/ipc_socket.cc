@@ -25,14 +25,12 @@ constexpr int32_t kNone = -1;
  * zeros to full length.
  */
 struct UnixAddress {
-  explicit UnixAddress(Napi::Value value) {
-    const std::string text = value.IsString() ? value.As<Napi::String>().Utf8Value() : "";
+  UnixAddress(Napi::Env env, const std::string& text) {
     const bool isPath = text[0] == '/';
     const size_t skip = text[0] == '@' ? 1 : 0;
     const size_t bytes = text.size() - skip;
     // One byte is reserved for the NUL after a path or before an abstract name.
-    if (bytes == 0 || bytes >= sizeof name.sun_path || text.find('\0') != std::string::npos)
-      throw Napi::RangeError::New(value.Env(), "A Unix socket's name has 1 to 107 bytes and no zero.");
+    if (bytes == 0 || bytes >= sizeof name.sun_path) throw Napi::RangeError::New(env, "A Unix socket's name has 1 to 107 bytes.");
     std::memcpy(name.sun_path + (isPath ? 0 : 1), text.data() + skip, bytes);
     length = static_cast<socklen_t>(isPath ? offsetof(sockaddr_un, sun_path) + bytes : sizeof name);
   }
@@ -42,18 +40,7 @@ struct UnixAddress {
   socklen_t length;
 };
 
-int OpenSocket(Napi::Env env, int type, const std::string& subject) {
-  const int fd = socket(AF_UNIX, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (fd < 0) throw SystemError(env, errno, "socket", subject);
-  return fd;
-}
-
-[[noreturn]] void Fail(Napi::Env env, int fd, int error, const char* step, const std::string& subject) {
-  if (fd >= 0) close(fd);
-  throw SystemError(env, error, step, subject);
-}
-
-Napi::Value Number(Napi::Env env, int64_t value) { return Napi::Number::New(env, static_cast<double>(value)); }
+bool SetOption(int fd, int option, int value) { return setsockopt(fd, SOL_SOCKET, option, &value, sizeof value) == 0; }
 
 /** The credentials that came with a message; false if none did. */
 bool CredentialsIn(msghdr* message, ucred* credentials) {
@@ -78,26 +65,26 @@ bool CredentialsIn(msghdr* message, ucred* credentials) {
 
 }  // namespace
 
-Napi::Value IpcPoller::Listen(const Napi::CallbackInfo& info) {
-  Napi::Env env = info.Env();
-  const UnixAddress address(info[0]);
-  const std::string name = info[0].As<Napi::String>();
-  const int backlog = info[1].IsNumber() ? info[1].As<Napi::Number>().Int32Value() : 128;
-  const int fd = OpenSocket(env, SOCK_STREAM, name);
-  const int on = 1;
-  if (bind(fd, address.get(), address.length) != 0) Fail(env, fd, errno, "bind", name);
-  if (info[2].IsNumber() && chmod(name.c_str(), info[2].As<Napi::Number>().Uint32Value()) != 0)
-    Fail(env, fd, errno, "chmod", name);
-  if (setsockopt(fd, SOL_SOCKET, SO_PASSCRED, &on, sizeof on) != 0) Fail(env, fd, errno, "setsockopt", name);
-  if (listen(fd, backlog) != 0) Fail(env, fd, errno, "listen", name);
-  const int32_t number = Add(fd, IpcSocketKind::kListening);
-  if (number < 0) throw SystemError(env, errno, "epoll_ctl", name);
-  return Number(env, number);
+int32_t IpcPoller::Open(IpcSocketKind kind, const std::string& name, const std::function<const char*(int)>& prepare) {
+  OwnedFd fd(socket(AF_UNIX, (kind == IpcSocketKind::kDatagram ? SOCK_DGRAM : SOCK_STREAM) | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (const char* failed = fd < 0 ? "socket" : prepare(fd)) throw SystemError(Env(), errno, failed, name);
+  const int32_t number = Add(fd.Release(), kind);
+  if (number < 0) throw SystemError(Env(), errno, "epoll_ctl", name);
+  return number;
 }
 
-Napi::Value IpcPoller::Accept(const Napi::CallbackInfo& info) {
-  Napi::Env env = info.Env();
-  const IpcSocket& listening = SocketAt(info[0]);
+int32_t IpcPoller::Listen(const std::string& name, std::optional<int> backlog, std::optional<uint32_t> mode) {
+  const UnixAddress address(Env(), name);
+  return Open(IpcSocketKind::kListening, name, [&](int fd) -> const char* {
+    if (bind(fd, address.get(), address.length) != 0) return "bind";
+    if (mode && chmod(name.c_str(), *mode) != 0) return "chmod";
+    if (!SetOption(fd, SO_PASSCRED, 1)) return "setsockopt";
+    return listen(fd, backlog.value_or(128)) == 0 ? nullptr : "listen";
+  });
+}
+
+int32_t IpcPoller::Accept(int32_t listener) {
+  const IpcSocket& listening = SocketAt(listener);
   int fd;
   do fd = accept4(listening.fd, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
   while (fd < 0 && (errno == EINTR || errno == ECONNABORTED));
@@ -106,71 +93,57 @@ Napi::Value IpcPoller::Accept(const Napi::CallbackInfo& info) {
     const int rejected = accept4(listening.fd, nullptr, nullptr, SOCK_CLOEXEC);
     if (rejected >= 0) close(rejected);
     spareFd_.Reset(open("/dev/null", O_RDONLY | O_CLOEXEC));
-    return Number(env, rejected >= 0 ? kRejected : kNone);
+    return rejected >= 0 ? kRejected : kNone;
   }
   if (fd < 0) {
     // The client remains in the backlog.
     if (errno != EAGAIN) Starve(true);
-    return Number(env, kNone);
+    return kNone;
   }
-  const int on = 1;
-  setsockopt(fd, SOL_SOCKET, SO_PASSCRED, &on, sizeof on);
+  SetOption(fd, SO_PASSCRED, 1);
   const int32_t number = Add(fd, IpcSocketKind::kStream);
-  return Number(env, number < 0 ? kRejected : number);
+  return number < 0 ? kRejected : number;
 }
 
-Napi::Value IpcPoller::Connect(const Napi::CallbackInfo& info) {
-  Napi::Env env = info.Env();
-  const UnixAddress address(info[0]);
-  const std::string name = info[0].As<Napi::String>();
-  const int fd = OpenSocket(env, SOCK_STREAM, name);
-  const int on = 1;
-  // Unix sockets connect at once or not at all: EAGAIN is a full backlog.
-  if (connect(fd, address.get(), address.length) != 0) Fail(env, fd, errno, "connect", name);
-  if (setsockopt(fd, SOL_SOCKET, SO_PASSCRED, &on, sizeof on) != 0) Fail(env, fd, errno, "setsockopt", name);
-  const int32_t number = Add(fd, IpcSocketKind::kStream);
-  if (number < 0) throw SystemError(env, errno, "epoll_ctl", name);
-  return Number(env, number);
+int32_t IpcPoller::Connect(const std::string& name) {
+  const UnixAddress address(Env(), name);
+  return Open(IpcSocketKind::kStream, name, [&](int fd) -> const char* {
+    // Unix sockets connect at once or not at all: EAGAIN is a full backlog.
+    if (connect(fd, address.get(), address.length) != 0) return "connect";
+    return SetOption(fd, SO_PASSCRED, 1) ? nullptr : "setsockopt";
+  });
 }
 
-Napi::Value IpcPoller::BindDatagram(const Napi::CallbackInfo& info) {
-  Napi::Env env = info.Env();
-  const UnixAddress address(info[0]);
-  const std::string name = info[0].As<Napi::String>();
-  const int buffer = info[1].IsNumber() ? info[1].As<Napi::Number>().Int32Value() : 0;
-  const int fd = OpenSocket(env, SOCK_DGRAM, name);
-  if (bind(fd, address.get(), address.length) != 0) Fail(env, fd, errno, "bind", name);
-  if (buffer > 0) {
+int32_t IpcPoller::BindDatagram(const std::string& name, std::optional<int> buffer) {
+  const UnixAddress address(Env(), name);
+  return Open(IpcSocketKind::kDatagram, name, [&](int fd) -> const char* {
+    if (bind(fd, address.get(), address.length) != 0) return "bind";
     // Best effort: the kernel caps the sizes.
-    setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &buffer, sizeof buffer);
-    setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &buffer, sizeof buffer);
-  }
-  const int32_t number = Add(fd, IpcSocketKind::kDatagram);
-  if (number < 0) throw SystemError(env, errno, "epoll_ctl", name);
-  return Number(env, number);
+    for (const int option : {SO_SNDBUF, SO_RCVBUF})
+      if (buffer > 0) SetOption(fd, option, *buffer);
+    return nullptr;
+  });
 }
 
-Napi::Value IpcPoller::ConnectDatagram(const Napi::CallbackInfo& info) {
-  const IpcSocket& socket = SocketAt(info[0]);
-  const UnixAddress address(info[1]);
-  return Number(info.Env(), connect(socket.fd, address.get(), address.length) == 0 ? 0 : -errno);
+int IpcPoller::ConnectDatagram(int32_t number, const std::string& name) {
+  const IpcSocket& socket = SocketAt(number);
+  const UnixAddress address(Env(), name);
+  return connect(socket.fd, address.get(), address.length) == 0 ? 0 : -errno;
 }
 
-Napi::Value IpcPoller::Send(const Napi::CallbackInfo& info) {
-  IpcSocket& socket = SocketAt(info[0]);
-  Napi::Uint8Array bytes = BytesArgument(info[1]);
+int64_t IpcPoller::Send(int32_t number, Napi::Uint8Array bytes) {
+  IpcSocket& socket = SocketAt(number);
   ssize_t sent;
   do sent = send(socket.fd, bytes.Data(), bytes.ByteLength(), MSG_DONTWAIT | MSG_NOSIGNAL);
   while (sent < 0 && errno == EINTR);
   const int error = errno;
   // Report when the socket is writable again.
   if (sent < 0 && error == EAGAIN) Watch(socket, true);
-  return Number(info.Env(), sent >= 0 ? sent : -error);
+  return sent >= 0 ? sent : -error;
 }
 
-Napi::Value IpcPoller::Receive(const Napi::CallbackInfo& info) {
-  const IpcSocket& socket = SocketAt(info[0]);
-  Napi::Uint8Array bytes = BytesArgument(info[1]);
+int64_t IpcPoller::Receive(int32_t number, Napi::Uint8Array bytes) {
+  const IpcSocket& socket = SocketAt(number);
   iovec part = {bytes.Data(), bytes.ByteLength()};
   alignas(cmsghdr) char control[CMSG_SPACE(sizeof(ucred)) + CMSG_SPACE(8 * sizeof(int))];
   msghdr message = {};
@@ -183,36 +156,30 @@ Napi::Value IpcPoller::Receive(const Napi::CallbackInfo& info) {
   ssize_t got;
   do got = recvmsg(socket.fd, &message, flags);
   while (got < 0 && errno == EINTR);
-  if (got < 0) return Number(info.Env(), -errno);
+  if (got < 0) return -errno;
   ucred credentials = {};
   const bool known = CredentialsIn(&message, &credentials);
-  SetCredentials(credentials.pid, credentials.uid, credentials.gid, known);
-  return Number(info.Env(), got);
+  SetCredentials(credentials, known);
+  return got;
 }
 
-void IpcPoller::PassCredentials(const Napi::CallbackInfo& info) {
-  const IpcSocket& socket = SocketAt(info[0]);
-  const int on = info[1].ToBoolean() ? 1 : 0;
-  setsockopt(socket.fd, SOL_SOCKET, SO_PASSCRED, &on, sizeof on);
-}
+void IpcPoller::PassCredentials(int32_t number, bool on) { SetOption(SocketAt(number).fd, SO_PASSCRED, on); }
 
-void IpcPoller::PeerCredentials(const Napi::CallbackInfo& info) {
-  const IpcSocket& socket = SocketAt(info[0]);
+void IpcPoller::PeerCredentials(int32_t number) {
+  const IpcSocket& socket = SocketAt(number);
   ucred credentials = {};
   socklen_t length = sizeof credentials;
   const bool known = getsockopt(socket.fd, SOL_SOCKET, SO_PEERCRED, &credentials, &length) == 0;
-  SetCredentials(credentials.pid, credentials.uid, credentials.gid, known);
+  SetCredentials(credentials, known);
 }
 
-Napi::Value IpcPoller::Descriptor(const Napi::CallbackInfo& info) {
-  return Number(info.Env(), SocketAt(info[0]).fd);
-}
+int IpcPoller::Descriptor(int32_t number) { return SocketAt(number).fd; }
 
-void IpcPoller::SetCredentials(int32_t pid, uint32_t uid, uint32_t gid, bool known) {
+void IpcPoller::SetCredentials(const ucred& credentials, bool known) {
   credentials_[0] = known ? 1 : 0;
-  credentials_[1] = pid;
-  credentials_[2] = static_cast<int32_t>(uid);
-  credentials_[3] = static_cast<int32_t>(gid);
+  credentials_[1] = credentials.pid;
+  credentials_[2] = static_cast<int32_t>(credentials.uid);
+  credentials_[3] = static_cast<int32_t>(credentials.gid);
 }
 
 }  // namespace chorale

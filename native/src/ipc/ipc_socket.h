@@ -1,10 +1,12 @@
 #pragma once
 
-#include <uv.h>
+#include <sys/eventfd.h>
 
 #include <atomic>
 #include <cstdint>
 
+#include "../job_thread.h"
+#include "../owned_fd.h"
 #include "semaphore.h"
 
 namespace chorale {
@@ -23,26 +25,34 @@ enum Ready : int32_t {
  */
 class SemaphoreWaiter {
  public:
-  /** `wakeFd` is an eventfd. Returns null if the thread cannot be created. */
-  static SemaphoreWaiter* Start(const Semaphore& semaphore, int wakeFd);
-  /** Ends the thread and frees this. */
-  void Stop();
+  /** `wakeFd` is an eventfd. Throws if the thread cannot be created. */
+  SemaphoreWaiter(Napi::Env env, const Semaphore& semaphore, int wakeFd)
+      : semaphore_(semaphore), thread_(env, "to wait for a semaphore", [this, wakeFd] { Wait(wakeFd); }) {}
+
+  ~SemaphoreWaiter() {
+    ending_ = true;
+    // The thread may be waiting for the peer.
+    semaphore_.Interrupt();
+  }
+
   /** Starts a wait for one more unit. */
-  void Begin();
+  void Begin() { thread_.Begin(); }
   /** Whether a unit has been taken since the last call. */
   bool Taken() { return taken_.exchange(false, std::memory_order_acquire); }
 
  private:
-  SemaphoreWaiter(const Semaphore& semaphore, int wakeFd);
-  ~SemaphoreWaiter();
-  void Run();
+  void Wait(int wakeFd) {
+    while (!ending_ && !semaphore_.Wait()) continue;
+    if (ending_) return;
+    taken_.store(true, std::memory_order_release);
+    eventfd_write(wakeFd, 1);
+  }
 
   const Semaphore semaphore_;
-  const int wakeFd_;
-  uv_thread_t thread_;
-  sem_t begun_;
   std::atomic<bool> ending_{false};
   std::atomic<bool> taken_{false};
+  /** Last, so that it ends first. */
+  JobThread thread_;
 };
 
 enum class IpcSocketKind { kListening, kStream, kDatagram };
@@ -50,7 +60,7 @@ enum class IpcSocketKind { kListening, kStream, kDatagram };
 /** One socket of an IpcPoller. */
 struct IpcSocket {
   int32_t number = -1;
-  int fd = -1;
+  OwnedFd fd;
   IpcSocketKind kind = IpcSocketKind::kStream;
   /** The socket's bytes are only wake-ups: they are read and discarded. */
   bool isWakeupOnly = false;
@@ -62,7 +72,7 @@ struct IpcSocket {
   Semaphore awaited;
   /** Bytes that the peer's buffer had no room for. */
   uint32_t owed = 0;
-  SemaphoreWaiter* waiter = nullptr;
+  std::unique_ptr<SemaphoreWaiter> waiter;
 };
 
 }  // namespace chorale

@@ -16,15 +16,8 @@ constexpr int kOnFault = 1;  // MLOCK_ONFAULT, which older C libraries lack.
 std::mutex mutex;
 bool locking = false;
 
-std::map<void*, size_t>& Mappings() {
-  static std::map<void*, size_t> mappings;
-  return mappings;
-}
-
-bool LockMapping(void* data, size_t bytes) {
-  const uintptr_t begin = reinterpret_cast<uintptr_t>(data);
-  return LockPages(begin, begin + bytes);
-}
+/** The end of each mapping, by its start. */
+std::map<uintptr_t, uintptr_t> mappings;
 
 }  // namespace
 
@@ -32,15 +25,16 @@ std::shared_ptr<Mapping> Mapping::Create(size_t bytes) {
   void* data = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (data == MAP_FAILED) return nullptr;
   const std::lock_guard<std::mutex> guard(mutex);
-  Mappings()[data] = bytes;
+  const auto begin = reinterpret_cast<uintptr_t>(data);
+  mappings[begin] = begin + bytes;
   // Over the limit the mapping stays unlocked. That is slower at worst, while an error would stop the transport.
-  if (locking) LockMapping(data, bytes);
+  if (locking) LockPages(begin, begin + bytes);
   return std::shared_ptr<Mapping>(new Mapping(static_cast<uint8_t*>(data), bytes));
 }
 
 Mapping::~Mapping() {
   const std::lock_guard<std::mutex> guard(mutex);
-  Mappings().erase(data_);
+  mappings.erase(reinterpret_cast<uintptr_t>(data_));
   munmap(data_, bytes_);
 }
 
@@ -53,8 +47,8 @@ bool LockPages(uintptr_t begin, uintptr_t end) {
 
 bool LockMappings() {
   const std::lock_guard<std::mutex> guard(mutex);
-  for (const auto& [data, bytes] : Mappings())
-    if (!LockMapping(data, bytes)) return false;
+  for (const auto& [begin, end] : mappings)
+    if (!LockPages(begin, end)) return false;
   locking = true;
   return true;
 }

@@ -18,7 +18,6 @@ namespace chorale {
 
 namespace {
 
-constexpr napi_type_tag kSharedMemoryTag = {0x3f0a5be1c27d4986, 0xb18e6720d95c43fa};
 constexpr size_t kMaxBytes = size_t{1} << 30;
 
 size_t PageSize() { return static_cast<size_t>(sysconf(_SC_PAGESIZE)); }
@@ -52,25 +51,21 @@ bool TakeMap() {
   return room;
 }
 
-/** Parameters of a new file. `backed` bytes are allocated up front, so that a memory shortage is noticed now. */
-struct Creation {
-  size_t bytes;
-  size_t backed;
-  uid_t uid;
-  gid_t gid;
-};
-
-void CreateFile(Napi::Env env, const std::string& path, const Creation& how, OwnedFd* file) {
+/** `options.backed` bytes are allocated up front, so that a memory shortage is noticed now. */
+void CreateFile(Napi::Env env, const std::string& path, size_t bytes, Napi::Object options, OwnedFd* file) {
+  const auto option = [&](const char* name) { return Argument<std::optional<uint32_t>>(options.Get(name)); };
+  const size_t backed = std::min<size_t>(option("backed").value_or(bytes), bytes);
+  const uint32_t uid = option("uid").value_or(geteuid()), gid = option("gid").value_or(getegid());
   file->Reset(open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600));
   if (*file < 0) throw SystemError(env, errno, "open", path);
   const auto fail = [&](int error, const char* step) {
     unlink(path.c_str());
     throw SystemError(env, error, step, path);
   };
-  if (ftruncate(*file, static_cast<off_t>(how.bytes)) != 0) fail(errno, "ftruncate");
-  if (const int error = posix_fallocate(*file, 0, static_cast<off_t>(how.backed)); error != 0) fail(error, "posix_fallocate");
-  const bool isForOther = how.uid != geteuid() || how.gid != getegid();
-  if (isForOther && fchown(*file, how.uid, how.gid) != 0 && geteuid() == 0) fail(errno, "fchown");
+  if (ftruncate(*file, static_cast<off_t>(bytes)) != 0) fail(errno, "ftruncate");
+  if (const int error = posix_fallocate(*file, 0, static_cast<off_t>(backed)); error != 0) fail(error, "posix_fallocate");
+  const bool isForOther = uid != geteuid() || gid != getegid();
+  if (isForOther && fchown(*file, uid, gid) != 0 && geteuid() == 0) fail(errno, "fchown");
   if (fchmod(*file, 0600) != 0) fail(errno, "fchmod");
 }
 
@@ -86,20 +81,18 @@ void OpenFile(Napi::Env env, const std::string& path, size_t bytes, Napi::Value 
 }
 
 /** Whether any process has the file open or mapped for writing. True if that cannot be determined. */
-Napi::Value HasWriter(const Napi::CallbackInfo& info) {
-  OwnedFd file;
-  const std::string path = info[0].ToString();
-  file.Reset(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+bool HasWriter(const std::string& path) {
+  const OwnedFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
   // A read lease is granted only while there is no writer; it ends with the descriptor.
-  return Napi::Boolean::New(info.Env(), file < 0 || fcntl(file, F_SETLEASE, F_RDLCK) != 0);
+  return file < 0 || fcntl(file, F_SETLEASE, F_RDLCK) != 0;
 }
 
 /** Creates an anonymous memory file, which cannot be left behind or truncated, and returns its descriptor. */
-Napi::Value CreateMemoryFile(const Napi::CallbackInfo& info) {
+int CreateMemoryFile(Napi::Env env, int64_t bytes) {
   OwnedFd fd(memfd_create("chorale", MFD_CLOEXEC | MFD_ALLOW_SEALING));
-  if (fd < 0 || ftruncate(fd, info[0].ToNumber().Int64Value()) != 0 || fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK) != 0)
-    throw SystemError(info.Env(), errno, "memfd_create", "chorale");
-  return Napi::Number::New(info.Env(), fd.Release());
+  if (fd < 0 || ftruncate(fd, bytes) != 0 || fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK) != 0)
+    throw SystemError(env, errno, "memfd_create", "chorale");
+  return fd.Release();
 }
 
 }  // namespace
@@ -122,122 +115,117 @@ std::shared_ptr<SharedMapping> SharedMapping::Map(int fd, size_t bytes) {
 
 SharedMapping::~SharedMapping() {
   fault_guard::Unregister(place_);
-  munmap(data_, mapped_);
+  munmap(data_, bytes_);
 }
 
-void SharedMemory::Define(Napi::Env env, Napi::Object exports) {
-  Export(exports, "createMemoryFile", CreateMemoryFile);
-  exports.Set("SharedMemory", DefineClass(env, "SharedMemory",
-                                          {
-                                              InstanceMethod<&SharedMemory::Close>("close"),
-                                              InstanceMethod<&SharedMemory::Discard>("discard"),
-                                              InstanceMethod<&SharedMemory::InitSemaphore>("initSemaphore"),
-                                              InstanceMethod<&SharedMemory::PostSemaphore>("postSemaphore"),
-                                              InstanceMethod<&SharedMemory::TryWaitSemaphore>("tryWaitSemaphore"),
-                                              InstanceMethod<&SharedMemory::SemaphoreValue>("semaphoreValue"),
-                                          }));
-  exports.Set("pageBytes", Napi::Number::New(env, static_cast<double>(PageSize())));
-  Export(exports, "hasWriter", HasWriter);
-  int32_t* faults = fault_guard::Faults();
-  if (faults == nullptr) throw SystemError(env, ENOMEM, "mmap", "of the table of mappings");
-  // Never freed, and the same memory in every environment that loads the addon.
-  Napi::ArrayBuffer counts = Napi::ArrayBuffer::New(env, faults, fault_guard::kMaxMappings * sizeof(int32_t));
-  exports.Set("sharedMemoryFaults", Napi::Int32Array::New(env, fault_guard::kMaxMappings, counts, 0));
-}
-
-SharedMemory::SharedMemory(const Napi::CallbackInfo& info) : Napi::ObjectWrap<SharedMemory>(info) {
-  Napi::Env env = info.Env();
-  if (info.Length() < 2 || !(info[0].IsString() || info[0].IsNumber()) || !info[1].IsNumber())
-    throw Napi::TypeError::New(env, "SharedMemory(file, bytes, options) takes a path or a descriptor, and a number.");
-  const std::string path = info[0].ToString();
-  const int64_t size = info[1].As<Napi::Number>().Int64Value();
-  const Napi::Object options = info[2].IsObject() ? info[2].As<Napi::Object>() : Napi::Object::New(env);
-  if (size < 1 || static_cast<size_t>(size) > kMaxBytes) throw Napi::RangeError::New(env, "bytes must be 1 to 1 GiB.");
-  const size_t bytes = static_cast<size_t>(size);
-  const bool create = options.Get("create").ToBoolean();
-  OwnedFd file;
-  if (info[0].IsNumber()) {
-    file.Reset(fcntl(info[0].As<Napi::Number>().Int32Value(), F_DUPFD_CLOEXEC, 0));
-  } else if (create) {
-    const auto number = [&](const char* name, uint32_t missing) {
-      const Napi::Value value = options.Get(name);
-      return value.IsNumber() ? value.As<Napi::Number>().Uint32Value() : missing;
-    };
-    const size_t backed = std::min<size_t>(number("backed", static_cast<uint32_t>(bytes)), bytes);
-    CreateFile(env, path, {bytes, backed, number("uid", geteuid()), number("gid", getegid())}, &file);
-  } else {
-    OpenFile(env, path, bytes, options.Get("owner"), &file);
+/** The JavaScript side of a mapped file: `new SharedMemory(path, bytes, options)` in core/platform/native-ipc.ts. */
+class SharedMemory : public Wrapped<SharedMemory> {
+ public:
+  static void Define(Napi::Object exports) {
+    Napi::Env env = exports.Env();
+    Export<CreateMemoryFile>(exports, "createMemoryFile");
+    ExportClass(exports, "SharedMemory", {
+      Method<&SharedMemory::Close>("close"),
+      Method<&SharedMemory::Discard>("discard"),
+      Method<&SharedMemory::InitSemaphore>("initSemaphore"),
+      Method<&SharedMemory::PostSemaphore>("postSemaphore"),
+      Method<&SharedMemory::TryWaitSemaphore>("tryWaitSemaphore"),
+      Method<&SharedMemory::SemaphoreValue>("semaphoreValue"),
+    });
+    exports.Set("pageBytes", static_cast<double>(PageSize()));
+    Export<HasWriter>(exports, "hasWriter");
+    int32_t* faults = fault_guard::Faults();
+    if (faults == nullptr) throw SystemError(env, ENOMEM, "mmap", "of the table of mappings");
+    // Never freed, and the same memory in every environment that loads the addon.
+    Napi::ArrayBuffer counts = Napi::ArrayBuffer::New(env, faults, fault_guard::kMaxMappings * sizeof(int32_t));
+    exports.Set("sharedMemoryFaults", Napi::Int32Array::New(env, fault_guard::kMaxMappings, counts, 0));
   }
-  mapping_ = SharedMapping::Map(file, bytes);
-  if (!mapping_) {
-    const int error = errno;
-    if (create) unlink(path.c_str());
-    throw SystemError(env, error, "mmap", path + " (see vm.max_map_count)");
+
+  explicit SharedMemory(const Napi::CallbackInfo& info) : Wrapped(info) {
+    Napi::Env env = info.Env();
+    const std::string path = info[0].IsNumber() ? info[0].ToString().Utf8Value() : Argument<std::string>(info[0]);
+    const auto size = Argument<int64_t>(info[1]);
+    const Napi::Object options = info[2].IsObject() ? info[2].As<Napi::Object>() : Napi::Object::New(env);
+    if (size < 1 || static_cast<size_t>(size) > kMaxBytes) throw Napi::RangeError::New(env, "bytes must be 1 to 1 GiB.");
+    const size_t bytes = static_cast<size_t>(size);
+    const bool create = options.Get("create").ToBoolean();
+    OwnedFd file;
+    if (info[0].IsNumber()) {
+      file.Reset(fcntl(info[0].As<Napi::Number>().Int32Value(), F_DUPFD_CLOEXEC, 0));
+    } else if (create) {
+      CreateFile(env, path, bytes, options, &file);
+    } else {
+      OpenFile(env, path, bytes, options.Get("owner"), &file);
+    }
+    mapping_ = SharedMapping::Map(file, bytes);
+    if (!mapping_) {
+      const int error = errno;
+      if (create) unlink(path.c_str());
+      throw SystemError(env, error, "mmap", path + " (see vm.max_map_count)");
+    }
+    Napi::ArrayBuffer buffer = Share(env, mapping_);
+    buffer_ = Napi::Weak(buffer);
+    // The bytes are not JavaScript memory. Counting them would trigger a full garbage collection every few connections.
+    // Node.js 24 and later would abort at exit, when they detach a buffer that is still open before any hook could restore the count.
+    const uint32_t major = Napi::VersionManagement::GetNodeVersion(env)->major;
+    if (major < 23) {
+      uncounted_ = static_cast<int64_t>(mapping_->bytes());
+      Napi::MemoryManagement::AdjustExternalMemory(env, -uncounted_);
+    }
+    Napi::Object self = info.This().As<Napi::Object>();
+    self.Set("buffer", buffer);
+    self.Set("place", mapping_->place());
   }
-  using Holder = std::shared_ptr<SharedMapping>;
-  Napi::ArrayBuffer buffer = Napi::ArrayBuffer::New(
-      env, mapping_->data(), mapping_->mapped(), [](Napi::Env, void*, Holder* holder) { delete holder; },
-      new Holder(mapping_));
-  buffer_ = Napi::Weak(buffer);
-  // The bytes are not JavaScript memory. Counting them would trigger a full garbage collection every few connections.
-  // Node.js 24 and later would abort at exit, when they detach a buffer that is still open before any hook could restore the count.
-  const uint32_t major = Napi::VersionManagement::GetNodeVersion(env)->major;
-  if (major < 23) {
-    uncounted_ = static_cast<int64_t>(mapping_->mapped());
-    Napi::MemoryManagement::AdjustExternalMemory(env, -uncounted_);
+
+  ~SharedMemory() override { RestoreCount(); }
+
+ private:
+  /** V8 subtracts the buffer's size when it detaches or frees it. */
+  void RestoreCount() {
+    if (uncounted_ == 0) return;
+    int64_t total = 0;
+    napi_adjust_external_memory(Env(), uncounted_, &total);
+    uncounted_ = 0;
   }
-  Napi::Object self = info.This().As<Napi::Object>();
-  self.TypeTag(&kSharedMemoryTag);
-  self.Set("buffer", buffer);
-  self.Set("place", Napi::Number::New(env, mapping_->place()));
-}
 
-SharedMemory::~SharedMemory() { RestoreCount(); }
+  void Close() {
+    if (!mapping_) return;
+    // Detaching empties the buffer for its remaining holders. The file is unmapped with the last native reference.
+    Napi::ArrayBuffer buffer = buffer_.Value();
+    RestoreCount();
+    if (!buffer.IsEmpty()) buffer.Detach();
+    buffer_.Reset();
+    mapping_.reset();
+  }
 
-/** V8 subtracts the buffer's size when it detaches or frees it. */
-void SharedMemory::RestoreCount() {
-  if (uncounted_ == 0) return;
-  int64_t total = 0;
-  napi_adjust_external_memory(Env(), uncounted_, &total);
-  uncounted_ = 0;
-}
+  void Discard(int64_t offset) {
+    if (!mapping_) throw Napi::Error::New(Env(), "The SharedMemory is closed.");
+    const size_t page = PageSize();
+    const size_t from = (static_cast<size_t>(std::max<int64_t>(0, offset)) + page - 1) / page * page;
+    // If the file system does not support this, the memory stays allocated.
+    if (from < mapping_->bytes()) madvise(mapping_->data() + from, mapping_->bytes() - from, MADV_REMOVE);
+  }
 
-std::shared_ptr<SharedMapping> SharedMemory::From(Napi::Value value) {
-  if (!value.IsObject() || !value.As<Napi::Object>().CheckTypeTag(&kSharedMemoryTag))
-    throw Napi::TypeError::New(value.Env(), "A SharedMemory is required.");
-  return Unwrap(value.As<Napi::Object>())->mapping_;
-}
+  void InitSemaphore(Napi::Value offset) { Semaphore(mapping_, offset).Init(); }
 
-void SharedMemory::Close(const Napi::CallbackInfo&) {
-  if (!mapping_) return;
-  // Detaching empties the buffer for its remaining holders. The file is unmapped with the last native reference.
-  Napi::ArrayBuffer buffer = buffer_.Value();
-  RestoreCount();
-  if (!buffer.IsEmpty()) buffer.Detach();
-  buffer_.Reset();
-  mapping_.reset();
-}
+  void PostSemaphore(Napi::Value offset, std::optional<uint32_t> times) {
+    Semaphore(mapping_, offset).Post(times.value_or(1));
+  }
 
-void SharedMemory::Discard(const Napi::CallbackInfo& info) {
-  if (!mapping_ || !info[0].IsNumber()) throw Napi::Error::New(info.Env(), "discard(from) takes a number, before close.");
-  const size_t page = PageSize();
-  const size_t from = (static_cast<size_t>(std::max<int64_t>(0, info[0].As<Napi::Number>().Int64Value())) + page - 1) / page * page;
-  // If the file system does not support this, the memory stays allocated.
-  if (from < mapping_->mapped()) madvise(mapping_->data() + from, mapping_->mapped() - from, MADV_REMOVE);
-}
+  bool TryWaitSemaphore(Napi::Value offset) { return Semaphore(mapping_, offset).TryWait(); }
 
-void SharedMemory::InitSemaphore(const Napi::CallbackInfo& info) { SemaphoreAt(mapping_, info[0]).Init(); }
+  int SemaphoreValue(Napi::Value offset) { return Semaphore(mapping_, offset).Value(); }
 
-void SharedMemory::PostSemaphore(const Napi::CallbackInfo& info) {
-  SemaphoreAt(mapping_, info[0]).Post(info[1].IsNumber() ? info[1].As<Napi::Number>().Uint32Value() : 1);
-}
+  friend std::shared_ptr<SharedMapping> MappingArgument(Napi::Value value);
 
-Napi::Value SharedMemory::TryWaitSemaphore(const Napi::CallbackInfo& info) {
-  return Napi::Boolean::New(info.Env(), SemaphoreAt(mapping_, info[0]).TryWait());
-}
+  std::shared_ptr<SharedMapping> mapping_;
+  Napi::Reference<Napi::ArrayBuffer> buffer_;
+  /** The bytes that were taken off V8's count of external memory. */
+  int64_t uncounted_ = 0;
+};
 
-Napi::Value SharedMemory::SemaphoreValue(const Napi::CallbackInfo& info) {
-  return Napi::Number::New(info.Env(), SemaphoreAt(mapping_, info[0]).Value());
-}
+std::shared_ptr<SharedMapping> MappingArgument(Napi::Value value) { return SharedMemory::Of(value, "A SharedMemory is required.").mapping_; }
+
+static const Exports kExports(SharedMemory::Define);
 
 }  // namespace chorale

@@ -8,13 +8,12 @@ namespace chorale {
  * An event loop timer that can be postponed; a postponed Node.js timer still wakes the process at its original time. It lives as long
  * as its thread. core/platform/native.ts describes the interface.
  */
-class Alarm : public Napi::ObjectWrap<Alarm> {
+class Alarm : public Wrapped<Alarm> {
  public:
-  explicit Alarm(const Napi::CallbackInfo& info) : Napi::ObjectWrap<Alarm>(info) {
-    if (info.Length() != 1 || !info[0].IsFunction()) throw Napi::TypeError::New(info.Env(), "Alarm(onRing) takes a function.");
+  explicit Alarm(const Napi::CallbackInfo& info) : Wrapped(info) {
     handles_ = std::make_unique<LoopHandles>(info.Env(), this, [this] { handles_.reset(); });
     timer_ = handles_->Add(uv_timer_init);
-    onRing_ = Napi::Persistent(info[0].As<Napi::Function>());
+    onRing_ = Napi::Persistent(Argument<Napi::Function>(info[0]));
     Ref();
   }
 
@@ -31,8 +30,7 @@ class Alarm : public Napi::ObjectWrap<Alarm> {
  private:
   static void Ring(uv_timer_t* timer) {
     auto* self = static_cast<Alarm*>(timer->data);
-    Napi::HandleScope scope(self->Env());
-    CallBack(self->Env(), self->Value(), self->onRing_, 0);
+    self->CallBack(self->onRing_, 0);
   }
 
   std::unique_ptr<LoopHandles> handles_;
@@ -40,12 +38,11 @@ class Alarm : public Napi::ObjectWrap<Alarm> {
   Napi::FunctionReference onRing_;
 };
 
-void DefineAlarm(Napi::Object exports) {
-  exports.Set("Alarm", Alarm::DefineClass(exports.Env(), "Alarm",
-                                          {
-                                              CountMethod<Alarm, &Alarm::Set>("set"),
-                                              CountMethod<Alarm, &Alarm::KeepAlive>("keepAlive"),
-                                          }));
-}
+static const Exports kExports([](Napi::Object exports) {
+  Alarm::ExportClass(exports, "Alarm", {
+    Method<&Alarm::Set>("set"),
+    Method<&Alarm::KeepAlive>("keepAlive"),
+  });
+});
 
 }  // namespace chorale

@@ -76,7 +76,7 @@ int ReleaseSegments(dl_phdr_info* object, size_t, void* files) {
  * `releaseMemory()`: returns free C heap memory and the program's file-backed pages to the system. Pages that are used again are
  * faulted back in. Call it before `lockMemory()`, which would pin them. From then on, the C heap returns free memory promptly.
  */
-void ReleaseMemory(const Napi::CallbackInfo&) {
+void ReleaseMemory() {
   std::vector<Range> files = ReadOnlyFiles();
   dl_iterate_phdr(ReleaseSegments, &files);
 #ifdef __GLIBC__
@@ -111,7 +111,7 @@ void AddHeapAndStack(std::vector<Range>* ranges) {
  * engine never waits for paging. The JavaScript heap is excluded: V8 frees pages with madvise(MADV_DONTNEED), which fails on locked
  * pages, and then aborts. This also rules out mlockall().
  */
-void LockMemory(const Napi::CallbackInfo& info) {
+void LockMemory(Napi::Env env) {
   // Raising the limit needs root or CAP_SYS_RESOURCE; otherwise the existing limit applies.
   const rlimit unlimited{RLIM_INFINITY, RLIM_INFINITY};
   setrlimit(RLIMIT_MEMLOCK, &unlimited);
@@ -120,14 +120,14 @@ void LockMemory(const Napi::CallbackInfo& info) {
   AddHeapAndStack(&ranges);
   const bool isLocked =
       std::all_of(ranges.begin(), ranges.end(), [](const Range& range) { return LockPages(range.begin, range.end); }) && LockMappings();
-  if (!isLocked) throw SystemError(info.Env(), errno, "mlock2", "(needs CAP_IPC_LOCK or a memlock limit above the program's size)");
+  if (!isLocked) throw SystemError(env, errno, "mlock2", "(needs CAP_IPC_LOCK or a memlock limit above the program's size)");
 }
 
 }  // namespace
 
-void DefineMemory(Napi::Object exports) {
-  Export(exports, "releaseMemory", ReleaseMemory);
-  Export(exports, "lockMemory", LockMemory);
-}
+static const Exports kExports([](Napi::Object exports) {
+  Export<ReleaseMemory>(exports, "releaseMemory");
+  Export<LockMemory>(exports, "lockMemory");
+});
 
 }  // namespace chorale

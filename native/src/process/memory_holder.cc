@@ -38,9 +38,9 @@ __attribute__((no_sanitize("address", "undefined"))) int Hold(void* argument) {
  * memory of an ending process before it closes its sockets, unless another process still uses that memory. Returns false if the system
  * does not allow it. Call it once.
  */
-Napi::Value HoldMemoryAtExit(const Napi::CallbackInfo& info) {
+bool HoldMemoryAtExit() {
   int ends[2];
-  if (syscall(kCloseRange, ~0U, ~0U, 0U) != 0 || pipe2(ends, O_CLOEXEC) != 0) return Napi::Boolean::New(info.Env(), false);
+  if (syscall(kCloseRange, ~0U, ~0U, 0U) != 0 || pipe2(ends, O_CLOEXEC) != 0) return false;
   // The child must run none of this process's signal handlers.
   sigset_t all, before;
   sigfillset(&all);
@@ -50,11 +50,11 @@ Napi::Value HoldMemoryAtExit(const Napi::CallbackInfo& info) {
   close(ends[0]);
   // The other end stays open until this process ends.
   if (child == -1) close(ends[1]);
-  return Napi::Boolean::New(info.Env(), child != -1);
+  return child != -1;
 }
 
 }  // namespace
 
-void DefineMemoryHolder(Napi::Object exports) { Export(exports, "holdMemoryAtExit", HoldMemoryAtExit); }
+static const Exports kExports([](Napi::Object exports) { Export<HoldMemoryAtExit>(exports, "holdMemoryAtExit"); });
 
 }  // namespace chorale

@@ -39,47 +39,33 @@ std::vector<pid_t> Threads(Napi::Env env) {
   return threads;
 }
 
-int IntArgument(const Napi::CallbackInfo& info, const char* usage) {
-  if (info.Length() < 1 || !info[0].IsNumber()) throw Napi::TypeError::New(info.Env(), usage);
-  return info[0].As<Napi::Number>().Int32Value();
-}
-
-std::string TextArgument(const Napi::CallbackInfo& info, const char* usage) {
-  if (info.Length() < 1 || !info[0].IsString()) throw Napi::TypeError::New(info.Env(), usage);
-  std::string text = info[0].As<Napi::String>();
-  if (text.find('\0') != std::string::npos) throw Napi::TypeError::New(info.Env(), usage);
-  return text;
-}
-
-Napi::Value RoundRobinRange(const Napi::CallbackInfo& info) {
-  Napi::Object range = Napi::Object::New(info.Env());
-  range.Set("min", Napi::Number::New(info.Env(), sched_get_priority_min(SCHED_RR)));
-  range.Set("max", Napi::Number::New(info.Env(), sched_get_priority_max(SCHED_RR)));
+Napi::Value RoundRobinRange(Napi::Env env) {
+  Napi::Object range = Napi::Object::New(env);
+  range.Set("min", sched_get_priority_min(SCHED_RR));
+  range.Set("max", sched_get_priority_max(SCHED_RR));
   return range;
 }
 
-void SetRoundRobin(const Napi::CallbackInfo& info) {
+void SetRoundRobin(Napi::Env env, int priority) {
   sched_param parameters{};
-  parameters.sched_priority = IntArgument(info, "setRoundRobin(priority) takes a number.");
-  for (const pid_t thread : Threads(info.Env()))
+  parameters.sched_priority = priority;
+  for (const pid_t thread : Threads(env))
     if (sched_setscheduler(thread, SCHED_RR, &parameters) != 0 && errno != ESRCH)
-      throw SystemError(info.Env(), errno, "sched_setscheduler", "SCHED_RR " + std::to_string(parameters.sched_priority));
+      throw SystemError(env, errno, "sched_setscheduler", "SCHED_RR " + std::to_string(parameters.sched_priority));
 }
 
-void SetChildrenOrdinary(const Napi::CallbackInfo& info) {
+void SetChildrenOrdinary(bool ordinary) {
   // Clearing the flag needs a privilege that the priority does not. If that fails the flag stays, and affects only later threads.
   const int policy = sched_getscheduler(0) & ~SCHED_RESET_ON_FORK;
   sched_param parameters{};
   if (policy < 0 || sched_getparam(0, &parameters) != 0) return;
-  const bool ordinary = info.Length() > 0 && info[0].ToBoolean();
   sched_setscheduler(0, ordinary ? policy | SCHED_RESET_ON_FORK : policy, &parameters);
 }
 
-void SetNice(const Napi::CallbackInfo& info) {
-  const int nice = IntArgument(info, "setNice(value) takes a number.");
-  for (const pid_t thread : Threads(info.Env()))
+void SetNice(Napi::Env env, int nice) {
+  for (const pid_t thread : Threads(env))
     if (setpriority(PRIO_PROCESS, static_cast<id_t>(thread), nice) != 0 && errno != ESRCH)
-      throw SystemError(info.Env(), errno, "setpriority", std::to_string(nice));
+      throw SystemError(env, errno, "setpriority", std::to_string(nice));
 }
 
 /** Sends a datagram to a Unix socket: a path, or '@' and an abstract name. */
@@ -98,25 +84,16 @@ void SendTo(Napi::Env env, const std::string& path, const std::string& text, con
     throw SystemError(env, errno, "sendto", what);
 }
 
-void SendDatagram(const Napi::CallbackInfo& info) {
-  if (info.Length() < 2 || !info[0].IsString() || !info[1].IsString())
-    throw Napi::TypeError::New(info.Env(), "sendDatagram(path, text) takes two strings.");
-  const std::string path = info[0].ToString();
-  SendTo(info.Env(), path, info[1].ToString(), path);
-}
+void SendDatagram(Napi::Env env, const std::string& path, Napi::Value text) { SendTo(env, path, text.ToString(), path); }
 
-Napi::Value SdNotify(const Napi::CallbackInfo& info) {
-  Napi::Env env = info.Env();
-  const std::string text = TextArgument(info, "sdNotify(state) takes a string.");
+bool SdNotify(Napi::Env env, const std::string& text) {
   const char* path = std::getenv("NOTIFY_SOCKET");
-  if (path == nullptr || path[0] == '\0') return Napi::Boolean::New(env, false);
+  if (path == nullptr || path[0] == '\0') return false;
   SendTo(env, path, text, std::string("NOTIFY_SOCKET ") + path);
-  return Napi::Boolean::New(env, true);
+  return true;
 }
 
-Napi::Value LockPidFile(const Napi::CallbackInfo& info) {
-  Napi::Env env = info.Env();
-  const std::string path = TextArgument(info, "lockPidFile(path) takes a path.");
+Napi::Value LockPidFile(Napi::Env env, const std::string& path) {
   OwnedFd fd(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640));
   if (fd == -1) throw SystemError(env, errno, "open", path);
   struct flock lock {};
@@ -141,59 +118,49 @@ Napi::Value LockPidFile(const Napi::CallbackInfo& info) {
   return result;
 }
 
-void EndWithin(const Napi::CallbackInfo& info) {
-  Napi::Env env = info.Env();
-  if (info.Length() < 2 || !info[0].IsNumber() || !info[1].IsNumber())
-    throw Napi::TypeError::New(env, "endWithin(milliseconds, exitCode) takes two numbers.");
-  const int64_t milliseconds = info[0].As<Napi::Number>().Int64Value();
-  const int exitCode = info[1].As<Napi::Number>().Int32Value();
+void EndWithin(int64_t milliseconds, int exitCode) {
   std::thread([milliseconds, exitCode] {
     std::this_thread::sleep_for(std::chrono::milliseconds(milliseconds));
     _exit(exitCode);
   }).detach();
 }
 
-void BecomeSubreaper(const Napi::CallbackInfo& info) {
-  if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0) throw SystemError(info.Env(), errno, "prctl", "PR_SET_CHILD_SUBREAPER");
+void BecomeSubreaper(Napi::Env env) {
+  if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0) throw SystemError(env, errno, "prctl", "PR_SET_CHILD_SUBREAPER");
 }
 
-void Reap(const Napi::CallbackInfo& info) {
-  const int pid = IntArgument(info, "reap(pid) takes a number.");
+void Reap(int pid) {
   if (pid > 0) waitpid(pid, nullptr, WNOHANG);
 }
 
-Napi::Value HasAttribute(const Napi::CallbackInfo& info) {
-  if (info.Length() < 2 || !info[0].IsString() || !info[1].IsString())
-    throw Napi::TypeError::New(info.Env(), "hasAttribute(path, name) takes two strings.");
-  const std::string path = info[0].ToString(), name = info[1].ToString();
-  return Napi::Boolean::New(info.Env(), getxattr(path.c_str(), name.c_str(), nullptr, 0) >= 0);
+bool HasAttribute(const std::string& path, const std::string& name) {
+  return getxattr(path.c_str(), name.c_str(), nullptr, 0) >= 0;
 }
 
-Napi::Value PeerUser(const Napi::CallbackInfo& info) {
-  if (info.Length() < 1 || !info[0].IsNumber()) throw Napi::TypeError::New(info.Env(), "peerUser(fd) takes a number.");
+Napi::Value PeerUser(Napi::Env env, int fd) {
   ucred credentials = {};
   socklen_t length = sizeof credentials;
-  if (getsockopt(info[0].ToNumber().Int32Value(), SOL_SOCKET, SO_PEERCRED, &credentials, &length) != 0)
-    return info.Env().Undefined();
-  return Napi::Number::New(info.Env(), credentials.uid);
+  if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &length) != 0)
+    return env.Undefined();
+  return Napi::Number::New(env, credentials.uid);
 }
 
 }  // namespace
 
 /** Process control for the daemon: scheduling, readiness notification and the pid file lock. */
-void DefineProcess(Napi::Object exports) {
-  Export(exports, "roundRobinRange", RoundRobinRange);
-  Export(exports, "setChildrenOrdinary", SetChildrenOrdinary);
-  Export(exports, "setRoundRobin", SetRoundRobin);
-  Export(exports, "setNice", SetNice);
-  Export(exports, "sendDatagram", SendDatagram);
-  Export(exports, "sdNotify", SdNotify);
-  Export(exports, "endWithin", EndWithin);
-  Export(exports, "becomeSubreaper", BecomeSubreaper);
-  Export(exports, "reap", Reap);
-  Export(exports, "hasAttribute", HasAttribute);
-  Export(exports, "peerUser", PeerUser);
-  Export(exports, "lockPidFile", LockPidFile);
-}
+static const Exports kExports([](Napi::Object exports) {
+  Export<RoundRobinRange>(exports, "roundRobinRange");
+  Export<SetChildrenOrdinary>(exports, "setChildrenOrdinary");
+  Export<SetRoundRobin>(exports, "setRoundRobin");
+  Export<SetNice>(exports, "setNice");
+  Export<SendDatagram>(exports, "sendDatagram");
+  Export<SdNotify>(exports, "sdNotify");
+  Export<EndWithin>(exports, "endWithin");
+  Export<BecomeSubreaper>(exports, "becomeSubreaper");
+  Export<Reap>(exports, "reap");
+  Export<HasAttribute>(exports, "hasAttribute");
+  Export<PeerUser>(exports, "peerUser");
+  Export<LockPidFile>(exports, "lockPidFile");
+});
 
 }  // namespace chorale

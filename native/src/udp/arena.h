@@ -39,15 +39,30 @@ class SharedArrays {
 /** A stack of free frame numbers shared with JavaScript: entry 0 is the count. Nothing in it is trusted. */
 class FreeStack {
  public:
-  void Attach(int32_t* entries, int32_t first, int32_t capacity);
+  FreeStack() = default;
+  FreeStack(int32_t* entries, int32_t first, int32_t capacity) : entries_(entries), first_(first), capacity_(capacity) {
+    for (int32_t frame = first + capacity - 1; frame >= first; frame--) Push(frame);
+  }
   /** The number of free frames; 0 if the count is corrupt. */
-  int32_t count() const;
+  int32_t count() const { return entries_[0] < 0 || entries_[0] > capacity_ ? 0 : entries_[0]; }
   /** The frame number `depth` entries below the top (0 is the top), or -1 if it does not belong to this stack. */
-  int32_t Peek(int32_t depth) const;
+  int32_t Peek(int32_t depth) const {
+    const int32_t frame = entries_[count() - depth];
+    return frame < first_ || frame - first_ >= capacity_ ? -1 : frame;
+  }
   void Drop(int32_t howMany) { entries_[0] = count() - howMany; }
   /** Takes the top frame, or -1. */
-  int32_t Pop();
-  void Push(int32_t frame);
+  int32_t Pop() {
+    const int32_t frame = count() == 0 ? -1 : Peek(0);
+    if (frame != -1) Drop(1);
+    return frame;
+  }
+  void Push(int32_t frame) {
+    const int32_t top = count();
+    if (top == capacity_) return;
+    entries_[top + 1] = frame;
+    entries_[0] = top + 1;
+  }
 
  private:
   int32_t* entries_ = nullptr;
@@ -60,6 +75,12 @@ class Arena {
  public:
   /** Returns a frame's bytes and sets `room` to its capacity; null if there is no such frame. */
   uint8_t* Find(int32_t frame, uint32_t* room) const;
+  uint8_t* Find(int32_t frame) const {
+    uint32_t room;
+    return Find(frame, &room);
+  }
+  /** Takes a free frame of the smallest size that fits; -1 if there is none. */
+  int32_t Take(size_t bytes) { return (bytes <= slotBytes ? small : large).Pop(); }
   /** A held frame is released by the last Drop(). */
   void Release(int32_t frame) {
     if (held[frame] != 0) held[frame] |= kReleased;
@@ -93,16 +114,7 @@ class Arena {
   SharedArrays shared;
 };
 
-/** The JavaScript side of an arena: `new Arena(slotBytes, slots, largeSlots)` has the properties of `FrameBuffers`. */
-class ArenaObject : public Napi::ObjectWrap<ArenaObject> {
- public:
-  static void Define(Napi::Env env, Napi::Object exports);
-  explicit ArenaObject(const Napi::CallbackInfo& info);
-  /** The arena behind a JavaScript value; throws a TypeError if there is none. */
-  static std::shared_ptr<Arena> From(Napi::Value value);
-
- private:
-  std::shared_ptr<Arena> arena_;
-};
+/** The frame memory of an Arena. Throws a TypeError for any other value. */
+std::shared_ptr<Arena> ArenaArgument(Napi::Value value);
 
 }  // namespace chorale

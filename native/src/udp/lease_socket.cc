@@ -1,4 +1,7 @@
-#include "lease_socket.h"
+/*
+ * Lease packets travel to the ring's own UDP port, and a second socket on that port receives them, so that a thread can answer while
+ * the ring's event loop is busy. The kernel tells the two kinds apart by the first eight bytes (core/daemon/leases/packet.ts).
+ */
 
 #include <linux/filter.h>
 #include <netinet/udp.h>
@@ -50,16 +53,17 @@ void ShareWithLeases(int fd) {
   Attach(fd, SO_ATTACH_FILTER, sizeof(udphdr), 0, UINT32_MAX);
 }
 
-Napi::Value OpenLeaseSocket(const Napi::CallbackInfo& info) {
-  Napi::Env env = info.Env();
-  if (!info[0].IsObject()) throw Napi::TypeError::New(env, "openLeaseSocket(options) takes an object.");
+/** `openLeaseSocket(options)`: the descriptor of a lease socket beside the ring's socket of the same address and port. */
+static int OpenLeaseSocket(Napi::Env env, Napi::Object options) {
   UdpSocket socket;
-  OpenSocket(info[0].As<Napi::Object>(), &socket, true);
+  OpenSocket(options, &socket, true);
   if (!Attach(socket.fd, SO_ATTACH_REUSEPORT_CBPF, 0, kLeaseSocket, kRingSocket))
     throw SystemError(env, errno, "setsockopt", "SO_ATTACH_REUSEPORT_CBPF");
   const bool v4 = socket.local.family() == AF_INET;
   setsockopt(socket.fd, v4 ? IPPROTO_IP : IPPROTO_IPV6, v4 ? IP_TTL : IPV6_UNICAST_HOPS, &kHopLimit, sizeof(kHopLimit));
-  return Napi::Number::New(env, socket.fd.Release());
+  return socket.fd.Release();
 }
+
+static const Exports kExports([](Napi::Object exports) { Export<OpenLeaseSocket>(exports, "openLeaseSocket"); });
 
 }  // namespace chorale

@@ -1,19 +1,13 @@
 #pragma once
 
-#include <napi.h>
 #include <sys/epoll.h>
-#include <uv.h>
 
-#include <memory>
 #include <vector>
 
 #include "address.h"
-#include "arena.h"
-#include "../counters.h"
+#include "../endpoints.h"
 #include "../crypto/legacy_hosts.h"
-#include "../crypto/keys.h"
-#include "../loop_handles.h"
-#include "received.h"
+#include "knet_fragments.h"
 #include "suspect_senders.h"
 #include "udp_socket.h"
 
@@ -23,9 +17,9 @@ namespace chorale {
  * The UDP sockets of one node, polled together. One readiness event is one call into JavaScript, `onReceive(count)`,
  * with `count` frames described in the shared arrays; one `flush(count)` sends what the shared transmit queue describes.
  */
-class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
+class UdpEndpoints : public Wrapped<UdpEndpoints>, Endpoints {
  public:
-  static void Define(Napi::Env env, Napi::Object exports);
+  static void Define(Napi::Object exports);
   explicit UdpEndpoints(const Napi::CallbackInfo& info);
   ~UdpEndpoints() override;
   void CloseSockets();
@@ -39,21 +33,19 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   };
 
   // Methods called from JavaScript (udp.cc).
-  Napi::Value Bind(const Napi::CallbackInfo& info);
-  void JoinGroup(const Napi::CallbackInfo& info);
-  void LeaveGroup(const Napi::CallbackInfo& info);
-  void SetMulticastOptions(const Napi::CallbackInfo& info);
-  void SetDestinations(const Napi::CallbackInfo& info);
-  void SetSources(const Napi::CallbackInfo& info);
-  void DropOwn(const Napi::CallbackInfo& info);
-  void SetCryptor(const Napi::CallbackInfo& info);
-  Napi::Value TakeSuspects(const Napi::CallbackInfo& info);
-  void Start(const Napi::CallbackInfo& info);
-  void CloseFromScript(const Napi::CallbackInfo& info);
+  Napi::Value Bind(Napi::Object options);
+  template <bool kJoins>
+  void Membership(uint32_t socket, Napi::Value group, Napi::Value local);
+  void SetMulticastOptions(uint32_t socket, Napi::Value local, int hops, bool loop);
+  void SetDestinations(Napi::Array list);
+  void SetSources(Napi::Array list, bool only);
+  void DropOwn(Napi::Value address, int port);
+  void SetCryptor(Napi::Value cryptor);
+  Napi::Value TakeSuspects();
+  void Start();
+  void CloseFromScript();
 
-  UdpSocket& SocketAt(Napi::Value index);
-  void Membership(const Napi::CallbackInfo& info, bool join);
-  void Count(Counter counter, double by = 1) { counters_[counter] += by; }
+  UdpSocket& SocketAt(uint32_t number);
 
   // Receiving (udp_receive.cc).
   static void OnPoll(uv_poll_t* handle, int status, int events);
@@ -71,10 +63,9 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   void SendReply(const Reply& reply, const Address& sender, int socket);
   bool Discard(UdpSocket& socket, uint32_t batches, Counter counter);
   int Append(const Received* from, int howMany, int count);
-  Napi::Value DiscardPending(const Napi::CallbackInfo& info);
+  double DiscardPending();
   bool IsOwn(const Address& from) const;
   int SourceOf(const Address& from);
-  void Deliver(int count);
 
   // Sending (udp_send.cc).
   void SendQueued(uint32_t count);
@@ -101,30 +92,22 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   /** A wake-up stops reading after this many frames; the last batch may exceed it. */
   static constexpr int kMaxData = 1024;
   static constexpr int kMaxReceive = kMaxData + kReceiveBatch * kMaxCoalesced + kTokenBatch;
-  static constexpr uint32_t kMaxTransmit = 1024;
-  static constexpr int kTransmitFields = 6;
   /** Bytes that JavaScript may put in front of an entry's part of a frame. */
   static constexpr size_t kMaxHead = 32;
-  static constexpr uint32_t kMaxSources = 4096;
+  static constexpr uint32_t kMaxSources = kMaxArrayLength;
   static constexpr int kSendBatch = 256;
   /** The kernel's limits for one GSO send. */
   static constexpr uint32_t kMaxSegments = 64;
   static constexpr size_t kMaxSegmentedBytes = 65000;
 
-  Napi::FunctionReference onReceive_;
-  std::shared_ptr<Arena> arena_;
-  SharedArrays shared_;
   std::vector<std::unique_ptr<UdpSocket>> sockets_;
   std::vector<Destination> destinations_;
   std::vector<Address> sources_;
-  /** Null without encryption. */
-  std::shared_ptr<Keys> keys_;
   SuspectSenders suspects_;
   LegacyHosts legacyHosts_;
   size_t legacyDestinations_ = 0;
   /** Which destinations the current pass over the transmit queue serves. kSingle: all. */
   KeyForm pass_ = KeyForm::kSingle;
-  uv_loop_t* loop_ = nullptr;
   /** Exists from the start until the close. */
   std::unique_ptr<LoopHandles> handles_;
   /** Datagrams from this address are dropped as this node's own copies. Unset if its length is 0. */
@@ -136,16 +119,11 @@ class UdpEndpoints : public Napi::ObjectWrap<UdpEndpoints> {
   uint64_t drainedRound_ = UINT64_MAX;
 
   // Views of `shared_`.
-  int32_t* frames_ = nullptr;
-  int32_t* lengths_ = nullptr;
   int32_t* origins_ = nullptr;
   int32_t* receivedOn_ = nullptr;
   int32_t* fragmentBytes_ = nullptr;
-  int32_t* transmit_ = nullptr;
-  int32_t* expecting_ = nullptr;
   int32_t* refused_ = nullptr;
   uint8_t* heads_ = nullptr;
-  double* counters_ = nullptr;
 
   /** Tokens read, waiting until the data sent before them has been handed over. */
   Received tokens_[kTokenBatch];

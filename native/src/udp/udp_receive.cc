@@ -20,9 +20,6 @@ namespace {
 constexpr int kMaxPasses = 64;
 /** After this many wake-ups, more has been read than the receive buffer held when the token arrived. */
 constexpr int kMaxTokenWaits = 4;
-/** Milliseconds after which control always returns to the event loop, because not all pending work is visible from here. */
-constexpr uint64_t kMaxLoopDelayMs = 10;
-constexpr int kMaxEvents = 8;
 /** In batches, and more than any receive buffer holds. The bound is needed because a flood may refill a socket forever. */
 constexpr uint32_t kMaxDiscard = 1u << 11;
 
@@ -129,7 +126,7 @@ bool UdpEndpoints::Receive() {
     count = Append(tokens_, tokenCount_, count);
     tokenCount_ = 0;
   }
-  if (count > 0) Deliver(count);
+  if (count > 0) CallBack(onReceive_, count);
   // The receiver may have closed all this.
   return closed_ || (tokensDrained && dataDrained);
 }
@@ -194,9 +191,8 @@ int UdpEndpoints::Prepare(const UdpSocket& socket, int limit) {
   limit = std::min(limit, arena_->small.count());
   const bool isEncrypted = keys_ && !keys_->none();
   for (int i = 0; i < limit; i++) {
-    uint32_t room = 0;
     reading.small[i] = arena_->small.Peek(i);
-    uint8_t* small = arena_->Find(reading.small[i], &room);
+    uint8_t* small = arena_->Find(reading.small[i]);
     if (small == nullptr) return i;
     reading.parts[i][0] = {small, arena_->slotBytes};
     reading.parts[i][1] = {reading.rest->data() + static_cast<size_t>(i) * kLargeFrameBytes,
@@ -289,9 +285,8 @@ int UdpEndpoints::Split(int message, uint32_t segment, const Received& like, Rec
 
 /** Copies `length` bytes at `offset` of a message to a frame of their own; -1 if none is free. */
 int32_t UdpEndpoints::Place(int message, uint32_t offset, uint32_t length) {
-  const int32_t frame = (length <= arena_->slotBytes ? arena_->small : arena_->large).Pop();
-  uint32_t room = 0;
-  uint8_t* to = arena_->Find(frame, &room);
+  const int32_t frame = arena_->Take(length);
+  uint8_t* to = arena_->Find(frame);
   if (to == nullptr) return -1;
   const iovec* parts = reading_->parts[message];
   if (offset < parts[0].iov_len) {
@@ -310,9 +305,8 @@ int32_t UdpEndpoints::Place(int message, uint32_t offset, uint32_t length) {
  * free, or kNotDecrypted.
  */
 int32_t UdpEndpoints::Decrypt(int message, uint32_t offset, uint32_t* length, int32_t own, const Received& like) {
-  const int32_t frame = own != -1 ? own : (*length <= arena_->slotBytes ? arena_->small : arena_->large).Pop();
-  uint32_t room = 0;
-  uint8_t* to = arena_->Find(frame, &room);
+  const int32_t frame = own != -1 ? own : arena_->Take(*length);
+  uint8_t* to = arena_->Find(frame);
   if (to == nullptr) return -1;
   const auto* ciphertext = static_cast<const uint8_t*>(reading_->parts[message][0].iov_base) + offset;
   Reply reply;
@@ -320,6 +314,10 @@ int32_t UdpEndpoints::Decrypt(int message, uint32_t offset, uint32_t* length, in
   const Address& sender = reading_->senders[message];
   const int decrypted = keys_->Decrypt(ciphertext, *length, to, &reply, &form);
   if (reply.bytes > 0) SendReply(reply, sender, like.socket);
+  if (keys_->Probe(&probedAt_, &reply)) {
+    for (const Destination& peer : destinations_)
+      if (SourceOf(peer.address) != -1) SendReply(reply, peer.address, like.socket);
+  }
   if (form != KeyForm::kSingle && like.source != -1 && legacyHosts_.Note(sender, form == KeyForm::kLegacy))
     MarkLegacyDestinations();
   if (decrypted > 0) {
@@ -379,20 +377,14 @@ bool UdpEndpoints::Discard(UdpSocket& socket, uint32_t batches, Counter counter)
   return false;
 }
 
-Napi::Value UdpEndpoints::DiscardPending(const Napi::CallbackInfo& info) {
+double UdpEndpoints::DiscardPending() {
   const double before = counters_[kReceiveDiscarded];
   Count(kReceiveDiscarded, tokenCount_);
   for (int i = 0; i < tokenCount_; i++) arena_->Release(tokens_[i].frame);
   tokenCount_ = 0;
   for (auto& socket : sockets_)
     if (socket->receives()) Discard(*socket, kMaxDiscard, kReceiveDiscarded);
-  return Napi::Number::New(info.Env(), counters_[kReceiveDiscarded] - before);
-}
-
-void UdpEndpoints::Deliver(int count) {
-  Napi::HandleScope scope(Env());
-  // Held here: the receiver may close and drop these endpoints while it runs.
-  CallBack(Env(), Value(), onReceive_, count);
+  return counters_[kReceiveDiscarded] - before;
 }
 
 }  // namespace chorale

@@ -11,9 +11,6 @@ namespace chorale {
 
 namespace {
 
-/** Fields of a transmit entry, as core/platform/native.ts writes them. */
-enum Field { kFrame, kLength, kDestination, kSocket, kOffset, kHead };
-constexpr int32_t kAllPeers = -1;
 /** This much is sent before the next frame is encrypted, so that receivers decrypt in parallel. */
 constexpr size_t kEncryptedBurstBytes = 58 * 1024;
 /** Room for a burst, the rest of its last frame, and the largest packet. */

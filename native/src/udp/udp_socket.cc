@@ -2,16 +2,15 @@
 
 #include <netinet/udp.h>
 #include <unistd.h>
+#include <uv.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <ctime>
 #include <string>
 
 #include "../binding.h"
 #include "interfaces.h"
-#include "lease_socket.h"
 
 namespace chorale {
 
@@ -34,10 +33,7 @@ void SetBuffer(Napi::Env env, int fd, int forced, int plain, int bytes, const ch
   Set(env, fd, SOL_SOCKET, plain, bytes, name);
 }
 
-int IntOption(Napi::Object options, const char* name) {
-  Napi::Value value = options.Get(name);
-  return value.IsNumber() ? value.As<Napi::Number>().Int32Value() : 0;
-}
+int IntOption(Napi::Object options, const char* name) { return Argument<std::optional<int>>(options.Get(name)).value_or(0); }
 
 bool Flag(Napi::Object options, const char* name) { return options.Get(name).ToBoolean(); }
 
@@ -71,22 +67,15 @@ void SetForFamily(Napi::Env env, int fd, int family, int v4, int v6, int value, 
 void ReceiveOnlyJoined(const UdpSocket& socket) {
   constexpr int kIpv6MulticastAll = 29;  // Missing in older C library headers and kernels.
   const int off = 0;
-  if (socket.local.family() == AF_INET) {
-    setsockopt(socket.fd, IPPROTO_IP, IP_MULTICAST_ALL, &off, sizeof(off));
-  } else {
-    setsockopt(socket.fd, IPPROTO_IPV6, kIpv6MulticastAll, &off, sizeof(off));
-  }
+  const bool v4 = socket.local.family() == AF_INET;
+  setsockopt(socket.fd, v4 ? IPPROTO_IP : IPPROTO_IPV6, v4 ? IP_MULTICAST_ALL : kIpv6MulticastAll, &off, sizeof(off));
 }
 
 /** Milliseconds without GSO after the first refusal, and after many in a row. */
 constexpr int64_t kMinGsoBackoff = 1000;
 constexpr int64_t kMaxGsoBackoff = 10000;
 
-int64_t Milliseconds() {
-  timespec now{};
-  clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
-  return static_cast<int64_t>(now.tv_sec) * 1000 + now.tv_nsec / 1000000;
-}
+int64_t Milliseconds() { return static_cast<int64_t>(uv_hrtime() / 1'000'000); }
 
 }  // namespace
 
@@ -100,10 +89,7 @@ Address AddressArgument(Napi::Value text, int port) {
 
 void GiveScope(Napi::Value scopeOf, Address* address) {
   if (!scopeOf.IsString() || !address->NeedsScope() || address->v6.sin6_scope_id != 0) return;
-  Address holder;
-  if (!ParseAddress(scopeOf.As<Napi::String>(), 0, &holder))
-    throw Napi::TypeError::New(scopeOf.Env(), "scopeOf takes a numeric address.");
-  address->v6.sin6_scope_id = InterfaceIndex(scopeOf.Env(), holder);
+  address->v6.sin6_scope_id = InterfaceIndex(scopeOf.Env(), AddressArgument(scopeOf, 0));
 }
 
 bool UdpSocket::Segments() {
@@ -165,12 +151,12 @@ void OpenSocket(Napi::Object options, UdpSocket* socket, bool forLeases) {
 
 Napi::Object DescribeSocket(Napi::Env env, const UdpSocket& socket) {
   Napi::Object result = Napi::Object::New(env);
-  result.Set("socket", Napi::Number::New(env, socket.index));
-  result.Set("port", Napi::Number::New(env, socket.local.port()));
+  result.Set("socket", socket.index);
+  result.Set("port", socket.local.port());
   // The kernel reports twice the requested size, to include its overhead.
-  result.Set("receiveBuffer", Napi::Number::New(env, Get(socket.fd, SO_RCVBUF) / 2));
-  result.Set("coalesces", Napi::Boolean::New(env, socket.coalesces));
-  result.Set("sendBuffer", Napi::Number::New(env, Get(socket.fd, SO_SNDBUF) / 2));
+  result.Set("receiveBuffer", Get(socket.fd, SO_RCVBUF) / 2);
+  result.Set("coalesces", socket.coalesces);
+  result.Set("sendBuffer", Get(socket.fd, SO_SNDBUF) / 2);
   return result;
 }
 

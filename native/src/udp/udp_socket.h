@@ -56,4 +56,7 @@ void ChangeMembership(Napi::Env env, const UdpSocket& socket, const Address& gro
 /** Sets the multicast interface (the one that has `local`), the hop limit and loopback. Throws. */
 void SetMulticast(Napi::Env env, const UdpSocket& socket, const Address& local, int hops, bool loop);
 
+/** Lets a lease socket (lease_socket.cc) join the port of this bound socket. Until one does, lease packets are dropped. */
+void ShareWithLeases(int fd);
+
 }  // namespace chorale

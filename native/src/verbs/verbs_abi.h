@@ -5,7 +5,8 @@
 
 /**
  * The part of the libibverbs ABI (rdma-core 32 and newer) that the addon uses. It is declared here so that the addon builds and loads
- * without the headers or the library. spec-tests/lab/verbs/abi.cc compares the layouts with the real header.
+ * without the headers or the library. spec-tests/lab/verbs/abi.cc compares the layouts with the real header. Long runs of
+ * fields that the addon does not use are padding.
  */
 namespace chorale::verbs {
 
@@ -70,23 +71,11 @@ struct GidEntry {
 };
 
 struct DeviceAttributes {
-  char firmware[64];
-  uint64_t nodeGuid;
-  uint64_t systemGuid;
-  uint64_t longestRegistration;
-  uint64_t pageSizes;
-  uint32_t vendor;
-  uint32_t vendorPart;
-  uint32_t hardware;
-  int queuePairs;
+  uint64_t before[14];
   int queuePairRequests;
-  unsigned capabilities;
-  int scatterElements;
-  int readScatterElements;
-  int completionQueues;
+  int between[4];
   int completionQueueEntries;
-  /** Padding for the unused fields. */
-  uint8_t rest[96];
+  uint8_t after[96];
 };
 
 struct PortAttributes {
@@ -94,22 +83,9 @@ struct PortAttributes {
   /** 1 to 5: 256, 512, ... 4096 bytes. */
   int maxMtu;
   int activeMtu;
-  int gids;
-  uint32_t capabilities;
-  uint32_t longestMessage;
-  uint32_t badPkeys;
-  uint32_t badQkeys;
-  uint16_t pkeys;
+  uint8_t before[22];
   uint16_t lid;
-  uint16_t subnetManagerLid;
-  uint8_t lidMaskControl;
-  uint8_t virtualLanes;
-  uint8_t subnetManagerServiceLevel;
-  uint8_t subnetTimeout;
-  uint8_t initType;
-  uint8_t activeWidth;
-  uint8_t activeSpeed;
-  uint8_t physicalState;
+  uint8_t between[10];
   LinkLayer linkLayer;
   /** kNeedsGrh */
   uint8_t flags;
@@ -132,19 +108,13 @@ struct AddressAttributes {
 };
 
 struct MemoryRegion {
-  Context* context;
-  ProtectionDomain* domain;
-  void* address;
-  size_t length;
-  uint32_t handle;
+  uint8_t before[36];
   uint32_t localKey;
-  uint32_t remoteKey;
 };
 
 struct CompletionChannel {
   Context* context;
   int fd;
-  int references;
 };
 
 struct QueueSizes {
@@ -166,46 +136,18 @@ struct QueuePairOptions {
 };
 
 struct QueuePairAttributes {
-  int state;
-  int currentState;
-  int pathMtu;
-  int migrationState;
+  alignas(8) int state;
+  int before[3];
   uint32_t qkey;
-  uint32_t receivePacketNumber;
-  uint32_t sendPacketNumber;
-  uint32_t destination;
-  unsigned access;
-  QueueSizes sizes;
-  AddressAttributes address;
-  AddressAttributes otherAddress;
-  uint16_t pkeyIndex;
-  uint16_t otherPkeyIndex;
-  uint8_t notifiesDrained;
-  uint8_t isDraining;
-  uint8_t readsOut;
-  uint8_t readsIn;
-  uint8_t receiverTimer;
+  uint8_t between[109];
   uint8_t port;
-  uint8_t timeout;
-  uint8_t retries;
-  uint8_t receiverRetries;
-  uint8_t otherPort;
-  uint8_t otherTimeout;
-  uint32_t rateLimit;
+  uint8_t after[14];
 };
 
 /** The library's private fields follow. */
 struct QueuePair {
-  Context* context;
-  void* user;
-  ProtectionDomain* domain;
-  CompletionQueue* sendQueue;
-  CompletionQueue* receiveQueue;
-  SharedReceiveQueue* sharedReceiveQueue;
-  uint32_t handle;
+  uint8_t before[52];
   uint32_t number;
-  int state;
-  int type;
 };
 
 struct Element {
@@ -251,17 +193,11 @@ struct Completion {
   uint32_t queuePair;
   uint32_t source;
   unsigned flags;
-  uint16_t pkeyIndex;
-  uint16_t sourceLid;
-  uint8_t serviceLevel;
-  uint8_t pathBits;
+  uint8_t after[8];
 };
 
 struct AsyncEvent {
-  union {
-    void* object;
-    int port;
-  };
+  void* object;
   int type;
 };
 
@@ -281,7 +217,6 @@ struct Context {
   Operations operations;
   int commandFd;
   int asyncFd;
-  int vectors;
 };
 
 }  // namespace chorale::verbs

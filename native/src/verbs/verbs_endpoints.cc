@@ -2,9 +2,6 @@
 
 #include <algorithm>
 
-#include "../binding.h"
-#include "verbs_device_object.h"
-
 namespace chorale {
 
 namespace {
@@ -14,61 +11,48 @@ constexpr size_t kScratch = 2 * 4096;
 
 }  // namespace
 
-void VerbsEndpoints::Define(Napi::Env env, Napi::Object exports) {
-  exports.Set("VerbsEndpoints",
-              DefineClass(env, "VerbsEndpoints",
-                          {
-                              InstanceMethod<&VerbsEndpoints::SetCryptor>("setCryptor"),
-                              InstanceMethod<&VerbsEndpoints::Attach>("attach"),
-                              InstanceMethod<&VerbsEndpoints::DetachFromScript>("detach"),
-                              InstanceMethod<&VerbsEndpoints::SetPeers>("setPeers"),
-                              InstanceMethod<&VerbsEndpoints::Reach>("reach"),
-                              InstanceMethod<&VerbsEndpoints::Start>("start"),
-                              InstanceMethod<&VerbsEndpoints::DiscardPending>("discardPending"),
-                              InstanceMethod<&VerbsEndpoints::Close>("close"),
-                              CountMethod<VerbsEndpoints, &VerbsEndpoints::SendQueued>("flush"),
-                          }));
-  Napi::Array names = Napi::Array::New(env, kVerbsCounters);
-  for (uint32_t i = 0; i < kVerbsCounters; i++)
-    names.Set(i, Napi::String::New(env, i < kCounters ? kCounterNames[i] : kVerbsCounterNames[i - kCounters]));
+void VerbsEndpoints::Define(Napi::Object exports) {
+  ExportClass(exports, "VerbsEndpoints", {
+    Method<&VerbsEndpoints::SetCryptor>("setCryptor"),
+    Method<&VerbsEndpoints::Attach>("attach"),
+    Method<&VerbsEndpoints::Detach>("detach"),
+    Method<&VerbsEndpoints::SetPeers>("setPeers"),
+    Method<&VerbsEndpoints::Reach>("reach"),
+    Method<&VerbsEndpoints::Start>("start"),
+    Method<&VerbsEndpoints::DiscardPending>("discardPending"),
+    Method<&VerbsEndpoints::Close>("close"),
+    Method<&VerbsEndpoints::SendQueued>("flush"),
+  });
+  Napi::Array names = Napi::Array::New(exports.Env(), kVerbsCounters);
+  for (uint32_t i = 0; i < kVerbsCounters; i++) names.Set(i, i < kCounters ? kCounterNames[i] : kVerbsCounterNames[i - kCounters]);
   exports.Set("verbsCounterNames", names);
 }
 
-VerbsEndpoints::VerbsEndpoints(const Napi::CallbackInfo& info) : Napi::ObjectWrap<VerbsEndpoints>(info) {
+static const Exports kExports(VerbsEndpoints::Define);
+
+VerbsEndpoints::VerbsEndpoints(const Napi::CallbackInfo& info) : Wrapped(info), Endpoints(info, kMaxReceive, kVerbsCounters) {
   Napi::Env env = info.Env();
-  if (info.Length() != 2 || !info[1].IsFunction())
-    throw Napi::TypeError::New(env, "VerbsEndpoints(arena, onReceive) takes an Arena and a function.");
-  if (napi_get_uv_event_loop(env, &loop_) != napi_ok) throw Napi::Error::New(env, "There is no event loop.");
-  arena_ = ArenaObject::From(info[0]);
   isPosted_.resize(arena_->slots);
   scratch_ = Mapping::Create(kScratch);
   if (!scratch_) throw SystemError(env, ENOMEM, "mmap", "of the receive buffers");
-  Napi::Object self = info.This().As<Napi::Object>();
-  frames_ = shared_.Add<int32_t>(self, "frames", kMaxReceive);
-  lengths_ = shared_.Add<int32_t>(self, "lengths", kMaxReceive);
-  transmit_ = shared_.Add<int32_t>(self, "transmit", kMaxTransmit * kTransmitFields);
-  expecting_ = shared_.Add<int32_t>(self, "expecting", 1);
-  counters_ = shared_.Add<double>(self, "counters", kVerbsCounters);
-  onReceive_ = Napi::Persistent(info[1].As<Napi::Function>());
 }
 
 VerbsEndpoints::~VerbsEndpoints() { Detach(); }
 
-void VerbsEndpoints::SetCryptor(const Napi::CallbackInfo& info) { keys_ = CryptorObject::From(info[0]); }
+void VerbsEndpoints::SetCryptor(Napi::Value cryptor) { keys_ = KeysArgument(cryptor); }
 
 /** Creates queues on a device and posts receive frames. Returns the queue pair's number. */
-Napi::Value VerbsEndpoints::Attach(const Napi::CallbackInfo& info) {
-  Napi::Env env = info.Env();
-  if (isClosed_ || queues_) throw Napi::Error::New(env, "Queues are already attached, or the endpoints are closed.");
-  std::shared_ptr<VerbsDevice> device = VerbsDeviceObject::From(info[0]);
+uint32_t VerbsEndpoints::Attach(Napi::Value on, uint32_t qkey) {
+  if (isClosed_ || queues_) throw Napi::Error::New(Env(), "Queues are already attached, or the endpoints are closed.");
+  std::shared_ptr<VerbsDevice> device = DeviceArgument(on);
   VerbsError error;
   key_ = device->KeyOf(arena_->mapping, &error);
   scratchKey_ = key_ == 0 ? 0 : device->KeyOf(scratch_, &error);
-  if (scratchKey_ == 0) throw ErrorOf(env, error);
+  if (scratchKey_ == 0) throw ErrorOf(Env(), error);
   // The remaining frames are left to the ring.
   const uint32_t receives = std::clamp(arena_->slots / 4, 1u, kReceives);
-  queues_ = VerbsQueues::Make(std::move(device), receives, kSends, info[1].ToNumber().Uint32Value(), &error);
-  if (!queues_) throw ErrorOf(env, error);
+  queues_ = VerbsQueues::Make(std::move(device), receives, kSends, qkey, &error);
+  if (!queues_) throw ErrorOf(Env(), error);
   sent_ = done_ = 0;
   held_.resize(queues_->sends() + kMaxTransmit);
   heldFirst_ = heldCount_ = 0;
@@ -77,10 +61,8 @@ Napi::Value VerbsEndpoints::Attach(const Napi::CallbackInfo& info) {
   if (isStarted_) Watch();
   for (const auto& peer : peers_)
     if (peer) Resolve(peer.get());
-  return Napi::Number::New(env, queues_->number());
+  return queues_->number();
 }
-
-void VerbsEndpoints::DetachFromScript(const Napi::CallbackInfo&) { Detach(); }
 
 /** Destroying the queue pair takes all frames back from the card. */
 void VerbsEndpoints::Detach() {
@@ -105,9 +87,8 @@ void VerbsEndpoints::Detach() {
   }
 }
 
-void VerbsEndpoints::Start(const Napi::CallbackInfo& info) {
-  Napi::Env env = info.Env();
-  if (isStarted_ || isClosed_) throw Napi::Error::New(env, "The endpoints are already started or closed.");
+void VerbsEndpoints::Start() {
+  if (isStarted_ || isClosed_) throw Napi::Error::New(Env(), "The endpoints are already started or closed.");
   isStarted_ = true;
   // Prevents garbage collection while receiving.
   Ref();
@@ -132,7 +113,7 @@ void VerbsEndpoints::ScheduleEvent() {
   });
 }
 
-void VerbsEndpoints::Close(const Napi::CallbackInfo&) {
+void VerbsEndpoints::Close() {
   if (isClosed_) return;
   isClosed_ = true;
   Detach();

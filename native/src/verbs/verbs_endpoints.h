@@ -1,23 +1,22 @@
 #pragma once
 
-#include <napi.h>
-#include <uv.h>
-
 #include <array>
-#include <memory>
 #include <utility>
 #include <vector>
 
-#include "../udp/arena.h"
-#include "../counters.h"
-#include "../crypto/keys.h"
+#include "../endpoints.h"
 #include "verbs_peer.h"
 #include "verbs_queues.h"
-#include "../loop_handles.h"
 
 namespace chorale {
 
-/** Continues the counters of counters.h. kVerbsCounterNames has the names in the same order. */
+/** An Error with this code and text. */
+Napi::Error ErrorOf(Napi::Env env, const VerbsError& error);
+
+/** The device of a VerbsDevice. Throws for any other value, or if it is closed. */
+std::shared_ptr<VerbsDevice> DeviceArgument(Napi::Value value);
+
+/** Continues the counters of endpoints.h. kVerbsCounterNames has the names in the same order. */
 enum VerbsCounter {
   kSendPeerUnknown = kCounters,
   kSentFragmented,
@@ -33,28 +32,26 @@ constexpr const char* kVerbsCounterNames[] = {"sendPeerUnknown", "sentInPieces",
  * can fail, and are attached separately. One wake-up is one call into JavaScript, `onReceive(count)`, with `count` frames described in
  * the shared arrays; one `flush(count)` sends the shared transmit queue.
  */
-class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints> {
+class VerbsEndpoints : public Wrapped<VerbsEndpoints>, Endpoints {
  public:
-  static void Define(Napi::Env env, Napi::Object exports);
+  static void Define(Napi::Object exports);
   explicit VerbsEndpoints(const Napi::CallbackInfo& info);
   ~VerbsEndpoints() override;
 
  private:
   // Methods called from JavaScript (verbs_endpoints.cc).
-  void SetCryptor(const Napi::CallbackInfo& info);
-  Napi::Value Attach(const Napi::CallbackInfo& info);
-  void DetachFromScript(const Napi::CallbackInfo& info);
-  void SetPeers(const Napi::CallbackInfo& info);
-  void Reach(const Napi::CallbackInfo& info);
-  void Start(const Napi::CallbackInfo& info);
-  void Close(const Napi::CallbackInfo& info);
-  Napi::Value DiscardPending(const Napi::CallbackInfo& info);
+  void SetCryptor(Napi::Value cryptor);
+  uint32_t Attach(Napi::Value on, uint32_t qkey);
+  void SetPeers(Napi::Array list);
+  void Reach(Napi::Value number, Napi::Value address, bool isNewIncarnation);
+  void Start();
+  void Close();
+  uint32_t DiscardPending();
 
   bool isWorking() const { return queues_ != nullptr && !hasFailed_; }
   void Detach();
   void Watch();
   void ScheduleEvent();
-  void Count(int counter, double by = 1) { counters_[counter] += by; }
 
   // Other nodes (verbs_peers.cc).
   class Search;
@@ -72,7 +69,6 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints> {
   void Settle();
   void WaitForRing();
   void Receive();
-  void Deliver(int count);
   void PostMore();
   void Post(const int32_t* frames, int count);
   void Accept(const verbs::Completion& completion);
@@ -108,18 +104,11 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints> {
 
   static constexpr int kBatch = 64;
   static constexpr int kMaxReceive = 1024 + kBatch;
-  static constexpr uint32_t kMaxTransmit = 1024;
-  static constexpr int kTransmitFields = 6;
   static constexpr uint32_t kMaxChain = 128;
   /** Requested queue sizes; the device may grant less. */
   static constexpr uint32_t kReceives = 4096;
   static constexpr uint32_t kSends = 8192;
 
-  std::shared_ptr<Arena> arena_;
-  SharedArrays shared_;
-  std::shared_ptr<Keys> keys_;
-  Napi::FunctionReference onReceive_;
-  uv_loop_t* loop_ = nullptr;
   bool isStarted_ = false;
   bool isClosed_ = false;
 
@@ -138,13 +127,6 @@ class VerbsEndpoints : public Napi::ObjectWrap<VerbsEndpoints> {
   std::vector<VerbsPeer*> order_;
   /** Handles that the card may use until it has done the request with this number; oldest first. */
   std::vector<std::pair<verbs::AddressHandle*, uint64_t>> oldAddresses_;
-
-  // Views of `shared_`.
-  int32_t* frames_ = nullptr;
-  int32_t* lengths_ = nullptr;
-  int32_t* transmit_ = nullptr;
-  int32_t* expecting_ = nullptr;
-  double* counters_ = nullptr;
 
   // Receiving.
   /** A posted frame belongs to the card. */

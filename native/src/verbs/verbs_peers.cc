@@ -73,10 +73,7 @@ class VerbsEndpoints::Search : public Napi::AsyncWorker {
 };
 
 /** `setPeers(numbers)`: the nodes whose packets are accepted, and which get multicasts in this order. */
-void VerbsEndpoints::SetPeers(const Napi::CallbackInfo& info) {
-  if (!info[0].IsArray() || info[0].As<Napi::Array>().Length() > kMaxPeers)
-    throw Napi::TypeError::New(info.Env(), "An array of at most 4096 entries is required.");
-  const auto list = info[0].As<Napi::Array>();
+void VerbsEndpoints::SetPeers(Napi::Array list) {
   std::vector<uint32_t> numbers(list.Length());
   for (uint32_t i = 0; i < list.Length(); i++) numbers[i] = NumberArgument(list.Get(i));
   order_.clear();
@@ -89,14 +86,13 @@ void VerbsEndpoints::SetPeers(const Napi::CallbackInfo& info) {
 }
 
 /** `reach(number, place, isNewIncarnation)`: sets a node's announced address. Repeating it is cheap, and retries a failed resolution. */
-void VerbsEndpoints::Reach(const Napi::CallbackInfo& info) {
-  const uint32_t number = NumberArgument(info[0]);
-  const VerbsAddress place = PlaceArgument(info[1]);
-  VerbsPeer* peer = peers_[number].get();
-  if (peer == nullptr) throw Napi::RangeError::New(info.Env(), "There is no such node.");
+void VerbsEndpoints::Reach(Napi::Value number, Napi::Value address, bool isNewIncarnation) {
+  const VerbsAddress place = PlaceArgument(address);
+  VerbsPeer* peer = peers_[NumberArgument(number)].get();
+  if (peer == nullptr) throw Napi::RangeError::New(Env(), "There is no such node.");
   if (!IsSamePath(peer->place, place)) Retire(peer);
   // It may be another card or host under the old address.
-  if (info[2].ToBoolean()) peer->refreshAt = 0;
+  if (isNewIncarnation) peer->refreshAt = 0;
   peer->place = place;
   Resolve(peer);
 }

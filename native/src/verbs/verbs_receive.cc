@@ -15,9 +15,6 @@ namespace {
 constexpr uint32_t kAddressBytes = 40;
 /** Offset of the overflow area in the scratch buffer. */
 constexpr uint32_t kRestAt = 64;
-/** Milliseconds after which control always returns to the event loop. */
-constexpr uint64_t kMaxLoopDelayMs = 10;
-constexpr int kMaxEvents = 8;
 /** In batches, and more than can be posted. The bound is needed because a flood may go on forever. */
 constexpr int kMaxDiscard = 1024;
 constexpr int32_t kFailure = -1;
@@ -39,7 +36,7 @@ void VerbsEndpoints::BeforeLoopWaits() {
   Settle();
   if (!hasFailed_ || wasReported_) return;
   wasReported_ = true;
-  Deliver(kFailure);
+  CallBack(onReceive_, kFailure);
 }
 
 void VerbsEndpoints::OnEvent() {
@@ -84,13 +81,7 @@ void VerbsEndpoints::Receive() {
   }
   taken_ = 0;
   TakeSent();
-  if (count_ > 0) Deliver(count_);
-  // The receiver may have closed all this.
-}
-
-void VerbsEndpoints::Deliver(int count) {
-  Napi::HandleScope scope(Env());
-  CallBack(Env(), Value(), onReceive_, count);
+  if (count_ > 0) CallBack(onReceive_, count_);
 }
 
 /** Handles a receive completion: a message, or a frame that was returned with an error. */
@@ -180,17 +171,20 @@ void VerbsEndpoints::HandOver(VerbsPeer* peer, int32_t frame, uint32_t length, b
 }
 
 void VerbsEndpoints::Decrypt(VerbsPeer* peer, int32_t frame, uint32_t length, bool isPosted) {
-  const int32_t decrypted = (length <= arena_->slotBytes ? arena_->small : arena_->large).Pop();
-  uint32_t room = 0;
-  uint8_t* to = arena_->Find(decrypted, &room);
+  const int32_t decrypted = arena_->Take(length);
+  uint8_t* to = arena_->Find(decrypted);
   if (to == nullptr) {
     Count(kReceiveNoFrame);
     return GiveBack(frame, isPosted);
   }
   Reply reply;
-  const int bytes = keys_->Decrypt(arena_->Find(frame, &room), length, to, &reply);
+  const int bytes = keys_->Decrypt(arena_->Find(frame), length, to, &reply);
   GiveBack(frame, isPosted);
   if (reply.bytes > 0) SendReply(reply, peer);
+  if (keys_->Probe(&probedAt_, &reply)) {
+    for (const auto& other : peers_)
+      if (other) SendReply(reply, other.get());
+  }
   if (bytes > 0) {
     Count(kReceivedDatagrams);
     Count(kReceivedBytes, bytes);
@@ -234,9 +228,8 @@ void VerbsEndpoints::Post(const int32_t* frames, int count) {
   const uint32_t mtu = queues_->device().port().mtu;
   const uint32_t slotBytes = arena_->slotBytes;
   for (int i = 0; i < count; i++) {
-    uint32_t room = 0;
     elements[i][0] = {scratch, kAddressBytes, scratchKey_};
-    elements[i][1] = {reinterpret_cast<uint64_t>(arena_->Find(frames[i], &room)), slotBytes, key_};
+    elements[i][1] = {reinterpret_cast<uint64_t>(arena_->Find(frames[i])), slotBytes, key_};
     // A message that exceeds its buffers would put the queue pair into the error state.
     elements[i][2] = {scratch + kRestAt, mtu > slotBytes ? mtu - slotBytes : 0, scratchKey_};
     requests[i] = {static_cast<uint64_t>(frames[i]), i + 1 < count ? &requests[i + 1] : nullptr, elements[i], mtu > slotBytes ? 3 : 2};
@@ -255,7 +248,7 @@ void VerbsEndpoints::Post(const int32_t* frames, int count) {
 }
 
 /** Discards pending messages, and returns the number of frames. */
-Napi::Value VerbsEndpoints::DiscardPending(const Napi::CallbackInfo& info) {
+uint32_t VerbsEndpoints::DiscardPending() {
   uint32_t discarded = 0;
   for (int i = 0; i < kMaxDiscard && isWorking(); i++, taken_ = 0) {
     if (taken_ == 0) taken_ = queues_->TakeReceived(completions_, kBatch);
@@ -275,7 +268,7 @@ Napi::Value VerbsEndpoints::DiscardPending(const Napi::CallbackInfo& info) {
   for (auto& peer : peers_)
     if (peer) DropFragments(peer.get());
   Count(kReceiveDiscarded, discarded);
-  return Napi::Number::New(info.Env(), discarded);
+  return discarded;
 }
 
 }  // namespace chorale

@@ -10,9 +10,6 @@ namespace chorale {
 
 namespace {
 
-/** The fields of a transmit entry (core/platform/native.ts) that RDMA uses. */
-enum Field { kFrame, kLength, kDestination };
-constexpr int32_t kAll = -1;
 constexpr int32_t kNobody = -2;
 /** Nanoseconds that a flush waits for room in the send queue. The card sends megabytes in that time. */
 constexpr uint64_t kMaxWait = 2'000'000;
@@ -38,7 +35,7 @@ VerbsEndpoints::Outgoing VerbsEndpoints::Prepare(const int32_t* entry) {
   const int32_t to = entry[kDestination];
   uint32_t room = 0;
   uint8_t* bytes = arena_->Find(entry[kFrame], &room);
-  const bool isKnown = to == kAll || (to >= 0 && to < static_cast<int32_t>(kMaxPeers) && peers_[to]);
+  const bool isKnown = to == kAllPeers || (to >= 0 && to < static_cast<int32_t>(kMaxPeers) && peers_[to]);
   if (bytes == nullptr || entry[kLength] <= 0 || static_cast<uint32_t>(entry[kLength]) > room || !isKnown) {
     Count(kSendInvalid);
     return nothing;
@@ -46,7 +43,7 @@ VerbsEndpoints::Outgoing VerbsEndpoints::Prepare(const int32_t* entry) {
   const auto length = static_cast<uint32_t>(entry[kLength]);
   const bool encrypts = keys_ && keys_->Overhead() > 0;
   // The caller may reuse a unicast frame after the flush.
-  if (encrypts || (to != kAll && length > queues_->inlineBytes())) return Copy(bytes, length, to);
+  if (encrypts || (to != kAllPeers && length > queues_->inlineBytes())) return Copy(bytes, length, to);
   if (length <= queues_->inlineBytes()) return {bytes, length, -1, to, 0};
   // The frame's hold count is at its maximum.
   if (!arena_->Hold(entry[kFrame])) return Copy(bytes, length, to);
@@ -57,7 +54,7 @@ VerbsEndpoints::Outgoing VerbsEndpoints::Prepare(const int32_t* entry) {
 VerbsEndpoints::Outgoing VerbsEndpoints::Copy(const uint8_t* bytes, uint32_t length, int32_t to) {
   const bool encrypts = keys_ && keys_->Overhead() > 0;
   const size_t limit = length + (encrypts ? keys_->Overhead() : 0);
-  const int32_t frame = (limit <= arena_->slotBytes ? arena_->small : arena_->large).Pop();
+  const int32_t frame = arena_->Take(limit);
   uint32_t room = 0;
   uint8_t* copy = arena_->Find(frame, &room);
   if (copy == nullptr || limit > room) {
@@ -86,7 +83,7 @@ void VerbsEndpoints::SendAll(uint32_t count) {
   const auto at = std::find(order_.begin(), order_.end(), next);
   const size_t first = at == order_.end() ? 0 : static_cast<size_t>(at - order_.begin());
   const auto reaches = [&](const Outgoing& outgoing, VerbsPeer* peer) {
-    return outgoing.to == kAll || (outgoing.to >= 0 && peers_[outgoing.to].get() == peer);
+    return outgoing.to == kAllPeers || (outgoing.to >= 0 && peers_[outgoing.to].get() == peer);
   };
   for (uint32_t i = 0; i < served; i++)
     if (reaches(outgoing_[i], next)) Queue(&outgoing_[i], next);
@@ -195,13 +192,12 @@ void VerbsEndpoints::TakeSent() {
 void VerbsEndpoints::SendReply(const Reply& reply, VerbsPeer* peer) {
   if (peer->address == nullptr || !isWorking()) return;
   const int32_t frame = arena_->small.Pop();
-  uint32_t room = 0;
-  uint8_t* bytes = arena_->Find(frame, &room);
+  uint8_t* bytes = arena_->Find(frame);
   if (bytes == nullptr) return;
   std::memcpy(bytes, reply.data, reply.bytes);
   arena_->Hold(frame);
   arena_->Release(frame);
-  Outgoing outgoing = {bytes, static_cast<uint32_t>(reply.bytes), frame, kAll, 0};
+  Outgoing outgoing = {bytes, static_cast<uint32_t>(reply.bytes), frame, kAllPeers, 0};
   Queue(&outgoing, peer);
   PostChain();
   DropWhenSent(outgoing);

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { countOption, done, followService, show, withExamples, withJson, withService } from 'chorale/sdk/cli';
+import { countOption, done, show, withExamples, withJson, withService } from 'chorale/sdk/cli';
 import type { Command, CommandContext, CommandFamily, CountOption, JsonOption } from 'chorale/sdk/cli';
 import { checkConfiguration } from '../configuration/index.js';
 import { AdminOperation, configurationSchema } from '../index.js';
@@ -63,7 +63,7 @@ function addShowing(amf: Command, { io, daemon }: CommandContext): void {
         'Shows the applications, their service units (SU) and the assignments of their service instances (SI).',
       ),
   ).action(async (json: JsonOption) => {
-    const tree = await withService(daemon(), openAmf, ({ amf }) => amf.tree());
+    const tree = await withService(daemon(), openAmf, (amf) => amf.tree());
     show(io, json, tree, () => treeLines(tree, io.style).join('\n'));
   });
   withJson(amf.command('watch'), 'one JSON object a change')
@@ -73,20 +73,20 @@ function addShowing(amf: Command, { io, daemon }: CommandContext): void {
     )
     .option('--plain', 'a line for each change, also on a terminal')
     .addOption(countOption('exit after this many changes'))
-    .action((options: JsonOption & CountOption & { readonly plain?: true }) =>
-      followService(daemon(), openAmf, (open) => watchAmf(open, options, io)),
-    );
+    .action((options: JsonOption & CountOption & { readonly plain?: true }) => watchAmf(daemon(), options, io));
 }
 
 function addOperations(amf: Command, { io, daemon }: CommandContext): void {
   for (const [name, operation, summary, result, kind] of OPERATIONS) {
     withJson(amf.command(name).description(summary).argument('<name>', NAME)).action(
       async (text: string, json: JsonOption) => {
-        const entity = await withService(daemon(), openAmf, async (open) => {
-          const found = entityOf(await open.amf.tree(), text, kind);
-          await open.follow((_severity, line) => json.json || io.out(io.style.dim(line)));
-          await open.amf.administer(operation, found);
-          while (!(await open.amf.isDone(operation, found))) await sleep(POLL_MS);
+        const open: typeof openAmf = (where) =>
+          openAmf(where, (_severity, line) => json.json || io.out(io.style.dim(line)));
+        const entity = await withService(daemon(), open, async (amf) => {
+          const found = entityOf(await amf.tree(), text, kind);
+          await amf.follow();
+          await amf.administer(operation, found);
+          while (!(await amf.isDone(operation, found))) await sleep(POLL_MS);
           return found;
         });
         done(io, json, `${entity} ${result}`, { name: entity });
@@ -108,9 +108,7 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
       .option('--preview', 'only show the planned changes'),
   ).action(async (file: string, { preview, json }: JsonOption & { readonly preview?: true }) => {
     const text = await readFile(file, 'utf8');
-    const lines = await withService(daemon(), openAmf, ({ amf }) =>
-      amf.load(text, file, { preview: preview === true }),
-    );
+    const lines = await withService(daemon(), openAmf, (amf) => amf.load(text, file, { preview: preview === true }));
     show(io, { ...(json && { json }) }, { done: !preview, changes: lines }, () => lines.join('\n'));
   });
   withJson(

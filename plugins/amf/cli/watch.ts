@@ -1,6 +1,7 @@
-import { Screen, plainJson } from 'chorale/sdk/cli';
-import type { CommandIo, CountOption, JsonOption } from 'chorale/sdk/cli';
-import type { OpenAmf } from './open.js';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Screen, followService, plainJson } from 'chorale/sdk/cli';
+import type { CommandIo, CountOption, DaemonChoice, JsonOption } from 'chorale/sdk/cli';
+import { openAmf } from './open.js';
 import { treeLines } from './tree-lines.js';
 
 interface Change {
@@ -15,41 +16,37 @@ const POLL_MS = 1000;
 
 /** Shows the tree live, or each change as a line. Ends with Ctrl-C, after the changes that were asked for, or with the daemon. */
 export async function watchAmf(
-  open: OpenAmf,
+  daemon: DaemonChoice,
   { json, count = Infinity, plain }: JsonOption & CountOption & { readonly plain?: true },
   io: CommandIo,
 ): Promise<void> {
-  const stop = io.untilInterrupted();
   const isLive = io.terminal !== undefined && !json && !plain;
   const changes: Change[] = [];
-  let seen = 0;
-  let wake = (): void => undefined;
-  await open.follow((severity, text) => {
-    const change = { timeMs: Date.now(), severity, text };
-    changes.push(change);
-    if (!isLive && seen < count) io.out(json ? plainJson(change) : lineOf(change));
-    seen++;
-    wake();
-  });
-  stop.addEventListener('abort', () => wake());
-  const screen = isLive ? new Screen(io.terminal) : undefined;
-  screen?.enter();
-  const head = `${io.style.bold('chorale amf')}  ${io.style.dim('Ctrl-C ends')}`;
-  try {
-    while (!stop.aborted && seen < count) {
-      const tree = await open.amf.tree();
-      screen?.draw([head, '', ...treeLines(tree, io.style), '', ...changes.slice(-LAST_CHANGES).map(lineOf)]);
-      await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, POLL_MS);
-        wake = () => {
-          clearTimeout(timer);
-          resolve();
-        };
-      });
+  let pause = new AbortController();
+  const open: typeof openAmf = (where) =>
+    openAmf(where, (severity, text) => {
+      const change = { timeMs: Date.now(), severity, text };
+      if (changes.push(change) <= count && !isLive) io.out(json ? plainJson(change) : lineOf(change));
+      pause.abort();
+    });
+  await followService(daemon, open, async (amf) => {
+    const stop = io.untilInterrupted();
+    await amf.follow();
+    stop.addEventListener('abort', () => pause.abort());
+    const screen = isLive ? new Screen(io.terminal) : undefined;
+    screen?.enter();
+    const head = `${io.style.bold('chorale amf')}  ${io.style.dim('Ctrl-C ends')}`;
+    try {
+      while (!stop.aborted && changes.length < count) {
+        pause = new AbortController();
+        const tree = await amf.tree();
+        screen?.draw([head, '', ...treeLines(tree, io.style), '', ...changes.slice(-LAST_CHANGES).map(lineOf)]);
+        await sleep(POLL_MS, undefined, { signal: pause.signal }).catch(() => undefined);
+      }
+    } finally {
+      screen?.leave();
     }
-  } finally {
-    screen?.leave();
-  }
+  });
 }
 
 function lineOf({ timeMs, text }: Change): string {

@@ -30,6 +30,11 @@ export function readAmfConf(text: string, file: string): Entry[] {
     const item = raw.trim();
     const inside = open.at(-1)!;
     if (item === '' || item.startsWith('#')) return;
+    const openList = (entry: Pick<Entry, 'key' | 'name'>): void => {
+      const list: string[] = [];
+      inside.entries.push({ ...entry, line, value: list });
+      open.push({ entries: [], classes: [], of: undefined, line, list });
+    };
     if (raw.length > MAX_LINE_LENGTH) throw bad(`a line has at most ${MAX_LINE_LENGTH} characters: shorten this one`);
     if (item === '}') {
       if (open.length === 1) throw bad('this } closes nothing: remove it, or add the block that it belongs to');
@@ -44,12 +49,7 @@ export function readAmfConf(text: string, file: string): Entry[] {
     if (className !== undefined) {
       const of = inside.classes.find(({ amf }) => amf === className);
       if (of === undefined) throw bad(unknown(className, inside));
-      if (of.amf === 'safCSIAttr') {
-        const list: string[] = [];
-        inside.entries.push({ key: of.name, name: name!, line, value: list });
-        open.push({ entries: [], classes: [], of, line, list });
-        return;
-      }
+      if (of.amf === 'safCSIAttr') return openList({ key: of.name, name: name! });
       const entries: Entry[] = [];
       inside.entries.push({ key: of.name, name: name!, line, entries });
       open.push({ entries, classes: of.children, of, line });
@@ -57,12 +57,9 @@ export function readAmfConf(text: string, file: string): Entry[] {
     }
     const [, listName] = LIST.exec(item) ?? [];
     if (listName !== undefined) {
-      const list: string[] = [];
       const key = keyOf(listName, inside);
       if (key === undefined) throw bad(unknown(listName, inside));
-      inside.entries.push({ key, line, value: list });
-      open.push({ entries: [], classes: [], of: undefined, line, list });
-      return;
+      return openList({ key });
     }
     const [, setting, value] = SETTING.exec(item) ?? [];
     if (setting === undefined) throw bad(`"${item.slice(0, 40)}" is not a setting: write attribute = value`);

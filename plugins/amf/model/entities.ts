@@ -26,7 +26,6 @@ export type Entity = Cluster | AmfNode | Application | Group | Unit | Component 
 
 /** An entity that can be locked. It also inherits the administrative state of those `above`. */
 interface Administered {
-  readonly name: string;
   readonly state: AdminRecord;
   readonly above: readonly Administered[];
 }
@@ -368,11 +367,10 @@ export class Component {
 }
 
 /** A service instance (SI): a workload of an SG. */
-export class Instance implements Administered {
+export class Instance {
   readonly name: string;
   readonly order: number;
   state: InstanceRecord = { admin: UNLOCKED, former: {} };
-  readonly above: readonly Administered[];
   readonly sponsors: Instance[] = [];
   readonly works: readonly Work[];
   /** Some of its CSIs depend on others. */
@@ -386,7 +384,6 @@ export class Instance implements Administered {
   ) {
     this.name = `safSi=${configuration.name},${application.name}`;
     this.order = orderOf(configuration.rank, place);
-    this.above = [application];
     const { levels } = levelsOf(configuration.work, ({ dependencies }) => dependencies);
     this.works = configuration.work.map((work) => new Work(this, work, levels.get(work.name)!));
     this.hasLevels = this.works.some(({ level }) => level > 0);

@@ -36,7 +36,7 @@ export class GroupPlan {
     const units = group.units.filter((unit) => unit.isInService && unit.state.admitted);
     const placement = place(group, units, instances.filter(isAssignable));
     for (const phase of PHASES) {
-      const steps = group.units.flatMap((unit) => phase(unit, instances, placement));
+      const steps = group.units.flatMap((unit) => instances.flatMap((one) => stepOf(unit, one, placement, phase)));
       // The phases before this one only take work away.
       if (steps.some(({ ha }) => ha === ACTIVE) && this.effects.hasLeftovers?.(group)) return false;
       const possible = steps.filter((step) => this.take(step, placement));
@@ -203,43 +203,26 @@ function isEnding(unit: Unit, instance: Instance): boolean {
   return unit.isShuttingDown || instance.state.admin === AdminState.SHUTTING_DOWN;
 }
 
-type Phase = (unit: Unit, instances: readonly Instance[], placement: Placement) => Step[];
-
 /** The phases of a reassignment, in order. */
-const PHASES: readonly Phase[] = [
-  // Quiesce the active SU.
-  (unit, instances, placement) =>
-    instances
-      .filter((one) => unit.state.assignments[one.name]?.ha === ACTIVE && placement.of(unit, one) !== ACTIVE)
-      .map((instance) => ({ unit, instance, ha: isEnding(unit, instance) ? QUIESCING : QUIESCED })),
-  // Remove obstructing standbys, and assignments that no standby takes over.
-  (unit, instances, placement) =>
-    instances
-      .filter((instance) => {
-        const present = unit.state.assignments[instance.name];
-        if (present === undefined || placement.of(unit, instance) !== undefined) return false;
-        const isTakenOver = placement
-          .holders(instance, ACTIVE)
-          .some((other) => other.state.assignments[instance.name]?.ha === STANDBY);
-        return present.ha === STANDBY || !isTakenOver;
-      })
-      .map((instance) => ({ unit, instance, ha: undefined })),
-  // Activate the next SU.
-  (unit, instances, placement) =>
-    instances
-      .filter((one) => placement.of(unit, one) === ACTIVE && unit.state.assignments[one.name]?.ha !== ACTIVE)
-      .map((instance) => ({ unit, instance, ha: ACTIVE })),
-  // Remove the quiesced assignment.
-  (unit, instances, placement) =>
-    instances
-      .filter((one) => unit.state.assignments[one.name] !== undefined && placement.of(unit, one) === undefined)
-      .map((instance) => ({ unit, instance, ha: undefined })),
-  // Assign standbys.
-  (unit, instances, placement) =>
-    instances
-      .filter((one) => placement.of(unit, one) === STANDBY && unit.state.assignments[one.name]?.ha !== STANDBY)
-      .map((instance) => ({ unit, instance, ha: STANDBY })),
-];
+const PHASES = ['quiesce', 'clear', 'activate', 'remove', 'stand by'] as const;
+
+/** The step of this phase that brings an SU's assignment of an SI closer to its placement, if any. */
+function stepOf(unit: Unit, instance: Instance, placement: Placement, phase: (typeof PHASES)[number]): Step | [] {
+  const present = unit.state.assignments[instance.name]?.ha;
+  const ha = placement.of(unit, instance);
+  if (present === ha) return [];
+  if (phase === 'quiesce')
+    return present === ACTIVE ? { unit, instance, ha: isEnding(unit, instance) ? QUIESCING : QUIESCED } : [];
+  const isStandby = (other: Unit): boolean => other.state.assignments[instance.name]?.ha === STANDBY;
+  const isDue = {
+    // Obstructing standbys, and assignments that no standby takes over.
+    clear: ha === undefined && (present === STANDBY || !placement.holders(instance, ACTIVE).some(isStandby)),
+    activate: ha === ACTIVE,
+    remove: ha === undefined,
+    'stand by': ha === STANDBY,
+  };
+  return isDue[phase] ? { unit, instance, ha } : [];
+}
 
 /** Picks the least loaded capable component for each CSI. Returns undefined if a CSI fits nowhere. */
 function componentsFor(unit: Unit, instance: Instance): Record<string, string> | undefined {

@@ -141,23 +141,15 @@ export class AmfModel {
     if (state.order?.kind === 'instantiate') this.lifeCycle.done(component, state.order, true);
   }
 
-  /** The call with this invocation, and its component. */
-  callOf(id: number): { readonly component: Component; readonly call: Call } | undefined {
-    for (const component of this.cluster.components.values()) {
-      const call = component.state.calls.find((one) => one.id === id);
-      if (call !== undefined) return { component, call };
-    }
-    return undefined;
-  }
-
   /**
    * A component has responded to a callback, or has timed out. QUIESCING completes with a second response. Returns false if no such
    * response is expected.
    */
   answered(id: number, ok: boolean, completes = false): boolean {
-    const found = this.callOf(id);
-    if (found === undefined) return !completes && this.orderAnswered(id, ok);
-    const { component, call } = found;
+    const isIt = (one: Call): boolean => one.id === id;
+    const component = [...this.cluster.components.values()].find(({ state }) => state.calls.some(isIt));
+    if (component === undefined) return !completes && this.orderAnswered(id, ok);
+    const call = component.state.calls.find(isIt)!;
     this.touch(component);
     if (ok && completes !== (call.accepted === true)) return false;
     if (!ok) this.failedCall(component, call);
@@ -228,7 +220,7 @@ export class AmfModel {
       const component = this.cluster.components.get(name);
       if (component === undefined) return;
       this.touch(component);
-      this.lifeCycle.resume(component);
+      delete component.state.waits;
     } else if (what === 'tolerance') {
       const instance = this.cluster.instances.get(name);
       if (instance?.state.tolerates) instance.state.unsponsored = true;

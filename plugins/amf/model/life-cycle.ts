@@ -88,11 +88,6 @@ export class LifeCycle {
     this.effects.log('warning', unit.node, `${name} cannot be probed, and its SU gets no work: ${advice}`);
   }
 
-  /** The delay before the next attempt has expired. */
-  resume({ state }: Component): void {
-    delete state.waits;
-  }
-
   /** Resets a component whose node was lost. It is cleaned up when the node returns. */
   lost(component: Component): void {
     const { state } = component;

@@ -66,10 +66,6 @@ class PlacementInput {
     private readonly adjusts: boolean,
   ) {}
 
-  get configuration(): Group['configuration'] {
-    return this.group.configuration;
-  }
-
   /** The SUs of an SI swap. The swap is dropped if either of them fails. */
   get swap(): Group['state']['swap'] {
     const { swap } = this.group.state;
@@ -251,8 +247,8 @@ function nWayActive(input: PlacementInput): void {
 }
 
 /** The number of active SUs per SI. No SI gets several while a less important one has none. */
-function sharesOf({ units, instances, configuration }: PlacementInput): Map<Instance, number> {
-  const rooms = units.slice(0, configuration.assigned).map((unit) => unit.room(ACTIVE));
+function sharesOf({ units, instances, group }: PlacementInput): Map<Instance, number> {
+  const rooms = units.slice(0, group.configuration.assigned).map((unit) => unit.room(ACTIVE));
   let room = rooms.reduce((sum, own) => sum + own, 0);
   const shares = new Map<Instance, number>();
   instances.forEach((instance, place) => {
@@ -289,13 +285,13 @@ function fill(input: PlacementInput, instance: Instance, ha: HaState, count: num
 
 /** Picks an additional SU for an SI: a preferred one, or else the least loaded. */
 function next(input: PlacementInput, instance: Instance, ha: HaState): Unit | undefined {
-  const { units, placement, configuration } = input;
+  const { units, placement, group } = input;
   const used = units.filter((unit) => !placement.isFree(unit));
   const able = units.filter(
     (unit) =>
       placement.of(unit, instance) === undefined &&
       placement.hasRoom(unit, ha) &&
-      (used.includes(unit) || used.length < configuration.assigned),
+      (used.includes(unit) || used.length < group.configuration.assigned),
   );
   const preferred = [...instance.configuration.preferred]
     .sort((a, b) => a.rank - b.rank)

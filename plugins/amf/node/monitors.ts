@@ -1,10 +1,9 @@
-import type { OwnerId, Processes, WatchedEnd } from 'chorale/sdk/engine';
+import type { Processes, WatchedEnd } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { Monitor } from '../messages.proto.js';
 import { PmErrors, PmStopQualifier } from '../states.js';
 
 interface Watch {
-  readonly owner: OwnerId;
   readonly component: string;
   readonly pid: number;
   errors: number;
@@ -21,7 +20,7 @@ export class Monitors {
     private readonly failed: (component: string, recovery: number, cause: string) => void,
   ) {}
 
-  start(owner: OwnerId, { component, pid, depth, errors, recovery }: Monitor): void {
+  start({ component, pid, depth, errors, recovery }: Monitor): void {
     const known = this.watches.find((one) => one.component === component && one.pid === pid);
     if (known !== undefined) {
       known.errors |= errors;
@@ -29,7 +28,7 @@ export class Monitors {
       return;
     }
     const { stop } = this.processes.watch(pid, depth, (end) => this.ended(watch, end));
-    const watch: Watch = { owner, component, pid, errors, recovery, stop };
+    const watch: Watch = { component, pid, errors, recovery, stop };
     this.watches.push(watch);
   }
 

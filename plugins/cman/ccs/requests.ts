@@ -2,7 +2,7 @@ import type { ClusterElement } from 'chorale/sdk/engine';
 import { loggingOf } from './logging.js';
 import { nodeCalled, nodesOf } from './node-name.js';
 import { attributeOf, valuesOf } from './query.js';
-import type { Language, Mode } from './query.js';
+import type { Mode } from './query.js';
 
 /**
  * The requests of the C library (native/ccs), and the strings that follow `ok` in each reply:
@@ -48,14 +48,11 @@ function found(value: string | undefined, ...more: readonly string[]): readonly 
 }
 
 function queried(root: ClusterElement, [language, query = '']: readonly string[], mode: Mode): readonly string[] {
-  if (!isLanguage(language)) throw new Error(`"${language}" is not a query language: use simple or xpath`);
+  if (language !== 'simple' && language !== 'xpath')
+    throw new Error(`"${language}" is not a query language: use simple or xpath`);
   const values = valuesOf(root, query, { language, mode });
   if (values === undefined) throw new Error(`the query ${query} is not understood: see native/ccs/README.md`);
   return values;
-}
-
-function isLanguage(word: string | undefined): word is Language {
-  return word === 'simple' || word === 'xpath';
 }
 
 /** A list restarts when the configuration has changed, because its positions are no longer valid. */

@@ -14,8 +14,7 @@ import {
 } from 'chorale/sdk/cli';
 import type { Command, CommandContext, CommandFamily, DaemonChoice, JsonOption } from 'chorale/sdk/cli';
 import { CmanClient, CmanError, NodeState } from '../index.js';
-import { flagsOf, nodeJson, nodeLines, statusLines } from './lines.js';
-import type { CmanStatus } from './lines.js';
+import { flagsOf, nodeJson, nodeLines, statusLines, statusOf } from './lines.js';
 
 /** The equivalent of cman_tool. */
 const cmanFamily: CommandFamily = (program, context) => {
@@ -171,19 +170,6 @@ async function asked<T>(choice: DaemonChoice, work: (client: CmanClient) => Prom
   }
 }
 
-async function statusOf(client: CmanClient): Promise<CmanStatus> {
-  const [version, cluster, extra, own, isQuorate, programs, device] = await Promise.all([
-    client.version(),
-    client.cluster(),
-    client.extra(),
-    client.node(0),
-    client.isQuorate(),
-    client.programs(),
-    client.quorumDevice().catch(() => undefined),
-  ]);
-  return { version, cluster, extra, own, isQuorate, programs, device };
-}
-
 async function nodeOf(client: CmanClient, which: string): ReturnType<CmanClient['node']> {
   const nodes = await client.nodes();
   const found = nodes.find(({ name }) => name === which) ?? nodes.find(({ id }) => `${id}` === which && id !== 0);
@@ -195,22 +181,15 @@ async function nodeOf(client: CmanClient, which: string): ReturnType<CmanClient[
 
 /** Resolves when the node is a member and, if requested, quorate. */
 async function wait(client: CmanClient, forQuorum: boolean, seconds: number | undefined): Promise<void> {
-  let wake = (): void => undefined;
-  const isDone = async (): Promise<boolean> => {
-    const own = await client.node(0).catch(() => undefined);
-    return own?.state === NodeState.MEMBER && (!forQuorum || (await client.isQuorate()));
-  };
-  let isOver = false;
-  const timer = seconds === undefined ? undefined : setTimeout(() => ((isOver = true), wake()), seconds * 1000);
-  await client.listen(() => wake());
-  try {
-    for (;;) {
-      const changed = new Promise<void>((resolve) => (wake = resolve));
-      if (await isDone()) return;
-      if (isOver) throw new CommandError(CommandExit.FAILED, `timed out after ${seconds} s: see "chorale cman status"`);
-      await changed;
-    }
-  } finally {
-    clearTimeout(timer);
-  }
+  let timer: NodeJS.Timeout | undefined;
+  await new Promise<void>((resolve, reject) => {
+    const check = async (): Promise<void> => {
+      const own = await client.node(0).catch(() => undefined);
+      if (own?.state === NodeState.MEMBER && (!forQuorum || (await client.isQuorate()))) resolve();
+    };
+    const late = new CommandError(CommandExit.FAILED, `timed out after ${seconds} s: see "chorale cman status"`);
+    if (seconds !== undefined) timer = setTimeout(() => void check().then(() => reject(late), reject), seconds * 1000);
+    const listening = client.listen(() => void check().catch(reject));
+    listening.then(check).catch(reject);
+  }).finally(() => clearTimeout(timer));
 }

@@ -1,20 +1,23 @@
 import { addressText, printable } from 'chorale/sdk/cli';
+import type { CmanClient } from '../client.js';
 import { ExtraFlag, NodeState } from '../index.js';
-import type { ClusterRecord, ExtraRecord, NodeRecord, VersionRecord } from '../index.js';
-import { hasBit } from '../libcman/fields.js';
-import { PORTS } from '../libcman/protocol.js';
+import type { ExtraRecord, NodeRecord } from '../index.js';
+import { bitsOf } from '../libcman/fields.js';
 
-/** The data of `chorale cman status`. */
-export interface CmanStatus {
-  readonly version: VersionRecord;
-  readonly cluster: ClusterRecord;
-  readonly extra: ExtraRecord;
-  readonly own: NodeRecord;
-  readonly device: NodeRecord | undefined;
-  readonly isQuorate: boolean;
-  /** The number of connected clients, including this command. */
-  readonly programs: number;
+export async function statusOf(client: CmanClient) {
+  const [version, cluster, extra, own, isQuorate, programs, device] = await Promise.all([
+    client.version(),
+    client.cluster(),
+    client.extra(),
+    client.node(0),
+    client.isQuorate(),
+    client.programs(),
+    client.quorumDevice().catch(() => undefined),
+  ]);
+  return { version, cluster, extra, own, isQuorate, programs, device };
 }
+
+export type CmanStatus = Awaited<ReturnType<typeof statusOf>>;
 
 const STATES: Readonly<Record<NodeState, readonly [whole: string, word: string, letter: string]>> = {
   [NodeState.JOINING]: ['Joining', 'Joining', 'X'],
@@ -35,7 +38,6 @@ const FLAGS: readonly (readonly [number, string])[] = [
 
 /** Names and order are those of `cman_tool status`, which scripts read. */
 export function statusLines({ version, cluster, extra, own, device, isQuorate, programs }: CmanStatus): string[] {
-  const ports = [...Array(PORTS).keys()].filter((port) => hasBit(extra.ports, port));
   const isUp = device?.state === NodeState.MEMBER;
   return [
     `Version: ${version.protocol}`,
@@ -53,7 +55,7 @@ export function statusLines({ version, cluster, extra, own, device, isQuorate, p
     `Quorum: ${extra.quorum} ${isQuorate ? '' : 'Activity blocked'}`,
     `Active subsystems: ${programs}`,
     `Flags: ${flagsOf(extra).join(' ')}`,
-    `Ports Bound: ${ports.join(' ')}`,
+    `Ports Bound: ${bitsOf(extra.ports).join(' ')}`,
     `Node name: ${printable(own.name)}`,
     `Node ID: ${own.id}`,
     `Multicast addresses: ${extra.multicast.map(addressText).join(' ')}`,

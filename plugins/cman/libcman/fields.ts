@@ -76,7 +76,12 @@ export function numbers(...values: readonly number[]): Uint8Array {
   return values.reduce((fields, value, i) => fields.set32(4 * i, value), new Fields(4 * values.length)).bytes;
 }
 
-/** In a bitmap of ports, port 0 is the lowest bit of the first byte. */
-export function hasBit(bitmap: Uint8Array, at: number): boolean {
-  return ((bitmap[at >> 3]! >> (at & 7)) & 1) === 1;
+/** The bits that are set. Bit 0 is the lowest of the first byte. */
+export function bitsOf(bitmap: Uint8Array): number[] {
+  return [...Array(8 * bitmap.length).keys()].filter((at) => (bitmap[at >> 3]! >> (at & 7)) & 1);
+}
+
+export function setBit(bitmap: Uint8Array, at: number, isSet = true): void {
+  const mask = 1 << (at & 7);
+  bitmap[at >> 3] = isSet ? bitmap[at >> 3]! | mask : bitmap[at >> 3]! & ~mask;
 }

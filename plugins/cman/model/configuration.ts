@@ -51,7 +51,7 @@ export function readConfiguration(view: Pick<ConfigurationView, 'get' | 'keys'>,
     clusterId: number(cman, 'cluster_id', 'cman', 0),
     version: number(cluster, 'config_version', 'cluster', 0),
     nodes,
-    expectedVotes: number(cman, 'expected_votes', 'cman', 0) || sumOf(nodes),
+    expectedVotes: number(cman, 'expected_votes', 'cman', 0) || nodes.reduce((sum, { votes }) => sum + votes, 0),
     twoNode: number(cman, 'two_node', 'cman', 0) !== 0,
     refusesDirty: cman['disallowed'] === '1',
     devicePollMs: number(cman, 'quorum_dev_poll', 'cman', tokenMs),
@@ -73,8 +73,4 @@ function number(attributes: Readonly<Record<string, string>>, name: string, of: 
   if (text === undefined || text === '') return missing;
   if (!/^\d{1,10}$/.test(text)) throw new Error(`${of}/@${name} is "${text}": give a whole number`);
   return Number(text);
-}
-
-function sumOf(nodes: readonly ConfiguredNode[]): number {
-  return nodes.reduce((sum, { votes }) => sum + votes, 0);
 }

@@ -33,11 +33,9 @@ interface Fencing extends FenceRecord {
 }
 
 /** All nodes that are configured or were seen, by their ids. */
-export class NodeTable {
-  private readonly byId = new Map<number, CmanNode>();
-
+export class NodeTable extends Map<number, CmanNode> {
   get all(): readonly CmanNode[] {
-    return [...this.byId.values()].sort((a, b) => a.id - b.id);
+    return [...this.values()].sort((a, b) => a.id - b.id);
   }
 
   get members(): readonly CmanNode[] {
@@ -48,25 +46,21 @@ export class NodeTable {
     return this.members.map(({ id }) => id);
   }
 
-  get(id: number): CmanNode | undefined {
-    return this.byId.get(id);
-  }
-
   named(name: string): CmanNode | undefined {
     return this.all.find((node) => node.name === name);
   }
 
   /** Returns a ring member's record, creating one if the node is not configured. */
   seen(id: number): CmanNode {
-    if (!this.byId.has(id)) this.byId.set(id, new CmanNode(id));
-    return this.byId.get(id)!;
+    if (!this.has(id)) this.set(id, new CmanNode(id));
+    return this.get(id)!;
   }
 
   /** Applies names and votes, and removes dead nodes that are no longer configured. */
   configure(nodes: readonly ConfiguredNode[]): void {
     for (const { id, name, votes } of nodes) Object.assign(this.seen(id), { name, votes });
     for (const { id, state } of this.all) {
-      if (state === NodeState.DEAD && !nodes.some((node) => node.id === id)) this.byId.delete(id);
+      if (state === NodeState.DEAD && !nodes.some((node) => node.id === id)) this.delete(id);
     }
   }
 }

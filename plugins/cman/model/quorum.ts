@@ -7,7 +7,6 @@ export interface Count {
   /** Votes needed. */
   readonly quorum: number;
   readonly total: number;
-  readonly highestExpected: number;
 }
 
 export interface CountingRules {
@@ -23,5 +22,5 @@ export function count(members: readonly Voter[], { deviceVotes, twoNode, minQuor
   const highestExpected = Math.max(0, ...members.map(({ expectedVotes }) => expectedVotes));
   const total = members.reduce((sum, { votes }) => sum + votes, deviceVotes);
   const majority = Math.max(Math.floor((highestExpected + 2) / 2), Math.floor((total + 2) / 2), minQuorum);
-  return { quorum: twoNode && members.length <= 2 ? 1 : majority, total, highestExpected };
+  return { quorum: twoNode && members.length <= 2 ? 1 : majority, total };
 }

@@ -1,3 +1,4 @@
+import { Fields } from '../libcman/fields.js';
 import { Damage, decodeBlock, encodeBlock } from './layout-block.js';
 import { MIN_SECTOR_BYTES } from './layout.js';
 
@@ -29,8 +30,8 @@ export function writeLabel({ label, host, created, sectorBytes }: DiskLabel): Ui
   view.setUint32(0, MAGIC);
   view.setUint32(4, VERSION);
   view.setBigUint64(8, BigInt(created));
-  putText(data, HOST, host);
-  putText(data, LABEL, label);
+  new TextEncoder().encodeInto(host, data.subarray(HOST.at, HOST.at + HOST.bytes - 1));
+  new TextEncoder().encodeInto(label, data.subarray(LABEL.at, LABEL.at + MOST_LABEL_BYTES));
   view.setUint32(264, sectorBytes);
   return encodeBlock(data, sectorBytes, created);
 }
@@ -43,26 +44,11 @@ export function readLabel(sector: Uint8Array): DiskLabel | Damage {
   const magic = view.getUint32(0);
   if (magic === OLD_MAGIC) return Damage.OLD;
   if (magic !== MAGIC) return Damage.MISPLACED;
+  const fields = new Fields(DATA_BYTES, data);
   return {
-    label: textOf(data, LABEL),
-    host: textOf(data, HOST),
+    label: fields.text(LABEL.at, LABEL.bytes),
+    host: fields.text(HOST.at, HOST.bytes),
     created: Number(view.getBigUint64(8)),
     sectorBytes: view.getUint32(4) === VERSION ? view.getUint32(264) : MIN_SECTOR_BYTES,
   };
-}
-
-interface TextField {
-  readonly at: number;
-  readonly bytes: number;
-}
-
-function putText(data: Uint8Array, { at, bytes }: TextField, text: string): void {
-  new TextEncoder().encodeInto(text, data.subarray(at, at + bytes - 1));
-}
-
-/** The bytes after the NUL may be uninitialized memory. */
-function textOf(data: Uint8Array, { at, bytes }: TextField): string {
-  const field = data.subarray(at, at + bytes);
-  const end = field.indexOf(0);
-  return new TextDecoder().decode(end < 0 ? field : field.subarray(0, end));
 }

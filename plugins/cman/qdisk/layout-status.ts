@@ -1,3 +1,4 @@
+import { bitsOf, setBit } from '../libcman/fields.js';
 import { Damage, decodeBlock, encodeBlock } from './layout-block.js';
 
 /** A node's state on the disk. */
@@ -72,8 +73,8 @@ export function writeNodeBlock(block: NodeBlock, sectorBytes: number): Uint8Arra
   view.setUint16(56, block.message);
   view.setUint16(58, block.sequence);
   view.setUint32(60, block.about);
-  putNodes(data, 64, block.visible);
-  putNodes(data, 72, block.quorate);
+  for (const node of block.visible) setBit(data.subarray(64), node - 1);
+  for (const node of block.quorate) setBit(data.subarray(72), node - 1);
   return encodeBlock(data, sectorBytes, block.time);
 }
 
@@ -102,8 +103,8 @@ export function readNodeBlock(sector: Uint8Array, node: number): NodeBlock | Dam
     message: message as Message,
     sequence: view.getUint16(58),
     about: view.getUint32(60),
-    visible: nodesAt(data, 64),
-    quorate: nodesAt(data, 72),
+    visible: bitsOf(data.subarray(64, 72)).map((bit) => bit + 1),
+    quorate: bitsOf(data.subarray(72, 80)).map((bit) => bit + 1),
     averageWriteUs: durationAt(view, 32),
     lastWriteUs: durationAt(view, 40),
   };
@@ -116,15 +117,4 @@ function putDuration(view: DataView, at: number, microseconds: number): void {
 
 function durationAt(view: DataView, at: number): number {
   return view.getUint32(at) * MICROSECONDS + view.getUint32(at + 4);
-}
-
-/** A bitmap in which node 1 is the lowest bit of the first byte. */
-function putNodes(data: Uint8Array, at: number, nodes: readonly number[]): void {
-  for (const node of nodes) data[at + ((node - 1) >> 3)]! |= 1 << ((node - 1) & 7);
-}
-
-function nodesAt(data: Uint8Array, at: number): number[] {
-  const nodes: number[] = [];
-  for (let bit = 0; bit < 64; bit++) if ((data[at + (bit >> 3)]! >> (bit & 7)) & 1) nodes.push(bit + 1);
-  return nodes;
 }

@@ -59,7 +59,7 @@ export async function useQuorumDisk(settings: Settings, given: ProgramBindings, 
   given.onReload(reload);
   const leaving = new AbortController();
   await cman.listen((event) => {
-    if (event.kind === 'data' && event.nodeId !== node) keeper.peerHung(event.nodeId);
+    if (event.kind === 'data' && event.nodeId !== node) keeper.member.giveTime(event.nodeId);
     if (event.kind === 'shutdown') leaving.abort();
     if (event.kind === 'configuration') reload();
   });

@@ -1,17 +1,9 @@
 import type { Report } from './engine/report.js';
 import { DiskState } from './layout-status.js';
 
-const STATE_NAMES: Readonly<Record<DiskState, string>> = {
-  [DiskState.NONE]: 'None',
-  [DiskState.EVICTED]: 'Evicted',
-  [DiskState.INITIALIZING]: 'Initializing',
-  [DiskState.RUNNING]: 'Running',
-  [DiskState.MASTER]: 'Master',
-  [DiskState.EXITING]: 'Exiting',
-};
-
 export function stateName(state: DiskState): string {
-  return STATE_NAMES[state];
+  const [name] = Object.entries(DiskState).find(([, value]) => value === state)!;
+  return name[0] + name.slice(1).toLowerCase();
 }
 
 /** The status file, in qdiskd's format, which scripts parse. */

@@ -1,4 +1,5 @@
 import type { MessageView } from 'chorale/sdk/library';
+import { setBit } from '../libcman/fields.js';
 import { dataPacket, eventPacket } from '../libcman/packet.js';
 import { PORTS, Reason } from '../libcman/protocol.js';
 import { ADDRESS_BYTES, Notice } from '../model/messages.js';
@@ -12,19 +13,15 @@ const SAFE = 0x02000000;
 
 /** This node's ports: the clients bound to them, and the delivery of their messages. */
 export class Ports {
-  private readonly bound = new Map<number, Program>();
+  readonly bound = new Map<number, Program>();
 
   constructor(private readonly ring: RingLink) {}
 
   /** A bit for each port in use. Port 0 is cman's own. */
   get bitmap(): Uint8Array {
     const bits = new Uint8Array(PORTS / 8);
-    for (const port of [0, ...this.bound.keys()]) bits[port >> 3]! |= 1 << (port & 7);
+    for (const port of [0, ...this.bound.keys()]) setBit(bits, port);
     return bits;
-  }
-
-  isBound(port: number): boolean {
-    return this.bound.has(port);
   }
 
   /** A client has one port: binding another releases the first. */

@@ -24,8 +24,8 @@ interface Question {
 /** Asks the clients whether the node may leave. */
 export class Shutdown {
   private question: Question | undefined;
-  /** Clients that wait for the leave to complete. */
-  private readonly waiting = new Set<Program>();
+  /** The client that waits for the leave to complete. */
+  private waiting: Program | undefined;
   private readonly timeout: Timer;
   private isLeaving = false;
 
@@ -39,9 +39,8 @@ export class Shutdown {
 
   ask(asker: Program, flags: number): void {
     if (this.question !== undefined || this.isLeaving) throw new Refusal('EALREADY');
-    const listeners = this.dependencies.listeners();
-    this.question = { asker, flags, answers: new Map(listeners.map((program) => [program, undefined])) };
-    for (const program of listeners) program.write(eventPacket(Reason.TRY_SHUTDOWN, flags));
+    this.question = { asker, flags, answers: new Map() };
+    for (const program of this.dependencies.listeners()) this.joined(program);
     this.timeout.start(this.dependencies.timeoutMs());
     this.decideIfAnswered();
   }
@@ -62,7 +61,7 @@ export class Shutdown {
 
   /** A disconnected client counts as agreeing. If it made the request, the request is cancelled. */
   gone(program: Program): void {
-    this.waiting.delete(program);
+    if (this.waiting === program) this.waiting = undefined;
     if (this.question?.asker === program) {
       this.question = undefined;
       this.timeout.stop();
@@ -72,8 +71,8 @@ export class Shutdown {
   /** This node's LEAVE has been delivered. */
   left(): void {
     this.isLeaving = true;
-    for (const program of this.waiting) program.write(reply(Command.TRY_SHUTDOWN, 0));
-    this.waiting.clear();
+    this.waiting?.write(reply(Command.TRY_SHUTDOWN, 0));
+    this.waiting = undefined;
   }
 
   close(): void {
@@ -94,7 +93,7 @@ export class Shutdown {
       return;
     }
     this.isLeaving = true;
-    this.waiting.add(asker);
+    this.waiting = asker;
     this.dependencies.leave((flags & ShutdownFlag.REMOVED) === 0 ? LeaveReason.DOWN : LeaveReason.REMOVED);
   }
 }

@@ -16,7 +16,7 @@ interface Holding {
   readonly isOverridden?: boolean;
 }
 
-type Stored = Partial<Holding> & { readonly isComplete?: boolean };
+type Stored = Partial<Holding> & { readonly isComplete?: boolean; readonly ended?: readonly string[] };
 
 /** The services that this node has started or found since it booted, and has not stopped. Each has a start record. */
 export class Holdings {
@@ -29,6 +29,7 @@ export class Holdings {
   private readonly records: StartRecords<Stored>;
   /** Unlike `records`, it also works while the disk cannot be read. */
   private readonly held = new Map<string, Holding>();
+  /** The services whose record was removed. They are stored, because the cluster may learn of a stop only from the next engine. */
   private readonly ended = new Set<string>();
   private isLoaded = false;
 
@@ -121,7 +122,8 @@ export class Holdings {
   }
 
   drop(name: string): void {
-    if (this.held.delete(name) && !this.isComplete) this.ended.add(name);
+    if (this.held.delete(name) && !this.isComplete && !this.ended.has(name))
+      this.records.save(BOOT, { isComplete: false, ended: [...this.ended.add(name)] });
     this.inherited.delete(name);
     this.records.remove(name);
   }
@@ -143,6 +145,6 @@ export class Holdings {
       this.inherited.add(name);
     }
     for (const [name, holding] of held) if (!records.has(name)) this.save(holding);
-    for (const name of records.expired) this.ended.add(name);
+    for (const name of records.expired.concat(records.get(BOOT)?.ended ?? [])) this.ended.add(name);
   }
 }

@@ -1,6 +1,7 @@
 import type { Plugin } from 'chorale/sdk';
 import amfPlugin from '../../../plugins/amf/index.js';
 import { FenceCluster } from '../../fence/cluster.js';
+import { FaultyRecords, recordsOf } from '../../sim/harness/faulty-records.js';
 import { QUICK_RING } from '../../sim/mutations/cluster-run.js';
 import { AgentMachine } from './agent-machine.js';
 
@@ -40,6 +41,7 @@ export class FencedAgents {
     });
     this.world.switched = ({ target }) => this.powerOff(target);
     for (const id of this.world.ids) {
+      this.world.cluster.disk(id).records = new FaultyRecords();
       const machine = new AgentMachine(id, () => this.world.cluster, file);
       machine.activated = () => void (this.active.length > 1 && this.overlaps.push(this.active.join(' and ')));
       this.machines.set(id, machine);
@@ -67,7 +69,7 @@ export class FencedAgents {
   powerOff(id: number): void {
     this.world.powerOff(id);
     this.machine(id).powerOff();
-    this.world.cluster.disk(id).records.reboot();
+    recordsOf(this.world.cluster.disk(id)).reboot();
   }
 
   /** As the daemon does, it gives up on an engine that does not finish. */

@@ -5,8 +5,6 @@ import { runApplications } from '../../sim/mutations/application-run.js';
 import { seeds } from '../../support/effort.js';
 import { AmfCluster } from './cluster.js';
 
-const SEEDS = seeds(240);
-
 describe('AMF: whole clusters under faults', function () {
   this.timeout(600_000);
 
@@ -37,10 +35,9 @@ describe('AMF: whole clusters under faults', function () {
     expect(wasAlone[0]).to.equal(true);
   });
 
-  it(`in ${SEEDS.length} clusters work has one owner at a time, and in the end all is done`, async () => {
-    for (const seed of SEEDS) {
-      const { violations } = await runApplications(seed);
-      expect(violations.slice(0, 3), `seed ${seed}`).to.deep.equal([]);
-    }
-  });
+  for (const seed of seeds(240)) {
+    it(`work has one owner at a time, and in the end all is done, with seed ${seed}`, async () => {
+      expect((await runApplications(seed)).violations.slice(0, 3)).to.deep.equal([]);
+    });
+  }
 });

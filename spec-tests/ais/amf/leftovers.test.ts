@@ -4,6 +4,7 @@ import { B_01_01 } from 'chorale/sdk';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';
 import amfPlugin, { AdminOperation } from '../../../plugins/amf/index.js';
 import { warningsOf } from '../../../plugins/amf/warnings.js';
+import type { FaultyRecords } from '../../sim/harness/faulty-records.js';
 import { runAgents } from '../../sim/mutations/agent-run.js';
 import { seeds } from '../../support/effort.js';
 import { libraries } from '../libraries.js';
@@ -15,7 +16,7 @@ describe('AMF: resources that an earlier daemon has left', () => {
   beforeEach(() => void (lab = new FencedAgents()));
   afterEach(() => lab.world.cluster.close());
 
-  const recordsOf = (id: number) => lab.world.cluster.disk(id).records;
+  const recordsOf = (id: number) => lab.world.cluster.disk(id).records as FaultyRecords;
   const engineOf = (id: number) => lab.world.cluster.node(id).host.service('amf')!.engine as AmfEngine;
   const warnings = (id = 2): string => warningsOf(engineOf(id).health(), engineOf(id)).join('\n');
   const unclear = (): number => 4;

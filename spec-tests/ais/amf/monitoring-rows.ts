@@ -233,7 +233,7 @@ export function monitoringRows(table: ConformanceTable): void {
     );
     const { pid } = await next('started');
     const child = Number(new TextDecoder().decode((await next('output')).bytes));
-    monitors.start('1.1.1', { component: C1, pid, depth: 1, errors: ABNORMAL_END, recovery: 2, qualifier: 0 });
+    monitors.start({ component: C1, pid, depth: 1, errors: ABNORMAL_END, recovery: 2, qualifier: 0 });
     // The helper handles requests in order: when it has answered a later one, it has seen the child.
     await new Promise<void>((resolve) => processes.end('nothing', resolve));
     process.kill(child, 'SIGKILL');

@@ -8,6 +8,7 @@ import type { Lock } from '../../../plugins/lck/resource.js';
 import { WaiterNotices } from '../../../plugins/lck/waiter-notices.js';
 import { VirtualClock } from '../../host/cluster.js';
 import { expectProportional } from '../../support/growth.js';
+import { resultOf } from '../../support/run-steps.js';
 
 const { EX, PR } = LockMode;
 const name = new TextEncoder().encode('R');
@@ -45,7 +46,7 @@ describe('LCK: thousands of locks of one resource', () => {
         state: fill(fill(new LockSpace(), 0, size / 2), size / 2, size / 2, { node: 2 }),
       });
       const sides = [side(1), side(2)];
-      return () => expect(locksOf(mergeSpaces(sides).space)).to.equal(size);
+      return () => expect(locksOf(resultOf(mergeSpaces(sides)).space)).to.equal(size);
     });
   });
 

@@ -94,11 +94,11 @@ describe('TMR in simulated clusters', () => {
     let [time, pause] = [0, 0];
     const now = (): number => (time += pause);
     const queued: (() => void)[] = [];
-    const timers = new Timers({
-      clock: { now, timer: () => ({ running: false, start: () => undefined, stop: () => undefined }) },
-      wallClock: () => 0n,
-      expired: (run) => queued.push(run),
-    });
+    const timers = new Timers(
+      { now, timer: () => ({ running: false, start: () => undefined, stop: () => undefined }) },
+      () => 0n,
+      (run) => queued.push(run),
+    );
     const taken: number[] = [];
     for (const first of [30, 10, 20]) timers.start(D(first), () => taken.push(first));
     pause = 100;

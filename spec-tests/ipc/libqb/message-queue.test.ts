@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { BlockPool } from '../../../core/host/queues/block-pool.js';
-import { MessageQueue, QueueBudget } from '../../../core/host/queues/message-queue.js';
+import { BlockPool, QueueBudget } from '../../../core/host/queues/block-pool.js';
+import { SharedLogs } from '../../../core/host/queues/event-log.js';
+import { EventQueue } from '../../../core/host/queues/event-queue.js';
 
 const push = fc.record({ push: fc.oneof(fc.nat(300), fc.nat(70_000), fc.constantFrom(0, 65536, 1_048_576)) });
 const shift = fc.record({ shift: fc.nat(20) });
@@ -12,13 +13,14 @@ describe('the queue of messages that a client has no room for', () => {
     const budget = new QueueBudget();
     fc.assert(
       fc.property(fc.array(fc.oneof(push, push, shift) as fc.Arbitrary<Step>, { maxLength: 200 }), (steps) => {
-        const queue = new MessageQueue(budget);
+        const queue = new EventQueue(budget, new SharedLogs(budget));
         const expected: { length: number; fill: number }[] = [];
         const taken = (): void => {
           const { length, fill } = expected.shift()!;
-          expect(queue.first.length).to.equal(length);
-          expect(queue.first.every((byte) => byte === fill)).to.equal(true);
-          queue.shift();
+          const sent: Uint8Array[] = [];
+          queue.flush({ event: ([bytes]) => sent.push(bytes!) === 1, readMark: 0 });
+          expect(sent[0]!.length).to.equal(length);
+          expect(sent[0]!.every((byte) => byte === fill)).to.equal(true);
         };
         steps.forEach((step, i) => {
           if ('push' in step) {
@@ -29,8 +31,9 @@ describe('the queue of messages that a client has no room for', () => {
             for (let n = 0; n < step.shift && expected.length > 0; n++) taken();
           }
           expect(queue.length).to.equal(expected.length);
-          expect(queue.bytes).to.equal(expected.reduce((sum, { length }) => sum + length, 0));
-          expect(budget.bytes).to.equal(queue.bytes);
+          expect(queue.bytes).to.equal(expected.reduce((sum, { length }) => sum + 8 + length, 0));
+          // The first block counts whole until all of it is read.
+          expect(budget.bytes - queue.bytes).to.be.within(0, expected.length === 0 ? 0 : 4 * 1024 * 1024);
         });
         if (expected.length % 2 === 0) while (expected.length > 0) taken();
         queue.clear();

@@ -222,7 +222,7 @@ describe('libqb ring (captures/shm-rings.txt)', () => {
       const client = RingFiles.open(native, join(directory, 'r'), 8000, true);
       const writer = new RingWriter(server);
       const reader = new RingReader(client);
-      expect(writer.attached).to.equal(true);
+      expect(new Int32Array(server.header)[HeaderWord.REFERENCES]).to.equal(2);
       try {
         fc.assert(
           fc.property(fc.array(fc.integer({ min: 0, max: 8000 }), { maxLength: 60 }), (lengths) => {

@@ -127,7 +127,7 @@ async function daemonWrites(): Promise<object> {
 }
 
 function ringsOf(connection: object): Record<Target['ring'], RingFiles> {
-  return (connection as { carrier: Record<Target['ring'], RingFiles> }).carrier;
+  return (connection as { carrier: { rings: Record<Target['ring'], RingFiles> } }).carrier.rings;
 }
 
 const result = writer === 'client' ? await clientWrites() : await daemonWrites();

@@ -122,13 +122,18 @@ function sameView(one: Stay, other: Stay): string[] {
       ];
     }
     const together = last?.[0].period === own.period && last[1].period === their.period;
-    if (last !== undefined && together && !own.isLast && !their.isLast) {
+    if (last !== undefined && together && !mayFollowGap(own, their) && !mayFollowGap(their, own)) {
       const missing = messageBetween(one, last[0], own, other.name) ?? messageBetween(other, last[1], their, one.name);
       if (missing !== undefined) return [missing];
     }
     last = [own, their];
   }
   return [];
+}
+
+/** A ring node does not see a satellite go with the other side of a partition, so the satellite's view decides whether they part. */
+function mayFollowGap(own: Placed, their: Placed): boolean {
+  return own.isTransitional && (own.precedesParting || (their.isOnSatellite && their.precedesParting));
 }
 
 function messageBetween({ name, places }: Stay, before: Placed, after: Placed, survivor: string): string | undefined {
@@ -146,11 +151,11 @@ interface Placed {
   readonly place: number;
   /** Counts how often the survivor has gone until then. */
   readonly period: number;
-  /**
-   * It may have come when the survivor was out of reach already, and not told to be: what he and others who left with him sent last
-   * may be missing before it.
-   */
-  isLast: boolean;
+  readonly isOnSatellite: boolean;
+  /** The next ring nodes to leave may have been out of reach already, so their last messages may be missing before it. */
+  isTransitional: boolean;
+  /** The survivor leaves with them. */
+  precedesParting: boolean;
 }
 
 function periods({ name, seen }: Stay, survivor: string): Map<string, Placed> {
@@ -158,18 +163,23 @@ function periods({ name, seen }: Stay, survivor: string): Map<string, Placed> {
   const mayPart = (leaver: string): boolean =>
     leaver === survivor || (isSatellite(name) && isSatellite(survivor) && !isSatellite(leaver));
   const placed: Placed[] = [];
+  const flags = { isOnSatellite: isSatellite(name), isTransitional: false, precedesParting: false };
   let period = 0;
+  let ringBegin = 0;
   for (const entry of seen) {
     if (entry.is === 'seen') {
-      placed.push({ name: nameOf(entry), from: entry.from, place: placed.length, period, isLast: false });
-    } else if (entry.left.some(mayPart)) {
-      for (let i = placed.length - 1; i >= 0; i--) {
-        const message = placed[i]!;
-        if (message.period !== period || entry.left.includes(message.from)) break;
-        message.isLast = true;
-      }
+      placed.push({ name: nameOf(entry), from: entry.from, place: placed.length, period, ...flags });
+      continue;
+    }
+    const isParting = entry.left.some(mayPart);
+    if (!isParting && entry.left.every(isSatellite)) continue;
+    const tail = placed.findLastIndex((one) => one.period !== period || entry.left.includes(one.from)) + 1;
+    for (const message of placed.slice(tail)) message.isTransitional = true;
+    if (isParting) {
+      for (const message of placed.slice(Math.min(tail, ringBegin))) message.precedesParting = true;
       period++;
     }
+    ringBegin = placed.length;
   }
   return new Map(placed.map((message) => [message.name, message]));
 }

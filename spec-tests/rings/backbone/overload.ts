@@ -88,13 +88,16 @@ export function runOverload(overload: Overload, seed = 1): OverloadResult {
   return { share: Math.min(...shares), dropped, beforeMs, afterMs, faults, misreports };
 }
 
-export function violationsOf(result: OverloadResult): { property: string; text: string }[] {
+export function violationsOf(
+  result: OverloadResult,
+  { minShare = 0.5, maxDropped = 0.2 } = {},
+): { property: string; text: string }[] {
   const { share, dropped, beforeMs, afterMs, faults, misreports } = result;
   const unless = (holds: boolean, property: string, text: string) => (holds ? [] : [{ property, text }]);
   return [
-    ...unless(share >= 0.5, 'C1', `${share.toFixed(2)} of the line's rate is delivered`),
+    ...unless(share >= minShare, 'C1', `${share.toFixed(2)} of the line's rate is delivered`),
     ...unless(afterMs <= 3 * beforeMs, 'C2', `the latency is ${afterMs} ms after the load, and was ${beforeMs} ms`),
-    ...unless(dropped <= 0.2, 'C3', `a line has dropped ${dropped.toFixed(2)} of the packets`),
+    ...unless(dropped <= maxDropped, 'C3', `a line has dropped ${dropped.toFixed(2)} of the packets`),
     ...faults.map((text) => ({ property: 'C3', text })),
     ...misreports.map((text) => ({ property: 'C4', text })),
   ];

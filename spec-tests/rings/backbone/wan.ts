@@ -13,16 +13,16 @@ import { widePlugin } from '../../../core/rings/wide/index.js';
 import type { WideEngine } from '../../../core/rings/wide/index.js';
 import { RING_LINKS } from '../../../core/rings/wide/links.js';
 import { WIDE_LIST } from '../../../core/rings/wide/list.js';
-import { Bottleneck } from '../../../core/sim/bottleneck.js';
-import { Conditions } from '../../../core/sim/conditions.js';
-import type { NetworkFault } from '../../../core/sim/conditions.js';
-import { VirtualNetwork } from '../../../core/sim/network.js';
+import { Bottleneck } from '../../sim/harness/bottleneck.js';
+import { FaultyConditions } from '../../sim/harness/faulty-conditions.js';
+import type { NetworkFault } from '../../sim/harness/faulty-conditions.js';
+import { FaultyNetwork } from '../../sim/harness/faulty-network.js';
 import { Random } from '../../../core/sim/random.js';
 import { Scheduler } from '../../../core/sim/scheduler.js';
 import { SimFrameMemory } from '../../../core/sim/sim-frame-memory.js';
 import { VirtualClock } from '../../../core/sim/virtual-clock.js';
 import { VirtualLinks } from '../../sim/harness/virtual-links.js';
-import { VirtualTransport } from '../../../core/sim/virtual-transport.js';
+import { FaultyTransport } from '../../sim/harness/faulty-transport.js';
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
 import { AnnouncementNetwork, settingsOf } from './announcement-network.js';
 
@@ -85,8 +85,8 @@ export class Wan {
   /** Membership changes of the backbone, of a ring, or of the wide order, and messages out of order. */
   readonly events: string[] = [];
   private readonly random: Random;
-  private readonly lines: Conditions;
-  private readonly backbone: VirtualNetwork;
+  private readonly lines: FaultyConditions;
+  private readonly backbone: FaultyNetwork;
   private readonly announcements = new AnnouncementNetwork(this.scheduler);
   private readonly nodeIds: number[];
   private readonly frames: SimFrameMemory[] = [];
@@ -95,8 +95,8 @@ export class Wan {
     const { seed, sites, nodesEach } = options;
     this.random = new Random(seed, 'wan');
     this.nodeIds = Array.from({ length: sites * nodesEach }, (_, position) => position + 1);
-    this.lines = new Conditions(this.nodeIds.length, this.random.split('lines'));
-    this.backbone = this.networkOf('backbone', this.lines, this.nodeIds.length);
+    this.lines = new FaultyConditions(this.nodeIds.length, this.random.split('lines'));
+    this.backbone = this.networkOf('backbone', this.lines);
     this.announcements.hasMulticast = false;
     this.announcements.delayMs = (from, to) => {
       const { lost, delayMs } = this.lines.fateOf(positionOf(from), positionOf(to), -1, 100);
@@ -203,7 +203,7 @@ export class Wan {
     return Array.from({ length: this.options.nodesEach }, (_, at) => site * this.options.nodesEach + at);
   }
 
-  private networkOf(name: string, conditions: Conditions, nodes: number, latencyMs = LOCAL_MS): VirtualNetwork {
+  private networkOf(name: string, conditions: FaultyConditions, latencyMs = LOCAL_MS): FaultyNetwork {
     const traits = {
       style: 'udpu',
       latencyMs,
@@ -211,14 +211,7 @@ export class Wan {
       selfLatencyMs: LOCAL_MS / 4,
     } as const;
     const limits = { wakeMs: 0, batchMost: 64, queueFrames: 4096 };
-    return new VirtualNetwork(
-      this.scheduler,
-      { ...traits, ...limits },
-      conditions,
-      this.random.split(name),
-      nodes,
-      UNOBSERVED,
-    );
+    return new FaultyNetwork(this.scheduler, { ...traits, ...limits }, conditions, this.random.split(name), UNOBSERVED);
   }
 
   private takeFrames(slots: number): SimFrameMemory {
@@ -228,12 +221,7 @@ export class Wan {
 
   private startSite(site: number): void {
     const ids = this.positionsOf(site).map((position) => position + 1);
-    const network = this.networkOf(
-      `site ${site}`,
-      new Conditions(ids.length, this.random),
-      ids.length,
-      this.options.localMs,
-    );
+    const network = this.networkOf(`site ${site}`, new FaultyConditions(ids.length, this.random), this.options.localMs);
     const positions = new Map(ids.map((nodeId, position) => [nodeId, position]));
     for (const [nodeId, position] of positions) {
       const [clock, entropy] = [new VirtualClock(this.scheduler, 1), this.random.split(`node ${nodeId}`)];
@@ -246,7 +234,7 @@ export class Wan {
       ];
       const node = new ChoraleNode({
         ...{ clock, entropy, store: memoryStore(), loggerOf: () => this.loggerOf(nodeId) },
-        transport: new VirtualTransport(this.takeFrames(4096), network, position, positions, direct),
+        transport: new FaultyTransport(this.takeFrames(4096), network, position, positions, direct),
         options: {
           nodeId,
           peers: ids.map((id) => ({ nodeId: id, address: addressOf(id) })),

@@ -1,15 +1,15 @@
 // @simulation
 // @minutes 3
 import { expect } from 'chai';
-import { runBusyRings, runGatewayPairs, runRings } from '../../sim/mutations/rings-run.js';
+import { runBusyRings, runGatewayPairs, runLateGateway, runRings } from '../../sim/mutations/rings-run.js';
 import { runWideList } from '../../sim/mutations/wide-list-run.js';
 import { seeds } from '../../support/effort.js';
 
 describe('wide groups under random faults', function () {
   this.timeout(120_000);
 
-  // With seed 27 a gateway resumes while its partner fails.
-  for (const seed of [27, ...seeds(16).map((seed) => seed + 1)]) {
+  // With seed 27 a gateway resumes while its partner fails. With seed 1049 one becomes active before it has delivered its own admission.
+  for (const seed of [27, 1049, ...seeds(16).map((seed) => seed + 1)]) {
     it(`keep W1 to W7 with seed ${seed}`, async () => {
       expect((await runRings(seed)).violations).to.deep.equal([]);
     });
@@ -25,6 +25,12 @@ describe('wide groups under random faults', function () {
   for (const seed of [1, 3, 4, 12]) {
     it(`keep them when two rings lose a gateway each, with seed ${seed}`, async () => {
       expect((await runGatewayPairs(seed)).violations).to.deep.equal([]);
+    });
+  }
+
+  for (const seed of [3, 7, 9]) {
+    it(`keep them when a gateway becomes active behind its ring, with seed ${seed}`, async () => {
+      expect((await runLateGateway(seed)).violations).to.deep.equal([]);
     });
   }
 

@@ -1,4 +1,4 @@
-import { partition } from '../../../core/sim/conditions.js';
+import { partition } from './faulty-conditions.js';
 import type { Random } from '../../../core/sim/random.js';
 import type { History } from './checker/history.js';
 import { Names } from './checker/violation.js';

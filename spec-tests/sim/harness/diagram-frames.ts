@@ -4,7 +4,7 @@ import { decodeMcastHeader } from '../../totem-wire/mcast-header.js';
 import { decodeCommitToken, decodeJoin, decodeMergeDetect } from '../../../core/totem/wire/membership.js';
 import { OrfToken } from '../../../core/totem/wire/orf-token.js';
 import { formatRingId } from '../../../core/base/ring.js';
-import type { FrameTrace } from '../../../core/sim/frame-trace.js';
+import type { FrameTrace } from './frame-trace.js';
 
 /** A frame's CSS class and tooltip in a diagram. */
 export interface FrameStyle {

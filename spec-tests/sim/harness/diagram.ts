@@ -3,7 +3,7 @@ import type { History, HistoryEvent, InstallEvent } from './checker/history.js';
 import { FRAME_KINDS, styleOf } from './diagram-frames.js';
 import type { FrameKind, FrameStyle } from './diagram-frames.js';
 import { axisStep, clipped, escape, hue, wrapped, STYLE } from './diagram-svg.js';
-import type { FrameTrace } from '../../../core/sim/frame-trace.js';
+import type { FrameTrace } from './frame-trace.js';
 import { faultText } from './diagram-faults.js';
 import { lastingCut } from './plan.js';
 import type { Episode, Plan } from './plan.js';

@@ -1,6 +1,6 @@
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
 import { FrameType } from '../../../core/totem/wire/header.js';
-import { PacketType, partition } from '../../../core/sim/conditions.js';
+import { PacketType, partition } from './faulty-conditions.js';
 import { drawConnectivity, drawPaths, drawRelayDeaths } from './connectivity.js';
 import { without } from './plan.js';
 import type { Episode, Fault, Plan } from './plan.js';

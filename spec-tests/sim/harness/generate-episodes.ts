@@ -1,5 +1,5 @@
 import { FrameType } from '../../../core/totem/wire/header.js';
-import type { NetworkFault } from '../../../core/sim/conditions.js';
+import type { NetworkFault } from './faulty-conditions.js';
 import type { Episode, Fault } from './plan.js';
 import type { Random } from '../../../core/sim/random.js';
 import { DISK_TROUBLES } from '../../../core/sim/sim-disk.js';

@@ -6,7 +6,7 @@ import { forFailover } from './failover.js';
 import type { FailoverKind } from './failover.js';
 import { drawDiskTrouble, drawLies, EpisodeGenerator, withPausedHosts } from './generate-episodes.js';
 import type { FaultKind } from './generate-episodes.js';
-import type { NetworkTraits } from '../../../core/sim/network.js';
+import type { NetworkTraits } from './faulty-network.js';
 import { withOneBadLink } from './one-link.js';
 import type { Episode, Plan, PlannedHosts, PlannedNode, ServiceTraffic, Traffic } from './plan.js';
 import { Random } from '../../../core/sim/random.js';

@@ -1,6 +1,6 @@
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
 import type { Property } from './checker/violation.js';
-import type { NetworkFault } from '../../../core/sim/conditions.js';
+import type { NetworkFault } from './faulty-conditions.js';
 import { without } from './plan.js';
 import type { Episode, Plan } from './plan.js';
 import type { Random } from '../../../core/sim/random.js';

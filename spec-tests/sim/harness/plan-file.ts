@@ -1,5 +1,5 @@
 import { FAILOVER_KINDS, RELAY_KINDS } from './failover.js';
-import { PacketType } from '../../../core/sim/conditions.js';
+import { PacketType } from './faulty-conditions.js';
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
 import { MAX_LINKS } from '../../../core/knet/packet.js';
 import { FrameType } from '../../../core/totem/wire/header.js';

@@ -1,8 +1,8 @@
 import type { TuningLimits } from '../../../core/base/ring.js';
 import type { RingParameters } from '../../../core/totem/srp/parameters.js';
-import type { NetworkFault } from '../../../core/sim/conditions.js';
+import type { NetworkFault } from './faulty-conditions.js';
 import type { FailoverKind } from './failover.js';
-import type { NetworkTraits } from '../../../core/sim/network.js';
+import type { NetworkTraits } from './faulty-network.js';
 import type { DiskTrouble } from '../../../core/sim/sim-disk.js';
 import type { PlannedLinks } from './virtual-links.js';
 

@@ -3,9 +3,8 @@ import type { Configuration, RingId } from '../../../core/base/ring.js';
 import type { History, HistoryEvent, MessageInfo, ProcessInfo } from './checker/history.js';
 import type { Violation } from './checker/violation.js';
 import { Digest } from './digest.js';
-import type { FrameTrace } from '../../../core/sim/frame-trace.js';
-import type { NetworkObserver } from '../../../core/sim/network.js';
-import type { Packet } from '../../../core/sim/packet.js';
+import type { FrameTrace, TracedPacket } from './frame-trace.js';
+import type { NetworkObserver } from './faulty-network.js';
 import type { Scheduler } from '../../../core/sim/scheduler.js';
 
 /** Bytes of each frame that go into the digest: every header, and the beginning of the contents. */
@@ -76,7 +75,7 @@ export class Recorder implements NetworkObserver {
     return this.messages.length;
   }
 
-  sent(packet: Packet, to: number): void {
+  sent(packet: TracedPacket, to: number): void {
     const { digest } = this;
     this.framesSent++;
     digest.number(this.scheduler.now);
@@ -90,11 +89,11 @@ export class Recorder implements NetworkObserver {
     this.frames.push(packet.trace);
   }
 
-  arrived(packet: Packet, to: number): void {
+  arrived(packet: TracedPacket, to: number): void {
     packet.trace?.fates.push({ to, at: this.scheduler.now, lost: '' });
   }
 
-  lost(packet: Packet, to: number, why: string): void {
+  lost(packet: TracedPacket, to: number, why: string): void {
     this.framesLost[why] = (this.framesLost[why] ?? 0) + 1;
     this.digest.word((packet.from << 16) ^ to ^ packet.length);
     packet.trace?.fates.push({ to, at: this.scheduler.now, lost: why });

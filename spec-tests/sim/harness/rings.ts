@@ -17,7 +17,7 @@ import { Random } from '../../../core/sim/random.js';
 import { Recorder } from './recorder.js';
 import { Scheduler } from '../../../core/sim/scheduler.js';
 import type { SimNode } from '../../../core/sim/sim-node.js';
-import { SimSegment } from '../../../core/sim/sim-segment.js';
+import { SimSegment } from './sim-segment.js';
 import { turn } from '../../../core/sim/turn.js';
 
 export interface SimulatedRingsOptions {

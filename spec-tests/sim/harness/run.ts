@@ -6,7 +6,7 @@ import { failoverProperty } from './failover-properties.js';
 import { generatePlan } from './generate.js';
 import type { PlanOptions } from './generate.js';
 import type { Plan } from './plan.js';
-import type { FrameTrace } from '../../../core/sim/frame-trace.js';
+import type { FrameTrace } from './frame-trace.js';
 import type { SimService } from './services/service-load.js';
 import { ringStays } from './one-link.js';
 import { Simulation } from './simulation.js';

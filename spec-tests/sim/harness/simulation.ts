@@ -3,9 +3,9 @@ import { tuningPlugin } from '../../../core/services/tuning/index.js';
 import { VirtualLinks } from './virtual-links.js';
 import { encodeRingSeq, ringIdKey } from '../../../core/totem/srp/ring-seq.js';
 import type { Ending, ProcessInfo } from './checker/history.js';
-import { Conditions } from '../../../core/sim/conditions.js';
-import type { NetworkFault } from '../../../core/sim/conditions.js';
-import { VirtualNetwork } from '../../../core/sim/network.js';
+import { FaultyConditions } from './faulty-conditions.js';
+import type { NetworkFault } from './faulty-conditions.js';
+import { FaultyNetwork } from './faulty-network.js';
 import type { Property } from './checker/violation.js';
 import { lastingCut, lastingGroups } from './plan.js';
 import type { Episode, Messages, NodeFault, Plan, ServiceTraffic, Traffic } from './plan.js';
@@ -22,8 +22,9 @@ import { SimNode } from '../../../core/sim/sim-node.js';
 import type { LinkBindings } from '../../../core/sim/sim-node.js';
 import { LeaseRelay } from '../../../core/net/lease-relay.js';
 import { TuningWatch } from './tuning-watch.js';
-import { VirtualHosts } from '../../../core/sim/virtual-hosts.js';
 import { turn } from '../../../core/sim/turn.js';
+import { FaultyHosts } from './faulty-hosts.js';
+import { FaultyTransport } from './faulty-transport.js';
 
 /** The longest time until a node detects that its interface went down or came up. */
 const DOWNCHECK_MS = 1000;
@@ -50,11 +51,11 @@ export class Simulation {
   readonly scheduler = new Scheduler();
   readonly recorder: Recorder;
   readonly nodes: SimNode[];
-  private readonly network: VirtualNetwork;
-  private readonly conditions: Conditions;
+  private readonly network: FaultyNetwork;
+  private readonly conditions: FaultyConditions;
   /** Of each link, where the nodes have several. */
-  private readonly links: readonly VirtualNetwork[];
-  private readonly hosts: VirtualHosts;
+  private readonly links: readonly FaultyNetwork[];
+  private readonly hosts: FaultyHosts;
   private readonly random: Random;
   private readonly probes: (Probe | undefined)[];
   /** Nodes that have to stay down. */
@@ -76,21 +77,20 @@ export class Simulation {
     this.random = new Random(plan.seed, 'run');
     this.maxSteps = options.maxSteps ?? MAX_STEPS;
     this.recorder = new Recorder(this.scheduler, options.traceFrames ?? false);
-    this.conditions = new Conditions(nodes.length, this.random.split('conditions'));
-    this.network = new VirtualNetwork(
+    this.conditions = new FaultyConditions(nodes.length, this.random.split('conditions'));
+    this.network = new FaultyNetwork(
       this.scheduler,
       network,
       this.conditions,
       this.random.split('network'),
-      nodes.length,
       this.recorder,
     );
     this.links = Array.from({ length: plan.links?.count ?? 0 }, (_, link) => this.linkNetwork(link));
     const mute = nodes.flatMap(({ hosts }, position) => (hosts?.mute === true ? [position] : []));
-    this.hosts = new VirtualHosts(
+    this.hosts = new FaultyHosts(
       this.links.length > 0 ? this.links : [this.network],
-      new Map(nodes.map(({ nodeId }, position) => [nodeId, position])),
-      new Set(mute),
+      nodes.map(({ nodeId }) => nodeId),
+      mute,
     );
     this.probes = nodes.map(() => undefined);
     const known = [...KNOWN_SERVICES, ...(options.services ?? [])];
@@ -102,51 +102,47 @@ export class Simulation {
     const positionOf = new Map(nodes.map(({ nodeId }, position) => [nodeId, position]));
     this.nodes = nodes.map(
       ({ nodeId, littleEndian, clockRate, tuning, hosts }, position) =>
-        new SimNode(
-          position,
-          {
-            options: {
-              nodeId,
-              peers,
-              parameters: {
-                ...plan.parameters,
-                ...(hosts && { hostTimeoutMs: hosts.timeoutMs ?? 0, detectsExits: hosts.timeoutMs !== 0 }),
-              },
-              netmtu: plan.netmtu,
-              littleEndian,
-              ...(tuning && { tuning }),
-              firstSeq: plan.firstSeq,
-              firstTokenSeq: plan.firstTokenSeq,
+        new SimNode(position, {
+          options: {
+            nodeId,
+            peers,
+            parameters: {
+              ...plan.parameters,
+              ...(hosts && { hostTimeoutMs: hosts.timeoutMs ?? 0, detectsExits: hosts.timeoutMs !== 0 }),
             },
-            clockRate,
-            // Extra room for the padding of a frame's last fragment on links.
-            slotBytes: Math.ceil((plan.netmtu + (plan.links === undefined ? 64 : 640)) / 64) * 64,
-            slots: plan.slots,
+            netmtu: plan.netmtu,
+            littleEndian,
+            ...(tuning && { tuning }),
+            firstSeq: plan.firstSeq,
+            firstTokenSeq: plan.firstTokenSeq,
           },
-          {
-            network: this.network,
-            ...(plan.links && { openLinks: (host) => this.openLinks(position, host) }),
-            hosts: this.hosts,
-            recorder: this.recorder,
-            random: this.random.split(`node ${position}`),
-            positionOf,
-            plugins: (life) => [
-              { plugin: probePlugin((ring) => this.probe(position, life, ring)) },
-              {
-                plugin: tuningPlugin(
-                  () => this.nodes[position]!.node!,
-                  (ringId, agreed) => this.tunings.tuned(position, life, ringId, agreed),
-                ),
-              },
-              ...this.services.plugins(nodeId, nodeIds).map((plugin) => ({ plugin })),
-            ],
-            capabilities: () => this.services.capabilities(),
-            ran: () => (this.ran = true),
-            ...(log && {
-              log: (node, severity, subsystem, text) => log(this.scheduler.now, node, severity, subsystem, text),
-            }),
-          },
-        ),
+          clockRate,
+          // Links need room for the padding of a frame's last fragment, and large frames for messages whose last fragment comes first.
+          memory: [Math.ceil((plan.netmtu + (plan.links ? 640 : 64)) / 64) * 64, plan.slots, plan.links && 48],
+          scheduler: this.scheduler,
+          openTransport: (host) =>
+            plan.links
+              ? this.openLinks(position, host)
+              : new FaultyTransport(host.frames, this.network, position, positionOf, host.guard),
+          hosts: this.hosts,
+          recorder: this.recorder,
+          random: this.random.split(`node ${position}`),
+          plugins: (life) => [
+            { plugin: probePlugin((ring) => this.probe(position, life, ring)) },
+            {
+              plugin: tuningPlugin(
+                () => this.nodes[position]!.node!,
+                (ringId, agreed) => this.tunings.tuned(position, life, ringId, agreed),
+              ),
+            },
+            ...this.services.plugins(nodeId, nodeIds).map((plugin) => ({ plugin })),
+          ],
+          capabilities: () => this.services.capabilities(),
+          ran: () => (this.ran = true),
+          ...(log && {
+            log: (node, severity, subsystem, text) => log(this.scheduler.now, node, severity, subsystem, text),
+          }),
+        }),
     );
   }
 
@@ -173,19 +169,19 @@ export class Simulation {
     return transport;
   }
 
-  private linkNetwork(link: number): VirtualNetwork {
+  private linkNetwork(link: number): FaultyNetwork {
     const { plan, recorder } = this;
     const random = this.random.split(`link ${link}`);
     const { length } = plan.nodes;
-    const conditions = new Conditions(length, random.split('conditions'));
+    const conditions = new FaultyConditions(length, random.split('conditions'));
     // Packets of links are not frames, so they are only counted.
     const observer = { sent: () => void recorder.packetsSent++, arrived: () => undefined, lost: () => undefined };
     const traits = { ...plan.network, isSealed: true };
-    return new VirtualNetwork(this.scheduler, traits, conditions, random.split('network'), length, observer);
+    return new FaultyNetwork(this.scheduler, traits, conditions, random.split('network'), observer);
   }
 
   /** The networks that a fault affects. */
-  private conditionsOf({ link }: Pick<Episode, 'link'>): readonly Conditions[] {
+  private conditionsOf({ link }: Pick<Episode, 'link'>): readonly FaultyConditions[] {
     if (this.links.length === 0) return [this.conditions];
     return this.links.filter((_, number) => link === undefined || link === number).map(({ conditions }) => conditions);
   }
@@ -301,7 +297,7 @@ export class Simulation {
     if (running === undefined) return;
     running.onSynchronized(() => this.probes[position]!.synchronized());
     const random = this.random.split(`clients of ${life!.index}`);
-    this.services.begin(position, { process: life!, node: running, clock: node.clockNow, random });
+    this.services.begin(position, { process: life!, node: running, clock: node.clock!, random });
   }
 
   /** Schedules the clients' actions, which run whenever their node does. */
@@ -340,7 +336,7 @@ export class Simulation {
 
   private interfacesChange(fault: NetworkFault): void {
     if (fault.kind !== 'linkDown') return;
-    for (const node of fault.nodes) this.nodes[node]!.interfaceChanges(this.random.uniform(0, DOWNCHECK_MS));
+    for (const node of fault.nodes) this.nodes[node]!.transport?.checkInterface(this.random.uniform(0, DOWNCHECK_MS));
   }
 
   private strike(fault: NodeFault, until: number): void {
@@ -389,7 +385,8 @@ export class Simulation {
         return;
       case 'jump':
         recorder.note(life.index, `its clock jumps ${fault.byMs.toFixed(1)} ms`);
-        node.jumpClock(fault.byMs);
+        node.clock?.jump(fault.byMs);
+        node.threadClock?.jump(fault.byMs);
     }
   }
 
@@ -428,7 +425,7 @@ export class Simulation {
       conditions.begin(lastingCut(this.plan));
     }
     for (const node of this.nodes) {
-      node.interfaceChanges(this.random.uniform(0, DOWNCHECK_MS));
+      node.transport?.checkInterface(this.random.uniform(0, DOWNCHECK_MS));
       if (!node.paused) continue;
       this.recorder.paused(node.life!.index, false);
       node.resume(true);

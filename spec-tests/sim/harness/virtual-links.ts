@@ -7,13 +7,13 @@ import { LARGE_FRAME_BYTES } from '../../../core/net/frame-memory.js';
 import type { LinkHost, LinkSocket, PacketBatch } from '../../../core/net/link-socket.js';
 import type { LoopBack } from '../../../core/net/loop-back.js';
 import type { FrameBatch, FrameReceiver } from '../../../core/net/transport.js';
-import type { Endpoint, VirtualNetwork } from '../../../core/sim/network.js';
+import type { Endpoint } from '../../../core/sim/network.js';
+import type { FaultyNetwork } from './faulty-network.js';
 import { copyFrame } from '../../../core/sim/packet.js';
 import type { Packet } from '../../../core/sim/packet.js';
 import type { Scheduler } from '../../../core/sim/scheduler.js';
 import type { SimFrameMemory } from '../../../core/sim/sim-frame-memory.js';
-import type { LinkBindings } from '../../../core/sim/sim-node.js';
-import type { SimTransport } from '../../../core/sim/sim-transport.js';
+import type { LinkBindings, SimTransport } from '../../../core/sim/sim-node.js';
 
 /** Links of the nodes of a run, as knet has them. */
 export interface PlannedLinks {
@@ -60,7 +60,7 @@ class VirtualLinkSocket implements LinkSocket, Endpoint {
 
   constructor(
     private readonly frames: SimFrameMemory,
-    private readonly network: VirtualNetwork,
+    private readonly network: FaultyNetwork,
     private readonly node: number,
     private readonly link: number,
     private readonly nodes: number,
@@ -70,7 +70,7 @@ class VirtualLinkSocket implements LinkSocket, Endpoint {
 
   open(receive: (batch: PacketBatch) => void): void {
     this.receive = receive;
-    this.network.attach(this.node, this);
+    this.network.endpoints[this.node] = this;
   }
 
   setHosts(hosts: readonly LinkHost[]): void {
@@ -90,8 +90,7 @@ class VirtualLinkSocket implements LinkSocket, Endpoint {
     const packet = network.pool.capture(building, 0, total, this.node, false);
     // Faults select by frame type, which is read from the packet's payload.
     packet.type = packet.bytes[1]! < PacketType.PING ? packet.bytes[DATA_HEADER_BYTES + TYPE_AT]! : -1;
-    if (host < 0) network.multicast(packet, this.all);
-    else network.unicast(packet, this.places[host]!);
+    network.send(packet, host < 0 ? this.all : this.places[host]!);
   }
 
   flush(): void {
@@ -119,7 +118,7 @@ class VirtualLinkSocket implements LinkSocket, Endpoint {
   close(): void {
     this.discardPending();
     this.receive = undefined;
-    this.network.attach(this.node, undefined);
+    this.network.endpoints[this.node] = undefined;
   }
 
   arrive(packet: Packet): void {
@@ -222,7 +221,7 @@ class VirtualLoop implements LoopBack {
 export interface VirtualLinksOptions extends LinkBindings {
   readonly links: PlannedLinks;
   /** By number of the link. */
-  readonly networks: readonly VirtualNetwork[];
+  readonly networks: readonly FaultyNetwork[];
   readonly node: number;
   readonly nodeIds: readonly number[];
   readonly tokenMs: number;

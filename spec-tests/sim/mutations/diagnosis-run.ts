@@ -1,7 +1,7 @@
-import { SimulatedCluster } from '../../../core/sim/cluster.js';
-import type { NetworkFault } from '../../../core/sim/conditions.js';
+import type { NetworkFault } from '../harness/faulty-conditions.js';
 import { Random } from '../../../core/sim/random.js';
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
+import { FaultyCluster } from '../harness/faulty-cluster.js';
 import { ClusterRun } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
@@ -39,7 +39,7 @@ class DiagnosisRun extends ClusterRun {
     const nodes = (this.running = this.nodeIds = Array.from({ length: random.between(3, 6) }, (_, at) => at + 1));
     this.peer = random.pick(nodes);
     this.sick = (this.peer % nodes.length) + 1;
-    this.cluster = new SimulatedCluster({ nodes, seed, parameters: { ...DEFAULT_RING_PARAMETERS, ...mode } });
+    this.cluster = new FaultyCluster({ nodes, seed, parameters: { ...DEFAULT_RING_PARAMETERS, ...mode } });
   }
 
   protected async go(): Promise<void> {
@@ -111,9 +111,9 @@ class DiagnosisRun extends ClusterRun {
   }
 
   private async during(fault: NetworkFault, ms: number): Promise<void> {
-    this.cluster['conditions'].begin(fault);
+    this.cluster.faults.begin(fault);
     await this.watch(ms);
-    this.cluster['conditions'].end(fault);
+    this.cluster.faults.end(fault);
   }
 
   private async watch(ms: number): Promise<void> {

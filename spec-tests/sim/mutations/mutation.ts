@@ -57,6 +57,7 @@ export interface Mutation {
     | 'rings'
     | 'busy-rings'
     | 'gateway-pairs'
+    | 'late-gateway'
     | 'ring-vote'
     | 'wide-list'
     | 'events';

@@ -5,6 +5,7 @@ import type { ServiceAction } from '../../../plugins/rgmanager/types.js';
 import { AGENT_MS, ManagerCluster, domain, element, script, service } from '../../rgmanager/cluster.js';
 import type { Behaviour, Call } from '../../rgmanager/cluster.js';
 import { crash } from '../../rgmanager/scenario.js';
+import { recordsOf } from '../harness/faulty-records.js';
 import { ClusterRun } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
@@ -354,7 +355,7 @@ class ManagerRun extends ClusterRun {
       () => (world.canFence = !world.canFence),
       () => world.resources.get(victim)!.delete(random.pick([...world.resources.get(victim)!])!),
       () => this.update(),
-      () => (cluster.disk(victim).records.trouble = random.pick(['full', 'hangs', undefined] as const)),
+      () => (recordsOf(cluster.disk(victim)).trouble = random.pick(['full', 'hangs', undefined] as const)),
       () => void world.ask({ action: 'freeze', service: name }, victim),
     ];
     random.pick(faults)!();
@@ -378,7 +379,7 @@ class ManagerRun extends ClusterRun {
     this.isCalm = world.canFence = true;
     cluster.partition();
     this.resume();
-    for (const node of nodeIds) cluster.disk(node).records.trouble = undefined;
+    for (const node of nodeIds) recordsOf(cluster.disk(node)).trouble = undefined;
     for (let round = 0, calm = 0; calm < 2; round++) {
       if (world.duplicates.length > 0) throw new Error('a resource has run twice');
       world.start(...nodeIds);

@@ -1,9 +1,9 @@
-import { partition } from '../../../core/sim/conditions.js';
-import type { NetworkFault } from '../../../core/sim/conditions.js';
+import { partition } from '../harness/faulty-conditions.js';
+import type { NetworkFault } from '../harness/faulty-conditions.js';
 import { Random } from '../../../core/sim/random.js';
 import { SimulatedRings } from '../harness/rings.js';
 import type { SimulatedRingsOptions } from '../harness/rings.js';
-import type { SimSegment } from '../../../core/sim/sim-segment.js';
+import type { SimSegment } from '../harness/sim-segment.js';
 import { FrameType } from '../../../core/totem/wire/header.js';
 import { W2, W5, W6, W7, checkWideGroups } from '../../rings/wide/checker.js';
 import { Member } from '../../rings/wide/member.js';
@@ -80,6 +80,13 @@ export function runGatewayPairs(seed: number): Promise<ServiceRunResult> {
   // A safe message would keep the forwarders from delivering.
   if (seed % 2 === 1) run.safeShare = 0;
   return run.play(() => (seed % 2 === 1 ? run.splitBetweenGateways(isInterleaved) : run.killGatewayOfEachRing()));
+}
+
+/** A gateway becomes active while its ring is ahead of its log. The ring must go on, and nobody may leave. */
+export function runLateGateway(seed: number): Promise<ServiceRunResult> {
+  const run = new RingsRun(seed, [3, 3], { backboneLatencyMs: 3, candidates: [1, 2, 101, 102] });
+  run.groups = ['wide-a'];
+  return run.play(() => run.restartWithLoss(2));
 }
 
 function nodeIdsOf(ring: number, length: number): number[] {
@@ -298,6 +305,23 @@ export class RingsRun implements ServiceRunResult {
     await rings.run(REFORM_MS);
   }
 
+  async restartWithLoss(gateway: number): Promise<void> {
+    const { backbone } = this.rings;
+    this.expectNoLeaves();
+    this.kill(gateway);
+    await this.rings.run(REFORM_MS);
+    this.heal();
+    this.intervalMs = 5;
+    this.begin(backbone, {
+      kind: 'loss',
+      probability: 0.3,
+      types: [FrameType.MCAST],
+      to: backbone.positionsOf([gateway]),
+    });
+    await this.rings.run(REFORM_MS);
+    this.intervalMs = 300;
+  }
+
   async killGatewayOfEachRing(): Promise<void> {
     this.expectNoLeaves();
     await this.load();
@@ -372,7 +396,7 @@ export class RingsRun implements ServiceRunResult {
     for (const segment of [...rings.rings.values(), rings.backbone]) segment.partition([]);
     for (const [{ conditions, nodes }, fault] of this.faults.splice(0)) {
       conditions.end(fault);
-      for (const node of nodes.values()) node.interfaceChanges(100);
+      for (const node of nodes.values()) node.transport?.checkInterface(100);
     }
     for (const nodeId of this.paused) this.resume(nodeId);
     rings.start();
@@ -433,7 +457,7 @@ export class RingsRun implements ServiceRunResult {
     this.disturbed.add(segment);
     this.faults.push([segment, fault]);
     segment.conditions.begin(fault);
-    for (const node of segment.nodes.values()) node.interfaceChanges(100);
+    for (const node of segment.nodes.values()) node.transport?.checkInterface(100);
   }
 
   /** Gives each node that lacks them a member of a wide group and one of a local group. */

@@ -144,7 +144,8 @@ async function search(mutation: Mutation, control: Control, options: SearchOptio
     for (const seed of seedsFor(mutation, options)) {
       runs++;
       const result = await worker.run({ id: mutation.id, seed });
-      if (/ReferenceError|TypeError|SyntaxError/.test(result.text)) {
+      // JSON that cannot be parsed is a mutation's effect, and no mistake in its code.
+      if (/ReferenceError|TypeError|SyntaxError(?!.* JSON)/.test(result.text)) {
         throw new Error(`mutation ${mutation.id} is no program: ${result.text}`);
       }
       const found = result.properties.find(

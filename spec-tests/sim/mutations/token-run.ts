@@ -1,9 +1,9 @@
 import { CpgClient } from '../../../core/client/cpg/client.js';
 import { connect } from '../../../core/coordination/client/index.js';
-import { SimulatedCluster } from '../../../core/sim/cluster.js';
-import type { NetworkFault } from '../../../core/sim/conditions.js';
+import type { NetworkFault } from '../harness/faulty-conditions.js';
 import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../../../core/totem/srp/parameters.js';
 import { FrameType } from '../../../core/totem/wire/header.js';
+import { FaultyCluster } from '../harness/faulty-cluster.js';
 import { ClusterRun, type ServiceRunResult } from './cluster-run.js';
 
 export const TokenProperty = {
@@ -34,7 +34,7 @@ type Call = () => Promise<unknown>;
 /** The costs and delays of calls on a ring whose token moves on demand. */
 class TokenRun extends ClusterRun {
   protected readonly nodeIds: readonly number[];
-  protected readonly cluster: SimulatedCluster;
+  protected readonly cluster: FaultyCluster;
   private readonly episode: (typeof TOKEN_EPISODES)[number];
   private cost: Cost = { packets: 0, tokens: 0, wakeups: 0, syncs: 0 };
   /** By node, the CPG messages that it has delivered. */
@@ -45,7 +45,7 @@ class TokenRun extends ClusterRun {
     const episode = (this.episode = TOKEN_EPISODES[(seed - 1) % TOKEN_EPISODES.length]!);
     this.nodeIds = Array.from({ length: episode.size }, (_, i) => i + 1);
     const parameters = { ...DEFAULT_RING_PARAMETERS, ...('parameters' in episode && episode.parameters) };
-    this.cluster = new SimulatedCluster({ nodes: this.nodeIds, seed, parameters, latencyMs: HOP_MS });
+    this.cluster = new FaultyCluster({ nodes: this.nodeIds, seed, parameters, latencyMs: HOP_MS });
   }
 
   protected async go(): Promise<void> {
@@ -199,7 +199,7 @@ class TokenRun extends ClusterRun {
   }
 
   private during<T>(fault: NetworkFault, work: () => Promise<T>): Promise<T> {
-    const conditions = this.cluster['conditions'];
+    const conditions = this.cluster.faults;
     conditions.begin(fault);
     return work().finally(() => conditions.end(fault));
   }

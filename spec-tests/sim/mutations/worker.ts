@@ -60,6 +60,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   events: async (seed) => (await import('./event-run.js')).runEvents(seed),
   'ring-vote': async (seed) => (await import('./ring-vote-run.js')).runRingVote(seed),
   'wide-list': async (seed) => (await import('./wide-list-run.js')).runWideList(seed),
+  'late-gateway': async (seed) => (await import('./rings-run.js')).runLateGateway(seed),
   'gateway-pairs': async (seed) => (await import('./rings-run.js')).runGatewayPairs(seed),
   'busy-rings': async (seed) => (await import('./rings-run.js')).runBusyRings(seed),
   rings: async (seed) => (await import('./rings-run.js')).runRings(seed),

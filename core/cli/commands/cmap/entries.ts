@@ -2,16 +2,11 @@ import type { CmapEntry, CmapTypeName } from '../../../client/cmap/index.js';
 import { undecodedBytes } from '../../../client/cmap/values.js';
 import { printable, printableName } from '../../../base/printable.js';
 
-/** Type names as corosync-cmapctl prints them. */
-const SHORT: Readonly<Partial<Record<CmapTypeName, string>>> = {
-  float: 'flt',
-  double: 'dbl',
-  string: 'str',
-  binary: 'bin',
-};
+/** The types whose names corosync-cmapctl abbreviates. */
+export const LONG: Record<string, CmapTypeName> = { flt: 'float', dbl: 'double', str: 'string', bin: 'binary' };
 
 export function typeText(type: CmapTypeName): string {
-  return SHORT[type] ?? type;
+  return Object.keys(LONG).find((short) => LONG[short] === type) ?? type;
 }
 
 /** Formats `totem.token (u32) = 1000`. A binary value is shown only if `binary` is set. */

@@ -3,6 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import type { CmapInput, CmapTypeName } from '../../../client/cmap/index.js';
 import { typeOfKey } from '../../../config/cmap-keys.js';
 import { usage } from '../../../command/context.js';
+import { LONG } from './entries.js';
 
 /** Type names accepted on the command line. */
 export const KEY_TYPES = ['i8', 'u8', 'i16', 'u16', 'i32', 'u32', 'i64', 'u64', 'flt', 'dbl', 'str', 'bin'] as const;
@@ -11,8 +12,6 @@ export interface TypedInput {
   readonly type: CmapTypeName;
   readonly value: CmapInput[CmapTypeName];
 }
-
-const LONG: Readonly<Record<string, CmapTypeName>> = { flt: 'float', dbl: 'double', str: 'string', bin: 'binary' };
 
 /** Parses a value from the command line; for `bin`, `text` is a file name. Rejects with a CommandError. */
 export async function inputOf(typeText: string, text: string, stdin: AsyncIterable<Uint8Array>): Promise<TypedInput> {

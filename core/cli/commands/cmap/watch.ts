@@ -1,3 +1,4 @@
+import { deferred } from '../../../base/deferred.js';
 import type { CmapChange, CmapClient } from '../../../client/cmap/index.js';
 import type { Output } from '../../../command/context.js';
 import { show } from '../../../command/options.js';
@@ -16,40 +17,29 @@ export async function watchKeys(
   output: Output,
   stop: AbortSignal,
 ): Promise<void> {
-  let end = (): void => undefined;
-  const over = new Promise<void>((resolve) => (end = resolve));
+  const { promise: over, resolve: end } = deferred();
   let shown = 0;
   const changed = (change: CmapChange): void => {
     if (shown === options.count) return;
-    show(output, options, changeJson(change), () => changeText(change));
+    showChange(change, options, output);
     if (++shown === options.count) end();
   };
-  stop.addEventListener('abort', end, { once: true });
+  stop.addEventListener('abort', () => end(), { once: true });
   if (stop.aborted) return;
   for (const key of keys) await client.onChange(key, changed, { prefix: options.prefix === true });
-  const lost = client.ended.then((reason) => {
-    if (reason !== undefined) throw reason;
-  });
-  await Promise.race([over, lost]);
+  const reason = await Promise.race([over, client.ended]);
+  if (reason !== undefined) throw reason;
 }
 
-function changeText({ kind, key, newValue, oldValue }: CmapChange): string {
+function showChange({ kind, key, newValue, oldValue }: CmapChange, json: JsonOption, output: Output): void {
   const entry = newValue ?? oldValue;
-  return `${wordOf(kind)}> ${entry === undefined ? key : entryLine(key, entry, true)}`;
-}
-
-function changeJson({ kind, key, newValue, oldValue }: CmapChange): unknown {
-  const type = (newValue ?? oldValue)?.type;
-  return {
-    kind: wordOf(kind),
+  const data = {
+    // The term that corosync-cmapctl prints.
+    kind: kind === 'add' ? 'create' : kind,
     key,
-    type: type === undefined ? null : typeText(type),
+    type: entry === undefined ? null : typeText(entry.type),
     value: newValue === undefined ? null : valueJson(newValue),
     old: oldValue === undefined ? null : valueJson(oldValue),
   };
-}
-
-/** The term that corosync-cmapctl prints. */
-function wordOf(kind: CmapChange['kind']): string {
-  return kind === 'add' ? 'create' : kind;
+  show(output, json, data, () => `${data.kind}> ${entry === undefined ? key : entryLine(key, entry, true)}`);
 }

@@ -16,7 +16,8 @@ export async function printSettings(file: string, options: JsonOption, { io, dae
   const settings = effectiveSettings(config);
   if (!options.json) for (const warning of warnings) io.err(`warning: ${warning}`);
   const { nodeId } = config.localNode;
-  const data = { file: config.file, nodeId, settings: plainSettings(settings), warnings };
+  const values = Object.fromEntries([...settings].map(([key, value]) => [key, plain(value)]));
+  const data = { file: config.file, nodeId, settings: values, warnings };
   show(io, options, data, () => [...settings].map(([key, value]) => line(key, value)).join('\n'));
 }
 
@@ -66,8 +67,4 @@ function plain(value: SettingValue | undefined): string | number | null {
   if (value === undefined) return null;
   if (typeof value !== 'bigint') return value;
   return value <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(value) : value.toString();
-}
-
-function plainSettings(settings: ReadonlyMap<string, SettingValue>): Record<string, string | number | null> {
-  return Object.fromEntries([...settings].map(([key, value]) => [key, plain(value)]));
 }

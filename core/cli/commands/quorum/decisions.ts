@@ -1,4 +1,4 @@
-import type { QuorumChange, QuorumEvent, QuorumNodes } from '../../../client/quorum/index.js';
+import type { QuorumChange, QuorumClient, QuorumNodes } from '../../../client/quorum/index.js';
 
 /** Whether the node is quorate, and the membership to which that applies. */
 export interface QuorumDecision extends Pick<QuorumChange, 'quorate' | 'ringId' | 'members'> {
@@ -6,11 +6,12 @@ export interface QuorumDecision extends Pick<QuorumChange, 'quorate' | 'ringId' 
   readonly provided: boolean;
 }
 
-/** Extracts the decisions from the quorum service's events, starting with the current one. */
-export async function* decisions(
-  events: AsyncIterable<QuorumEvent>,
-  provided: boolean,
-): AsyncGenerator<QuorumDecision, void, undefined> {
+/** The current decision and, with `stop`, the later ones until it is aborted. */
+export async function* decisions(client: QuorumClient, stop?: AbortSignal): AsyncGenerator<QuorumDecision, void> {
+  const provided = (await client.type()) === 'set';
+  const events = await client.track({ changes: stop !== undefined });
+  stop?.addEventListener('abort', () => void events.return(), { once: true });
+  if (stop?.aborted) return;
   let quorum: QuorumChange | undefined;
   let nodes: QuorumNodes | undefined;
   for await (const event of events) {

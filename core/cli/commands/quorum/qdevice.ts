@@ -1,9 +1,8 @@
 import { requestMessage, responseBody } from '../../../protocol/client-message.js';
 import { connect } from '../../../client/connect.js';
-import { openVotes } from './votes.js';
-import { CommandError, withService } from '../../../command/context.js';
+import { withService, failed } from '../../../command/context.js';
 import type { DaemonChoice } from '../../../command/context.js';
-import { CommandExit } from '../../../command/exit-codes.js';
+import { openVotes } from './status.js';
 
 const QDEVICE_UNREGISTER = 6;
 const NAME_BYTES = 256;
@@ -14,9 +13,7 @@ const NAME_BYTES = 256;
  */
 export async function removeQdevice(choice: DaemonChoice): Promise<string> {
   const { qdevice } = await withService(choice, openVotes, (client) => client.info());
-  if (qdevice === undefined) {
-    throw new CommandError(CommandExit.FAILED, 'no quorum device is registered on this node: nothing to remove');
-  }
+  if (qdevice === undefined) throw failed('no quorum device is registered on this node: nothing to remove');
   const body = Buffer.alloc(NAME_BYTES);
   body.write(qdevice.name, 0, NAME_BYTES - 1);
   await withService(

@@ -2,11 +2,11 @@ import { formatRingId } from '../../../base/ring.js';
 import { openQuorum } from '../../../client/quorum/index.js';
 import type { VotequorumInfo } from '../../../client/votequorum/index.js';
 import { openCfg } from '../../../client/cfg/index.js';
-import { openVotes } from './votes.js';
+import { openVotequorum } from '../../../client/votequorum/index.js';
 import { decisions } from './decisions.js';
 import type { QuorumDecision } from './decisions.js';
 import { readNodes } from '../../../command/cluster-nodes.js';
-import { CommandError, withService } from '../../../command/context.js';
+import { CommandError, withRemedy, withService } from '../../../command/context.js';
 import type { DaemonChoice } from '../../../command/context.js';
 import type { Style } from '../../../command/style.js';
 import { fieldLines, right, tableOf } from '../../../command/table.js';
@@ -48,10 +48,14 @@ export interface QuorumStatus {
   readonly nodes: readonly QuorumNode[];
 }
 
+export const openVotes = withRemedy(
+  openVotequorum,
+  'votequorum is not loaded on this node: set "quorum { provider: corosync_votequorum }" on every node and restart them',
+);
+
 export async function readQuorum(choice: DaemonChoice): Promise<QuorumStatus> {
   const decision = await withService(choice, openQuorum, async (client) => {
-    const provided = (await client.type()) === 'set';
-    for await (const decision of decisions(await client.track({ changes: false }), provided)) return decision;
+    for await (const decision of decisions(client)) return decision;
     throw new Error("the quorum service sent no status: see the daemon's log");
   });
   return statusOf(choice, decision);

@@ -11,6 +11,7 @@ import type { Style } from '../../../command/style.js';
 import { fieldLines, right, tableLines, tableOf } from '../../../command/table.js';
 import { failoverField } from './failover-text.js';
 import { linkTable } from './link-table.js';
+import { waitingFeaturesOf } from '../../../protocol/node-versions.js';
 import { waitingNodes, warningsOf } from '../../../protocol/node-warnings.js';
 
 const MEANING: Readonly<Record<NodeState, string>> = {
@@ -39,7 +40,7 @@ export interface StatusOptions {
 /** The output of `chorale status --json`. */
 export function statusData(overview: Overview): unknown {
   const { status, ...rest } = overview;
-  return { ...status, ...rest, warnings: warningsOf(overview) };
+  return { ...status, ...rest, waitingFeatures: waitingFeaturesOf(overview), warnings: warningsOf(overview) };
 }
 
 export function statusText(overview: Overview, style: Style, { all }: StatusOptions = {}): string {
@@ -53,6 +54,10 @@ export function statusText(overview: Overview, style: Style, { all }: StatusOpti
   const blocks = [
     ...(first.length === 0 ? [[heading!, ...fields]] : [[heading!], ...first, fields]),
     nodeTable(overview, style),
+    waitingFeaturesOf(overview).map(
+      ({ features, version, nodes }) =>
+        `waiting for Chorale ${version} on node ${nodes.join(', ')}: ${features.join(', ')}`,
+    ),
     linkTable(overview, style),
     clientTable(overview, style, limit),
     groupTable(overview, style, limit),
@@ -86,6 +91,7 @@ function fieldsOf(overview: Overview, style: Style): [string, string][] {
     ['quorum', quorumText(overview, style)],
     ['ring', status.ringId ?? 'none yet'],
     ['members', status.members.length > 0 ? status.members.join(' ') : 'none'],
+    ...versionsField(overview),
   ];
   if (parent !== undefined) return [...head, ['clients', clientsText(overview)]];
   return [
@@ -120,6 +126,15 @@ function fieldsOf(overview: Overview, style: Style): [string, string][] {
     ...rejectedField(overview, style),
     ['clients', clientsText(overview)],
   ];
+}
+
+/** Not a column of the node table, whose rows scripts match. */
+function versionsField({ nodes }: Overview): [string, string][] {
+  const texts = [...new Set(nodes.flatMap(({ version }) => version ?? []))].map((version) => {
+    const ids = nodes.filter((node) => node.version === version).map(({ nodeId }) => nodeId);
+    return `${version} on ${ids.length === 1 ? 'node' : 'nodes'} ${ids.join(' ')}`;
+  });
+  return texts.length === 0 ? [] : [['versions', texts.join('; ')]];
 }
 
 function parentText({ nodeId, address, state }: ParentView, style: Style): string {

@@ -8,14 +8,11 @@ export interface ClientRate {
 
 export const IDLE: ClientRate = { requests: 0, events: 0 };
 
+const TOTALS = ['sent', 'delivered', 'retransmitted', 'tokens', 'bytesSent', 'bytesReceived'] as const;
+type Total = (typeof TOTALS)[number];
+
 /** Per-second rates between two overviews; 0 for the first. */
-export interface Rates {
-  readonly sent: number;
-  readonly delivered: number;
-  readonly retransmitted: number;
-  readonly tokens: number;
-  readonly bytesSent: number;
-  readonly bytesReceived: number;
+export interface Rates extends Readonly<Record<Total, number>> {
   /** By connection id. */
   readonly clients: Readonly<Record<number, ClientRate>>;
   /** By group name, for the clients of this node only. */
@@ -26,8 +23,7 @@ export interface Rates {
 export function ratesBetween(before: Overview | undefined, now: Overview): Rates {
   const same = before !== undefined && before.startedMs === now.startedMs && now.nowMs > before.nowMs;
   const seconds = same ? (now.nowMs - before.nowMs) / 1000 : 1;
-  const growth = (name: keyof Overview['totals']): number =>
-    same ? (now.totals[name] - before.totals[name]) / seconds : 0;
+  const growth = (name: Total): number => (same ? (now.totals[name] - before.totals[name]) / seconds : 0);
   const clients: Record<number, ClientRate> = {};
   const groups = Object.create(null) as Record<string, ClientRate>;
   for (const client of now.clients) {
@@ -43,14 +39,6 @@ export function ratesBetween(before: Overview | undefined, now: Overview): Rates
     const { requests, events } = groups[client.group] ?? IDLE;
     groups[client.group] = { requests: requests + rate.requests, events: events + rate.events };
   }
-  return {
-    sent: growth('sent'),
-    delivered: growth('delivered'),
-    retransmitted: growth('retransmitted'),
-    tokens: growth('tokens'),
-    bytesSent: growth('bytesSent'),
-    bytesReceived: growth('bytesReceived'),
-    clients,
-    groups,
-  };
+  const totals = Object.fromEntries(TOTALS.map((name) => [name, growth(name)])) as Record<Total, number>;
+  return { ...totals, clients, groups };
 }

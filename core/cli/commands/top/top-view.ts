@@ -16,14 +16,14 @@ export const SORTS = ['requests', 'events', 'name'] as const;
 export type Sort = (typeof SORTS)[number];
 
 export interface TopModel {
-  readonly overview: Overview | undefined;
-  readonly rates: Rates | undefined;
+  overview?: Overview | undefined;
+  rates?: Rates | undefined;
   /** The error of the last refresh. */
-  readonly problem: string | undefined;
-  readonly paused: boolean;
-  readonly help: boolean;
-  readonly sort: Sort;
-  readonly delaySeconds: number;
+  problem?: string | undefined;
+  paused: boolean;
+  help: boolean;
+  sort: Sort;
+  delaySeconds: number;
 }
 
 const HELP = [

@@ -13,9 +13,10 @@ import type {
   Release,
   Renewal,
 } from '../../protocol/locks.proto.js';
-import { ClusterError } from '../../../protocol/sessions.js';
+import { encodeEach } from '../../../replication/records.js';
 import { LATER } from '../../../replication/replicated-engine.js';
 import type { DetachCause, OpenCall, Part, PartHost, Session } from '../../../replication/sessions/part.js';
+import { invalid, limitExceeded } from '../../protocol/values.js';
 import { DueTimers } from '../due-timers.js';
 import { checkName } from '../names.js';
 import { stoppedAt } from './lease-times.js';
@@ -47,7 +48,7 @@ export class LockPart implements Part<LockTable> {
     host.serveChange(LockOperations.acquire, (request, { session }) => this.acquire(request, session));
     host.serveChange(LockOperations.release, (request, { session }) => this.release(request, session));
     host.serveChange(LockOperations.setLease, ({ leaseMs }, { session }) => {
-      for (const claim of host.state.claimsOf(session.id)) if (claim.loss === Loss.NONE) claim.leaseMs = leaseMs;
+      for (const claim of host.state.claims.of(session.id)) if (claim.loss === Loss.NONE) claim.leaseMs = leaseMs;
       return {};
     });
     host.serveCommand(LockOperations.expire, ({ locks }) => {
@@ -67,7 +68,7 @@ export class LockPart implements Part<LockTable> {
   }
 
   snapshot(state: LockTable): Iterable<Uint8Array> {
-    return encodeEach(state.copy());
+    return encodeEach(state.copy(), ClaimRecord.encode);
   }
 
   load(stage: LockTable, record: Uint8Array): void {
@@ -76,11 +77,11 @@ export class LockPart implements Part<LockTable> {
 
   /** A client aborts its signals before it attaches again. */
   attached(session: Session): void {
-    for (const claim of this.host.state.claimsOf(session.id)) this.lose(claim, Loss.ACKNOWLEDGED);
+    for (const claim of this.host.state.claims.of(session.id)) this.lose(claim, Loss.ACKNOWLEDGED);
   }
 
   detached(session: Session, cause: DetachCause): void {
-    const claims = this.host.state.claimsOf(session.id);
+    const claims = this.host.state.claims.of(session.id);
     const holders = claims.filter(({ token }) => token !== 0);
     // The waiters go first, so that none of them inherits a lock.
     for (const claim of claims) if (claim.token === 0) this.remove(claim);
@@ -88,7 +89,7 @@ export class LockPart implements Part<LockTable> {
   }
 
   replaced(): void {
-    this.timers.clear();
+    this.timers.reset();
     this.lostAt.clear();
     for (const { holder } of this.host.state.locks.values()) if (holder.loss !== Loss.NONE) this.noteLoss(holder);
     for (const name of this.watchers.keys()) this.answerWatchers(name);
@@ -112,18 +113,18 @@ export class LockPart implements Part<LockTable> {
   private acquire({ name, id, wait, leaseMs, lockDelayMs, value }: Acquire, session: Session): Grant {
     const { state } = this.host;
     checkName(name, 'a lock');
-    if (state.claim(session.id, id) !== undefined) {
-      throw new ClusterError('INVALID_ARGUMENT', `this client already has a lock request with the id ${id}`);
+    if (state.claims.get(session.id, id) !== undefined) {
+      throw invalid(`this client already has a lock request with the id ${id}`);
     }
     if (value.length - 1 > MAX_LEADER_VALUE_BYTES) {
       const text = `the value of a leader has ${value.length - 1} bytes, and the limit is ${MAX_LEADER_VALUE_BYTES}: keep it in the map`;
-      throw new ClusterError('LIMIT_EXCEEDED', text);
+      throw limitExceeded(text);
     }
     const isFree = !state.locks.has(name);
     if (!isFree && !wait) return { id, token: 0 };
     if (state.size >= MAX_CLAIMS) {
       const text = `all locks together have reached the limit of ${MAX_CLAIMS} holders and waiters: see "chorale lock --list"`;
-      throw new ClusterError('LIMIT_EXCEEDED', text);
+      throw limitExceeded(text);
     }
     const { node, satellite, pid, program } = session;
     const token = isFree ? this.host.nextRevision() : 0;
@@ -134,7 +135,7 @@ export class LockPart implements Part<LockTable> {
   }
 
   private release({ id, lost }: Release, session: Session): Record<string, never> {
-    const claim = this.host.state.claim(session.id, id);
+    const claim = this.host.state.claims.get(session.id, id);
     if (claim === undefined) return {};
     if (lost && claim.token !== 0) this.lose(claim, Loss.ACKNOWLEDGED);
     else this.remove(claim);
@@ -222,8 +223,4 @@ export class LockPart implements Part<LockTable> {
 
 function partyOf({ node, satellite, pid, program, token, value }: Claim): Party {
   return { node: satellite || node, pid, program, token, value };
-}
-
-function* encodeEach(claims: readonly Claim[]): Iterable<Uint8Array> {
-  for (const claim of claims) yield ClaimRecord.encode(claim);
 }

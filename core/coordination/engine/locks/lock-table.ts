@@ -1,5 +1,6 @@
 import { invariant } from '../../../base/invariant.js';
 import type { ClaimRecord } from '../../protocol/locks.proto.js';
+import { BySession } from '../by-session.js';
 
 /** The evidence that a lost holder has stopped. The weaker it is, the longer the next holder waits. */
 export const Loss = {
@@ -24,37 +25,23 @@ export interface Lock {
 /** The replicated state of all locks. A lock exists only while it has a holder. */
 export class LockTable {
   readonly locks = new Map<string, Lock>();
-  /** By session, and by the client's id. */
-  private readonly sessions = new Map<string, Map<number, Claim>>();
+  readonly claims = new BySession<Claim>();
   /** The number of claims. */
   size = 0;
-
-  claim(session: string, id: number): Claim | undefined {
-    return this.sessions.get(session)?.get(id);
-  }
-
-  /** Sorted, because a snapshot does not keep the order across locks. */
-  claimsOf(session: string): Claim[] {
-    return [...(this.sessions.get(session)?.values() ?? [])].sort((a, b) => a.id - b.id);
-  }
 
   /** The claim becomes the holder of a free lock, or else the last waiter. */
   add(claim: Claim): void {
     const lock = this.locks.get(claim.name);
     if (lock === undefined) this.locks.set(claim.name, { holder: claim, waiters: new Set() });
     else lock.waiters.add(claim);
-    let claims = this.sessions.get(claim.session);
-    if (claims === undefined) this.sessions.set(claim.session, (claims = new Map()));
-    claims.set(claim.id, claim);
+    this.claims.set(claim.session, claim.id, claim);
     this.size++;
   }
 
   /** Returns the waiter that has become the holder, if there is one. */
   remove(claim: Claim): Claim | undefined {
-    const claims = this.sessions.get(claim.session);
-    invariant(claims?.get(claim.id) === claim, 'a claim is removed once', claim.id);
-    claims.delete(claim.id);
-    if (claims.size === 0) this.sessions.delete(claim.session);
+    invariant(this.claims.get(claim.session, claim.id) === claim, 'a claim is removed once', claim.id);
+    this.claims.delete(claim.session, claim.id);
     this.size--;
     const lock = this.locks.get(claim.name)!;
     if (lock.waiters.delete(claim)) return undefined;

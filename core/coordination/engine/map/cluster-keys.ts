@@ -1,7 +1,7 @@
 import type { CsErrorNumber } from '../../../base/errors.js';
 import type { CmapValue, ValueType } from '../../../protocol/cmap.js';
-import type { CmapChange, CmapCounters, CmapKey, Import } from '../../protocol/map.proto.js';
-import type { Availability } from '../../../replication/durable/availability.js';
+import type { CmapChange, CmapCounters, CmapKey } from '../../protocol/map.proto.js';
+import type { CmapWrites } from './cmap-writes.js';
 
 /** Deletions are remembered, so that a stale copy does not bring the keys back. */
 const MAX_TOMBSTONES = 5000;
@@ -16,18 +16,7 @@ interface Tracked {
 }
 
 /** The `cluster.` keys of the durable map as the cluster map's engine sees them. */
-export interface DurableKeys {
-  readonly keys: ClusterKeys;
-  readonly availability: Availability;
-  /** The number of nodes that the cluster should have. */
-  readonly configuredNodes: number;
-  /** Another partition may be quorate too, and nothing is meant to fence it. */
-  readonly hasDisjointQuorums: boolean;
-  listener: DurableListener | undefined;
-  /** A membership change may drop the following two, but does not reorder them. */
-  change(change: CmapChange): void;
-  import(changes: Import): void;
-}
+export type DurableKeys = Omit<CmapWrites, 'isStopped'>;
 
 export interface DurableListener {
   keyChanged(key: string): void;

@@ -3,8 +3,7 @@ import { isCmapKey } from '../../../base/cmap-key.js';
 import { isNumeric, numberValue, readNumber, textOf, VALUE_LIMIT, ValueType } from '../../../protocol/cmap.js';
 import type { CmapValue, NumericType } from '../../../protocol/cmap.js';
 import { quoted } from '../../protocol/map.js';
-import { encodeValue, ValueTag } from '../../protocol/values.js';
-import { ClusterError } from '../../../protocol/sessions.js';
+import { ValueTag, encodeValue, invalid, limitExceeded } from '../../protocol/values.js';
 
 /** A number keeps the key's present type if that can hold it, and otherwise takes the first of these that can. */
 const NUMBER_TYPES = [ValueType.I32, ValueType.I64] as const;
@@ -31,25 +30,16 @@ function plain(value: CmapValue): unknown {
 export function toCmap(key: string, encoded: Uint8Array, old: CmapValue | undefined): CmapValue {
   const rule = `keys that begin with "cluster." are shared with cmap`;
   if (!isCmapKey(key)) {
-    throw new ClusterError(
-      'INVALID_ARGUMENT',
-      `${quoted(key)} must have at most 255 characters of a-z A-Z 0-9 . _ - / : because ${rule}`,
-    );
+    throw invalid(`${quoted(key)} must have at most 255 characters of a-z A-Z 0-9 . _ - / : because ${rule}`);
   }
   const value = converted(encoded, old);
   const isText = value.type === ValueType.STRING;
   if (isText && value.bytes.indexOf(0) < value.bytes.length - 1) {
-    throw new ClusterError(
-      'INVALID_ARGUMENT',
-      `the text of ${quoted(key)} must not have a zero character, because ${rule}: use bytes`,
-    );
+    throw invalid(`the text of ${quoted(key)} must not have a zero character, because ${rule}: use bytes`);
   }
   const size = value.bytes.length - Number(isText);
   if (size <= VALUE_LIMIT) return value;
-  throw new ClusterError(
-    'LIMIT_EXCEEDED',
-    `the value of ${quoted(key)} has ${size} bytes, and the limit is 16 KiB, because ${rule}`,
-  );
+  throw limitExceeded(`the value of ${quoted(key)} has ${size} bytes, and the limit is 16 KiB, because ${rule}`);
 }
 
 /** JSON is not parsed: a client's malformed value must not stop the engine. */

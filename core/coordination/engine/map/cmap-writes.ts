@@ -17,7 +17,7 @@ import { unavailable } from '../../../replication/durable/availability.js';
 import type { Availability } from '../../../replication/durable/availability.js';
 import type { PartHost } from '../../../replication/sessions/part.js';
 import { cmapSize, cmapValue } from './cluster-keys.js';
-import type { ClusterKeys, DurableKeys, DurableListener } from './cluster-keys.js';
+import type { ClusterKeys, DurableListener } from './cluster-keys.js';
 import { fromCmap } from './cmap-values.js';
 import { Entry } from './entry.js';
 import type { MapState } from './state.js';
@@ -29,7 +29,7 @@ const STOPPED = unavailable('waiting', 'the coordination service has stopped on 
 export type Write = (entry: Entry, cmap: CmapValue | undefined, imported: boolean) => void;
 
 /** The changes that reach the map through cmap: its clients' writes, and imports from the cluster map's in-memory copy. */
-export class CmapWrites implements DurableKeys {
+export class CmapWrites {
   listener: DurableListener | undefined;
   /** The engine has stopped. */
   isStopped = false;
@@ -56,15 +56,18 @@ export class CmapWrites implements DurableKeys {
     return this.isStopped ? STOPPED : this.host.status;
   }
 
+  /** The number of nodes that the cluster should have. */
   get configuredNodes(): number {
     const rules = this.host.context.cluster?.rules();
     return rules === undefined ? 0 : rules.votes.size || rules.expectedVotes;
   }
 
+  /** Another partition may be quorate too, and nothing is meant to fence it. */
   get hasDisjointQuorums(): boolean {
     return hasDisjointQuorums(this.host.context.cluster?.rules());
   }
 
+  /** A membership change may drop a `change` or an `import`, but does not reorder them. */
   change(change: CmapChange): void {
     this.host.command(MapOperations.cmapChange, change);
   }

@@ -1,3 +1,4 @@
+import { Fifo } from '../../../base/fifo.js';
 import type { Gap } from '../../protocol/map.proto.js';
 import type { Entry } from './entry.js';
 import { firstWhere } from './sorted-keys.js';
@@ -12,38 +13,33 @@ export class History {
   compacted = 0;
   /** Clients that come from one of these have seen changes that are lost. */
   readonly gaps: Gap[] = [];
-  private changes: (Entry | undefined)[] = [];
-  private first = 0;
+  private readonly changes = new Fifo<Entry>();
   private bytes = 0;
 
   /** The revision of the last change. */
   get latest(): number {
-    return this.changes.at(-1)?.revision ?? this.compacted;
+    return this.changes.at(this.changes.length - 1)?.revision ?? this.compacted;
   }
 
   add(change: Entry): void {
     this.changes.push(change);
     this.bytes += sizeOf(change);
-    while (this.changes.length - this.first > MAX_HISTORY_CHANGES || this.bytes > MAX_HISTORY_BYTES) {
-      const oldest = this.changes[this.first]!;
-      this.changes[this.first++] = undefined;
+    while (this.changes.length > MAX_HISTORY_CHANGES || this.bytes > MAX_HISTORY_BYTES) {
+      const oldest = this.changes.shift()!;
       this.bytes -= sizeOf(oldest);
       this.compacted = oldest.revision;
     }
-    if (this.first < MAX_HISTORY_CHANGES) return;
-    this.changes = this.all();
-    this.first = 0;
   }
 
   /** The changes after a revision. None may be added meanwhile. */
   *after(revision: number): Iterable<Entry> {
     const { changes } = this;
-    const start = firstWhere(changes.length, (at) => changes[at]!.revision > revision, this.first);
-    for (let at = start; at < changes.length; at++) yield changes[at]!;
+    const start = firstWhere(changes.length, (at) => changes.at(at)!.revision > revision);
+    for (let at = start; at < changes.length; at++) yield changes.at(at)!;
   }
 
   all(): Entry[] {
-    return this.changes.slice(this.first) as Entry[];
+    return this.changes.toArray();
   }
 }
 

@@ -41,8 +41,9 @@ function indexIn(run: readonly string[], key: string): number {
   return firstWhere(run.length, (at) => run[at]! >= key);
 }
 
-/** Binary search: the first index from `low` that satisfies `holds`, or `length`. */
-export function firstWhere(length: number, holds: (index: number) => boolean, low = 0): number {
+/** Binary search: the first index that satisfies `holds`, or `length`. */
+export function firstWhere(length: number, holds: (index: number) => boolean): number {
+  let low = 0;
   for (let high = length; low < high;) {
     const middle = (low + high) >> 1;
     if (holds(middle)) high = middle;

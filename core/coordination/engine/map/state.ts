@@ -1,6 +1,6 @@
+import { concatenated, encodeEach } from '../../../replication/records.js';
 import { valueSize } from '../../protocol/map.js';
 import { MapRecord } from '../../protocol/map.proto.js';
-import type { CmapKey, Item } from '../../protocol/map.proto.js';
 import { ClusterKeys } from './cluster-keys.js';
 import { Entry, RECORD_BYTES, storedSize } from './entry.js';
 import { History, sizeOf } from './history.js';
@@ -46,11 +46,11 @@ export class MapState {
     const compacted = changes[lastOmitted]?.revision ?? this.history.compacted;
     const { count, confirmed, forgotten, lastImport, shared } = this.cluster;
     const head = { compacted, counters: { count, confirmed, forgotten, lastImport, shared } };
-    return records(
-      { ...head, session: '', gaps: [...this.history.gaps] },
-      [...this.entries.values()],
-      changes.slice(lastOmitted + 1),
-      this.cluster.records(),
+    return concatenated(
+      [MapRecord.encode({ ...head, session: '', gaps: this.history.gaps })],
+      encodeEach([...this.entries.values()], (entry) => MapRecord.encode({ entry, session: entry.session, gaps: [] })),
+      encodeEach(changes.slice(lastOmitted + 1), (change) => MapRecord.encode({ change, session: '', gaps: [] })),
+      encodeEach(this.cluster.records(), (cmapKey) => MapRecord.encode({ cmapKey, session: '', gaps: [] })),
     );
   }
 
@@ -68,11 +68,4 @@ export class MapState {
     if (counters !== undefined) Object.assign(this.cluster, counters);
     if (cmapKey !== undefined) this.cluster.load(cmapKey);
   }
-}
-
-function* records(head: MapRecord, entries: Entry[], changes: Item[], cmapKeys: CmapKey[]): Iterable<Uint8Array> {
-  yield MapRecord.encode(head);
-  for (const entry of entries) yield MapRecord.encode({ entry, session: entry.session, gaps: [] });
-  for (const change of changes) yield MapRecord.encode({ change, session: '', gaps: [] });
-  for (const cmapKey of cmapKeys) yield MapRecord.encode({ cmapKey, session: '', gaps: [] });
 }

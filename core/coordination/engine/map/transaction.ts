@@ -12,6 +12,7 @@ import {
 import { Action } from '../../protocol/map.proto.js';
 import type { Step } from '../../protocol/map.proto.js';
 import { ClusterError } from '../../../protocol/sessions.js';
+import { invalid, limitExceeded } from '../../protocol/values.js';
 import { cmapSize } from './cluster-keys.js';
 import { isClusterKey, toCmap } from './cmap-values.js';
 import type { MapState } from './state.js';
@@ -48,20 +49,17 @@ export function checkTransaction(state: MapState, steps: readonly Step[]): Map<s
 
 function checkSteps(steps: readonly Step[]): void {
   if (steps.length > MAX_STEPS) {
-    throw new ClusterError('LIMIT_EXCEEDED', `a transaction has ${steps.length} steps, and the limit is ${MAX_STEPS}`);
+    throw limitExceeded(`a transaction has ${steps.length} steps, and the limit is ${MAX_STEPS}`);
   }
   const written = steps.length > 1 ? new Set<string>() : undefined;
   for (const { action, key, value } of steps) {
     checkSizes(key, value);
     if (action === Action.CHECK) continue;
     if (key === '' || (action === Action.SET ? value.length === 0 : action !== Action.DELETE)) {
-      throw new ClusterError(
-        'INVALID_ARGUMENT',
-        'the daemon cannot read a step of the transaction: match library and daemon',
-      );
+      throw invalid('the daemon cannot read a step of the transaction: match library and daemon');
     }
     if (written?.has(key) === true) {
-      throw new ClusterError('INVALID_ARGUMENT', `a transaction changes ${quoted(key)} twice: give each key once`);
+      throw invalid(`a transaction changes ${quoted(key)} twice: give each key once`);
     }
     written?.add(key);
   }
@@ -69,7 +67,7 @@ function checkSteps(steps: readonly Step[]): void {
 
 /** A change that takes no more room is always allowed. */
 function checkLimit(used: number, growth: number, limit: number, text: string): void {
-  if (growth > 0 && used + growth > limit) throw new ClusterError('LIMIT_EXCEEDED', `${text}: delete keys first`);
+  if (growth > 0 && used + growth > limit) throw limitExceeded(`${text}: delete keys first`);
 }
 
 function conflict(key: string, expected: number, present: number | undefined): ClusterError {

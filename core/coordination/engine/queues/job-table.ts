@@ -1,6 +1,7 @@
 import { Heap } from '../../../base/heap.js';
 import { invariant } from '../../../base/invariant.js';
 import type { JobRecord } from '../../protocol/queues.proto.js';
+import { BySession } from '../by-session.js';
 
 export const JobState = { READY: 0, DELAYED: 1, ACTIVE: 2, FAILED: 3 } as const;
 
@@ -47,22 +48,12 @@ function storedSize({ queue, data, error }: Job): number {
 export class JobTable {
   readonly jobs = new Map<number, Job>();
   readonly queues = new Map<string, Queue>();
-  /** By session, and by the client's number. */
-  private readonly sessions = new Map<string, Map<number, Worker>>();
+  readonly workers = new BySession<Worker>();
   /** The size of all jobs' data. */
   bytes = 0;
   /** The size of all jobs in a snapshot. */
   storedBytes = 0;
   idleWorkers = 0;
-
-  worker(session: string, take: number): Worker | undefined {
-    return this.sessions.get(session)?.get(take);
-  }
-
-  /** Sorted, because a snapshot does not keep the order across queues. */
-  workersOf(session: string): Worker[] {
-    return [...(this.sessions.get(session)?.values() ?? [])].sort((a, b) => a.take - b.take);
-  }
 
   /** Adds a job, or replaces the one with its id. */
   put(job: Job): void {
@@ -74,8 +65,9 @@ export class JobTable {
     this.storedBytes += storedSize(job);
     queue.in(job.state).add(job.id);
     if (job.state === JobState.READY) queue.order.push(job.id);
+    const { session, take } = job;
     if (job.state === JobState.ACTIVE)
-      this.index({ queue: job.queue, session: job.session, take: job.take, job: job.id });
+      this.workers.set(session, take, { queue: job.queue, session, take, job: job.id });
   }
 
   delete(job: Job): void {
@@ -87,7 +79,7 @@ export class JobTable {
 
   addIdle(queue: string, session: string, take: number): void {
     const worker = { queue, session, take, job: 0 };
-    this.index(worker);
+    this.workers.set(session, take, worker);
     this.queue(queue).idle.add(worker);
     this.idleWorkers++;
   }
@@ -96,7 +88,7 @@ export class JobTable {
     const wasIdle = this.queues.get(worker.queue)?.idle.delete(worker);
     invariant(wasIdle === true, 'a worker without a job waits in its queue', worker.take);
     this.idleWorkers--;
-    this.unindex(worker);
+    this.workers.delete(worker.session, worker.take);
     this.prune(worker.queue);
   }
 
@@ -134,18 +126,6 @@ export class JobTable {
     if (queue.order.length > 2 * ready.size + HEAP_SLACK) queue.order.replace(ready);
     this.bytes -= job.data.length;
     this.storedBytes -= storedSize(job);
-    if (job.state === JobState.ACTIVE) this.unindex(job);
-  }
-
-  private index(worker: Worker): void {
-    let workers = this.sessions.get(worker.session);
-    if (workers === undefined) this.sessions.set(worker.session, (workers = new Map()));
-    workers.set(worker.take, worker);
-  }
-
-  private unindex({ session, take }: Pick<Worker, 'session' | 'take'>): void {
-    const workers = this.sessions.get(session)!;
-    workers.delete(take);
-    if (workers.size === 0) this.sessions.delete(session);
+    if (job.state === JobState.ACTIVE) this.workers.delete(job.session, job.take);
   }
 }

@@ -1,3 +1,4 @@
+import { first } from '../../../base/first.js';
 import { printable } from '../../../base/printable.js';
 import type { PluginList, PluginMetric } from '../../../host/plugin-monitoring.js';
 import type { SessionEngine } from '../../../replication/sessions/session-engine.js';
@@ -27,15 +28,10 @@ export const jobsMetric: PluginMetric<SessionEngine> = {
   name: 'jobs',
   type: 'gauge',
   help: `Jobs by work queue and state, for at most ${MAX_MEASURED_QUEUES} queues`,
-  samples(engine) {
-    const samples: [Record<string, string>, number][] = [];
-    let count = 0;
-    for (const [name, queue] of tableOf(engine).queues) {
-      if (++count > MAX_MEASURED_QUEUES) break;
-      for (const [state, value] of Object.entries(JobState)) {
-        samples.push([{ queue: printable(name), state: state.toLowerCase() }, queue.in(value).size]);
-      }
-    }
-    return samples;
-  },
+  samples: (engine) =>
+    first(tableOf(engine).queues, MAX_MEASURED_QUEUES).flatMap(([name, queue]) =>
+      Object.entries(JobState).map(
+        ([state, value]) => [{ queue: printable(name), state: state.toLowerCase() }, queue.in(value).size] as const,
+      ),
+    ),
 };

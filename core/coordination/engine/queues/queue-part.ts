@@ -20,8 +20,8 @@ import type {
   SelectJobs,
   Take,
 } from '../../protocol/queues.proto.js';
-import { MAX_VALUE_BYTES } from '../../protocol/values.js';
-import { ClusterError } from '../../../protocol/sessions.js';
+import { MAX_VALUE_BYTES, invalid, limitExceeded } from '../../protocol/values.js';
+import { concatenated, encodeEach } from '../../../replication/records.js';
 import { FOOTPRINT } from '../../../replication/sessions/footprint.js';
 import type { Footprint } from '../../../replication/sessions/footprint.js';
 import type { ChangeContext, DetachCause, Part, PartHost, Session } from '../../../replication/sessions/part.js';
@@ -67,7 +67,7 @@ export class QueuePart implements Part<JobTable> {
       return {};
     });
     host.serveChange(QueueOperations.giveBack, ({ take, error }, { session, time }) => {
-      const worker = host.state.worker(session.id, take);
+      const worker = host.state.workers.get(session.id, take);
       if (worker !== undefined) this.dismiss(worker, error, time);
       return {};
     });
@@ -100,7 +100,8 @@ export class QueuePart implements Part<JobTable> {
 
   snapshot(state: JobTable): Iterable<Uint8Array> {
     const workers = [...state.queues.values()].flatMap(({ idle }) => [...idle]);
-    return encodeEach([...state.jobs.values()], workers);
+    const idle = encodeEach(workers, (worker) => JobRecord.encode({ ...BLANK, ...worker }));
+    return concatenated(encodeEach([...state.jobs.values()], JobRecord.encode), idle);
   }
 
   load(stage: JobTable, record: Uint8Array): void {
@@ -113,13 +114,13 @@ export class QueuePart implements Part<JobTable> {
     const what = cause === 'exited' ? 'exited' : 'lost its connection to the cluster';
     const error = `the worker (${session.program}, pid ${session.pid} on node ${session.satellite || session.node}) ${what}`;
     // The idle workers go first, so that none of them gets a job of the others.
-    const workers = this.host.state.workersOf(session.id).sort((a, b) => a.job - b.job);
+    const workers = this.host.state.workers.of(session.id).sort((a, b) => a.job - b.job);
     for (const worker of workers) this.dismiss(worker, error, undefined);
   }
 
   replaced(): void {
-    this.delays.clear();
-    this.ackTimeouts.clear();
+    this.delays.reset();
+    this.ackTimeouts.reset();
     for (const job of this.host.state.jobs.values()) this.schedule(job, false);
   }
 
@@ -132,10 +133,11 @@ export class QueuePart implements Part<JobTable> {
     const { jobs, bytes } = this.host.state;
     const { length } = request.data;
     checkName(request.queue, 'a queue');
-    if (length - 1 > MAX_VALUE_BYTES) throw limit(`a job may have ${MAX_VALUE_BYTES / MIB} MiB`);
-    if (jobs.size >= MAX_JOBS) throw limit(`all queues together have reached the limit of ${MAX_JOBS} jobs: ${REMEDY}`);
+    if (length - 1 > MAX_VALUE_BYTES) throw limitExceeded(`a job may have ${MAX_VALUE_BYTES / MIB} MiB`);
+    if (jobs.size >= MAX_JOBS)
+      throw limitExceeded(`all queues together have reached the limit of ${MAX_JOBS} jobs: ${REMEDY}`);
     if (bytes + length > MAX_QUEUED_BYTES) {
-      throw limit(`all queues together have reached the limit of ${MAX_QUEUED_BYTES / MIB} MiB: ${REMEDY}`);
+      throw limitExceeded(`all queues together have reached the limit of ${MAX_QUEUED_BYTES / MIB} MiB: ${REMEDY}`);
     }
     const job = { ...BLANK, ...request, id: this.host.nextRevision(), data: request.data.slice() };
     invariant(!jobs.has(job.id), 'the id of a job is new', job.id);
@@ -146,11 +148,11 @@ export class QueuePart implements Part<JobTable> {
   private take({ queue, take }: Take, session: Session): Record<string, never> {
     const { state } = this.host;
     checkName(queue, 'a queue');
-    if (state.worker(session.id, take) !== undefined) {
-      throw new ClusterError('INVALID_ARGUMENT', `this client already has a request for a job with the number ${take}`);
+    if (state.workers.get(session.id, take) !== undefined) {
+      throw invalid(`this client already has a request for a job with the number ${take}`);
     }
     if (state.idleWorkers >= MAX_IDLE_WORKERS) {
-      throw limit(`all queues together have reached the limit of ${MAX_IDLE_WORKERS} idle workers`);
+      throw limitExceeded(`all queues together have reached the limit of ${MAX_IDLE_WORKERS} idle workers`);
     }
     state.addIdle(queue, session.id, take);
     this.deliver(queue);
@@ -269,10 +271,6 @@ function shortened(text: string): string {
   return text.slice(0, MAX_ERROR_LENGTH).replace(/[\ud800-\udbff]$/, '');
 }
 
-function limit(text: string): ClusterError {
-  return new ClusterError('LIMIT_EXCEEDED', text);
-}
-
 function each<T>(items: readonly T[], change: (item: T) => void): JobCount {
   const some = items.slice(0, MAX_JOBS_PER_CHANGE);
   for (const item of some) change(item);
@@ -281,9 +279,4 @@ function each<T>(items: readonly T[], change: (item: T) => void): JobCount {
 
 function ascending(a: number, b: number): number {
   return a - b;
-}
-
-function* encodeEach(jobs: readonly Job[], workers: readonly Worker[]): Iterable<Uint8Array> {
-  for (const job of jobs) yield JobRecord.encode(job);
-  for (const { queue, session, take } of workers) yield JobRecord.encode({ ...BLANK, queue, session, take });
 }

@@ -7,6 +7,7 @@ import type { JoinerMessage, SponsorMessage } from '../../protocol/join-channel.
 import type { Outcome, Request } from '../../engine/contract.js';
 import { NodeState } from '../../engine/messages.proto.js';
 import { summaryOf } from '../edits.js';
+import { sharedFiles } from './shared-files.js';
 
 /** The node through which a host joins. */
 export interface Sponsor {
@@ -61,11 +62,12 @@ export class JoinExchange {
       if (outcome.kind !== 'refused') nodeId = outcome.nodeId;
       if (outcome.kind === 'refused') throw new Error(outcome.reason);
       if (outcome.kind === 'unconfirmed') throw new Error('a node failed while the nodelist was changed: try again');
+      const files = await sharedFiles(sponsor.running());
       const [text, key] = [(await sponsor.text()).toString('base64'), sponsor.key()];
       if (this.hasEnded) return nodeId;
       if (!this.spend()) throw new Error('the token has expired or been revoked');
       this.log.log('notice', `${name} (${this.peer}) has used a join token, and gets the configuration and the key`);
-      this.send({ kind: 'accepted', nodeId: outcome.nodeId, text, ...(key !== undefined && { key }) });
+      this.send({ kind: 'accepted', nodeId: outcome.nodeId, text, files, ...(key !== undefined && { key }) });
       return nodeId;
     } catch (error) {
       this.log.log('warning', `the join of ${this.peer} is refused: ${messageOf(error)}`);

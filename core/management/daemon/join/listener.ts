@@ -1,11 +1,9 @@
-import { constants } from 'node:crypto';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import { createServer } from 'node:tls';
 import type { Server, TLSSocket } from 'node:tls';
 import { messageOf } from '../../../base/errors.js';
 import { isPowerOfTwo } from '../../../base/log-limits.js';
-import { TLS_OPTIONS, readLines, sendLine } from '../../protocol/join-channel.js';
+import { readLines, sendLine, tokenServer } from '../../protocol/join-channel.js';
 import type { JoinToken } from '../../protocol/join-channel.js';
 import type { ListenerOrder, ListenerReport } from './messages.js';
 
@@ -74,8 +72,7 @@ export class JoinListener {
       else this.identities.set(socket, identity);
       return token?.key ?? null;
     };
-    // Without a certificate and session tickets, only a token can complete a handshake.
-    return createServer({ ...TLS_OPTIONS, secureOptions: constants.SSL_OP_NO_TICKET, pskCallback })
+    return tokenServer(pskCallback)
       .on('connection', (socket: Socket) => this.connected(socket))
       .on('secureConnection', (socket) => this.secured(socket))
       .on('error', () => undefined);

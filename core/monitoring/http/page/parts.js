@@ -29,15 +29,27 @@ export function warningsPart({ warnings }) {
 export function nodesPart(snapshot) {
   const { nodes } = snapshot.overview;
   const rows = nodes.map((node) => [
-    [node.name ?? `node ${node.nodeId}`, el('small', {}, ` ${node.nodeId}`)],
+    [
+      node.name ?? `node ${node.nodeId}`,
+      el('small', {}, ` ${node.nodeId}`),
+      el('div', {}, el('small', {}, node.version ?? '')),
+    ],
     node.addresses.map((address) => el('div', {}, address)),
     node.votes ?? '',
     nodeState(snapshot, node),
   ]);
-  return [el('h2', { id: 'nodes-title' }, 'Nodes'), table(['Node', 'Address', 'Votes', 'State'], rows)];
+  const waiting = (snapshot.waitingFeatures ?? []).map(({ features, version, nodes: ids }) => {
+    const names = ids.map((nodeId) => nameOf(snapshot, nodeId)).join(', ');
+    return el('p', {}, `Waiting for Chorale ${version} on ${names}: ${features.join(', ')}.`);
+  });
+  return [
+    el('h2', { id: 'nodes-title' }, 'Nodes'),
+    table(['Node, version', 'Address', 'Votes', 'State'], rows),
+    ...waiting,
+  ];
 }
 
-function nodeState({ overview, history, plainMembers }, { nodeId, member, local }) {
+function nodeState({ overview, history }, { nodeId, member, local }) {
   const own = (list) => list?.find((one) => one.nodeId === nodeId);
   const { waitMs, slow, roundTripMs } = own(overview.health?.nodes) ?? {};
   if (waitMs > 0) return [state('warning', 'waits'), el('small', {}, ' it lost its lease twice within a minute')];
@@ -46,10 +58,7 @@ function nodeState({ overview, history, plainMembers }, { nodeId, member, local 
   if (member && slow) return state('warning', 'delays the token');
   if (member && roundTripMs >= DISTANT_MS) return [state('good', 'on the ring'), ` ${shortTime(roundTripMs)} away`];
   if (local) return [state(member ? 'good' : 'bad', member ? 'on the ring' : 'not on a ring'), ' this node'];
-  if (member) {
-    const older = plainMembers.includes(nodeId) ? ' Corosync, or an older version' : '';
-    return [state('good', 'on the ring'), el('small', {}, older)];
-  }
+  if (member) return state('good', 'on the ring');
   const last = history.findLast(({ left }) => left.some((one) => one.nodeId === nodeId));
   if (last === undefined) return [state('bad', 'offline'), el('small', {}, ' not seen since this daemon started')];
   const { why } = last.left.find((one) => one.nodeId === nodeId);
@@ -60,6 +69,9 @@ export function ringPart({ overview }) {
   const { status, quorum, totals, links, tokenTimeoutMs } = overview;
   const facts = [
     ['Quorum', quorumText(quorum)],
+    ...overview.plugins.flatMap(({ service, fields }) =>
+      fields.filter(({ name }) => name === 'durable').map(({ value }) => ['Durable', `${service}: ${value}`]),
+    ),
     ['Ring', status.ringId ?? 'none yet'],
     ['Token', `rotation ${shortTime(status.rotationMs)}, timeout ${shortTime(tokenTimeoutMs)}`],
     ['Messages', `${count(status.rates.sent)} sent, ${count(status.rates.delivered)} delivered per second`],

@@ -4,11 +4,10 @@ import type { IncomingMessage } from 'node:http';
 import { ipBytes } from '../../../base/ip-address.js';
 import type { HttpConfig } from '../../../config/model.js';
 import { readToken } from '../secrets.js';
+import { textReply } from './replies.js';
+import type { Reply } from './replies.js';
 
-export interface Refusal {
-  readonly status: 401 | 403;
-  readonly text: string;
-}
+const CHALLENGE = { 'www-authenticate': 'Bearer' };
 
 /** Authorizes reads and operations. */
 export class Access {
@@ -18,36 +17,37 @@ export class Access {
   constructor(private readonly config: HttpConfig) {}
 
   /** Undefined if the request may read. The TLS handshake has already rejected a client without a required certificate. */
-  checkRead({ headers }: IncomingMessage): Refusal | undefined {
+  checkRead({ headers }: IncomingMessage): Reply | undefined {
     const { tokenFile, adminTokenFile, tls } = this.config;
     if (tokenFile !== undefined) {
       if (this.hasToken(headers, tokenFile) || this.hasToken(headers, adminTokenFile)) return undefined;
-      return { status: 401, text: 'this needs the token of system.http_token_file: "Authorization: Bearer TOKEN"' };
+      return textReply(401, 'this needs the token of system.http_token_file: "Authorization: Bearer TOKEN"', CHALLENGE);
     }
     if (tls?.caFile !== undefined || isAddressOrLocalhost(headers.host)) return undefined;
     // DNS rebinding: any web site could point its own name at this address and read it through the browser.
-    return { status: 403, text: 'request this page by IP address or as localhost' };
+    return textReply(403, 'request this page by IP address or as localhost');
   }
 
-  checkWrite(request: IncomingMessage): Refusal | undefined {
+  checkWrite(request: IncomingMessage): Reply | undefined {
     if (this.config.adminTokenFile === undefined) {
-      return { status: 403, text: 'operations need a token: set system.http_admin_token_file' };
+      return textReply(403, 'operations need a token: set system.http_admin_token_file');
     }
     const { headers } = request;
     const own = `${this.config.tls === undefined ? 'http' : 'https'}://${headers.host}`;
     const isForeign = headers.origin !== undefined && headers.origin !== own;
     if (isForeign || !['same-origin', undefined].includes(headers['sec-fetch-site'] as string | undefined)) {
-      return { status: 403, text: 'cross-origin requests may not start operations' };
+      return textReply(403, 'cross-origin requests may not start operations');
     }
     // Checked first, so that the same token in both files allows no operations.
     if (this.hasToken(headers, this.config.tokenFile)) {
-      return {
-        status: 403,
-        text: 'this token allows reading only: operations need that of system.http_admin_token_file',
-      };
+      return textReply(403, 'this token allows reading only: operations need that of system.http_admin_token_file');
     }
     if (this.hasToken(headers, this.config.adminTokenFile)) return undefined;
-    return { status: 401, text: 'this needs the token of system.http_admin_token_file: "Authorization: Bearer TOKEN"' };
+    return textReply(
+      401,
+      'this needs the token of system.http_admin_token_file: "Authorization: Bearer TOKEN"',
+      CHALLENGE,
+    );
   }
 
   /** Checks the file on every request, so that a new token takes effect at once. */

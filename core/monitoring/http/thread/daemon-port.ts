@@ -9,22 +9,16 @@ export interface Daemon {
   ask<Name extends QueryName>(name: Name, query: Queries[Name]['query']): Promise<Queries[Name]['answer']>;
 }
 
-interface Waiting {
-  readonly resolve: (answer: never) => void;
-  readonly reject: (reason: Error) => void;
-  readonly timer: NodeJS.Timeout;
-}
-
 /** Sends queries to the daemon's main thread. */
 export class DaemonPort implements Daemon {
-  private readonly waiting = new Map<number, Waiting>();
+  private readonly waiting = new Map<number, (answered: AnswerMessage) => void>();
   private lastId = 0;
 
   constructor(
     private readonly port: Pick<MessagePort, 'postMessage' | 'on'>,
     private readonly timeoutMs = TIMEOUT_MS,
   ) {
-    port.on('message', (answered: AnswerMessage) => this.answered(answered));
+    port.on('message', (answered: AnswerMessage) => this.waiting.get(answered.id)?.(answered));
   }
 
   ask<Name extends QueryName>(name: Name, query: Queries[Name]['query']): Promise<Queries[Name]['answer']> {
@@ -38,17 +32,13 @@ export class DaemonPort implements Daemon {
             : `the daemon's event loop has not responded for ${this.timeoutMs} ms`;
         reject(new Error(message));
       }, this.timeoutMs);
-      this.waiting.set(id, { resolve, reject, timer });
+      this.waiting.set(id, (answered) => {
+        this.waiting.delete(id);
+        clearTimeout(timer);
+        if ('failure' in answered) reject(new Error(answered.failure));
+        else resolve(answered.answer as never);
+      });
       this.port.postMessage({ id, name, query } satisfies QueryMessage);
     });
-  }
-
-  private answered(answered: AnswerMessage): void {
-    const waiting = this.waiting.get(answered.id);
-    if (waiting === undefined) return;
-    this.waiting.delete(answered.id);
-    clearTimeout(waiting.timer);
-    if ('failure' in answered) waiting.reject(new Error(answered.failure));
-    else waiting.resolve(answered.answer as never);
   }
 }

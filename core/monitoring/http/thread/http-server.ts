@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import type { IncomingMessage, RequestListener, Server, ServerOptions, ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
@@ -74,11 +75,11 @@ export class HttpServer {
     for (let lastError = ''; ;) {
       try {
         await this.attempt();
-        this.log({ severity: 'info', text: `HTTP${tls === undefined ? '' : 'S'} is served at ${place}` });
+        this.log({ severity: 'info', text: `HTTP${tls === undefined ? '' : 'S'} is served at ${place}`, failure: '' });
         return;
       } catch (error) {
         const text = `Metrics and the page are not served at ${place}: ${messageOf(error)}. Change system.http or free the address; retrying`;
-        if (text !== lastError) this.log({ severity: 'error', text });
+        if (text !== lastError) this.log({ severity: 'error', text, failure: messageOf(error) });
         lastError = text;
         await new Promise((resolve) => setTimeout(resolve, this.times.retryMs));
       }
@@ -90,22 +91,16 @@ export class HttpServer {
     for (const socket of this.connections) socket.destroy();
   }
 
-  private attempt(): Promise<void> {
+  private async attempt(): Promise<void> {
     const { host, port, tls } = this.config;
     const handleRequest = (request: IncomingMessage, response: ServerResponse): void =>
       void this.handleRequest(request, response);
     const server = tls === undefined ? http.createServer(LIMITS, handleRequest) : this.secureServer(tls, handleRequest);
     this.server = server;
     server.on('connection', (socket: Socket) => this.connected(socket));
-    return new Promise((resolve, reject) => {
-      server.once('error', reject);
-      server.listen(port, host, () => {
-        server.off('error', reject);
-        // An error of one connection does not affect the others.
-        server.on('error', () => undefined);
-        resolve();
-      });
-    });
+    await once(server.listen(port, host), 'listening');
+    // An error of one connection does not affect the others.
+    server.on('error', () => undefined);
   }
 
   private secureServer(tls: HttpTlsConfig, handleRequest: RequestListener): Server {
@@ -163,9 +158,7 @@ export class HttpServer {
   private refusalOf(request: IncomingMessage, from: string): Reply | undefined {
     const limitStatus = this.rateLimiter.refusal(from);
     if (limitStatus !== undefined) return textReply(limitStatus, 'too many requests: poll once per second');
-    const refusal = request.method === 'POST' ? this.access.checkWrite(request) : this.access.checkRead(request);
-    if (refusal === undefined) return undefined;
-    return textReply(refusal.status, refusal.text, refusal.status === 401 ? { 'www-authenticate': 'Bearer' } : {});
+    return request.method === 'POST' ? this.access.checkWrite(request) : this.access.checkRead(request);
   }
 }
 

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { attempt } from '../../../base/errors.js';
 import { plainJson } from '../../../base/plain-json.js';
@@ -8,7 +8,7 @@ import { EXPORTER_METRICS } from '../metrics/exporter-metrics.js';
 import { NODE_METRICS } from '../metrics/node-metrics.js';
 import { PROCESS_METRICS } from '../metrics/process-metrics.js';
 import type { Daemon } from './daemon-port.js';
-import { SharedAnswer, SharedSearches } from './shared-answer.js';
+import { sharedAnswer, sharedSearches } from './shared-answer.js';
 
 /** Minimum intervals between queries to the daemon, however many clients there are. */
 const METRICS_MS = 250;
@@ -38,16 +38,7 @@ const FILES = [
   ['/', 'index.html', HTML],
   ['/page.css', 'page.css', 'text/css; charset=utf-8'],
   ['/icon.svg', 'icon.svg', 'image/svg+xml'],
-  ['/page.js', 'page.js', SCRIPT],
-  ['/elements.js', 'elements.js', SCRIPT],
-  ['/graphs.js', 'graphs.js', SCRIPT],
-  ['/lists.js', 'lists.js', SCRIPT],
-  ['/link-faults.js', 'link-faults.js', SCRIPT],
-  ['/parts.js', 'parts.js', SCRIPT],
-  ['/rings.js', 'rings.js', SCRIPT],
-  ['/plugins.js', 'plugins.js', SCRIPT],
-  ['/timeline.js', 'timeline.js', SCRIPT],
-  ['/words.js', 'words.js', SCRIPT],
+  ...readdirSync(PAGE).flatMap((file) => (file.endsWith('.js') ? [[`/${file}`, file, SCRIPT] as const] : [])),
 ] as const;
 
 /** The paths that a plugin can have: `/SERVICE` and `/SERVICE.js`. */
@@ -57,43 +48,43 @@ export type RouteOf = (path: string) => Promise<Route | undefined>;
 
 /** Finds the route of a path. The daemon's own paths take precedence over those of plugins. */
 export function routesTo(daemon: Daemon): RouteOf {
-  const metrics = new SharedAnswer(METRICS_MS, async () => {
+  const metrics = sharedAnswer(METRICS_MS, async () => {
     const snapshot = await daemon.ask('node', null);
     const ofPlugins = snapshot.pluginMetrics.map((metric) => ({ ...metric, samples: () => metric.samples }));
     const text = exposition([...NODE_METRICS, ...EXPORTER_METRICS, ...PROCESS_METRICS, ...ofPlugins], snapshot);
     return { answer: reply(200, EXPOSITION_TYPE, text), costMs: snapshot.costMs };
   });
-  const cluster = new SharedAnswer(CLUSTER_MS, async () => {
+  const cluster = sharedAnswer(CLUSTER_MS, async () => {
     const snapshot = await daemon.ask('cluster', null);
     return { answer: reply(200, 'application/json', plainJson(snapshot)), costMs: snapshot.costMs };
   });
-  const lists = new SharedSearches(CLUSTER_MS, async (search) => {
+  const lists = sharedSearches(CLUSTER_MS, async (search) => {
     const found = await daemon.ask('lists', search);
     return { answer: reply(200, 'application/json', plainJson({ search, lists: found.lists })), costMs: found.costMs };
   });
-  const alive = new SharedAnswer(HEALTH_MS, async () => {
+  const alive = sharedAnswer(HEALTH_MS, async () => {
     await daemon.ask('alive', null);
     return { answer: textReply(200, 'the daemon is running') };
   });
-  const ready = new SharedAnswer(HEALTH_MS, async () => {
+  const ready = sharedAnswer(HEALTH_MS, async () => {
     const reason = await daemon.ask('ready', null);
     return {
       answer: reason === undefined ? textReply(200, 'ready: on a ring, synchronized, quorate') : textReply(503, reason),
     };
   });
-  const plugins = new SharedAnswer(METRICS_MS, async () => ({ answer: await pluginRoutes(daemon) }));
+  const plugins = sharedAnswer(METRICS_MS, async () => ({ answer: await pluginRoutes(daemon) }));
   const own = new Map<string, Route>([
-    ['/metrics', get(false, () => metrics.get())],
-    ['/cluster.json', get(false, () => cluster.get())],
-    ['/lists.json', get(false, (_body, _from, query) => lists.get(query.get('search') ?? ''))],
-    ['/healthz', get(true, () => alive.get())],
-    ['/readyz', get(true, () => ready.get())],
+    ['/metrics', get(false, metrics)],
+    ['/cluster.json', get(false, cluster)],
+    ['/lists.json', get(false, (_body, _from, query) => lists(query.get('search') ?? ''))],
+    ['/healthz', get(true, alive)],
+    ['/readyz', get(true, ready)],
     ...FILES.map(([path, file, type]): [string, Route] => {
       const page: Reply = { status: 200, type, body: readFileSync(new URL(file, PAGE)) };
       return [path, get(true, () => Promise.resolve(page))];
     }),
   ]);
-  return async (path) => own.get(path) ?? (PLUGIN_PATH.test(path) ? (await plugins.get()).get(path) : undefined);
+  return async (path) => own.get(path) ?? (PLUGIN_PATH.test(path) ? (await plugins()).get(path) : undefined);
 }
 
 async function pluginRoutes(daemon: Daemon): Promise<ReadonlyMap<string, Route>> {

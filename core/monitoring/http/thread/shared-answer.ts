@@ -4,38 +4,25 @@ import { setTimeout as delay } from 'node:timers/promises';
 const MAX_LOOP_SHARE = 0.01;
 const AFTER_FAILURE_MS = 250;
 
-/** Caches an answer for a time and shares it among all requests. */
-export class SharedAnswer<T> {
-  private answer: Promise<T> | undefined;
-  private until = 0;
-
-  /**
-   * @param keepMs how long an answer is cached; an expensive one is cached longer
-   * @param make returns the answer, and the milliseconds of the daemon's event loop that it took
-   */
-  constructor(
-    private readonly keepMs: number,
-    private readonly make: () => Promise<{ readonly answer: T; readonly costMs?: number }>,
-  ) {}
-
-  get(): Promise<T> {
-    if (this.answer === undefined || performance.now() >= this.until) {
-      this.until = Infinity;
-      this.answer = this.begin();
+/**
+ * Caches an answer for a time and shares it among all requests.
+ * @param keepMs how long an answer is cached; an expensive one is cached longer
+ * @param make returns the answer, and the milliseconds of the daemon's event loop that it took
+ */
+export function sharedAnswer<T>(keepMs: number, make: () => Promise<{ answer: T; costMs?: number }>): () => Promise<T> {
+  let made: ReturnType<typeof make>;
+  let until = -Infinity;
+  return async () => {
+    if (performance.now() >= until) {
+      until = Infinity;
+      made = make();
+      made.then(
+        ({ costMs = 0 }) => (until = performance.now() + Math.max(keepMs, costMs / MAX_LOOP_SHARE)),
+        () => (until = performance.now() + AFTER_FAILURE_MS),
+      );
     }
-    return this.answer;
-  }
-
-  private async begin(): Promise<T> {
-    let keepMs = AFTER_FAILURE_MS;
-    try {
-      const { answer, costMs = 0 } = await this.make();
-      keepMs = Math.max(this.keepMs, costMs / MAX_LOOP_SHARE);
-      return answer;
-    } finally {
-      this.until = performance.now() + keepMs;
-    }
-  }
+    return (await made).answer;
+  };
 }
 
 /** Searches take at most this fraction of the daemon's event loop. It is higher than that of snapshots, because a user waits for them. */
@@ -43,30 +30,22 @@ const MAX_SEARCH_SHARE = 0.05;
 const MAX_CACHED_SEARCHES = 8;
 
 /** Caches the answers to the last searches. Only one search runs at a time, and a pause that depends on its cost follows it. */
-export class SharedSearches<T> {
-  private readonly answers = new Map<string, SharedAnswer<T>>();
-  private free: Promise<unknown> = Promise.resolve();
-  private waiting = 0;
-
-  constructor(
-    private readonly keepMs: number,
-    private readonly search: (text: string) => Promise<{ readonly answer: T; readonly costMs: number }>,
-  ) {}
-
-  get(text: string): Promise<T> {
-    const { answers } = this;
-    const answer = answers.get(text) ?? new SharedAnswer(this.keepMs, () => this.inTurn(text));
+export function sharedSearches<T>(keepMs: number, search: (text: string) => Promise<{ answer: T; costMs: number }>) {
+  const answers = new Map<string, () => Promise<T>>();
+  let free: Promise<unknown> = Promise.resolve();
+  let waiting = 0;
+  const inTurn = async (text: string): Promise<{ answer: T }> => {
+    if (waiting >= MAX_CACHED_SEARCHES) throw new Error('too many searches are waiting: retry in a second');
+    waiting++;
+    const result = free.then(() => search(text)).finally(() => waiting--);
+    free = result.then(({ costMs }) => delay(costMs / MAX_SEARCH_SHARE)).catch(() => undefined);
+    return { answer: (await result).answer };
+  };
+  return (text: string): Promise<T> => {
+    const answer = answers.get(text) ?? sharedAnswer(keepMs, () => inTurn(text));
     answers.delete(text);
     answers.set(text, answer);
     if (answers.size > MAX_CACHED_SEARCHES) answers.delete(answers.keys().next().value!);
-    return answer.get();
-  }
-
-  private async inTurn(text: string): Promise<{ readonly answer: T }> {
-    if (this.waiting >= MAX_CACHED_SEARCHES) throw new Error('too many searches are waiting: retry in a second');
-    this.waiting++;
-    const result = this.free.then(() => this.search(text)).finally(() => this.waiting--);
-    this.free = result.then(({ costMs }) => delay(costMs / MAX_SEARCH_SHARE)).catch(() => undefined);
-    return { answer: (await result).answer };
-  }
+    return answer();
+  };
 }

@@ -99,7 +99,9 @@ export class Stream {
       this.loseOldest();
       this.transmit(now);
     }
-    const burst = Math.max(MIN_BURST, rate * (this.awaitsCredit ? CATCH_UP_MS : BURST_MS));
+    // The queue of a congested line may have room for only one packet.
+    const minBurst = this.isLimiting(now) ? 1 : MIN_BURST;
+    const burst = Math.max(minBurst, rate * (this.awaitsCredit ? CATCH_UP_MS : BURST_MS));
     this.credit = Math.min(burst, this.credit + rate * (now - this.creditAt));
     this.creditAt = now;
     for (; this.credit >= 1 && this.maySend(window); this.credit--) this.transmit(now);

@@ -41,55 +41,25 @@ static void run(struct callback *callback) {
     SaInvocationT invocation = asked->callback.invocation;
     const SaNameT *component = &asked->component;
     SaAmfCSIDescriptorT *work = &asked->work;
-    switch (asked->kind) {
-    case ASKED_HEALTHCHECK:
+    enum asked_kind kind = asked->kind;
+    SaAmfComponentTerminateCallbackT plain = NULL;
+    if (kind == ASKED_TERMINATE) plain = callbacks->saAmfComponentTerminateCallback;
+    if (kind == ASKED_PROXIED_INSTANTIATE) plain = callbacks->saAmfProxiedComponentInstantiateCallback;
+    if (kind == ASKED_PROXIED_CLEANUP) plain = callbacks->saAmfProxiedComponentCleanupCallback;
+    if (plain != NULL) {
+        plain(invocation, component);
+    } else if (kind == ASKED_HEALTHCHECK && callbacks->saAmfHealthcheckCallback != NULL) {
         callbacks->saAmfHealthcheckCallback(invocation, component, &asked->key);
-        break;
-    case ASKED_TERMINATE:
-        callbacks->saAmfComponentTerminateCallback(invocation, component);
-        break;
-    case ASKED_CSI_REMOVE:
+    } else if (kind == ASKED_CSI_REMOVE && callbacks->saAmfCSIRemoveCallback != NULL) {
         callbacks->saAmfCSIRemoveCallback(invocation, component, &work->csiName, work->csiFlags);
-        break;
-    case ASKED_CSI_SET:
+    } else if (kind == ASKED_CSI_SET && callbacks->saAmfCSISetCallback != NULL) {
         callbacks->saAmfCSISetCallback(invocation, component, asked->ha, DESCRIPTOR(work));
-        break;
-    case ASKED_PROXIED_INSTANTIATE:
-        callbacks->saAmfProxiedComponentInstantiateCallback(invocation, component);
-        break;
-    case ASKED_PROXIED_CLEANUP:
-        callbacks->saAmfProxiedComponentCleanupCallback(invocation, component);
-        break;
-    }
-}
-
-/*
- * An openais program may lack a callback. A CSI is removed only after CSISet has ended the work on it, so removal succeeds. Any other
- * request fails at once, and AMF cleans the component up.
- */
-static void answer_for_program(struct callback *callback) {
-    struct asked *asked = (struct asked *)callback;
-    SaAisErrorT result = asked->kind == ASKED_CSI_REMOVE ? SA_AIS_OK : SA_AIS_ERR_FAILED_OPERATION;
-    saAmfResponse(asked->handle, asked->callback.invocation, result);
-}
-
-/* Whether the program has given the callback. */
-static bool is_given(const SaAmfCallbacksT *callbacks, uint32_t kind) {
-    switch (kind) {
-    case ASKED_HEALTHCHECK:
-        return callbacks->saAmfHealthcheckCallback != NULL;
-    case ASKED_TERMINATE:
-        return callbacks->saAmfComponentTerminateCallback != NULL;
-    case ASKED_CSI_SET:
-        return callbacks->saAmfCSISetCallback != NULL;
-    case ASKED_CSI_REMOVE:
-        return callbacks->saAmfCSIRemoveCallback != NULL;
-    case ASKED_PROXIED_INSTANTIATE:
-        return callbacks->saAmfProxiedComponentInstantiateCallback != NULL;
-    case ASKED_PROXIED_CLEANUP:
-        return callbacks->saAmfProxiedComponentCleanupCallback != NULL;
-    default:
-        return false;
+    } else {
+        /*
+         * An openais program may lack a callback. A CSI is removed only after CSISet has ended the work on it, so removal succeeds.
+         * Any other request fails at once, and AMF cleans the component up.
+         */
+        saAmfResponse(asked->handle, invocation, kind == ASKED_CSI_REMOVE ? SA_AIS_OK : SA_AIS_ERR_FAILED_OPERATION);
     }
 }
 
@@ -124,8 +94,7 @@ static void describe_work(struct asked *asked, const struct amf_callback *notice
 /* If memory runs out the callback is never answered, which AMF treats as a component failure. */
 void amf_callback_notice(struct session *session, const void *message) {
     const struct amf_callback *notice = message;
-    bool has_callback = is_given(&((struct amf *)session)->callbacks, notice->kind);
-    struct asked *asked = callback_create(session, sizeof *asked, has_callback ? run : answer_for_program);
+    struct asked *asked = callback_create(session, sizeof *asked, run);
     if (asked == NULL) return;
     asked->callback.freed = freed;
     asked->kind = (enum asked_kind)notice->kind;

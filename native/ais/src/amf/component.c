@@ -10,7 +10,7 @@ SaAisErrorT saAmfComponentNameGet(SaAmfHandleT amfHandle, SaNameT *compName) {
     return SA_AIS_OK;
 }
 
-/* openais requires no callbacks; answer_for_program handles a missing one. */
+/* openais requires no callbacks; callbacks.c answers for a missing one. */
 static bool has_callbacks(const SaAmfCallbacksT *callbacks, bool is_proxy) {
 #if AIS_OPENAIS
     (void)callbacks;

@@ -120,8 +120,7 @@ SaAisErrorT queue_settle(struct queue *queue) {
 
 SaAisErrorT queue_give_back(struct queue *queue) {
     struct session *session = queue->object.session;
-    SaAisErrorT error = queue_settle(queue);
-    while (error == SA_AIS_OK && queue->kept != NULL) {
+    while (queue->kept != NULL) {
         struct kept *kept = queue->kept;
         queue->kept = kept->next;
         queue->kept_count--;
@@ -131,5 +130,5 @@ SaAisErrorT queue_give_back(struct queue *queue) {
         free(kept);
     }
     /* Reports after the close would be too late: received messages would be redelivered, and unreceived ones lost. */
-    return error == SA_AIS_OK ? session_wait(session, is_acknowledged, session, WIRE_NEVER) : error;
+    return session_wait(session, is_acknowledged, session, WIRE_NEVER);
 }

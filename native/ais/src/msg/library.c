@@ -34,7 +34,7 @@ static SaMsgQueueHandleT queue_holding(SaMsgHandleT handle) {
 }
 
 static void finalizing(SaMsgHandleT handle) {
-    for (SaMsgQueueHandleT queue; (queue = queue_holding(handle)) != 0;) queue_release(queue);
+    for (SaMsgQueueHandleT queue; (queue = queue_holding(handle)) != 0;) queue_close(queue, true);
 }
 
 const struct library MSG = {

@@ -31,8 +31,8 @@ struct queue {
 /* Returns NULL for an invalid handle, or while the queue is being closed. */
 struct queue *queue_enter(SaMsgQueueHandleT handle);
 
-/* Gives unreceived messages back and closes the queue. Makes no call if there are none: the service notices the end of the session. */
-SaAisErrorT queue_release(SaMsgQueueHandleT handle);
+/* Gives unreceived messages back and closes the queue. Finalize makes no call if there are none: the service notices the end of the session. */
+SaAisErrorT queue_close(SaMsgQueueHandleT handle, bool is_finalizing);
 
 /* Whether a message was taken, or is being taken, that the program has not received. */
 bool queue_holds(const struct queue *queue);
@@ -49,7 +49,7 @@ SaAisErrorT queue_give(struct queue *queue, SaMsgMessageT *message, SaTimeT *sen
 /* Waits until no request for a message is outstanding. */
 SaAisErrorT queue_settle(struct queue *queue);
 
-/* Gives back all unreceived messages, and waits until the service has acknowledged everything. */
+/* After queue_settle: gives back all unreceived messages, and waits until the service has acknowledged everything. */
 SaAisErrorT queue_give_back(struct queue *queue);
 
 /* Frees the local list. */

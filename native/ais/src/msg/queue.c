@@ -61,31 +61,20 @@ SaAisErrorT saMsgQueueOpenAsync(SaMsgHandleT msgHandle, SaInvocationT invocation
 
 /* ---- Close ---- */
 
-/* Gives unreceived messages back first. */
-static SaAisErrorT queue_close(struct queue *queue) {
-    struct session *session = queue->object.session;
-    queue->closing = true;
-    session_wake(session);
-    SaAisErrorT error = queue_give_back(queue);
-    object_close(queue);
-    struct msg_queue_request request = {queue->object.number};
-    if (error == SA_AIS_OK) error = object_call(session, &MSG_CLOSE, &request);
-    return error;
-}
-
-SaAisErrorT queue_release(SaMsgQueueHandleT handle) {
+SaAisErrorT queue_close(SaMsgQueueHandleT handle, bool is_finalizing) {
     ENTER(struct queue *queue, queue_enter(handle));
     queue->closing = true;
     session_wake(queue->object.session);
     SaAisErrorT error = queue_settle(queue);
-    if (error == SA_AIS_OK && queue->kept != NULL) return queue_close(queue);
+    bool needs_call = error == SA_AIS_OK && (!is_finalizing || queue->kept != NULL);
+    if (needs_call) error = queue_give_back(queue);
     object_close(queue);
-    return error;
+    if (!needs_call || error != SA_AIS_OK) return error;
+    return object_call(queue, &MSG_CLOSE, &(struct msg_queue_request){queue->object.number});
 }
 
 SaAisErrorT saMsgQueueClose(SaMsgQueueHandleT queueHandle) {
-    ENTER(struct queue *queue, queue_enter(queueHandle));
-    return queue_close(queue);
+    return queue_close(queueHandle, false);
 }
 
 SaAisErrorT saMsgQueueRetentionTimeSet(SaMsgQueueHandleT queueHandle, SaTimeT *retentionTime) {

@@ -11,28 +11,16 @@ static void put(struct deadlines *deadlines, struct timer *timer, size_t place) 
     timer->place = place;
 }
 
-static void rise(struct deadlines *deadlines, struct timer *timer) {
-    while (timer->place > 1) {
-        size_t place = timer->place;
-        struct timer *parent = deadlines->heap[place / 2 - 1];
-        if (!is_before(timer, parent)) return;
-        put(deadlines, timer, place / 2);
-        put(deadlines, parent, place);
-    }
-}
-
-static void sink(struct deadlines *deadlines, struct timer *timer) {
-    for (;;) {
-        size_t place = timer->place;
-        size_t child = 2 * place;
-        if (child > deadlines->count) return;
-        struct timer **heap = deadlines->heap;
+/* Puts the timer at a vacant place, or as far above or below it as the order requires. */
+static void settle(struct deadlines *deadlines, struct timer *timer, size_t place) {
+    struct timer **heap = deadlines->heap;
+    for (; place > 1 && is_before(timer, heap[place / 2 - 1]); place /= 2) put(deadlines, heap[place / 2 - 1], place);
+    for (size_t child; (child = 2 * place) <= deadlines->count; place = child) {
         if (child < deadlines->count && is_before(heap[child], heap[child - 1])) child++;
-        struct timer *first = heap[child - 1];
-        if (!is_before(first, timer)) return;
-        put(deadlines, timer, child);
-        put(deadlines, first, place);
+        if (!is_before(heap[child - 1], timer)) break;
+        put(deadlines, heap[child - 1], place);
     }
+    put(deadlines, timer, place);
 }
 
 bool deadlines_reserve(struct deadlines *deadlines, size_t count) {
@@ -46,19 +34,13 @@ bool deadlines_reserve(struct deadlines *deadlines, size_t count) {
 }
 
 void deadlines_add(struct deadlines *deadlines, struct timer *timer) {
-    put(deadlines, timer, ++deadlines->count);
-    rise(deadlines, timer);
+    settle(deadlines, timer, ++deadlines->count);
 }
 
 void deadlines_remove(struct deadlines *deadlines, struct timer *timer) {
-    size_t place = timer->place;
-    if (place == 0) return;
+    if (timer->place == 0) return;
     struct timer *last = deadlines->heap[--deadlines->count];
-    if (last != timer) {
-        put(deadlines, last, place);
-        rise(deadlines, last);
-        sink(deadlines, last);
-    }
+    if (last != timer) settle(deadlines, last, timer->place);
     timer->place = 0;
 }
 

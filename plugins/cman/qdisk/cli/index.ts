@@ -1,7 +1,8 @@
 import { InvalidArgumentError, withExamples, withJson } from 'chorale/sdk/cli';
 import type { CommandFamily, JsonOption } from 'chorale/sdk/cli';
 import { listDisks } from './list.js';
-import { MOST_LABEL_BYTES, makeQuorumDisk } from './make.js';
+import { MOST_LABEL_BYTES } from '../index.js';
+import { makeQuorumDisk } from './make.js';
 import type { MakeOptions } from './make.js';
 import { runQuorumDisk } from './run.js';
 import { settingOptions } from './settings.js';

@@ -3,8 +3,6 @@ import { CommandError, CommandExit, SectorDevice, done, messageOf } from 'choral
 import type { CommandIo, JsonOption } from 'chorale/sdk/cli';
 import { contentOf, makeDisk } from '../index.js';
 
-export { MOST_LABEL_BYTES } from '../index.js';
-
 export interface MakeOptions extends JsonOption {
   readonly force?: true;
 }

@@ -1,3 +1,4 @@
+import { rename, writeFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   CommandError,
@@ -15,13 +16,12 @@ import type { Logger } from 'chorale/sdk/engine';
 import { CsError, CsErrorCode } from 'chorale/sdk/library';
 import type { ConnectOptions } from 'chorale/sdk/library';
 import { CmanClient } from '../../index.js';
-import { KeeperError, useQuorumDisk } from '../index.js';
-import type { Settings } from '../index.js';
+import { KeeperError, statusText, useQuorumDisk } from '../index.js';
+import type { Report, Settings } from '../index.js';
 import { deviceWith } from './find.js';
 import { HeuristicPrograms } from './heuristic-programs.js';
 import { readSettingsOf } from './settings.js';
 import type { SettingOptions } from './settings.js';
-import { StatusFile } from './status-file.js';
 
 const RETRY_MS = 500;
 /** The time to wait for a hung disk on exit. */
@@ -45,7 +45,7 @@ export async function runQuorumDisk(options: SettingOptions, choice: DaemonChoic
       if (!device.isDirect) log.log('warning', `${path} has no direct I/O: nodes on other machines cannot share it`);
       setRealTime(native, settings, log);
       const programs = new HeuristicPrograms(native);
-      const status = new StatusFile(settings.statusFile, io, log);
+      const status = { write: statusWriter(settings.statusFile, io, log) };
       const restart = (reason: string): void => restartMachine(reason, log);
       const onReload = (reload: () => void): void => void process.on('SIGHUP', reload);
       const bindings = { clock: nodeClock, now: Date.now, log, cman, device, programs, status, restart };
@@ -111,4 +111,20 @@ async function closeInTime(device: SectorDevice, native: ProcessControl): Promis
   const isClosed = device.close().then(() => true);
   const isLate = delay(END_MS, false, { ref: false });
   if (!(await Promise.race([isClosed, isLate]))) native.endWithin(END_MS, CommandExit.FAILED);
+}
+
+const STANDARD_OUTPUT = '-';
+
+/** Returns a function that replaces the status file atomically. */
+function statusWriter(path: string | undefined, io: CommandIo, log: Logger): (report: Report) => void {
+  let isWriting = false;
+  return (report) => {
+    if (path === STANDARD_OUTPUT) return io.write(statusText(report));
+    if (path === undefined || isWriting) return;
+    isWriting = true;
+    writeFile(`${path}.new`, statusText(report))
+      .then(() => rename(`${path}.new`, path))
+      .finally(() => (isWriting = false))
+      .catch((error: unknown) => log.log('warning', `the status file cannot be written: ${messageOf(error)}`));
+  };
 }

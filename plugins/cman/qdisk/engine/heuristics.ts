@@ -46,7 +46,10 @@ class Heuristic {
     private readonly log: Logger,
   ) {
     this.next = clock.timer(() => this.start());
-    this.late = clock.timer(() => this.isTooLate());
+    this.late = clock.timer(() => {
+      this.isLate = true;
+      this.found(false, `it has run for ${settings.longestMs / 1000} s`);
+    });
   }
 
   start(): void {
@@ -70,11 +73,6 @@ class Heuristic {
     if (isGood) this.found(true, 'passed');
     else if (this.misses >= this.settings.tko) this.found(false, `it failed ${this.misses} times`);
     this.next.start(Math.max(0, this.began + this.settings.intervalMs - this.clock.now()));
-  }
-
-  private isTooLate(): void {
-    this.isLate = true;
-    this.found(false, `it has run for ${this.settings.longestMs / 1000} s`);
   }
 
   private found(isGood: boolean, why: string): void {

@@ -48,7 +48,7 @@ export class KeeperError extends Error {
  */
 export class Keeper {
   private rules: Rules;
-  private readonly member: Member;
+  readonly member: Member;
   private readonly leaseMs: number;
   /** The wait between cycles, which ends early on exit. */
   private readonly wait: Wait;
@@ -109,11 +109,6 @@ export class Keeper {
       masterWins: masterWins && this.rules.masterWins,
     };
     this.member.rules = this.rules;
-  }
-
-  /** Another node reports that its disk I/O hangs. */
-  peerHung(node: number): void {
-    this.member.giveTime(node);
   }
 
   private async begin(): Promise<void> {

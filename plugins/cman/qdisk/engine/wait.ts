@@ -11,29 +11,23 @@ export class Wait {
   }
 
   for(milliseconds: number): Promise<void> {
-    return this.begin(() => this.timer.start(Math.max(0, milliseconds)));
+    return this.until(undefined, Math.max(0, milliseconds));
   }
 
   /** Resolves when the work settles or the timeout expires. */
-  until(work: Promise<unknown>, milliseconds = Infinity): Promise<void> {
-    return this.begin(() => {
-      work.then(this.finish, this.finish);
+  async until(work: Promise<unknown> | undefined, milliseconds = Infinity): Promise<void> {
+    if (this.isEnded) return;
+    await new Promise<void>((resolve) => {
+      this.finish = resolve;
+      work?.then(this.finish, this.finish);
       if (milliseconds < Infinity) this.timer.start(milliseconds);
     });
+    this.timer.stop();
   }
 
   /** Ends this wait, and every later one at once. */
   end(): void {
     this.isEnded = true;
     this.finish();
-  }
-
-  private async begin(start: () => void): Promise<void> {
-    if (this.isEnded) return;
-    await new Promise<void>((resolve) => {
-      this.finish = resolve;
-      start();
-    });
-    this.timer.stop();
   }
 }

@@ -4,7 +4,6 @@ import { cfgPlugin } from '../../../../core/services/cfg/index.js';
 import { cmapPlugin, Icmap, StatisticsMap, ValueType } from '../../../../core/services/cmap/index.js';
 import { evsPlugin } from '../../../../core/services/evs/index.js';
 import { monPlugin } from '../../../../core/services/mon/index.js';
-import { ploadPlugin } from '../../../../core/services/pload/index.js';
 import { QuorumClient } from '../../../../core/client/quorum/client.js';
 import type { QuorumChange } from '../../../../core/client/quorum/client.js';
 import { quorumPlugin } from '../../../../core/services/quorum/index.js';
@@ -12,6 +11,7 @@ import type { QuorumEngine } from '../../../../core/services/quorum/index.js';
 import { votequorumPlugin } from '../../../../core/services/votequorum/index.js';
 import type { RingParameters } from '../../../../core/totem/srp/parameters.js';
 import { wdPlugin } from '../../../../core/services/wd/index.js';
+import { loadPlugin } from '../../../support/load-generator.js';
 import { oneQuorateSide } from '../checker/quorum-property.js';
 import type { Property } from '../checker/violation.js';
 import { stoppedClock } from '../../../../core/sim/core-services.js';
@@ -70,7 +70,7 @@ function corePlugins(nodeId: number, nodeIds: readonly number[]): Plugin[] {
     cfgPlugin(effects, { addressesOf: () => undefined, ownLinks: [], linksOf: () => undefined, unknownNode: 1 }),
     quorumPlugin(true),
     votequorumPlugin(),
-    ploadPlugin(),
+    loadPlugin(),
     monPlugin(),
     wdPlugin(),
     evsPlugin(),

@@ -1,4 +1,4 @@
-import { PacketType, partition } from '../../../../core/sim/conditions.js';
+import { PacketType, partition } from '../../harness/faulty-conditions.js';
 import { without } from '../../harness/plan.js';
 import type { Episode, Plan } from '../../harness/plan.js';
 import { FrameType } from '../../../../core/totem/wire/header.js';

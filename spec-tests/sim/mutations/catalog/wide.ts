@@ -139,6 +139,15 @@ export const wideMutations: readonly Mutation[] = [
     runs: 'busy-rings',
   },
   {
+    id: 'admits-a-ring-that-is-ahead',
+    breaks: 'a gateway that takes over waits until its log has reached the position of its ring',
+    file: 'core/rings/wide/gateway.ts',
+    find: 'this.ring.cohorts.all.some((cohort) => this.isAhead(cohort))',
+    replace: 'false',
+    properties: ['W6'],
+    runs: 'late-gateway',
+  },
+  {
     id: 'merge-reorders-the-backlog',
     breaks: "the backlog of a ring's part keeps its order in a merge",
     file: 'core/rings/wide/resend.ts',

@@ -10,7 +10,7 @@ export const windowMutations: readonly Mutation[] = [
     id: 'windows-before-all-agreed',
     breaks: 'a ring is tuned when all its members have said what they can (docs/internals/performance-mechanisms.md)',
     file: ENGINE,
-    find: 'if (this.announcements.byMember.size === configuration.members.length) this.agree(configuration);',
+    find: 'if (this.announcements.size === configuration.members.length) this.agree(configuration);',
     replace: 'this.agree(configuration);',
     properties: WINDOWS,
     change: oneSilentAboutWindows,
@@ -20,7 +20,7 @@ export const windowMutations: readonly Mutation[] = [
     breaks: 'all members use the same values (docs/internals/performance-mechanisms.md)',
     file: ENGINE,
     find: 'windowSize: Math.min(...all.map(({ windowSize }) => windowSize)),',
-    replace: 'windowSize: this.announcements.byMember.get(dependencies.ring.nodeId)!.windowSize,',
+    replace: 'windowSize: this.announcements.get(dependencies.ring.nodeId)!.windowSize,',
     properties: WINDOWS,
   },
   {

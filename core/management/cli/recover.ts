@@ -1,0 +1,180 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { messageOf } from '../../base/errors.js';
+import { printable } from '../../base/printable.js';
+import { ENDED } from '../../base/witness.js';
+import { openCmap } from '../../client/cmap/index.js';
+import { openVotequorum } from '../../client/votequorum/index.js';
+import { nodeIdOf, readNodes } from '../../command/cluster-nodes.js';
+import type { CommandContext, CommandIo } from '../../command/command-io.js';
+import { failed, usage, withControl, withService } from '../../command/context.js';
+import type { DaemonChoice } from '../../command/context.js';
+import { done } from '../../command/options.js';
+import type { JsonOption } from '../../command/options.js';
+import { isBefore } from '../../protocol/node-versions.js';
+import { waitingNodes, warningsOf } from '../../protocol/node-warnings.js';
+import { quorumPluginOf } from '../../protocol/overview.js';
+import type { NodeView, Overview, QuorumView } from '../../protocol/overview.js';
+import { readLine } from './input.js';
+import { POLL_MS } from './local-daemon.js';
+
+/** For each step. Longer than the daemon takes to give up a change. */
+const TIMEOUT_S = 90;
+
+export interface RecoverOptions extends JsonOption {
+  readonly yes?: true;
+}
+
+const namesOf = (nodes: readonly NodeView[]): string =>
+  printable(nodes.map(({ nodeId, name }) => name ?? `node ${nodeId}`).join(', '));
+const absentOf = ({ nodes }: Overview): NodeView[] => nodes.filter(({ member }) => !member);
+const stoppedOf = ({ durable }: Overview) => durable!.services.filter(({ state }) => state !== 'serving');
+
+/** Each step follows from the daemon's present state, so the command can be repeated after a failure. */
+export async function recover(names: string[], options: RecoverOptions, { io, daemon }: CommandContext): Promise<void> {
+  const ids = await Promise.all(names.map((name) => nodeIdOf(daemon(), name)));
+  const survivors = new Survivors(ids, { timeout: TIMEOUT_S, ...daemon() });
+  const before = await survivors.overview();
+  const absent = absentOf(before);
+  const members = namesOf(before.nodes.filter(({ member }) => member));
+  const isManaged = before.status.services.some(({ service }) => service === 'management');
+  if (before.quorum.quorate && stoppedOf(before).length === 0 && (await survivors.areMajority())) {
+    if (absent.length > 0) throw failed('the cluster has a majority and serves: use "chorale node remove" instead');
+    return done(io, options, 'The cluster needs no recovery.', { survivors: ids, removed: [] });
+  }
+  if (!before.quorum.quorate) await checkForcible(before.quorum, daemon());
+  io.err(consequences(before, members, isManaged));
+  if (!options.yes) await confirm(io);
+  try {
+    await survivors.forceQuorum();
+    if (isManaged) await survivors.removeOthers();
+    await survivors.acceptLosses();
+  } catch (error) {
+    throw failed(`${messageOf(error)}\nThe recovery is incomplete: correct that, and repeat the command`);
+  }
+  const next = isManaged
+    ? 'Add hosts with "chorale node token". The old hosts have the key until you run "chorale key rotate".'
+    : 'Quorum is forced only until the next reload or restart: delete the other nodes from the configuration of each survivor, and run "chorale cfg reload".';
+  const warnings = warningsOf(await survivors.overview()).map((text) => `! ${text}`);
+  const removed = isManaged ? absent.map(({ nodeId }) => nodeId) : [];
+  done(io, options, [`The cluster goes on with ${members}.`, next, ...warnings].join('\n'), {
+    survivors: ids,
+    removed,
+  });
+}
+
+/** As in Corosync, the votes of a device and tracked votes stay expected. */
+async function checkForcible(quorum: QuorumView, daemon: DaemonChoice): Promise<void> {
+  const plugin = quorumPluginOf(quorum);
+  if (plugin !== undefined)
+    throw failed(`${plugin} decides quorum: lower its expected votes first (see "chorale ${plugin} --help")`);
+  const remedy = 'from the file of each survivor, restart them, and repeat the command';
+  if (quorum.qdeviceMissing || quorum.qdevice?.castsVote === false)
+    throw failed(`the quorum device does not vote for the survivors: repair it, or delete quorum.device ${remedy}`);
+  if (await withService(daemon, openCmap, (cmap) => cmap.get('runtime.votequorum.ev_tracking_barrier')))
+    throw failed(`the expected votes cannot be lowered: delete expected_votes_tracking and allow_downscale ${remedy}`);
+}
+
+function consequences(overview: Overview, members: string, isManaged: boolean): string {
+  const others = namesOf(absentOf(overview)) || 'its former nodes';
+  const states = overview.durable!.services.map(({ service, revision }) => `${service} has revision ${revision}`);
+  return [
+    `The cluster will go on with ${members}, and ${isManaged ? 'remove' : 'without'} ${others}.`,
+    `- Changes that only those nodes have are lost for good, even acknowledged ones.${states.length > 0 ? ` Here, ${states.join(', ')}.` : ''}`,
+    '- Their locks and their work pass to the survivors, and finished jobs may run again.',
+    '- If they still run, or start again with their old files, two clusters change the same data. Power them off first.',
+  ].join('\n');
+}
+
+async function confirm(io: CommandIo): Promise<void> {
+  if (!io.stdin.isTTY) throw usage('nothing was changed: confirm on a terminal, or with --yes');
+  io.err('Are they off for good? Type "yes":');
+  if ((await readLine(io.stdin)).trim() !== 'yes') throw failed('nothing was changed');
+}
+
+class Survivors {
+  constructor(
+    private readonly ids: readonly number[],
+    private readonly daemon: DaemonChoice & { readonly timeout: number },
+  ) {}
+
+  /** Rejects unless the survivors are exactly the ring. Every step asks again, because a node may return at any time. */
+  async overview(): Promise<Overview> {
+    const overview = await this.settled();
+    const { nodes, status, parent, durable } = overview;
+    if (parent !== undefined || durable === undefined) throw failed('this needs a ring node of release 0.4 or later');
+    const missing = this.ids.filter((id) => !status.members.includes(id));
+    if (missing.length > 0)
+      throw failed(`node ${missing.join(', ')} is not on this ring: start it, or do not name it as a survivor`);
+    const running = nodes.filter((node) => !this.ids.includes(node.nodeId) && (node.member || isHeard(node, overview)));
+    if (running.length > 0)
+      throw failed(`${namesOf(running)} still answers: name it as a survivor, or power it off and try again`);
+    return overview;
+  }
+
+  /** By the nodelist, because quorum may have been forced. */
+  async areMajority(): Promise<boolean> {
+    const nodes = [...(await readNodes(this.daemon)).values()];
+    return nodes.reduce((lead, { nodeId, votes }) => lead + (this.ids.includes(nodeId) ? votes : -votes), 0) > 0;
+  }
+
+  forceQuorum(): Promise<void> {
+    return this.until(async () => {
+      const { quorate, totalVotes } = (await this.overview()).quorum;
+      if (quorate) return undefined;
+      await withService(this.daemon, openVotequorum, (votes) => votes.setExpectedVotes(totalVotes));
+      return 'the survivors have not become quorate: see "chorale quorum status"';
+    });
+  }
+
+  /** One change removes all, so that quorum is not lost in between. An earlier release can remove only one node at a time. */
+  async removeOthers(): Promise<void> {
+    const overview = await this.overview();
+    const gone = absentOf(overview).map((node) => node.nodeId);
+    const [nodeId] = gone;
+    if (nodeId === undefined) return;
+    const isMixed = overview.nodes.some(({ version }) => version !== undefined && isBefore(version, '0.4'));
+    await withControl(this.daemon, (control) => control.manage({ kind: 'remove', nodeId, gone: isMixed ? [] : gone }));
+    await this.forceQuorum();
+    await this.removeOthers();
+  }
+
+  /** It leaves a choice between the states of different clusters to the operator. */
+  acceptLosses(): Promise<void> {
+    return this.until(async () => {
+      const stopped = stoppedOf(await this.overview());
+      for (const { service } of stopped.filter(({ text }) => text.includes('lose any later changes'))) {
+        // The service may have resumed by itself, which the next round shows.
+        await withControl(this.daemon, (control) => control.acceptLoss(service)).catch(() => undefined);
+      }
+      return stopped[0] && `service ${stopped[0].service} does not serve: ${stopped[0].text}`;
+    });
+  }
+
+  /** Waits for a ring, and for the links to the nodes that have just failed to time out. */
+  private async settled(): Promise<Overview> {
+    let overview!: Overview;
+    await this.until(async () => {
+      overview = await withControl(this.daemon, (control) => control.overview());
+      const isRecent = overview.nowMs - (overview.lastChange?.timeMs ?? 0) < overview.tokenTimeoutMs;
+      if (isRecent && absentOf(overview).some((node) => isHeard(node, overview)))
+        return 'a node that has left still answers';
+      return overview.status.state === 'operational' ? undefined : 'the ring does not form: run "chorale doctor"';
+    });
+    return overview;
+  }
+
+  /** Repeats `step` until it returns no obstacle. */
+  private async until(step: () => Promise<string | undefined>): Promise<void> {
+    const deadline = performance.now() + this.daemon.timeout * 1000;
+    for (let obstacle = await step(); obstacle !== undefined; obstacle = await step()) {
+      if (performance.now() > deadline) throw failed(obstacle);
+      await delay(POLL_MS);
+    }
+  }
+}
+
+/** Whether a node outside the ring shows signs of life. The link to a daemon that has ended stays up for a while. */
+function isHeard({ nodeId, departure }: NodeView, overview: Overview): boolean {
+  const isLinked = overview.links.some(({ hosts }) => hosts.some((host) => host.nodeId === nodeId && host.up));
+  return departure !== ENDED && (isLinked || waitingNodes(overview).some((node) => node.nodeId === nodeId));
+}

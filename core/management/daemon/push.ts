@@ -1,0 +1,59 @@
+import { hasPasswords } from '../../base/passwords.js';
+import { ConfigText } from '../../config/config-text.js';
+import { MAX_MANAGED_BYTES, MAX_MANAGED_VERSION } from '../../config/managed.js';
+import { parseInteger } from '../../config/values.js';
+import { PUSH_FAILURES } from '../../protocol/management.js';
+import type { PushReply, PushRequest } from '../../protocol/management.js';
+import type { Outcome, Request } from '../engine/contract.js';
+import { tooLarge } from './config-file.js';
+import type { NodeConfig } from './node-config.js';
+
+/** Serves `chorale config push` and `chorale config rollback`. */
+export async function push(
+  { kind, text: sent, name, allowDown, force = false, previous = kind === 'rollback' }: PushRequest,
+  config: NodeConfig,
+  request: (request: Request) => Promise<Outcome>,
+): Promise<PushReply> {
+  if (!['push', 'rollback', 'check'].includes(kind)) throw new Error(`this daemon does not know "${kind}": upgrade it`);
+  const { file, totem } = config.stored;
+  const dryRun = kind === 'check';
+  const old = await config.file.previous();
+  if (previous && old === undefined) throw new Error(`there is no ${file}.previous: try another node, or push a file`);
+  const bytes = previous ? old! : sent === undefined ? await config.file.read() : Buffer.from(sent, 'base64');
+  const written = checkedVersion(bytes, name ?? file);
+  // Another copy with the same content is more likely out of date than meant to undo a change.
+  const isRollback = previous || (name?.endsWith('.previous') === true && old?.equals(bytes) === true);
+  const version = isRollback || force ? Math.max(written, Number(totem.configVersion)) : written;
+  // The nodes report why a file cannot be loaded.
+  const { differences, warnings } = await config.preview(bytes).catch(() => ({ differences: [], warnings: [] }));
+  const outcome = await request({ kind: 'push', text: bytes.toString('base64'), version, allowDown, force, dryRun });
+  if (outcome.kind === 'applied')
+    return { version: outcome.version, differences, notes: [...warnings, ...outcome.notes] };
+  const undoesNodes = isRollback && /the file (lacks|changes the "state")/.test(outcome.reason);
+  const reason = undoesNodes
+    ? 'the last change added or removed a node: use "chorale node" to undo it'
+    : outcome.reason;
+  if (dryRun) return { version: Number(totem.configVersion), differences, notes: [], refusal: reason };
+  const lines = [PUSH_FAILURES[outcome.kind], reason];
+  if (outcome.kind === 'refused' && (await config.isEdited()))
+    lines.push(`${file} still has your edits, and the next start would use them: correct or undo them.`);
+  throw new Error(lines.join('\n'));
+}
+
+/** The `config_version` of a file that may be sent to all nodes. */
+function checkedVersion(bytes: Buffer, shown: string): number {
+  if (bytes.length > MAX_MANAGED_BYTES) throw tooLarge(shown, bytes.length);
+  const text = new ConfigText(bytes, shown);
+  if (text.get('totem.key') !== undefined) throw new Error(`${shown} has totem.key: use totem.keyfile instead`);
+  // The nodes would refuse the file too, but only after they have recorded it.
+  const [fencing = ''] = /^[ \t]*fencing\b[^]*/m.exec(bytes.toString('latin1')) ?? [];
+  if ((text.get('system.flight_recorder') ?? 'no') !== 'no' && hasPasswords(fencing))
+    throw new Error(
+      `${shown} has passwords, which all nodes would record: use password_script, or remove system.flight_recorder`,
+    );
+  const version = Number(parseInteger(text.get('totem.config_version') ?? '0') ?? -1);
+  if (version < 0 || version > MAX_MANAGED_VERSION) {
+    throw new Error(`${shown}: totem.config_version must be a number from 0 to ${MAX_MANAGED_VERSION}`);
+  }
+  return version;
+}

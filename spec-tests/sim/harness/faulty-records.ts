@@ -1,0 +1,50 @@
+import type { Clock } from '../../../core/base/clock.js';
+import type { RecordDisk, RecordRequest, RecordResult } from '../../../core/base/record-disk.js';
+import type { CapabilityUser } from '../../../core/host/capabilities.js';
+import type { SimDisk } from '../../../core/sim/sim-disk.js';
+import { SimRecords } from '../../../core/sim/sim-records.js';
+
+/** Start records on a machine that reboots, and whose disk fails. A test damages one by storing an empty text. */
+export class FaultyRecords extends SimRecords {
+  /** `full` fails the writes, `unreadable` every request. */
+  trouble: 'full' | 'unreadable' | 'hangs' | undefined;
+  /** By service: the names of the records of earlier boots. */
+  private readonly earlier = new Map<string, Set<string>>();
+
+  /** The machine gets another boot id. */
+  reboot(): void {
+    for (const [service, records] of this.stored)
+      this.earlier.set(service, new Set([...(this.earlier.get(service) ?? []), ...records.keys()]));
+    this.stored.clear();
+  }
+
+  override diskOf(user: Pick<CapabilityUser, 'service' | 'run'>, clock: Clock): RecordDisk {
+    const timer: Clock['timer'] = (complete) => {
+      const held = clock.timer((): void => (this.trouble === 'hangs' ? held.start(100) : complete()));
+      return held;
+    };
+    return super.diskOf(user, { now: () => clock.now(), timer });
+  }
+
+  protected override run(service: string, request: RecordRequest): RecordResult {
+    if (this.trouble === 'unreadable') return { error: 'EIO: the simulated disk has failed' };
+    if (request.op !== 'load') {
+      const isRemoval = request.op === 'write' && request.json === undefined;
+      return this.trouble === 'full' && !isRemoval
+        ? { error: 'the simulated disk is full' }
+        : super.run(service, request);
+    }
+    const expired = [...(this.earlier.get(service) ?? [])];
+    this.earlier.delete(service);
+    const records = [...this.of(service)].map(([name, json]) =>
+      json === '' ? { name, error: 'the simulated record is damaged' } : { name, value: JSON.parse(json) as unknown },
+    );
+    return { records, expired };
+  }
+}
+
+/** The records of a disk that was given `FaultyRecords` before its node started. */
+export function recordsOf({ records }: SimDisk): FaultyRecords {
+  if (records instanceof FaultyRecords) return records;
+  throw new Error('this disk has no FaultyRecords');
+}
