@@ -14,6 +14,10 @@ const INTERVAL_MS = SEND_WINDOW_MS / INTERVALS;
 /** After a batch has waited this long, the initial window is no longer added, and this share of it is the minimum. */
 const SLOW_MS = 0.75 * SEND_WINDOW_MS;
 const MIN_SHARE = 0.25;
+/** A batch that comes back this long after the previous one ends a pause of the backbone. */
+const PAUSE_MS = SEND_WINDOW_MS / 4;
+/** The backlog of a pause needs some rotations to come back. Until then the low rate says nothing about the lines. */
+const RECOVERY_MS = SEND_WINDOW_MS / 2;
 
 /**
  * The bytes that a node may have on their way: as many as have come back within `SEND_WINDOW_MS`. By Little's law, its messages then
@@ -26,6 +30,10 @@ export class SendWindow {
   private readonly sentAt = new Fifo<number>();
   private isSlow = false;
   private maxBytes = SEND_WINDOW_BYTES;
+  private cameBackAt = 0;
+  /** The window before a pause, which is the minimum until `recoveryEnd`. */
+  private keptBytes = 0;
+  private recoveryEnd = 0;
 
   /** @param nodes the number of nodes in the wide order */
   constructor(
@@ -35,7 +43,8 @@ export class SendWindow {
 
   get bytes(): number {
     const initial = INITIAL_WINDOWS_BYTES / this.nodes();
-    return Math.min(this.maxBytes, this.isSlow ? Math.max(this.total, MIN_SHARE * initial) : this.total + initial);
+    const measured = this.isSlow ? Math.max(this.total, MIN_SHARE * initial) : this.total + initial;
+    return Math.min(this.maxBytes, Math.max(measured, this.keptBytes));
   }
 
   /** A batch waits for the backbone's token, so a fixed limit would leave a long, fast line idle. */
@@ -55,6 +64,11 @@ export class SendWindow {
   /** The oldest batch has come back. */
   cameBack(bytes: number): void {
     const now = this.clock.now();
+    if (now - this.cameBackAt > PAUSE_MS && !this.isSlow && this.keptBytes === 0) {
+      this.keptBytes = this.bytes;
+      this.recoveryEnd = now + RECOVERY_MS;
+    }
+    this.cameBackAt = now;
     this.isSlow = now - this.sentAt.shift()! > SLOW_MS;
     this.expire(now);
     this.returned[this.interval % INTERVALS]! += bytes;
@@ -62,6 +76,7 @@ export class SendWindow {
   }
 
   private expire(now: number): void {
+    if (now >= this.recoveryEnd) this.keptBytes = 0;
     const { returned } = this;
     const current = Math.floor(now / INTERVAL_MS);
     for (let next = Math.max(this.interval, current - INTERVALS) + 1; next <= current; next++) {

@@ -17,6 +17,16 @@ describe('rings across a WAN', () => {
     });
   }
 
+  it('hold no sender back after a short outage', () => {
+    wan = fourSites(1, 2);
+    wan.run(3, RATE);
+    const restore = wan.onLines({ kind: 'loss', probability: 1 });
+    expect(wan.run(1, RATE), 'messages refused in the outage').to.equal(0);
+    restore();
+    expect(wan.run(3, RATE), 'messages refused after it').to.equal(0);
+    expectAllDelivered(wan);
+  });
+
   it("lengthen the backbone's timeouts when the lines become slow", () => {
     wan = new Wan({ seed: 1, sites: 2, nodesEach: 2, oneWayMs: 5 });
     wan.connect();
