@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { openSync, readSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 
 /*
@@ -9,10 +9,12 @@ import { isMainThread } from 'node:worker_threads';
 const INTERVAL_MS = 2;
 const MIN_REPORTED_MS = 10;
 
-const cpuMs = (): number => parseInt(readFileSync('/proc/thread-self/schedstat', 'latin1')) / 1e6;
-
 // The daemon's own child processes inherit NODE_OPTIONS.
 if (isMainThread && process.argv[1]?.includes('choraled')) {
+  // The buffers of `readFileSync` would cause garbage collections in the daemon that is measured.
+  const file = openSync('/proc/thread-self/schedstat', 'r');
+  const text = Buffer.alloc(64);
+  const cpuMs = (): number => parseInt(text.toString('latin1', 0, readSync(file, text, 0, text.length, 0))) / 1e6;
   let before = cpuMs();
   setInterval(() => {
     const now = cpuMs();
