@@ -18,7 +18,8 @@ export class LogBench {
   writes = 0;
   onDurable = (): void => undefined;
   rankOf: (metadata: Uint8Array) => number = () => 0;
-  private readonly scheduler = new Scheduler();
+  pauseMs = (): number => 0;
+  readonly scheduler = new Scheduler();
   private clock: VirtualClock | undefined;
 
   constructor(
@@ -44,6 +45,7 @@ export class LogBench {
       log: { enabled: () => true, log: (severity, text) => void this.lines.push(`${severity} ${text}`) },
       onDurable: () => this.onDurable(),
       rankOf: this.rankOf,
+      pauseMs: this.pauseMs,
       limits: this.limits,
     });
     this.loaded = [];

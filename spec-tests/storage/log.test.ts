@@ -36,6 +36,21 @@ describe('the write-ahead log', () => {
     expect(bench.files.size).to.equal(0);
   });
 
+  it('postpones the reading of a large segment on request, for at most ten pauses', () => {
+    const bench = opened();
+    const secondsToOpen = (busyMs: number): number => {
+      const began = bench.scheduler.now;
+      bench.pauseMs = () => (bench.scheduler.now < began + busyMs ? 1000 : 0);
+      expect(bench.open()).to.deep.equal({ state: 'intact' });
+      return Math.floor((bench.scheduler.now - began) / 1000);
+    };
+    bench.store(...texts(10));
+    expect(secondsToOpen(Infinity), 'a small log').to.equal(0);
+    bench.store(...texts(30, 100_000));
+    expect([0, 2500, Infinity].map(secondsToOpen)).to.deep.equal([0, 3, 10]);
+    expect(bench.log.lastIndex).to.equal(40);
+  });
+
   it('keeps entries, their epochs, the metadata and the commit index through a power loss', () => {
     const bench = opened();
     bench.log.append(1, bytesOf('-a-'), 1, 1);

@@ -46,11 +46,13 @@ export class LocalCopy<S> {
     private readonly listener: LocalCopyListener,
   ) {
     const { clock, log: logger, nodeId } = context;
+    const pauseMs = (): number => (this.isLoading && this.isRingForming ? REPLAY_PAUSE_MS : 0);
     this.log = new DurableLog({
       disk: context.disk!,
       clock,
       log: logger,
       limits,
+      pauseMs,
       rankOf: promisedEpochOf,
       onDurable: () => listener.diskChanged(),
       onHealth: () => {
@@ -62,7 +64,7 @@ export class LocalCopy<S> {
       ownEntry: (number) => listener.ownEntry(number),
       progressed: () => this.progressed(),
       mayCompact: () => this.mayCompact(),
-      pauseMs: () => (this.isLoading && this.isRingForming ? REPLAY_PAUSE_MS : 0),
+      pauseMs,
     });
     this.replay = new ReplayCheck(this);
   }

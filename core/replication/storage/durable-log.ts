@@ -40,6 +40,8 @@ export interface DurableLogOptions {
   readonly onDurable: () => void;
   /** `health` or `space` has changed, or `wantsSnapshot` has become true without a call to the log. */
   readonly onHealth?: () => void;
+  /** Above 0 while `open` should leave the CPU to more urgent work. */
+  readonly pauseMs?: () => number;
   readonly rankOf?: RankOf;
   readonly limits?: Partial<LogLimits>;
 }
@@ -96,9 +98,9 @@ export class DurableLog {
    * read, it waits, and `health` has the error.
    */
   open(load: (record: Uint8Array) => void, done: (opened: OpenedLog) => void): void {
-    const { disk, clock, rankOf } = this.options;
+    const { disk, clock, rankOf, pauseMs } = this.options;
     const found = new Recovery(rankOf);
-    const reader = new RetryingReader(disk, clock, (error) => this.writer.disk.report(error));
+    const reader = new RetryingReader(disk, clock, (error) => this.writer.disk.report(error), pauseMs);
     runSteps(reader, found.run(load), () => {
       invariant(this.files === 'closed' && this.writer.queue.sequence === 0, 'a log is read before it is changed');
       const { problem } = found;
