@@ -24,7 +24,12 @@ export function withOneBadLink(plan: Plan, random: Random): Plan {
     ...without(without(plan, 'apart'), 'unheard'),
     links: { ...plan.links!, count },
     parameters: { ...DEFAULT_RING_PARAMETERS, windowSize, maxMessages },
-    nodes: plan.nodes.map((node) => ({ ...node, clockRate: 1 })),
+    // A firewall that drops lease packets is a fault of all links: the lease then expires before the token changes its link.
+    nodes: plan.nodes.map((node) => ({
+      ...node,
+      clockRate: 1,
+      ...(node.hosts && { hosts: without(node.hosts, 'mute') }),
+    })),
     episodes,
   };
 }
