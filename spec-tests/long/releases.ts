@@ -66,7 +66,8 @@ function build(commit: string, cache: string): void {
     run('tar', '-xf', 'sources.tar');
     symlinkSync(join(CHECKOUT, 'node_modules'), join(directory, 'node_modules'));
     run('npm', 'run', 'build');
-    renameSync(directory, cache);
+    // Another shard may have built it meanwhile.
+    if (!existsSync(cache)) renameSync(directory, cache);
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
