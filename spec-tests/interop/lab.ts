@@ -531,6 +531,7 @@ export class Lab {
   /** Stops all processes and removes the hosts. Keeps the daemons' logs in the directory `keep`, if given. */
   async close(keep = process.env['CHORALE_LAB_LOGS']): Promise<void> {
     for (const client of this.clients) client.end();
+    if (keep) mkdirSync(keep, { recursive: true });
     for (const daemon of this.daemons) {
       daemon.signal('SIGCONT');
       if (daemon.running) await daemon.kill();
