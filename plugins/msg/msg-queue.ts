@@ -34,7 +34,7 @@ export class MsgQueue {
   /**
    * saMsgMessageGet: dequeues the oldest message of the highest priority, waiting for one if necessary. ERR_TIMEOUT, at once for an
    * empty queue if `timeout` is 0; ERR_NO_SPACE if `buffer` is too small: the message stays queued and `size` is the required size;
-   * ERR_INTERRUPT after `messageCancel`; ERR_BAD_HANDLE if the queue is closed during the call.
+   * ERR_INTERRUPT after `messageCancel`; ERR_BAD_HANDLE if the queue is closed during the call; ERR_LIBRARY if the service is lost.
    */
   async messageGet(timeout: SaTime, buffer?: MessageBuffer | null): Promise<MessageGetResult> {
     this.check();
@@ -78,7 +78,12 @@ export class MsgQueue {
     if (!this.open) throw badHandle('message queue');
   }
 
-  /** @internal The queue was closed, the library finalized, the service lost, or the queue given to another owner. */
+  /** @internal The connection has ended. Pending calls get its error, or a message that has already arrived. */
+  disconnected(): void {
+    this.open = false;
+  }
+
+  /** @internal The queue was closed, or given to another owner. */
   ended(): void {
     this.open = false;
     this.gets.interrupt('closed');

@@ -11,9 +11,16 @@ export class AisCluster {
     plugins: readonly Plugin[] | ((nodeId: number) => readonly Plugin[]),
     seed: number,
     capabilities: ((nodeId: number) => Capabilities) | undefined,
+    coreServices: boolean,
   ) {
     const of = typeof plugins === 'function' ? plugins : () => plugins;
-    this.cluster = new SimulatedCluster({ nodes, plugins: of, seed, ...(capabilities && { capabilities }) });
+    this.cluster = new SimulatedCluster({
+      nodes,
+      plugins: of,
+      seed,
+      ...(capabilities && { capabilities }),
+      ...(coreServices && { coreServices }),
+    });
   }
 
   /** Starts these nodes of the cluster, or all. */
@@ -24,9 +31,12 @@ export class AisCluster {
       start = nodes,
       seed = 1,
       capabilities,
+      coreServices = false,
     }: {
       readonly start?: readonly number[];
       readonly seed?: number;
+      /** With them, a crash also ends the connections of the node's programs. */
+      readonly coreServices?: boolean;
       /** Asked for when the nodes start. */
       readonly capabilities?: (nodeId: number, ais: AisCluster) => Capabilities;
     } = {},
@@ -36,6 +46,7 @@ export class AisCluster {
       plugins,
       seed,
       capabilities && ((nodeId) => capabilities(nodeId, made)),
+      coreServices,
     );
     made.cluster.start(...start);
     await made.cluster.formed(...start);

@@ -151,6 +151,13 @@ export function getRows(table: ConformanceTable): void {
     expect(got).to.deep.equal(['1', '2', '3']);
     expect(a.received, 'none for R').to.deep.equal(Array(3).fill(queue.handle));
   });
+  it('ends every waiting messageGet with LIBRARY when the service is gone', async () => {
+    const { all, queue } = await withQueue();
+    const calls = [await all.waiting(queue.messageGet(SA_TIME_END)), await all.waiting(queue.messageGet(SA_TIME_END))];
+    all.ais.cluster.node(1).host.unload('msg');
+    await all.ais.quiet();
+    expect(calls.map(({ outcome }) => outcome)).to.deep.equal(['LIBRARY', 'LIBRARY']);
+  });
   table.row('MSG-GET-23', 'many messages, one get a callback', async () => {
     const { all, a, queue } = await withQueue(RECEIVE_CALLBACK);
     let got = 0;

@@ -63,8 +63,14 @@ async function read(msg: Msg, user: User): Promise<never> {
     const queue = user.quorum.holds ? await opened(msg) : undefined;
     if (queue !== undefined) {
       write({ is: 'reading', at: now(), open: true });
-      await take(queue, user);
-      await queue.close();
+      try {
+        await take(queue, user);
+        await queue.close();
+      } catch (thrown) {
+        // A message may have been on its way, also to a call that had timed out.
+        if ((thrown as SaError).spec === 'SA_AIS_ERR_LIBRARY') write({ is: 'left', at: now() });
+        throw thrown;
+      }
       write({ is: 'reading', at: now(), open: false });
     }
     await setTimeout(user.random.between(1, 100));
@@ -87,10 +93,7 @@ async function take(queue: MsgQueue, { quorum, random }: User): Promise<void> {
       const message = new TextDecoder().decode(value.message.data);
       write({ is: 'got', at: to, message, again: value.redelivered === true, quorate });
     } catch (thrown) {
-      const { spec } = thrown as SaError;
-      if (spec === 'SA_AIS_ERR_TIMEOUT') continue;
-      if (spec === 'SA_AIS_ERR_LIBRARY') write({ is: 'left', at: now() });
-      throw thrown;
+      if ((thrown as SaError).spec !== 'SA_AIS_ERR_TIMEOUT') throw thrown;
     }
   }
 }
