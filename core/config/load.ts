@@ -57,14 +57,17 @@ export async function loadEncryption(name: string, transport: TransportName): Pr
 
 /** Reads every regular file of the directory, which may be absent. */
 async function readUidGidDirectory(directory: string, report: Report): Promise<NamedId[]> {
-  const names = await readdir(directory).catch(() => []);
+  const skip = (file: string) => (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT')
+      report.warn({ origin: { file, line: 0 }, key: 'uidgid' }, `is skipped: ${error.message}`);
+    return undefined;
+  };
+  const names = (await readdir(directory).catch(skip(directory))) ?? [];
   const found: NamedId[] = [];
   for (const name of names.sort()) {
     const path = join(directory, name);
-    if (!(await stat(path).catch(() => undefined))?.isFile()) continue;
-    const read = await readTextFile(path).catch((error: Error) => {
-      report.warn({ origin: { file: path, line: 0 }, key: 'uidgid' }, `is skipped: ${error.message}`);
-    });
+    if (!(await stat(path).catch(skip(path)))?.isFile()) continue;
+    const read = await readTextFile(path).catch(skip(path));
     if (read === undefined) continue;
     warnOfEncoding(read, path, report);
     found.push(...collectUidGid(parseCorosyncConf(read.text, path, report, read.byteLines), report));

@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -179,6 +179,20 @@ describe('loading a configuration', () => {
       'uidgid.config.uid.189 (u8) = 1',
       'uidgid.config.gid.188 (u8) = 1',
     ]);
+  });
+
+  it('warns of a uidgid.d, or a file in it, that cannot be read', async () => {
+    const skipped = async (): Promise<string[]> =>
+      (await loadConfig(file, users)).warnings.flatMap(
+        (warning) => /\/uidgid\.d[\w/]*(?=.*is skipped)/.exec(warning) ?? [],
+      );
+    expect(await skipped(), 'an absent directory').to.deep.equal([]);
+    await symlink('uidgid.d', join(directory, 'uidgid.d'));
+    expect(await skipped()).to.deep.equal(['/uidgid.d']);
+    await rm(join(directory, 'uidgid.d'));
+    await mkdir(join(directory, 'uidgid.d'));
+    await symlink('loop', join(directory, 'uidgid.d', 'loop'));
+    expect(await skipped()).to.deep.equal(['/uidgid.d/loop']);
   });
 
   it('allows nothing but uidgid in uidgid.d, and names its file', async () => {
