@@ -1,5 +1,6 @@
 import type { Guarantee, MessageReceiver } from '../base/ring.js';
 import type { ServiceRing } from '../host/service-engine.js';
+import type { Codec } from '../protocol/operations.js';
 import type { SyncParticipant } from '../sync/participant.js';
 import type { Activation } from './engine-types.js';
 import type { Expiries, ExpiriesOptions } from './expiries.js';
@@ -29,6 +30,12 @@ export interface ReplicationMode extends Pick<SyncParticipant, 'syncInit' | 'syn
   /** Sends the engine's last message. */
   stop(gone: Uint8Array): void;
   syncAbort?(): void;
+  /** The service has an ordered operation with this id. */
+  served?(operation: number): void;
+  /** The handler of an ordered operation has returned this reply. */
+  replied?<R>(codec: Codec<R>, reply: R): void;
+  /** Throws an SaError if not even a local operation may read the state. */
+  checkReadable?(): void;
 }
 
 /** A `ReplicatedEngine` as its mode sees it. The engine documents the methods of the service. */

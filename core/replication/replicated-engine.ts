@@ -187,14 +187,14 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   ): void {
     if (operation.kind !== 'ordered') throw new Error(`operation ${operation.id} is local: use serveLocal`);
     this.flowControlled.add(operation.id);
-    this[DURABLE]?.operations.own.operations.push(operation.id);
+    this.#mode.served?.(operation.id);
     const { request } = operation;
     this.ordered[operation.id] = {
       guarantee: guaranteeOf(operation),
       apply: (body, context) => {
         const reply = handle(operation.inPlace === true ? viewed(request, body) : request.decode(body), context);
         if (reply === LATER) return;
-        this[DURABLE]?.replied(operation.reply, reply);
+        this.#mode.replied?.(operation.reply, reply);
         this.reply(context, operation, reply);
       },
     };
@@ -212,7 +212,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected serveLocal<Q, R>(operation: Operation<Q, R>, handle: (request: Q, to: ReplyTo) => R | typeof LATER): void {
     if (operation.kind !== 'local') throw new Error(`operation ${operation.id} is ordered: use serve`);
     this.answer(operation.id, (owner, call, body) => {
-      this[DURABLE]?.checkReadable();
+      this.#mode.checkReadable?.();
       const to = { owner, call };
       const reply = handle(operation.request.decode(body), to);
       if (reply !== LATER) this.reply(to, operation, reply);

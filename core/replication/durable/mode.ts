@@ -145,14 +145,18 @@ export class DurableMode<S> implements ReplicationMode {
     this.lastDropped = refusal;
   }
 
-  /** Throws an SaError if the state has diverged, so that not even a local operation may read it. */
+  served(operation: number): void {
+    this.operations.own.operations.push(operation);
+  }
+
+  /** A state that has diverged is not readable. */
   checkReadable(): void {
     const refusal = this.replica.divergenceText;
     if (refusal !== undefined && this.sessions === undefined)
       throw new SaError('ERR_TRY_AGAIN', `service ${this.engine.name} is unavailable: ${refusal}`);
   }
 
-  /** A handler has returned this reply, which a replay has to reproduce. */
+  /** A replay has to reproduce the reply. */
   replied<R>(codec: Codec<R>, reply: R): void {
     try {
       this.replica.currentEntry.replied(codec.encode(reply));
