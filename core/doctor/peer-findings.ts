@@ -63,7 +63,7 @@ function ringPortFinding(
   const { address, port, tcp, udp, heard } = link;
   const where = `UDP port ${port} of ${address}`;
   const open = `allow UDP port ${port} in both directions, in the firewalls of both nodes and between them`;
-  const runs = peer.isMember || peer.links.some((one) => one.tcp === 'chorale' || works(one, peer));
+  const runs = peer.isMember || peer.links.some((one) => one.tcp === 'chorale' || one.view?.heard || works(one, peer));
   if (peer.hasEnded) {
     return problem('ring-port', `nothing listens on ${where}: its daemon has ended`, 'read its log, and start it');
   }
@@ -124,7 +124,7 @@ function ringPortFinding(
   }
   if (runs) return problem('ring-port', `its daemon runs, but packets to or from ${where} are dropped`, open);
   if (tcp === 'refused') {
-    const text = `${where} does not answer, and TCP is refused: its daemon is stopped, unless it is Corosync and a firewall drops the packets`;
+    const text = `${where} does not answer, and TCP is refused: its daemon is stopped, unless a firewall drops or rejects the packets`;
     return problem(
       'ring-port',
       text,

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { connect, isIPv6 } from 'node:net';
+import { withScope } from '../base/ip-address.js';
 import { BANNER, OLD_BANNER, REPORT_REQUEST } from '../net/failure-detector/liveness-connections.js';
-import { withScope } from '../net/failure-detector/options.js';
 
 /** The two ends of one link to one node. */
 export interface Route {

@@ -2,11 +2,12 @@ import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
+import { withScope } from '../base/ip-address.js';
 import type { ClusterConfig } from '../config/model.js';
 import type { KeyRing } from '../daemon/encryption/key-ring.js';
 import { KnetPacket, PacketType, writePmtud } from '../knet/packet.js';
 import { encryptedBytes, probeBytes } from '../knet/sizes.js';
-import { canonicalAddress, withScope } from '../net/failure-detector/options.js';
+import { canonicalAddress } from '../net/failure-detector/options.js';
 import { PendingProbes } from './path.js';
 import type { Probe } from './path.js';
 

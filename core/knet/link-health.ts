@@ -115,6 +115,11 @@ export class LinkHealth {
     return true;
   }
 
+  /** The link is down although PINGs of the host arrive, so the host runs. */
+  isHeard(now: number): boolean {
+    return !this.isUp && now - this.askedBackAt < 3 * this.timing.pingIntervalMs;
+  }
+
   /** Handles a data packet. Returns true if that brings the link up, which needs an earlier PONG. */
   dataReceived(): boolean {
     if (this.isUp || this.pongs === 0 || this.latency.average >= this.limitMs) return false;

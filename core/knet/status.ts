@@ -22,6 +22,8 @@ export interface HostLinkStatus {
   readonly mtu: number;
   /** The heartbeat latency in microseconds; 0 before the first PONG. */
   readonly latencyUs: number;
+  /** The link is down, but the node's heartbeats arrive. */
+  readonly isHeard?: true;
 }
 
 /** A link to a host has gone up or down. */
@@ -69,7 +71,7 @@ export interface LinkStatistics {
   readonly received: Kinds;
 }
 
-export function statusOf(links: Links): LinkStatus[] {
+export function statusOf(links: Links, now: number): LinkStatus[] {
   return links.own.map(({ number, options: own, hosts }) => ({
     link: number,
     address: own.localAddress,
@@ -80,6 +82,7 @@ export function statusOf(links: Links): LinkStatus[] {
       isUsed: one.host.route.includes(one),
       mtu: mtuOf(one, links.options),
       latencyUs: microseconds(one.health.latency.average),
+      ...(one.health.isHeard(now) && { isHeard: true as const }),
     })),
   }));
 }

@@ -219,7 +219,7 @@ export class KnetTransport implements Transport {
   }
 
   get status(): readonly LinkStatus[] {
-    return statusOf(this.links);
+    return statusOf(this.links, this.dependencies.clock.now());
   }
 
   get paths(): readonly PathStatus[] {

@@ -25,6 +25,12 @@ describe("the doctor's findings about a peer", () => {
     expect(problems('knet', false, silent)).to.contain('the host is down');
   });
 
+  it('blame a firewall for refused ports if its heartbeats arrive', () => {
+    const refused = { tcp: 'refused', udp: 'refused', view: { up: false } };
+    expect(problems('knet', false, refused)).to.contain('nothing listens');
+    expect(problems('knet', false, { ...refused, view: { up: false, heard: true } })).to.contain('by a firewall');
+  });
+
   for (const [transport, link, text] of [
     ['knet', { view: { up: true, latencyUs: 100 } }, 'is not on the ring'],
     ['udpu', {}, 'are dropped'],

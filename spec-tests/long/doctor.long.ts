@@ -215,6 +215,15 @@ describe('chorale doctor on laboratory hosts', function () {
     });
   }
 
+  it('tells a daemon behind a firewall that rejects TCP and UDP from a stopped one', async () => {
+    const [first] = create(KNET).start('chorale', 'chorale', 'chorale');
+    await lab.oneRing();
+    lab.firewall(3, 'udp dport 5405 reject', 'tcp dport 5405 reject with tcp reset');
+    await first!.on([1, 2]);
+    await eventually('the link', async () => (await overviewOf(first!)).links[0]!.hosts.some(({ heard }) => heard));
+    expectFaults(await doctor(1), /^3 problem ring-port: .*(is rejected by a firewall|its daemon runs, but)/);
+  });
+
   it('finds ports that are blocked in one direction or on one link, from a stopped node', async () => {
     create({ ...KNET, networks: 2 }).start('chorale', 'corosync');
     await lab.oneRing();

@@ -1,9 +1,10 @@
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
+import { withScope } from '../../base/ip-address.js';
 import { messageOf } from '../../base/errors.js';
 import { LOW_DELAY, SOCKET_PRIORITY } from '../../net/options.js';
-import { canonicalAddress, withScope } from '../../net/failure-detector/options.js';
+import { canonicalAddress } from '../../net/failure-detector/options.js';
 import type { FailureDetectorLink, FailureDetectorOptions } from '../../net/failure-detector/options.js';
 import type { LeaseRelay, RelayRoutes } from '../../net/lease-relay.js';
 import { loadNative } from '../../platform/native.js';

@@ -1,7 +1,7 @@
 import type { ClusterConfig } from '../../config/model.js';
-import type { LinkStatus, PathStatus, RelayStatus } from '../../knet/status.js';
+import type { HostLinkStatus, LinkStatus, PathStatus, RelayStatus } from '../../knet/status.js';
 import type { ChoraleNode } from '../../node/node.js';
-import type { HealthView, LinkView } from '../../protocol/control.proto.js';
+import type { HealthView, LinkHostView, LinkView } from '../../protocol/control.proto.js';
 
 /** This node's links. Without knet there is one, and a node counts as reachable while it is a member. */
 export function linkViews(
@@ -25,8 +25,12 @@ export function linkViews(
     reached: hosts.filter(({ isUp }) => isUp).length,
     others: others.length,
     sealing,
-    hosts: hosts.map(({ nodeId, isUp: up, isUsed: used, mtu, latencyUs }) => ({ nodeId, up, used, mtu, latencyUs })),
+    hosts: hosts.map(hostView),
   }));
+}
+
+function hostView({ nodeId, isUp: up, isUsed: used, mtu, latencyUs, isHeard }: HostLinkStatus): LinkHostView {
+  return { nodeId, up, used, mtu, latencyUs, ...(isHeard && { heard: true }) };
 }
 
 export interface KnetPaths {

@@ -1,8 +1,8 @@
 import { isIPv6, Socket } from 'node:net';
 import type { Server, SocketConstructorOpts } from 'node:net';
+import { withScope } from '../../base/ip-address.js';
 import { attempt } from '../../base/errors.js';
 import { loadNative } from '../../platform/native.js';
-import { withScope } from './options.js';
 import type { FailureDetectorLink } from './options.js';
 
 /** Connects to a peer's port on a link. The packets have the link's DSCP from the SYN on. */
