@@ -89,7 +89,9 @@ function packetWarnings(overview: Overview): string[] {
       `packets of node ${ids} cannot be decrypted: give all nodes the same key, crypto_cipher and crypto_hash`,
     );
   }
-  const unlisted = rejected?.unlisted.filter(({ persistent }) => persistent).map(({ address }) => address) ?? [];
+  const isListed = (address: string): boolean => overview.nodes.some(({ addresses }) => addresses.includes(address));
+  const unlisted =
+    rejected?.unlisted.flatMap(({ persistent, address }) => (persistent && !isListed(address) ? address : [])) ?? [];
   if (unlisted.length > 0) {
     warnings.push(
       `packets from ${unlisted.join(', ')} are rejected, as the nodelist has no such address: add that node and reload, or stop the sender`,

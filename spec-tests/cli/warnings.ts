@@ -67,7 +67,12 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
   ],
   [
     'an unlisted host that keeps sending',
-    overview({ rejected: { ...NOTHING_REJECTED, unlisted: [sender('10.9.9.9'), sender('10.9.9.8', false)] } }),
+    overview({
+      rejected: {
+        ...NOTHING_REJECTED,
+        unlisted: [sender('10.9.9.9'), sender('10.9.9.8', false), sender(missing[2]!.addresses[0]!)],
+      },
+    }),
     /packets from 10.9.9.9 are rejected/,
   ],
   [
