@@ -87,3 +87,13 @@ export function setU32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at + 2] = value >>> 16;
   bytes[at + 3] = value >>> 24;
 }
+
+export interface ViewedBytes {
+  readonly bytes: Uint8Array;
+  readonly data: DataView;
+}
+
+export function allocate(length: number): ViewedBytes {
+  const bytes = new Uint8Array(length);
+  return { bytes, data: new DataView(bytes.buffer) };
+}

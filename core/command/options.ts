@@ -57,12 +57,12 @@ export function countOption(what: string): Option {
 }
 
 export function positive(text: string): number {
-  return whole(text, 1, 'It must be a positive integer.');
+  return between(1, 0xffff_ffff, 'It must be a positive integer.')(text);
 }
 
 /** A number of votes. */
 export function votes(text: string): number {
-  return whole(text, 0, 'It must be a non-negative integer.');
+  return between(0, 0xffff_ffff, 'It must be a non-negative integer.')(text);
 }
 
 /** Seconds; fractions are allowed. */
@@ -73,8 +73,12 @@ export function seconds(text: string): number {
   return number;
 }
 
-function whole(text: string, min: number, problem: string): number {
-  const number = Number(text);
-  if (!/^\d+$/.test(text) || number < min || number > 0xffff_ffff) throw new InvalidArgumentError(problem);
-  return number;
+export function between(min: number, max: number, problem = `It must be an integer from ${min} to ${max}.`) {
+  return (text: string): number => {
+    if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+    throw new InvalidArgumentError(problem);
+  };
 }
+
+/** A revision exceeds 32 bits after a restore. */
+export const revision = between(0, Number.MAX_SAFE_INTEGER, 'It must be a non-negative integer.');

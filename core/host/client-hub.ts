@@ -1,5 +1,5 @@
 import { rethrowViolation } from '../base/invariant.js';
-import { toByteParts } from '../base/bytes.js';
+import { allocate, toByteParts } from '../base/bytes.js';
 import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, responseMessage } from '../protocol/client-message.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import { MessageView } from '../base/message-view.js';
@@ -246,7 +246,7 @@ export class ClientHub implements ClientGate {
   /** @internal Copies the viewed bytes to private memory and points the view there. */
   copied(view: MessageView): MessageView {
     const { bytes, offset, length } = view;
-    const { bytes: own, data } = (this.scratch ??= newScratch());
+    const { bytes: own, data } = (this.scratch ??= allocate(MAX_CLIENT_MESSAGE_BYTES));
     if (length <= SHORT_BYTES) for (let i = 0; i < length; i++) own[i] = bytes[offset + i]!;
     else own.set(bytes.subarray(offset, offset + length));
     return view.set(own, data, 0, length, true);
@@ -433,9 +433,4 @@ export class ClientSession implements Client, ClientPort {
   private answer(code: number): void {
     this.respond([responseMessage(0, undefined, code)]);
   }
-}
-
-function newScratch(): { readonly bytes: Uint8Array; readonly data: DataView } {
-  const bytes = new Uint8Array(MAX_CLIENT_MESSAGE_BYTES);
-  return { bytes, data: new DataView(bytes.buffer) };
 }

@@ -1,4 +1,4 @@
-import { u32At } from '../base/bytes.js';
+import { allocate, u32At } from '../base/bytes.js';
 import { CsErrorCode } from '../base/errors.js';
 import { REQUEST_HEADER_BYTES, RESPONSE_HEADER_BYTES } from './client-message.js';
 import { MalformedMessage } from '../base/message-view.js';
@@ -144,8 +144,8 @@ export function requestBody(message: Uint8Array): Uint8Array {
 
 /** Encodes completions and notices. Each result is valid until the next call. */
 export class EventWriter {
-  private readonly completionHead = eventHead(CALL_BYTES);
-  private readonly noticeHead = eventHead(0);
+  private readonly completionHead = allocate(RESPONSE_HEADER_BYTES + CALL_BYTES);
+  private readonly noticeHead = allocate(RESPONSE_HEADER_BYTES);
 
   /** For an error, a SaAisErrorT, `body` is its cause in UTF-8, or nothing. */
   completion(call: number, body: readonly Uint8Array[], error: number = CsErrorCode.OK): readonly Uint8Array[] {
@@ -170,11 +170,6 @@ function lengthOf(parts: readonly Uint8Array[], head: number): number {
   let length = head;
   for (const part of parts) length += part.length;
   return length;
-}
-
-function eventHead(more: number): { readonly bytes: Uint8Array; readonly data: DataView } {
-  const bytes = new Uint8Array(RESPONSE_HEADER_BYTES + more);
-  return { bytes, data: new DataView(bytes.buffer) };
 }
 
 /** A message from an engine: a completion or a notice. */

@@ -77,3 +77,18 @@ export function qdeviceReconfigureBody(oldName: string, newName: string): Uint8A
     .text(16, oldName, QDEVICE_NAME_BYTES - 1)
     .text(271, newName, QDEVICE_NAME_BYTES - 1).body;
 }
+
+const FLAG_NAMES = [
+  ['twoNode', '2Node'],
+  ['quorate', 'Quorate'],
+  ['waitForAll', 'WaitForAll'],
+  ['lastManStanding', 'LastManStanding'],
+  ['autoTieBreaker', 'AutoTieBreaker'],
+  ['allowDownscale', 'AllowDownscale'],
+  ['qdevice', 'Qdevice'],
+] as const;
+
+/** Names and order are those of corosync-quorumtool. */
+export function flagNames(flags: Readonly<Record<(typeof FLAG_NAMES)[number][0], boolean>>): string[] {
+  return FLAG_NAMES.filter(([flag]) => flags[flag]).map(([, name]) => name);
+}

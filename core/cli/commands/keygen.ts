@@ -20,7 +20,7 @@ import { KeyFile } from '../../platform/key-file.js';
 import { MASTER_FILE, readMaster } from '../../config/satellite-keys.js';
 import { systemCipher } from '../../platform/system-cipher.js';
 import { failed } from '../../command/context.js';
-import { done, withJson } from '../../command/options.js';
+import { between, done, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import type { CommandFamily } from '../../command/command-io.js';
 
@@ -58,7 +58,12 @@ export const keygenFamily: CommandFamily = (program, { io }) => {
           'reads the same format.',
       )
       .option('-k, --key-file <file>', 'the file to write', DEFAULT_KEY_FILE)
-      .option('-s, --size <bytes>', `${MIN_SIZE} to ${MAX_SIZE}`, keySize, DEFAULT_SIZE)
+      .option(
+        '-s, --size <bytes>',
+        `${MIN_SIZE} to ${MAX_SIZE}`,
+        between(MIN_SIZE, MAX_SIZE, `A key has ${MIN_SIZE} to ${MAX_SIZE} bytes.`),
+        DEFAULT_SIZE,
+      )
       .option('-f, --force', 'replace an existing key, and keep it as FILE.previous')
       .option(
         '--satellites <ids>',
@@ -163,12 +168,4 @@ function nodeIds(text: string): NodeIds {
   }
   if (range[1] - range[0] >= MAX_SATELLITES) throw new InvalidArgumentError(`Give ${MAX_SATELLITES} at most.`);
   return range;
-}
-
-function keySize(text: string): number {
-  const size = Number(text);
-  if (!/^\d+$/.test(text) || size < MIN_SIZE || size > MAX_SIZE) {
-    throw new InvalidArgumentError(`A key has ${MIN_SIZE} to ${MAX_SIZE} bytes.`);
-  }
-  return size;
 }

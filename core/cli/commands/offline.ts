@@ -1,7 +1,7 @@
-import { InvalidArgumentError, Option } from 'commander';
+import { Option } from 'commander';
 import { MAX_LOOPBACK_RINGS } from '../../platform/loopback-layout.js';
 import { CommandExit } from '../../command/exit-codes.js';
-import { positive } from '../../command/options.js';
+import { between, positive } from '../../command/options.js';
 import type { ReplayOptions } from './replay.js';
 import type { CommandFamily } from '../../command/command-io.js';
 
@@ -20,7 +20,7 @@ export const offlineFamily: CommandFamily = (program, { io, finish }) => {
     .option(
       '--rings <n>',
       `run this many rings of three nodes, with one wide group (at most ${MAX_LOOPBACK_RINGS})`,
-      ringCount,
+      between(1, MAX_LOOPBACK_RINGS),
     )
     .action(async ({ plain, ...numbers }: { plain?: true; seconds: number; rate: number; rings?: number }) => {
       const good = await io.demo({ plain: plain === true, ...numbers });
@@ -54,9 +54,3 @@ export const offlineFamily: CommandFamily = (program, { io, finish }) => {
       (await import('./proto.js')).makeCodecs(files, options, io),
     );
 };
-
-function ringCount(text: string): number {
-  const count = positive(text);
-  if (count > MAX_LOOPBACK_RINGS) throw new InvalidArgumentError(`The demo runs at most ${MAX_LOOPBACK_RINGS} rings.`);
-  return count;
-}

@@ -1,7 +1,7 @@
-import { InvalidArgumentError, Option } from 'commander';
+import { Option } from 'commander';
 import { timeoutOf, withControl } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
-import { done, positive, show, withJson } from '../../command/options.js';
+import { done, positive, revision, show, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import { pluginTable } from './status/plugin-table.js';
 import type { CommandFamily } from '../../command/command-io.js';
@@ -50,7 +50,7 @@ export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
       .command('skip')
       .description('have all nodes skip the log entry on which a durable service has failed')
       .argument('<service>', 'service name')
-      .argument('<revision>', 'the revision that "chorale status" names', revisionOf),
+      .argument('<revision>', 'the revision that "chorale status" names', revision),
   ).action(async (name: string, revision: number, json: JsonOption) => {
     done(io, json, await withControl(daemon(), (control) => control.skip(name, revision)));
   });
@@ -71,10 +71,4 @@ export function restartService(daemon: DaemonChoice, service: string, fresh: boo
   // The answer has to come before the command's own timeout.
   const waitMs = Math.min(Math.ceil(0.8 * timeoutOf(choice)), 2 ** 30);
   return withControl(choice, (control) => control.restart(service, fresh, waitMs));
-}
-
-/** A revision exceeds 32 bits after a restore. */
-function revisionOf(text: string): number {
-  if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
-  throw new InvalidArgumentError('It must be a whole number.');
 }

@@ -7,7 +7,7 @@ import type { CommandContext, CommandFamily } from '../../command/command-io.js'
 import { CommandError, usage } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 import { checkSeparator, runGuarded } from './guarded-command.js';
-import { show, withExamples, withJson } from '../../command/options.js';
+import { between, show, withExamples, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import { tableLines } from '../../command/table.js';
 import { withCluster } from './with-cluster.js';
@@ -43,7 +43,7 @@ export const lockFamily: CommandFamily = (program, context) => {
       upTo(Infinity),
     )
     .option('-n, --nonblock', 'give up at once if the lock is held')
-    .option('-E, --conflict-exit-code <code>', 'the exit code for giving up', exitCode, CommandExit.FAILED)
+    .option('-E, --conflict-exit-code <code>', 'the exit code for giving up', between(0, 255), CommandExit.FAILED)
     .option(
       '--grace <seconds>',
       'the time from SIGTERM to SIGKILL when the lock is lost',
@@ -112,9 +112,4 @@ function upTo(max: number): (text: string) => number {
     if (/^(\d+\.?\d*|\.\d+)$/.test(text) && Number(text) <= max) return Number(text);
     throw new InvalidArgumentError(`It must be a number of seconds${max < Infinity ? `, at most ${max}` : ''}.`);
   };
-}
-
-function exitCode(text: string): number {
-  if (/^\d+$/.test(text) && Number(text) <= 255) return Number(text);
-  throw new InvalidArgumentError('It must be an integer from 0 to 255.');
 }

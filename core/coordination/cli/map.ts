@@ -5,7 +5,7 @@ import type { MapEntry, Value } from '../client/index.js';
 import { MAX_VALUE_BYTES } from '../protocol/values.js';
 import type { CommandContext, CommandFamily, CommandIo } from '../../command/command-io.js';
 import { failed, usage } from '../../command/context.js';
-import { countOption, done, show, withExamples, withJson } from '../../command/options.js';
+import { countOption, done, revision, show, withExamples, withJson } from '../../command/options.js';
 import type { CountOption, JsonOption } from '../../command/options.js';
 import { withCluster } from './with-cluster.js';
 
@@ -166,11 +166,6 @@ function valueText(value: Value): string {
 /** Text with control characters is quoted, so that it stays on its line. */
 function word(text: string): string {
   return /[\p{Cc}\u2028\u2029\p{Bidi_Control}]/u.test(text) ? plainJson(text) : text;
-}
-
-function revision(text: string): number {
-  if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
-  throw new InvalidArgumentError('It must be a non-negative integer.');
 }
 
 function lifetime(text: string): number {

@@ -1,10 +1,10 @@
-import { InvalidArgumentError, Option } from 'commander';
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import { DEFAULT_JOIN_PORT } from '../protocol/join-channel.js';
 import { MAX_TOKENS } from '../../protocol/management.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
-import { seconds, withExamples, withJson } from '../../command/options.js';
+import { between, seconds, withExamples, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import type { InitOptions, OpenBackup } from './init.js';
 import type { JoinOptions } from './join.js';
@@ -28,7 +28,11 @@ export function addSetupCommands(program: Command, context: CommandContext, open
     )
     .argument('[cluster]', 'the name of the cluster', 'chorale')
     .option('--link <address>', "this host's address; repeat it for each further link (default: its only one)", collect)
-    .addOption(new Option('--tokens <count>', 'the number of join commands to print').argParser(count(0)).default(2))
+    .addOption(
+      new Option('--tokens <count>', 'the number of join commands to print')
+        .argParser(between(0, MAX_TOKENS))
+        .default(2),
+    )
     .addOption(lifetimeOption())
     .option('--from-backup <file>', 'start with the state in a file of "chorale backup"')
     .option('--set <key=value>', 'a further directive, such as totem.token=5000; may be repeated', collect);
@@ -94,7 +98,7 @@ export function addSetupCommands(program: Command, context: CommandContext, open
         'Issues a token with which one host can join through this node. The join port is open until all tokens are used, ' +
           'expired or revoked. A restart of the daemon revokes them.',
       )
-      .addOption(new Option('-n, --count <count>', 'the number of tokens').argParser(count(1)).default(1))
+      .addOption(new Option('-n, --count <count>', 'the number of tokens').argParser(between(1, MAX_TOKENS)).default(1))
       .addOption(lifetimeOption())
       .addOption(new Option('--revoke', 'revoke all tokens of this node instead').conflicts(['count', 'ttl'])),
   ).action(async (options: TokenOptions) => (await manage()).issueTokens(options, context));
@@ -127,13 +131,6 @@ function withHostOptions(command: Command): Command {
 
 function lifetimeOption(): Option {
   return new Option('--ttl <seconds>', 'the lifetime of each token').argParser(seconds).default(TOKEN_LIFETIME_S);
-}
-
-function count(min: number): (text: string) => number {
-  return (text) => {
-    if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= MAX_TOKENS) return Number(text);
-    throw new InvalidArgumentError(`It must be a number from ${min} to ${MAX_TOKENS}.`);
-  };
 }
 
 /** `chorale config push` and `chorale config rollback`. */

@@ -3,7 +3,7 @@ import type { ChoraleNode } from '../../node/node.js';
 import type { NodeView, QuorumView } from '../../protocol/control.proto.js';
 import type { QuorumEngine } from '../../services/quorum/engine.js';
 import { VotequorumEngine } from '../../services/votequorum/engine.js';
-import { NodeFlag } from '../../protocol/votequorum.js';
+import { NodeFlag, flagNames } from '../../protocol/votequorum.js';
 
 /** Quorum as the node's own services see it. */
 export function quorumView(node: ChoraleNode, { provider }: QuorumConfig): QuorumView {
@@ -13,9 +13,10 @@ export function quorumView(node: ChoraleNode, { provider }: QuorumConfig): Quoru
     const none = { needed: 0, totalVotes: 0, expectedVotes: 0, highestExpected: 0, waitingForAll: false };
     return { provider, quorate, ...none, flags: quorate ? ['Quorate'] : [] };
   }
-  const { electorate, quorate } = votequorum;
+  const { electorate, quorate, options } = votequorum;
   const { us, present, qdevice } = electorate;
   const castsVote = (us.flags & NodeFlag.QDEVICE_CAST_VOTE) !== 0;
+  const hasDevice = (us.flags & NodeFlag.QDEVICE_REGISTERED) !== 0;
   return {
     provider,
     quorate,
@@ -23,10 +24,10 @@ export function quorumView(node: ChoraleNode, { provider }: QuorumConfig): Quoru
     totalVotes: present.reduce((sum, { votes }) => sum + votes, castsVote ? qdevice.votes : 0),
     expectedVotes: us.expectedVotes,
     highestExpected: present.reduce((max, { expectedVotes }) => Math.max(max, expectedVotes), 0),
-    flags: flagsOf(votequorum),
+    flags: flagNames({ ...options, quorate, autoTieBreaker: options.tieBreaker.kind !== 'none', qdevice: hasDevice }),
     waitingForAll: (us.flags & NodeFlag.WAIT_FOR_ALL_STATUS) !== 0,
-    ...((us.flags & NodeFlag.QDEVICE_REGISTERED) === 0
-      ? votequorum.options.device.canOperate && { qdeviceMissing: true }
+    ...(!hasDevice
+      ? options.device.canOperate && { qdeviceMissing: true }
       : {
           qdevice: {
             name: votequorum.qdevice.name,
@@ -49,18 +50,4 @@ export function votesOf(node: ChoraleNode, nodeId: number): Pick<NodeView, 'vote
 function votequorumOf(node: ChoraleNode): VotequorumEngine | undefined {
   const engine = node.host.service('votequorum')?.engine;
   return engine instanceof VotequorumEngine ? engine : undefined;
-}
-
-/** Names and order are those of corosync-quorumtool. */
-function flagsOf({ options, quorate, electorate }: VotequorumEngine): string[] {
-  const flags: readonly [boolean, string][] = [
-    [options.twoNode, '2Node'],
-    [quorate, 'Quorate'],
-    [options.waitForAll, 'WaitForAll'],
-    [options.lastManStanding, 'LastManStanding'],
-    [options.tieBreaker.kind !== 'none', 'AutoTieBreaker'],
-    [options.allowDownscale, 'AllowDownscale'],
-    [(electorate.us.flags & NodeFlag.QDEVICE_REGISTERED) !== 0, 'Qdevice'],
-  ];
-  return flags.filter(([holds]) => holds).map(([, name]) => name);
 }

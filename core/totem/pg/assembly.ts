@@ -1,11 +1,7 @@
+import { allocate } from '../../base/bytes.js';
+import type { ViewedBytes } from '../../base/bytes.js';
 import { invariant } from '../../base/invariant.js';
 import { ASSEMBLY_BYTES } from './packet.js';
-
-/** Memory in which a fragmented message is reassembled. */
-export interface AssemblyBuffer {
-  readonly bytes: Uint8Array;
-  readonly data: DataView;
-}
 
 const FIRST_BYTES = 16 * 1024;
 /** Up to this length, a loop is faster than allocating a view to copy from. */
@@ -15,13 +11,13 @@ const IDLE_BUFFERS = 4;
 
 /** Lends buffers to assemblies: a sender that is not in the middle of a message holds none. */
 export class BufferPool {
-  private readonly idle: AssemblyBuffer[] = [];
+  private readonly idle: ViewedBytes[] = [];
 
-  take(): AssemblyBuffer {
-    return this.idle.pop() ?? newBuffer(FIRST_BYTES);
+  take(): ViewedBytes {
+    return this.idle.pop() ?? allocate(FIRST_BYTES);
   }
 
-  give(buffer: AssemblyBuffer): void {
+  give(buffer: ViewedBytes): void {
     invariant(!this.idle.includes(buffer), 'an assembly buffer has one owner');
     if (this.idle.length < IDLE_BUFFERS) this.idle.push(buffer);
   }
@@ -37,12 +33,12 @@ export class Assembly {
   incomplete = false;
   /** Bytes of the unfinished message so far. */
   length = 0;
-  private held: AssemblyBuffer | undefined;
+  private held: ViewedBytes | undefined;
 
   constructor(private readonly pool: BufferPool) {}
 
   /** The buffer that holds the unfinished message. Valid only after `append`. */
-  get buffer(): AssemblyBuffer {
+  get buffer(): ViewedBytes {
     return this.held!;
   }
 
@@ -54,7 +50,7 @@ export class Assembly {
     if (total > ASSEMBLY_BYTES) return this.abandonMessage();
     let buffer = (this.held ??= this.pool.take());
     if (buffer.bytes.length < total) {
-      buffer = newBuffer(Math.min(ASSEMBLY_BYTES, Math.max(total, 4 * buffer.bytes.length)));
+      buffer = allocate(Math.min(ASSEMBLY_BYTES, Math.max(total, 4 * buffer.bytes.length)));
       buffer.bytes.set(this.held.bytes.subarray(0, this.length));
       this.held = buffer;
     }
@@ -86,9 +82,4 @@ export class Assembly {
       this.held = undefined;
     }
   }
-}
-
-function newBuffer(length: number): AssemblyBuffer {
-  const bytes = new Uint8Array(length);
-  return { bytes, data: new DataView(bytes.buffer) };
 }

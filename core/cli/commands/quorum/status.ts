@@ -3,6 +3,7 @@ import { openQuorum } from '../../../client/quorum/index.js';
 import type { VotequorumInfo } from '../../../client/votequorum/index.js';
 import { openCfg } from '../../../client/cfg/index.js';
 import { openVotequorum } from '../../../client/votequorum/index.js';
+import { flagNames } from '../../../protocol/votequorum.js';
 import { decisions } from './decisions.js';
 import type { QuorumDecision } from './decisions.js';
 import { readNodes } from '../../../command/cluster-nodes.js';
@@ -88,7 +89,7 @@ export async function statusOf(choice: DaemonChoice, decision: QuorumDecision): 
             highestExpected: own.highestExpected,
             total: own.totalVotes,
             needed: own.quorum,
-            flags: flagsOf(own),
+            flags: flagNames({ ...own, qdevice: own.qdevice !== undefined }),
           },
     nodes: own?.qdevice === undefined ? nodes : [...nodes, deviceOf(own.qdevice)],
   };
@@ -147,20 +148,6 @@ function deviceOf({ name, votes, castsVote }: NonNullable<VotequorumInfo['qdevic
 function deviceText(device: VotequorumInfo['qdevice']): string {
   if (device === undefined) return 'NR';
   return [device.alive ? 'A' : 'NA', device.castsVote ? 'V' : 'NV', device.masterWins ? 'MW' : 'NMW'].join(',');
-}
-
-/** Names and order are those of corosync-quorumtool. */
-function flagsOf(info: VotequorumInfo): string[] {
-  const flags: readonly [boolean, string][] = [
-    [info.twoNode, '2Node'],
-    [info.quorate, 'Quorate'],
-    [info.waitForAll, 'WaitForAll'],
-    [info.lastManStanding, 'LastManStanding'],
-    [info.autoTieBreaker, 'AutoTieBreaker'],
-    [info.allowDownscale, 'AllowDownscale'],
-    [info.qdevice !== undefined, 'Qdevice'],
-  ];
-  return flags.filter(([holds]) => holds).map(([, word]) => word);
 }
 
 function idText(nodeId: number, { hex }: QuorumStatusOptions): string {
