@@ -373,7 +373,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
       got: ({ owner, call }) => this.sendUnanswered(Operations.got, { queue: number, read: { owner, call } }),
       confirm: ({ owner, call }) => this.insist(Operations.giveBack, { queue: number, read: { owner, call } }),
     });
-    queue.registered(this.open(QUEUE, queue, () => queue.disconnected()));
+    queue.registered(this.open(QUEUE, queue, () => queue.ended(true)));
     this.queues.set(number, queue);
     return queue;
   }

@@ -78,15 +78,11 @@ export class MsgQueue {
     if (!this.open) throw badHandle('message queue');
   }
 
-  /** @internal The connection has ended. Pending calls get its error, or a message that has already arrived. */
-  disconnected(): void {
+  /** @internal The queue was closed or given to another owner, or the connection has ended. */
+  ended(isDisconnected = false): void {
     this.open = false;
-  }
-
-  /** @internal The queue was closed, or given to another owner. */
-  ended(): void {
-    this.open = false;
-    this.gets.interrupt('closed');
+    // Pending calls then get the connection's error, or a message that has already arrived.
+    if (!isDisconnected) this.gets.interrupt('closed');
   }
 
   /** @internal Whether a message must still be confirmed or returned to the service. */
