@@ -27,9 +27,11 @@ export function namesIn(stateDir: string): Promise<string[]> {
   });
 }
 
-/** The id of the one node that has used the state directory. */
-export async function onlyNodeOf(stateDir: string): Promise<number> {
-  const names = await namesIn(stateDir);
+/** The id of the one node that has used the state directory. For a source, ids without durable state do not count. */
+export async function onlyNodeOf(stateDir: string, isSource = false): Promise<number> {
+  const all = await namesIn(stateDir);
+  const durable = all.filter((name) => name.endsWith('.durable'));
+  const names = isSource && durable.length > 0 ? durable : all;
   const ids = [...new Set(names.flatMap((name) => nodeIdOf(name) ?? []))];
   if (ids.length === 1) return ids[0]!;
   const found = ids.length === 0 ? 'no node' : `the nodes ${ids.sort().join(', ')}`;

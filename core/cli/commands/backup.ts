@@ -56,7 +56,7 @@ export const backupFamily: CommandFamily = (program, { io, daemon, finish }) => 
       .option('--node <id>', NODE_OPTION, positive),
   ).action(async (file: string, options: BackupFlags) => {
     const { takeBackup } = await import('../backup/take-backup.js');
-    const source = (await namedDirectory(options)) ?? (await currentState(daemon()));
+    const source = (await namedDirectory(options, true)) ?? (await currentState(daemon()));
     const summary = await takeBackup({ file, ...source, timeoutMs: timeoutOf(daemon()), progress });
     const text = `wrote ${file}, ${summary.bytes} bytes: ${servicesText(summary.services)}`;
     done(io, options, text, { file, ...summary });
@@ -124,8 +124,8 @@ async function currentState(choice: DaemonChoice): Promise<DurableState> {
   );
 }
 
-async function namedDirectory({ stateDir, node }: BackupFlags): Promise<Target | undefined> {
-  if (stateDir !== undefined) return { stateDir, nodeId: node ?? (await onlyNodeOf(stateDir)) };
+async function namedDirectory({ stateDir, node }: BackupFlags, isSource = false): Promise<Target | undefined> {
+  if (stateDir !== undefined) return { stateDir, nodeId: node ?? (await onlyNodeOf(stateDir, isSource)) };
   if (node !== undefined) throw usage('--node needs --state-dir');
   return undefined;
 }

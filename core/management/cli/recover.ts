@@ -1,5 +1,8 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
+import { withScope } from '../../base/ip-address.js';
 import { printable } from '../../base/printable.js';
 import { ENDED } from '../../base/witness.js';
 import { openCmap } from '../../client/cmap/index.js';
@@ -10,6 +13,7 @@ import { failed, usage, withControl, withService } from '../../command/context.j
 import type { DaemonChoice } from '../../command/context.js';
 import { done } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
+import type { LinkView } from '../../protocol/control.proto.js';
 import { isBefore } from '../../protocol/node-versions.js';
 import { waitingNodes, warningsOf } from '../../protocol/node-warnings.js';
 import { quorumPluginOf } from '../../protocol/overview.js';
@@ -19,6 +23,7 @@ import { POLL_MS } from './local-daemon.js';
 
 /** For each step. Longer than the daemon takes to give up a change. */
 const TIMEOUT_S = 90;
+const PROBE_TIMEOUT_MS = 3000;
 
 export interface RecoverOptions extends JsonOption {
   readonly yes?: true;
@@ -42,8 +47,9 @@ export async function recover(names: string[], options: RecoverOptions, { io, da
     return done(io, options, 'The cluster needs no recovery.', { survivors: ids, removed: [] });
   }
   if (!before.quorum.quorate) await checkForcible(before.quorum, daemon());
+  await refuseListeners(before);
   io.err(consequences(before, members, isManaged));
-  if (!options.yes) await confirm(io);
+  if (!options.yes) await confirm(io).then(() => refuseListeners(before));
   try {
     await survivors.forceQuorum();
     if (isManaged) await survivors.removeOthers();
@@ -76,7 +82,7 @@ async function checkForcible(quorum: QuorumView, daemon: DaemonChoice): Promise<
 
 function consequences(overview: Overview, members: string, isManaged: boolean): string {
   const others = namesOf(absentOf(overview)) || 'its former nodes';
-  const states = overview.durable!.services.map(({ service, revision }) => `${service} has revision ${revision}`);
+  const states = overview.durable!.services.map(({ service, revision }) => `${service} has log index ${revision}`);
   return [
     `The cluster will go on with ${members}, and ${isManaged ? 'remove' : 'without'} ${others}.`,
     `- Changes that only those nodes have are lost for good, even acknowledged ones.${states.length > 0 ? ` Here, ${states.join(', ')}.` : ''}`,
@@ -105,9 +111,7 @@ class Survivors {
     const missing = this.ids.filter((id) => !status.members.includes(id));
     if (missing.length > 0)
       throw failed(`node ${missing.join(', ')} is not on this ring: start it, or do not name it as a survivor`);
-    const running = nodes.filter((node) => !this.ids.includes(node.nodeId) && (node.member || isHeard(node, overview)));
-    if (running.length > 0)
-      throw failed(`${namesOf(running)} still answers: name it as a survivor, or power it off and try again`);
+    refuseRunning(nodes.filter((node) => !this.ids.includes(node.nodeId) && (node.member || isHeard(node, overview))));
     return overview;
   }
 
@@ -175,6 +179,28 @@ class Survivors {
 
 /** Whether a node outside the ring shows signs of life. The link to a daemon that has ended stays up for a while. */
 function isHeard({ nodeId, departure }: NodeView, overview: Overview): boolean {
-  const isLinked = overview.links.some(({ hosts }) => hosts.some((host) => host.nodeId === nodeId && host.up));
+  const isLinked = overview.links.some(({ hosts }) =>
+    hosts.some((host) => host.nodeId === nodeId && (host.up || host.heard)),
+  );
   return departure !== ENDED && (isLinked || waitingNodes(overview).some((node) => node.nodeId === nodeId));
+}
+
+function refuseRunning(nodes: readonly NodeView[]): void {
+  if (nodes.length === 0) return;
+  throw failed(`${namesOf(nodes)} may still run: see "chorale doctor". Name all survivors, and power the others off`);
+}
+
+/** A daemon whose UDP packets are dropped, or that is suspended, still accepts connections on the ring's TCP port. */
+async function refuseListeners(overview: Overview): Promise<void> {
+  const listens = async (host: string | undefined, { address: localAddress, port }: LinkView): Promise<boolean> => {
+    if (host === undefined) return false;
+    const socket = connect({ host: withScope(host, localAddress), port, localAddress });
+    const connected = once(socket, 'connect', { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) });
+    return connected.then(Boolean, () => false).finally(() => socket.destroy());
+  };
+  const probes = absentOf(overview).map(async (node) => {
+    const answers = await Promise.all(overview.links.map((link, at) => listens(node.addresses[at], link)));
+    return answers.includes(true) ? [node] : [];
+  });
+  refuseRunning((await Promise.all(probes)).flat());
 }
