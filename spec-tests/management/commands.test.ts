@@ -261,9 +261,12 @@ describe('management: init, join, node and config push on real daemons', () => {
     await eventually('the ring', async () => (await control(1, (client) => client.status())).members.length === 2);
     const otherCipher = textOf(1).replace('secauth: on', 'crypto_cipher: aes256-gcm');
     expect(await failureOf(push(1, otherCipher, true))).to.include('with its old cipher');
+    await push(1, `${textOf(1)}# first\n`, true);
     await push(1, `${textOf(1)}# while down\n`, true);
     expect((await run(CHORALED, ['-c', fileOf(3)], env())).code).to.equal(0);
     await eventually('the update', () => textOf(3).includes('# while down'));
+    await eventually('the end of the old file', () => !existsSync(`${fileOf(3)}.previous`));
+    expect((await chorale(3, 'config', 'rollback')).stderr, 'it would undo both pushes').to.include('try another node');
   });
 
   it('says that the result is unknown if the daemon dies during a push', async () => {

@@ -3,6 +3,7 @@ import type { Outcome } from '../../core/management/engine/contract.js';
 import { JOIN_TIMEOUT_MS } from '../../core/management/engine/coordinator.js';
 import type { Send } from '../../core/management/engine/coordinator.js';
 import { Step } from '../../core/management/engine/messages.proto.js';
+import { pluginViews } from '../../core/monitoring/overview/plugin-views.js';
 import { runManagement } from '../sim/mutations/management-run.js';
 import { seeds } from '../support/effort.js';
 import { ManagedCluster, activeNode } from './managed-cluster.js';
@@ -104,8 +105,23 @@ describe('management: changes of a simulated cluster', () => {
       /^unconfirmed: version 2 .*committed[^]*n2: the rename failed/,
     );
     await cluster.sim.run(1000);
+    const warnings = () =>
+      pluginViews([cluster.sim.node(2).host.service('management')!]).flatMap((view) => view.warnings);
+    expect(warnings().join()).to.match(/has an old configuration.*the rename failed/);
     cluster.host(2).trouble = undefined;
     await cluster.sim.until(() => labelsAt(2) === 'a', 'the retry');
+    await cluster.sim.until(() => warnings().length === 0, 'the end of the warning');
+  });
+
+  it('ends on one file after a push on each side of a two_node cluster', async () => {
+    await formed(2, () => (cluster.hasTwoNode = true));
+    for (const round of [1, 2, 3]) {
+      cluster.sim.partition([1], [2]);
+      await cluster.sim.until(() => [1, 2].every((id) => cluster.sim.node(id).members.length === 1), 'the split');
+      for (const id of [1, 2]) expect(await resultOf(cluster.push(id, `${round}.${id}`, true))).to.equal('applied');
+      cluster.sim.partition();
+      await cluster.sim.until(() => labelsAt(1) === labelsAt(2), 'one file');
+    }
   });
 
   it('confirms a push on a later ring', async () => {

@@ -60,6 +60,7 @@ export class ManagedCluster {
   /** The nodes that lost quorum while they had a vote, once for each time. */
   readonly losses: number[] = [];
   readonly random: Random;
+  hasTwoNode = false;
   private cut: NetworkFault | undefined;
 
   constructor(size: number, seed = 1) {
@@ -316,6 +317,7 @@ class Daemon implements ManagedConfig {
       map.setNumber(`nodelist.node.${nodeId}.quorum_votes`, ValueType.U32, votes);
     }
     map.setNumber('nodelist.local_node_pos', ValueType.U32, this.nodeId);
+    if (this.cluster.hasTwoNode) map.setNumber('quorum.two_node', ValueType.U8, 1);
     map.setNumber(RELOADING, ValueType.U8, 0);
   }
 }

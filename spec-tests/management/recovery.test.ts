@@ -1,11 +1,14 @@
 // @slow
+import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { freePort } from '../../core/platform/free-port.js';
 import { temporaryDirectory } from '../../core/platform/loopback-layout.js';
 import { packageVersion } from '../../core/platform/version.js';
 import type { NodeView } from '../../core/protocol/overview.js';
+import { readOwner } from '../../core/state/owner.js';
 import { CHORALE, processesWith, run } from '../cli/processes.js';
 import { eventually } from '../support/wait.js';
 
@@ -50,10 +53,15 @@ describe('management: after the loss of a majority or of all hosts', () => {
 
   it('goes on with one survivor, but only when the others are gone and the operator agrees', async () => {
     expect((await nodes()).map(({ version }) => version)).to.deep.equal([1, 2, 3].map(packageVersion));
-    expect(await chorale(1, ['recover', 'r1', '--yes'], 1)).to.include('r2, r3 still answers');
+    expect(await chorale(1, ['recover', 'r1', '--yes'], 1)).to.include('r2, r3 may still run');
     for (const pid of [2, 3].flatMap((id) => processesWith(fileOf(id)))) process.kill(pid, 'SIGKILL');
     await eventually('the ring', async () => (await nodes()).every(({ member, local }) => member === local));
     expect(await chorale(1, ['recover', 'r1', 'r2', '--yes'], 1)).to.include('node 2 is not on this ring');
+    // As a daemon whose UDP packets a firewall drops.
+    const hidden = createServer((socket) => socket.destroy()).listen(ringPort, addressOf(3));
+    await once(hidden, 'listening');
+    const refusal = await chorale(1, ['recover', 'r1', '--yes'], 1).finally(() => hidden.close());
+    expect(refusal).to.include('r3 may still run');
     expect(await chorale(1, ['recover', 'r1'], 2)).to.match(/lost for good[^]*--yes/);
     await chorale(1, ['quorum', 'status'], 4);
     const version = () => Number(/config_version: (\d+)/.exec(readFileSync(fileOf(1), 'utf8'))![1]);
@@ -73,6 +81,10 @@ describe('management: after the loss of a majority or of all hosts', () => {
     expect(existsSync(fileOf(4))).to.equal(false);
     await init(4, ['--force', '--from-backup', at('backup')]);
     expect(await chorale(4, ['map', 'get', 'color'])).to.equal('red\n');
+    for (const pid of processesWith(fileOf(4))) process.kill(pid, 'SIGKILL');
+    await eventually('the end of the daemon', () => processesWith(fileOf(4)).length === 0);
+    writeFileSync(at('r4/state/ringid_7'), '');
+    await chorale(4, ['backup', '--state-dir', at('r4/state'), at('offline')]);
   });
 
   it('has the doctor name a changed token once, and a port that waits for a restart', async () => {
@@ -81,5 +93,15 @@ describe('management: after the loss of a majority or of all hosts', () => {
     expect(await chorale(1, ['doctor', '--json'], 4)).to.match(/in totem\.token",\s*"remedy":.*chorale config push/);
     writeFileSync(fileOf(1), text.replace(`mcastport: ${ringPort}`, `mcastport: ${await freePort([addressOf(1)])}`));
     expect(await chorale(1, ['doctor', '--json'], 4)).to.match(/mcastport",\s*"remedy":.*restart them together/);
+  });
+
+  it('records the new names after a push that renames a node and its cluster, so that the next start accepts the state', async () => {
+    const text = readFileSync(fileOf(1), 'utf8').replace(/mcastport: \d+/, `mcastport: ${ringPort}`);
+    writeFileSync(
+      fileOf(1),
+      text.replace(/cluster_name: \S+/, 'cluster_name: renamed').replace('name: r1', 'name: x1'),
+    );
+    await chorale(1, ['config', 'push', '--force']);
+    expect(readOwner(at('r1/state'), 1)).to.deep.equal({ cluster: 'renamed', nodeId: 1, name: 'x1' });
   });
 });

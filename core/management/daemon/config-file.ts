@@ -4,6 +4,7 @@ import { modeFor, restrictIfSecret } from '../../config/file-mode.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
 import { syncDirectory } from '../../platform/directory-disk.js';
 import { using } from '../../platform/file-disk.js';
+import { unlessMissing } from '../../state/lock.js';
 
 /**
  * The configuration file of a managed node, and the files beside it: `FILE.VERSION.prepared` for each version that is prepared,
@@ -25,7 +26,7 @@ export class ConfigFile {
 
   /** Undefined if no change has replaced the file yet. */
   async previous(): Promise<Buffer | undefined> {
-    return readFile(`${await this.path()}.previous`).catch(() => undefined);
+    return readFile(`${await this.path()}.previous`).catch(unlessMissing);
   }
 
   /** Writes a version durably. Resolves to its path. */
@@ -63,7 +64,7 @@ export class ConfigFile {
     for (const old of await versionsOf(path, 'alternate')) if (!texts.has(old)) await rm(`${path}.${old}.alternate`);
   }
 
-  async install(version: number): Promise<void> {
+  async install(version: number, keepsPrevious = true): Promise<void> {
     const path = await this.path();
     const prepared = preparedPath(path, version);
     await rename(prepared, path);
@@ -71,6 +72,7 @@ export class ConfigFile {
     // The version is installed, whether or not the rest succeeds.
     await restrictIfSecret(`${prepared}.old`);
     await rename(`${prepared}.old`, `${path}.previous`).catch(() => undefined);
+    if (!keepsPrevious) await rm(`${path}.previous`).catch(() => undefined);
     for (const old of await preparedVersions(path)) if (old < version) await this.discard(old).catch(() => undefined);
   }
 

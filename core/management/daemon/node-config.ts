@@ -12,8 +12,10 @@ import { keepOwnSettings } from '../../config/managed.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { reloadConfig } from '../../config/reload.js';
 import type { ConfigSource } from '../../config/sources/source.js';
+import { claimantOf } from '../../daemon/claimant.js';
 import type { Reloader } from '../../daemon/parts/reload.js';
 import type { PushDifference } from '../../protocol/management.js';
+import { writeOwner } from '../../state/owner.js';
 import type { ConfigEvent, Outcome, Prepared, Request } from '../engine/contract.js';
 import { ChangeKind } from '../engine/messages.proto.js';
 import type { Change } from '../engine/messages.proto.js';
@@ -53,6 +55,13 @@ export interface NodeConfigDependencies {
   readonly log: Logger;
 }
 
+interface PreparedFile {
+  readonly config: ClusterConfig;
+  readonly bytes: Buffer;
+  /** The node may have missed a version in between, so a rollback to its file could undo several pushes. */
+  readonly skips: boolean;
+}
+
 /** Does the management engine's work on this node's file, and passes requests to the engine. */
 export class NodeConfig implements ConfigWork {
   readonly file: ConfigFile;
@@ -60,7 +69,7 @@ export class NodeConfig implements ConfigWork {
   private queue: Promise<unknown> = Promise.resolve();
   private readonly waiting = new Map<number, (outcome: Outcome) => void>();
   private requests = 0;
-  private readonly prepared = new Map<number, { readonly config: ClusterConfig; readonly bytes: Buffer }>();
+  private readonly prepared = new Map<number, PreparedFile>();
   private alternates: ReadonlyMap<number, Buffer> = new Map();
   /** The file at the last start or reload, since an operator may edit it in place before a push. */
   private bytes: Buffer | undefined;
@@ -144,7 +153,8 @@ export class NodeConfig implements ConfigWork {
           change.kind === ChangeKind.REPLACE
             ? [...this.acceptedRisks(change, text, config), ...notApplied, ...kept]
             : [];
-        this.prepared.set(version, { config, bytes: text.bytes });
+        const skips = change.missed === true && version > summaryOf(this.stored).version + 1;
+        this.prepared.set(version, { config, bytes: text.bytes, skips });
         return { summary, notes: notes.slice(0, MAX_NOTES) };
       } catch (error) {
         await this.file.discard(version).catch(() => undefined);
@@ -157,10 +167,11 @@ export class NodeConfig implements ConfigWork {
 
   install(version: number): Promise<string | undefined> {
     return this.attempt(async () => {
-      const { config, bytes } = this.prepared.get(version)!;
+      const { config, bytes, skips } = this.prepared.get(version)!;
       const reloader = this.dependencies.reloader();
       if (this.bytes !== undefined) await this.file.restore(version, this.bytes);
-      await this.file.install(version);
+      await this.file.install(version, !skips);
+      await this.recordNames(config);
       try {
         if (reloader.substitute !== config) await this.run(config);
       } finally {
@@ -231,6 +242,16 @@ export class NodeConfig implements ConfigWork {
     const stop = (): void => shutdown('this node has been removed from the cluster');
     void renamed.then(() => setTimeout(stop, RETIRE_DELAY_MS));
     setTimeout(stop, 30 * RETIRE_DELAY_MS).unref();
+  }
+
+  /** A start refuses a state whose record has neither the cluster's name nor the node's. */
+  private async recordNames(config: ClusterConfig): Promise<void> {
+    const [{ owner: before }, { owner }] = [claimantOf(this.stored), claimantOf(config)];
+    const directory = this.dependencies.running().system.stateDir;
+    if (owner.cluster === before.cluster && owner.name === before.name) return;
+    await writeOwner(directory, owner).catch((error: unknown) =>
+      this.dependencies.log.log('warning', `cannot record the new names in ${directory}: ${messageOf(error)}`),
+    );
   }
 
   private async run(config: ClusterConfig): Promise<void> {

@@ -17,12 +17,12 @@ export async function push(
   if (!['push', 'rollback', 'check'].includes(kind)) throw new Error(`this daemon does not know "${kind}": upgrade it`);
   const { file, totem } = config.stored;
   const dryRun = kind === 'check';
-  const old = await config.file.previous();
+  const old = previous || name?.endsWith('.previous') ? await config.file.previous() : undefined;
   if (previous && old === undefined) throw new Error(`there is no ${file}.previous: try another node, or push a file`);
   const bytes = previous ? old! : sent === undefined ? await config.file.read() : Buffer.from(sent, 'base64');
   const written = checkedVersion(bytes, name ?? file);
   // Another copy with the same content is more likely out of date than meant to undo a change.
-  const isRollback = previous || (name?.endsWith('.previous') === true && old?.equals(bytes) === true);
+  const isRollback = old?.equals(bytes) === true;
   const version = isRollback || force ? Math.max(written, Number(totem.configVersion)) : written;
   // The nodes report why a file cannot be loaded.
   const { differences, warnings } = await config.preview(bytes).catch(() => ({ differences: [], warnings: [] }));

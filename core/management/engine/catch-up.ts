@@ -2,7 +2,7 @@ import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { ManagedConfig } from './contract.js';
 import type { Send } from './coordinator.js';
-import { ChangeKind, Step } from './messages.proto.js';
+import { Step } from './messages.proto.js';
 import type { RingView } from './ring-view.js';
 import { changeOf } from './rules.js';
 
@@ -10,10 +10,11 @@ const RETRY_MS = 5000;
 
 /** Brings a member that has missed a change to the latest version, from the file of another member. */
 export class CatchUp {
+  /** The reason why this node is still behind; empty if there is none. */
+  problem = '';
   private notBefore = 0;
   private fetches = 0;
   private isWriting = false;
-  private lastProblem = '';
 
   constructor(
     private readonly config: ManagedConfig,
@@ -31,10 +32,10 @@ export class CatchUp {
   /** Asks the members that have the version in turn, since one with an edited file cannot answer. */
   advance(view: RingView): void {
     const version = this.wanted();
-    if (version === undefined) this.fetches = 0;
+    if (version === undefined) [this.fetches, this.problem] = [0, ''];
     if (version === undefined || this.isWriting || this.clock.now() < this.notBefore) return;
     const sources = view.managed.filter((node) => view.states.get(node)!.summary.version === version);
-    if (this.fetches === sources.length && this.lastProblem === '') {
+    if (this.fetches === sources.length && this.problem === '') {
       this.failed(version, `the file on ${view.names(sources)} has edits that are not in use: push or undo them`);
     }
     this.notBefore = this.clock.now() + RETRY_MS;
@@ -45,7 +46,7 @@ export class CatchUp {
     const { config } = this;
     if (this.isWriting || version !== this.wanted()) return;
     this.isWriting = true;
-    config.prepare(version, changeOf({ kind: ChangeKind.REPLACE, text, trial: true, force: true }), (prepared) => {
+    config.prepare(version, changeOf({ text, trial: true, force: true, missed: true }), (prepared) => {
       this.isWriting = false;
       if ('problem' in prepared) return this.failed(version, prepared.problem);
       if (version !== this.wanted()) return;
@@ -53,7 +54,6 @@ export class CatchUp {
       config.install(version, (problem) => {
         this.isWriting = false;
         if (problem !== undefined) return this.failed(version, problem);
-        this.lastProblem = '';
         this.notBefore = 0;
         this.log.log('notice', `this node had missed version ${version} of the configuration, and has taken it over`);
         for (const note of prepared.notes) this.log.log('warning', note);
@@ -62,8 +62,8 @@ export class CatchUp {
   }
 
   private failed(version: number, problem: string): void {
-    if (problem === this.lastProblem) return;
-    this.lastProblem = problem;
+    if (problem === this.problem) return;
+    this.problem = problem;
     this.log.log(
       'error',
       `this node cannot take over version ${version} of the configuration, and retries: ${problem}`,

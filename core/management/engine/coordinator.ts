@@ -118,7 +118,8 @@ export class Coordinator {
 
   private propose(job: Job, change: Change, view: RingView): void {
     const number = ++this.proposed;
-    const version = Math.max(view.nextVersion, job.request.kind === 'push' ? job.request.version : 0);
+    const version =
+      job.request.kind === 'push' ? view.unique(Math.max(view.nextVersion, job.request.version)) : view.nextVersion;
     const participants = participantsOf(change, view);
     const deadline = this.clock.now() + STEP_TIMEOUT_MS;
     const isAsked = change.kind === ChangeKind.DEMOTE && view.members.includes(change.nodeId);

@@ -63,7 +63,7 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
   private readonly timer: Timer;
   private readonly coordinator: Coordinator;
   private readonly pendingNodes: PendingNodes;
-  private readonly catchUp: CatchUp;
+  readonly catchUp: CatchUp;
   private own: MemberState | undefined;
   private ringId: RingId = { representative: 0, seq: 0 };
   private members: readonly number[] = [];

@@ -17,6 +17,12 @@ export function managementPlugin(node: Pick<ManagementDependencies, 'isChorale' 
     service: { id: SERVICE_IDS.management, name: 'management' },
     requires: ['quorum', 'votequorum', MANAGED_CONFIG],
     ringExtensions: ['safeDelivery'],
+    monitoring: {
+      status: ({ catchUp: { problem } }: ManagementEngine) => ({
+        warnings:
+          problem === '' ? [] : [`this node has an old configuration, and cannot take over the latest: ${problem}`],
+      }),
+    },
     create: ({ ring, clock, log, capability }) => {
       const votequorum = capability<VotequorumEngine>('votequorum');
       return new ManagementEngine({

@@ -35,6 +35,14 @@ export class RingView {
     return 1 + Math.max(this.latest.version, ...[...this.states.values()].map(({ promised }) => promised));
   }
 
+  /** At least `version`. Two quorate rings without a majority, as under `two_node`, are disjoint, and so get different versions. */
+  unique(version: number): number {
+    const { nodes } = this.latest;
+    const lead = nodes.reduce((sum, { nodeId, votes }) => sum + (this.members.includes(nodeId) ? votes : -votes), 0);
+    const rank = nodes.findIndex(({ nodeId }) => this.members.includes(nodeId));
+    return lead > 0 || rank < 0 ? version : version + ((rank + nodes.length - (version % nodes.length)) % nodes.length);
+  }
+
   /** The members that take part in changes. A leaving node does not, so that it can be removed even if its disk has failed. */
   get staying(): number[] {
     const { nodes } = this.latest;

@@ -146,7 +146,9 @@ export function objectionTo(change: Change, next: Summary, view: RingView): stri
   const present = sum(members.map((nodeId) => after.get(nodeId)?.votes ?? 0));
   if (2 * present > next.expectedVotes) return undefined;
   const remedy =
-    view.absent.length > 0 ? `start or remove ${view.names(idsOf(view.absent))} first` : 'use "chorale join"';
+    view.absent.length > 0
+      ? `start or remove ${view.names(idsOf(view.absent))} first`
+      : 'correct the votes, or add nodes with "chorale join"';
   return `the cluster would lose quorum, with ${present} of ${next.expectedVotes} votes: ${remedy}`;
 }
 
