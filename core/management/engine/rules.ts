@@ -1,3 +1,4 @@
+import { sum } from '../../base/sum.js';
 import type { Request } from './contract.js';
 import { ChangeKind, NodeState } from './messages.proto.js';
 import type { Change, ListedNode, Summary } from './messages.proto.js';
@@ -161,5 +162,3 @@ export function sameVotes(a: Summary, b: Summary): boolean {
 export function sameNodes(a: Summary, b: Summary): boolean {
   return sameVotes(a, b) && idsOf(a.nodes).join() === idsOf(b.nodes).join();
 }
-
-const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0);

@@ -1,3 +1,4 @@
+import { sum } from '../../../base/sum.js';
 import type { PluginStatus } from '../../../protocol/node-status.js';
 import type { Style } from '../../../command/style.js';
 import { right, tableLines } from '../../../command/table.js';
@@ -15,10 +16,6 @@ export function pluginTable(services: readonly PluginStatus[], style: Style): st
     return [one.service, `${one.id}`, one.version, stateText(one.state, style), ...counts, trouble.join('  ')];
   });
   return tableLines(COLUMNS, rows, style);
-}
-
-function sum(counts: readonly number[]): number {
-  return counts.reduce((all, one) => all + one, 0);
 }
 
 function stateText(state: string, style: Style): string {

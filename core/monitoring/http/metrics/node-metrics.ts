@@ -1,3 +1,4 @@
+import { sum } from '../../../base/sum.js';
 import type { NodeState } from '../../../protocol/node-status.js';
 import { waitingNodes } from '../../../protocol/node-warnings.js';
 import type { Overview } from '../../../protocol/overview.js';
@@ -14,8 +15,6 @@ const STATES: readonly NodeState[] = [
   'operational',
   'left',
 ];
-
-const sum = (numbers: readonly number[]): number => numbers.reduce((all, number) => all + number, 0);
 
 const RING: readonly Metric<NodeSnapshot>[] = [
   gauge('build_info', 'Version, cluster name and node id as labels; always 1', (it) => [
