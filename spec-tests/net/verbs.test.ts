@@ -143,6 +143,30 @@ describe('net: transport iba', () => {
     expect(nodes[0]!.probe.frames).to.have.length(0);
   });
 
+  it('challenges a new cipher session while the address handle of its sender is due for renewal', async () => {
+    const port = reservePort();
+    const peers = ADDRESSES.slice(0, 2).map((address, i) => ({ nodeId: i + 1, address }));
+    const cryptors = peers.map(() => new (loadNative().Cryptor)());
+    const newSession = (slot: number): void => {
+      for (const cryptor of cryptors) {
+        cryptor.set(slot, { cipher: 'aes256-gcm', hash: 'none', key: new Uint8Array(128).fill(slot + 1) });
+        cryptor.sendWith(slot);
+      }
+    };
+    newSession(0);
+    const nodes = await Promise.all(
+      peers.map(({ nodeId, address: localAddress }, i) =>
+        startNode({ ...plain(port), transport: 'iba', nodeId, localAddress, peers, cryptor: cryptors[i]! }),
+      ),
+    );
+    await untilAllHear(nodes);
+    newSession(1);
+    unicastText(nodes[0]!.transport, 'of a new session', 2);
+    // The handles outlive their two seconds before any JavaScript can renew them.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2100);
+    await untilAllHear(nodes);
+  });
+
   it('is not harmed by datagrams that are none of its own', async () => {
     const port = reservePort();
     const nodes = await start(2, { port });

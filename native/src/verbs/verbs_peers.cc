@@ -106,6 +106,8 @@ void VerbsEndpoints::Resolve(VerbsPeer* peer) {
   peer->askedAt = now;
   peer->isResolving = true;
   peer->refreshAt = uv_now(loop_) + kHandleLifetime;
+  // The reply to a cipher's challenge is sent from the event loop, which has no scope open.
+  const Napi::HandleScope scope(Env());
   (new Search(this, peer->number, peer->place))->Queue();
 }
 
