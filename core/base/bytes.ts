@@ -97,3 +97,7 @@ export function allocate(length: number): ViewedBytes {
   const bytes = new Uint8Array(length);
   return { bytes, data: new DataView(bytes.buffer) };
 }
+
+export function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}

@@ -1,5 +1,6 @@
 // eslint-disable-next-line no-restricted-imports -- a checksum is a pure function
 import { crc32 } from 'node:zlib';
+import { viewOf } from '../../base/bytes.js';
 import { SECTOR_BYTES } from '../../base/service-disk.js';
 
 // Logs and snapshots are sequences of checksummed blocks: see docs/internals/durable-storage.md.
@@ -24,10 +25,6 @@ export interface BlockHeader {
   readonly committed: number;
   readonly bodyCrc: number;
   readonly zeroSectors: number;
-}
-
-export function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 export function blockSize(bodyBytes: number): number {

@@ -1,5 +1,5 @@
 import { invariant } from '../../base/invariant.js';
-import { viewOf } from './blocks.js';
+import { viewOf } from '../../base/bytes.js';
 import { ORIGIN, RECORD_HEADER_BYTES } from './format.js';
 import type { Position } from './format.js';
 

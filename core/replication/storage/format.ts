@@ -1,4 +1,4 @@
-import { viewOf } from './blocks.js';
+import { viewOf } from '../../base/bytes.js';
 
 // The names of a log's files, and the records in its blocks: see docs/internals/durable-storage.md.
 

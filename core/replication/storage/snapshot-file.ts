@@ -1,12 +1,5 @@
-import {
-  BLOCK_BYTES,
-  BLOCK_HEADER_BYTES,
-  blockSize,
-  checkedBody,
-  decodeHeader,
-  encodeBlock,
-  viewOf,
-} from './blocks.js';
+import { viewOf } from '../../base/bytes.js';
+import { BLOCK_BYTES, BLOCK_HEADER_BYTES, blockSize, checkedBody, decodeHeader, encodeBlock } from './blocks.js';
 import type { BlockHeader } from './blocks.js';
 import { snapshotName } from './format.js';
 import type { SnapshotFile } from './format.js';

@@ -1,3 +1,4 @@
+import { viewOf } from '../../base/bytes.js';
 import { CsErrorCode, messageOf } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { Client } from '../../host/service-engine.js';
@@ -73,7 +74,7 @@ export class ZeroCopyBuffers {
       const mapping = this.memory.map(file);
       const address = ++this.last;
       this.of(client).set(address, mapping);
-      viewOf(mapping).setBigUint64(ADDRESS, address, true);
+      viewOf(mapping.bytes).setBigUint64(ADDRESS, address, true);
       return OK;
     } catch (thrown) {
       this.refused(`process ${client.pid} has a zero-copy buffer that cannot be used: ${messageOf(thrown)}`);
@@ -98,7 +99,7 @@ export class ZeroCopyBuffers {
   message(client: Client, request: MessageView): ZeroCopyMessage | number {
     const buffer = this.of(client).get(request.u64(16));
     if (!buffer) return ERR_NOT_EXIST;
-    const view = viewOf(buffer);
+    const view = viewOf(buffer.bytes);
     // Read once: the client may write another length meanwhile.
     const length = view.getUint32(LENGTH, true);
     if (length > FRAGMENT_LIMIT) return ERR_TOO_BIG;
@@ -121,8 +122,4 @@ export class ZeroCopyBuffers {
     if (!owned) this.owners.set(client, (owned = new Map()));
     return owned;
   }
-}
-
-function viewOf({ bytes }: ZeroCopyMapping): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
