@@ -364,6 +364,8 @@ describe('failure detection on laboratory hosts', function () {
       const from = Date.now();
       await cluster.daemon(3).kill();
       await expectMargin(from);
+      // An earlier report would start the wait for the reset while a restart can still prevent it.
+      if (!mode.leases) expect(cluster.since(from).find(({ host }) => host !== 3)!.at - from).to.be.above(CONSENSUS_MS);
     });
 
     // sbd feeds the watchdog again if the cluster comes back in time, although the others may already count on the reset.

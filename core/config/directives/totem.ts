@@ -135,7 +135,7 @@ export const TOTEM_DIRECTIVES = directivesOf('totem', {
     default: 'not set',
     own: true,
     meaning:
-      'Enables leases for fast failover: milliseconds of silence until a node is excluded, at least 200. If not set, `token` and `consensus` apply, and a killed daemon is detected at once; 0 disables that detection too. See docs/concepts/failure-detection.md.',
+      'Enables leases for fast failover: milliseconds of silence until a node is excluded, at least 200. If not set, `token` and `consensus` apply, and a killed daemon is detected at once unless sbd runs; 0 disables that detection too. See docs/concepts/failure-detection.md.',
     ...tuning,
   },
   merge: {

@@ -46,7 +46,7 @@ export interface OverviewDependencies {
   /** Never called without knet. */
   onLinkChange(listener: (change: LinkChange) => void): void;
   /** Missing on a satellite. */
-  readonly failureDetector?: Pick<TcpFailureDetector, 'hasLivenessConnection'>;
+  readonly failureDetector?: Pick<TcpFailureDetector, 'hasLivenessConnection' | 'isMuted'>;
   /** Adds the sections of the features. */
   extend(overview: Overview): Overview;
   /** The clock of the ring's statistics. */
@@ -140,7 +140,7 @@ export class NodeOverview {
       })),
       leaseMs,
       timeoutsMs: totem.tokenMs + totem.consensusMs,
-      detectsExits: totem.detectsExits,
+      detectsExits: totem.detectsExits && failureDetector?.isMuted() !== true,
     };
   }
 

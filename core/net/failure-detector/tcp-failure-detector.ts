@@ -13,6 +13,7 @@ export class TcpFailureDetector implements Witness {
     private options: FailureDetectorOptions,
     private readonly log: Logger,
     private readonly sources?: Answers,
+    readonly isMuted = (): boolean => false,
   ) {}
 
   open(ended: (nodeId: number) => void): void {
@@ -58,7 +59,7 @@ export class TcpFailureDetector implements Witness {
       );
     // 4eb924b closes the connections of a removed link without a goodbye, so only the loss of all its connections counts.
     const ended = (nodeId: number, saysGoodbye: boolean): void => {
-      if (saysGoodbye || !this.hasLivenessConnection(nodeId)) this.ended?.(nodeId);
+      if (!this.isMuted() && (saysGoodbye || !this.hasLivenessConnection(nodeId))) this.ended?.(nodeId);
     };
     return new LivenessConnections(link, ended, cannotListen, this.sources);
   }
