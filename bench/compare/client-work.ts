@@ -96,7 +96,12 @@ export class ClientWorker implements Worker {
   }
 
   /** Sends as many pings as fit into the flood's duration, estimated from a few unmeasured ones. */
-  private async loadedPing(size: number, floodSize: number, seconds: number): Promise<[Values, delivered: number]> {
+  private async loadedPing(
+    size: number,
+    floodSize: number,
+    seconds: number,
+    share = LOADED_SHARE,
+  ): Promise<[Values, delivered: number]> {
     let flooding = true;
     const flood = this.run(this.ring.daemons[1]!, 'flood', floodSize, seconds).finally(() => (flooding = false));
     // The flood may fail while the pings are awaited; it is awaited afterwards.
@@ -105,13 +110,19 @@ export class ClientWorker implements Worker {
     await delay(FLOODING_MS);
     const probe = await this.run(this.first, 'ping', size, LOADED_PROBE);
     const left = from + seconds * 1000 - performance.now();
-    const fitting = (LOADED_SHARE * left * 1000) / probe['us_p90']!;
+    const fitting = (share * left * 1000) / probe['us_p90']!;
     const count = Math.min(MAX_LOADED_PINGS, Math.max(LOADED_PROBE, Math.floor(fitting)));
     const pinged = await this.run(this.first, 'ping', size, count);
-    if (!flooding) throw new Error(`${count} pings took longer than the flood beside them`);
+    const isCovered = flooding;
     const flooded = await flood;
+    const delivered = flooded['delivered']! + count + LOADED_PROBE;
     const values = { ...latencies(pinged), floodMessagesPerSecond: flooded['msgs_per_s']! };
-    return [values, flooded['delivered']! + count + LOADED_PROBE];
+    if (isCovered) return [values, delivered];
+    if (count === LOADED_PROBE || share < LOADED_SHARE / 8)
+      throw new Error(`${count} pings took longer than the flood beside them`);
+    // A few very slow pings can take longer than all others, which the estimate does not foresee.
+    const [again, more] = await this.loadedPing(size, floodSize, seconds, share / 4);
+    return [again, delivered + more];
   }
 
   private async idle(seconds: number): Promise<Values> {
