@@ -24,6 +24,7 @@ import { POLL_MS } from './local-daemon.js';
 /** For each step. Longer than the daemon takes to give up a change. */
 const TIMEOUT_S = 90;
 const PROBE_TIMEOUT_MS = 3000;
+const NO_LISTENER = new Set<unknown>(['ECONNREFUSED', 'EHOSTUNREACH', 'EHOSTDOWN', 'ETIMEDOUT', 'ABORT_ERR']);
 
 export interface RecoverOptions extends JsonOption {
   readonly yes?: true;
@@ -62,10 +63,8 @@ export async function recover(names: string[], options: RecoverOptions, { io, da
     : 'Quorum is forced only until the next reload or restart: delete the other nodes from the configuration of each survivor, and run "chorale cfg reload".';
   const warnings = warningsOf(await survivors.overview()).map((text) => `! ${text}`);
   const removed = isManaged ? absent.map(({ nodeId }) => nodeId) : [];
-  done(io, options, [`The cluster goes on with ${members}.`, next, ...warnings].join('\n'), {
-    survivors: ids,
-    removed,
-  });
+  const text = [`The cluster goes on with ${members}.`, next, ...warnings].join('\n');
+  done(io, options, text, { survivors: ids, removed });
 }
 
 /** As in Corosync, the votes of a device and tracked votes stay expected. */
@@ -191,16 +190,21 @@ function refuseRunning(nodes: readonly NodeView[]): void {
 }
 
 /** A daemon whose UDP packets are dropped, or that is suspended, still accepts connections on the ring's TCP port. */
-async function refuseListeners(overview: Overview): Promise<void> {
-  const listens = async (host: string | undefined, { address: localAddress, port }: LinkView): Promise<boolean> => {
-    if (host === undefined) return false;
-    const socket = connect({ host: withScope(host, localAddress), port, localAddress });
-    const connected = once(socket, 'connect', { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) });
-    return connected.then(Boolean, () => false).finally(() => socket.destroy());
-  };
+export async function refuseListeners(overview: Overview): Promise<void> {
   const probes = absentOf(overview).map(async (node) => {
-    const answers = await Promise.all(overview.links.map((link, at) => listens(node.addresses[at], link)));
-    return answers.includes(true) ? [node] : [];
+    const asked = overview.links.flatMap((link, at) => (node.addresses[at] ? [listens(node.addresses[at], link)] : []));
+    const answers = await Promise.all(asked);
+    if (answers.includes(true)) return [node];
+    if (answers.length === 0 || answers.includes(false)) return [];
+    throw failed(`cannot tell whether ${namesOf([node])} runs: ${answers[0]}. Repair this host's network first`);
   });
   refuseRunning((await Promise.all(probes)).flat());
+}
+
+/** Resolves to the message of an error on this host, which says nothing about the other. */
+function listens(host: string, { address: localAddress, port }: LinkView): Promise<boolean | string> {
+  const socket = connect({ host: withScope(host, localAddress), port, localAddress });
+  return once(socket, 'connect', { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) })
+    .then(Boolean, (error: NodeJS.ErrnoException) => !NO_LISTENER.has(error.code) && error.message)
+    .finally(() => socket.destroy());
 }
