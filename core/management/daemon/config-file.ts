@@ -33,7 +33,7 @@ export class ConfigFile {
   async prepare(version: number, bytes: Uint8Array): Promise<string> {
     const path = await this.path();
     const prepared = preparedPath(path, version);
-    await this.discard(version);
+    await this.discard(version, path);
     await this.write(prepared, bytes);
     // Fails now where the rename would fail after the commit: for an immutable file, or one that is a mount point.
     await link(path, `${prepared}.old`);
@@ -67,18 +67,19 @@ export class ConfigFile {
   async install(version: number, keepsPrevious = true): Promise<void> {
     const path = await this.path();
     const prepared = preparedPath(path, version);
+    // First, so that no crash leaves a file with which a rollback would undo several pushes.
+    await rm(`${path}.previous`, { force: true }).catch(keepsPrevious ? ignore : undefined);
     await rename(prepared, path);
     await syncDirectory(dirname(path));
     // The version is installed, whether or not the rest succeeds.
     await restrictIfSecret(`${prepared}.old`);
-    await rename(`${prepared}.old`, `${path}.previous`).catch(() => undefined);
-    if (!keepsPrevious) await rm(`${path}.previous`).catch(() => undefined);
-    for (const old of await preparedVersions(path)) if (old < version) await this.discard(old).catch(() => undefined);
+    await (keepsPrevious ? rename(`${prepared}.old`, `${path}.previous`) : this.discard(version)).catch(ignore);
+    for (const old of await preparedVersions(path)) if (old < version) await this.discard(old).catch(ignore);
   }
 
-  async discard(version: number): Promise<void> {
-    const prepared = preparedPath(await this.path(), version);
-    for (const path of [prepared, `${prepared}.old`]) await rm(path, { force: true });
+  async discard(version: number, path?: string): Promise<void> {
+    const prepared = preparedPath(path ?? (await this.path()), version);
+    for (const file of [prepared, `${prepared}.old`]) await rm(file, { force: true });
   }
 
   /** Renames the file, so that the daemon does not start with it again. Resolves to the new name. */
@@ -88,9 +89,7 @@ export class ConfigFile {
     await rename(path, `${path}.removed`);
     await syncDirectory(dirname(path));
     await restrictIfSecret(`${path}.removed`);
-    for (const version of await preparedVersions(path)) {
-      for (const end of ['', '.old']) await rm(`${preparedPath(path, version)}${end}`, { force: true });
-    }
+    for (const version of await preparedVersions(path)) await this.discard(version, path);
     return `${path}.removed`;
   }
 
@@ -118,6 +117,8 @@ export class ConfigFile {
 export function tooLarge(name: string, size: number): Error {
   return new Error(`${name} has ${size} bytes, and a managed file may have ${MAX_MANAGED_BYTES}: shorten it`);
 }
+
+const ignore = (): void => undefined;
 
 const preparedPath = (path: string, version: number): string => `${path}.${version}.prepared`;
 
