@@ -109,7 +109,7 @@ describe('management: a key rotation that is interrupted at any step', () => {
       await cluster
         .coordinator(0, ...failure)
         .finishForSatellites()
-        .catch(ignore);
+        .catch((error: Error) => expect(error.message).to.include('repeat the command'));
       await cluster.coordinator(2).finishForSatellites();
       cluster.expectOnly(keyId);
     }

@@ -82,8 +82,8 @@ export class KeyCoordinator {
     const id = this.withStagedKey()?.state.staged;
     const lacking = nodes.find(({ state }) => state.staged !== id && state.installed !== id);
     if (lacking) throw new Error(`node ${lacking.nodeId} lacks the new key: repeat the command without --finish`);
-    if (id !== undefined) for (const node of nodes) await node.order({ kind: 'install', id });
-    await this.clean();
+    if (id !== undefined) for (const node of nodes) await node.order({ kind: 'install', id }).catch(unfinished);
+    await this.clean().catch(unfinished);
     return this.reply(id === undefined ? 'unchanged' : 'rotated');
   }
 
@@ -114,15 +114,10 @@ export class KeyCoordinator {
   }
 
   private async install([first, ...others]: readonly KeyHolder[], id: string): Promise<void> {
-    try {
-      await first!.order({ kind: 'install', id });
-      await orderEach(others, { kind: 'install', id });
-      await Promise.all(this.options.nodes.map((node) => node.order({ kind: 'await', id })));
-      await this.clean();
-    } catch (error) {
-      const remedy = 'The rotation is unfinished. When all nodes are up, repeat the command.';
-      throw new Error(`${messageOf(error)}\n${remedy}`, { cause: error });
-    }
+    await first!.order({ kind: 'install', id }).catch(unfinished);
+    await orderEach(others, { kind: 'install', id }).catch(unfinished);
+    await Promise.all(this.options.nodes.map((node) => node.order({ kind: 'await', id }))).catch(unfinished);
+    await this.clean().catch(unfinished);
   }
 
   private clean(): Promise<void> {
@@ -146,6 +141,11 @@ export class KeyCoordinator {
   private reply(result: RotationReply['result'], keyId = this.options.own.state.installed): RotationReply {
     return { result, keyId, nodes: this.options.nodes.map(({ nodeId }) => nodeId) };
   }
+}
+
+function unfinished(cause: unknown): never {
+  const remedy = 'The rotation is unfinished. When all nodes are up, repeat the command.';
+  throw new Error(`${messageOf(cause)}\n${remedy}`, { cause });
 }
 
 /** Continues after a failure. One node at a time, since the daemons of one host may share a key file. */
