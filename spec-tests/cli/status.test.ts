@@ -90,7 +90,7 @@ describe('cli: the failover line of chorale status', () => {
 
   it('names the timeouts for killed daemons too with host_timeout: 0', () => {
     expect(lineOf(withFailover({ detectsExits: false, members }))).to.equal(
-      'timeouts (token + consensus, host_timeout 0): a silent node is replaced in about 2.2 s, a killed daemon too',
+      'timeouts (token + consensus, host_timeout 0 or sbd): a silent node is replaced in about 2.2 s, a killed daemon too',
     );
   });
 

@@ -28,6 +28,6 @@ function modeOf({ leaseMs, timeoutsMs, hostTimeoutMs, detectsExits, members }: F
     const longestMs = Math.min(2 * leaseMs, Math.max(leaseMs, 2.5 * slowestMs));
     return `leases (host_timeout ${leaseMs} ms): a silent node is replaced in about ${seconds(longestMs * (1 + FORMING_SHARE))}`;
   }
-  const setting = hostTimeoutMs > 0 ? '' : detectsExits ? ', no host_timeout' : ', host_timeout 0';
+  const setting = hostTimeoutMs > 0 ? '' : detectsExits ? ', no host_timeout' : ', host_timeout 0 or sbd';
   return `timeouts (token + consensus${setting}): a silent node is replaced in about ${seconds(timeoutsMs)}`;
 }
