@@ -397,6 +397,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       readInitial: () => readInitial(this.files, this.context.settings),
       announce: (checked) => this.command(Operations.checked, checked),
       propose: (source) => this.command(Operations.configure, source),
+      prepare: (configuration) => this.state.prepare(configuration, this.effectsOf(this.state)),
       configure: (configuration) => {
         this.configure(configuration);
         this.settle();

@@ -33,6 +33,8 @@ interface Dependencies {
   propose(source: ConfigurationText): void;
   /** Multicasts the result of this node's check. */
   announce(checked: Checked): void;
+  /** Called on this node, before a configuration is decided. */
+  prepare(configuration: ClusterConfiguration): void;
   /** Called on all members at the same point of the message order. */
   configure(configuration: ClusterConfiguration): void;
   answer(to: ReplyTo, plan: string[] | SaError): void;
@@ -187,7 +189,8 @@ export class Loader {
     const [first] = this.dependencies.state().proposals;
     const parsing = this.current?.isDone ? undefined : this.current?.proposal;
     if (parsing === undefined || parsing.id !== first?.id || parsing.text !== first.text) this.current = undefined;
-    this.check();
+    // A pause in every synchronization could keep the ring from settling.
+    this.check({ prepares: false });
   }
 
   /** Also called when a member has stopped its service, and will not answer. */
@@ -211,7 +214,7 @@ export class Loader {
     this.check();
   }
 
-  private check(): void {
+  private check({ prepares } = { prepares: true }): void {
     const [proposal] = this.dependencies.state().proposals;
     if (proposal === undefined || this.current !== undefined) return;
     const current: Loader['current'] = (this.current = { proposal });
@@ -221,7 +224,8 @@ export class Loader {
       const error = result instanceof SaError ? result : undefined;
       if (!(result instanceof SaError)) {
         current.configuration = result;
-        // Compute the plan now: the event loop turn that applies the configuration is long enough without it.
+        // The event loop turn that applies the configuration is long enough without these.
+        if (prepares) this.dependencies.prepare(result);
         for (const call of this.loading) if (isSameCall(call, proposal.client)) call.plan = this.planFor(result);
       }
       const isTemporary = error?.spec === 'SA_AIS_ERR_NO_RESOURCES';

@@ -108,17 +108,14 @@ export class Reconfiguration {
 
   /** Picks one SU at a time to restart, when the SG is stable. */
   private restartNext(group: Group, pairs: readonly Pair<UnitConfiguration>[]): void {
-    const changed = pairs.flatMap(([before, next]) =>
-      before !== undefined && next !== undefined && !canKeepRunning(before, next)
-        ? [this.units.get(before)!].filter((unit) => !isIdle(unit))
-        : [],
-    );
+    const differing = pairs.filter(([before, next]) => before && next && !canKeepRunning(before, next));
+    const changed = differing.map(([before]) => this.units.get(before!)!).filter((unit) => !isIdle(unit));
     if (changed.length === 0) return;
     const begun = changed.find(({ state }) => state.leaves);
     const isActive = ({ assignments }: Unit): boolean => assignments.some(([, { ha }]) => ha === HaState.ACTIVE);
-    const chosen = begun ?? changed.find((unit) => !isActive(unit)) ?? changed[0];
+    const chosen = begun ?? changed.find((unit) => !isActive(unit)) ?? changed[0]!;
     const isWell = this.model.isStable(group) && !group.units.some(({ name }) => this.renewed.has(name));
-    if (chosen !== undefined && (begun !== undefined || isWell)) this.leaving.add(chosen.name);
+    if (begun !== undefined || isWell) this.leaving.add(chosen.name);
   }
 
   private instance(
@@ -140,21 +137,8 @@ export class Reconfiguration {
 export function planOf(model: AmfModel, next: ClusterConfiguration): string[] {
   const { configuration } = model.cluster;
   const lines: string[] = [];
-  const unitsOf = (of: ClusterConfiguration): Map<string, UnitConfiguration> =>
-    new Map(
-      of.applications.flatMap(({ name, groups }) =>
-        groups.flatMap((group) =>
-          group.units.map((unit) => [`safSu=${unit.name},safSg=${group.name},safApp=${name}`, unit] as const),
-        ),
-      ),
-    );
-  const instancesOf = (of: ClusterConfiguration): Map<string, InstanceConfiguration> =>
-    new Map(
-      of.applications.flatMap(({ name, instances }) =>
-        instances.map((one) => [`safSi=${one.name},safApp=${name}`, one] as const),
-      ),
-    );
-  const [units, after] = [unitsOf(configuration), unitsOf(next)];
+  const [units, instances] = entitiesOf(configuration);
+  const [after, later] = entitiesOf(next);
   const ending = new Set<string>();
   for (const [name, unit] of after) {
     const known = units.get(name);
@@ -169,7 +153,6 @@ export function planOf(model: AmfModel, next: ClusterConfiguration): string[] {
     lines.push(`${name} ends`);
     ending.add(name);
   }
-  const [instances, later] = [instancesOf(configuration), instancesOf(next)];
   for (const [name, instance] of later) {
     const known = instances.get(name);
     if (known === undefined) lines.push(`${name} is new`);
@@ -181,9 +164,18 @@ export function planOf(model: AmfModel, next: ClusterConfiguration): string[] {
   );
   if (moving.length > 0) lines.push(`${moving.length} instance${moving.length === 1 ? '' : 's'} will move`);
   if (lines.length > 0) return lines;
-  return [
-    isSameJson(configuration, next) ? 'nothing changes' : 'settings change; nothing is restarted, and no SI moves',
-  ];
+  if (isSameJson(configuration, next)) return ['nothing changes'];
+  return ['settings change; nothing is restarted, and no SI moves'];
+}
+
+/** The SUs and the SIs, by distinguished name. */
+function entitiesOf({ applications }: ClusterConfiguration) {
+  const [sus, sis] = [new Map<string, UnitConfiguration>(), new Map<string, InstanceConfiguration>()];
+  for (const { name, groups, instances } of applications) {
+    for (const sg of groups) for (const su of sg.units) sus.set(`safSu=${su.name},safSg=${sg.name},safApp=${name}`, su);
+    for (const si of instances) sis.set(`safSi=${si.name},safApp=${name}`, si);
+  }
+  return [sus, sis] as const;
 }
 
 /** An entity in the current and the next configuration; undefined if it is absent. */

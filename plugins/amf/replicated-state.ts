@@ -27,11 +27,19 @@ export class AmfState {
   leftovers = new Leftovers();
   /** The last id given to an order, call or timer. */
   lastId = 0;
+  private prepared: AmfModel | undefined;
+
+  /** Builds the model of a first configuration ahead of `configure`. Changes nothing that is replicated. */
+  prepare(configuration: ClusterConfiguration, effects: Effects): void {
+    if (this.model === undefined) this.prepared = new AmfModel(configuration, effects);
+  }
 
   configure(configuration: ClusterConfiguration, effects: Effects): void {
     const states = this.model?.states;
     this.configuration = configuration;
-    this.model = new AmfModel(configuration, effects);
+    const isPrepared = this.prepared?.cluster.configuration === configuration;
+    this.model = isPrepared ? this.prepared! : new AmfModel(configuration, effects);
+    this.prepared = undefined;
     if (states !== undefined) this.model.restore(states);
   }
 

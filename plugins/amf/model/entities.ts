@@ -70,15 +70,12 @@ export class Cluster implements Administered {
     this.applications = configuration.applications.map((one) => new Application(this, one));
     this.groups = this.applications.flatMap(({ groups }) => groups);
     this.units = this.groups.flatMap(({ units }) => units);
-    for (const unit of this.units)
-      for (const component of unit.components) this.components.set(component.name, component);
+    for (const unit of this.units) for (const one of unit.components) this.components.set(one.name, one);
     for (const { isProxied, unit } of this.components.values())
       if (isProxied) this.proxiedApplications.add(unit.group.application);
-    for (const { instances } of this.applications) {
-      for (const instance of instances) {
-        this.instances.set(instance.name, instance);
-        for (const { name } of instance.works) this.works.set(name, instance);
-      }
+    for (const instance of this.applications.flatMap(({ instances }) => instances)) {
+      this.instances.set(instance.name, instance);
+      for (const { name } of instance.works) this.works.set(name, instance);
     }
     const { nodes, applications, groups, units } = this;
     this.administered = [this, ...nodes, ...applications, ...this.instances.values(), ...groups, ...units];
@@ -171,7 +168,7 @@ export class Unit implements Administered {
   readonly components: readonly Component[];
   /** The components have different instantiation levels. */
   readonly hasLevels: boolean;
-  private readonly byName: ReadonlyMap<string, Component>;
+  private byName: ReadonlyMap<string, Component> | undefined;
   /** The result of `needs`, under the current and the earlier rules. */
   private readonly required: (readonly Component[] | undefined)[] = [];
 
@@ -189,10 +186,10 @@ export class Unit implements Administered {
     const components = configuration.components.map((component) => new Component(this, component));
     this.components = components.sort((a, b) => a.configuration.level - b.configuration.level);
     this.hasLevels = components.at(-1)?.configuration.level !== components[0]?.configuration.level;
-    this.byName = new Map(components.map((component) => [component.configuration.name, component]));
   }
 
   component(name: string): Component {
+    this.byName ??= new Map(this.components.map((component) => [component.configuration.name, component]));
     return this.byName.get(name)!;
   }
 
@@ -384,9 +381,9 @@ export class Instance {
   ) {
     this.name = `safSi=${configuration.name},${application.name}`;
     this.order = orderOf(configuration.rank, place);
-    const { levels } = levelsOf(configuration.work, ({ dependencies }) => dependencies);
-    this.works = configuration.work.map((work) => new Work(this, work, levels.get(work.name)!));
-    this.hasLevels = this.works.some(({ level }) => level > 0);
+    this.hasLevels = configuration.work.some(({ dependencies }) => dependencies.length > 0);
+    const levels = this.hasLevels ? levelsOf(configuration.work, ({ dependencies }) => dependencies).levels : undefined;
+    this.works = configuration.work.map((work) => new Work(this, work, levels?.get(work.name) ?? 0));
   }
 
   get isUnlocked(): boolean {

@@ -42,13 +42,8 @@ export class AmfModel {
     this.calls = new Calls(effects);
     this.plan = new GroupPlan(effects);
     this.recovery = new Recovery(this.cluster, effects, this.lifeCycle);
-    this.administration = new Administration(
-      this.cluster,
-      this.lifeCycle,
-      this.recovery,
-      this.isStable.bind(this),
-      effects,
-    );
+    const isStable = this.isStable.bind(this);
+    this.administration = new Administration(this.cluster, this.lifeCycle, this.recovery, isStable, effects);
   }
 
   /** Starts the startup timeout. */
