@@ -32,7 +32,7 @@ class Run {
     const pause = (): Promise<void> => new Promise((done) => clock.timer(done).start(this.random.between(1, 100)));
     const repeat = async (step: () => Promise<void>): Promise<void> => {
       for (; !this.isOver; await pause()) {
-        const spec = await step().catch((error: SaError) => error.spec);
+        const spec = await step().catch((error: Partial<SaError>) => error.spec ?? String(error));
         if (spec === 'SA_AIS_ERR_LIBRARY') return;
         expect(spec ?? 'SA_AIS_ERR_BUSY').to.match(/BUSY|BAD_HANDLE|NOT_EXIST/);
       }
