@@ -37,6 +37,8 @@ module.exports = {
   // This only ends a test that hangs: it has to hold on a busy machine.
   timeout: process.env['CHORALE_LONG_TESTS'] === 'true' ? 1_800_000 : 180_000,
   'forbid-only': true,
+  // Without this, an interrupted run exits with 0.
+  'posix-exit-codes': true,
   // Where everything is installed (.ci/run), nothing may be skipped.
   'forbid-pending': isCi,
 };
