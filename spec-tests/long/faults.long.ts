@@ -12,6 +12,7 @@ import { modesFor } from './faults/modes.js';
 import type { Mode } from './faults/modes.js';
 import { Run } from './faults/run.js';
 import { Schedule } from './faults/schedule.js';
+import type { Fault } from './faults/schedule.js';
 
 const SEED = Number(process.env['FAULTS_SEED'] ?? RUN_SEED);
 const ROUNDS = Number(process.env['FAULTS_ROUNDS'] ?? (SLICE ? 1 : 5));
@@ -38,6 +39,14 @@ function mapIntervalMs(roundMs: number): number {
   return Math.max(100, (NODES * ROUNDS * roundMs) / MAX_MAP_KEYS);
 }
 
+/**
+ * The time in which each service must answer once during a fault. A lossy node may stay a member, and then slows the ring twice: each
+ * token needs more retransmits to reach it, and each message needs more rotations.
+ */
+function servingMs(fault: Fault): number {
+  return 10_000 / (fault.kind === 'loss' ? (1 - fault.percent / 100) ** 2 : 1);
+}
+
 async function playRounds(run: Run, cluster: FaultyCluster, random: Random, { roundMs, bounds }: Mode): Promise<void> {
   if (!(await run.calm())) return;
   await run.tolerate(new Schedule(random.split('harmless'), cluster.hosts).harmless(), HARMLESS_MS);
@@ -45,8 +54,10 @@ async function playRounds(run: Run, cluster: FaultyCluster, random: Random, { ro
     const schedule = new Schedule(random.split(`round ${round}`), cluster.hosts);
     for (const client of cluster.livingClients) client.allowKeys(Math.floor(roundMs / mapIntervalMs(roundMs)));
     if (round === 1) await run.play(schedule.failover(roundMs, cluster.application.copies.at(-1)!.node));
-    else if (round % LASTING_EVERY === 0) await run.endure(schedule.lasting(), bounds.answerMs + 10_000);
-    else await run.play(schedule.mixed(roundMs));
+    else if (round % LASTING_EVERY === 0) {
+      const fault = schedule.lasting();
+      await run.endure(fault, bounds.answerMs + servingMs(fault));
+    } else await run.play(schedule.mixed(roundMs));
   }
 }
 
