@@ -89,7 +89,7 @@ function embeddedCluster(): Deployment {
 /** Every kind of node that a program can use. */
 export const NODE_KINDS: Readonly<Record<string, () => Deployment | Promise<Deployment>>> = {
   'a daemon': () => daemons([1, 2, 3], 1),
-  'a lone embedded node': () => embedded([{}]),
+  'a lone embedded node': () => embedded([{ totem: { token: TOKEN_MS } }]),
   'an embedded cluster': embeddedCluster,
   'a satellite': () => daemons([1, 2], SATELLITE),
 };
