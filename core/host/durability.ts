@@ -1,6 +1,7 @@
 import type { MessageView } from '../base/message-view.js';
 import type { PeerStates } from '../base/peer-states.js';
 import type { Configuration } from '../base/ring.js';
+import type { Departure, DepartureAnswer } from './departure.js';
 
 /** The votes that the configuration gives to the nodes, which decide when a durable change is committed. */
 export interface QuorumRules {
@@ -126,6 +127,8 @@ export interface Durability {
   /** The optional members are missing in a plugin that brings the SDK of release 9951e65b. */
   readonly lease?: AuthorityLease;
   prepareStop?(done: () => void): void;
+  /** Missing in a plugin that brings the SDK of release 0.4.0. */
+  checkDeparture?(departure: Departure): DepartureAnswer;
   readonly failures?: EntryFailures;
   /** Stores a digest of the state, against which the next engine checks its replay. */
   checkpoint?(done: () => void): void;

@@ -4,6 +4,7 @@ import type { MessageView } from '../base/message-view.js';
 import type { MessageReceiver, Configuration, Position, RingContact } from '../base/ring.js';
 import type { EventList, RequestMerging, SharedEvent } from '../protocol/list.js';
 import type { SyncParticipant } from '../sync/participant.js';
+import type { Departure, DepartureAnswer } from './departure.js';
 import type { QuorumRules } from './durability.js';
 
 /** Service ids 0 to 31 are Corosync's; Chorale's own and third parties' are 32 to 63. */
@@ -65,6 +66,20 @@ export interface ServiceEngine {
   readonly isTransferring?: boolean;
   /** Called once, when the engine may start to multicast. */
   start?(): void;
+  /**
+   * Whether the service can go on, with all its state, without these nodes. It answers for the whole ring from what this node knows,
+   * quickly and without any effect. What it cannot tell is an obstacle. Default: yes.
+   */
+  checkDeparture?(departure: Departure): DepartureAnswer;
+  /**
+   * Moves this node's workloads to other nodes, and accepts none until `resumeNode`. Calls `done` when they run there, or with the reason
+   * why they cannot. The next engine on this node is not drained.
+   */
+  drainNode?(done: (problem?: string) => void): void;
+  /** Ends a drain, also an unfinished one. */
+  resumeNode?(): void;
+  /** What `drainNode` or `prepareStop` is waiting for, as a clause. Each new text is progress, and starts `stopTimeoutMs` again. */
+  readonly handoverStep?: string | undefined;
   /**
    * The daemon is about to shut down gracefully, and waits up to 3 s for `done` before it calls `stop`. The ring and the other services
    * still run. End here whatever other nodes will take over.

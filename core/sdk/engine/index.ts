@@ -26,6 +26,7 @@ export type {
   ServiceRing,
   ServiceRingExtensions,
 } from '../../host/service-engine.js';
+export type { Departure, DepartureAnswer } from '../../host/departure.js';
 export { PluginError } from '../../host/errors.js';
 export type { PluginErrorCode } from '../../host/errors.js';
 export type { SyncParticipant } from '../../sync/participant.js';

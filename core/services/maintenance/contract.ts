@@ -1,0 +1,32 @@
+import type { Departure, ServiceAnswer } from '../../host/departure.js';
+import type { PluginHost } from '../../host/plugin-host.js';
+
+export const MAINTENANCE = 'maintenance';
+
+export interface DrainObserver {
+  /** What the drain waits for. Called when that changes. */
+  waiting(text: string): void;
+  /** The node is drained, or the drain is refused and has ended. */
+  done(refusal?: string): void;
+}
+
+/** Orders planned work in the cluster. Each callback comes in a later turn. */
+export interface Maintenance {
+  /**
+   * Asks quorum and every service on every member, and counts drained and stopping nodes as gone. Only answers that are not empty are
+   * returned. A member that does not answer in time is an obstacle.
+   */
+  ask(departure: Departure, done: (answers: readonly ServiceAnswer[]) => void): void;
+  /**
+   * Waits for the node's turn and until the others can go on without it, and then moves its workloads. For the removal of a node that
+   * is absent or runs an earlier release, it only waits. The result cancels a drain that is not done.
+   */
+  drain(nodeId: number, kind: 'stop' | 'removal', observer: DrainObserver): () => void;
+  resume(nodeId: number, done: (refusal?: string) => void): void;
+}
+
+/** Undefined unless the service runs. */
+export function maintenanceOf(host: PluginHost): Maintenance | undefined {
+  const service = host.service(MAINTENANCE);
+  return service?.running === true ? (service.engine as unknown as Maintenance) : undefined;
+}
