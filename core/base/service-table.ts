@@ -21,6 +21,7 @@ export const SERVICE_IDS = {
   wideGroups: 42,
   coordination: 43,
   management: 44,
+  maintenance: 45,
   clustermap: 47,
   evs: 48,
   tuning: 49,

@@ -23,6 +23,7 @@ import {
   TextReply,
 } from '../protocol/control.proto.js';
 import type { ListQuery, ListView } from '../protocol/lists.js';
+import type { MaintenanceReply, MaintenanceRequest } from '../protocol/maintenance.js';
 import type { ManageReplies, ManageRequest, RotationReply, RotationRequest } from '../protocol/management.js';
 import type { LogPage, Overview } from '../protocol/overview.js';
 
@@ -112,6 +113,11 @@ export class ControlClient {
   /** Changes the nodes or the configuration of a managed cluster. */
   async manage<Request extends ManageRequest>(request: Request): Promise<ManageReplies[Request['kind']]> {
     return JSON.parse(await this.command(ControlRequest.MANAGE, TextReply.encode({ text: JSON.stringify(request) })));
+  }
+
+  /** @internal Drains or resumes a node. */
+  async maintain(request: MaintenanceRequest): Promise<MaintenanceReply> {
+    return JSON.parse(await this.command(ControlRequest.MAINTAIN, TextReply.encode({ text: JSON.stringify(request) })));
   }
 
   /** Replaces a key on all nodes. */

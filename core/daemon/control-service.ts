@@ -26,6 +26,7 @@ import {
   TextReply,
 } from '../protocol/control.proto.js';
 import type { ListQuery, ListView } from '../protocol/lists.js';
+import type { MaintenanceReply, MaintenanceRequest } from '../protocol/maintenance.js';
 import type { ManageRequest, RotationReply, RotationRequest } from '../protocol/management.js';
 import type { LogPage, Overview } from '../protocol/overview.js';
 
@@ -50,6 +51,8 @@ export interface ControlActions {
   /** Changes the cluster's nodes or configuration. Resolves to the reply. */
   manage(request: ManageRequest): Promise<unknown>;
   rotateKey?(request: RotationRequest): Promise<RotationReply>;
+  /** @param closed is the same for all requests of a connection */
+  maintain?(request: MaintenanceRequest, closed: AbortSignal): Promise<MaintenanceReply>;
   /** Leaves the ring gracefully and exits. Resolves before the shutdown begins. */
   leave(): Promise<string>;
   stateDirIdentity(): Promise<string>;
@@ -58,9 +61,13 @@ export interface ControlActions {
 
 /** The daemon's own service, for `chorale status` and the like. Only the socket's owner can connect to it. */
 export class ControlService extends LocalService {
+  private readonly connections = new WeakMap<Client, AbortController>();
+
   constructor(private readonly actions: ControlActions) {
     super(CONTROL_SERVICE);
   }
+
+  override readonly clientDisconnected = (client: Client): void => this.connections.get(client)?.abort();
 
   override readonly request = (id: number, client: Client, request: MessageView): void => {
     switch (id) {
@@ -110,6 +117,8 @@ export class ControlService extends LocalService {
         return this.answer(client, id, this.manage(decode(TextReply, request).text));
       case ControlRequest.ROTATE_KEY:
         return this.answer(client, id, this.rotateKey(decode(TextReply, request).text));
+      case ControlRequest.MAINTAIN:
+        return this.answer(client, id, this.maintain(decode(TextReply, request).text, client));
       case ControlRequest.DURABLE_STATE:
         return this.answer(
           client,
@@ -133,6 +142,16 @@ export class ControlService extends LocalService {
   private async rotateKey(json: string): Promise<string> {
     if (this.actions.rotateKey === undefined) throw new Error('only the daemon of a ring node rotates keys: ask one');
     return JSON.stringify(await this.actions.rotateKey(JSON.parse(json) as RotationRequest));
+  }
+
+  private async maintain(json: string, client: Client): Promise<string> {
+    if (this.actions.maintain === undefined) throw new Error('only the daemon of a ring node drains nodes: ask one');
+    return JSON.stringify(await this.actions.maintain(JSON.parse(json) as MaintenanceRequest, this.closed(client)));
+  }
+
+  private closed(client: Client): AbortSignal {
+    if (!this.connections.has(client)) this.connections.set(client, new AbortController());
+    return this.connections.get(client)!.signal;
   }
 
   private answer(client: Client, id: number, work: Promise<string>): void {

@@ -21,6 +21,8 @@ export interface DaemonComposition {
   readonly key?: KeyId;
   /** The node has the capability `peerStates`. Missing in old recordings. */
   readonly asksPeers?: true;
+  /** A ring node has the maintenance service. Missing in recordings of releases up to 0.4.0. */
+  readonly hasMaintenance?: true;
 }
 
 /** The daemon's recorded commands to its node, by name, with the data of each. */
@@ -63,7 +65,12 @@ export interface DaemonCommands {
   /** A durable service is about to get new code. */
   checkpoint: { readonly service: string };
   /** A graceful shutdown begins. */
+  plannedStop: null;
+  /** The same in releases up to 0.4.0, in which each service prepared on its own. */
   prepareStop: null;
+  drain: { readonly id: number; readonly nodeId: number };
+  cancelDrain: { readonly id: number };
+  resume: { readonly nodeId: number };
   /** A backup asks the durable services for a barrier. */
   backup: null;
   /** An event from a process or socket of a service engine. */
@@ -109,7 +116,13 @@ export function openFlightRecorder(
   const { flightRecorder } = config.system;
   if (flightRecorder === undefined) return undefined;
   const { file, limitBytes } = flightRecorder;
-  const composition: DaemonComposition = { kind: 'choraled', config: withoutKey(config), key, asksPeers: true };
+  const composition: DaemonComposition = {
+    kind: 'choraled',
+    config: withoutKey(config),
+    key,
+    asksPeers: true,
+    hasMaintenance: true,
+  };
   try {
     const recorder = new FlightRecorder({
       file,

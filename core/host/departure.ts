@@ -21,7 +21,7 @@ export interface DepartureAnswer {
   readonly losesState?: boolean;
   /** The members whose copy does not count yet, whichever nodes depart. */
   readonly catchingUp?: readonly number[];
-  /** Changes while they make progress, and only then: the bytes transferred, for example. */
+  /** Grows while they make progress, and only then: the bytes transferred, for example. */
   readonly progress?: number;
 }
 
@@ -32,4 +32,14 @@ export interface ServiceAnswer extends DepartureAnswer {
 /** Whether this member remains after the departure. */
 export function stays({ nodes, stopping }: Departure, nodeId: number): boolean {
   return !nodes.includes(nodeId) && stopping?.includes(nodeId) !== true;
+}
+
+/** The key of a base class's `checkDeparture`, which a subclass's own thus cannot hide. Two copies of the SDK agree on it. */
+export const REPLICA_CHECK = Symbol.for('chorale:replica-check');
+
+/** The obstacles as one line; empty if the answer is yes. */
+export function describeObstacles(answers: readonly ServiceAnswer[]): string {
+  return [...new Set(answers.flatMap(({ service, obstacle }) => (obstacle ? `${service}: ${obstacle}` : [])))].join(
+    '; ',
+  );
 }

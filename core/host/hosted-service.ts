@@ -142,18 +142,34 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.release();
   }
 
-  /** A unanimous voter may have to resign, and a durable state that is in use gets a checkpoint. */
+  /** @deprecated A planned stop involves every service. */
   get preparesStop(): boolean {
     const { unanimous = false, isUsed = false } = this.durability?.status ?? {};
     return this.engine.prepareStop !== undefined || unanimous || isUsed;
   }
 
+  /** Both steps of this service alone. `PlannedStop` takes each for all services together. */
   prepareStop(done: () => void): void {
-    const prepare = (part: Pick<ServiceEngine, 'prepareStop'> | undefined, next: () => void): void => {
-      if (part?.prepareStop) this.guarded('prepareStop', () => part.prepareStop?.(next));
-      if (!part?.prepareStop || this.state !== 'running') next();
-    };
-    prepare(this.engine, () => prepare(this.durability, () => this.checkpoint(done)));
+    this.stopWorkloads(() => this.resign(done));
+  }
+
+  /** @internal */
+  stopWorkloads(done: () => void): void {
+    const hook = this.engine.prepareStop ?? this.engine.drainNode;
+    if (hook !== undefined) this.guarded('prepareStop', () => hook.call(this.engine, done));
+    if (hook === undefined || !this.running) done();
+  }
+
+  /** @internal A durable engine passes its vote on. */
+  resign(done: () => void): void {
+    const next = (): void => this.checkpoint(done);
+    if (this.durability?.prepareStop) this.guarded('prepareStop', () => this.durability!.prepareStop!(next));
+    if (!this.durability?.prepareStop || !this.running) next();
+  }
+
+  /** @internal */
+  get handoverStep(): string | undefined {
+    return this.guarded('handoverStep', () => this.engine.handoverStep);
   }
 
   /** Lets a durable engine store what the next one needs to check its replay. */

@@ -1,13 +1,13 @@
 import type { ClientService } from './client-hub.js';
 
-/** A daemon service that needs no ring and keeps no client state, so it is available before the first synchronization. */
+/** A daemon service that needs no ring, so it is available before the first synchronization. */
 export class LocalService implements ClientService {
   readonly alwaysOpen = true;
   readonly isFlowControlled = (): boolean => false;
   readonly isUnanswered = (): boolean => false;
   readonly isKept = (): boolean => false;
   readonly clientConnected = (): void => undefined;
-  readonly clientDisconnected = (): void => undefined;
+  readonly clientDisconnected: ClientService['clientDisconnected'] = () => undefined;
 
   constructor(readonly name: string) {}
 

@@ -4,11 +4,15 @@ import type { Logger } from '../base/logger.js';
 import type { Ballot } from '../base/leases.js';
 import type { Configuration } from '../base/ring.js';
 import type { ClientHub } from './client-hub.js';
+import type { Departure, ServiceAnswer } from './departure.js';
+import { answersOf } from './departure-check.js';
 import { PluginError } from './errors.js';
 import type { HostedService } from './hosted-service.js';
 import type { PluginStatus } from '../protocol/node-status.js';
 import type { SyncEngine } from '../sync/sync-engine.js';
 import { checkRingExtensions, loadOrder, provided } from './load-order.js';
+import { PlannedStop } from './planned-stop.js';
+import type { StoppingNode } from './planned-stop.js';
 import { checkManifest } from './plugin.js';
 import type { Plugin } from './plugin.js';
 import { createInstance, describePlugin, dryRunOf, publish, withdraw } from './plugin-instance.js';
@@ -179,9 +183,20 @@ export class PluginHost {
     this.started = false;
   }
 
-  /** Resolves when every running engine has completed its `prepareStop`. */
-  async prepareStop(): Promise<void> {
-    await Promise.all(this.services.map((service) => new Promise<void>((done) => service.prepareStop(done))));
+  /** Asks this node's services whether the others can go on. The result has the answers that are not empty. */
+  checkDeparture(departure: Departure): ServiceAnswer[] {
+    return this.services.flatMap((service) => answersOf(service, this.node.identity.nodeId, departure));
+  }
+
+  /** Hands state, workloads and votes over before the node leaves. `progress` is told every second what that waits for. */
+  prepareStop(progress: (text: string) => void = () => undefined): Promise<void> {
+    const { identity, clock } = this.node;
+    const node: StoppingNode = {
+      ...{ nodeId: identity.nodeId, clock, log: this.log },
+      services: () => this.services,
+      checkDeparture: (departure) => this.checkDeparture(departure),
+    };
+    return new Promise((done) => new PlannedStop(node, progress, done).proceed());
   }
 
   /** Releases the resources of engines that were not stopped, so that a crashed node leaks nothing. */
@@ -319,7 +334,8 @@ export class PluginHost {
   private remove(instance: PluginInstance, why: string): void {
     const { service } = instance;
     this.hub.unregister(service, new CsError('ERR_LIBRARY', why));
-    const isAwaited = service.running && (service.engine.isTransferring === true || service.durability !== undefined);
+    const { running, engine, durability } = service;
+    const isAwaited = running && (engine.isTransferring || engine.needsReformOnUnload || durability !== undefined);
     service.stop();
     this.node.router.detach(service.id);
     if (service.synchronizes) this.sync.remove(service.id);

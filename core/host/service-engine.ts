@@ -64,6 +64,8 @@ export interface ServiceEngine {
   readonly sync?: SyncParticipant;
   /** Other members are waiting for this engine's part of a state transfer. If it is unloaded now, the ring is re-formed. */
   readonly isTransferring?: boolean;
+  /** @internal The ring is re-formed whenever the engine is unloaded. */
+  readonly needsReformOnUnload?: boolean;
   /** Called once, when the engine may start to multicast. */
   start?(): void;
   /**
@@ -82,7 +84,7 @@ export interface ServiceEngine {
   readonly handoverStep?: string | undefined;
   /**
    * The daemon is about to shut down gracefully, and waits up to 3 s for `done` before it calls `stop`. The ring and the other services
-   * still run. End here whatever other nodes will take over.
+   * still run. End here whatever other nodes will take over. Default: `drainNode`.
    */
   prepareStop?(done: () => void): void;
   /** The time that `prepareStop` may need, if that is more than 3 s. It is read when the shutdown begins. */

@@ -28,6 +28,8 @@ export const ControlRequest = {
   MANAGE: 12,
   /** A `RotationRequest` and its reply, as for MANAGE. */
   ROTATE_KEY: 24,
+  /** A `MaintenanceRequest` (maintenance.ts) and its reply, as for MANAGE. */
+  MAINTAIN: 30,
   /** AcceptLossRequest; TextReply. */
   ACCEPT_LOSS: 13,
   /** SkipRequest; TextReply. */

@@ -1,7 +1,10 @@
 import { sameBytes, u32At } from '../base/bytes.js';
 import { MalformedMessage } from '../base/message-view.js';
+import { nodeList } from '../base/node-list.js';
 import { Guarantee } from '../base/ring.js';
 import type { MessageReceiver, RingId } from '../base/ring.js';
+import { stays } from '../host/departure.js';
+import type { Departure, DepartureAnswer } from '../host/departure.js';
 import { Outbox } from '../host/outbox.js';
 import type { PluginContext } from '../host/plugin.js';
 import type { ServiceRing } from '../host/service-engine.js';
@@ -43,6 +46,8 @@ export class MemoryMode<S> implements ReplicationMode {
   private progressLogged = 0;
   /** The state may have changed since the engine started empty. */
   private touched = false;
+  /** The members of the last catch-up by their state, until the next activation. */
+  private lineages = new Map<string, number[]>();
 
   constructor(
     private readonly context: PluginContext,
@@ -69,8 +74,24 @@ export class MemoryMode<S> implements ReplicationMode {
 
   /** The state is empty and has not changed since the engine started. */
   get isUntouched(): boolean {
-    const { snapshot, state, stage } = this.engine;
-    return !this.touched && sameRecords(encoded(snapshot(state())), encoded(snapshot(stage())));
+    return !this.touched && this.isEmpty;
+  }
+
+  /** Every participant has the whole state, except during a transfer. */
+  checkDeparture(departure: Departure): DepartureAnswer {
+    const { engine, context } = this;
+    const remains = (node: number): boolean => stays(departure, node);
+    if (this.catchUp.frozen) return this.checkCatchUp(remains);
+    if (this.isTransferring) return { obstacle: 'its state is being synchronized' };
+    const holders = [...engine.participants().keys()];
+    if (holders.some(remains)) return {};
+    // The status asks about failures often, and a snapshot may be expensive.
+    if (!(engine.hasStateToKeep() ?? (this.touched && (departure.kind === 'failure' || !this.isEmpty)))) return {};
+    const others = [...(context.cluster?.rules().votes.keys() ?? [])].filter(remains);
+    const obstacle = `its state is only in the memory of ${nodeList(holders)}`;
+    const isPermanent = others.length > 0 && others.every((node) => context.ring.servicesOf?.(node) !== undefined);
+    if (!isPermanent) return { obstacle, losesState: true };
+    return { obstacle: `${obstacle}; run the service on another node`, losesState: true, isPermanent };
   }
 
   submit(parts: readonly Uint8Array[], guarantee: Guarantee, owner: OwnerId): boolean {
@@ -104,11 +125,45 @@ export class MemoryMode<S> implements ReplicationMode {
       `Service ${this.engine.name} transfers its state in the background; its requests wait until that is done`,
     );
     this.catchUpBegan = this.progressLogged = this.context.clock.now();
+    this.lineages = this.transfer.lineages;
     this.catchUp.begin();
   }
 
   syncAbort(): void {
     this.transfer.abort();
+  }
+
+  private get isEmpty(): boolean {
+    const { snapshot, state, stage } = this.engine;
+    return sameRecords(encoded(snapshot(state())), encoded(snapshot(stage())));
+  }
+
+  /** The holders of each state in the last catch-up. */
+  private get holders(): number[][] {
+    return [...this.lineages].flatMap(([lineage, nodes]) => (lineage === '' ? [] : [nodes]));
+  }
+
+  /** A member uses what it has received only at the end. In a merge, every member lacks something. */
+  private checkCatchUp(remains: (node: number) => boolean): DepartureAnswer {
+    const { holders } = this;
+    const catchingUp = [...(this.lineages.get('') ?? []), ...(holders.length > 1 ? holders.flat() : [])];
+    const answer = { catchingUp: catchingUp.sort((a, b) => a - b), progress: this.transfer.bytes };
+    const lost = holders.find((nodes) => !nodes.some(remains));
+    if (lost === undefined) return answer;
+    return { ...answer, obstacle: `its state is still being transferred from ${nodeList(lost)}`, losesState: true };
+  }
+
+  private logLostStates(arrived: readonly number[]): void {
+    const { log, nodeId } = this.context;
+    for (const nodes of this.holders) {
+      if (nodes.some((node) => node === nodeId || arrived.includes(node))) continue;
+      log.log(
+        'error',
+        `Service ${this.engine.name} on node ${nodeId} has lost the state of ${nodeList(nodes)}, which left during the ` +
+          'transfer. It returns only if that daemon still runs',
+      );
+    }
+    this.lineages = new Map();
   }
 
   private onOperation(message: Uint8Array, sender: number): void {
@@ -162,6 +217,7 @@ export class MemoryMode<S> implements ReplicationMode {
     const result = this.transfer.activate();
     this.isTransferring = false;
     this.catchUp.end();
+    this.logLostStates(result.branches.flatMap(({ nodes }) => nodes));
     this.touched ||= result.branches.length > 0;
     const silent = [...this.engine.participants().keys()].filter(
       (node) => result.members.includes(node) && !result.participants.has(node),

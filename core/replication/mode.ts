@@ -55,6 +55,8 @@ export interface EnginePort<S> extends Omit<ExpiriesOptions, 'clock'> {
   guaranteeOf(operation: number): Guarantee | undefined;
   announcement(): Uint8Array;
   stage(): S;
+  /** Undefined if the service does not say. */
+  hasStateToKeep(): boolean | undefined;
   load(stage: S, record: Uint8Array): void;
   snapshot(state: S): Iterable<SnapshotRecord<S>>;
   merge(branches: readonly Branch<S>[]): S;

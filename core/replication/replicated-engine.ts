@@ -2,6 +2,7 @@ import { concat, u32At } from '../base/bytes.js';
 import type { Clock } from '../base/clock.js';
 import { messageOf } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
+import { REPLICA_CHECK } from '../host/departure.js';
 import { DURABILITY } from '../host/durability.js';
 import type { Durability } from '../host/durability.js';
 import type { PluginContext } from '../host/plugin.js';
@@ -65,6 +66,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   readonly [DURABLE]: DurableMode<S> | undefined;
   /** @internal */
   readonly [DURABILITY]: Durability | undefined;
+  /** @internal */
+  readonly [REPLICA_CHECK]: ServiceEngine['checkDeparture'];
 
   protected readonly ring: ServiceRing;
   protected readonly clock: Clock;
@@ -108,7 +111,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     const durable = identity.durable === true ? new DurableMode(context, port, identity.logLimits) : undefined;
     this[DURABLE] = durable;
     this[DURABILITY] = durable?.replica;
-    this.#mode = durable ?? new MemoryMode(context, port, catchUp);
+    const mode = (this.#mode = durable ?? new MemoryMode(context, port, catchUp));
+    this[REPLICA_CHECK] = mode instanceof MemoryMode ? (departure) => mode.checkDeparture(departure) : undefined;
     this.ring = this.#mode.ring;
     this.expiries = this.#mode.expiries;
     this.messages = this.#mode.messages;
@@ -157,6 +161,12 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
    * key may belong to something that a merge has dropped.
    */
   protected expired?(key: string, sequence: number): void;
+
+  /**
+   * Whether the state in memory has anything that the nodes could not rebuild, so that its last copy must not stop. Default: its
+   * snapshot differs from that of an empty state.
+   */
+  protected hasStateToKeep?(): boolean;
 
   /** Data about this member that all members receive at each synchronization. */
   protected announcement(): Uint8Array {
@@ -383,6 +393,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       announce: (key, stamp) => this.#mode.originate('EXPIRED', Expired.encode({ key, stamp })),
       announcement: () => this.announcement(),
       stage: () => this.stage(),
+      hasStateToKeep: () => this.hasStateToKeep?.(),
       load: (stage, record) => this.load(stage, record),
       snapshot: (state) => this.snapshot(state),
       merge: (branches) => this.merge(branches),

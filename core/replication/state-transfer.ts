@@ -203,6 +203,13 @@ export class StateTransfer<S> {
     return this.chunks === undefined || this.inFlight > 0 || this.sendBatch(this.chunks);
   }
 
+  /** The members of this transfer by the state that they have, those without one under ''. */
+  get lineages(): Map<string, number[]> {
+    const lineages = new Map<string, number[]>();
+    for (const [node, { lineage }] of this.hellos) lineages.set(lineage, [...(lineages.get(lineage) ?? []), node]);
+    return lineages;
+  }
+
   get isCaughtUp(): boolean {
     return this.ringId !== undefined && [...this.hellos.keys()].every((node) => this.ready.has(node));
   }

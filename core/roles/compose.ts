@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { messageOf } from '../base/errors.js';
 import type { ClusterConfig } from '../config/model.js';
 import { ExitCode, StartError } from '../host/errors.js';
@@ -18,10 +18,6 @@ import { reloadPart } from '../daemon/parts/reload.js';
 import { roleOf } from './index.js';
 import type { Role } from '../daemon/parts/role.js';
 
-/** The wait for the engines' `prepareStop`, unless one asks for more. The whole shutdown may take 5 s. */
-const PREPARE_STOP_MS = 3000;
-const MAX_PREPARE_STOP_MS = 86_400_000;
-
 /** The daemon's exit code, with a reason unless the shutdown was requested. */
 export interface DaemonEnd {
   readonly exitCode: number;
@@ -39,8 +35,10 @@ export interface Daemon {
   reload(): Promise<string>;
   /** Leaves the ring gracefully and closes everything. A second call waits for the first. */
   leave(): Promise<void>;
-  /** The extra time that `leave` may take, because an engine has programs to stop. */
-  readonly extraLeaveMs: number;
+  /** The first part of `leave`, which lasts for as long as it makes progress. A second call waits for the first. */
+  handOver(): Promise<void>;
+  /** Is told every second what the handover waits for. */
+  onHandoverProgress: ((text: string) => void) | undefined;
   /** Resolves when the daemon has ended, for whatever reason. */
   readonly ended: Promise<DaemonEnd>;
 }
@@ -97,6 +95,8 @@ class RunningDaemon extends Composition implements Daemon {
   readonly role: Role;
   readonly socketPath: string;
   readonly ended: Promise<DaemonEnd>;
+  onHandoverProgress: Daemon['onHandoverProgress'];
+  private handover: Promise<void> | undefined;
   private leaving: Promise<void> | undefined;
   private end!: (end: DaemonEnd) => void;
 
@@ -138,22 +138,20 @@ class RunningDaemon extends Composition implements Daemon {
     return (this.leaving ??= this.leaveRing().then(() => this.stop({ exitCode: 0 })));
   }
 
-  get extraLeaveMs(): number {
-    const wanted = this.node.host.services.map(({ engine }) => engine.stopTimeoutMs || 0);
-    return Math.min(Math.max(PREPARE_STOP_MS, ...wanted), MAX_PREPARE_STOP_MS) - PREPARE_STOP_MS;
+  handOver(): Promise<void> {
+    // The request may come from inside an engine.
+    return (this.handover ??= nextTurn().then(async () => {
+      if (this.node.state === 'crashed' || this.node.state === 'left') return;
+      const prepare = () => this.node.host.prepareStop((text) => this.onHandoverProgress?.(text));
+      const prepared = new Promise((resolve) =>
+        this.get(recorderPart).command('plannedStop', null, () => resolve(prepare())),
+      );
+      await Promise.race([prepared, this.ended]);
+    }));
   }
 
   private async leaveRing(): Promise<void> {
-    const { host } = this.node;
-    const limitMs = PREPARE_STOP_MS + this.extraLeaveMs;
-    if (host.services.some(({ preparesStop }) => preparesStop)) {
-      // The request may come from inside an engine.
-      await nextTurn();
-      const prepared = new Promise((resolve) =>
-        this.get(recorderPart).command('prepareStop', null, () => resolve(host.prepareStop())),
-      );
-      await Promise.race([prepared, sleep(limitMs, undefined, { ref: false })]);
-    }
+    await this.handOver();
     await this.node.leave();
   }
 

@@ -28,7 +28,7 @@ import { backlogLimits } from '../daemon/backlog-limits.js';
 import { PortChannel } from '../daemon/embedded/port-channel.js';
 import { ClusterError } from '../protocol/cluster-error.js';
 
-/** Time limit for a graceful shutdown. After it the other nodes see a failure. */
+/** Time limit for a graceful shutdown after its handover. The other nodes then see a failure. */
 const LEAVE_DEADLINE_MS = 5000;
 
 /** Time limit for the thread to end after the node, which a plugin's timer or a hanging disk may prevent. */
@@ -134,6 +134,7 @@ async function serve(daemon: Daemon): Promise<FromNode> {
   // `chorale leave` is a regular end for a development node, as for a daemon.
   if (end !== undefined && end.reason === undefined && settings.socketPath !== undefined) return { kind: 'ended' };
   if (end !== undefined) return { kind: 'ended', reason: end.reason ?? 'it was told to shut down' };
+  await daemon.handOver();
   await Promise.race([daemon.leave(), sleep(LEAVE_DEADLINE_MS, undefined, { ref: false })]);
   return { kind: 'ended' };
 }

@@ -11,8 +11,10 @@ import { DaemonExit } from '../daemon/process/exit-codes.js';
 import { stateLines } from '../daemon/process/state-dump.js';
 import type { Systemd } from '../daemon/process/systemd.js';
 
-/** Time limit for a graceful shutdown. After it the process exits, and the other nodes detect that by timeout. */
+/** Time limit for a graceful shutdown after its handover. The process then exits, and the other nodes detect that by timeout. */
 const LEAVE_DEADLINE_MS = 5000;
+/** Each sign of progress gives the daemon the unit's whole `TimeoutStopSec` again. */
+const EXTENSION_MS = 15_000;
 
 const STOP_SIGNALS: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT', 'SIGQUIT'];
 
@@ -37,6 +39,10 @@ export class DaemonLifecycle {
       stdin?.resume().on('close', () => this.stop('Node was shut down: standard input has ended', resolve));
       onUncaughtError(daemon.node.host, this.log, (error) => resolve(this.bug(error)));
     });
+    daemon.onHandoverProgress = (text) => {
+      systemd.status(`Stopping; waits for ${text}`);
+      systemd.extendTimeout(EXTENSION_MS);
+    };
     process.on('SIGHUP', () => this.requestReload());
     process.on('SIGUSR2', () => this.dump());
     daemon.node.onConfiguration(({ kind, ringId, members }) => {
@@ -69,16 +75,14 @@ export class DaemonLifecycle {
   }
 
   private async leave(): Promise<DaemonEnd> {
-    const { extraLeaveMs } = this.daemon;
-    const deadlineMs = LEAVE_DEADLINE_MS + extraLeaveMs;
-    if (extraLeaveMs > 0) this.systemd.extendTimeout(deadlineMs + LEAVE_DEADLINE_MS);
     const late: DaemonEnd = {
       exitCode: DaemonExit.OK,
-      reason: `Graceful shutdown took longer than ${deadlineMs} ms; the other nodes will see a failure`,
+      reason: `Graceful shutdown took longer than ${LEAVE_DEADLINE_MS} ms; the other nodes will see a failure`,
     };
     const failed = (error: unknown): DaemonEnd => ({ exitCode: DaemonExit.FATAL, reason: messageOf(error) });
     const left = this.daemon.leave().then(() => this.daemon.ended, failed);
-    return Promise.race([left, sleep(deadlineMs, late, { ref: false })]);
+    const deadline = this.daemon.handOver().then(() => sleep(LEAVE_DEADLINE_MS, late, { ref: false }), failed);
+    return Promise.race([left, deadline]);
   }
 
   /** After an uncaught exception the node's state may be corrupt, so it stops without sending anything more. */

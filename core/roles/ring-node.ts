@@ -18,6 +18,7 @@ import { openNodeTransport } from '../daemon/node-transport.js';
 import { controlPart, httpPart, ipcPart } from '../daemon/parts/clients.js';
 import { hostNamesPart } from '../daemon/parts/host-names.js';
 import { capabilitiesPart, loggingPart, machinePart, portsPart } from '../daemon/parts/machine.js';
+import { maintenancePart } from '../daemon/parts/maintenance.js';
 import { keyRotationPart } from '../management/daemon/keys/part.js';
 import { managementPart } from '../management/daemon/part.js';
 import { failureDetectorPart, networkPart, peersPart } from '../daemon/parts/network.js';
@@ -68,6 +69,7 @@ export const ringNode: Role = {
       ringServicesPart,
       satelliteServerPart,
       ringsPart,
+      maintenancePart,
       managementPart,
       keyRotationPart,
       capabilitiesPart,

@@ -168,6 +168,11 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     return encoder.encode(this.machine.name);
   }
 
+  /** The nodes rebuild the state from their files and probes. */
+  protected override hasStateToKeep(): boolean {
+    return false;
+  }
+
   protected override stage(): AmfState {
     return new AmfState();
   }

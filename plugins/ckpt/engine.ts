@@ -81,6 +81,10 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     if (kind === 'transitional') this.state.ring += `|${members.join()}`;
   }
 
+  protected override hasStateToKeep(): boolean {
+    return this.state.checkpoints.size > 0;
+  }
+
   protected override stage(): CheckpointSpace {
     const space = new CheckpointSpace();
     this.loaders.set(space, new RecordLoader(space));

@@ -58,6 +58,11 @@ export class ClmEngine extends ReplicatedEngine<State> {
     return Announcement.encode({ family, address: value, name: this.machine.name, boot: this.machine.bootNs });
   }
 
+  /** The state describes the members. */
+  protected override hasStateToKeep(): boolean {
+    return false;
+  }
+
   protected override stage(): State {
     return emptyState();
   }

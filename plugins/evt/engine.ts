@@ -88,6 +88,10 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
     return { channels, waiting: Object.fromEntries(this.subscribers.waiting) };
   }
 
+  protected override hasStateToKeep(): boolean {
+    return this.state.hasRetainedEvents;
+  }
+
   protected override stage(): EventSpace {
     return new EventSpace();
   }

@@ -29,6 +29,10 @@ export class EventSpace {
   /** The channel to which the next event records belong. */
   private lastLoaded: Channel | undefined;
 
+  get hasRetainedEvents(): boolean {
+    return this.events.size > 0;
+  }
+
   /** Throws ERR_NOT_EXIST without CREATE, ERR_NO_RESOURCES when there are too many channels. */
   open(owner: OwnerId, { channel: handle, name, flags }: OpenRequest): void {
     const key = nameKey(name);

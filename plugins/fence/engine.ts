@@ -149,6 +149,11 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     return Announcement.encode(this.local.announcement);
   }
 
+  /** A new domain fences the nodes of which it knows nothing. */
+  protected override hasStateToKeep(): boolean {
+    return false;
+  }
+
   protected override stage(): DomainState {
     return new DomainState();
   }

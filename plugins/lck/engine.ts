@@ -79,6 +79,11 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     return OpenerField.encode({ opener: { pid, program, satellite } });
   }
 
+  /** Locks protect nothing once all nodes that run the service have stopped. */
+  protected override hasStateToKeep(): boolean {
+    return false;
+  }
+
   protected override stage(): LockSpace {
     return new LockSpace();
   }

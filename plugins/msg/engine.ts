@@ -192,6 +192,10 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     if (kind === 'transitional') this.survivors = members;
   }
 
+  protected override hasStateToKeep(): boolean {
+    return this.state.queues.size + this.state.groups.size > 0;
+  }
+
   protected override stage(): MsgSpace {
     return new MsgSpace();
   }

@@ -199,6 +199,11 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     if (FOR_ROOT.includes(operation)) assertPrivileged(uid, this.context.capability<Machine>('machine'));
   }
 
+  /** The nodes rebuild the state from their files and probes. */
+  protected override hasStateToKeep(): boolean {
+    return false;
+  }
+
   protected override stage(): ManagerState {
     return new ManagerState();
   }

@@ -30,10 +30,16 @@ const family = (heading: string, commands: string, load: Family['load']): Family
 const FAMILIES: readonly Family[] = [
   family(CLUSTER, 'init join node recover', async () => {
     const { addSetupCommands } = await import('../../management/cli/index.js');
-    return (program, context) =>
+    const { drainFamily } = await import('./drain.js');
+    return (program, context) => {
       addSetupCommands(program, context, async (...args) =>
         (await import('../backup/restore-backup.js')).openBackup(...args),
       );
+      drainFamily(
+        program.commands.find((command) => command.name() === 'node')!,
+        context,
+      );
+    };
   }),
   family(CLUSTER, 'key', async () => (await import('../../management/cli/key.js')).keyFamily),
   family(NODE, 'status top dump reload leave', async () => (await import('./node.js')).nodeFamily),

@@ -69,8 +69,8 @@ export function addSetupCommands(program: Command, context: CommandContext, open
 
   const node = program
     .command('node')
-    .summary('list and remove nodes, and issue join tokens')
-    .description('Manages the nodelist. Except for "list", the cluster must have "system.manage_config: yes".');
+    .summary('list, drain and remove nodes, and issue join tokens')
+    .description('Manages the nodes. For "remove" and "token", the cluster must have "system.manage_config: yes".');
   withExamples(node, [['Replace a failed host:', ['chorale node remove n3', 'chorale node token']]]);
   withJson(
     node

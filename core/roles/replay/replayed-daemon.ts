@@ -10,6 +10,7 @@ import type { Recording } from '../../recorder/recording.js';
 import { Replay } from '../../recorder/replay.js';
 import { KeyIds } from '../../services/cfg/index.js';
 import type { CfgEffects, ReloadProgress } from '../../services/cfg/index.js';
+import { maintenanceOf } from '../../services/maintenance/contract.js';
 import { acceptLoss } from '../../daemon/accept-loss.js';
 import type { Configuration } from '../../base/ring.js';
 import { repairState, skipEntry } from '../../daemon/durable-repair.js';
@@ -18,6 +19,7 @@ import type { DaemonCommands, DaemonComposition } from '../../daemon/flight-reco
 import { importServices, sameService } from '../../daemon/node-plugins.js';
 import type { ImportedServices } from '../../daemon/node-plugins.js';
 import { portsPart } from '../../daemon/parts/machine.js';
+import { maintenancePart } from '../../daemon/parts/maintenance.js';
 import { cfgOf } from '../../daemon/parts/network.js';
 import { Composition } from '../../daemon/parts/part.js';
 import { peerStatesPart } from '../../daemon/parts/peer-states.js';
@@ -49,6 +51,8 @@ export class ReplayedDaemon {
   private progress: ReloadProgress | undefined;
   /** Pending `readNext` callbacks. */
   private readonly readers: Parameters<NonNullable<CfgEffects['readNext']>>[0][] = [];
+  /** The functions that cancel drains, by id. */
+  private readonly drains = new Map<number, () => void>();
 
   private constructor(
     private readonly recording: Recording,
@@ -75,7 +79,9 @@ export class ReplayedDaemon {
     this.configured = await this.importServices(config.services);
     const daemon = (this.daemon = new Composition(config, options.loggerOf(this), this.configured));
     daemon.bind(recorderPart, { ...NO_RECORDER, isRecording: true, clock: replay.clock });
-    if (!(this.recording.header.composition as DaemonComposition).asksPeers) daemon.bind(peerStatesPart, {});
+    const { asksPeers, hasMaintenance } = this.recording.header.composition as DaemonComposition;
+    if (!asksPeers) daemon.bind(peerStatesPart, {});
+    if (!hasMaintenance) daemon.bind(maintenancePart, {});
     daemon.bind(recordedVersionKey, this.recording.header.version);
     daemon.bind(effectsPart, {
       effects: {
@@ -139,7 +145,14 @@ export class ReplayedDaemon {
     repair: ({ service, ...options }) =>
       void repairState(this.replay.node.host, service, options).catch(() => undefined),
     checkpoint: ({ service }) => this.replay.node.host.service(service)!.checkpoint(() => undefined),
-    prepareStop: () => void this.replay.node.host.prepareStop(),
+    plannedStop: () => void this.replay.node.host.prepareStop(),
+    prepareStop: () => this.replay.node.host.services.forEach((service) => service.prepareStop(() => undefined)),
+    drain: ({ id, nodeId }) => {
+      const observer = { waiting: () => undefined, done: () => undefined };
+      this.drains.set(id, maintenanceOf(this.replay.node.host)!.drain(nodeId, 'stop', observer));
+    },
+    cancelDrain: ({ id }) => this.drains.get(id)?.(),
+    resume: ({ nodeId }) => maintenanceOf(this.replay.node.host)!.resume(nodeId, () => undefined),
     backup: () => void currentIndices(this.replay.node.host).catch(() => undefined),
     outside: (event) => this.daemon.get(portsPart).ports.dispatch(event),
   };

@@ -261,6 +261,11 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     return ParentAnnouncement.encode({ address: this.options.address });
   }
 
+  /** The satellites register again. */
+  protected override hasStateToKeep(): boolean {
+    return false;
+  }
+
   protected override stage(): SatelliteTable {
     return new SatelliteTable();
   }

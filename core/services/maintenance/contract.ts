@@ -1,3 +1,4 @@
+import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Departure, ServiceAnswer } from '../../host/departure.js';
 import type { PluginHost } from '../../host/plugin-host.js';
 
@@ -18,8 +19,8 @@ export interface Maintenance {
    */
   ask(departure: Departure, done: (answers: readonly ServiceAnswer[]) => void): void;
   /**
-   * Waits for the node's turn and until the others can go on without it, and then moves its workloads. For the removal of a node that
-   * is absent or runs an earlier release, it only waits. The result cancels a drain that is not done.
+   * Waits for the node's turn and until the others can go on without it, and then moves its workloads. It only waits for a node of an
+   * earlier release, and for the removal of an absent one. The result cancels a drain that is not done.
    */
   drain(nodeId: number, kind: 'stop' | 'removal', observer: DrainObserver): () => void;
   resume(nodeId: number, done: (refusal?: string) => void): void;
@@ -28,5 +29,7 @@ export interface Maintenance {
 /** Undefined unless the service runs. */
 export function maintenanceOf(host: PluginHost): Maintenance | undefined {
   const service = host.service(MAINTENANCE);
-  return service?.running === true ? (service.engine as unknown as Maintenance) : undefined;
+  return service?.running === true && service.id === SERVICE_IDS.maintenance
+    ? (service.engine as unknown as Maintenance)
+    : undefined;
 }

@@ -12,11 +12,13 @@ import type { Icmap } from '../cmap/icmap.js';
 import { TrackEvent, ValueType } from '../../protocol/cmap.js';
 import type { KeyListener } from '../cmap/key-trackers.js';
 import { Refusals, ringHandlers } from '../handlers.js';
+import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import type { QuorumRules } from '../../host/durability.js';
 import { Outbox } from '../../host/outbox.js';
 import { response, textAt } from '../../protocol/packet.js';
 import type { QuorumReport } from '../quorum/engine.js';
 import { Counting } from './counting.js';
+import { checkVotes } from './departure.js';
 import { Electorate } from './electorate.js';
 import type { NodeRecord } from './electorate.js';
 import {
@@ -182,6 +184,11 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     const ballot = this.electorate.ballot(members, votesById);
     if (twoNode) return { ...ballot, obstacle: 'two_node is set' };
     return device.canOperate === undefined ? ballot : { ...ballot, obstacle: 'a quorum device is configured' };
+  }
+
+  checkDeparture(departure: Departure): DepartureAnswer {
+    if (this.synchronizing) return { obstacle: 'the votes are being counted' };
+    return checkVotes(departure, this.electorate, this.options, this.quorate);
   }
 
   quorumRules(): QuorumRules {

@@ -1,0 +1,105 @@
+import { printable } from '../../base/printable.js';
+import { ControlClient } from '../../client/control-client.js';
+import { nodeIdOf } from '../../command/cluster-nodes.js';
+import type { CommandContext, CommandFamily } from '../../command/command-io.js';
+import { failed, followService, timeoutOf, withControl } from '../../command/context.js';
+import { done, seconds, withExamples, withJson } from '../../command/options.js';
+import type { JsonOption } from '../../command/options.js';
+import type { MaintenanceReply } from '../../protocol/maintenance.js';
+import type { Overview } from '../../protocol/overview.js';
+
+/** A reason that has not changed is repeated at this interval. */
+const REPEAT_MS = 10_000;
+/** The daemon replies to a waiting drain well within this time. */
+const REPLY_MS = 1000;
+const PACEMAKER_GROUPS = ['crmd', 'pacemakerd', 'cib'];
+const NODE_ARGUMENT = ['[node]', 'its name, id or address (default: this node)'] as const;
+
+interface DrainOptions extends JsonOption {
+  readonly wait?: number;
+}
+
+/** `chorale node drain` and `chorale node resume`. */
+export const drainFamily: CommandFamily = (node, context) => {
+  const command = withJson(
+    node
+      .command('drain')
+      .summary('wait until a node may be stopped, and move its workloads')
+      .description(
+        'Waits until quorum and every service can go on without the node, and moves the workloads of AMF and the resource ' +
+          'manager. Drained nodes count as gone, so the command may run on all hosts at once. The drain ends when the daemon ' +
+          'restarts. The command refuses if waiting cannot help, and interrupting it cancels the drain. It does not move ' +
+          "Pacemaker's resources.",
+      )
+      .argument(...NODE_ARGUMENT)
+      .option('--wait <seconds>', 'give up after this time (default: no limit)', seconds),
+  ).action((name: string | undefined, options: DrainOptions) => drain(name, options, context));
+  withExamples(command, [['A rolling reboot, started on all hosts:', ['chorale node drain && reboot']]]);
+  withJson(
+    node
+      .command('resume')
+      .summary('end the drain of a node')
+      .description('Ends a drain without a restart. The node counts again, and accepts workloads.')
+      .argument(...NODE_ARGUMENT),
+  ).action(async (name: string | undefined, options: JsonOption) => {
+    const { nodeId } = await targetOf(name, context);
+    await withControl(context.daemon(), (control) => control.maintain({ kind: 'resume', nodeId }));
+    done(context.io, options, `Node ${nodeId} is in service.`, { nodeId });
+  });
+};
+
+async function targetOf(name: string | undefined, { daemon }: CommandContext): Promise<Overview & { nodeId: number }> {
+  const overview = await withControl(daemon(), (control) => control.overview());
+  if (overview.parent !== undefined)
+    throw failed('this is a satellite, which needs no drain: stop it, or run the command on a ring node');
+  if (!overview.status.services.some(({ service }) => service === 'maintenance')) {
+    throw failed(
+      'this daemon has no maintenance service, as in releases up to 0.4.0: name this node in the command on an upgraded one, ' +
+        'and see docs/operating/rolling-upgrade.md',
+    );
+  }
+  return { ...overview, nodeId: name === undefined ? overview.status.nodeId : await nodeIdOf(daemon(), name) };
+}
+
+async function drain(name: string | undefined, options: DrainOptions, context: CommandContext): Promise<void> {
+  const { nodeId, groups } = await targetOf(name, context);
+  const { keepsWorkloads } = await followService(context.daemon(), ControlClient.connect, (control) =>
+    untilDrained(control, nodeId, options, context),
+  );
+  const notes = [
+    ...(keepsWorkloads ? ['It runs Corosync or a release without drains, so its workloads were not moved.'] : []),
+    ...(groups.some((group) => PACEMAKER_GROUPS.includes(group.name.replace(/\0$/, '')))
+      ? ['Pacemaker\'s resources were not moved: Pacemaker does that when it stops, or with "pcs node standby".']
+      : []),
+  ];
+  const text = `Node ${nodeId} is drained, and may be stopped. A restart ends the drain, or "chorale node resume ${nodeId}".`;
+  done(context.io, options, [text, ...notes].join('\n'), { nodeId, notes });
+}
+
+async function untilDrained(
+  control: ControlClient,
+  nodeId: number,
+  { wait = Infinity }: DrainOptions,
+  { io, daemon }: CommandContext,
+): Promise<MaintenanceReply> {
+  const start = performance.now();
+  for (let shown = { text: '', atMs: 0 }; ;) {
+    const reply = await within(timeoutOf(daemon()) + REPLY_MS, control.maintain({ kind: 'drain', nodeId }));
+    if (reply.waiting === undefined) return reply;
+    const text = printable(reply.waiting || 'the members are being asked');
+    const atMs = performance.now() - start;
+    if (atMs >= wait * 1000)
+      throw failed(`node ${nodeId} is not drained after ${wait} s, and stays in service: ${text}`);
+    if (text === shown.text && atMs - shown.atMs < REPEAT_MS) continue;
+    shown = { text, atMs };
+    io.err(`Waiting (${Math.round(atMs / 1000)} s): ${text}`);
+  }
+}
+
+function within<T>(limitMs: number, reply: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const text = 'the daemon does not respond, so the node is not drained: see its log';
+    const timer = setTimeout(() => reject(failed(text, 'CS_ERR_TIMEOUT')), limitMs);
+    void reply.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}

@@ -1,0 +1,76 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Plugin } from '../../host/plugin.js';
+import type { MaintenanceReply, MaintenanceRequest } from '../../protocol/maintenance.js';
+import { maintenanceOf } from '../../services/maintenance/contract.js';
+import type { MaintenanceEngine } from '../../services/maintenance/engine.js';
+import { maintenancePlugin } from '../../services/maintenance/index.js';
+import { definePurePart } from './part.js';
+import type { Composition, Part } from './part.js';
+import { recorderPart } from './recorder.js';
+
+/** A waiting command gets a reply this often, so that it notices a daemon that hangs. */
+const REPLY_MS = 500;
+
+interface RunningDrain {
+  text: string;
+  readonly refusal: Promise<string | undefined>;
+}
+
+/** The maintenance service, and the requests of `chorale node drain` and `resume`. */
+export const maintenancePart = definePurePart('maintenance', (daemon): Part => {
+  const drains = new WeakMap<AbortSignal, RunningDrain>();
+  const { command } = daemon.get(recorderPart);
+  const services = servicesOf(daemon);
+  let lastId = 0;
+
+  const begin = (engine: MaintenanceEngine, nodeId: number, closed: AbortSignal): RunningDrain => {
+    const id = ++lastId;
+    const refusal = new Promise<string | undefined>((done) =>
+      command('drain', { id, nodeId }, () => {
+        const cancel = engine.drain(nodeId, 'stop', { done, waiting: (text) => (drain.text = text) });
+        // The connection closes inside a call of the node.
+        closed.addEventListener('abort', () => setImmediate(() => command('cancelDrain', { id }, cancel)));
+      }),
+    );
+    const drain = { text: '', refusal };
+    drains.set(closed, drain);
+    return drain;
+  };
+
+  const maintain = async ({ kind, nodeId }: MaintenanceRequest, closed: AbortSignal): Promise<MaintenanceReply> => {
+    const { node, config } = daemon;
+    const engine = services.length > 0 && (maintenanceOf(node.host) as MaintenanceEngine | undefined);
+    if (!engine) throw new Error('the maintenance service does not run on this node: see its log');
+    if (![node.nodeId, ...node.members].includes(nodeId) && !config.nodes.some((one) => one.nodeId === nodeId))
+      throw new Error(`there is no node ${nodeId}: see "chorale node list"`);
+    if (kind === 'resume') {
+      const refusal = await new Promise<string | undefined>((done) =>
+        command('resume', { nodeId }, () => engine.resume(nodeId, done)),
+      );
+      if (refusal !== undefined) throw new Error(`node ${nodeId} cannot be resumed: ${refusal}`);
+      return {};
+    }
+    const drain = drains.get(closed) ?? begin(engine, nodeId, closed);
+    const refusal = await Promise.race([drain.refusal, sleep(REPLY_MS, null, { ref: false })]);
+    if (refusal === null) return { waiting: drain.text };
+    drains.delete(closed);
+    if (refusal !== undefined) throw new Error(`node ${nodeId} cannot be drained: ${refusal}`);
+    return { keepsWorkloads: !engine.members.states.has(nodeId) };
+  };
+  return { services, control: { maintain } };
+});
+
+/** A plugin that was written before this service may have its name or id. */
+function servicesOf(daemon: Composition): Plugin[] {
+  const plugin = maintenancePlugin(() => daemon.node.host);
+  const { id, name } = plugin.service;
+  const others = daemon.configured.map(({ request }) => request.plugin.service);
+  const other = others.find((service) => service.id === id || service.name === name);
+  if (other === undefined) return [plugin];
+  daemon.log.log(
+    'warning',
+    `service ${other.name} (id ${other.id}) takes the place of service ${name} (id ${id}), so this node cannot be drained. ` +
+      'Give it another id and name',
+  );
+  return [];
+}

@@ -1,0 +1,171 @@
+import type { Clock, Timer } from '../base/clock.js';
+import type { Logger } from '../base/logger.js';
+import { nodeList } from '../base/node-list.js';
+import { CatchUpWatch } from './catch-up-watch.js';
+import { describeObstacles } from './departure.js';
+import type { Departure, ServiceAnswer } from './departure.js';
+import type { HostedService } from './hosted-service.js';
+
+const POLL_MS = 25;
+/** The wait for anything that shows no progress: an election, a ring that forms, a hook without a timeout of its own. */
+const STEP_MS = 3000;
+const MAX_STEP_MS = 86_400_000;
+const PROGRESS_MS = 1000;
+const LOG_MS = 5000;
+
+/** The other nodes, as a stopping node sees them. */
+export interface StopPeers {
+  announceStop(hasHandedOver: boolean): void;
+  /** The other members that stop, and those of them that still have workloads. */
+  readonly stopping: readonly number[];
+  readonly handingOver: readonly number[];
+  /** False while a ring forms or synchronizes. */
+  readonly isStable: boolean;
+  /** An obstacle may end within seconds: a ring is forming, or all other nodes run and stay. */
+  mayImprove(): boolean;
+}
+
+export const STOP_PEERS = Symbol('stop peers');
+
+export interface StoppingNode {
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly log: Logger;
+  services(): readonly HostedService[];
+  checkDeparture(departure: Departure): readonly ServiceAnswer[];
+}
+
+/** Yields what it waits for, and is resumed at the next poll. */
+type Steps = Generator<string, void>;
+
+/** The handover before a node leaves its ring. It cannot be refused, so every step ends when nothing progresses. */
+export class PlannedStop {
+  private readonly catchUps = new CatchUpWatch();
+  private readonly steps = this.run();
+  private readonly timer: Timer;
+  private progressAt: number;
+  private logAt: number;
+
+  constructor(
+    private readonly node: StoppingNode,
+    private readonly progress: (text: string) => void,
+    private readonly done: () => void,
+  ) {
+    this.timer = node.clock.timer(() => this.proceed());
+    this.progressAt = this.logAt = node.clock.now() + PROGRESS_MS;
+  }
+
+  proceed(): void {
+    const { clock, log, nodeId } = this.node;
+    const step = this.steps.next();
+    if (step.done === true) return this.done();
+    this.timer.start(POLL_MS);
+    const now = clock.now();
+    if (now < this.progressAt) return;
+    this.progressAt = now + PROGRESS_MS;
+    this.progress(step.value);
+    if (now < this.logAt) return;
+    this.logAt = now + LOG_MS;
+    log.log('notice', `Node ${nodeId} waits before it stops: ${step.value}`);
+  }
+
+  private *run(): Steps {
+    this.peers?.announceStop(false);
+    yield* this.awaitCopies(STEP_MS);
+    yield* this.onAllServices((service, done) => service.stopWorkloads(done), stopTimeoutOf);
+    this.peers?.announceStop(true);
+    yield* this.awaitStoppingPeers();
+    // A node may have returned meanwhile.
+    yield* this.awaitCopies(0);
+    this.logLosses();
+    // Last, because workloads may need the durable services, and their leases.
+    yield* this.onAllServices(
+      (service, done) => service.resign(done),
+      () => STEP_MS,
+    );
+  }
+
+  private get peers(): StopPeers | undefined {
+    const engines = this.node.services().flatMap(({ running, engine }) => (running ? engine : []));
+    return engines.map((engine) => (engine as { [STOP_PEERS]?: StopPeers })[STOP_PEERS]).find(Boolean);
+  }
+
+  private get departing(): number[] {
+    return [this.node.nodeId, ...(this.peers?.stopping ?? [])];
+  }
+
+  private check(): readonly ServiceAnswer[] {
+    return this.node.checkDeparture({ nodes: this.departing, kind: 'stop' });
+  }
+
+  /** Waits for running catch-ups, and for `graceMs` for other obstacles that may end by themselves. */
+  private *awaitCopies(graceMs: number): Steps {
+    const { clock, nodeId } = this.node;
+    for (let graceEnd = clock.now() + graceMs; ;) {
+      const { departing } = this;
+      const answers = this.check();
+      // A node that is behind itself has nothing to give.
+      const needed = answers.filter(({ catchingUp, losesState }) => losesState || !catchingUp?.includes(nodeId));
+      const catchUp = this.catchUps.running(needed, (node) => !departing.includes(node), clock.now());
+      const obstacles = describeObstacles(needed.filter(({ isPermanent }) => !isPermanent));
+      if (catchUp !== '') graceEnd = clock.now() + STEP_MS;
+      else if (obstacles === '' || clock.now() >= graceEnd || this.peers?.mayImprove() !== true) return;
+      yield catchUp || obstacles;
+    }
+  }
+
+  /** Keeps quorum and the services up for members that still stop their workloads. Their own timeouts limit this. */
+  private *awaitStoppingPeers(): Steps {
+    const { clock } = this.node;
+    for (let stableAt = clock.now(); clock.now() - stableAt < STEP_MS;) {
+      const { handingOver = [], isStable = false } = this.peers ?? {};
+      if (handingOver.length === 0 || describeObstacles(this.check()) === '') return;
+      if (isStable) stableAt = clock.now();
+      yield `the handover of ${nodeList(handingOver)} needs this node`;
+    }
+  }
+
+  private *onAllServices(
+    call: (service: HostedService, done: () => void) => void,
+    timeoutOf: (service: HostedService) => number,
+  ): Steps {
+    const { clock, log, nodeId } = this.node;
+    const pending = new Map<HostedService, { timeoutMs: number; since: number; seen: Set<string | undefined> }>();
+    let isWaiting = false;
+    for (const service of this.node.services()) {
+      pending.set(service, { timeoutMs: timeoutOf(service), since: clock.now(), seen: new Set() });
+      call(service, () => pending.delete(service) && isWaiting && this.timer.start(0));
+    }
+    for (isWaiting = true; ;) {
+      for (const [service, wait] of pending) {
+        const step = service.handoverStep;
+        if (!wait.seen.has(step)) wait.since = clock.now();
+        wait.seen.add(step);
+        if (service.running && clock.now() - wait.since < wait.timeoutMs) continue;
+        pending.delete(service);
+        const cause = service.running ? `has made no progress for ${wait.timeoutMs} ms` : 'has ended';
+        log.log('warning', `Node ${nodeId} stops without the handover of service ${service.name}, which ${cause}`);
+      }
+      if (pending.size === 0) return;
+      yield describeHandovers([...pending.keys()]);
+    }
+  }
+
+  /** A durable state stays on this node's disk. */
+  private logLosses(): void {
+    const { log, nodeId } = this.node;
+    const inMemory = this.node.services().flatMap(({ durability, name }) => (durability === undefined ? name : []));
+    for (const { service, obstacle, losesState } of this.check()) {
+      if (losesState && inMemory.includes(service))
+        log.log('error', `The state of service ${service} is lost when node ${nodeId} stops: ${obstacle!}`);
+    }
+  }
+}
+
+export function describeHandovers(services: readonly HostedService[]): string {
+  return services.map(({ name, handoverStep = 'it hands its work over' }) => `${name}: ${handoverStep}`).join('; ');
+}
+
+function stopTimeoutOf({ running, engine }: HostedService): number {
+  return Math.min(Math.max(STEP_MS, (running && engine.stopTimeoutMs) || 0), MAX_STEP_MS);
+}

@@ -1,0 +1,103 @@
+import type { Clock } from '../../base/clock.js';
+import { nodeList } from '../../base/node-list.js';
+import { CatchUpWatch } from '../../host/catch-up-watch.js';
+import { describeObstacles } from '../../host/departure.js';
+import type { ServiceAnswer } from '../../host/departure.js';
+import type { Members } from './members.js';
+import { DrainPhase } from './messages.proto.js';
+import type { DrainState } from './messages.proto.js';
+import type { Queries } from './queries.js';
+import type { Workloads } from './workloads.js';
+
+export interface DrainDependencies {
+  readonly clock: Clock;
+  readonly members: Members;
+  readonly queries: Queries;
+  /** Missing if the drain is run for another node. */
+  readonly workloads: Workloads | undefined;
+  changed(): void;
+  answered(isRemoval: boolean, refusal?: string): void;
+}
+
+/**
+ * The drain of one node. Each phase is announced before the question that leads to the next. Of two drains, the later one in the total
+ * order therefore sees the earlier one, and counts its node as gone.
+ */
+export class Drain {
+  private phase: DrainPhase = DrainPhase.WAITING;
+  private text = '';
+  private isAsking = false;
+  private hasEnded = false;
+  private catchUps = new CatchUpWatch();
+
+  constructor(
+    private readonly node: number,
+    private readonly dependencies: DrainDependencies,
+  ) {}
+
+  get state(): DrainState {
+    return { node: this.node, phase: this.phase, text: this.text };
+  }
+
+  /** Takes the next step. A request for a node that is drained already is checked again: a member may have failed since. */
+  proceed(isRemoval: boolean): void {
+    const { queries, workloads, answered } = this.dependencies;
+    if (this.isAsking) return;
+    if (this.phase === DrainPhase.MOVING && workloads !== undefined) {
+      const { problem, moving } = workloads;
+      if (problem !== undefined) return answered(isRemoval, problem);
+      if (moving !== '') return this.enter(this.phase, moving);
+    }
+    this.isAsking = true;
+    queries.ask({ nodes: [this.node], kind: isRemoval ? 'removal' : 'stop' }, (answers) => {
+      this.isAsking = false;
+      if (!this.hasEnded) this.onAnswers(answers, isRemoval);
+    });
+  }
+
+  end(): void {
+    this.hasEnded = true;
+    this.dependencies.workloads?.resume();
+  }
+
+  private onAnswers(answers: readonly ServiceAnswer[], isRemoval: boolean): void {
+    const { clock, answered, workloads } = this.dependencies;
+    const refusal = describeObstacles(answers.filter(({ isPermanent }) => isPermanent));
+    if (refusal !== '') return answered(isRemoval, refusal);
+    if (!answers.some(({ catchingUp }) => catchingUp?.length)) this.catchUps = new CatchUpWatch();
+    const wait =
+      this.catchUps.running(answers, (node) => node !== this.node, clock.now()) || describeObstacles(answers);
+    if (this.phase < DrainPhase.MOVING) return this.claimTurn(wait, isRemoval);
+    if (wait === '') {
+      this.enter(DrainPhase.DRAINED, '');
+      return answered(isRemoval);
+    }
+    // After a merge two drains may have the turn, and would wait for each other.
+    const yields = this.phase === DrainPhase.MOVING && this.rivals(DrainPhase.MOVING).some((node) => node < this.node);
+    if (yields) workloads?.resume();
+    this.enter(yields ? DrainPhase.WAITING : this.phase, wait);
+  }
+
+  /** One node moves its workloads at a time. Among simultaneous claims the lowest id wins, once the others have withdrawn. */
+  private claimTurn(wait: string, isRemoval: boolean): void {
+    const claims = this.rivals(DrainPhase.CLAIMING);
+    const ahead = [...this.rivals(DrainPhase.MOVING), ...claims.filter((node) => node < this.node)];
+    if (ahead.length > 0) return this.enter(DrainPhase.WAITING, `it is the turn of ${nodeList(ahead)}`);
+    if (wait !== '') return this.enter(DrainPhase.WAITING, wait);
+    if (this.phase === DrainPhase.CLAIMING && claims.length > 0) return;
+    this.enter(this.phase === DrainPhase.WAITING ? DrainPhase.CLAIMING : DrainPhase.MOVING, '');
+    if (this.phase === DrainPhase.MOVING) this.dependencies.workloads?.drain();
+    this.proceed(isRemoval);
+  }
+
+  private rivals(phase: DrainPhase): number[] {
+    return this.dependencies.members.inPhase(phase).filter((node) => node !== this.node);
+  }
+
+  private enter(phase: DrainPhase, text: string): void {
+    if (phase === this.phase && text === this.text) return;
+    this.phase = phase;
+    this.text = text;
+    this.dependencies.changed();
+  }
+}

@@ -1,0 +1,47 @@
+// @slow
+import { expect } from 'chai';
+import { Lines } from '../cli/lines.js';
+import { CHORALE, TestCluster, start } from '../cli/processes.js';
+
+describe('chorale node drain', () => {
+  let cluster: TestCluster;
+  afterEach(() => cluster.close());
+  const quorum = ['provider: corosync_votequorum'];
+
+  it('orders restarts, says what it waits for, and ends with an interrupt or a resume', async () => {
+    cluster = await TestCluster.make({ nodes: 3, quorum });
+    const [first] = await cluster.formed();
+    expect((await cluster.command(2, 'node', 'drain', 'n1')).stdout).to.match(/^Node 1 is drained/);
+    const status = await cluster.command(3, 'status', '--check');
+    expect(status.code).to.equal(4);
+    expect(status.stdout)
+      .to.match(/node 1 is drained/)
+      .and.match(/0 more nodes may fail/);
+
+    const late = await cluster.command(3, 'node', 'drain', '--wait', '1');
+    expect([late.code, late.stdout]).to.deep.equal([1, '']);
+    expect(late.stderr).to.match(/not drained after 1 s/);
+    const interrupted = start(CHORALE, ['-i', 'n3', 'node', 'drain'], cluster.env);
+    await new Lines(interrupted.stderr).find(/Waiting .* node 1/);
+    interrupted.kill('SIGKILL');
+
+    const second = cluster.command(2, 'node', 'drain', '--json');
+    first!.child.kill('SIGTERM');
+    expect(await first!.ended()).to.equal(0);
+    cluster.start(1);
+    expect(JSON.parse((await second).stdout)).to.include({ nodeId: 2 });
+    expect((await cluster.command(1, 'node', 'resume', '2')).code).to.equal(0);
+    expect((await cluster.command(1, 'status')).stdout)
+      .to.match(/1 more node may fail/)
+      .and.not.match(/drained/);
+  });
+
+  it('refuses for the only node, and for an unknown one', async () => {
+    cluster = await TestCluster.make();
+    await cluster.formed();
+    const [only, unknown] = await Promise.all(['1', '9'].map((node) => cluster.command(1, 'node', 'drain', node)));
+    expect([only!.code, unknown!.code]).to.deep.equal([1, 1]);
+    expect(only!.stderr).to.match(/the cluster has no other node/);
+    expect(unknown!.stderr).to.match(/there is no node 9/);
+  });
+});
