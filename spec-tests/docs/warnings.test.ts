@@ -21,6 +21,7 @@ const SOURCES = [
   'core/replication/durable/leased-quorum.ts',
   'core/monitoring/overview/plugin-views.ts',
   'core/services/cpg/holds.ts',
+  'core/services/maintenance/warnings.ts',
   'core/totem/srp/receive-stall.ts',
 ];
 

@@ -47,8 +47,16 @@ function notReady(node: ChoraleNode, config: QuorumConfig): string | undefined {
   if (state === 'synchronizing') return 'services are being synchronized after a membership change';
   if (state !== 'operational') return `the node is not on a ring: it is in state ${state}`;
   const { quorate, provider, totalVotes, needed } = quorumView(node, config);
-  if (quorate) return undefined;
+  if (quorate) return catchUpOf(node);
   return provider === 'corosync_votequorum' ? `not quorate: ${totalVotes} of ${needed} votes needed` : 'not quorate';
+}
+
+/** A rolling update stops the next node when this one is ready. */
+function catchUpOf({ host, nodeId }: ChoraleNode): string | undefined {
+  const answer = host
+    .checkDeparture({ nodes: [], kind: 'stop' })
+    .find(({ catchingUp }) => catchingUp?.includes(nodeId));
+  return answer && `service ${answer.service} is catching up`;
 }
 
 function nodeSnapshot({ host }: ChoraleNode, source: NodeOverview, metrics: readonly OverviewMetric[]) {
