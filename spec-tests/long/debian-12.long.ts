@@ -1,10 +1,12 @@
 // @minutes 15
 // @needs root debootstrap systemd-nspawn
+// @busy
+// @minutes-alone 3
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';
 import { spawnSync } from '../support/commands.js';
-import { DEBIAN_12, installDebian12 } from './debian-12.js';
 import { DebianHosts, UNCOMPRESSED, blocksOf } from './debian-hosts.js';
+import { debian12 } from './debian-roots.js';
 
 const HOSTS = [1, 2, 3];
 const INSTALL = 'dpkg --install /mnt/chorale_*.deb';
@@ -16,7 +18,7 @@ const ONLINE = 'Online: [ n1 n2 n3 ]';
 describe('the Debian package, on Debian 12', function () {
   this.timeout(1_800_000);
   needsLab(this);
-  const hosts = new DebianHosts(HOSTS, DEBIAN_12);
+  const hosts = new DebianHosts(HOSTS, debian12);
   const run = (line: string): Promise<string> => hosts.exec(1, line);
   const onAll = (line: string): Promise<string[]> => Promise.all(HOSTS.map((host) => hosts.exec(host, line)));
   /** The output of a command that must fail, and its exit code. */
@@ -49,10 +51,7 @@ describe('the Debian package, on Debian 12', function () {
     await Promise.all(some.map((host) => hosts.exec(host, INSTALL)));
   }
 
-  before(async () => {
-    installDebian12();
-    await hosts.start();
-  });
+  before(() => hosts.start());
   after(() => hosts.close());
 
   // In each group, a test goes on from where the one before it has left the hosts.
@@ -108,7 +107,7 @@ describe('the Debian package, on Debian 12', function () {
 
     it('keeps the daemon through an upgrade, also with needrestart', async () => {
       const pid = await mainPid();
-      await hosts.packageAgain(2);
+      hosts.packageAgain(2);
       expect(await run(INSTALL)).to.include('systemctl restart choraled');
       expect(await run('needrestart -l -r a 2>&1')).to.match(/deferred:\n systemctl restart corosync.service/);
       expect(await mainPid()).to.equal(pid);
@@ -158,7 +157,7 @@ describe('the Debian package, on Debian 12', function () {
     });
   });
 
-  describe('with "chorale init" and "chorale join"', () => {
+  describe('with "chorale init" and "chorale join" @alone', () => {
     before(async () => {
       await newHosts(...HOSTS);
       // n1 and n2 are bare hosts. n3 keeps Corosync and its example file.

@@ -1,5 +1,5 @@
 import { execFile, spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
+import { builtFrom, contentsOf } from './build-cache.js';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
 const run = promisify(execFile);
@@ -30,11 +31,11 @@ export class DebianHosts {
   readonly files = mkdtempSync(join(tmpdir(), 'chorale-debian-'));
   private readonly env: NodeJS.ProcessEnv;
 
-  /** `root` is the folder with their system; / is a copy of this machine's. `buildEnv` has variables for the package's build. */
+  /** `root` returns the folder with their system; / is a copy of this machine's. `buildEnv` has variables for the package's build. */
   constructor(
     private readonly hosts: readonly number[],
-    private readonly root = '/',
-    buildEnv: NodeJS.ProcessEnv = {},
+    private readonly root = (): string => '/',
+    private readonly buildEnv: NodeJS.ProcessEnv = {},
   ) {
     // Compressing the runtime would take a minute.
     this.env = { ...process.env, DEBIAN_LAB_FILES: this.files, DPKG_DEB_COMPRESSOR_TYPE: 'none', ...buildEnv };
@@ -42,11 +43,9 @@ export class DebianHosts {
 
   /** Builds the Debian package from what `npm run build` has made, and boots the hosts; the package is in their /mnt. */
   async start(booted = this.hosts): Promise<void> {
-    const inFolder = { cwd: this.files, env: this.env };
     const pack = ['pack', '--ignore-scripts', '--silent', '--pack-destination', this.files];
     await run('npm', pack, { cwd: CHECKOUT });
-    const [tarball] = readdirSync(this.files);
-    await run(join(CHECKOUT, 'packaging/debian/build'), [tarball!], inFolder);
+    this.addPackage(1);
     execFileSync(join(CHECKOUT, 'spec-tests/lab/netlab'), ['up', `${this.hosts.length}`, '1500', '2']);
     await this.boot(...booted);
   }
@@ -59,16 +58,31 @@ export class DebianHosts {
   }
 
   /** The package once more, as of a later version. */
-  async packageAgain(revision: number): Promise<void> {
+  packageAgain(revision: number): void {
     rmSync(this.packageFile);
-    const tarball = readdirSync(this.files).find((name) => name.endsWith('.tgz'))!;
+    this.addPackage(revision);
+  }
+
+  private addPackage(revision: number): void {
+    const tarball = join(
+      this.files,
+      readdirSync(this.files).find((name) => name.endsWith('.tgz'))!,
+    );
     const env = { ...this.env, REVISION: `${revision}` };
-    await run(join(CHECKOUT, 'packaging/debian/build'), [tarball], { cwd: this.files, env });
+    const inputs = [
+      JSON.stringify([revision, this.buildEnv, this.env['NODE_RUNTIME'], process.version]),
+      ...[tarball, 'packaging/debian', 'package-lock.json'].flatMap((path) => contentsOf(resolve(CHECKOUT, path))),
+    ];
+    const built = builtFrom('debian-package', inputs, (cwd) => {
+      execFileSync(join(CHECKOUT, 'packaging/debian/build'), [tarball], { cwd, env, stdio: 'pipe', timeout: 900_000 });
+      return cwd;
+    });
+    cpSync(built, this.files, { recursive: true });
   }
 
   /** Machines that know nothing of what those before them had on their disks. */
   async boot(...hosts: number[]): Promise<void> {
-    await this.lab('start', this.root, ...hosts.map(String));
+    await this.lab('start', this.root(), ...hosts.map(String));
   }
 
   /** Shuts them down, and boots them with their files and all enabled services. */

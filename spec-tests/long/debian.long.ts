@@ -1,12 +1,13 @@
 // @minutes 10
 // @needs root debootstrap systemd-nspawn lintian
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+// @busy
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';
-import { execFileSync, spawnSync } from '../support/commands.js';
+import { spawnSync } from '../support/commands.js';
 import { DebianHosts, UNCOMPRESSED } from './debian-hosts.js';
+import { debian13 } from './debian-roots.js';
 
 const CONFIGURATION = `totem {
   version: 2
@@ -26,23 +27,16 @@ quorum {
 describe("the Debian package without a runtime, on Debian 13 with Debian's Node.js", function () {
   this.timeout(900_000);
   needsLab(this);
-  const root = mkdtempSync(join(tmpdir(), 'chorale-trixie-'));
-  const hosts = new DebianHosts([1], root, { NODE_RUNTIME: 'none' });
+  const hosts = new DebianHosts([1], debian13, { NODE_RUNTIME: 'none' });
   const run = (line: string): Promise<string> => hosts.exec(1, line);
   const install = (): Promise<string> => run('dpkg --install /mnt/chorale_*.deb');
 
   before(async () => {
-    const packages = 'adduser,corosync,nodejs,pacemaker,systemd,systemd-sysv';
-    const words = ['--variant=minbase', `--include=${packages}`, 'trixie', root, 'http://deb.debian.org/debian'];
-    execFileSync('debootstrap', words, { stdio: 'pipe', timeout: 800_000 });
     await hosts.start();
     await install();
     await hosts.write(1, '/etc/corosync/corosync.conf', CONFIGURATION);
   });
-  after(async () => {
-    await hosts.close();
-    rmSync(root, { recursive: true });
-  });
+  after(() => hosts.close());
 
   it('has no error that lintian finds', () => {
     const words = ['--fail-on', 'error', UNCOMPRESSED, hosts.packageFile];
@@ -89,7 +83,7 @@ describe("the Debian package without a runtime, on Debian 13 with Debian's Node.
   it('keeps the daemon and what was configured through an upgrade', async () => {
     await run('echo CHORALED_OPTIONS=-p > /etc/default/choraled');
     const pid = await run('systemctl show --value --property MainPID choraled');
-    await hosts.packageAgain(2);
+    hosts.packageAgain(2);
     expect(await install()).to.include('systemctl restart choraled');
     expect(await run('systemctl show --value --property MainPID choraled')).to.equal(pid);
     expect(await run('cat /etc/default/choraled')).to.equal('CHORALED_OPTIONS=-p\n');

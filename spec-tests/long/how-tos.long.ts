@@ -58,7 +58,7 @@ describe('how-tos, by the commands of their pages', function () {
   });
 
   it('a node is upgraded', async () => {
-    await hosts.packageAgain(2);
+    hosts.packageAgain(2);
     const [, install] = blocksOf('installing.md', 'Debian and Ubuntu')[0]!.split('\n');
     const pid = await hosts.exec(1, 'systemctl show --property MainPID choraled');
     expect(await hosts.exec(1, `cd /mnt && ${install}`)).to.include('systemctl restart choraled');

@@ -1,6 +1,7 @@
 // @minutes 18
 // @parts 2
 // @needs micromamba x86_64-linux-gnu-g++ aarch64-linux-gnu-g++
+// @busy
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +22,7 @@ describe('the package', () => {
   it(`installs from its tarball, and runs its demonstration on Node.js ${versions.join(', ')}`, () => {
     const script = SLICE
       ? '"$0/.ci/package" --built "$@"'
-      : `git -c safe.directory='*' clone -q --depth 1 "file://$0" checkout && cd checkout && npm ci && .ci/package "$@"`;
+      : `git -c safe.directory='*' clone -q --depth 1 "file://$0" checkout && cd checkout && npm ci --ignore-scripts && .ci/package "$@"`;
     const { status, stdout, stderr } = spawnSync('sh', ['-ec', script, CHECKOUT, ...versions], {
       cwd: folder,
       encoding: 'utf8',

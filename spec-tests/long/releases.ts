@@ -1,8 +1,9 @@
-import { cpSync, existsSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execFileSync } from '../support/commands.js';
+import { builtOnce, withLock } from './build-cache.js';
 
 const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
 const BUILD_TIMEOUT_MS = 900_000;
@@ -11,64 +12,51 @@ const cacheOf = (commit: string): string => join(tmpdir(), `chorale-release-${co
 
 /** The path of a release's `choraled`. It is built from git's history once, and kept in the temporary directory. */
 export function releasedDaemon(commit: string): string {
-  const cache = cacheOf(commit);
-  if (!existsSync(cache)) build(commit, cache);
-  // Another checkout may have built it, and may be gone.
-  rmSync(join(cache, 'node_modules'), { force: true });
-  symlinkSync(join(CHECKOUT, 'node_modules'), join(cache, 'node_modules'));
+  const cache = builtOnce(cacheOf(commit), (directory) => build(commit, directory));
+  const link = join(cache, 'node_modules');
+  // The checkout that built it may be gone. A link that works stays, since running daemons load through it.
+  if (!existsSync(link)) {
+    withLock(cache, () => {
+      if (existsSync(link)) return;
+      rmSync(link, { force: true });
+      symlinkSync(join(CHECKOUT, 'node_modules'), link);
+    });
+  }
   return join(cache, 'dist/core/cli/choraled.js');
 }
 
 /** The path of a release's Debian package, made by that release's own script, and kept like its daemon. */
 export function releasedPackage(commit: string): string {
-  const cache = `${cacheOf(commit)}.deb`;
-  if (existsSync(cache)) return cache;
+  return builtOnce(`${cacheOf(commit)}.deb`, (directory) => buildPackage(commit, directory));
+}
+
+function buildPackage(commit: string, directory: string): string {
   releasedDaemon(commit);
-  const directory = mkdtempSync(`${cache}-`);
   const env = { ...process.env, DPKG_DEB_COMPRESSOR_TYPE: 'none' };
   const run = (cwd: string, program: string, ...words: string[]): string =>
     execFileSync(program, words, { cwd, env, encoding: 'utf8', timeout: BUILD_TIMEOUT_MS }).trim();
   const copy = (from: string, path: string): void =>
     cpSync(join(from, path), join(directory, path), { recursive: true });
-  try {
-    // The script needs its dependencies inside the checkout, where the built release has only a link.
-    for (const path of ['package.json', 'CHANGELOG.md', 'packaging']) copy(cacheOf(commit), path);
-    const [, ...dependencies] = run(CHECKOUT, 'npm', 'ls', '--omit=dev', '--all', '--parseable').split('\n');
-    for (const path of dependencies) copy(CHECKOUT, relative(CHECKOUT, path));
-    const tarball = run(
-      cacheOf(commit),
-      'npm',
-      'pack',
-      '--ignore-scripts',
-      '--silent',
-      '--pack-destination',
-      directory,
-    );
-    run(directory, 'packaging/debian/build', tarball);
-    const name = readdirSync(directory).find((each) => each.endsWith('.deb'))!;
-    renameSync(join(directory, name), cache);
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
-  return cache;
+  // The script needs its dependencies inside the checkout, where the built release has only a link.
+  for (const path of ['package.json', 'CHANGELOG.md', 'packaging']) copy(cacheOf(commit), path);
+  const [, ...dependencies] = run(CHECKOUT, 'npm', 'ls', '--omit=dev', '--all', '--parseable').split('\n');
+  for (const path of dependencies) copy(CHECKOUT, relative(CHECKOUT, path));
+  const tarball = run(cacheOf(commit), 'npm', 'pack', '--ignore-scripts', '--silent', '--pack-destination', directory);
+  run(directory, 'packaging/debian/build', tarball);
+  const name = readdirSync(directory).find((each) => each.endsWith('.deb'))!;
+  return join(directory, name);
 }
 
-function build(commit: string, cache: string): void {
-  const directory = mkdtempSync(`${cache}-`);
+function build(commit: string, directory: string): string {
   const nodePrefix = join(dirname(process.execPath), '..');
   // Without this, node-gyp downloads the headers.
   const headers = existsSync(join(nodePrefix, 'include/node')) && { npm_config_nodedir: nodePrefix };
   const run = (program: string, ...words: string[]): unknown =>
     execFileSync(program, words, { cwd: directory, env: { ...headers, ...process.env }, timeout: BUILD_TIMEOUT_MS });
-  try {
-    run('git', '-C', CHECKOUT, 'archive', '--output', join(directory, 'sources.tar'), commit);
-    // The build bundles a benchmark, and the benchmarks import from the tests.
-    run('tar', '-xf', 'sources.tar');
-    symlinkSync(join(CHECKOUT, 'node_modules'), join(directory, 'node_modules'));
-    run('npm', 'run', 'build');
-    // Another shard may have built it meanwhile.
-    if (!existsSync(cache)) renameSync(directory, cache);
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+  run('git', '-C', CHECKOUT, 'archive', '--output', join(directory, 'sources.tar'), commit);
+  // The build bundles a benchmark, and the benchmarks import from the tests.
+  run('tar', '-xf', 'sources.tar');
+  symlinkSync(join(CHECKOUT, 'node_modules'), join(directory, 'node_modules'));
+  run('npm', 'run', 'build');
+  return directory;
 }

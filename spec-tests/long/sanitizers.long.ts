@@ -1,9 +1,11 @@
+// @busy
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { RUN_SEED } from '../support/effort.js';
+import { builtFrom, contentsOf } from './build-cache.js';
 
 const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
 const OTHER_ADDON = join(CHECKOUT, 'spec-tests/support/other-addon.cjs');
@@ -15,28 +17,19 @@ const SEED = process.env['LIBQB_SEED'] ?? `${RUN_SEED}`;
  * every word that a client and the daemon share.
  */
 describe('the addon under sanitizers', () => {
-  let directory: string;
   let env: NodeJS.ProcessEnv;
 
   before(() => {
-    // Below node_modules: its build looks there for the headers that it needs.
-    directory = mkdtempSync(join(CHECKOUT, 'node_modules/.sanitized-'));
-    for (const name of ['binding.gyp', 'build.js', 'direct', 'src']) {
-      cpSync(join(CHECKOUT, 'native', name), join(directory, name), { recursive: true });
-    }
-    const built = run(process.execPath, [join(directory, 'build.js')], { ...process.env, GYP_DEFINES: 'sanitize=1' });
-    expect(built.status, built.text).to.equal(0);
     const library = (name: string): string => run('gcc', [`-print-file-name=${name}`]).text.trim();
     env = {
       ...process.env,
-      CHORALE_TEST_ADDON: join(directory, 'build/Release/chorale.node'),
+      CHORALE_TEST_ADDON: sanitizedAddon(),
       NODE_OPTIONS: `--require=${OTHER_ADDON}`,
       LD_PRELOAD: `${library('libasan.so')}:${library('libubsan.so')}`,
       // Node keeps memory until its end, and SIGBUS is the addon's own matter.
       ASAN_OPTIONS: 'detect_leaks=0:handle_sigbus=0',
     };
   });
-  after(() => rmSync(directory, { recursive: true, force: true }));
 
   it('keeps to its memory in all suites of sockets and of shared memory', () => {
     const words = [
@@ -67,6 +60,24 @@ describe('the addon under sanitizers', () => {
     });
   }
 });
+
+function sanitizedAddon(): string {
+  const sources = ['binding.gyp', 'build.js', 'direct', 'src'].map((name) => `native/${name}`).concat('package.json');
+  const files = [...sources, 'package-lock.json'].flatMap((path) => contentsOf(join(CHECKOUT, path)));
+  const built = builtFrom('sanitized-addon', [process.version, run('gcc', ['--version']).text, ...files], (folder) => {
+    for (const path of sources) cpSync(join(CHECKOUT, path), join(folder, path), { recursive: true });
+    cpSync(join(CHECKOUT, 'node_modules/node-addon-api'), join(folder, 'node_modules/node-addon-api'), {
+      recursive: true,
+    });
+    const { status, text } = run(process.execPath, [join(folder, 'native/build.js')], {
+      ...process.env,
+      GYP_DEFINES: 'sanitize=1',
+    });
+    expect(status, text).to.equal(0);
+    return folder;
+  });
+  return join(built, 'native/build/Release/chorale.node');
+}
 
 function run(command: string, words: string[], env = process.env): { status: number | null; text: string } {
   const { status, stdout, stderr } = spawnSync(command, words, {
