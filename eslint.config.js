@@ -254,7 +254,7 @@ function mayImport(path, allowed) {
 
 export default tseslint.config(
   {
-    ignores: ['dist/**', 'node_modules/**', 'native/build/**', '**/*.proto.ts', 'spec-tests/*/.*/**'],
+    ignores: ['dist/**', 'coverage/**', 'node_modules/**', 'native/build/**', '**/*.proto.ts', 'spec-tests/*/.*/**'],
   },
   ...tseslint.configs.strict,
   {

@@ -11,9 +11,11 @@ delete process.env['CHORALE_PART'];
 export const mochaHooks = {
   /** Part K of N of a file consists of every Nth test. */
   beforeAll(this: Mocha.Context): void {
-    let index = 0;
+    // Tests that run alone form units of their own, each of which must get its share.
+    const counts = { alone: 0, shared: 0 };
+    const indexOf = (test: Mocha.Test): number => counts[test.fullTitle().includes('@alone') ? 'alone' : 'shared']++;
     const keepPart = (suite: Mocha.Suite): void => {
-      suite.tests = suite.tests.filter(() => index++ % PARTS === PART - 1);
+      suite.tests = suite.tests.filter((test) => indexOf(test) % PARTS === PART - 1);
       suite.suites.forEach(keepPart);
     };
     keepPart(this.test!.parent!);
@@ -22,7 +24,7 @@ export const mochaHooks = {
   /** The process title shows what each Mocha worker is running, which identifies one that hangs. */
   beforeEach(this: Mocha.Context): void {
     process.title = relative(process.cwd(), this.currentTest!.file!);
-    // In CI the simulations get only the CPU time that the other tests leave. `.ci/run` limits their total duration.
+    // Simulations get only the CPU time that the other tests leave. `.ci/run` and the long tests limit their total.
     if (process.env['CHORALE_GROUPS'] === 'simulation') this.currentTest!.timeout(0);
   },
 };

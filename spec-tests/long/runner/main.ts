@@ -1,25 +1,22 @@
-import { spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { once } from 'node:events';
-import { createInterface } from 'node:readline';
-import { Command, InvalidArgumentError } from 'commander';
-import { findUnits, minutesOf, shardsOf, unmetNeeds } from './units.js';
+import { setMaxListeners } from 'node:events';
+import { constants } from 'node:os';
+import { Command, InvalidArgumentError, Option } from 'commander';
+import { readRecords } from './records.js';
+import type { Entry } from './records.js';
+import { passesOf, printReport, withNotes } from './report.js';
+import { runAll } from './run.js';
+import { findUnits, shardsOf } from './units.js';
 import type { Unit } from './units.js';
 
 interface Options {
   readonly list?: boolean;
+  readonly report?: boolean;
+  readonly resume?: boolean;
   readonly shard?: readonly [index: number, count: number];
   readonly except?: readonly string[];
   readonly seed?: number;
 }
-
-interface Outcome {
-  readonly result: 'passed' | 'FAILED' | 'INCOMPLETE' | 'NOT RUN';
-  readonly notes: readonly string[];
-}
-
-/** Ends a unit that hangs where Mocha's timeout cannot: in a loop, or after its last test. */
-const MAX_UNIT_MS = 60 * 60_000;
 
 const command = new Command('npm run test:long --')
   .description('Runs every long suite, every seeded file at full size, and every mutation.')
@@ -28,11 +25,20 @@ const command = new Command('npm run test:long --')
   .option('--list', 'print the units, and run nothing')
   .option('--shard <K/N>', 'only shard K of N', parseShard)
   .option('--seed <number>', 'repeat the fresh seeds of an earlier run', parseSeed)
+  .option('--resume', 'continue the last run, or that of --seed, with the units that have not passed')
+  .addOption(new Option('--report', "print each unit's latest result, and run nothing").conflicts(['list', 'resume']))
   .parse();
 const options = command.opts<Options>();
 const selected = select(command.args, options);
-if (options.list) for (const { name } of selected) console.log(name);
-else await runAll(selected, options.seed ?? Number(process.env['CHORALE_SEED'] ?? randomInt(10_000, 10_000_000)));
+const givenSeed = options.seed ?? (process.env['CHORALE_SEED'] ? Number(process.env['CHORALE_SEED']) : undefined);
+const seed = options.resume ? seedToResume() : (givenSeed ?? randomInt(10_000, 10_000_000));
+const units = options.resume ? selected.filter(isLeftOf(resultsOfRun())) : selected;
+if (options.report) printReport(selected, readRecords());
+else if (options.list) for (const { name } of units) console.log(name);
+else {
+  if (units.length > 0) await runAll(units, seed, watchSignals());
+  summarize([...resultsOfRun().values()]);
+}
 
 function select(names: readonly string[], { shard, except = [] }: Options): Unit[] {
   const all = findUnits('.');
@@ -43,53 +49,50 @@ function select(names: readonly string[], { shard, except = [] }: Options): Unit
   return units.filter((unit) => (names.length === 0 || matches(unit, names)) && !matches(unit, except));
 }
 
-async function runAll(units: readonly Unit[], seed: number): Promise<void> {
-  console.log(
-    `${units.length} units, about ${Math.ceil(minutesOf(units))} minutes. Fresh seeds count up from --seed ${seed}.`,
-  );
-  const secondsSince = (began: number): string => ((performance.now() - began) / 1000).toFixed(0);
-  const problems: string[] = [];
-  for (const [at, unit] of units.entries()) {
-    console.log(`-- ${at + 1} of ${units.length}: ${unit.name}`);
-    const began = performance.now();
-    const { result, notes } = await run(unit, seed);
-    const report = [`${result} ${unit.name} (${secondsSince(began)} s)`, ...notes].join('\n     ');
-    console.log(`== ${report}`);
-    if (result !== 'passed') problems.push(report);
-    if (result === 'FAILED') process.exitCode = 1;
-  }
-  console.log(
-    `\n${units.length - problems.length} of ${units.length} units passed in ${secondsSince(0)} s, with --seed ${seed}.`,
-  );
-  for (const problem of problems) console.log(problem);
+function recordsOfSelection(): Entry[] {
+  const names = new Set(selected.map(({ name }) => name));
+  return readRecords().filter(({ unit }) => names.has(unit));
 }
 
-async function run(unit: Unit, seed: number): Promise<Outcome> {
-  const unmet = unmetNeeds(unit);
-  if (unmet.length > 0) return { result: 'NOT RUN', notes: [`It needs ${unmet.join(', ')}.`] };
-  const mocha = spawn(
-    process.execPath,
-    ['node_modules/mocha/bin/mocha.js', '--no-parallel', '--fail-zero', unit.file],
-    {
-      env: { ...process.env, CHORALE_LONG_TESTS: 'true', CHORALE_SEED: `${seed}`, CHORALE_PART: unit.part },
-      stdio: ['ignore', 'pipe', 'inherit'],
-      // Mocha passes only this signal on to the process that runs the tests.
-      killSignal: 'SIGINT',
-      timeout: MAX_UNIT_MS,
-    },
+function seedToResume(): number {
+  const last = recordsOfSelection().findLast((entry) => givenSeed === undefined || entry.seed === givenSeed);
+  return last?.seed ?? command.error('There is no record of such a run: start it without --resume, or see --report.');
+}
+
+/** The latest entry with this run's seed, by unit. */
+function resultsOfRun(): Map<string, Entry> {
+  return new Map(
+    recordsOfSelection()
+      .filter((entry) => entry.seed === seed)
+      .map((entry) => [entry.unit, entry]),
   );
-  const notes: string[] = [];
-  createInterface(mocha.stdout).on('line', (line) => {
-    if (line !== '') console.log(line);
-    if (/^(FAILED|SKIPPED): /.test(line)) notes.push(line);
-  });
-  // A daemon that a failed suite leaves behind may hold the pipe open.
-  const stopReading = setInterval(() => (mocha.exitCode ?? mocha.signalCode) !== null && mocha.stdout.destroy(), 5000);
-  const [code] = (await once(mocha, 'close')) as [number | null];
-  clearInterval(stopReading);
-  if (mocha.killed) notes.push(`It was stopped after ${MAX_UNIT_MS / 60_000} minutes.`);
-  else if (code === 0) return { result: notes.length === 0 ? 'passed' : 'INCOMPLETE', notes };
-  return { result: 'FAILED', notes: [...notes, `To repeat: npm run test:long -- --seed ${seed} ${unit.name}`] };
+}
+
+/** A unit that was not part of the run joins it only if the command line names it. */
+function isLeftOf(results: ReadonlyMap<string, Entry>): (unit: Unit) => boolean {
+  const isNamed = command.args.length > 0 || options.shard !== undefined;
+  return ({ name }) => (results.has(name) ? results.get(name)!.result !== 'passed' : isNamed);
+}
+
+function watchSignals(): AbortSignal {
+  const interruption = new AbortController();
+  setMaxListeners(0, interruption.signal);
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    process.on(signal, () => {
+      process.exitCode = 128 + constants.signals[signal];
+      interruption.abort();
+    });
+  }
+  return interruption.signal;
+}
+
+function summarize(results: readonly Entry[]): void {
+  console.log(`\n${passesOf(results)} This took ${process.uptime().toFixed(0)} s, with --seed ${seed}.`);
+  const left = results.filter(({ result }) => result !== 'passed');
+  for (const entry of left)
+    if (entry.result !== 'queued') console.log(withNotes(`${entry.result} ${entry.unit}`, entry));
+  if (left.length > 0) console.log(`To continue: npm run test:long -- --resume --seed ${seed}`);
+  if (left.some(({ result }) => result === 'FAILED')) process.exitCode ??= 1;
 }
 
 function parseShard(text: string): [number, number] {

@@ -1,12 +1,18 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
+/** The kind of a unit decides what may run beside it. CONTRIBUTING.md describes the kinds. */
+export type Kind = 'simulation' | 'waiting' | 'busy' | 'alone';
+
 /** A test file, or a part of one, that runs in a process of its own. */
 export interface Unit {
-  /** The file, followed by `:K/N` for a part. */
+  /** The file, followed by `:alone` or `:shared` if only some of its tests run alone, and by `:K/N` for a part. */
   readonly name: string;
   readonly file: string;
   readonly part: string;
+  readonly kind: Kind;
+  /** Mocha's options that select its tests. */
+  readonly filter: readonly string[];
   /** The estimated duration on two idle CPUs. */
   readonly minutes: number;
   /** `root`, programs, absolute paths and `$VARIABLES`. */
@@ -33,19 +39,28 @@ export function unitsOf(file: string, text: string): Unit[] {
   if (!isLong && !SEEDED.test(text)) return [];
   const mark = (name: string): string | undefined => new RegExp(`^// @${name} (.+)$`, 'm').exec(text)?.[1];
   const parts = Number(mark('parts') ?? 1);
-  const minutes = Number(mark('minutes') ?? (isLong ? 5 : 0.5)) / parts;
+  const minutes = Number(mark('minutes') ?? (isLong ? 5 : 0.5));
   if (!Number.isInteger(parts) || parts < 1 || !(minutes > 0))
     throw new Error(`${file}: @parts and @minutes take a positive number`);
-  return Array.from({ length: parts }, (_, at) => {
-    const part = `${at + 1}/${parts}`;
-    return {
-      name: parts === 1 ? file : `${file}:${part}`,
-      file,
-      part,
-      minutes,
-      needs: mark('needs')?.split(' ') ?? [],
-    };
-  });
+  const minutesAlone = Number(mark('minutes-alone') ?? minutes);
+  if (!(minutesAlone > 0 && minutesAlone <= minutes))
+    throw new Error(`${file}: @minutes-alone takes a positive number, at most that of @minutes`);
+  const needs = mark('needs')?.split(' ') ?? [];
+
+  const divide = (name: string, kind: Kind, share: number, filter: readonly string[] = []): Unit[] => {
+    const count = Math.ceil(parts * (share / minutes));
+    return Array.from({ length: count }, (_, at) => {
+      const part = `${at + 1}/${count}`;
+      return { name: count === 1 ? name : `${name}:${part}`, file, part, kind, filter, minutes: share / count, needs };
+    });
+  };
+  const kind = (/^\/\/ @(simulation|busy)$/m.exec(text)?.[1] ?? 'waiting') as Kind;
+  if (!text.includes('@alone')) return divide(file, kind, minutes);
+  if (minutesAlone === minutes) return divide(file, 'alone', minutes);
+  return [
+    ...divide(`${file}:shared`, kind, minutes - minutesAlone, ['--fgrep=@alone', '--invert']),
+    ...divide(`${file}:alone`, 'alone', minutesAlone, ['--fgrep=@alone']),
+  ];
 }
 
 export function minutesOf(units: readonly Unit[]): number {

@@ -1,0 +1,42 @@
+import { expect } from 'chai';
+import type { Entry } from './records.js';
+import { plan, startable } from './schedule.js';
+import type { Job } from './schedule.js';
+import { unitsOf } from './units.js';
+import type { Kind } from './units.js';
+
+const jobsOf = (kind: Kind, count: number): Job[] => plan(unitsOf('a.long.ts', `// @parts ${count}\n// @${kind}`), []);
+const started = (queue: Job[], running: Job[] = [], cpus = 2): string =>
+  startable(queue, running, cpus)
+    .map(({ kind }) => kind)
+    .join(' ');
+
+describe('the schedule of the long tests', () => {
+  it('runs one simulation and two waiting suites per CPU', () => {
+    expect(started([...jobsOf('simulation', 9), ...jobsOf('waiting', 9)])).to.equal(
+      'simulation simulation waiting waiting waiting waiting',
+    );
+    expect(started(jobsOf('waiting', 9), jobsOf('busy', 1))).to.equal('waiting waiting');
+  });
+
+  it('runs nothing beside a unit that runs alone', () => {
+    for (const kind of ['simulation', 'waiting', 'busy', 'alone'] as const) {
+      expect(started(jobsOf('alone', 1), jobsOf(kind, 1), 64)).to.equal('');
+      expect(started([...jobsOf('alone', 1), ...jobsOf(kind, 1)], [], 64)).to.equal('alone');
+    }
+  });
+
+  it('plans from the last pass, and starts a unit that has used more CPUs than there are', () => {
+    const pass: Entry = {
+      unit: 'b.long.ts',
+      commit: 'c',
+      seed: 1,
+      result: 'passed',
+      times: { seconds: 600, cpuSeconds: 1800 },
+    };
+    const failure: Entry = { ...pass, result: 'FAILED', times: { seconds: 1, cpuSeconds: 1 } };
+    const jobs = plan([...unitsOf('a.long.ts', ''), ...unitsOf('b.long.ts', '')], [pass, failure]);
+    expect(jobs[0]).to.include({ name: 'b.long.ts', minutes: 10, cpus: 3 });
+    expect(startable(jobs, [], 2)).to.deep.equal([jobs[0]]);
+  });
+});

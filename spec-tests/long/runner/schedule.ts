@@ -1,0 +1,51 @@
+import { lastPass } from './records.js';
+import type { Entry } from './records.js';
+import type { Kind, Unit } from './units.js';
+
+/** A unit whose `minutes` are those of its last pass, if it has one. */
+export interface Job extends Unit {
+  /** The number of CPUs that are reserved for it. */
+  readonly cpus: number;
+}
+
+const MIN_CPUS: Readonly<Record<Kind, number>> = { simulation: 1, waiting: 0.5, busy: 1, alone: 1 };
+
+/** The longest units come first, so that none is left over at the end. Those that run alone come last. */
+export function plan(units: readonly Unit[], records: readonly Entry[]): Job[] {
+  const jobs = units.map((unit): Job => {
+    const cpus = MIN_CPUS[unit.kind];
+    const times = lastPass(records, unit)?.times;
+    if (times === undefined) return { ...unit, cpus };
+    // A simulation's elapsed time depends on what ran beside it.
+    if (unit.kind === 'simulation') return { ...unit, cpus, minutes: times.cpuSeconds / 60 };
+    // In steps of half a CPU, so that the reservations fill the machine.
+    const used = Math.round((2 * times.cpuSeconds) / times.seconds) / 2;
+    return { ...unit, cpus: Math.max(cpus, used), minutes: times.seconds / 60 };
+  });
+  return jobs.sort((a, b) => Number(a.kind === 'alone') - Number(b.kind === 'alone') || b.minutes - a.minutes);
+}
+
+/** Simulations yield to all other units, so each of these two groups can reserve all CPUs. */
+function fits(job: Job, running: readonly Job[], cpus: number): boolean {
+  if ([job, ...running].some(({ kind }) => kind === 'alone')) return running.length === 0;
+  const rivals = running.filter(({ kind }) => (kind === 'simulation') === (job.kind === 'simulation'));
+  return rivals.length === 0 || rivals.reduce((sum, rival) => sum + rival.cpus, job.cpus) <= cpus;
+}
+
+/** The queued jobs that can start now. */
+export function startable(queue: Iterable<Job>, running: Iterable<Job>, cpus: number): Job[] {
+  const others = [...running];
+  const chosen: Job[] = [];
+  for (const job of queue) if (fits(job, [...others, ...chosen], cpus)) chosen.push(job);
+  return chosen;
+}
+
+/** Estimates the duration of these jobs: those that share the CPUs, and then those that run alone. */
+export function minutesFor(jobs: readonly Job[], cpus: number): number {
+  let [alone, longest, reserved] = [0, 0, 0];
+  for (const job of jobs) {
+    if (job.kind === 'alone') alone += job.minutes;
+    else [longest, reserved] = [Math.max(longest, job.minutes), reserved + job.minutes * job.cpus];
+  }
+  return Math.ceil(alone + Math.max(longest, reserved / cpus));
+}
