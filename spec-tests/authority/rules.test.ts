@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import amfPlugin from '../../plugins/amf/index.js';
 import { ManagerCluster, service } from '../rgmanager/cluster.js';

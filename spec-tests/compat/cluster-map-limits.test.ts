@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import { MessageView } from '../../core/base/message-view.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { ConfdbClient } from '../../core/client/confdb/client.js';
 import { runClusterMap } from '../sim/mutations/cluster-map-run.js';

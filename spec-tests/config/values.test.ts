@@ -167,11 +167,14 @@ describe('the values of directives', () => {
     );
   });
 
-  it('a file of nothing but unknown keys is read in time', async () => {
+  it('a file of nothing but unknown keys takes little CPU time', async () => {
     const unknown = Array.from({ length: 20_000 }, (_, i) => `totem.tokenx${i}: 1\n`).join('');
+    const before = process.cpuUsage();
     const { warnings } = await load(conf({ rest: unknown }));
+    const { user, system } = process.cpuUsage(before);
+    expect(user + system).to.be.below(5_000_000);
     expect(warnings).to.have.length(20_000);
-  }).timeout(5000);
+  });
 
   it('u64 is not squeezed through a double', async () => {
     const { config } = await load(conf({ totem: 'config_version: 18446744073709551615' }));

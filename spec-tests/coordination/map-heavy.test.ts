@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 // @minutes 3
 import { expect } from 'chai';
 import type { CsError } from '../../core/base/errors.js';

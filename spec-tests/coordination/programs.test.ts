@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 // @minutes 4
 import { expect } from 'chai';
 import { connect } from '../../core/coordination/client/index.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { getEventListeners } from 'node:events';
 import { expect } from 'chai';
 import type { SessionClient, SessionEvent } from '../../core/client/session/session-client.js';

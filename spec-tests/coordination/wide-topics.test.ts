@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { connect } from 'chorale';
 import type { SimulatedCluster } from 'chorale/testing';

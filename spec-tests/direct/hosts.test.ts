@@ -1,4 +1,5 @@
 // @slow
+// @minutes-alone 0.3
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
@@ -151,7 +152,7 @@ describe('direct messages between hosts', function () {
     expect([...c.lines, ...typescript.lines].filter((line) => /^(left|failed)/.test(line))).to.deep.equal([]);
   });
 
-  it('are told as delivered or failed, in C and TypeScript, on an encrypted ring of Chorale and on links', async () => {
+  it('are told as delivered or failed, in C and TypeScript, on an encrypted ring of Chorale and on links @alone', async () => {
     lab = new Lab({ nodes: 3, transport: 'knet', networks: 2, encryption: ['aes256-gcm', 'none'] });
     const [one, two, three] = lab.start('chorale', 'chorale', 'chorale') as [Daemon, Daemon, Daemon];
     await lab.oneRing();
@@ -208,7 +209,7 @@ describe('direct messages between hosts', function () {
     for (const program of opening) await program.says(`opened ${often}`);
   });
 
-  it('travel through RDMA cards where both have one, and by UDP when nothing comes through them', async function () {
+  it('travel through RDMA cards where both have one, and by UDP when nothing comes through them @alone', async function () {
     if (!canBuildCard) {
       if (process.env['CI']) throw new Error('this test needs libibverbs-dev: see .ci/run');
       this.skip();

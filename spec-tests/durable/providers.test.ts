@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { connect } from 'chorale';
 import type { Cluster } from 'chorale';
 import { expect } from 'chai';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import type { FenceEvent } from '../../plugins/fence/index.js';
 import { FenceCluster, PASSWORD, device, methods } from './cluster.js';

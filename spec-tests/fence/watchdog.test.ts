@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import { LocalPower } from '../../core/daemon/machine/local-power.js';

@@ -1,4 +1,6 @@
 // @slow
+// @busy
+// @minutes-alone 0.3
 import { spawn } from 'node:child_process';
 import { appendFileSync, chmodSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -164,7 +166,7 @@ describe("Corosync's client libraries and choraled", function () {
     expect(residentKb() - memory).to.be.lessThan(100_000);
   });
 
-  it('that never read are cut off by name, and others do not notice', async () => {
+  it('that never read are cut off by name, and others do not notice @alone', async () => {
     await start('ipc_queue_limit: 4194304\nipc_stall_timeout: 200');
     const stuck = beside('libqb-client stuck 120');
     const pid = await stuck.pid;
@@ -185,7 +187,7 @@ describe("Corosync's client libraries and choraled", function () {
   });
 
   for (const harm of ['cut', 'scribble']) {
-    it(`that ${harm} their shared memory end themselves only`, async () => {
+    it(`that ${harm} their shared memory end themselves only @alone`, async () => {
       await start();
       const ping = beside('cpg-bench ping 64 3000');
       for (let i = 0; i < 5; i++) await beside(`libqb-client ${harm}`).output;
@@ -200,7 +202,7 @@ describe("Corosync's client libraries and choraled", function () {
     });
   }
 
-  it('that join, send and die at random points, 50 at a time', async () => {
+  it('that join, send and die at random points, 50 at a time @alone', async () => {
     const seconds = Number(process.env['LIBQB_CHURN_SECONDS'] ?? 8);
     const seed = Number(process.env['LIBQB_SEED'] ?? RUN_SEED);
     await start('sched_rr: yes');

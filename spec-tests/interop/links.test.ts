@@ -1,5 +1,6 @@
 // @slow
 // @minutes 3
+// @busy
 import { expect } from 'chai';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LONG } from '../support/effort.js';

@@ -1,5 +1,6 @@
 // @slow
 // @minutes 15
+// @busy
 import { expect } from 'chai';
 import { LONG, times } from '../support/effort.js';
 import { clientsOf, flood } from './flood.js';

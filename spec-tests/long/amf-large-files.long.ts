@@ -1,3 +1,4 @@
+// @minutes 1
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';
@@ -17,7 +18,7 @@ const SIZES: Readonly<Record<string, number>> = {
   'a chain of instances in amf.conf': 11_000,
 };
 
-describe('AMF: the largest files, on three daemons with host_timeout 400', function () {
+describe('AMF: the largest files, on three daemons with host_timeout 400 @alone', function () {
   this.timeout(60_000);
   let cluster: TestCluster;
   let daemons: TestDaemon[];

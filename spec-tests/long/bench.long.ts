@@ -13,7 +13,8 @@ import { namespaceOf, needsLab } from '../interop/lab.js';
 const COMPARE = fileURLToPath(new URL('../../dist/bench/compare.js', import.meta.url));
 
 /** The comparison with Corosync as a person starts it: that it measures, not what. */
-describe('npm run bench', function () {
+// Its floods run at real-time priority.
+describe('npm run bench @alone', function () {
   this.timeout(180_000);
   needsLab(this);
 

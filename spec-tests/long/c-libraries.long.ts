@@ -1,5 +1,6 @@
 // @minutes 15
 // @needs cc valgrind
+// @busy
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,6 @@
 // @minutes 10
 // @needs root qemu-system-x86_64 busybox cpio $CLVMD_SBIN
+// @busy
 import { expect } from 'chai';
 import { START_LVMLOCKD, WITHOUT_UDEV, startDlm } from './storage/dlm.js';
 import { Machines, terminate } from './storage/machines.js';

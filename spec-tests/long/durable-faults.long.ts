@@ -1,4 +1,5 @@
 // @minutes 10
+// @busy
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,3 +1,4 @@
+// @minutes 2
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -18,7 +19,7 @@ const VALUE_BYTES = Math.floor((0.995 * MAX_BYTES) / KEYS) - keyOf(KEYS).length;
 const valueOf = (number: number): Uint8Array => Buffer.alloc(VALUE_BYTES, `${number} `);
 
 /** The stated limits on three real daemons and a real file system. It measures time, and needs an idle machine. */
-describe('a map of 100,000 keys and 256 MiB', function () {
+describe('a map of 100,000 keys and 256 MiB @alone', function () {
   this.timeout(600_000);
   const servers = new Servers();
   let directory: string;

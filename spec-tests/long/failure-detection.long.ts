@@ -1,6 +1,7 @@
-// @minutes 24
-// @parts 3
+// @minutes 32
+// @parts 4
 // @needs sbd
+// @minutes-alone 16
 import { fileURLToPath } from 'node:url';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
@@ -70,6 +71,9 @@ const PRODUCTION = { system: [] } as const;
 /** An outage that a lease of 400 ms outlasts: it is valid for 320 ms and renewed every 80 ms. */
 const WITHIN_LEASE_MS = 150;
 
+/** With leases of 400 ms, "nothing changes" is an assertion about time. */
+const markOf = (leases: boolean): string => (leases ? ' @alone' : '');
+
 const median = (values: readonly number[]): number => [...values].sort((a, b) => a - b)[values.length >> 1]!;
 
 describe('failure detection on laboratory hosts', function () {
@@ -81,7 +85,7 @@ describe('failure detection on laboratory hosts', function () {
     start(all(engine), { ...settings, ...(leases && LEASES) });
 
   function each(modes: readonly Mode[], title: string, test: (mode: Mode) => Promise<void>): void {
-    for (const mode of modes) it(`${title} [${mode.name}]`, () => test(mode));
+    for (const mode of modes) it(`${title} [${mode.name}]${markOf(mode.leases)}`, () => test(mode));
   }
 
   describe('outages', () => {
@@ -187,13 +191,13 @@ describe('failure detection on laboratory hosts', function () {
       await unnoticed(cluster, 'an idle ring', () => sleep(9000));
     });
 
-    it('a node 300 ms away is a stable member [host_timeout 1000]', async () => {
+    it('a node 300 ms away is a stable member [host_timeout 1000] @alone', async () => {
       const cluster = await startFar('chorale', ['host_timeout: 1000'], 300);
       await unnoticed(cluster, 'an idle ring', () => sleep(9000));
       await cutOffWithLeases(cluster, 3);
     });
 
-    it('a node that moves 300 ms away cannot renew in time, and rejoins with longer leases [host_timeout 400]', async () => {
+    it('a node that moves 300 ms away cannot renew in time, and rejoins with longer leases [host_timeout 400] @alone', async () => {
       const cluster = await start(all('chorale'), { ...PCS, ...LEASES });
       const from = Date.now();
       moveAway(cluster, 3, 300);
@@ -211,7 +215,7 @@ describe('failure detection on laboratory hosts', function () {
       await reconfigure(await startIn(mode, TWO_LINKS), 12);
     });
 
-    it('host_timeout is switched on, raised and switched off in a running cluster', async () => {
+    it('host_timeout is switched on, raised and switched off in a running cluster @alone', async () => {
       const cluster = await start(all('chorale'), PCS);
       await survived(cluster, 'host_timeout: 400', () => reload(cluster, LEASES));
       expect(await cutOffWithLeases(cluster, 3)).to.be.at.most(HOST_REPLACED_MS);
@@ -224,7 +228,7 @@ describe('failure detection on laboratory hosts', function () {
 
   describe('a killed daemon', () => {
     for (const [name, transport] of Object.entries(TRANSPORTS)) {
-      it(`is detected within 0.15 s by default, on ${name}`, async () => {
+      it(`is detected within 0.15 s by default, on ${name} @alone`, async () => {
         const cluster = await start(all('chorale'), { ...transport, ...PRODUCTION });
         const times: number[] = [];
         for (const host of [3, 1, 2, 3, 1]) times.push(await killDaemon(cluster, host));
@@ -245,7 +249,7 @@ describe('failure detection on laboratory hosts', function () {
   describe('leases', () => {
     for (const nodes of [3, 8]) {
       for (const [name, transport] of Object.entries(TRANSPORTS)) {
-        it(`a vanished host is replaced within 0.6 s on ${nodes} busy nodes, on ${name}`, async () => {
+        it(`a vanished host is replaced within 0.6 s on ${nodes} busy nodes, on ${name} @alone`, async () => {
           const cluster = await start(all('chorale', nodes), { ...transport, ...LEASES, ...PRODUCTION });
           const times: number[] = [];
           for (const host of [nodes, 1, 2]) times.push(await cutOffWithLeases(cluster, host));
@@ -254,7 +258,7 @@ describe('failure detection on laboratory hosts', function () {
       }
     }
 
-    it('an outage within the lease and the failure of either link change nothing', async () => {
+    it('an outage within the lease and the failure of either link change nothing @alone', async () => {
       const cluster = await start(all('chorale'), { ...TWO_LINKS, ...LEASES });
       await unnoticed(cluster, 'a short outage of one host', () => cluster.lab.block([3], WITHIN_LEASE_MS));
       await unnoticed(cluster, 'a short outage of all', () => cluster.lab.block(cluster.hosts, WITHIN_LEASE_MS));
@@ -381,7 +385,7 @@ describe('failure detection on laboratory hosts', function () {
       if (started >= 0) expect(events.slice(0, started).findLast(({ host }) => host === 3)?.kind).to.equal('stopped');
     });
 
-    each(MODES, 'without fencing, a cut-off node stops its resource as soon as Pacemaker can', async (mode) => {
+    each(MODES, 'without fencing, a cut-off node stops its resource as soon as Pacemaker can @alone', async (mode) => {
       const cluster = await startManaged(mode, { sbd: false, noQuorum: 'stop' });
       const from = await cluster.lab.block([3]);
       const stopped = await resource.until('stopped', [3], from);
@@ -402,14 +406,14 @@ describe('failure detection on laboratory hosts', function () {
     for (const name of ['Corosync', ...RELEASES.map(({ commit }) => commit)]) {
       for (const leases of [false, true]) {
         for (const count of [1, 2]) {
-          it(`${count} of 3 nodes run ${name}, ${leases ? 'with' : 'without'} host_timeout`, async () => {
+          it(`${count} of 3 nodes run ${name}, ${leases ? 'with' : 'without'} host_timeout${markOf(leases)}`, async () => {
             const other = others.get(name)!;
             // The first release has no knet.
             const cluster = await start(['chorale', count === 1 ? 'chorale' : other, other], leases ? LEASES : {});
             await unnoticed(cluster, 'an idle ring', () => sleep(2000));
             // Among themselves, nodes of 4eb924b exclude a silent host after 0.35 s.
             const hasFastFailover = name === '4eb924b';
-            const hasLeases = leases && name === '9951e65b';
+            const hasLeases = leases && !['Corosync', '93b2798', '4eb924b'].includes(name);
             const outages = [
               [1, leases ? WITHIN_LEASE_MS : 1500],
               ...(hasFastFailover && count === 2 ? [] : [[3, hasLeases ? WITHIN_LEASE_MS : 1500]]),

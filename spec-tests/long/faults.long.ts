@@ -1,4 +1,5 @@
 // @minutes 12
+// @busy
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';

@@ -1,5 +1,6 @@
 // @minutes 12
 // @parts 2
+// @minutes-alone 9
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { ControlClient } from '../../core/client/control-client.js';
@@ -89,7 +90,7 @@ describe('one faulty node among laboratory hosts', function () {
       ['flapping', 0.85],
       ['lossy', 0.8],
     ] as const) {
-      it(`${nodes} nodes, one ${fault}: the others keep ${100 * share} % of their rate`, async () => {
+      it(`${nodes} nodes, one ${fault}: the others keep ${100 * share} % of their rate @alone`, async () => {
         await start({ ...KNET, nodes, totem: [LEASES, 'relay: yes'] });
         const counts = await write();
         const ratesDuring = async (ms: number, period: () => Promise<void>): Promise<number[]> => {

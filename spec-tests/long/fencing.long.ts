@@ -1,5 +1,6 @@
 // @minutes 2
 // @needs fence_ifmib snmpd snmpget
+// @minutes-alone 0.5
 import { execFile, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -116,7 +117,7 @@ describe('fencing with real agents and daemons', () => {
     });
   }
 
-  it('starts the agent within 0.2 s of a killed daemon', async () => {
+  it('starts the agent within 0.2 s of a killed daemon @alone', async () => {
     const agent = join(cluster.directory, 'agent');
     writeFileSync(agent, `#!/bin/sh\ndate +%s%3N >${agent}.started\n`, { mode: 0o755 });
     writeClusterConf(cluster, {

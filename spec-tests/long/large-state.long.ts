@@ -1,4 +1,6 @@
 // @minutes 3
+// @busy
+// @minutes-alone 2
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
@@ -134,7 +136,7 @@ describe('membership changes with a large state, on encrypted knet', function ()
   afterEach(() => lab.close());
 
   for (const state of LARGE_STATES) {
-    it(`pause CPG only briefly with ${state.name}`, async () => {
+    it(`pause CPG only briefly with ${state.name} @alone`, async () => {
       lab = newLab([`host_timeout: ${HOST_TIMEOUT_MS}`]);
       const [one, two, three] = [1, 2, 3].map((host) => {
         const daemon = lab.daemon(host, 'chorale');

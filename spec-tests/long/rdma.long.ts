@@ -1,5 +1,6 @@
 // @minutes 10
 // @needs qemu-system-x86_64 busybox cpio
+// @busy
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { spawnSync } from '../support/commands.js';

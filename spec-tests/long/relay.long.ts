@@ -1,4 +1,5 @@
 // @minutes 9
+// @minutes-alone 7
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { openCpg } from '../../core/client/cpg/index.js';
@@ -73,7 +74,7 @@ describe('the relay on laboratory hosts', function () {
     [5, 'a broken direction', [3], [1]],
     [5, 'a star', [1, 2, 3, 4], [1, 2, 3, 4]],
   ] as const) {
-    it(`${nodes} nodes, ${fault}: no new ring, no pause above 0.5 s, and 80 % of each node's rate`, async () => {
+    it(`${nodes} nodes, ${fault}: no new ring, no pause above 0.5 s, and 80 % of each node's rate @alone`, async () => {
       const lab = startOutside(nodes);
       await lab.oneRing();
       await write(lab, () => sleep(2000));
@@ -96,7 +97,7 @@ describe('the relay on laboratory hosts', function () {
     ['cipher sessions', { encryption: ['aes256-gcm', 'none'] }],
     ['no key', {}],
   ] as const) {
-    it(`replaces a relay that vanishes, and readmits a node that restarts, with ${name}`, async () => {
+    it(`replaces a relay that vanishes, and readmits a node that restarts, with ${name} @alone`, async () => {
       const cluster = await start(all('chorale', 4), { transport: 'knet', totem: RELAY.totem, ...keys });
       await unnoticed(cluster, 'a broken pair', () => cluster.lab.split([1], [2]));
       const relay = Number(/by node (\d)/.exec(await logged(cluster.lab, 1, /to node 2 are relayed/))![1]);

@@ -1,3 +1,4 @@
+// @simulation
 import { expect } from 'chai';
 import { generatePlan } from '../sim/harness/generate.js';
 import type { Plan } from '../sim/harness/plan.js';

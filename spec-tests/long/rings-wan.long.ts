@@ -1,5 +1,6 @@
 // @minutes 64
 // @parts 8
+// @simulation
 import { expect } from 'chai';
 import { LOSSES, RATE, expectAllDelivered, fourSites } from '../rings/backbone/wan-checks.js';
 import { RUN_SEED } from '../support/effort.js';

@@ -1,5 +1,6 @@
 // @minutes 9
 // @needs vde_switch wirefilter
+// @busy
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';

@@ -1,3 +1,4 @@
+// @busy
 import { availableParallelism, freemem } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect } from 'chai';

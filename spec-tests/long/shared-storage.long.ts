@@ -1,5 +1,6 @@
 // @minutes 10
 // @needs root qemu-system-x86_64 busybox cpio
+// @busy
 import { rmSync } from 'node:fs';
 import { expect } from 'chai';
 import { START_LVMLOCKD, startDlm } from './storage/dlm.js';

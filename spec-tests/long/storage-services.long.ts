@@ -1,5 +1,6 @@
 // @minutes 15
 // @needs root qemu-system-x86_64 busybox cpio
+// @busy
 import { expect } from 'chai';
 import { WITHOUT_UDEV } from './storage/dlm.js';
 import { Machines } from './storage/machines.js';

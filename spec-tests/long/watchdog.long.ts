@@ -12,7 +12,7 @@ const GRACE_MS = 2 * (TOKEN_MS + CONSENSUS_MS);
 const SLACK_MS = 3000;
 
 // The daemons run inside the machines only, and so open no watchdog but an emulated one.
-describe('watchdog self-fencing on emulated machines', function () {
+describe('watchdog self-fencing on emulated machines @alone', function () {
   this.bail(true);
   let machines: Machines;
   const count = (id: number, text: string): number => machines.read(`n${id}.chorale`).split(text).length - 1;

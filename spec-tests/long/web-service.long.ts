@@ -13,7 +13,7 @@ const MANAGERS = { Chorale: ChoraleManager, Pacemaker: PacemakerManager };
 
 type Outages = Record<'killedNginx' | 'relocation' | 'killedDaemon' | 'vanishedHost', Outage>;
 
-describe("a floating address and Debian's nginx, with a client that keeps asking", function () {
+describe("a floating address and Debian's nginx, with a client that keeps asking @alone", function () {
   this.timeout(300_000);
   needsLab(this);
   const results: Record<string, Outages[]> = { Chorale: [], Pacemaker: [] };

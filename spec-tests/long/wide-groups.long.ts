@@ -1,5 +1,6 @@
-// @minutes 48
+// @minutes 14
 // @parts 6
+// @simulation
 import { expect } from 'chai';
 import { LOG_BYTES, SLOW_BYTES } from '../../core/rings/wide/limits.js';
 import { SimulatedRings } from '../sim/harness/rings.js';

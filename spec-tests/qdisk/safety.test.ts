@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { seeds } from '../support/effort.js';
 import { runWithFaults } from './faults.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { cpgPlugin } from '../../core/services/cpg/index.js';
 import { CpgClient } from '../../core/client/cpg/client.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { domain, element, script, service } from './cluster.js';
 import type { ManagerCluster } from './cluster.js';

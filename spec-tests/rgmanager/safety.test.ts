@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import type { QuorumEngine } from '../../core/services/quorum/engine.js';
 import { AGENT_MS, domain, element, script, service } from './cluster.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import type { ClusterElement } from 'chorale/sdk';
 import { recordsOf } from '../sim/harness/faulty-records.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
 import { times } from '../support/effort.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import type { CpgEngine } from '../../core/services/cpg/engine.js';
 import type { StreamAddress } from '../../core/base/streams.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import type { StreamAddress } from '../../core/base/streams.js';
 import { SatelliteCluster } from './cluster.js';

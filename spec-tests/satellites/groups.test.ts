@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { SatellitesClient } from '../../core/satellites/client/client.js';
 import type { MoveSatellites } from '../../core/satellites/client/client.js';

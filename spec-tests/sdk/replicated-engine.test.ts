@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { B_01_01, SA_TIME_ONE_SECOND } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { MessageView } from '../../core/base/message-view.js';
 import { killNodeBody, reloadBody, shutdownBody } from '../../core/protocol/cfg.js';

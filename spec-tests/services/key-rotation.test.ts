@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { KeyPhase } from '../../core/protocol/cfg.js';
 import type { KeyReport } from '../../core/protocol/cfg.js';

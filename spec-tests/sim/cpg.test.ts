@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import type { Ending } from './harness/checker/history.js';
 import { checkHistory } from './harness/checker/check.js';

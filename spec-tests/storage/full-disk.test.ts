@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { connect } from '../../core/coordination/client/index.js';
 import { durabilityOf } from '../../core/host/durability.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { CsError } from '../../core/base/errors.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import type { RingBench } from '../support/ring-bench.js';
 import { decodeFrame } from '../support/totem-frames.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { FrameType } from '../../core/totem/wire/header.js';
 import { RUN_SEED, times } from '../support/effort.js';

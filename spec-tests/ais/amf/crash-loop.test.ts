@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { AdminOperation, RecommendedRecovery } from '../../../plugins/amf/index.js';
 import { AmfCluster, component, instance, unit } from './cluster.js';

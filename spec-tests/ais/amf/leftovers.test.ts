@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';

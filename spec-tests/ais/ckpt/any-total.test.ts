@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
 import { OpenFlags } from '../../../plugins/ckpt/operations.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { Random } from '../../../core/sim/random.js';
 import type { CkptCheckpoint, CreationAttributes } from '../../../plugins/ckpt/index.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import type { CkptCheckpoint } from '../../../plugins/ckpt/index.js';
 import { A1, CkptCluster, bytes } from './cluster.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';

@@ -1,5 +1,6 @@
 // @slow
 // @minutes 5
+// @busy
 import { expect } from 'chai';
 import { B_01_01, DispatchFlags, SA_TIME_END, SaError } from 'chorale/sdk';
 import clmPlugin from '../../../plugins/clm/index.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import type { Discovery } from '../../../core/rings/backbone/discovery.js';
 import { Random } from '../../../core/sim/random.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { RotationEstimate, backboneParameters } from '../../../core/rings/backbone/timeouts.js';
 import { LOSSES, RATE, expectAllDelivered, fourSites } from './wan-checks.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { CsErrorCode } from '../../../core/base/errors.js';
 import { CpgClient } from '../../../core/client/cpg/client.js';

@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { MessageView } from '../../../core/base/message-view.js';
 import { CpgClient } from '../../../core/client/cpg/client.js';

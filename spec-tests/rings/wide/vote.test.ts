@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { VotingRing } from '../../sim/mutations/ring-vote-run.js';
 

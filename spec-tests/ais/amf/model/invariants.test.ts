@@ -1,4 +1,4 @@
-// @slow
+// @simulation
 import { expect } from 'chai';
 import { Random } from '../../../../core/sim/random.js';
 import { AdminOperation } from '../../../../plugins/amf/states.js';
