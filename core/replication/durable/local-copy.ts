@@ -37,6 +37,7 @@ export class LocalCopy<S> {
   /** The log has committed entries that the other members lack. It then counts as a history of its own. */
   hasDiverged = false;
   isRingForming = true;
+  private loadedRecords = 0;
   private phase: 'reading' | 'replaying' | 'loaded' = 'reading';
 
   constructor(
@@ -73,6 +74,14 @@ export class LocalCopy<S> {
     return this.phase !== 'loaded';
   }
 
+  /** Changes while the state is being read from disk or written to it. */
+  get diskWork(): number {
+    const { log, machine } = this;
+    return this.isLoading
+      ? this.loadedRecords + log.lastIndex + machine.applied
+      : machine.savedRecords + log.durableIndex;
+  }
+
   /** Why the state has diverged. */
   get stopped(): string | undefined {
     return this.machine.stopped;
@@ -101,7 +110,10 @@ export class LocalCopy<S> {
   open(): void {
     const staged = new StagedSnapshot(this.service);
     this.log.open(
-      (record) => staged.load(record),
+      (record) => {
+        this.loadedRecords++;
+        staged.load(record);
+      },
       (opened) => this.opened(opened, staged),
     );
   }

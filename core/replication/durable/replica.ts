@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { Guarantee } from '../../base/ring.js';
 import type { Configuration, MessageReceiver, RingContact, RingId } from '../../base/ring.js';
+import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import type {
   AuthorityLease,
   ClusterView,
@@ -16,13 +17,16 @@ import type { LogLimits } from '../storage/durable-log.js';
 import { TieRule, blocksOthers, needsDevice, trustsQuorum } from './authority.js';
 import { CATCHING_UP, ELECTING, LOADING, NO_QUORUM, SERVING, foreignState, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
+import { CatchUpProgress } from './catch-up-progress.js';
 import { Continuity } from './continuity.js';
+import { Departures } from './departures.js';
 import { Divergence } from './divergence.js';
 import { elect } from './election.js';
 import type { Plan } from './election.js';
 import { Epoch } from './epoch.js';
 import { Founding, isDamaged } from './founding.js';
 import { EpochLease } from './epoch-lease.js';
+import { ObservedEpoch } from './epoch-view.js';
 import { LocalCopy } from './local-copy.js';
 import { Promised, Report, Round } from './messages.proto.js';
 import { DISKS_FAIL, Requests } from './requests.js';
@@ -33,7 +37,17 @@ import type { Standing } from './standing.js';
 import type { CurrentEntry } from './state-machine.js';
 import { needsOperator, statusOf } from './status.js';
 import { Transfers } from './transfers.js';
-import { COMPARISON, EPOCH_BYTES, Fn, STOPPED_RUN, decodeFetch, decodeReport, doubleAt, pair } from './wire.js';
+import {
+  COMPARISON,
+  EPOCH_BYTES,
+  Fn,
+  NO_EPOCH,
+  STOPPED_RUN,
+  decodeFetch,
+  decodeReport,
+  doubleAt,
+  pair,
+} from './wire.js';
 
 /** The interval at which the configuration is compared with the last report. Unanimous voters also watch for their own pauses. */
 const CHECK_MS = 1000;
@@ -60,8 +74,11 @@ export class Replica<S> implements Durability {
   private readonly continuity: Continuity;
   private readonly transfers: Transfers<S>;
   private readonly founding: Founding;
+  private readonly departures: Departures;
+  private readonly progress: CatchUpProgress;
   private readonly timer: Timer;
   private epoch: Epoch<S> | undefined;
+  private observed: ObservedEpoch | undefined;
   private isServing = false;
   /** Why there is no epoch. It stays until the next round has ended. */
   private verdict: Availability | undefined;
@@ -86,6 +103,8 @@ export class Replica<S> implements Durability {
     this.outbox = new Outbox(ring, true);
     this.requests = new Requests(ring, service);
     this.transfers = new Transfers(clock);
+    this.departures = new Departures(service.name);
+    this.progress = new CatchUpProgress(this.outbox);
     this.timer = clock.timer(() => this.tick());
     this.contact = ring.extensions?.contact ?? assumedContact(clock);
     this.epochLease = new EpochLease(clock, this.contact, cluster, () => this.requests.mayServe);
@@ -104,10 +123,14 @@ export class Replica<S> implements Durability {
     });
     this.founding = new Founding(this.copy, this.rounds, () => this.reported && this.requestRound());
     const inEpoch =
-      (handle: (epoch: Epoch<S>, body: Uint8Array, sender: number) => void): MessageReceiver =>
+      (
+        handle: (epoch: Epoch<S>, body: Uint8Array, sender: number) => void,
+        otherwise?: (body: Uint8Array, sender: number) => void,
+      ): MessageReceiver =>
       (message, sender) => {
         const body = bodyOf(message);
         if (this.epoch?.plan.epoch === doubleAt(body, 0)) handle(this.epoch, body, sender);
+        else otherwise?.(body, sender);
       };
     this.messages = [
       (message, sender) => {
@@ -119,7 +142,13 @@ export class Replica<S> implements Durability {
         this.update();
       },
       inEpoch((epoch, body, sender) => epoch.onEntry(body, sender)),
-      inEpoch((epoch, body, sender) => this.onAcknowledgement(epoch, body, sender)),
+      inEpoch(
+        (epoch, body, sender) => this.onAcknowledgement(epoch, body, sender),
+        (body, sender) => {
+          if (doubleAt(body, 0) === NO_EPOCH) this.progress.steps++;
+          else this.observed?.onAcknowledgement(body, sender);
+        },
+      ),
       inEpoch((epoch, body, sender) => {
         if (doubleAt(body, EPOCH_BYTES) === COMPARISON)
           return this.divergence.onComparison(body, sender, this.isServing);
@@ -130,10 +159,14 @@ export class Replica<S> implements Durability {
         const fetch = decodeFetch(bodyOf(message));
         if (this.epoch?.plan.epoch === fetch.epoch) this.epoch.onFetch(fetch, sender);
       },
-      inEpoch((epoch, body, sender) => {
-        this.divergence.onPart(body, sender);
-        epoch.onPart(body, sender);
-      }),
+      inEpoch(
+        (epoch, body, sender) => {
+          this.progress.steps++;
+          this.divergence.onPart(body, sender);
+          epoch.onPart(body, sender);
+        },
+        () => this.progress.steps++,
+      ),
     ];
   }
 
@@ -191,6 +224,13 @@ export class Replica<S> implements Durability {
     const { copy, epoch, requests, isTwoNode } = this;
     const isUsed = this.isUsed || copy.machine.isUsed;
     return statusOf(copy, this.divergence, { epoch, isUsed, isTwoNode, availability: requests.availability });
+  }
+
+  checkDeparture(departure: Departure): DepartureAnswer {
+    const { ringMembers } = this.rounds;
+    const members = ringMembers.length > 0 ? ringMembers : [this.context.nodeId];
+    const answer = this.departures.check(departure, members, this.isUsed || this.copy.machine.isUsed);
+    return answer.catchingUp === undefined ? answer : { ...answer, progress: this.progress.steps };
   }
 
   barrier(done: (error?: string) => void): void {
@@ -279,6 +319,12 @@ export class Replica<S> implements Durability {
     return this.cluster.rules().tieBreaker?.by === 'fencing';
   }
 
+  /** A failing disk repeats its work, which is no progress. */
+  private get awaitsDisk(): boolean {
+    const { copy, epoch, context } = this;
+    return (copy.isLoading || epoch?.durable.has(context.nodeId) === false) && copy.log.health.state !== 'failing';
+  }
+
   private standing(): Standing {
     const hasDiverged = this.divergence.refusal !== undefined;
     return { ...standingOf(this.copy, this.isStopping), acceptsLoss: this.accepted !== undefined, hasDiverged };
@@ -324,6 +370,7 @@ export class Replica<S> implements Durability {
     this.continuity.tick(checkMs);
     this.transfers.forgetUnused();
     this.founding.poll();
+    if (this.reported !== undefined) this.progress.announce(this.copy.diskWork, this.awaitsDisk);
     this.checkStanding();
     if (this.isServing && !this.wantsRound) this.divergence.proceed();
   }
@@ -362,7 +409,8 @@ export class Replica<S> implements Durability {
   private endRound(): void {
     this.epoch?.close();
     this.divergence.endEpoch();
-    this.epoch = this.reported = undefined;
+    this.departures.endRound();
+    this.epoch = this.observed = this.reported = undefined;
     this.wantsRound = false;
     this.outbox.forget();
     this.setServing(undefined);
@@ -386,7 +434,10 @@ export class Replica<S> implements Durability {
     else if (this.reported!.loading) this.verdict = LOADING;
     else this.verdict = foreignState(service.name, context.nodeId);
     if (!context.quorum.quorate) this.verdict = NO_QUORUM;
+    if (plan !== undefined && this.epoch === undefined) this.observed = new ObservedEpoch(plan);
     const { verdict } = this;
+    const epoch = this.epoch ?? this.observed;
+    this.departures.decided({ ringMembers: this.rounds.ringMembers, reports, epoch, verdict });
     if (verdict?.reason === 'too-few-members' && reports.every(({ voters }) => voters.length === 0))
       this.epochLease.isSupported = false;
     if (verdict !== undefined && verdict.text !== before?.text && needsOperator(verdict, this.isUsed))

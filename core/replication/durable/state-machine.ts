@@ -70,6 +70,8 @@ export class StateMachine<S> implements CurrentEntry {
   start: EpochStart | undefined;
   /** Why the state has diverged. */
   stopped: string | undefined;
+  /** The records that the log has taken for its snapshots. */
+  savedRecords = 0;
   /** See `at`. */
   breakpoint: { readonly index: number; reached(): void } | undefined;
   private header: SnapshotHeader = SnapshotHeader.decode(new Uint8Array(0));
@@ -214,12 +216,19 @@ export class StateMachine<S> implements CurrentEntry {
     this.isSaveRequested = true;
     this.capture(({ position, records }) => {
       this.isSaveRequested = false;
-      this.log.saveSnapshot(position.index, records, done);
+      this.log.saveSnapshot(position.index, this.counted(records), done);
     });
   }
 
   get position(): Position {
     return { epoch: this.log.epochAt(this.applied), index: this.applied };
+  }
+
+  private *counted(records: Iterable<Uint8Array>): Generator<Uint8Array, void> {
+    for (const record of records) {
+      this.savedRecords++;
+      yield record;
+    }
   }
 
   private get nodes(): Member[] {

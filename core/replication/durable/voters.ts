@@ -35,7 +35,22 @@ export function sameVoters(a: Voters, b: Voters): boolean {
   return key(a) === key(b);
 }
 
-function votesAmong({ nodes, votes }: Voters, has: Nodes): number {
+export function votesOf({ nodes, votes }: Voters, node: number): number {
+  return votes[nodes.indexOf(node)] ?? 0;
+}
+
+export function votingNodes({ nodes, votes }: Voters): number[] {
+  return nodes.filter((_, at) => votes[at]! > 0);
+}
+
+/** The majority of a nodelist from which these nodes are removed. */
+export function without(voters: Voters, removed: readonly number[]): Voters {
+  const kept = voters.nodes.filter((node) => !removed.includes(node));
+  const total = voters.total - votesAmong(voters, (node) => removed.includes(node));
+  return votersOf(new Map(kept.map((node) => [node, votesOf(voters, node)])), total);
+}
+
+export function votesAmong({ nodes, votes }: Voters, has: Nodes): number {
   return nodes.reduce((sum, node, at) => (has(node) ? sum + votes[at]! : sum), 0);
 }
 

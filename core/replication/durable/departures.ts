@@ -1,0 +1,159 @@
+import { stays } from '../../host/departure.js';
+import type { Departure, DepartureAnswer } from '../../host/departure.js';
+import { blocksOthers, needsDevice, trustsQuorum } from './authority.js';
+import { ELECTING, nodeList } from './availability.js';
+import type { Availability } from './availability.js';
+import { elect } from './election.js';
+import { hasBegun } from './epoch-view.js';
+import type { EpochView } from './epoch-view.js';
+import type { Voters } from './messages.proto.js';
+import { isMajority, nodeOf, votesOf, votingNodes, without } from './voters.js';
+import type { Nodes } from './voters.js';
+import { STOPPED_RUN } from './wire.js';
+import type { Report } from './wire.js';
+
+/** The result of a round. */
+export interface RoundOutcome {
+  readonly ringMembers: readonly number[];
+  readonly reports: readonly Report[];
+  readonly epoch: EpochView | undefined;
+  /** Why there is no epoch. */
+  readonly verdict: Availability | undefined;
+}
+
+/**
+ * Answers whether a durable service can go on without some nodes. It uses only the reports and the ordered acknowledgements, which
+ * every release sends, so all members give the same answer.
+ */
+export class Departures {
+  private last: RoundOutcome = { ringMembers: [], reports: [], epoch: undefined, verdict: undefined };
+  private isElecting = true;
+
+  constructor(private readonly service: string) {}
+
+  decided(outcome: RoundOutcome): void {
+    this.last = outcome;
+    this.isElecting = false;
+  }
+
+  endRound(): void {
+    this.isElecting = true;
+  }
+
+  /** @param isUsed some member's state has had a change */
+  check(departure: Departure, ringMembers: readonly number[], isUsed: boolean): DepartureAnswer {
+    const { reports } = this.last;
+    const mayHaveData = isUsed || reports.length === 0 || reports.some(({ loading }) => loading);
+    // Beside Corosync, for example, the service is loaded although nobody can rely on it.
+    if (!mayHaveData && reports.length < this.last.ringMembers.length) return {};
+    const catchingUp = ringMembers.filter((node) => this.isCatchingUp(node));
+    const answer = this.objection(departure, mayHaveData);
+    // A node that stops or fails keeps its files.
+    const mayLose = answer.obstacle !== undefined && mayHaveData && departure.kind === 'removal';
+    const keepsCopy = (node: number): boolean => !departure.nodes.includes(node) && this.hasState(node);
+    return {
+      ...answer,
+      ...(mayLose && !ringMembers.some(keepsCopy) && { losesState: true }),
+      ...(catchingUp.length > 0 && { catchingUp }),
+    };
+  }
+
+  private objection(departure: Departure, mayHaveData: boolean): DepartureAnswer {
+    const { epoch, verdict, reports } = this.last;
+    if (this.isElecting) return { obstacle: ELECTING.text };
+    if (epoch === undefined) return this.servesAfter(departure, mayHaveData) ? {} : { obstacle: verdict!.text };
+    const { voters } = epoch.plan.start;
+    if (!hasBegun(epoch)) return { obstacle: this.explain(reports.map(nodeOf)) || ELECTING.text };
+
+    const { configured } = this.reportOf(epoch.plan.source)!;
+    const listed = configured.nodes.length > 0 ? configured : voters;
+    const remains: Nodes = (node) => stays(departure, node);
+    const counts: Nodes = (node) => this.counts(node);
+    const hasServer = reports.some(({ member: { node } }) => remains(node) && this.hasState(node));
+    if (hasServer && canGoOn(voters, listed, departure, counts)) return {};
+
+    const others = [...new Set([...votingNodes(listed), ...reports.map(nodeOf)])].filter(remains);
+    if (others.length === 0) return { obstacle: 'no other node has the state; add a node first', isPermanent: true };
+    const causes = this.explain(others);
+    const eventual = voters.unanimous ? { ...voters, ...listed, unanimous: true } : listed;
+    const mayGrow = configured.nodes.length === 0 && causes !== '';
+    if (mayGrow || canGoOn(eventual, listed, departure, () => true))
+      return { obstacle: causes || 'the voters are not yet those of the nodelist' };
+    return { obstacle: `too few votes would remain on ${nodeList(others)}; add a node first`, isPermanent: true };
+  }
+
+  /** Whether the removal of absent nodes lets a waiting service go on with every committed change. */
+  private servesAfter(departure: Departure, mayHaveData: boolean): boolean {
+    const { ringMembers, reports } = this.last;
+    const { kind, nodes } = departure;
+    if (kind !== 'removal' || nodes.length === 0 || nodes.some((node) => ringMembers.includes(node))) return false;
+    const after = reports
+      .filter((report) => stays(departure, nodeOf(report)))
+      .map((report) => ({ ...report, quorate: true, configured: without(report.configured, nodes) }));
+    if (after.length === 0) return false;
+    const outcome = elect(this.service, after.map(nodeOf), after);
+    if (!('epoch' in outcome) || outcome.start.members.length < after.length) return false;
+    return !(outcome.start.first && mayHaveData);
+  }
+
+  private reportOf(node: number): Report | undefined {
+    return this.last.reports.find((report) => nodeOf(report) === node);
+  }
+
+  /** Its disk has the log and keeps up with it. The log of a member that has diverged is right too. */
+  private counts(node: number): boolean {
+    const { epoch } = this.last;
+    return epoch?.durable.has(node) === true && !epoch.failing.has(node) && this.reportOf(node)?.resigns === false;
+  }
+
+  private hasState(node: number): boolean {
+    return this.counts(node) && this.reportOf(node)!.member.run !== STOPPED_RUN;
+  }
+
+  /** The last round's answer holds during an election, so that a catch-up does not seem to end at each change of the ring. */
+  private isCatchingUp(node: number): boolean {
+    const { epoch, ringMembers } = this.last;
+    const report = this.reportOf(node);
+    if (report === undefined) return !ringMembers.includes(node);
+    if (epoch === undefined) return report.loading;
+    if (!epoch.durable.has(node)) return true;
+    const { voters } = epoch.plan.start;
+    const isListed = report.configured.nodes.length === 0 || votesOf(report.configured, node) > 0;
+    return isListed && report.ownVotes > 0 && !report.resigns && votesOf(voters, node) === 0;
+  }
+
+  /** Why some of these nodes cannot take over. Empty if all can. */
+  private explain(nodes: readonly number[]): string {
+    return nodes.flatMap((node) => this.problemOf(node) ?? []).join(', and ');
+  }
+
+  private problemOf(node: number): string | undefined {
+    const { epoch, ringMembers } = this.last;
+    const report = this.reportOf(node);
+    if (!ringMembers.includes(node)) return `node ${node} is absent`;
+    if (report === undefined) return `node ${node} does not run the service`;
+    if (report.loading) return `node ${node} is reading its state from disk`;
+    if (!report.quorate) return `node ${node} has no quorum`;
+    if (!epoch!.plan.start.members.some((member) => member.node === node))
+      return `node ${node} has the state of another cluster`;
+    if (epoch!.failing.has(node)) return `the disk of node ${node} is full or failing`;
+    if (this.isCatchingUp(node)) return `node ${node} is catching up`;
+    if (report.resigns) return `node ${node} is shutting down or has a slow disk`;
+    return report.member.run === STOPPED_RUN ? `node ${node} has diverged` : undefined;
+  }
+}
+
+/** Whether the nodes that remain and count can succeed these voters. `listed` has the votes of the nodelist. */
+function canGoOn(voters: Voters, listed: Voters, departure: Departure, counts: Nodes): boolean {
+  const { kind, nodes, stopping = [] } = departure;
+  const has: Nodes = (node) => stays(departure, node) && counts(node);
+  if (voters.unanimous) {
+    // A voter that leaves on purpose resigns first, so a single other one is enough.
+    if (kind !== 'failure' || trustsQuorum(voters)) return votingNodes(voters).some(has);
+    return blocksOthers(voters, has) || needsDevice(voters, has);
+  }
+  if (kind !== 'removal') return isMajority(voters, has);
+  // The old voters, with those that are being removed, commit the change to the new ones.
+  const canChange = isMajority(voters, (node) => counts(node) && !stopping.includes(node));
+  return canChange && isMajority(without(listed, nodes), has);
+}
