@@ -14,4 +14,5 @@ export const CORE_SERVICE_NAMES = [
   'coordination',
   'satellites',
   'management',
+  'maintenance',
 ] as const;

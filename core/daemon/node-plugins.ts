@@ -99,7 +99,9 @@ export class NodePlugins {
   }
 
   unload(service: string): string {
-    if (CORE_SERVICE_NAMES.some((core) => core === service)) {
+    // A plugin may have taken the place of a built-in service that is younger than it.
+    const isPlugin = this.plugins.some((plugin) => plugin.service === service);
+    if (!isPlugin && CORE_SERVICE_NAMES.some((core) => core === service)) {
       throw new Error(`service ${service} is built in and cannot be unloaded; it can be restarted`);
     }
     this.command('unload', { service }, () => this.daemon.node.host.unload(service));

@@ -334,8 +334,7 @@ export class PluginHost {
   private remove(instance: PluginInstance, why: string): void {
     const { service } = instance;
     this.hub.unregister(service, new CsError('ERR_LIBRARY', why));
-    const { running, engine, durability } = service;
-    const isAwaited = running && (engine.isTransferring || engine.needsReformOnUnload || durability !== undefined);
+    const isAwaited = service.running && (service.engine.isTransferring === true || service.durability !== undefined);
     service.stop();
     this.node.router.detach(service.id);
     if (service.synchronizes) this.sync.remove(service.id);

@@ -64,8 +64,6 @@ export interface ServiceEngine {
   readonly sync?: SyncParticipant;
   /** Other members are waiting for this engine's part of a state transfer. If it is unloaded now, the ring is re-formed. */
   readonly isTransferring?: boolean;
-  /** @internal The ring is re-formed whenever the engine is unloaded. */
-  readonly needsReformOnUnload?: boolean;
   /** Called once, when the engine may start to multicast. */
   start?(): void;
   /**
@@ -80,7 +78,7 @@ export interface ServiceEngine {
   drainNode?(done: (problem?: string) => void): void;
   /** Ends a drain, also an unfinished one. */
   resumeNode?(): void;
-  /** What `drainNode` or `prepareStop` is waiting for, as a clause. Each new text is progress, and starts `stopTimeoutMs` again. */
+  /** The current step of `drainNode` or `prepareStop`, as a clause. Each new text is progress, and starts `stopTimeoutMs` again. */
   readonly handoverStep?: string | undefined;
   /**
    * The daemon is about to shut down gracefully, and waits up to 3 s for `done` before it calls `stop`. The ring and the other services

@@ -40,7 +40,7 @@ export class DaemonLifecycle {
       onUncaughtError(daemon.node.host, this.log, (error) => resolve(this.bug(error)));
     });
     daemon.onHandoverProgress = (text) => {
-      systemd.status(`Stopping; waits for ${text}`);
+      systemd.status(`Handing over: ${text}`);
       systemd.extendTimeout(EXTENSION_MS);
     };
     process.on('SIGHUP', () => this.requestReload());

@@ -5,6 +5,7 @@ import { DURABLE_METRICS } from '../../core/monitoring/overview/durable-views.js
 import type { PluginMetric } from '../../core/host/plugin-monitoring.js';
 import { jobsMetric } from '../../core/coordination/engine/queues/monitoring.js';
 import { RINGS_METRICS } from '../../core/rings/daemon/metrics.js';
+import { monitoring as maintenance } from '../../core/services/maintenance/monitoring.js';
 import { monitoring as amf } from '../../plugins/amf/monitoring.js';
 import { monitoring as fence } from '../../plugins/fence/monitoring.js';
 import { monitoring as rgmanager } from '../../plugins/rgmanager/monitoring.js';
@@ -17,6 +18,7 @@ export const ALL_METRICS = [
   ...RINGS_METRICS,
   ...DURABLE_METRICS.map((one) => ({ ...one, samples: () => [] })),
   ...ofService('coordination', [jobsMetric]),
+  ...ofService('maintenance', maintenance.metrics!),
   ...ofService('fence', fence.metrics!),
   ...ofService('amf', amf.metrics!),
   ...ofService('rgmanager', rgmanager.metrics!),

@@ -5,7 +5,7 @@ import type { PluginHost } from '../../host/plugin-host.js';
 export const MAINTENANCE = 'maintenance';
 
 export interface DrainObserver {
-  /** What the drain waits for. Called when that changes. */
+  /** Called whenever the drain has a new reason to wait. */
   waiting(text: string): void;
   /** The node is drained, or the drain is refused and has ended. */
   done(refusal?: string): void;

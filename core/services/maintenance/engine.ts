@@ -107,9 +107,6 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
     return { obstacle: 'the cluster has no other node', isPermanent: true };
   }
 
-  /** The others would wait for this node's answers until a new ring shows that the service is gone. */
-  readonly needsReformOnUnload = true;
-
   stop(): void {
     const cause = `the maintenance service has stopped on node ${this.context.nodeId}`;
     this.outbox.close();

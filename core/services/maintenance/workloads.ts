@@ -12,7 +12,7 @@ export class Workloads {
 
   constructor(private readonly services: () => readonly HostedService[]) {}
 
-  /** What is still being moved; empty if nothing is. */
+  /** The steps of the unfinished moves; empty if there is none. */
   get moving(): string {
     return describeHandovers([...this.moves].flatMap(([service, { isDone }]) => (isDone ? [] : service)));
   }
