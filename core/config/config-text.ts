@@ -1,6 +1,6 @@
 import { decodeText } from '../base/text-encoding.js';
 import { collect } from './collect.js';
-import { assignmentsIn, sectionsIn } from './directive-tree.js';
+import { assignmentsIn, joinPath, sectionsIn } from './directive-tree.js';
 import type { Assignment, Section } from './directive-tree.js';
 import { ConfigError, Report } from './errors.js';
 import { parseCorosyncConf } from './parser.js';
@@ -35,6 +35,15 @@ export class ConfigText {
   /** The value in effect of a path such as `totem.token`. */
   get(path: string): string | undefined {
     return this.assignments(path).at(-1)?.value;
+  }
+
+  /** Equal for two files that differ only in comments, layout and `config_version`. */
+  get settings(): string {
+    const of = ({ name, items }: Section): unknown[] =>
+      items
+        .filter((item) => name !== 'totem' || item.kind === 'section' || item.key !== 'config_version')
+        .map((item) => (item.kind === 'section' ? [item.name, of(item)] : [item.key, item.value]));
+    return JSON.stringify(of(this.root));
   }
 
   hasSection(name: string): boolean {
@@ -72,9 +81,25 @@ export class ConfigText {
 
   /** Deletes a node section with the comments inside it. */
   removeNode(position: number): void {
-    const node = this.sections(['nodelist', 'node'])[position]!;
-    this.lines.splice(node.origin.line - 1, this.endOf(node) - node.origin.line + 2);
-    this.parse();
+    this.remove(this.sections(['nodelist', 'node'])[position]!);
+  }
+
+  /** Deletes the items that `find` returns, or gives them its values. Returns their paths. */
+  edit(find: (root: Section) => readonly { readonly item: object; readonly value?: string }[]): string[] {
+    const values = new Map(find(this.root).map(({ item, value }) => [item, value]));
+    const foundIn = ({ items }: Section, outer: string): { item: Section | Assignment; path: string }[] =>
+      items.flatMap((item) => {
+        const path = joinPath(outer, item.kind === 'section' ? item.name : item.key);
+        if (values.has(item)) return { item, path };
+        return item.kind === 'section' ? foundIn(item, path) : [];
+      });
+    const found = foundIn(this.root, '');
+    // From the end, so that the line numbers of the others stay valid.
+    for (const { item } of [...found].reverse()) {
+      if (item.kind === 'section') this.remove(item);
+      else this.replace([item], values.get(item));
+    }
+    return found.map(({ path }) => path);
   }
 
   tree(report: Report): Section {
@@ -111,6 +136,11 @@ export class ConfigText {
       const lines = value === undefined ? [] : [this.line(`${this.indentAt(item)}${item.key}: ${value}`)];
       this.lines.splice(item.origin.line - 1, 1, ...lines);
     }
+    this.parse();
+  }
+
+  private remove(section: Section): void {
+    this.lines.splice(section.origin.line - 1, this.endOf(section) - section.origin.line + 2);
     this.parse();
   }
 

@@ -49,7 +49,7 @@ export interface ControlActions {
   repair(service: string, options: RepairOptions): Promise<string>;
   acceptLoss(service: string, keep: boolean): Promise<string>;
   /** Changes the cluster's nodes or configuration. Resolves to the reply. */
-  manage(request: ManageRequest): Promise<unknown>;
+  manage(request: ManageRequest, closed: AbortSignal): Promise<unknown>;
   rotateKey?(request: RotationRequest): Promise<RotationReply>;
   /** @param closed is the same for all requests of a connection */
   maintain?(request: MaintenanceRequest, closed: AbortSignal): Promise<MaintenanceReply>;
@@ -114,7 +114,7 @@ export class ControlService extends LocalService {
       case ControlRequest.LEAVE:
         return this.answer(client, id, this.actions.leave());
       case ControlRequest.MANAGE:
-        return this.answer(client, id, this.manage(decode(TextReply, request).text));
+        return this.answer(client, id, this.manage(decode(TextReply, request).text, client));
       case ControlRequest.ROTATE_KEY:
         return this.answer(client, id, this.rotateKey(decode(TextReply, request).text));
       case ControlRequest.MAINTAIN:
@@ -135,8 +135,8 @@ export class ControlService extends LocalService {
     }
   };
 
-  private async manage(json: string): Promise<string> {
-    return JSON.stringify(await this.actions.manage(JSON.parse(json) as ManageRequest));
+  private async manage(json: string, client: Client): Promise<string> {
+    return JSON.stringify(await this.actions.manage(JSON.parse(json) as ManageRequest, this.closed(client)));
   }
 
   private async rotateKey(json: string): Promise<string> {

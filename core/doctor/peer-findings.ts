@@ -10,6 +10,9 @@ type Context = Surveyor & { readonly isPathBroken: boolean };
 
 const SAME_KEY =
   'copy one key file to all nodes, give them the same transport, crypto_cipher and crypto_hash, and restart';
+const OTHER_NODELIST =
+  'if it has removed this node, as "chorale recover" does, and both sides are quorate, this is a split brain: power one side off, ' +
+  'and see docs/operating/troubleshooting.md. Otherwise make the nodelist the same on all nodes, and run "chorale cfg reload"';
 const SAME_FILE = 'copy its file here, and compare the two with "chorale config FILE FILE"';
 
 /** Interprets the observations of the peers. */
@@ -49,7 +52,8 @@ function eitherWaits(overview: Surveyor['overview'], peer: number): boolean {
 function isUnreachable(link: LinkSurvey, peer: PeerSurvey): boolean {
   const { echo, tcp, udp, heard } = link;
   const isHeard = heard !== undefined && heard.readable + heard.unreadable > 0;
-  const answers = typeof echo === 'object' || udp === 'refused' || (tcp !== 'silent' && tcp !== 'unreachable');
+  const answers =
+    typeof echo === 'object' || udp === 'refused' || !['silent', 'unreachable', 'local-error'].includes(tcp);
   return !works(link, peer) && !isHeard && !answers;
 }
 
@@ -73,6 +77,10 @@ function ringPortFinding(
     return unchecked('ring-port', text, 'run this command again when the ring has formed');
   }
   if (works(link, peer)) return ok('ring-port', `${where} answers`);
+  if (tcp === 'local-error') {
+    const text = `this host cannot send to ${address} (${link.localError}), so the state of that node is unknown`;
+    return problem('ring-port', text, "check this host's routes and firewall, and the address in the nodelist");
+  }
   if (isUnreachable(link, peer) && (link.echo === 'silent' || udp === 'unreachable')) {
     if (runs) {
       const text = `${address} answers nothing: the path is broken, unless the host has just failed`;
@@ -83,7 +91,7 @@ function ringPortFinding(
   }
   if (tcp === 'closed') {
     const text = `the daemon at ${address} does not have ${link.localAddress} in its nodelist`;
-    return problem('settings', text, 'make the nodelist the same on all nodes, and run "chorale cfg reload"');
+    return problem('settings', text, OTHER_NODELIST);
   }
   if (udp === 'refused' && !runs && tcp !== 'mute') {
     const remedy = `start its daemon; if that runs, compare its mcastport and address with this file, and ${open}`;
@@ -149,6 +157,8 @@ function tcpFindings(peer: PeerSurvey, link: LinkSurvey): Finding[] {
   const remedy = `allow TCP port ${port} between the nodes`;
   const isChorale = peer.links.some((one) => one.tcp === 'chorale');
   if (tcp === 'chorale') return [ok('tcp-port', `Chorale answers on ${where}`)];
+  if (tcp === 'local-error')
+    return [unchecked('tcp-port', `this host cannot probe ${where}: ${link.localError}`, 'correct that first')];
   if (tcp === 'closed' || tcp === 'mute') return [];
   if (tcp === 'refused' && !isChorale) {
     const text = `${where} refuses connections, which is normal if the node runs Corosync`;

@@ -1,14 +1,10 @@
 import { createSocket } from 'node:dgram';
-import { connect, isIPv6 } from 'node:net';
+import { isIPv6 } from 'node:net';
+import type { Socket } from 'node:net';
 import { withScope } from '../base/ip-address.js';
 import { BANNER, OLD_BANNER, REPORT_REQUEST } from '../net/failure-detector/liveness-connections.js';
-
-/** The two ends of one link to one node. */
-export interface Route {
-  readonly localAddress: string;
-  readonly address: string;
-  readonly port: number;
-}
+import { connectTo, probePeer } from '../platform/peer-probe.js';
+import type { Route } from '../platform/peer-probe.js';
 
 /** `refused` and `unreachable` are ICMP errors or a reset, from the host or from a firewall. */
 export type NoAnswer = 'refused' | 'unreachable' | 'silent';
@@ -17,7 +13,8 @@ export type TcpAnswer =
   /** `line` is missing if the daemon is of an older version, or is stalled. */
   | { readonly kind: 'chorale'; readonly line?: string }
   /** The connection was accepted, and closed or left open without a banner. */
-  | { readonly kind: 'closed' | 'mute' | NoAnswer };
+  | { readonly kind: 'closed' | 'mute' | NoAnswer }
+  | { readonly kind: 'local-error'; readonly cause: Error };
 
 const TCP_TIMEOUT_MS = 3000;
 const MAX_REPORT_CHARACTERS = 1024 * 1024;
@@ -26,30 +23,30 @@ const UDP_TIMEOUT_MS = 3500;
 const UDP_INTERVAL_MS = 1100;
 
 /** Asks the daemon on a node for its report. */
-export function askDaemon({ localAddress, address, port }: Route): Promise<TcpAnswer> {
+export async function askDaemon(route: Route): Promise<TcpAnswer> {
+  const probe = await probePeer(connectTo(route), TCP_TIMEOUT_MS);
+  if (probe.kind === 'listening') return askListener(probe.socket.setEncoding('utf8'));
+  return probe.kind === 'silent' ? { kind: probe.isReported ? 'unreachable' : 'silent' } : probe;
+}
+
+function askListener(socket: Socket): Promise<TcpAnswer> {
   return new Promise((resolve) => {
-    const socket = connect({ host: withScope(address, localAddress), port, localAddress }).setEncoding('utf8');
     let received = '';
-    let isConnected = false;
-    const finish = (otherwise: Exclude<TcpAnswer['kind'], 'chorale'>): void => {
+    const finish = (otherwise: 'closed' | 'mute'): void => {
       clearTimeout(timer);
       socket.destroy();
       const [, line, rest] = received.split('\n');
       if (!received.startsWith(BANNER) && !received.startsWith(OLD_BANNER)) resolve({ kind: otherwise });
       else resolve({ kind: 'chorale', ...(rest !== undefined && { line: line! }) });
     };
-    const timer = setTimeout(() => finish(isConnected ? 'mute' : 'silent'), TCP_TIMEOUT_MS);
-    socket.on('connect', () => {
-      isConnected = true;
-      timer.refresh();
-    });
+    const timer = setTimeout(() => finish('mute'), TCP_TIMEOUT_MS);
     socket.on('data', (text: string) => {
       received += text;
       if (received === BANNER) socket.write(REPORT_REQUEST);
       else if (received === OLD_BANNER || received.length > MAX_REPORT_CHARACTERS) finish('mute');
     });
     socket.on('end', () => finish('closed'));
-    socket.on('error', (error) => finish(isConnected ? 'closed' : noAnswer(error)));
+    socket.on('error', () => finish('closed'));
   });
 }
 

@@ -6,13 +6,14 @@ import type { ClusterConfig, NodeConfig } from '../config/model.js';
 import type { KeyRing } from '../daemon/encryption/key-ring.js';
 import { decodeReport } from '../daemon/node-report.js';
 import { loadNative } from '../platform/native.js';
+import type { Route } from '../platform/peer-probe.js';
 import type { LinkHostView } from '../protocol/control.proto.js';
 import type { Overview } from '../protocol/overview.js';
 import { echoPath } from './echo.js';
 import { MAX_IP_BYTES, SMALL_BYTES, measurePath } from './path.js';
 import type { Path } from './path.js';
 import { askDaemon, knockAtRingPort } from './ports.js';
-import type { NoAnswer, Route, TcpAnswer } from './ports.js';
+import type { NoAnswer, TcpAnswer } from './ports.js';
 import { RingPort } from './ring-port.js';
 import type { Heard } from './ring-port.js';
 
@@ -21,6 +22,8 @@ export interface LinkSurvey extends Route {
   readonly link: number;
   readonly interfaceMtu: number;
   readonly tcp: TcpAnswer['kind'];
+  /** Why this host could not try that. */
+  readonly localError?: string;
   readonly report: ReturnType<typeof decodeReport>;
   /** This host's time of day before and after it asked for the report. */
   readonly askedMs: readonly [from: number, to: number];
@@ -169,7 +172,20 @@ async function surveyLink(
   ]);
   const line = tcp.kind === 'chorale' ? tcp.line : undefined;
   const report = line === undefined || keys === undefined ? undefined : decodeReport(line, keys);
-  return { ...route, interfaceMtu, tcp: tcp.kind, report, askedMs: [fromMs, toMs], echo, udp, view, heard, answered };
+  const failure = tcp.kind === 'local-error' && { localError: tcp.cause.message };
+  return {
+    ...route,
+    ...failure,
+    interfaceMtu,
+    tcp: tcp.kind,
+    report,
+    askedMs: [fromMs, toMs],
+    echo,
+    udp,
+    view,
+    heard,
+    answered,
+  };
 }
 
 /**

@@ -10,6 +10,7 @@ import { USER_SERVICE_IDS_TEXT } from '../base/service-table.js';
 import type { Store } from '../base/store.js';
 import type { ClusterView } from './durability.js';
 import { PluginError } from './errors.js';
+import type { NodeReferences } from './node-references.js';
 import type { PluginMachine } from './plugin-machine.js';
 import type { PluginMonitoring } from './plugin-monitoring.js';
 import { SERVICE_ID_LIMIT } from './service-engine.js';
@@ -97,6 +98,8 @@ export interface PluginManifest<Client = unknown> {
   readonly check?: (about: CheckedPlugin) => readonly string[];
   /** For checks that run programs: the module that exports a `HostCheck`. Only `choraled -t` imports it. */
   readonly hostCheck?: URL;
+  /** For `chorale node remove` and `chorale recover`: finds a node in the plugin's own sections of corosync.conf. */
+  readonly nodeReferences?: NodeReferences;
   /** Creates the client API from a connection to the service. */
   readonly client?: (connection: ServiceConnection) => Client;
   /** By command name: the module whose default export adds it to `chorale` (see `chorale/sdk/cli`). The daemon never imports it. */
@@ -168,6 +171,7 @@ const MANIFEST: Rules = {
   create: optional(ofType('function', 'a function that creates the engine from its context')),
   check: optional(ofType('function', 'a function that returns one line per problem')),
   hostCheck: optional(FILE),
+  nodeReferences: optional(FUNCTION),
   client: optional(ofType('function', 'a function that creates the client from a connection')),
   commands: OBJECT,
   monitoring: OBJECT,

@@ -5,7 +5,8 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { messageOf } from '../base/errors.js';
 import type { DiskFile, DiskRequest, DiskResult, ServiceDisk } from '../base/service-disk.js';
-import { checkMounted, deviceOf, using } from './file-disk.js';
+import { syncDirectory, using } from './durable-file.js';
+import { checkMounted, deviceOf } from './file-disk.js';
 import { startWriteThread, writeParts } from './write-thread.js';
 
 const { O_CREAT, O_DSYNC, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
@@ -200,10 +201,6 @@ async function spaceOf(directory: string): Promise<{ freeBytes?: number }> {
     .catch(() => statfs(dirname(directory)))
     .catch(() => undefined);
   return found === undefined || found.blocks === 0 ? {} : { freeBytes: found.bavail * found.bsize };
-}
-
-export async function syncDirectory(directory: string): Promise<void> {
-  await using(await openHandle(directory, O_RDONLY), (handle) => handle.sync());
 }
 
 /** Equal for two paths of one directory, also across mount namespaces. */

@@ -1,10 +1,11 @@
 import { constants, closeSync, fstatSync, lstatSync, openSync, readFileSync, statSync } from 'node:fs';
-import { open, rename, rm, stat } from 'node:fs/promises';
+import { open, stat } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import type { Disk } from '../base/disk.js';
 import { messageOf } from '../base/errors.js';
 import { SECTOR_BYTES } from '../base/service-disk.js';
+import { replaceFile, using } from './durable-file.js';
 
 const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
 /** Errors that mean there is not a regular file of that name: nothing, a symbolic link, or a pipe without a reader. */
@@ -60,9 +61,7 @@ export class FileDisk implements Disk {
   private async replace(path: string, bytes: Uint8Array): Promise<void> {
     await checkMounted(this.directory, this.device);
     await this.holdLock?.();
-    if (await overwrite(path, bytes)) return;
-    await writeAndRename(path, bytes);
-    await using(await open(this.directory, O_RDONLY), (directory) => directory.sync());
+    if (!(await overwrite(path, bytes))) await replaceFile(path, bytes);
   }
 }
 
@@ -99,27 +98,4 @@ async function overwrite(path: string, bytes: Uint8Array): Promise<boolean> {
     await file.datasync();
     return true;
   });
-}
-
-async function writeAndRename(path: string, bytes: Uint8Array): Promise<void> {
-  const fresh = `${path}.new`;
-  await rm(fresh, { force: true });
-  try {
-    await using(await open(fresh, 'wx', 0o600), async (file) => {
-      await file.writeFile(bytes);
-      await file.datasync();
-    });
-    await rename(fresh, path);
-  } catch (error) {
-    await rm(fresh, { force: true }).catch(() => undefined);
-    throw error;
-  }
-}
-
-export async function using<T>(file: FileHandle, use: (file: FileHandle) => Promise<T>): Promise<T> {
-  try {
-    return await use(file);
-  } finally {
-    await file.close();
-  }
 }

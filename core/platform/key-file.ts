@@ -1,7 +1,6 @@
-import { link, open, realpath, rename, rm, stat } from 'node:fs/promises';
+import { link, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { syncDirectory } from './directory-disk.js';
-import { using } from './file-disk.js';
+import { replaceFile, syncDirectory } from './durable-file.js';
 
 /** A key file, and the files beside it during a rotation. Each change is atomic and durable. */
 export class KeyFile {
@@ -19,16 +18,8 @@ export class KeyFile {
     // Fails now where the installation would: for an immutable file, a mount point, or a link to another file system.
     await rm(this.temporary, { force: true });
     await link(await realpath(this.path), this.temporary);
-    await rm(this.temporary);
-    const { mode, uid, gid } = await stat(this.path);
-    await using(await open(this.temporary, 'wx', 0o400), async (file) => {
-      await file.writeFile(key);
-      if (process.getuid?.() === 0) await file.chown(uid, gid);
-      await file.chmod(mode & 0o660);
-      await file.sync();
-    });
-    await rename(this.temporary, this.next);
-    await syncDirectory(dirname(this.path));
+    const owner = await stat(this.path);
+    await replaceFile(this.next, key, { temporary: this.temporary, mode: owner.mode & 0o660, owner });
   }
 
   /** A symbolic link stays, and its target is replaced. */

@@ -1,7 +1,11 @@
 /** The requests of `ControlRequest.MANAGE`, as JSON. They bypass the ring's services, so that no token reaches a recording. */
 export type ManageRequest =
-  /** `gone` are absent nodes, including `nodeId`, that one change removes together. */
-  | { readonly kind: 'remove'; readonly nodeId: number; readonly gone?: readonly number[] }
+  /** `gone` are absent nodes, including `nodeId`, that one change removes together, without asking the services. */
+  | { readonly kind: 'remove'; readonly nodeId: number; readonly gone?: readonly number[]; readonly ticket?: string }
+  /** Answered when this node has joined, and all members count for every service. */
+  | { readonly kind: 'ready'; readonly ticket?: string }
+  /** Asks what the request with this ticket, a text of the client's choice, waits for. */
+  | { readonly kind: 'progress'; readonly ticket: string }
   | PushRequest
   | { readonly kind: 'tokens'; readonly count: number; readonly lifetimeMs: number }
   | { readonly kind: 'revoke' };
@@ -17,6 +21,7 @@ export interface PushRequest {
   readonly force?: boolean;
   /** The dry run is that of a rollback. */
   readonly previous?: boolean;
+  readonly ticket?: string;
 }
 
 /** A setting that a push changes; null means not set. */
@@ -48,7 +53,9 @@ export interface ManageReplies {
   push: { readonly version: number; readonly notes: readonly string[] };
   rollback: PushReply;
   check: PushReply;
-  remove: { readonly version: number; readonly isLocal: boolean };
+  remove: { readonly version: number; readonly isLocal: boolean; readonly notes?: readonly string[] };
+  ready: { readonly version: number };
+  progress: { readonly text: string };
   tokens: { readonly tokens: readonly string[]; readonly address: string; readonly port: number };
   revoke: { readonly count: number };
 }

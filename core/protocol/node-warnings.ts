@@ -94,7 +94,7 @@ function packetWarnings(overview: Overview): string[] {
     rejected?.unlisted.flatMap(({ persistent, address }) => (persistent && !isListed(address) ? address : [])) ?? [];
   if (unlisted.length > 0) {
     warnings.push(
-      `packets from ${unlisted.join(', ')} are rejected, as the nodelist has no such address: add that node and reload, or stop the sender`,
+      `packets from ${unlisted.join(', ')} are rejected, as the nodelist has no such address: a removed node that is still quorate means split brain, so power one side off; otherwise add that node and reload, or stop the sender`,
     );
   }
   if (keys !== undefined && keys.stalledBy.length > 0) {
@@ -247,7 +247,7 @@ function serviceWarnings({ status, logLinesLost, logFailure }: Overview): string
   return warnings;
 }
 
-function configWarnings({ pendingRestart, httpFailure, rotationInterrupted }: Overview): string[] {
+function configWarnings({ pendingRestart, httpFailure, rotationInterrupted, previousKeyFile }: Overview): string[] {
   const warnings: string[] = [];
   if (pendingRestart !== undefined) {
     warnings.push(
@@ -256,6 +256,10 @@ function configWarnings({ pendingRestart, httpFailure, rotationInterrupted }: Ov
   }
   if (rotationInterrupted)
     warnings.push('a key rotation was interrupted: run "chorale key rotate" again, or with --cancel');
+  if (previousKeyFile !== undefined)
+    warnings.push(
+      `a key rotation has left the old key in ${previousKeyFile}: delete it when all nodes use the new key`,
+    );
   if (httpFailure !== undefined)
     warnings.push(`the HTTP listener is not bound: ${httpFailure}; correct system.http, or free the address`);
   return warnings;

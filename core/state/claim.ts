@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { messageOf } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import { syncParentOf } from '../platform/create-directory.js';
-import { syncDirectory } from '../platform/directory-disk.js';
+import { syncDirectory } from '../platform/durable-file.js';
 import { StateLock, lockNameOf } from './lock.js';
 import { nodeIdOf, ownerNameOf, replacedSuffix, withNodeId, writeOwner } from './owner.js';
 import { ownershipOf } from './ownership.js';

@@ -1,5 +1,6 @@
 import { definePlugin, moduleFile } from 'chorale/sdk/engine';
 import { problemsOfInitial } from './configuration/initial.js';
+import { nodeReferences } from './configuration/node-references.js';
 import { AmfEngine } from './engine.js';
 import { monitoring } from './monitoring.js';
 import { SERVICE } from './operations.js';
@@ -19,6 +20,7 @@ export default definePlugin({
   service: SERVICE,
   requires: ['files', 'machine', 'power', 'processes', 'recordDisk', 'workers'],
   check: ({ files, settings }) => problemsOfInitial(files, settings),
+  nodeReferences,
   ringExtensions: ['membershipHints'],
   create: (context) => new AmfEngine(context),
   commands: { amf: moduleFile('./cli/index.js', import.meta.url) },

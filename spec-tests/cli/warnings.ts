@@ -129,6 +129,7 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
     /cannot write to the state directory: ENOSPC; free/,
   ],
   ['an interrupted key rotation', overview({ rotationInterrupted: true }), /key rotation was interrupted/],
+  ['a replaced key', overview({ previousKeyFile: 'authkey.previous' }), /left the old key in authkey.previous/],
   ['a pending restart', overview({ pendingRestart: 'system.http' }), /restart is pending for system.http/],
   ['an unbound HTTP listener', overview({ httpFailure: 'EADDRINUSE' }), /HTTP listener is not bound: EADDRINUSE/],
   ['a client that does not read', overview({ clients: [{ ...client(1, 'g', 1, 1), queued: 5000 }] }), /process 1001/],

@@ -250,7 +250,11 @@ describe('management: init, join, node and config push on real daemons', () => {
       Promise.all([1, 3].map(async (id) => (await control(id, (client) => client.overview())).pendingRestart));
     await push(1, textOf(1).replace('name: n3', '$&\nsystem.busy_poll: 7'));
     expect(await pending()).to.deep.equal([undefined, 'system.busy_poll']);
-    await control(1, (client) => client.manage({ kind: 'rollback', allowDown: false }));
+    await push(2, textOf(2).replace('token: 20000', 'token: 22000'));
+    await push(2, textOf(2));
+    // The push without differences needs no rollback.
+    for (const id of [3, 1]) await control(id, (client) => client.manage({ kind: 'rollback', allowDown: false }));
+    expect(textOf(2)).to.include('token: 20000');
     expect(await pending()).to.deep.equal([undefined, undefined]);
   });
 

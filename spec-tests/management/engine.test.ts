@@ -194,7 +194,7 @@ describe('management: changes of a simulated cluster', () => {
     it(`reunites ${size} nodes after a power failure that left one on another network`, async () => {
       await formed(size);
       void cluster.push(1, 'a', false, { network: 1 });
-      while (cluster.installed.length === 0) await cluster.sim.run(0.1);
+      while (cluster.installed.length === 0) await cluster.sim.run(0.02);
       for (const nodeId of cluster.running) cluster.crash(nodeId);
       expect(cluster.installed).to.have.length(1);
       cluster.start();

@@ -6,6 +6,7 @@ import type { ConfigEvent, ManagedConfig, Outcome, Request } from '../../core/ma
 import { managementPlugin } from '../../core/management/engine/index.js';
 import { ChangeKind, NodeState } from '../../core/management/engine/messages.proto.js';
 import type { Change, ListedNode, Summary } from '../../core/management/engine/messages.proto.js';
+import { maintenancePlugin } from '../../core/services/maintenance/index.js';
 import { quorumPlugin } from '../../core/services/quorum/index.js';
 import type { QuorumEngine } from '../../core/services/quorum/index.js';
 import { votequorumPlugin } from '../../core/services/votequorum/index.js';
@@ -41,6 +42,8 @@ export interface Host {
   alternates?: readonly File[];
   /** The daemon has the service of a release without trials. */
   lacksTrials?: boolean;
+  /** The daemon acts like release 0.4.0, which has no maintenance service. */
+  lacksDrains?: boolean;
   /** The step at which the disk fails. */
   trouble?: 'prepare' | 'reload' | 'install' | 'hangs' | undefined;
   /** The daemon lacks the service. */
@@ -48,6 +51,8 @@ export interface Host {
   isInUse?: boolean;
   daemon: Daemon | undefined;
 }
+
+const isEarlier = ({ lacksTrials, lacksDrains }: Host): boolean => lacksTrials === true || lacksDrains === true;
 
 /** Simulated nodes with votequorum, the management service and a file each. A node drops the packets of nodes that it does not list. */
 export class ManagedCluster {
@@ -61,6 +66,8 @@ export class ManagedCluster {
   readonly losses: number[] = [];
   readonly random: Random;
   hasTwoNode = false;
+  /** Further plugins of each node. */
+  services: (nodeId: number) => readonly Plugin[] = () => [];
   private cut: NetworkFault | undefined;
 
   constructor(size: number, seed = 1) {
@@ -149,6 +156,8 @@ class Daemon implements ManagedConfig {
   private listener!: (event: ConfigEvent) => void;
   private timer!: Timer;
   private requests = 0;
+  /** What the last request has waited for. */
+  waitsFor = '';
   private onTrial: File | undefined;
 
   constructor(
@@ -169,9 +178,11 @@ class Daemon implements ManagedConfig {
     const { cluster, map, nodeId } = this;
     this.publish();
     const statistics = new StatisticsMap(new FakeClock(), () => undefined);
+    const host = () => cluster.sim.node(nodeId).host;
     const plugin = managementPlugin({
       isChorale: (member) => cluster.host(member).program !== 'corosync',
       isInUse: () => this.host.isInUse === true,
+      services: () => host().services,
     });
     const create = (context: PluginContext) => {
       this.timer = context.clock.timer(() => this.step());
@@ -184,7 +195,9 @@ class Daemon implements ManagedConfig {
       return plugin.create!(context);
     };
     const cmap = cmapPlugin({ map, statistics, entries: [], addressOf: String, shutdown: () => undefined });
-    return [cmap, quorumPlugin(true), votequorumPlugin(), ...(this.host.program ? [] : [{ ...plugin, create }])];
+    const common = [cmap, quorumPlugin(true), votequorumPlugin(), ...cluster.services(nodeId)];
+    if (this.host.program) return common;
+    return [...common, ...(isEarlier(this.host) ? [] : [maintenancePlugin(host)]), { ...plugin, create }];
   }
 
   request(request: Request): Promise<Outcome | undefined> {
@@ -208,12 +221,21 @@ class Daemon implements ManagedConfig {
     this.waiting.get(id)?.(outcome);
   }
 
+  progress(_id: number, text: string): void {
+    this.waitsFor = text;
+  }
+
+  /** The commands that wait for an answer are interrupted. */
+  interrupt(): void {
+    for (const id of this.waiting.keys()) this.listener({ kind: 'cancel', id });
+  }
+
   prepare: ManagedConfig['prepare'] = (version, change, done) =>
     this.later(() => {
       if (this.host.trouble === 'prepare') return done({ problem: 'the disk is full' });
       const file = { ...changed(this.running, change), version };
       this.host.prepared.set(version, file);
-      done({ summary: summaryOf(file), notes: [] });
+      done({ summary: this.summaryOf(file), notes: [] });
     });
 
   /** The rename and the reload are separate steps, so that a crash can come between them. */
@@ -292,7 +314,7 @@ class Daemon implements ManagedConfig {
 
   private announce(promised: number): void {
     const { alternates = [], lacksTrials } = this.host;
-    const summary = { ...summaryOf(this.running), ...(!lacksTrials && { trialMs: TRIAL_MS }) };
+    const summary = { ...this.summaryOf(this.running), ...(!lacksTrials && { trialMs: TRIAL_MS }) };
     const others = alternates.filter(({ version }) => version !== summary.version);
     this.listener({
       kind: 'running',
@@ -320,10 +342,12 @@ class Daemon implements ManagedConfig {
     if (this.cluster.hasTwoNode) map.setNumber('quorum.two_node', ValueType.U8, 1);
     map.setNumber(RELOADING, ValueType.U8, 0);
   }
-}
 
-function summaryOf({ version, nodes }: File): Summary {
-  return { version, nodes: [...nodes], expectedVotes: nodes.reduce((sum, { votes }) => sum + votes, 0) };
+  private summaryOf({ version, nodes }: File): Summary {
+    const rule = { hasDevice: false, deviceVotes: 0, lowersVotes: false, needsMajority: !this.cluster.hasTwoNode };
+    const expectedVotes = nodes.reduce((sum, { votes }) => sum + votes, 0);
+    return { version, nodes: [...nodes], expectedVotes, ...(!isEarlier(this.host) && { rule }) };
+  }
 }
 
 function changed(file: File, { kind, text, nodeId, name }: Change): File {

@@ -17,8 +17,12 @@ describe('management: the probe of absent nodes before a recovery', () => {
   }
 
   it('takes a refused connection for a stopped daemon, also if another link is broken', async () => {
-    expect(await refusalWith(OWN)).to.equal(undefined);
-    expect(await refusalWith(LOST, OWN)).to.equal(undefined);
+    expect(await refusalWith(OWN)).to.deep.equal([]);
+    expect(await refusalWith(LOST, OWN)).to.deep.equal([]);
+  });
+
+  it('refuses if the node has no address', async () => {
+    expect(await refusalWith()).to.match(/whether n2 runs: its name does not resolve/);
   });
 
   it('refuses if an error on this host has kept every probe from the network', async () => {

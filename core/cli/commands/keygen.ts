@@ -1,14 +1,5 @@
-import {
-  closeSync,
-  existsSync,
-  fchmodSync,
-  linkSync,
-  mkdirSync,
-  openSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync } from 'node:fs';
+import { link, mkdir, rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { InvalidArgumentError } from 'commander';
 import { messageOf } from '../../base/errors.js';
@@ -16,6 +7,7 @@ import { parseNodeIds } from '../../base/node-ids.js';
 import type { NodeIds } from '../../base/node-ids.js';
 import { satelliteKey } from '../../base/satellite-keys.js';
 import type { CommandError } from '../../command/context.js';
+import { createFile, replaceFile } from '../../platform/durable-file.js';
 import { KeyFile } from '../../platform/key-file.js';
 import { MASTER_FILE, readMaster } from '../../config/satellite-keys.js';
 import { systemCipher } from '../../platform/system-cipher.js';
@@ -37,6 +29,8 @@ const KEY_MODE = 0o400;
 const SATELLITE_KEY_MODE = 0o600;
 /** Per invocation. */
 const MAX_SATELLITES = 10_000;
+/** Lets the file system commit several keys together. */
+const PARALLEL_WRITES = 64;
 
 interface KeygenOptions extends JsonOption {
   readonly keyFile: string;
@@ -71,11 +65,11 @@ export const keygenFamily: CommandFamily = (program, { io }) => {
         nodeIds,
       )
       .option('--out <dir>', 'the directory for the satellite keys, satellite-ID.key', '.'),
-  ).action((options: KeygenOptions) => {
+  ).action(async (options: KeygenOptions) => {
     if (options.satellites !== undefined) {
       const isNamed = command.getOptionValueSource('keyFile') !== 'default';
       const master = resolve(isNamed ? options.keyFile : MASTER_FILE);
-      const files = writeSatelliteKeys(master, options.satellites, resolve(options.out), options.force === true);
+      const files = await writeSatelliteKeys(master, options.satellites, resolve(options.out), options.force === true);
       const what =
         files.length === 1
           ? `the satellite key is in ${files[0]}`
@@ -84,7 +78,7 @@ export const keygenFamily: CommandFamily = (program, { io }) => {
       return;
     }
     const file = resolve(options.keyFile);
-    writeKey(file, options.size, options.force === true);
+    await writeKey(file, options.size, options.force === true);
     done(io, options, `a key of ${options.size} bytes is in ${file}; copy it to every node`, {
       file,
       bytes: options.size,
@@ -93,72 +87,61 @@ export const keygenFamily: CommandFamily = (program, { io }) => {
 };
 
 /** Writes a new key with mode 0400. Throws a CommandError. */
-export function writeKey(file: string, size: number, force: boolean): void {
+async function writeKey(file: string, size: number, force: boolean): Promise<void> {
+  if (!force && existsSync(file)) throw existing(file);
   const key = systemCipher().random(size);
-  // With `force`, a rename replaces the old key atomically.
-  const place = force ? `${file}.${process.pid}` : file;
   try {
-    writable(() => mkdirSync(dirname(file), { recursive: true }));
-    if (existsSync(place)) throw existing(place);
-    writable(() => writeNew(place, key));
-    if (force && existsSync(file)) {
+    await mkdir(dirname(file), { recursive: true });
+    if (!force) return await createFile(file, key, { mode: KEY_MODE });
+    if (existsSync(file)) {
       const { previous } = new KeyFile(file);
-      writable(() => rmSync(previous, { force: true }));
-      writable(() => linkSync(file, previous));
+      await rm(previous, { force: true });
+      await link(file, previous);
     }
-    if (force) writable(() => renameSync(place, file));
+    await replaceFile(file, key, { temporary: temporaryOf(file), mode: KEY_MODE });
+  } catch (error) {
+    throw unwritable(error, 'file with --key-file');
   } finally {
     key.fill(0);
   }
 }
 
 /** Writes the keys of a range of satellite node ids. */
-function writeSatelliteKeys(
+async function writeSatelliteKeys(
   masterFile: string,
   [first, last]: readonly [number, number],
   directory: string,
   force: boolean,
-): string[] {
+): Promise<string[]> {
   const master = readMaster(systemCipher(), masterFile, 'the key of the ring nodes');
   const ids = Array.from({ length: last - first + 1 }, (_, i) => first + i);
   const files = ids.map((nodeId) => join(directory, `satellite-${nodeId}.key`));
   const known = force ? undefined : files.find((file) => existsSync(file));
   if (known !== undefined) throw existing(known, '--out');
-  writable(() => mkdirSync(directory, { recursive: true }), '--out');
-  for (const [i, file] of files.entries()) {
-    const place = `${file}.${process.pid}`;
-    writable(() => writeNew(place, satelliteKey(systemCipher(), master, ids[i]!), SATELLITE_KEY_MODE), '--out');
-    writable(() => renameSync(place, file), '--out');
+  const write = (file: string, nodeId: number): Promise<void> =>
+    replaceFile(file, satelliteKey(systemCipher(), master, nodeId), {
+      temporary: temporaryOf(file),
+      mode: SATELLITE_KEY_MODE,
+    });
+  try {
+    await mkdir(directory, { recursive: true });
+    for (let from = 0; from < files.length; from += PARALLEL_WRITES)
+      await Promise.all(files.slice(from, from + PARALLEL_WRITES).map((file, at) => write(file, ids[from + at]!)));
+  } catch (error) {
+    throw unwritable(error, 'directory with --out');
   }
   return files;
 }
 
-function writable(act: () => unknown, option = '--key-file'): void {
-  try {
-    act();
-  } catch (error) {
-    const text = `the key cannot be written: ${messageOf(error)}. Run as root, or name another ${option === '--out' ? 'directory' : 'file'} with ${option}`;
-    throw failed(text);
-  }
+const temporaryOf = (file: string): string => `${file}.${process.pid}`;
+
+function unwritable(cause: unknown, alternative: string): CommandError {
+  return failed(`the key cannot be written: ${messageOf(cause)}. Run as root, or name another ${alternative}`);
 }
 
 function existing(file: string, option = '--key-file'): CommandError {
   const text = `${file} exists and was not touched: name another with ${option}, or replace it with --force`;
   return failed(text);
-}
-
-/** Fails if the file exists. The mode is set explicitly, so that it does not depend on the umask. */
-function writeNew(file: string, key: Uint8Array, mode = KEY_MODE): void {
-  const descriptor = openSync(file, 'wx', mode);
-  try {
-    fchmodSync(descriptor, mode);
-    writeFileSync(descriptor, key);
-  } catch (error) {
-    rmSync(file, { force: true });
-    throw error;
-  } finally {
-    closeSync(descriptor);
-  }
 }
 
 function nodeIds(text: string): NodeIds {

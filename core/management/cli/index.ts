@@ -51,8 +51,8 @@ export function addSetupCommands(program: Command, context: CommandContext, open
     .summary('add this host to a cluster')
     .description(
       'Gets the configuration and the key from the node that issued the token, has this host added to the nodelist of all ' +
-        'nodes, and starts the daemon as "chorale init" does. The node gets its vote only once it is on the ring; if it does ' +
-        'not get there, the join is undone.',
+        'nodes, and starts the daemon as "chorale init" does. The node gets its vote once it has the state of every service, ' +
+        'and the command ends when it counts. If it does not get on the ring, or its catch-up stalls, the join is undone.',
     )
     .argument('<host>', `that node's address, optionally with :PORT (default: ${DEFAULT_JOIN_PORT})`)
     .requiredOption('--token <token>', 'from "chorale init" or "chorale node token"; "-" reads it from standard input')
@@ -85,8 +85,9 @@ export function addSetupCommands(program: Command, context: CommandContext, open
       .command('remove')
       .summary('remove a node from the cluster')
       .description(
-        'Removes a node from the nodelist of all nodes. A running node gives up its vote, renames its configuration to ' +
-          'corosync.conf.removed and stops. The command refuses if the cluster would lose quorum.',
+        'Removes a node from the configuration of all nodes. It waits until the others have all state, and moves the workloads. A ' +
+          'running node then gives up its vote, renames its configuration to corosync.conf.removed and stops. The command ' +
+          'refuses, before it changes anything, if the others could not go on.',
       )
       .argument('<node>', 'its name, id or address'),
   ).action(async (name: string, options: JsonOption) => (await manage()).removeNode(name, options, context));
@@ -152,5 +153,7 @@ export const pushFamily: CommandFamily = (config, context) => {
     .argument('[file]', "the edited file (default: the daemon's own)");
   add('rollback')
     .summary('undo the last push')
-    .description("Pushes this node's corosync.conf.previous as a new version. A second rollback undoes the first.");
+    .description(
+      "Pushes this node's corosync.conf.previous as a new version. Each further rollback undoes an earlier push, up to ten.",
+    );
 };

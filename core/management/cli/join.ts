@@ -1,11 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
+import { ControlClient } from '../../client/control-client.js';
 import { ConfigText } from '../../config/config-text.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { parseToken } from '../protocol/join-channel.js';
 import type { JoinToken } from '../protocol/join-channel.js';
 import type { CommandContext, StandardInput } from '../../command/command-io.js';
-import { failed, timeoutOf, usage } from '../../command/context.js';
+import { failed, followService, timeoutOf, usage } from '../../command/context.js';
 import { done } from '../../command/options.js';
 import { addressesFor, localAddressOf } from './addresses.js';
 import { readLine } from './input.js';
@@ -14,6 +15,7 @@ import { LocalNode } from './local-node.js';
 import type { HostOptions } from './local-node.js';
 import { readNodeRows } from './node-rows.js';
 import type { NodeRow } from './node-rows.js';
+import { manageWithProgress } from './progress.js';
 import { SponsorLink, endpointOf } from './sponsor-link.js';
 
 /** Longer than the node takes to give up: it may wait for another join, and then for each step of the change. */
@@ -61,22 +63,41 @@ export async function join(target: string, options: JoinOptions, context: Comman
       files = [],
     } = await link.next('accepted', within(ANSWER_MS)).finally(() => clearTimeout(progress));
     const until = within(options.wait * 1000);
+    const file = new ConfigText(Buffer.from(text, 'base64'), node.file);
     try {
-      const file = new ConfigText(Buffer.from(text, 'base64'), node.file);
       for (const shared of files) node.writeShared(shared);
       const config = await node.write(file, key === undefined ? undefined : Buffer.from(key, 'base64'), nodeId);
       await node.start();
-      await untilJoined(node, config, options.start, until);
+      await untilOnRing(node, config, options.start, until);
+      await untilCounting(node, interrupted);
     } catch (error) {
       await cancel(link, node, nodeId, interrupted.aborted ? INTERRUPTED : messageOf(error));
     }
     const nodes = (await readNodeRows(node.daemon)).filter(({ votes }) => votes > 0).length;
     const joined = `${node.name} has joined the cluster ${clusterName} as node ${nodeId}. The cluster has ${nodes} nodes.`;
-    const hint = nodes === 2 ? '\nTwo nodes need each other for quorum: add a third to tolerate a failure.' : '';
-    done(context.io, options, `${joined}${hint}`, { cluster: clusterName, nodeId, name: node.name, links, nodes });
+    done(context.io, options, [joined, ...hintsFor(file, nodes)].join('\n'), {
+      cluster: clusterName,
+      nodeId,
+      name: node.name,
+      links,
+      nodes,
+    });
   } finally {
     link.close();
   }
+}
+
+function hintsFor(file: ConfigText, nodes: number): string[] {
+  const hasDevice = file.get('quorum.device.model') !== undefined;
+  const isTwoNode = Number(file.get('quorum.two_node')) > 0;
+  const hints: string[] = [];
+  if (hasDevice) hints.push('The cluster has a quorum device: make sure that corosync-qdevice runs on this host.');
+  else if (nodes === 2 && !isTwoNode)
+    hints.push('Two nodes need each other for quorum: add a third to tolerate a failure.');
+  if (nodes > 2 && isTwoNode)
+    hints.push('quorum.two_node is deleted: set it again if the cluster returns to two nodes.');
+  if (file.hasSection('fencing')) hints.push('Add this node to the fencing section, and run "chorale config push".');
+  return hints;
 }
 
 /** The error never repeats the text, which may be a valid token with a typing error. */
@@ -86,8 +107,7 @@ async function tokenOf(option: string, stdin: StandardInput): Promise<JoinToken>
   throw usage('that is not a token: copy all of it, 8 hexadecimal digits, a dot and 32 more');
 }
 
-/** Resolves when this node has its vote, and all members run the file that says so. */
-async function untilJoined(
+async function untilOnRing(
   node: LocalNode,
   { localNode, totem }: ClusterConfig,
   isStarted: boolean,
@@ -98,24 +118,38 @@ async function untilJoined(
   while (!until.aborted) {
     rows = await readNodeRows(node.daemon).catch(() => []);
     if (rows.length === 0 && isStarted && !(await isRunning(node.daemon))) break;
-    const own = rows.find(({ nodeId }) => nodeId === localNode.nodeId);
-    const isBehind = ({ state, version = 0 }: NodeRow): boolean => state === 'up' && version < own!.version!;
-    if (own?.state === 'up' && !rows.some(isBehind)) return;
+    if (rows.some(({ nodeId, state }) => nodeId !== localNode.nodeId && state === 'up')) return;
     await delay(POLL_MS);
   }
   if (rows.length === 0) throw failed('the daemon is not running: see its log');
-  if (rows.some(({ state }) => state === 'up'))
-    throw failed('the node has not got its vote: see the log of the other nodes');
   const ports = (totem.links ?? [totem.interface]).map(({ mcastPort }) => mcastPort).join(' and ');
   throw failed(`the node did not get on the ring: open UDP port ${ports} between all hosts, in both directions`);
 }
 
-/** Undoes the join on both sides and rejects. Resolves instead if the node has joined after all. */
-async function cancel(link: SponsorLink, node: LocalNode, nodeId: number, cause: string): Promise<void> {
+/** Resolves when the node has its vote and the state of every service. The daemon gives up when nothing progresses. */
+async function untilCounting({ daemon, say }: LocalNode, interrupted: AbortSignal): Promise<void> {
+  const work = (control: ControlClient) => {
+    interrupted.throwIfAborted();
+    interrupted.addEventListener('abort', () => control.close());
+    return manageWithProgress(control, { kind: 'ready' }, daemon, say);
+  };
+  await followService(daemon, (where) => ControlClient.connect(where), work).catch((error: unknown) => {
+    throw failed(
+      `the node has not caught up with the cluster: ${messageOf(error)}\nSee the log and the disk of this host.`,
+    );
+  });
+}
+
+/** Undoes the join on both sides, unless the node has got its vote. */
+async function cancel(link: SponsorLink, node: LocalNode, nodeId: number, cause: string): Promise<never> {
   link.send({ kind: 'cancel' });
   const answer = await link.next('cancelled', AbortSignal.timeout(CANCEL_MS)).catch(() => undefined);
   const own = (await readNodeRows(node.daemon).catch(() => [])).find((row) => row.nodeId === nodeId);
-  if (own?.state === 'up' || (answer?.hasJoined && own !== undefined)) return;
+  if (own?.state === 'up' || (answer?.hasJoined && own !== undefined)) {
+    throw failed(
+      `${cause}\nThe node has its vote, but may not have the state yet: stop no other node before "chorale status --check" passes, or run "chorale node remove ${node.name}".`,
+    );
+  }
   if (answer?.hasJoined) {
     throw failed(
       `${cause}\nThe node had already joined: start its daemon again, or run "chorale node remove ${node.name}" on another node.`,

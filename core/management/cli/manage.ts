@@ -2,6 +2,7 @@ import { createReadStream } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { messageOf } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
+import { ControlClient } from '../../client/control-client.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
 import { DEFAULT_JOIN_PORT } from '../protocol/join-channel.js';
 import { PUSH_FAILURES } from '../../protocol/management.js';
@@ -9,17 +10,14 @@ import type { ManageReplies, ManageRequest, PushDifference, PushReply } from '..
 import { disableAndStopNode } from '../../command/systemd/node-unit.js';
 import { nodeIdOf } from '../../command/cluster-nodes.js';
 import type { CommandContext } from '../../command/command-io.js';
-import { CommandError, failed, withControl } from '../../command/context.js';
+import { CommandError, failed, followService, withControl } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 import { done, show } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import { tableLines } from '../../command/table.js';
 import { isUnitOf, untilStopped } from './local-daemon.js';
 import { readNodeRows } from './node-rows.js';
-
-/** Longer than the daemon takes to give up, so that the command reports a definite result. */
-const CHANGE_TIMEOUT_S = 180;
-const PROGRESS_MS = 3000;
+import { manageWithProgress } from './progress.js';
 
 export interface TokenOptions extends JsonOption {
   readonly count: number;
@@ -48,16 +46,15 @@ export async function listNodes(options: JsonOption, { io, daemon }: CommandCont
 export async function removeNode(name: string, options: JsonOption, context: CommandContext): Promise<void> {
   const { io, daemon } = context;
   const nodeId = await nodeIdOf(daemon(), name);
-  const { version, isLocal } = await ask({ kind: 'remove', nodeId }, context);
+  const { version, isLocal, notes = [] } = await ask({ kind: 'remove', nodeId }, context);
+  if (isLocal) await untilStopped(daemon());
   if (isLocal && isUnitOf(daemon())) await disableUnit(context);
   const rest = isLocal ? '' : ' On that host, keep the daemon from starting at boot.';
   const text = `Removed node ${nodeId} from the cluster.${rest}\nThe host still has the key: replace it with "chorale key rotate".`;
-  done(io, options, text, { nodeId, version });
+  done(io, options, [text, ...notes.map((note) => `Note: ${note}`)].join('\n'), { nodeId, version, notes });
 }
 
-/** Waits for the daemon's own exit first, so that it can rename its file. */
-async function disableUnit({ io, daemon }: CommandContext): Promise<void> {
-  await untilStopped(daemon());
+async function disableUnit({ io }: CommandContext): Promise<void> {
   await disableAndStopNode(io.err).catch((error: unknown) => io.err(`Cannot disable the unit: ${messageOf(error)}`));
 }
 
@@ -142,15 +139,15 @@ async function readEdited(file: string): Promise<Buffer> {
   return bytes;
 }
 
+/** The daemon waits for a catch-up or a handover for as long as that takes, so only --timeout limits a change. */
 async function ask<Request extends ManageRequest>(request: Request, { io, daemon }: CommandContext) {
-  const progress = setTimeout(() => io.err('Waiting for the other nodes.'), PROGRESS_MS);
-  const choice = { timeout: CHANGE_TIMEOUT_S, ...daemon() };
+  const choice = daemon();
+  const work = (control: ControlClient) => manageWithProgress(control, request, choice, io.err);
   try {
-    return await withControl(choice, (control) => control.manage(request));
+    if (choice.timeout !== undefined) return await withControl(choice, work);
+    return await followService(choice, (where) => ControlClient.connect(where), work);
   } catch (error) {
     throw error instanceof CommandError ? withResult(error, request) : error;
-  } finally {
-    clearTimeout(progress);
   }
 }
 

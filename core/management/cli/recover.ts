@@ -1,8 +1,5 @@
-import { once } from 'node:events';
-import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
-import { withScope } from '../../base/ip-address.js';
 import { printable } from '../../base/printable.js';
 import { ENDED } from '../../base/witness.js';
 import { openCmap } from '../../client/cmap/index.js';
@@ -13,6 +10,7 @@ import { failed, usage, withControl, withService } from '../../command/context.j
 import type { DaemonChoice } from '../../command/context.js';
 import { done } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
+import { connectTo, probePeer } from '../../platform/peer-probe.js';
 import type { LinkView } from '../../protocol/control.proto.js';
 import { isBefore } from '../../protocol/node-versions.js';
 import { waitingNodes, warningsOf } from '../../protocol/node-warnings.js';
@@ -24,7 +22,6 @@ import { POLL_MS } from './local-daemon.js';
 /** For each step. Longer than the daemon takes to give up a change. */
 const TIMEOUT_S = 90;
 const PROBE_TIMEOUT_MS = 3000;
-const NO_LISTENER = new Set<unknown>(['ECONNREFUSED', 'EHOSTUNREACH', 'EHOSTDOWN', 'ETIMEDOUT', 'ABORT_ERR']);
 
 export interface RecoverOptions extends JsonOption {
   readonly yes?: true;
@@ -48,8 +45,12 @@ export async function recover(names: string[], options: RecoverOptions, { io, da
     return done(io, options, 'The cluster needs no recovery.', { survivors: ids, removed: [] });
   }
   if (!before.quorum.quorate) await checkForcible(before.quorum, daemon());
-  await refuseListeners(before);
+  const silent = await refuseListeners(before);
   io.err(consequences(before, members, isManaged));
+  if (silent.length > 0)
+    io.err(
+      `- There is no answer from ${namesOf(silent)}. A network fault looks the same, and would end in a split brain.`,
+    );
   if (!options.yes) await confirm(io).then(() => refuseListeners(before));
   try {
     await survivors.forceQuorum();
@@ -63,7 +64,12 @@ export async function recover(names: string[], options: RecoverOptions, { io, da
     : 'Quorum is forced only until the next reload or restart: delete the other nodes from the configuration of each survivor, and run "chorale cfg reload".';
   const warnings = warningsOf(await survivors.overview()).map((text) => `! ${text}`);
   const removed = isManaged ? absent.map(({ nodeId }) => nodeId) : [];
-  const text = [`The cluster goes on with ${members}.`, next, ...warnings].join('\n');
+  const text = [
+    `The cluster goes on with ${members}.`,
+    next,
+    ...survivors.notes.map((note) => `Note: ${note}`),
+    ...warnings,
+  ].join('\n');
   done(io, options, text, { survivors: ids, removed });
 }
 
@@ -97,6 +103,9 @@ async function confirm(io: CommandIo): Promise<void> {
 }
 
 class Survivors {
+  /** On the changes of the file. */
+  readonly notes: string[] = [];
+
   constructor(
     private readonly ids: readonly number[],
     private readonly daemon: DaemonChoice & { readonly timeout: number },
@@ -136,7 +145,9 @@ class Survivors {
     const [nodeId] = gone;
     if (nodeId === undefined) return;
     const isMixed = overview.nodes.some(({ version }) => version !== undefined && isBefore(version, '0.4'));
-    await withControl(this.daemon, (control) => control.manage({ kind: 'remove', nodeId, gone: isMixed ? [] : gone }));
+    const request = { kind: 'remove', nodeId, gone: isMixed ? [] : gone } as const;
+    const { notes = [] } = await withControl(this.daemon, (control) => control.manage(request));
+    this.notes.push(...notes);
     await this.forceQuorum();
     await this.removeOthers();
   }
@@ -189,22 +200,31 @@ function refuseRunning(nodes: readonly NodeView[]): void {
   throw failed(`${namesOf(nodes)} may still run: see "chorale doctor". Name all survivors, and power the others off`);
 }
 
-/** A daemon whose UDP packets are dropped, or that is suspended, still accepts connections on the ring's TCP port. */
-export async function refuseListeners(overview: Overview): Promise<void> {
-  const probes = absentOf(overview).map(async (node) => {
-    const asked = overview.links.flatMap((link, at) => (node.addresses[at] ? [listens(node.addresses[at], link)] : []));
-    const answers = await Promise.all(asked);
-    if (answers.includes(true)) return [node];
-    if (answers.length === 0 || answers.includes(false)) return [];
-    throw failed(`cannot tell whether ${namesOf([node])} runs: ${answers[0]}. Repair this host's network first`);
-  });
-  refuseRunning((await Promise.all(probes)).flat());
+/**
+ * A daemon whose UDP packets are dropped, or that is suspended, still accepts connections on the ring's TCP port. Resolves to the
+ * nodes that have not answered at all: only the operator can know that those are off.
+ */
+export async function refuseListeners(overview: Overview): Promise<NodeView[]> {
+  const absent = absentOf(overview);
+  const results = await Promise.all(absent.map((node) => probeNode(node, overview.links)));
+  refuseRunning(absent.filter((_, at) => results[at] === 'listening'));
+  return absent.filter((_, at) => results[at] === 'silent');
 }
 
-/** Resolves to the message of an error on this host, which says nothing about the other. */
-function listens(host: string, { address: localAddress, port }: LinkView): Promise<boolean | string> {
-  const socket = connect({ host: withScope(host, localAddress), port, localAddress });
-  return once(socket, 'connect', { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) })
-    .then(Boolean, (error: NodeJS.ErrnoException) => !NO_LISTENER.has(error.code) && error.message)
-    .finally(() => socket.destroy());
+/** The most telling result of all links. Rejects if no probe has left this host. */
+async function probeNode(node: NodeView, links: readonly LinkView[]): Promise<'listening' | 'refused' | 'silent'> {
+  const routes = links.flatMap(({ address: localAddress, port }, at) => {
+    const address = node.addresses[at];
+    return address ? { localAddress, address, port } : [];
+  });
+  const probes = await Promise.all(routes.map((route) => probePeer(connectTo(route), PROBE_TIMEOUT_MS)));
+  for (const probe of probes) if (probe.kind === 'listening') probe.socket.destroy();
+  for (const kind of ['listening', 'refused', 'silent'] as const)
+    if (probes.some((probe) => probe.kind === kind)) return kind;
+  const [first] = probes;
+  const cause =
+    first?.kind === 'local-error'
+      ? `${first.cause.message}. Repair this host's network first`
+      : 'its name does not resolve. Put its last address into /etc/hosts, and run "chorale reload"';
+  throw failed(`cannot tell whether ${namesOf([node])} runs: ${cause}`);
 }

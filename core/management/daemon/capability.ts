@@ -7,6 +7,7 @@ import type { EventPort, EventPorts } from '../../daemon/capabilities/event-port
 export interface ConfigWork {
   follow(events: EventPort<ConfigEvent>): void;
   answer(id: number, outcome: Outcome): void;
+  progress(id: number, text: string): void;
   prepare(version: number, change: Change): Promise<Prepared>;
   install(version: number): Promise<string | undefined>;
   tryOut(version: number): Promise<string | undefined>;
@@ -33,6 +34,7 @@ export function managedConfigOf(user: CapabilityUser, ports: EventPorts, work?: 
       work?.follow(port);
     },
     answer: (id, outcome) => work?.answer(id, outcome),
+    progress: (id, text) => work?.progress(id, text),
     prepare: (version, change, done) => call('a prepared configuration', work?.prepare(version, change), done),
     install: (version, done) => call('an installed configuration', work?.install(version), done),
     tryOut: (version, done) => call('a configuration on trial', work?.tryOut(version), done),

@@ -1,14 +1,21 @@
-import { link, open, readFile, readdir, realpath, rename, rm, stat } from 'node:fs/promises';
+import { link, readFile, readdir, realpath, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
+import { messageOf } from '../../base/errors.js';
 import { modeFor, restrictIfSecret } from '../../config/file-mode.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
-import { syncDirectory } from '../../platform/directory-disk.js';
-import { using } from '../../platform/file-disk.js';
+import { replaceFile, syncDirectory } from '../../platform/durable-file.js';
 import { unlessMissing } from '../../state/lock.js';
+
+/** The number of changes that rollbacks can undo. */
+const HISTORY_LENGTH = 10;
+
+/** The effect of a new version on the history: the replaced file is added, a rollback takes the last one, or nothing can be undone. */
+export type HistoryStep = 'add' | 'take' | 'keep' | 'clear';
 
 /**
  * The configuration file of a managed node, and the files beside it: `FILE.VERSION.prepared` for each version that is prepared,
- * `FILE.VERSION.alternate`, `FILE.edited` and `FILE.previous`. All access is asynchronous, so that a hanging disk does not stall the ring.
+ * `FILE.VERSION.alternate`, `FILE.edited`, and the history: `FILE.previous`, and before that each `FILE.VERSION.previous`.
+ * All access is asynchronous, so that a hanging disk does not stall the ring.
  */
 export class ConfigFile {
   constructor(private readonly named: string) {}
@@ -64,17 +71,25 @@ export class ConfigFile {
     for (const old of await versionsOf(path, 'alternate')) if (!texts.has(old)) await rm(`${path}.${old}.alternate`);
   }
 
-  async install(version: number, keepsPrevious = true): Promise<void> {
+  /** Rejects unless the version is installed. Resolves to a warning if only the files beside it could not be updated. */
+  async install(version: number, step: HistoryStep = 'add'): Promise<string | undefined> {
     const path = await this.path();
     const prepared = preparedPath(path, version);
-    // First, so that no crash leaves a file with which a rollback would undo several pushes.
-    await rm(`${path}.previous`, { force: true }).catch(keepsPrevious ? ignore : undefined);
+    // First, so that no crash or error leaves a file with which a rollback would undo several pushes.
+    if (step !== 'keep') await withdrawPrevious(path, version, step);
     await rename(prepared, path);
     await syncDirectory(dirname(path));
-    // The version is installed, whether or not the rest succeeds.
-    await restrictIfSecret(`${prepared}.old`);
-    await (keepsPrevious ? rename(`${prepared}.old`, `${path}.previous`) : this.discard(version)).catch(ignore);
-    for (const old of await preparedVersions(path)) if (old < version) await this.discard(old).catch(ignore);
+    try {
+      const replaced = `${prepared}.old`;
+      await restrictIfSecret(replaced);
+      const [older] = await olderFiles(path);
+      if (step === 'add') await rename(replaced, `${path}.previous`);
+      if (step === 'take' && older !== undefined) await rename(older, `${path}.previous`);
+      for (const old of [version, ...(await preparedVersions(path))]) if (old <= version) await this.discard(old, path);
+      return undefined;
+    } catch (error) {
+      return `version ${version} is installed, but a rollback may have to run on another node: ${messageOf(error)}`;
+    }
   }
 
   async discard(version: number, path?: string): Promise<void> {
@@ -88,6 +103,7 @@ export class ConfigFile {
     await this.setAlternates(new Map());
     await rename(path, `${path}.removed`);
     await syncDirectory(dirname(path));
+    await withdrawPrevious(path, 0, 'clear');
     await restrictIfSecret(`${path}.removed`);
     for (const version of await preparedVersions(path)) await this.discard(version, path);
     return `${path}.removed`;
@@ -95,17 +111,9 @@ export class ConfigFile {
 
   /** Writes atomically and durably, with the owner of the file in use, and its mode unless there are passwords. */
   private async write(target: string, bytes: Uint8Array): Promise<void> {
-    const { mode, uid, gid } = await stat(this.named);
-    const partial = `${await this.path()}.partial`;
-    await rm(partial, { force: true });
-    await using(await open(partial, 'wx', 0o600), async (file) => {
-      await file.writeFile(bytes);
-      await file.chmod(modeFor(bytes, mode));
-      if (process.getuid?.() === 0) await file.chown(uid, gid);
-      await file.sync();
-    });
-    await rename(partial, target);
-    await syncDirectory(dirname(target));
+    const owner = await stat(this.named);
+    const temporary = `${await this.path()}.partial`;
+    await replaceFile(target, bytes, { temporary, mode: modeFor(bytes, owner.mode), owner });
   }
 
   /** A symbolic link stays, and its target is replaced. */
@@ -118,7 +126,20 @@ export function tooLarge(name: string, size: number): Error {
   return new Error(`${name} has ${size} bytes, and a managed file may have ${MAX_MANAGED_BYTES}: shorten it`);
 }
 
-const ignore = (): void => undefined;
+/** Takes `FILE.previous` away. The older files count only with it, since they would otherwise skip a change. */
+async function withdrawPrevious(path: string, version: number, step: Exclude<HistoryStep, 'keep'>): Promise<void> {
+  const previous = `${path}.previous`;
+  const continues = step !== 'clear' && (await stat(previous).catch(unlessMissing)) !== undefined;
+  if (continues && step === 'add') await rename(previous, `${path}.${version}.previous`);
+  else await rm(previous, { force: true });
+  for (const old of (await olderFiles(path)).slice(continues ? HISTORY_LENGTH - 1 : 0)) await rm(old);
+  await syncDirectory(dirname(path));
+}
+
+/** The history before `FILE.previous`, the latest first. */
+async function olderFiles(path: string): Promise<string[]> {
+  return (await versionsOf(path, 'previous')).sort((a, b) => b - a).map((version) => `${path}.${version}.previous`);
+}
 
 const preparedPath = (path: string, version: number): string => `${path}.${version}.prepared`;
 

@@ -1,10 +1,15 @@
+import { sum } from '../../base/sum.js';
 import type { ConfigText } from '../../config/config-text.js';
-import type { ClusterConfig } from '../../config/model.js';
+import type { ClusterConfig, NodeConfig } from '../../config/model.js';
+import type { NodeReferences } from '../../host/node-references.js';
 import { ChangeKind, NodeState } from '../engine/messages.proto.js';
 import type { Change, Summary } from '../engine/messages.proto.js';
+import { coreReferences } from './references.js';
 
 /** The time for the reloads and the confirmation of a pushed file, beyond that for a new ring. */
 const TRIAL_MS = 10_000;
+const EXPECTED_VOTES = 'quorum.expected_votes';
+const FIXED_VOTES = `${EXPECTED_VOTES} would not follow the nodelist: delete that line, and push the file`;
 const STATES: Readonly<Record<string, NodeState>> = { joining: NodeState.JOINING, leaving: NodeState.LEAVING };
 
 export function summaryOf({ totem, nodes, quorum, entries }: ClusterConfig): Summary {
@@ -15,33 +20,116 @@ export function summaryOf({ totem, nodes, quorum, entries }: ClusterConfig): Sum
   });
   listed.sort((a, b) => a.nodeId - b.nodeId);
   const trialMs = TRIAL_MS + Math.ceil(totem.tokenMs + totem.consensusMs);
-  return { version: Number(totem.configVersion), nodes: listed, expectedVotes: quorum.expectedVotes, trialMs };
+  const hasDevice = quorum.device.canOperate !== undefined;
+  const rule = {
+    hasDevice,
+    deviceVotes: quorum.device.votes ?? 0,
+    lowersVotes: quorum.lastManStanding || quorum.allowDownscale,
+    needsMajority: !hasDevice && !quorum.twoNode && quorum.tieBreaker.kind === 'none',
+  };
+  return { version: Number(totem.configVersion), nodes: listed, expectedVotes: quorum.expectedVotes, trialMs, rule };
 }
 
-/** Applies a change of one node to the text of the running configuration. Throws an Error with the remedy. */
+/** The change that completes a join or a removal. */
+export function sequelOf(change: Change): Change | undefined {
+  if (change.kind === ChangeKind.ADD) return { ...change, kind: ChangeKind.PROMOTE };
+  return change.kind === ChangeKind.DEMOTE ? { ...change, kind: ChangeKind.DELETE } : undefined;
+}
+
+/**
+ * Applies a change of one node to the text of the running configuration, and returns notes for the operator. Throws an Error with the
+ * remedy.
+ */
 export function editNodelist(
   text: ConfigText,
-  { kind, nodeId, name, addresses, gone }: Change,
+  change: Change,
   running: ClusterConfig,
-): void {
-  if (gone.length > 0) {
-    const positions = running.nodes.filter((node) => gone.includes(node.nodeId)).map(({ position }) => position);
-    for (const position of positions.sort((a, b) => b - a)) text.removeNode(position);
-    return text.set('quorum.expected_votes', undefined);
-  }
-  if (Number(text.get('quorum.expected_votes') ?? 0) !== 0) {
-    throw new Error('quorum.expected_votes would not follow the nodelist: delete that line, and push the file');
-  }
+  ofPlugins: readonly NodeReferences[] = [],
+): string[] {
+  const { kind, nodeId, gone, wholeFile } = change;
+  if (gone.length > 0) text.set(EXPECTED_VOTES, undefined);
+  if (!wholeFile) checkForEarlierReleases(text, change, running);
+  const nodes = running.nodes.filter((node) => node.nodeId === nodeId || gone.includes(node.nodeId));
+  if (nodes.length === 0 && kind !== ChangeKind.ADD)
+    throw new Error(`the nodelist has no node ${nodeId}: push the right file`);
+  const votes = editSections(text, change, nodes, running);
+  if (!wholeFile) return [];
+  followVotes(text, running, votes - sum(nodes.map((node) => node.votes)));
+  if (kind !== ChangeKind.DELETE) return [];
+  return nodes.flatMap((node) => deleteReferences(text, node, running, [coreReferences, ...ofPlugins]));
+}
+
+/** Returns the votes that the changed nodes have afterwards. */
+function editSections(
+  text: ConfigText,
+  { kind, nodeId, name, addresses }: Change,
+  nodes: readonly NodeConfig[],
+  running: ClusterConfig,
+): number {
+  // corosync-qdevice, and the default of its votes, need one vote on every listed node.
+  const keepsVote = running.quorum.device.canOperate !== undefined;
   if (kind === ChangeKind.ADD) {
     const links = addresses.flatMap((address, link) => (address ? [[`ring${link}_addr`, address] as const] : []));
-    return text.addNode([['name', name], ['nodeid', nodeId], ...links, ['quorum_votes', 0], ['state', 'joining']]);
+    const votes = keepsVote ? 1 : 0;
+    text.addNode([['name', name], ['nodeid', nodeId], ...links, ['quorum_votes', votes], ['state', 'joining']]);
+    return votes;
   }
-  const position = running.nodes.find((node) => node.nodeId === nodeId)?.position;
-  if (position === undefined) throw new Error(`the nodelist has no node ${nodeId}: push the right file`);
-  if (kind === ChangeKind.DELETE) return text.removeNode(position);
-  const isPromoted = kind === ChangeKind.PROMOTE;
-  text.setInNode(position, 'quorum_votes', isPromoted ? undefined : 0);
-  text.setInNode(position, 'state', isPromoted ? undefined : 'leaving');
+  if (kind === ChangeKind.DELETE) {
+    for (const position of nodes.map((node) => node.position).sort((a, b) => b - a)) text.removeNode(position);
+    return 0;
+  }
+  const { position, votes } = nodes[0]!;
+  if (kind === ChangeKind.DEMOTE) {
+    if (!keepsVote) text.setInNode(position, 'quorum_votes', 0);
+    text.setInNode(position, 'state', 'leaving');
+    return keepsVote ? votes : 0;
+  }
+  text.setInNode(position, 'quorum_votes', undefined);
+  text.setInNode(position, 'state', undefined);
   // With a third vote, two_node would make a single node quorate beside the other two.
-  if (isPromoted && running.nodes.length > 2) text.set('quorum.two_node', undefined);
+  if (running.nodes.length > 2) text.set('quorum.two_node', undefined);
+  return 1;
+}
+
+/** An earlier release edits only the nodelist, and all members must write the same file. */
+function checkForEarlierReleases(text: ConfigText, { kind }: Change, { quorum }: ClusterConfig): void {
+  if (Number(text.get(EXPECTED_VOTES) ?? 0) !== 0) throw new Error(FIXED_VOTES);
+  const hasDevice = quorum.device.canOperate !== undefined;
+  const hindersRemoval = hasDevice || quorum.expectedVotesTracking || Number(text.get('quorum.auto_tie_breaker')) > 0;
+  if ((kind === ChangeKind.ADD && hasDevice) || (kind === ChangeKind.DEMOTE && hindersRemoval))
+    throw new Error(
+      'a node runs release 0.4.0 or earlier, which cannot do this under this quorum rule: upgrade it first',
+    );
+}
+
+/** Adds `change` to the written numbers that derive from the nodes' votes. */
+function followVotes(text: ConfigText, { nodes, quorum }: ClusterConfig, change: number): void {
+  if (change === 0) return;
+  const before = sum(nodes.map(({ votes }) => votes));
+  const deviceBefore = quorum.device.votes ?? 0;
+  const isLms = text.get('quorum.device.net.algorithm') === 'lms' && deviceBefore === before - 1;
+  const device = isLms ? deviceBefore + change : deviceBefore;
+  if (isLms && text.get('quorum.device.votes') !== undefined) text.set('quorum.device.votes', device);
+  if (Number(text.get(EXPECTED_VOTES) ?? 0) === 0) return;
+  if (quorum.expectedVotes !== before + deviceBefore) throw new Error(FIXED_VOTES);
+  // votequorum refuses a written total that leaves one vote to the nodes beside a device.
+  text.set(EXPECTED_VOTES, device > 0 && before + change < 2 ? undefined : before + change + device);
+}
+
+function deleteReferences(
+  text: ConfigText,
+  { nodeId, name, position, address, addresses: resolved = [address] }: NodeConfig,
+  { entries }: ClusterConfig,
+  finders: readonly NodeReferences[],
+): string[] {
+  const written = entries.filter(({ path }) => path.startsWith(`nodelist.node.${position}.`) && path.endsWith('_addr'));
+  const addresses = [...written.map(({ value }) => `${value}`), ...resolved.flatMap((one) => one ?? [])];
+  const paths = text.edit((file) => finders.flatMap((find) => find(file, { nodeId, name, addresses })));
+  if (paths.length === 0) return [];
+  const notes = [
+    `${name ?? `node ${nodeId}`} is also deleted from ${[...new Set(paths)].join(', ')}: add a replacement there yourself`,
+  ];
+  if (paths.includes('quorum.device.net.tie_breaker'))
+    notes.push('the quorum device has another tie breaker now: stop corosync-qdevice on all nodes, and start it again');
+  return notes;
 }

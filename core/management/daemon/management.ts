@@ -14,6 +14,7 @@ import { managedConfigOf } from './capability.js';
 import type { ConfigWork } from './capability.js';
 import { Invitations } from './join/invitations.js';
 import { NodeConfig } from './node-config.js';
+import type { Caller } from './node-config.js';
 import { push } from './push.js';
 
 /** The service and its capability. A replay has no `work`. */
@@ -23,6 +24,7 @@ export function serviceOf(daemon: Composition, work?: ConfigWork): Part {
       managementPlugin({
         isChorale: (member) => isChorale(daemon.node.host, member),
         isInUse: () => (cfgOf(daemon)?.trackers ?? 0) > 0,
+        services: () => daemon.node.host.services,
       }),
     ],
     capabilities: { [MANAGED_CONFIG]: (user) => managedConfigOf(user, daemon.get(portsPart).ports, work) },
@@ -35,7 +37,7 @@ export function managementOf(daemon: Composition): Part {
     ...serviceOf(daemon, management.config),
     configChanged: () => management.config.reloaded(),
     stop: () => management.invitations.close(),
-    control: { manage: (request) => management.manage(request) },
+    control: { manage: (request, gone) => management.manage(request, gone) },
   };
 }
 
@@ -43,6 +45,8 @@ export function managementOf(daemon: Composition): Part {
 class Management {
   readonly config: NodeConfig;
   readonly invitations: Invitations;
+  /** By ticket: what the request waits for. */
+  private readonly progress = new Map<string, string>();
 
   constructor(private readonly daemon: Composition) {
     const { log } = daemon;
@@ -61,11 +65,7 @@ class Management {
         isUp: (nodeId, link) => daemon.get(networkPart).links?.statistics(nodeId, link)?.isUp === true,
         pathMtu: (nodeId, link) => daemon.get(networkPart).links?.statistics(nodeId, link)?.pathMtu ?? 0,
       }),
-      isSettled: () =>
-        daemon.node.host.services.every(
-          ({ running, durability }) =>
-            !running || !durability || durability.isSettled || durability.status.state === 'unavailable',
-        ),
+      nodeReferences: () => daemon.node.host.services.flatMap(({ plugin }) => plugin.nodeReferences ?? []),
       shutdown: (reason) => daemon.get(dependencies.shutdown)(0, reason),
     });
     const text = async () => (await this.config.textInUse()).bytes;
@@ -75,26 +75,37 @@ class Management {
     );
   }
 
-  async manage(request: ManageRequest): Promise<ManageReplies[keyof ManageReplies]> {
+  async manage(request: ManageRequest, gone: AbortSignal): Promise<ManageReplies[keyof ManageReplies]> {
     if (request.kind === 'tokens') return this.invitations.issue(request.count, request.lifetimeMs);
     if (request.kind === 'revoke') return { count: this.invitations.revoke() };
-    if (request.kind !== 'remove') return push(request, this.config, (one) => this.request(one));
-    const { nodeId, gone = [] } = request;
+    const { ticket = '' } = request;
+    if (request.kind === 'progress') return { text: this.progress.get(ticket) ?? '' };
+    const caller = { gone, progress: (text: string) => void this.progress.set(ticket, text) };
+    try {
+      if (request.kind === 'ready') return { version: (await this.change({ kind: 'ready' }, caller)).version };
+      if (request.kind === 'remove') return await this.remove(request, caller);
+      return await push(request, this.config, (one) => this.request(one, caller));
+    } finally {
+      this.progress.delete(ticket);
+    }
+  }
+
+  private async remove({ nodeId, gone }: ManageRequest & { kind: 'remove' }, caller: Caller) {
     const { nodes, localNode } = this.daemon.config;
     if (!nodes.some((node) => node.nodeId === nodeId))
       throw new Error(`there is no node ${nodeId}: see "chorale node list"`);
-    const { version } = await this.change({ kind: 'remove', nodeId, gone });
-    return { version, isLocal: nodeId === localNode.nodeId };
+    const { version, notes } = await this.change({ kind: 'remove', nodeId, ...(gone && { gone }) }, caller);
+    return { version, isLocal: nodeId === localNode.nodeId, notes };
   }
 
-  private async change(request: Request): Promise<Outcome & { kind: 'applied' }> {
-    const outcome = await this.request(request);
+  private async change(request: Request, caller: Caller): Promise<Outcome & { kind: 'applied' }> {
+    const outcome = await this.request(request, caller);
     if (outcome.kind === 'applied') return outcome;
     throw new Error(outcome.reason);
   }
 
-  private async request(request: Request): Promise<Outcome> {
-    if (this.daemon.node.host.service('management')?.running === true) return this.config.request(request);
+  private async request(request: Request, caller?: Caller): Promise<Outcome> {
+    if (this.daemon.node.host.service('management')?.running === true) return this.config.request(request, caller);
     return { kind: 'refused', reason: 'the management service does not run: see the log, and restart the daemon' };
   }
 

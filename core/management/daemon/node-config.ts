@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { messageOf } from '../../base/errors.js';
+import { attempt, messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { ConfigText } from '../../config/config-text.js';
 import type { SettingValue } from '../../config/directives/fields.js';
@@ -14,6 +14,7 @@ import { reloadConfig } from '../../config/reload.js';
 import type { ConfigSource } from '../../config/sources/source.js';
 import { claimantOf } from '../../daemon/claimant.js';
 import type { Reloader } from '../../daemon/parts/reload.js';
+import type { NodeReferences } from '../../host/node-references.js';
 import type { PushDifference } from '../../protocol/management.js';
 import { writeOwner } from '../../state/owner.js';
 import type { ConfigEvent, Outcome, Prepared, Request } from '../engine/contract.js';
@@ -24,14 +25,14 @@ import { keyIdOf, withSecret } from '../../daemon/encryption/secret.js';
 import { missingOnHost } from '../../daemon/process/requirements.js';
 import type { ConfigWork } from './capability.js';
 import { ConfigFile } from './config-file.js';
-import { editNodelist, summaryOf } from './edits.js';
+import type { HistoryStep } from './config-file.js';
+import { editNodelist, sequelOf, summaryOf } from './edits.js';
 import { changesCipher, dropsLink, risksAtStart, risksNow } from './risks.js';
 import type { Connectivity } from './risks.js';
 
 /** Bounds a node's answer on the ring. */
 const MAX_PROBLEM_LENGTH = 2000;
 const MAX_NOTES = 20;
-const SETTLE_MS = 5000;
 const POLL_MS = 50;
 const RETRY_MS = 1000;
 const NODE_SETTING_AT_START = /^nodelist\.node\(\d+\)\.(system|satellites|rings)\./;
@@ -49,17 +50,23 @@ export interface NodeConfigDependencies {
   checkReload(next: ClusterConfig): Promise<void>;
   reloader(): Pick<Reloader, 'request' | 'loaded' | 'substitute'>;
   connectivity(): Connectivity;
-  /** No durable service is still changing its voters. */
-  isSettled(): boolean;
+  /** Those of the loaded plugins. */
+  nodeReferences(): readonly NodeReferences[];
   shutdown(reason: string): void;
   readonly log: Logger;
+}
+
+/** The command that waits for a request. */
+export interface Caller {
+  /** It has disconnected. */
+  readonly gone: AbortSignal;
+  progress(text: string): void;
 }
 
 interface PreparedFile {
   readonly config: ClusterConfig;
   readonly bytes: Buffer;
-  /** The node may have missed a version in between, so a rollback to its file could undo several pushes. */
-  readonly skips: boolean;
+  readonly history: HistoryStep;
 }
 
 /** Does the management engine's work on this node's file, and passes requests to the engine. */
@@ -67,7 +74,7 @@ export class NodeConfig implements ConfigWork {
   readonly file: ConfigFile;
   private events: EventPort<ConfigEvent> | undefined;
   private queue: Promise<unknown> = Promise.resolve();
-  private readonly waiting = new Map<number, (outcome: Outcome) => void>();
+  private readonly waiting = new Map<number, { resolve(outcome: Outcome): void; caller: Caller | undefined }>();
   private requests = 0;
   private readonly prepared = new Map<number, PreparedFile>();
   private alternates: ReadonlyMap<number, Buffer> = new Map();
@@ -85,10 +92,13 @@ export class NodeConfig implements ConfigWork {
     return this.displaced ?? this.dependencies.reloader().loaded;
   }
 
-  request(request: Request): Promise<Outcome> {
+  request(request: Request, caller?: Caller): Promise<Outcome> {
     return new Promise((resolve) => {
       const id = ++this.requests;
-      this.waiting.set(id, resolve);
+      this.waiting.set(id, { resolve, caller });
+      const cancel = () => this.waiting.has(id) && this.events!.emit({ kind: 'cancel', id });
+      // A connection closes inside a call of the node.
+      caller?.gone.addEventListener('abort', () => setImmediate(cancel));
       this.events!.emit({ kind: 'request', id, request });
     });
   }
@@ -119,13 +129,13 @@ export class NodeConfig implements ConfigWork {
   }
 
   /** The file's text. Rejects if it has edits that the node does not run, which a change must neither spread nor apply. */
-  async textInUse(): Promise<ConfigText> {
+  async textInUse(command = 'chorale config push'): Promise<ConfigText> {
     const running = this.stored;
     const text = new ConfigText(await this.file.read(), running.file);
     const { changes } = reloadConfig(running, (await this.load(text)).config);
     if (changes.length === 0) return text;
     const edited = `${running.file} has edits that are not in use (${changes[0]!.path})`;
-    throw new Error(`${edited}: apply them there with "chorale config push", or undo them`);
+    throw new Error(`${edited}: apply them there with "${command}", or undo them`);
   }
 
   follow(events: EventPort<ConfigEvent>): void {
@@ -134,8 +144,12 @@ export class NodeConfig implements ConfigWork {
   }
 
   answer(id: number, outcome: Outcome): void {
-    this.waiting.get(id)?.(outcome);
+    this.waiting.get(id)?.resolve(outcome);
     this.waiting.delete(id);
+  }
+
+  progress(id: number, text: string): void {
+    this.waiting.get(id)?.caller?.progress(text);
   }
 
   prepare(version: number, change: Change): Promise<Prepared> {
@@ -152,9 +166,12 @@ export class NodeConfig implements ConfigWork {
         const notes =
           change.kind === ChangeKind.REPLACE
             ? [...this.acceptedRisks(change, text, config), ...notApplied, ...kept]
-            : [];
-        const skips = change.missed === true && version > summaryOf(this.stored).version + 1;
-        this.prepared.set(version, { config, bytes: text.bytes, skips });
+            : [...kept, ...(await this.checkSequel(change, text, config))];
+        this.prepared.set(version, {
+          config,
+          bytes: text.bytes,
+          history: await this.historyStep(version, change, text),
+        });
         return { summary, notes: notes.slice(0, MAX_NOTES) };
       } catch (error) {
         await this.file.discard(version).catch(() => undefined);
@@ -167,10 +184,11 @@ export class NodeConfig implements ConfigWork {
 
   install(version: number): Promise<string | undefined> {
     return this.attempt(async () => {
-      const { config, bytes, skips } = this.prepared.get(version)!;
+      const { config, bytes, history } = this.prepared.get(version)!;
       const reloader = this.dependencies.reloader();
       if (this.bytes !== undefined) await this.file.restore(version, this.bytes);
-      await this.file.install(version, !skips);
+      const warning = await this.file.install(version, history);
+      if (warning !== undefined) this.dependencies.log.log('warning', warning);
       await this.recordNames(config);
       try {
         if (reloader.substitute !== config) await this.run(config);
@@ -179,7 +197,6 @@ export class NodeConfig implements ConfigWork {
       }
       this.bytes = bytes;
       for (const old of this.prepared.keys()) if (old <= version) this.prepared.delete(old);
-      await this.settled();
       this.announce(0);
     });
   }
@@ -244,6 +261,17 @@ export class NodeConfig implements ConfigWork {
     setTimeout(stop, 30 * RETIRE_DELAY_MS).unref();
   }
 
+  private async historyStep(version: number, { missed, rollback }: Change, text: ConfigText): Promise<HistoryStep> {
+    // The node may have missed a version in between, so a rollback to its file could undo several pushes.
+    if (missed && version > summaryOf(this.stored).version + 1) return 'clear';
+    const isLike = (bytes?: Buffer) =>
+      bytes && attempt(() => new ConfigText(bytes, NEW_FILE).settings) === text.settings;
+    // A node that has missed the change cannot tell a rollback from a push of the same file.
+    if ((rollback || missed) && isLike(await this.file.previous())) return 'take';
+    if (rollback) return 'clear';
+    return isLike(this.bytes) ? 'keep' : 'add';
+  }
+
   /** A start refuses a state whose record has neither the cluster's name nor the node's. */
   private async recordNames(config: ClusterConfig): Promise<void> {
     const [{ owner: before }, { owner }] = [claimantOf(this.stored), claimantOf(config)];
@@ -270,10 +298,20 @@ export class NodeConfig implements ConfigWork {
 
   private async changed(change: Change): Promise<{ text: ConfigText; kept: string[] }> {
     if (change.kind === ChangeKind.REPLACE) return this.withOwnSettings(Buffer.from(change.text, 'base64'));
-    const text = await this.textInUse();
+    // A push needs a quorum that outlasts a reload, and the forced one of a recovery does not.
+    const text = await this.textInUse(change.gone.length > 0 ? 'chorale reload' : undefined);
     this.bytes = text.bytes;
-    editNodelist(text, change, this.stored);
-    return { text, kept: [] };
+    return { text, kept: editNodelist(text, change, this.stored, this.dependencies.nodeReferences()) };
+  }
+
+  /** A join or removal begins only if its last file is valid too. Returns the notes on that one. */
+  private async checkSequel(change: Change, { bytes }: ConfigText, config: ClusterConfig): Promise<string[]> {
+    const sequel = sequelOf(change);
+    if (sequel === undefined) return [];
+    const text = new ConfigText(bytes, config.file);
+    const notes = editNodelist(text, sequel, config, this.dependencies.nodeReferences());
+    await this.check(text);
+    return notes;
   }
 
   private async withOwnSettings(pushed: Buffer): Promise<{ text: ConfigText; kept: string[] }> {
@@ -337,11 +375,6 @@ export class NodeConfig implements ConfigWork {
     }
   }
 
-  /** Durable services take over one nodelist at a time, and need a leaving node for that. */
-  private async settled(): Promise<void> {
-    for (let waited = 0; waited < SETTLE_MS && !this.dependencies.isSettled(); waited += POLL_MS) await delay(POLL_MS);
-  }
-
   private async fileLoaded(promised: number): Promise<void> {
     this.bytes = await this.file.read().catch(() => undefined);
     this.announce(promised);
@@ -351,6 +384,8 @@ export class NodeConfig implements ConfigWork {
     const summary = summaryOf(this.stored);
     const alternate = [...this.alternates.keys()].find((version) => version !== summary.version);
     const isOpen = alternate !== undefined && this.alternates.has(summary.version);
+    // A crash has left one of the two, or a later version has replaced both.
+    if (!isOpen && this.alternates.size > 0) this.forgetAlternate();
     this.events?.emit({ kind: 'running', summary, promised, ...(isOpen && { alternate }) });
   }
 

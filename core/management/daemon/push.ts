@@ -18,7 +18,8 @@ export async function push(
   const { file, totem } = config.stored;
   const dryRun = kind === 'check';
   const old = previous || name?.endsWith('.previous') ? await config.file.previous() : undefined;
-  if (previous && old === undefined) throw new Error(`there is no ${file}.previous: try another node, or push a file`);
+  if (previous && old === undefined)
+    throw new Error(`this node has no earlier file (${file}.previous): try another node, or push a file`);
   const bytes = previous ? old! : sent === undefined ? await config.file.read() : Buffer.from(sent, 'base64');
   const written = checkedVersion(bytes, name ?? file);
   // Another copy with the same content is more likely out of date than meant to undo a change.
@@ -26,7 +27,15 @@ export async function push(
   const version = isRollback || force ? Math.max(written, Number(totem.configVersion)) : written;
   // The nodes report why a file cannot be loaded.
   const { differences, warnings } = await config.preview(bytes).catch(() => ({ differences: [], warnings: [] }));
-  const outcome = await request({ kind: 'push', text: bytes.toString('base64'), version, allowDown, force, dryRun });
+  const outcome = await request({
+    kind: 'push',
+    text: bytes.toString('base64'),
+    version,
+    allowDown,
+    force,
+    dryRun,
+    rollback: isRollback,
+  });
   if (outcome.kind === 'applied')
     return { version: outcome.version, differences, notes: [...warnings, ...outcome.notes] };
   const undoesNodes = isRollback && /the file (lacks|changes the "state")/.test(outcome.reason);

@@ -4,7 +4,7 @@ import type { Change, Summary } from './messages.proto.js';
 export const MANAGED_CONFIG = 'managed configuration';
 
 /** A change that an operator or a joining host asks for. */
-export type Request =
+export type ChangeRequest =
   | {
       readonly kind: 'push';
       /** The file in base64. */
@@ -13,20 +13,25 @@ export type Request =
       readonly version: number;
       readonly allowDown: boolean;
       readonly force?: boolean;
+      readonly rollback?: boolean;
       /** The members check the file, and the outcome is `applied` if they would try it. */
       readonly dryRun?: boolean;
     }
   | { readonly kind: 'add'; readonly name: string; readonly addresses: readonly string[] }
   | { readonly kind: 'promote'; readonly nodeId: number }
+  /** With `gone`, even an empty one, it is part of a recovery, and does not ask the services. */
   | { readonly kind: 'remove'; readonly nodeId: number; readonly gone?: readonly number[] }
   /** Removes a node unless it has got its vote. */
   | { readonly kind: 'abandon'; readonly nodeId: number };
+
+/** `ready` is applied when this node has joined, and all members count for every service. */
+export type Request = ChangeRequest | { readonly kind: 'ready' };
 
 export type Outcome =
   /** Every member runs `version`. */
   | { readonly kind: 'applied'; readonly version: number; readonly nodeId: number; readonly notes: readonly string[] }
   /** The change was not committed, and never will be. */
-  | { readonly kind: 'refused'; readonly reason: string }
+  | { readonly kind: 'refused'; readonly reason: string; readonly changesVotes?: true }
   /** The trial has failed, and no node installs the file. */
   | { readonly kind: 'reverted'; readonly reason: string; readonly nodeId: number }
   /** The commit was sent, but not every member has confirmed it. All nodes take the change over, or none. */
@@ -37,12 +42,16 @@ export type Prepared = { readonly summary: Summary; readonly notes: readonly str
 export type ConfigEvent =
   /** The node runs this configuration, and has prepared no version above `promised`. The first event, and one after each reload. */
   | { readonly kind: 'running'; readonly summary: Summary; readonly promised: number; readonly alternate?: number }
-  | { readonly kind: 'request'; readonly id: number; readonly request: Request };
+  | { readonly kind: 'request'; readonly id: number; readonly request: Request }
+  /** Nobody waits for the answer any more. */
+  | { readonly kind: 'cancel'; readonly id: number };
 
 /** This node's configuration file. Calls take effect in order, and each callback comes in a later turn. */
 export interface ManagedConfig {
   follow(listener: (event: ConfigEvent) => void): void;
   answer(id: number, outcome: Outcome): void;
+  /** What a request waits for, as a clause; empty during a change of the file. */
+  progress(id: number, text: string): void;
   /** Writes the changed file durably beside the one in use, and checks it as a reload would. */
   prepare(version: number, change: Change, done: (prepared: Prepared) => void): void;
   /** Replaces the file with a prepared version and reloads. On success a `running` event precedes `done`. */

@@ -1,23 +1,27 @@
 import type { Clock } from '../../base/clock.js';
-import type { Outcome, Request } from './contract.js';
+import type { Outcome, ChangeRequest } from './contract.js';
 import { ChangeKind, Phase, Step } from './messages.proto.js';
 import type { Change, Message } from './messages.proto.js';
 import type { RingView } from './ring-view.js';
-import { objectionTo, participantsOf, planOf, sameNodes } from './rules.js';
+import { objectionTo, participantsOf, planOf, sameNodes, sameVotes } from './rules.js';
 import type { Situation } from './rules.js';
 import type { Trial } from './trial.js';
 
 /** The time that members have to prepare a change, and again to install it. */
 export const STEP_TIMEOUT_MS = 15_000;
-/** A joining node that has not got its vote by then is removed. */
+/** A joining node that has made no progress towards its vote for so long is removed. */
 export const JOIN_TIMEOUT_MS = 60_000;
 /** The time that a request waits for a ring and for other changes. */
 export const WAIT_TIMEOUT_MS = 20_000;
 
 export type Send = (step: Step, fields?: Partial<Message>) => void;
 
+/** Ends a request early: when the members have checked its first change, after that change, or instead of a change of votes. */
+export type Limit = 'check' | 'one change' | 'same votes';
+
 interface Job {
-  readonly request: Request;
+  readonly limit: Limit | undefined;
+  readonly request: ChangeRequest;
   readonly deadline: number;
   done(outcome: Outcome): void;
 }
@@ -56,9 +60,9 @@ export class Coordinator {
     return this.jobs.length === 0;
   }
 
-  add(request: Request, done: Job['done']): void {
+  add(request: ChangeRequest, done: Job['done'], limit?: Limit): void {
     const waitMs = WAIT_TIMEOUT_MS + (request.kind === 'add' ? JOIN_TIMEOUT_MS : 0);
-    this.jobs.push({ request, deadline: this.clock.now() + waitMs, done });
+    this.jobs.push({ request, deadline: this.clock.now() + waitMs, done, limit });
   }
 
   /**
@@ -140,22 +144,38 @@ export class Coordinator {
     this.send(Step.PROPOSE, { proposal: number, version, base: view.latest.version, change });
   }
 
-  private review(proposal: Proposal, { view, quorate, nodeId }: Situation): void {
+  private review(proposal: Proposal, situation: Situation): void {
+    const { view, quorate, nodeId } = situation;
     const { job, change, replies } = proposal;
     const silent = proposal.awaited.filter((node) => !replies.has(node));
     if (silent.length > 0 && this.clock.now() < proposal.deadline) return;
     const problems = problemsOf(proposal, view);
     if (silent.length > 0) problems.push(`${view.names(silent)}: no answer; check the disk and the log there`);
     if (!proposal.isCommitted) {
-      const reason = problems.join('\n') || objectionOf(proposal, view) || (quorate ? '' : 'this node has lost quorum');
-      const isDryRun = job.request.kind === 'push' && job.request.dryRun;
-      if (reason === '' && !isDryRun) return this.commit(proposal, view);
-      this.send(Step.ABORT, { proposal: proposal.number });
-      this.finish(job, reason === '' ? applied(view, 0, notesOf(proposal, view)) : { kind: 'refused', reason });
+      const reason =
+        problems.join('\n') || objectionOf(proposal, situation) || (quorate ? '' : 'this node has lost quorum');
+      if (reason === '') this.decide(proposal, view);
+      else this.abort(proposal, { kind: 'refused', reason });
     } else if (problems.length > 0) this.unconfirmed(proposal, notApplied(proposal, problems));
     // The request goes on: the node leaves, and its section is deleted.
-    else if (change.kind === ChangeKind.DEMOTE && change.nodeId !== nodeId) this.proposal = undefined;
+    else if (change.kind === ChangeKind.DEMOTE && change.nodeId !== nodeId && job.limit === undefined)
+      this.proposal = undefined;
     else this.finish(job, applied(view, change.nodeId, proposal.notes));
+  }
+
+  /** Commits or aborts a proposal that no member objects to. */
+  private decide(proposal: Proposal, view: RingView): void {
+    const { request, limit } = proposal.job;
+    if (limit === 'check' || (request.kind === 'push' && request.dryRun))
+      this.abort(proposal, applied(view, 0, notesOf(proposal, view)));
+    else if (limit === 'same votes' && !sameVotes(view.latest, preparedBy(proposal)[0]![1].summary!))
+      this.abort(proposal, { kind: 'refused', reason: 'the file changes votes', changesVotes: true });
+    else this.commit(proposal, view);
+  }
+
+  private abort({ number, job }: Proposal, outcome: Outcome): void {
+    this.send(Step.ABORT, { proposal: number });
+    this.finish(job, outcome);
   }
 
   private reviewVersions(proposal: Proposal, situation: Situation | undefined): void {
@@ -243,14 +263,15 @@ function notesOf(proposal: Proposal, view: RingView): string[] {
   return byNode(lines, view);
 }
 
-function objectionOf(proposal: Proposal, view: RingView): string | undefined {
+function objectionOf(proposal: Proposal, situation: Situation): string | undefined {
+  const { view } = situation;
   const votes = preparedBy(proposal);
   const [first, { summary }] = votes[0]!;
   const keys = votes.flatMap(([node, { summary }]) => (summary!.keyId ? [[node, summary!.keyId] as const] : []));
   if (byNode(keys, view).length > 1 && proposal.change.force === false)
     return `the key files differ (${byNode(keys, view).join('; ')}), so a restart would separate nodes: give all the same key`;
   const others = votes.filter(([, vote]) => !sameNodes(vote.summary!, summary!)).map(([node]) => node);
-  if (others.length === 0) return objectionTo(proposal.change, summary!, view);
+  if (others.length === 0) return objectionTo(proposal.change, summary!, situation);
   return `the nodelist of ${view.names(others)} differs from that of ${view.names([first])}: push the right file with "chorale config push"`;
 }
 

@@ -6,14 +6,20 @@ import { SERVICE_IDS } from '../../base/service-table.js';
 import { Outbox } from '../../host/outbox.js';
 import type { ServiceEngine, ServiceRing } from '../../host/service-engine.js';
 import { bodyOf } from '../../protocol/packet.js';
+import type { Maintenance } from '../../services/maintenance/contract.js';
+import type { VotequorumEngine } from '../../services/votequorum/index.js';
 import type { SyncParticipant } from '../../sync/participant.js';
 import { CatchUp } from './catch-up.js';
-import type { ConfigEvent, ManagedConfig } from './contract.js';
+import type { ConfigEvent, ManagedConfig, Request } from './contract.js';
 import { Coordinator } from './coordinator.js';
 import type { Send } from './coordinator.js';
-import { ChangeKind, Message, Phase, Step } from './messages.proto.js';
+import { firstObstacle, votersOf } from './durable-services.js';
+import type { LoadedService, ServiceVoters } from './durable-services.js';
+import { ChangeKind, Message, NodeState, Phase, Step } from './messages.proto.js';
 import type { Change, Summary } from './messages.proto.js';
 import { PendingNodes } from './pending-nodes.js';
+import { Procedures } from './procedures.js';
+import { Readiness } from './readiness.js';
 import { RingView } from './ring-view.js';
 import type { MemberState } from './ring-view.js';
 import { changeOf, participantsOf, sameVotes } from './rules.js';
@@ -23,7 +29,7 @@ import { AlternateFile, Trial } from './trial.js';
 const POLL_MS = 250;
 const IN_USE =
   'Pacemaker or another program that tracks cfg runs there, and its peers would fence the node: stop it first';
-const EMPTY = { proposal: 0, nodeId: 0, version: 0, base: 0, problem: '', notes: [] };
+const EMPTY = { proposal: 0, nodeId: 0, version: 0, base: 0, problem: '', notes: [], settled: [] };
 
 export interface ManagementDependencies {
   readonly ring: ServiceRing;
@@ -31,8 +37,10 @@ export interface ManagementDependencies {
   readonly logger: Logger;
   readonly config: ManagedConfig;
   readonly quorum: { readonly quorate: boolean; onReport(listener: () => void): void };
-  /** Makes the quorum provider count these votes from now on. */
-  useVotes(votes: ReadonlyMap<number, number>, expectedVotes: number): void;
+  readonly votequorum: Pick<VotequorumEngine, 'useVotes' | 'useNodelist' | 'leaveVoters' | 'forget' | 'hasDeviceVote'>;
+  /** Undefined unless the service runs. */
+  maintenance(): Maintenance | undefined;
+  services(): readonly LoadedService[];
   isChorale(member: number): boolean;
   /** A local program, such as Pacemaker, has asked to be consulted before this node shuts down. */
   isInUse(): boolean;
@@ -61,8 +69,10 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
   private readonly config: ManagedConfig;
   private readonly outbox: Outbox;
   private readonly timer: Timer;
+  private isWoken = false;
   private readonly coordinator: Coordinator;
   private readonly pendingNodes: PendingNodes;
+  private readonly procedures: Procedures;
   readonly catchUp: CatchUp;
   private own: MemberState | undefined;
   private ringId: RingId = { representative: 0, seq: 0 };
@@ -76,14 +86,34 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
   private trial: Trial | undefined;
   private readonly alternate: AlternateFile;
   private hasResigned = false;
+  /** The services that this node's last state has named as settled. */
+  private settled: string[] = [];
+  /** The report of an installation at which a leaving node of an earlier release would stop. */
+  private heldReport: Partial<Message> | undefined;
 
   constructor(private readonly dependencies: ManagementDependencies) {
-    const { ring, clock, logger, config } = dependencies;
+    const { ring, clock, logger, config, maintenance } = dependencies;
+    const wake = (): void => {
+      this.isWoken = true;
+      this.timer.start(0);
+    };
     this.config = config;
     this.outbox = new Outbox(ring, true);
     this.timer = clock.timer(() => this.advance());
     this.coordinator = new Coordinator(clock, this.send);
-    this.pendingNodes = new PendingNodes(this.coordinator, clock, logger);
+    this.pendingNodes = new PendingNodes(
+      this.coordinator,
+      clock,
+      logger,
+      () => new Readiness(clock, maintenance, wake),
+    );
+    this.procedures = new Procedures({
+      ...{ nodeId: ring.nodeId, clock, config, maintenance, wake },
+      coordinator: this.coordinator,
+      view: () => (this.view?.isComplete ? this.view : undefined),
+      votersObstacle: () => firstObstacle(this.voters()),
+      hasResigned: () => this.hasResigned,
+    });
     this.alternate = new AlternateFile(dependencies);
     this.catchUp = new CatchUp(config, clock, logger, this.send, () => this.missedVersion());
   }
@@ -94,12 +124,13 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
   }
 
   stop(): void {
+    this.isolated();
     this.timer.stop();
     this.outbox.close();
-    this.coordinator.close();
   }
 
   isolated(): void {
+    this.procedures.close();
     this.coordinator.close();
   }
 
@@ -107,7 +138,7 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
   configurationChanged(): void {
     if (this.open !== undefined) this.promise(this.open.version);
     this.interrupted = this.open;
-    this.view = this.open = undefined;
+    this.view = this.open = this.heldReport = undefined;
     this.hasResigned = false;
     this.outbox.forget();
     this.coordinator.ringEnded();
@@ -153,7 +184,14 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
   private sendState(step: Step, fields?: Partial<Message>): void {
     const { own, phase } = this;
     if (own === undefined) return;
-    this.send(step, { summary: own.summary, version: own.promised, ...(phase !== undefined && { phase }), ...fields });
+    const settled = (this.settled = this.settledServices());
+    this.send(step, {
+      summary: own.summary,
+      version: own.promised,
+      settled,
+      ...(phase !== undefined && { phase }),
+      ...fields,
+    });
   }
 
   /** Undefined unless a trial is in progress. */
@@ -166,13 +204,30 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
   }
 
   private configEvent(event: ConfigEvent): void {
-    if (event.kind === 'request') {
-      this.coordinator.add(event.request, (outcome) => this.config.answer(event.id, outcome));
-      return this.advance();
-    }
+    if (event.kind === 'request') return this.requested(event.id, event.request);
+    if (event.kind === 'cancel') return this.procedures.cancel(event.id);
+    this.forgetUnlisted(event.summary);
     this.own = { summary: event.summary, promised: Math.max(event.promised, this.own?.promised ?? 0) };
     this.alternate.version = event.alternate;
     this.sendState(Step.STATE);
+  }
+
+  private requested(id: number, request: Request): void {
+    if (request.kind === 'ready' || !this.actsAsEarlierRelease) this.procedures.add(id, request);
+    else this.coordinator.add(request, (outcome) => this.config.answer(id, outcome));
+    this.advance();
+  }
+
+  /** A recording of release 0.4.0 or earlier is replayed, whose engine did not wait for the services. */
+  private get actsAsEarlierRelease(): boolean {
+    return this.own === undefined ? this.dependencies.maintenance() === undefined : this.own.summary.rule === undefined;
+  }
+
+  /** A reload changes neither the tie breaker's list nor the tracked votes, and this node may have missed the commit. */
+  private forgetUnlisted({ nodes, expectedVotes }: Summary): void {
+    if (!this.view?.isUpgraded) return;
+    for (const { nodeId } of this.own?.summary.nodes ?? [])
+      if (!nodes.some((node) => node.nodeId === nodeId)) this.dependencies.votequorum.forget(nodeId, expectedVotes);
   }
 
   private receive(message: Message, sender: number): void {
@@ -187,7 +242,7 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
     if (view === undefined) return;
     if (phase !== undefined) view.installing.add(sender);
     if (step === Step.STATE || step === Step.INSTALLED)
-      view.states.set(sender, { summary: summary!, promised: version, phase });
+      view.states.set(sender, { summary: summary!, promised: version, phase, settled: message.settled });
     if (step === Step.INSTALLED) this.installed(view, sender);
     if ((step === Step.VOTE || step === Step.INSTALLED) && isForThisNode) this.coordinator.replied(message, sender);
     if (step === Step.PROPOSE) this.proposed(view, message, sender);
@@ -235,12 +290,18 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
       `configuration version ${version}, by ${view.names([sender])}: ${describe(open.change, view)}`,
     );
     // Reloads end at different times. If each switched its own node's votes, a small cluster would lose quorum in between.
-    if (!sameVotes(view.latest, summary)) this.useVotes(summary);
+    const listsNode = open.change.kind === ChangeKind.ADD && view.isUpgraded;
+    if (listsNode || !sameVotes(view.latest, summary)) this.useVotes(summary);
     for (const node of participants) view.installing.add(node);
     if (!participants.includes(ring.nodeId) || open.change.trial) return;
     this.config.install(version, (problem = '') => {
       if (problem !== '') logger.log('error', `this node cannot apply version ${version}, and retries: ${problem}`);
-      if (this.view === view) this.sendState(Step.INSTALLED, { proposal: open.number, nodeId: sender, problem });
+      if (this.view !== view) return;
+      const report = { proposal: open.number, nodeId: sender, problem };
+      const leaving = open.change.kind === ChangeKind.DEMOTE ? view.states.get(open.change.nodeId) : undefined;
+      const stopsAtOnce = leaving !== undefined && leaving.summary.rule === undefined;
+      if (stopsAtOnce && problem === '' && !this.actsAsEarlierRelease) this.heldReport = report;
+      else this.sendState(Step.INSTALLED, report);
     });
   }
 
@@ -278,8 +339,52 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
     if (sender === this.dependencies.ring.nodeId) this.config.retire();
   }
 
-  private useVotes({ nodes, expectedVotes }: Summary): void {
-    this.dependencies.useVotes(new Map(nodes.map(({ nodeId, votes }) => [nodeId, votes])), expectedVotes);
+  private useVotes(summary: Summary): void {
+    const { votequorum } = this.dependencies;
+    const { expectedVotes, rule } = summary;
+    if (rule !== undefined && this.view?.isUpgraded)
+      votequorum.useNodelist(votesOf(summary), expectedVotes, rule.deviceVotes);
+    else votequorum.useVotes(votesOf(summary), expectedVotes);
+  }
+
+  private voters(): ServiceVoters[] {
+    return votersOf(this.dependencies.services(), this.view?.isComplete ? this.view.leaving : []);
+  }
+
+  /** Empty unless a leaving member waits for them, and this node has the nodelist that it waits for. */
+  private settledServices(): string[] {
+    const { view, own } = this;
+    const isAwaited = view?.isComplete && view.leaving.length > 0 && own?.summary.version === view.latest.version;
+    if (!isAwaited || this.actsAsEarlierRelease) return [];
+    return this.voters().flatMap(({ service, obstacle }) => (obstacle === undefined ? service : []));
+  }
+
+  /** Tells the leaving members which services no longer need them. */
+  private reportVoters(view: RingView): void {
+    const { heldReport } = this;
+    if (heldReport !== undefined && view.leaving.length > 0 && firstObstacle(this.voters()) === undefined) {
+      this.heldReport = undefined;
+      this.sendState(Step.INSTALLED, heldReport);
+    }
+    if (this.settledServices().join() !== this.settled.join()) this.sendState(Step.STATE);
+  }
+
+  /** Whether each durable service of this removed node goes on without it. Its own copy may have failed, so any member can tell. */
+  private isReleased(view: RingView): boolean {
+    const listed = this.own!.summary.nodes.find(({ nodeId }) => nodeId === this.dependencies.ring.nodeId);
+    if (this.actsAsEarlierRelease || (listed?.state === NodeState.JOINING && listed.votes === 0)) return true;
+    const settled = view.staying.flatMap((node) => view.states.get(node)!.settled ?? []);
+    return this.voters().every(({ service, obstacle }) => obstacle === undefined || settled.includes(service));
+  }
+
+  /** A removed node gives up its place among the voters, and leaves when that is committed. */
+  private leaveIfRemoved(view: RingView): void {
+    const { ring, votequorum } = this.dependencies;
+    const isRemoved = view.isRemoved(ring.nodeId);
+    if (!this.actsAsEarlierRelease) votequorum.leaveVoters(isRemoved ? votesOf(view.latest) : undefined);
+    if (!isRemoved || this.hasResigned || !this.isReleased(view)) return;
+    this.hasResigned = true;
+    this.send(Step.RESIGN);
   }
 
   /** The view, if its latest version is the cluster's: a minority may hold a version that the majority has superseded. */
@@ -302,10 +407,13 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
   }
 
   private advance(): void {
-    const { ring, quorum, isChorale } = this.dependencies;
+    const { ring, quorum, votequorum, isChorale } = this.dependencies;
+    const hasDeviceVote = (member: number): boolean => votequorum.hasDeviceVote(member);
+    this.isWoken = false;
+    this.procedures.advance();
     const { nodeId } = ring;
     const situation = this.view?.isComplete
-      ? { view: this.view, nodeId, quorate: quorum.quorate, isChorale }
+      ? { view: this.view, nodeId, quorate: quorum.quorate, isChorale, hasDeviceVote }
       : undefined;
     const hasPendingNodes = situation !== undefined && this.pendingNodes.advance(situation);
     this.coordinator.advance(situation, this.open !== undefined);
@@ -314,13 +422,17 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
     if (this.own !== undefined && this.phase === undefined)
       this.alternate.advance(this.own.summary, this.isAgreed(view));
     if (view !== undefined) this.catchUp.advance(view);
-    if (view?.behind.length === 0 && view.isRemoved(nodeId) && !this.hasResigned) {
-      this.hasResigned = true;
-      this.send(Step.RESIGN);
-    }
-    const isWaiting = hasPendingNodes || this.phase !== undefined || this.alternate.isActive;
-    if (isWaiting || !this.coordinator.isIdle || this.missedVersion() !== undefined) this.timer.start(POLL_MS);
+    if (situation !== undefined) this.reportVoters(situation.view);
+    if (view?.behind.length === 0) this.leaveIfRemoved(view);
+    const awaitsVoters = !this.actsAsEarlierRelease && situation !== undefined && situation.view.leaving.length > 0;
+    const isWaiting = hasPendingNodes || awaitsVoters || this.phase !== undefined || this.alternate.isActive;
+    const hasRequests = !this.coordinator.isIdle || !this.procedures.isIdle;
+    if (!this.isWoken && (isWaiting || hasRequests || this.missedVersion() !== undefined)) this.timer.start(POLL_MS);
   }
+}
+
+function votesOf({ nodes }: Summary): Map<number, number> {
+  return new Map(nodes.map(({ nodeId, votes }) => [nodeId, votes]));
 }
 
 function describe({ kind, nodeId, name, gone }: Change, view: RingView): string {

@@ -1,6 +1,8 @@
 import { SERVICE_IDS } from '../../base/service-table.js';
 import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
+import { MAINTENANCE } from '../../services/maintenance/contract.js';
+import type { Maintenance } from '../../services/maintenance/contract.js';
 import type { QuorumEngine } from '../../services/quorum/index.js';
 import type { VotequorumEngine } from '../../services/votequorum/index.js';
 import { MANAGED_CONFIG } from './contract.js';
@@ -9,7 +11,7 @@ import { ManagementEngine } from './engine.js';
 import type { ManagementDependencies } from './engine.js';
 
 /** The plugin that changes the configuration file of all nodes together. */
-export function managementPlugin(node: Pick<ManagementDependencies, 'isChorale' | 'isInUse'>): Plugin {
+export function managementPlugin(node: Pick<ManagementDependencies, 'isChorale' | 'isInUse' | 'services'>): Plugin {
   return definePlugin({
     name: 'management',
     version: '1.0.0',
@@ -23,15 +25,17 @@ export function managementPlugin(node: Pick<ManagementDependencies, 'isChorale' 
           problem === '' ? [] : [`this node has an old configuration, and cannot take over the latest: ${problem}`],
       }),
     },
-    create: ({ ring, clock, log, capability }) => {
-      const votequorum = capability<VotequorumEngine>('votequorum');
+    create: ({ ring, clock, log, capability, service }) => {
+      const isRunning = () =>
+        node.services().some(({ plugin, running }) => running && plugin.service.name === MAINTENANCE);
       return new ManagementEngine({
         ring,
         clock,
         logger: log,
         config: capability<ManagedConfig>(MANAGED_CONFIG),
         quorum: capability<QuorumEngine>('quorum'),
-        useVotes: (votes, expectedVotes) => votequorum.useVotes(votes, expectedVotes),
+        votequorum: capability<VotequorumEngine>('votequorum'),
+        maintenance: () => (isRunning() ? service?.<Maintenance>(MAINTENANCE) : undefined),
         ...node,
       });
     },

@@ -1,10 +1,12 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
-import type { Request } from './contract.js';
+import type { ChangeRequest } from './contract.js';
 import { JOIN_TIMEOUT_MS } from './coordinator.js';
 import type { Coordinator } from './coordinator.js';
 import { NodeState } from './messages.proto.js';
 import type { ListedNode } from './messages.proto.js';
+import type { Readiness } from './readiness.js';
+import type { RingView } from './ring-view.js';
 import type { Situation } from './rules.js';
 
 const RETRY_MS = 2000;
@@ -14,8 +16,8 @@ const RETRY_MS = 2000;
  * or command began them.
  */
 export class PendingNodes {
-  /** By joining node: when this node first saw it listed. */
-  private readonly since = new Map<number, number>();
+  /** By joining node: its catch-up, since this node first saw it listed. */
+  private readonly watches = new Map<number, Readiness>();
   private notBefore = 0;
   private lastProblem = '';
 
@@ -23,29 +25,36 @@ export class PendingNodes {
     private readonly coordinator: Coordinator,
     private readonly clock: Clock,
     private readonly log: Logger,
+    private readonly newWatch: () => Readiness,
   ) {}
 
   /** Returns whether a node is joining or leaving. */
   advance({ view, nodeId, quorate }: Situation): boolean {
     const now = this.clock.now();
     const pending = view.latest.nodes.filter(({ state }) => state !== NodeState.ACTIVE);
-    for (const id of this.since.keys()) if (!pending.some((node) => node.nodeId === id)) this.since.delete(id);
-    for (const node of pending) if (!this.since.has(node.nodeId)) this.since.set(node.nodeId, now);
+    for (const id of this.watches.keys()) if (!pending.some((node) => node.nodeId === id)) this.watches.delete(id);
+    for (const node of pending) if (!this.watches.has(node.nodeId)) this.watches.set(node.nodeId, this.newWatch());
     const lowest = view.staying.find((member) => view.listed(member)!.state === NodeState.ACTIVE);
+    // Only the lowest member asks, so one that takes over has seen no progress yet.
+    if (lowest !== nodeId && view.isUpgraded) this.watches.clear();
     if (lowest === nodeId && quorate && now >= this.notBefore) {
-      const [request] = pending.flatMap((node) => this.requestFor(node, view.members.includes(node.nodeId)) ?? []);
+      const [request] = pending.flatMap((node) => this.requestFor(node, view) ?? []);
       if (request !== undefined) this.run(request, view.names([request.nodeId]));
     }
     return pending.length > 0;
   }
 
-  private requestFor({ nodeId, state }: ListedNode, isMember: boolean): (Request & { nodeId: number }) | undefined {
+  private requestFor({ nodeId, state }: ListedNode, view: RingView): (ChangeRequest & { nodeId: number }) | undefined {
+    const isMember = view.members.includes(nodeId);
     if (state === NodeState.LEAVING) return isMember ? undefined : { kind: 'abandon', nodeId };
-    if (this.clock.now() - this.since.get(nodeId)! >= JOIN_TIMEOUT_MS) return { kind: 'abandon', nodeId };
-    return isMember ? { kind: 'promote', nodeId } : undefined;
+    const watch = this.watches.get(nodeId)!;
+    if (this.clock.now() - watch.progressAt >= JOIN_TIMEOUT_MS) return { kind: 'abandon', nodeId };
+    // An earlier release would undo a join that takes long. The services then keep their voters until the node has caught up.
+    const isReady = isMember && (!view.isUpgraded || watch.poll(view) === undefined);
+    return isReady ? { kind: 'promote', nodeId } : undefined;
   }
 
-  private run(request: Request, name: string): void {
+  private run(request: ChangeRequest, name: string): void {
     this.notBefore = Infinity;
     this.coordinator.add(request, (outcome) => {
       const problem = outcome.kind === 'applied' ? '' : outcome.reason;

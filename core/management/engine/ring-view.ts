@@ -6,6 +6,7 @@ export interface MemberState {
   /** The highest version that the member has prepared. Another partition may have committed it. */
   readonly promised: number;
   readonly phase?: Phase | undefined;
+  readonly settled?: readonly string[];
 }
 
 /** The configurations of one ring's members. Only ordered messages change it, so it is the same on all of them. */
@@ -22,6 +23,11 @@ export class RingView {
 
   get isComplete(): boolean {
     return this.managed.every((node) => this.states.has(node));
+  }
+
+  /** No member runs release 0.4.0 or earlier. */
+  get isUpgraded(): boolean {
+    return this.managed.every((node) => this.states.get(node)?.summary.rule !== undefined);
   }
 
   /** The highest version that a member runs. The view must be complete. */
@@ -48,6 +54,10 @@ export class RingView {
     const { nodes } = this.latest;
     const staying = new Set(nodes.filter(({ state }) => state !== NodeState.LEAVING).map(({ nodeId }) => nodeId));
     return this.managed.filter((node) => staying.has(node));
+  }
+
+  get leaving(): number[] {
+    return this.managed.filter((node) => this.isRemoved(node));
   }
 
   get behind(): number[] {

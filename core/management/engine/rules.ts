@@ -1,5 +1,5 @@
 import { sum } from '../../base/sum.js';
-import type { Request } from './contract.js';
+import type { ChangeRequest } from './contract.js';
 import { ChangeKind, NodeState } from './messages.proto.js';
 import type { Change, ListedNode, Summary } from './messages.proto.js';
 import type { RingView } from './ring-view.js';
@@ -15,6 +15,7 @@ export interface Situation {
   readonly nodeId: number;
   readonly quorate: boolean;
   isChorale(member: number): boolean;
+  hasDeviceVote(member: number): boolean;
 }
 
 const NO_CHANGE: Change = { kind: ChangeKind.REPLACE, text: '', nodeId: 0, name: '', addresses: [], gone: [] };
@@ -25,7 +26,7 @@ const refuse = (reason: string): Plan => ({ kind: 'refuse', reason });
 const wait = (reason: string): Plan => ({ kind: 'wait', reason });
 const idsOf = (nodes: readonly ListedNode[]): number[] => nodes.map(({ nodeId }) => nodeId);
 
-export function planOf(request: Request, situation: Situation): Plan {
+export function planOf(request: ChangeRequest, situation: Situation): Plan {
   const { view, nodeId } = situation;
   const plan = stepOf(request, view);
   if (plan.kind === 'done') return plan;
@@ -39,7 +40,7 @@ export function planOf(request: Request, situation: Situation): Plan {
   if (participants.length === 0) return refuse('no node that stays in the cluster is running: start one first');
   const needed = change.kind === ChangeKind.REPLACE ? [nodeId] : [nodeId, ...participants];
   const behind = view.behind.filter((node) => needed.includes(node));
-  if (behind.length === 0) return plan;
+  if (behind.length === 0) return view.isUpgraded ? propose({ ...change, wholeFile: true }) : plan;
   return wait(`${view.names(behind)} has not taken over version ${view.latest.version} of the file: see the log there`);
 }
 
@@ -60,7 +61,7 @@ function obstacleOf({ view, quorate, isChorale }: Situation): string | undefined
   return `this node is not quorate: start ${view.names(idsOf(view.absent)) || 'the other nodes'}, or see "Recovering from lost quorum" in docs/operating/troubleshooting.md`;
 }
 
-function stepOf(request: Request, view: RingView): Plan {
+function stepOf(request: ChangeRequest, view: RingView): Plan {
   if (request.kind === 'push') return pushOf(request, view);
   if (request.kind === 'add') return additionOf(request, view);
   const { nodeId } = request;
@@ -76,9 +77,9 @@ function stepOf(request: Request, view: RingView): Plan {
   const returned = gone.filter((id) => view.members.includes(id));
   if (returned.length > 0) return refuse(`${view.names(returned)} is on the ring again`);
   if (gone.length > 0) return propose({ kind: ChangeKind.DELETE, nodeId, gone });
-  if (!view.members.includes(nodeId)) return propose({ kind: stepForAbsent(node, view), nodeId });
+  if (!view.members.includes(nodeId)) return stepForAbsent(node, view);
   if (node.state === NodeState.LEAVING) return wait(`${view.names([nodeId])} has not left the ring: stop its daemon`);
-  if (!view.latest.nodes.some((other) => other !== node && other.votes > 0)) {
+  if (!view.latest.nodes.some((other) => other !== node && other.votes > 0 && other.state === NodeState.ACTIVE)) {
     return refuse(`${view.names([nodeId])} is the last node: stop its daemon and delete its configuration instead`);
   }
   return propose({ kind: ChangeKind.DEMOTE, nodeId });
@@ -88,13 +89,21 @@ function stepOf(request: Request, view: RingView): Plan {
  * An absent node is marked first too: if it returns after an interrupted deletion, it then leaves, and does not keep the nodes that
  * have deleted it out of the ring. A quorum that the operator has forced ends with the first change, so that one must do it all.
  */
-function stepForAbsent(node: ListedNode, { latest, members }: RingView): ChangeKind {
-  const present = sum(latest.nodes.filter(({ nodeId }) => members.includes(nodeId)).map(({ votes }) => votes));
-  const staysQuorate = 2 * present > latest.expectedVotes - node.votes;
-  return node.state !== NodeState.LEAVING && staysQuorate ? ChangeKind.DEMOTE : ChangeKind.DELETE;
+function stepForAbsent({ nodeId, votes, state }: ListedNode, view: RingView): Plan {
+  const { nodes, expectedVotes, rule } = view.latest;
+  if (state === NodeState.LEAVING) return propose({ kind: ChangeKind.DELETE, nodeId });
+  const present = sum(nodes.filter((node) => view.members.includes(node.nodeId)).map((node) => node.votes));
+  if (rule?.hasDevice || 2 * present > expectedVotes - votes) return propose({ kind: ChangeKind.DEMOTE, nodeId });
+  if (!rule?.lowersVotes) return propose({ kind: ChangeKind.DELETE, nodeId });
+  return refuse(
+    `the cluster would lose quorum, with ${present} of ${expectedVotes - votes} votes: ${startOrRecover(view)}`,
+  );
 }
 
-function pushOf({ text, version, allowDown, force = false }: Request & { kind: 'push' }, view: RingView): Plan {
+function pushOf(
+  { text, version, allowDown, force = false, rollback }: ChangeRequest & { kind: 'push' },
+  view: RingView,
+): Plan {
   const latest = view.latest.version;
   if (version !== 0 && version < latest) {
     return refuse(
@@ -108,10 +117,10 @@ function pushOf({ text, version, allowDown, force = false }: Request & { kind: '
     );
   }
   const trial = view.managed.every((node) => view.states.get(node)!.summary.trialMs !== undefined);
-  return propose({ kind: ChangeKind.REPLACE, text, ...(trial && { trial, force }) });
+  return propose({ kind: ChangeKind.REPLACE, text, ...(trial && { trial, force }), ...(rollback && { rollback }) });
 }
 
-function additionOf({ name, addresses }: Request & { kind: 'add' }, view: RingView): Plan {
+function additionOf({ name, addresses }: ChangeRequest & { kind: 'add' }, view: RingView): Plan {
   const { nodes } = view.latest;
   const changing = idsOf(nodes.filter(({ state }) => state !== NodeState.ACTIVE));
   if (changing.length > 0) return wait(`${view.names(changing)} is still joining or leaving: try again afterwards`);
@@ -128,7 +137,8 @@ function downDuringAddition(view: RingView): string {
 }
 
 /** The reason not to commit a change with this result, if there is one. */
-export function objectionTo(change: Change, next: Summary, view: RingView): string | undefined {
+export function objectionTo(change: Change, next: Summary, situation: Situation): string | undefined {
+  const { view } = situation;
   const { latest, members } = view;
   const after = new Map(next.nodes.map((node) => [node.nodeId, node]));
   if (change.kind === ChangeKind.REPLACE) {
@@ -143,14 +153,41 @@ export function objectionTo(change: Change, next: Summary, view: RingView): stri
     const moved = sum(next.nodes.map(({ nodeId, votes }) => Math.abs(votes - (view.listed(nodeId)?.votes ?? 0))));
     if (moved > 1) return `the file adds or removes ${moved} votes: change one vote with each push`;
   }
-  if (change.kind === ChangeKind.DELETE || sameVotes(latest, next)) return undefined;
+  if (change.kind === ChangeKind.DELETE) return undefined;
+  if (change.kind !== ChangeKind.REPLACE && next.rule?.hasDevice) return deviceObjection(change, next, situation);
   const present = sum(members.map((nodeId) => after.get(nodeId)?.votes ?? 0));
   if (2 * present > next.expectedVotes) return undefined;
+  if (sameVotes(latest, next)) {
+    if (change.kind !== ChangeKind.REPLACE || !next.rule?.needsMajority) return undefined;
+    return `the reload would end quorum, with ${present} of ${next.expectedVotes} votes: ${startOrRecover(view)}`;
+  }
   const remedy =
     view.absent.length > 0
       ? `start or remove ${view.names(idsOf(view.absent))} first`
       : 'correct the votes, or add nodes with "chorale join"';
   return `the cluster would lose quorum, with ${present} of ${next.expectedVotes} votes: ${remedy}`;
+}
+
+/** A node has its vote for as long as it is listed, so the others need quorum without it: before it starts, and after it has left. */
+function deviceObjection({ kind, nodeId }: Change, next: Summary, situation: Situation): string | undefined {
+  const { view, hasDeviceVote } = situation;
+  if (kind === ChangeKind.PROMOTE || (kind === ChangeKind.DEMOTE && !view.members.includes(nodeId))) return undefined;
+  const { deviceVotes } = next.rule!;
+  const staying = next.nodes.filter((node) => node.state === NodeState.ACTIVE && view.members.includes(node.nodeId));
+  const unsupported = idsOf(staying).filter((member) => !hasDeviceVote(member));
+  const present = sum(staying.map(({ votes }) => votes)) + (unsupported.length === 0 ? deviceVotes : 0);
+  const expected = Math.max(next.expectedVotes, sum(next.nodes.map(({ votes }) => votes)) + deviceVotes);
+  if (2 * present > expected) return undefined;
+  const loss = `the cluster would lose quorum, with ${present} of ${expected} votes`;
+  if (unsupported.length > 0)
+    return `${loss}, because the quorum device does not vote on ${view.names(unsupported)}: start corosync-qdevice there, and check its server`;
+  if (view.absent.length > 0) return `${loss}: start or remove ${view.names(idsOf(view.absent))} first`;
+  return `${loss}: let joins and removals finish, or push a file in which the other nodes or the device have more votes`;
+}
+
+function startOrRecover(view: RingView): string {
+  const survivors = view.members.map((nodeId) => view.listed(nodeId)?.name || nodeId).join(' ');
+  return `start ${view.names(idsOf(view.absent)) || 'the other nodes'}, or give them up with "chorale recover ${survivors}"`;
 }
 
 export function sameVotes(a: Summary, b: Summary): boolean {

@@ -82,8 +82,12 @@ export class KeyCoordinator {
     const id = this.withStagedKey()?.state.staged;
     const lacking = nodes.find(({ state }) => state.staged !== id && state.installed !== id);
     if (lacking) throw new Error(`node ${lacking.nodeId} lacks the new key: repeat the command without --finish`);
-    if (id !== undefined) for (const node of nodes) await node.order({ kind: 'install', id }).catch(unfinished);
-    await this.clean().catch(unfinished);
+    try {
+      if (id !== undefined) for (const node of nodes) await node.order({ kind: 'install', id });
+      await this.clean();
+    } catch (error) {
+      throw unfinished(error);
+    }
     return this.reply(id === undefined ? 'unchanged' : 'rotated');
   }
 
@@ -114,10 +118,15 @@ export class KeyCoordinator {
   }
 
   private async install([first, ...others]: readonly KeyHolder[], id: string): Promise<void> {
-    await first!.order({ kind: 'install', id }).catch(unfinished);
-    await orderEach(others, { kind: 'install', id }).catch(unfinished);
-    await Promise.all(this.options.nodes.map((node) => node.order({ kind: 'await', id }))).catch(unfinished);
-    await this.clean().catch(unfinished);
+    try {
+      // No other node installs the key unless the first has, which lets `cancel` tell that none has.
+      await first!.order({ kind: 'install', id });
+      await orderEach(others, { kind: 'install', id });
+      await Promise.all(this.options.nodes.map((node) => node.order({ kind: 'await', id })));
+      await this.clean();
+    } catch (error) {
+      throw unfinished(error);
+    }
   }
 
   private clean(): Promise<void> {
@@ -143,9 +152,9 @@ export class KeyCoordinator {
   }
 }
 
-function unfinished(cause: unknown): never {
+function unfinished(cause: unknown): Error {
   const remedy = 'The rotation is unfinished. When all nodes are up, repeat the command.';
-  throw new Error(`${messageOf(cause)}\n${remedy}`, { cause });
+  return new Error(`${messageOf(cause)}\n${remedy}`, { cause });
 }
 
 /** Continues after a failure. One node at a time, since the daemons of one host may share a key file. */

@@ -1,4 +1,6 @@
+import type { Socket } from 'node:net';
 import type { PeerState } from '../../base/peer-states.js';
+import { probePeer } from '../../platform/peer-probe.js';
 import { BANNER, OLD_BANNER, STATE_REQUEST } from './liveness-connections.js';
 import { connectOn } from './marked-sockets.js';
 import type { FailureDetectorLink, FailureDetectorOptions } from './options.js';
@@ -7,9 +9,8 @@ import type { FailureDetectorLink, FailureDetectorOptions } from './options.js';
 const CONNECT_MS = 1500;
 export const ANSWER_MS = 3000;
 const MAX_RECEIVED = 64;
-const LACK_OF_RESOURCES = ['EMFILE', 'ENFILE', 'ENOMEM', 'ENOBUFS'];
-/** Of the results on several links, the first in this list counts. */
-const PRECEDENCE = ['state', 'empty', 'unknown', 'failed'] as const;
+/** Of the results on several links, the first in this list counts. Only a refusal outweighs a link on which this node could not ask. */
+const PRECEDENCE = ['state', 'empty', 'unknown', 'refused', 'local-error'] as const;
 
 /** Asks a node, on the TCP ports of its failure detector, whether it has a state of a durable service. */
 export async function queryState(
@@ -21,22 +22,21 @@ export async function queryState(
   const results = await Promise.all(
     addresses.flatMap((address, place) => (address === undefined ? [] : queryLink(links[place]!, address, service))),
   );
-  return PRECEDENCE.find((result) => results.includes(result)) ?? 'down';
+  const result = PRECEDENCE.find((one) => results.includes(one));
+  if (result === 'local-error') return 'failed';
+  return result === 'refused' || result === undefined ? 'down' : result;
 }
 
-function queryLink(link: FailureDetectorLink, address: string, service: string): Promise<PeerState | 'failed'> {
-  const socket = connectOn(link, address);
-  let result: PeerState | 'failed' = 'down';
+async function queryLink(link: FailureDetectorLink, address: string, service: string) {
+  const probe = await probePeer(connectOn(link, address).unref(), CONNECT_MS);
+  return probe.kind === 'listening' ? askListener(probe.socket, service) : probe.kind;
+}
+
+function askListener(socket: Socket, service: string): Promise<PeerState> {
+  let result: PeerState = 'unknown';
   let received = '';
   // After a pause of this process, timers expire before the socket's events are read.
-  const closeAfter = (ms: number, isDue: () => boolean): NodeJS.Timeout =>
-    setTimeout(() => setImmediate(() => isDue() && socket.destroy()), ms).unref();
-  const timers = [closeAfter(CONNECT_MS, () => socket.connecting)];
-  socket.unref();
-  socket.on('connect', () => {
-    result = 'unknown';
-    timers.push(closeAfter(ANSWER_MS, () => true));
-  });
+  const timer = setTimeout(() => setImmediate(() => socket.destroy()), ANSWER_MS).unref();
   socket.on('data', (bytes: Buffer) => {
     received += bytes.toString('latin1', 0, MAX_RECEIVED);
     if (received === BANNER) socket.write(`${STATE_REQUEST}${service}\n`);
@@ -45,12 +45,9 @@ function queryLink(link: FailureDetectorLink, address: string, service: string):
     else if (received === `${BANNER}state\n`) result = 'state';
     if (result !== 'unknown' || received.length >= MAX_RECEIVED) socket.destroy();
   });
-  socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => {
-    if (LACK_OF_RESOURCES.includes(code)) result = 'failed';
-  });
   return new Promise((resolve) =>
     socket.on('close', () => {
-      timers.forEach(clearTimeout);
+      clearTimeout(timer);
       resolve(result);
     }),
   );

@@ -27,6 +27,7 @@ export type {
   ServiceRingExtensions,
 } from '../../host/service-engine.js';
 export type { Departure, DepartureAnswer } from '../../host/departure.js';
+export type { ConfigLine, ConfigSection, NodeReference, NodeReferences } from '../../host/node-references.js';
 export { PluginError } from '../../host/errors.js';
 export type { PluginErrorCode } from '../../host/errors.js';
 export type { SyncParticipant } from '../../sync/participant.js';

@@ -85,6 +85,11 @@ export class Counting {
     this.recalculate(true, false);
   }
 
+  /** Votes have left the nodelist for good. Returns whether more were tracked. */
+  lowerBarrier(votes: number): boolean {
+    return this.barrier.lower(votes);
+  }
+
   /** Sets whether a partition that has the quorum device's master is quorate without a majority. */
   setMasterWins(allow: boolean): void {
     this.electorate.rules.masterWins = allow;

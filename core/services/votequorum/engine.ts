@@ -35,7 +35,15 @@ import {
   Size,
 } from '../../protocol/votequorum.js';
 import type { RemoteCount } from './observer.js';
-import { READ_ONLY_KEYS, readDeviceRule, readOptions, formatProblem, tieRank } from './options.js';
+import {
+  READ_ONLY_KEYS,
+  readDeviceRule,
+  readOptions,
+  formatProblem,
+  tieBreakerFor,
+  tieRank,
+  withoutNode,
+} from './options.js';
 import type { FixedOptions, VotequorumOptions } from './options.js';
 import { DEVICE_FLAGS, Qdevice } from './qdevice.js';
 import { ResponseId, VotequorumRequests } from './requests.js';
@@ -71,7 +79,9 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   options: VotequorumOptions;
   /** Of the last synchronization. */
   ringId: RingId = { representative: 0, seq: 0 };
-  private readonly fixed: FixedOptions;
+  private fixed: FixedOptions;
+  /** The nodelist of the others, while this node is being removed. */
+  private successors: ReadonlyMap<number, number> | undefined;
   private readonly counting: Counting;
   private readonly outbox: Outbox;
   readonly refusals: Refusals;
@@ -192,11 +202,11 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   }
 
   quorumRules(): QuorumRules {
-    const { votesById, votes, expectedVotes, twoNode, tieBreaker, allowDownscale, device } = this.options;
+    const { votesById, votes, expectedVotes, twoNode, tieBreaker, allowDownscale, device } = this.votersOptions();
     const hasDevice = device.canOperate !== undefined || this.qdevice.registered;
     const rule = readDeviceRule(this.dependencies.map);
     return {
-      votes: votesById.has(this.us.nodeId) ? votesById : new Map(),
+      votes: this.successors !== undefined || votesById.has(this.us.nodeId) ? votesById : new Map(),
       ownVotes: votes,
       expectedVotes,
       disjoint: twoNode || hasDevice || tieBreaker.kind !== 'none' || this.lastManStanding || allowDownscale,
@@ -281,6 +291,47 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
       Object.assign(node, { votes: votes.get(node.nodeId) ?? 0, expectedVotes });
     this.options = { ...this.options, votesById: votes, votes: this.us.votes, expectedVotes };
     this.counting.expectVotes(expectedVotes);
+  }
+
+  /** Like `useVotes`, and also switches what follows from the nodelist: the device's votes, the tracked votes and the tie breaker. */
+  useNodelist(votes: ReadonlyMap<number, number>, expectedVotes: number, deviceVotes: number): void {
+    const { electorate, options } = this;
+    const hasDevice = options.device.canOperate !== undefined;
+    // corosync-qdevice lists a deleted node until the reload, and with ffsplit it exits if that node has no vote.
+    for (const node of electorate.nodes)
+      Object.assign(node, { votes: votes.get(node.nodeId) ?? (hasDevice ? node.votes : 0), expectedVotes });
+    if (hasDevice) electorate.qdevice.votes = deviceVotes;
+    const tieBreaker = (electorate.rules.tieBreaker = tieBreakerFor(this.fixed, options.waitForAll, votes));
+    this.options = { ...options, votesById: votes, votes: this.us.votes, expectedVotes, tieBreaker };
+    // The window of an earlier departure would expect a vote from each member, also from a joining one.
+    this.lastManTimer.stop();
+    this.counting.lowerBarrier(expectedVotes);
+    this.counting.expectVotes(expectedVotes);
+  }
+
+  /** Takes a removed node out of the tie breaker's list and the tracked votes, as a start with the edited file would. */
+  forget(nodeId: number, expectedVotes: number): void {
+    const { options, electorate } = this;
+    this.fixed = { ...this.fixed, tieBreaker: withoutNode(this.fixed.tieBreaker, nodeId) };
+    this.options = { ...options, tieBreaker: withoutNode(options.tieBreaker, nodeId) };
+    electorate.rules.tieBreaker = this.options.tieBreaker;
+    if (this.counting.lowerBarrier(expectedVotes)) this.readAgain();
+  }
+
+  /** Has the durable services follow this nodelist, without this node as a voter. Its vote for quorum stays. */
+  leaveVoters(successors: ReadonlyMap<number, number> | undefined): void {
+    this.successors = successors;
+  }
+
+  hasDeviceVote(member: number): boolean {
+    return ((this.electorate.find(member)?.flags ?? 0) & NodeFlag.QDEVICE_CAST_VOTE) !== 0;
+  }
+
+  private votersOptions(): VotequorumOptions {
+    const { options, successors } = this;
+    if (successors === undefined) return options;
+    const tieBreaker = tieBreakerFor(this.fixed, options.waitForAll, successors);
+    return { ...options, votesById: successors, votes: 0, tieBreaker };
   }
 
   setMasterWins(allow: boolean): void {

@@ -36,6 +36,13 @@ export class ExpectedVotesBarrier {
     this.keep();
   }
 
+  lower(expectedVotes: number): boolean {
+    if (expectedVotes >= this.value) return false;
+    this.value = expectedVotes;
+    this.keep();
+    return true;
+  }
+
   /** Raises `expectedVotes` to the barrier, if tracking is on. */
   atLeast(expectedVotes: number): number {
     return this.tracking ? Math.max(expectedVotes, this.value) : expectedVotes;

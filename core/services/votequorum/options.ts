@@ -224,6 +224,22 @@ export function tieRank(tieBreaker: TieBreaker, nodeId: number): number {
   return tieBreaker.nodeIds.includes(nodeId) ? tieBreaker.nodeIds.indexOf(nodeId) : tieBreaker.nodeIds.length;
 }
 
+/** The tie breaker that is in effect with these votes. */
+export function tieBreakerFor(
+  fixed: FixedOptions,
+  waitForAll: boolean,
+  votes: ReadonlyMap<number, number>,
+): TieBreaker {
+  const total = [...votes.values()].reduce((sum, one) => sum + one, 0);
+  return checkTieBreaker(fixed, waitForAll, total, false, []);
+}
+
+export function withoutNode(tieBreaker: TieBreaker, nodeId: number): TieBreaker {
+  if (tieBreaker.kind !== 'list') return tieBreaker;
+  const nodeIds = tieBreaker.nodeIds.filter((other) => other !== nodeId);
+  return nodeIds.length > 0 ? { kind: 'list', nodeIds } : { kind: 'lowest' };
+}
+
 /** With an odd number of votes, a tie breaker is safe only with wait_for_all. */
 function checkTieBreaker(
   fixed: FixedOptions,

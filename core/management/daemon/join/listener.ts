@@ -10,7 +10,7 @@ import type { ListenerOrder, ListenerReport } from './messages.js';
 const HANDSHAKE_MS = 5000;
 /** Connections that have not completed the handshake. A further one displaces the oldest. */
 const MAX_HANDSHAKES = 64;
-/** A join that waits for another one, and then for its own vote, ends sooner. */
+/** A join that waits for another one is accepted sooner. Its catch-up then takes as long as it needs. */
 const CONNECTION_MS = 300_000;
 const MAX_RECEIVED_BYTES = 4096;
 const MAX_MESSAGES = 2;
@@ -23,6 +23,7 @@ export class JoinListener {
   private readonly handshakes = new Map<string, Socket>();
   private readonly identities = new WeakMap<TLSSocket, string>();
   private readonly connections = new Map<number, TLSSocket>();
+  private readonly accepted = new WeakSet<TLSSocket>();
   private opened = 0;
   private rejected = 0;
 
@@ -36,6 +37,7 @@ export class JoinListener {
       const socket = this.connections.get(order.connection);
       if (socket?.writable !== true) return;
       sendLine(socket, order.message);
+      if (order.message.kind === 'accepted') this.accepted.add(socket);
       if (order.message.kind === 'refused' || order.message.kind === 'cancelled') socket.destroySoon();
       return;
     }
@@ -99,7 +101,7 @@ export class JoinListener {
     this.handshakes.delete(nameOf(socket));
     const connection = ++this.opened;
     this.connections.set(connection, socket);
-    const timer = setTimeout(() => socket.destroy(), CONNECTION_MS);
+    const timer = setTimeout(() => this.accepted.has(socket) || socket.destroy(), CONNECTION_MS);
     socket.setKeepAlive(true, HANDSHAKE_MS).once('close', () => {
       clearTimeout(timer);
       this.connections.delete(connection);

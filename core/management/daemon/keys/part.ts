@@ -3,24 +3,27 @@ import { KeyFile } from '../../../platform/key-file.js';
 import { failureDetectorPart } from '../../../daemon/parts/network.js';
 import { definePart } from '../../../daemon/parts/part.js';
 import type { Part } from '../../../daemon/parts/part.js';
+import type { Overview } from '../../../protocol/overview.js';
 import type { Rotations } from './rotations.js';
+
+const exists = (path: string): Promise<boolean> =>
+  access(path).then(
+    () => true,
+    () => false,
+  );
 
 /** `chorale key rotate`. The code is loaded at the first request. */
 export const keyRotationPart = definePart('key rotation', (daemon): Part => {
   const detector = daemon.find(failureDetectorPart);
   // An embedded node without an address has no TCP port.
   if (detector === undefined) return {};
-  let isStaged = false;
+  let leftOver: Pick<Overview, 'rotationInterrupted' | 'previousKeyFile'> | undefined;
   const checkFiles = async (): Promise<void> => {
     const source = daemon.config.totem.keySource;
-    const next = source && 'file' in source && new KeyFile(source.file).next;
-    isStaged = Boolean(
-      next &&
-      (await access(next).then(
-        () => true,
-        () => false,
-      )),
-    );
+    const file = source && 'file' in source ? new KeyFile(source.file) : undefined;
+    if (file && (await exists(file.next))) leftOver = { rotationInterrupted: true };
+    else if (file && (await exists(file.previous))) leftOver = { previousKeyFile: file.previous };
+    else leftOver = undefined;
   };
   let rotations: Rotations | undefined;
   const load = () =>
@@ -31,10 +34,10 @@ export const keyRotationPart = definePart('key rotation', (daemon): Part => {
       void checkFiles();
     },
     extendOverview: (overview) => {
-      if (!isStaged || rotations?.isRunning) return overview;
-      // The node may have installed the key by itself since.
+      if (leftOver === undefined || rotations?.isRunning) return overview;
+      // The node may have installed the key by itself since, or the operator may have deleted the file.
       void checkFiles();
-      return { ...overview, rotationInterrupted: true };
+      return { ...overview, ...leftOver };
     },
     control: { rotateKey: async (request) => (await load()).run(request) },
   };

@@ -17,7 +17,7 @@ export const managementMutations: readonly Mutation[] = [
     id: 'config-votes-switch-with-each-reload',
     breaks: 'all members switch the votes at the commit',
     file: 'core/management/engine/engine.ts',
-    find: 'if (!sameVotes(view.latest, summary)) this.useVotes(summary);',
+    find: 'if (listsNode || !sameVotes(view.latest, summary)) this.useVotes(summary);',
     replace: '',
     properties: ['config: a change costs no quorum'],
     ...common,

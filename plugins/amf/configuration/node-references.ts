@@ -1,0 +1,61 @@
+import type { ConfigLine, ConfigSection, NodeReference, NodeReferences } from 'chorale/sdk/engine';
+
+interface Entity {
+  readonly name: string;
+  readonly section: ConfigSection;
+}
+
+/** The SUs of a removed node in the `amf` section. An SG keeps its last one, so that its components stay defined. */
+export const nodeReferences: NodeReferences = (file, { name: host }) =>
+  sectionsOf(file, 'amf').flatMap((amf) => {
+    const declared = entitiesOf(amf, 'node', 'nodes');
+    const own = declared.filter(({ name, section }) => (lineOf(section, 'host')?.value ?? name) === host);
+    const isRemoved = (node?: string): boolean =>
+      node !== undefined && (declared.length === 0 ? node === host : own.some(({ name }) => name === node));
+    const groups = entitiesOf(amf, 'application', 'applications').flatMap((application) =>
+      [application, ...entitiesOf(application.section, 'group', 'groups')].map((group) =>
+        ofGroup(application.section, group, isRemoved),
+      ),
+    );
+    const declarations = groups.includes(undefined) ? [] : own.map(({ section }) => ({ item: section }));
+    return [...declarations, ...groups.flatMap((references) => references ?? [])];
+  });
+
+/** Undefined if the SG has SUs on no other node. */
+function ofGroup(
+  application: ConfigSection,
+  group: Entity,
+  isRemoved: (node?: string) => boolean,
+): NodeReference[] | undefined {
+  const list = lineOf(group.section, 'nodes');
+  const listed = list?.value.split(/[\s,]+/).filter(Boolean) ?? [];
+  const units = entitiesOf(group.section, 'unit', 'units');
+  const removed = units.filter(({ section }) => isRemoved(lineOf(section, 'node')?.value));
+  const names = [...listed.filter(isRemoved), ...removed.map(({ name }) => name)];
+  if (names.length === 0) return [];
+  if (names.length === listed.length + units.length) return undefined;
+  const preferred = entitiesOf(application, 'instance', 'instances')
+    .filter(({ section }) => (lineOf(section, 'group')?.value ?? group.name) === group.name)
+    .flatMap(({ section }) => entitiesOf(section, 'preferred', 'preferred'))
+    .filter(({ name }) => names.includes(name));
+  const sections = [...removed, ...preferred].map(({ section }) => ({ item: section }));
+  const kept = listed.filter((node) => !isRemoved(node));
+  return kept.length === listed.length ? sections : [...sections, { item: list!, value: kept.join(' ') }];
+}
+
+/** Reads both `unit { name: a }` and `units { a { } }`. */
+function entitiesOf(parent: ConfigSection, singular: string, plural: string): Entity[] {
+  return sectionsOf(parent, singular, plural).flatMap((section) => {
+    const name = lineOf(section, 'name')?.value;
+    if (name !== undefined) return { name, section };
+    return section.items.flatMap((item) => (item.kind === 'section' ? { name: item.name, section: item } : []));
+  });
+}
+
+function sectionsOf({ items }: ConfigSection, ...names: string[]): ConfigSection[] {
+  return items.filter((item): item is ConfigSection => item.kind === 'section' && names.includes(item.name));
+}
+
+function lineOf({ items }: ConfigSection, key: string): ConfigLine | undefined {
+  return items.find((item): item is ConfigLine => item.kind === 'assignment' && item.key === key);
+}
