@@ -25,6 +25,14 @@ export function readInterface(root: string): Interface {
   return Object.fromEntries(entryPoints(root).map(([path, main]) => [path, shapes(sources, sources.exported(main))]));
 }
 
+/** The names that a program can import from each path, separated by spaces. An `Interface` also has types that only signatures name. */
+export function readExports(root: string): Record<string, string> {
+  const sources = new Sources();
+  return Object.fromEntries(
+    entryPoints(root).map(([path, main]) => [path, [...sources.exported(main).keys()].sort().join(' ')]),
+  );
+}
+
 /** Each exported module of the package, with its source file. */
 export function entryPoints(root: string): [string, string][] {
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {

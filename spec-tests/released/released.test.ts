@@ -11,6 +11,7 @@ import type { CmapInput, CmapTypes } from '../../core/client/cmap/values.js';
 import type { ConnectOptions } from '../../core/client/connect.js';
 import type { SignalName } from '../../core/client/sam/channel.js';
 import type { NodeStatus } from '../../core/protocol/node-status.js';
+import { RELEASES } from './releases.js';
 import { readReport } from './report.js';
 import type { EmbeddedOptions, StartNodeOptions } from '../../core/client/embedded/options.js';
 import type { Report } from './report.js';
@@ -65,7 +66,9 @@ const NARROWER: Readonly<Record<string, string>> = {
 /** Types that no path exports, so that programs cannot have named them. Their parts are compared under the new name. */
 const RENAMED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   '0.1.0.json': { RingRoom: 'RequestRoom' },
-  '4eb924b.json': { Happening: 'ScheduledEvent' },
+  '4eb924b.json': { Happening: 'ScheduledEvent', Departure: 'MemberLoss' },
+  '9951e65b.json': { Departure: 'MemberLoss' },
+  '2106772f.json': { Departure: 'MemberLoss' },
 };
 
 /** Changes of abstract methods that old implementations fit: a further argument, and a wider result. */
@@ -142,6 +145,16 @@ describe('what was released', () => {
       });
     }
 
+    it(`${file}: each exported name can still be imported, also that of a type`, () => {
+      const { exports } = JSON.parse(text) as Report;
+      expect(exports).to.have.all.keys(Object.keys(released.interface));
+      for (const [path, names] of Object.entries(exports)) {
+        const now = today.exports[path]?.split(' ') ?? [];
+        const lost = names.split(' ').filter((name) => !now.includes(name));
+        expect(lost, path).to.deep.equal([]);
+      }
+    });
+
     it(`${file}: constants have their values, and what existed at run time still does`, () => {
       const changed = Object.entries(released.values).flatMap(([path, values]) =>
         Object.entries(values)
@@ -171,6 +184,6 @@ describe('what was released', () => {
   });
 
   it('there is a report of each release to compare with', () => {
-    expect(VERSIONS).to.include.members(['0.1.0.json', '4eb924b.json', '9951e65b.json']);
+    expect(VERSIONS).to.have.members(RELEASES.map(({ report }) => report));
   });
 });

@@ -7,6 +7,8 @@ export interface Release {
   readonly hasClusterMap: boolean;
   /** Whether it has durable state and backups. write-state.ts records them in COMMIT.tar.gz. */
   readonly hasDurableState: boolean;
+  /** Whether it has defined services, owner records and start records. write-service-state.ts records them. */
+  readonly hasServiceState?: boolean;
 }
 
 /** Oldest first. Their programs and files must keep working, and their daemons must be able to share a ring with today's. */
@@ -14,4 +16,5 @@ export const RELEASES: readonly Release[] = [
   { commit: '93b2798', report: '0.1.0.json', hasClusterMap: false, hasDurableState: false },
   { commit: '4eb924b', report: '4eb924b.json', hasClusterMap: true, hasDurableState: false },
   { commit: '9951e65b', report: '9951e65b.json', hasClusterMap: true, hasDurableState: true },
+  { commit: '2106772f', report: '2106772f.json', hasClusterMap: true, hasDurableState: true, hasServiceState: true },
 ];

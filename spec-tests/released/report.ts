@@ -4,7 +4,7 @@ import { choraleProgram } from '../../core/cli/commands/program.js';
 import { daemonProgram } from '../../core/daemon/process/options.js';
 import { readCommandLines } from './command-lines.js';
 import type { CommandLines } from './command-lines.js';
-import { readInterface } from './interface.js';
+import { readExports, readInterface } from './interface.js';
 import type { Interface } from './interface.js';
 import { readValues } from './values.js';
 import type { Values } from './values.js';
@@ -17,6 +17,7 @@ export interface Report {
   readonly interface: Interface;
   readonly values: Values;
   readonly commandLines: CommandLines;
+  readonly exports: Readonly<Record<string, string>>;
 }
 
 export async function readReport(): Promise<Report> {
@@ -25,5 +26,5 @@ export async function readReport(): Promise<Report> {
     ...readCommandLines(daemonProgram()),
     ...readCommandLines(choraleProgram(none, () => undefined, families)),
   };
-  return { interface: readInterface(ROOT), values: await readValues(ROOT), commandLines };
+  return { interface: readInterface(ROOT), values: await readValues(ROOT), commandLines, exports: readExports(ROOT) };
 }

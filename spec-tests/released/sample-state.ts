@@ -3,7 +3,7 @@ import type { Cluster } from 'chorale';
 import { eventually } from '../support/wait.js';
 
 /** The longest delay of a job. It follows the wall clock, so an archive has to be written again after that time. */
-const TEN_YEARS_MS = 10 * 366 * 86_400_000;
+export const TEN_YEARS_MS = 10 * 366 * 86_400_000;
 /** Longer than it takes to write a sample. A test waits this long for the keys that end. */
 export const SHORT_MS = 4000;
 

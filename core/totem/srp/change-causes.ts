@@ -3,7 +3,7 @@ export class ChangeCauses {
   /** The reason why this node left the previous ring; empty before the first change. */
   begin = '';
   /** Members of the previous ring that are not on this one, each with a reason such as "its process has ended". */
-  departures: readonly Departure[] = [];
+  departures: readonly MemberLoss[] = [];
   private readonly gone = new Map<number, string>();
 
   /** Records why a node was failed. The first reason is kept. */
@@ -21,7 +21,7 @@ export class ChangeCauses {
   }
 }
 
-export interface Departure {
+export interface MemberLoss {
   readonly nodeId: number;
   readonly why: string;
 }

@@ -1,6 +1,7 @@
 /** The quorum disk of the Red Hat cluster suite: a shared disk that contributes votes. */
 export { readClusterDocument } from './cluster-document.js';
 export { blocksOf, contentOf, labelOf, makeDisk } from './device.js';
+export type { Device } from './device.js';
 export type { RunProgram } from './engine/heuristics.js';
 export { KeeperError } from './engine/keeper.js';
 export type { Ending } from './engine/keeper.js';
@@ -11,6 +12,7 @@ export type { DiskLabel } from './layout-label.js';
 export { DiskState } from './layout-status.js';
 export type { NodeBlock } from './layout-status.js';
 export { useQuorumDisk } from './program.js';
+export type { ProgramBindings } from './program.js';
 export { readSettings } from './settings.js';
 export type { GivenSettings, Settings } from './settings.js';
 export { stateName, statusText } from './status-text.js';
