@@ -7,6 +7,8 @@ export const DEVICE_TIMEOUT_MS = 3000;
 const HEARTBEAT_MS = 0.8 * DEVICE_TIMEOUT_MS;
 const STEP_MS = 50;
 const RECONNECT_MS = 300;
+/** systemd restarts a client that has failed. */
+const RESTART_MS = 1000;
 
 interface Ring {
   readonly ringId: RingId;
@@ -22,6 +24,8 @@ interface Client {
   /** Undefined while it waits for the server, and does not poll. */
   vote: boolean | undefined;
   polledAt: number;
+  /** It runs its heuristics after a ring change, and tells the server of the ring only then. */
+  pausedUntil: number;
   poll(): void;
 }
 
@@ -37,10 +41,15 @@ interface Session {
 /**
  * A model of corosync-qnetd and its clients. The server remembers nothing of a client that it has dropped, the two ends of a connection
  * notice its loss at different times, and with `lms` and `wait_for_all` a client reconnects without ever withdrawing its vote.
+ * A client confirms an answer for an earlier ring and ignores it. With `ffsplit` it exits unless each node, and the device, has one vote.
  */
 export class QuorumDevice {
   /** The nodes that cannot reach the server. */
   readonly unreachable = new Set<number>();
+  /** By node: the duration of its heuristics. */
+  readonly heuristicsMs = new Map<number, number>();
+  /** Why clients have exited. */
+  readonly exits: string[] = [];
   private readonly clients = new Map<number, Client>();
   private readonly sessions = new Map<number, Session>();
 
@@ -66,17 +75,37 @@ export class QuorumDevice {
     const device = await votequorum.registerQdevice('Qdevice');
     const client: Client = {
       ...{ ring: undefined, quorate: false, session: undefined, connectsAt: 0, vote: undefined, polledAt: 0 },
+      pausedUntil: 0,
       poll: () => {
         client.polledAt = this.cluster.now;
         if (client.vote !== undefined) device.poll(client.ring!.ringId, client.vote).catch(() => undefined);
       },
     };
     this.clients.set(node, client);
+    const exitsForVotes = async (): Promise<boolean> => {
+      const problem = await this.checkVotes(node, votequorum);
+      if (problem === undefined) return false;
+      this.exits.push(`corosync-qdevice exits on node ${node}: ${problem}`);
+      this.stop(node);
+      await device.unregister();
+      await new Promise<void>((resolve) => program.clock.timer(resolve).start(RESTART_MS));
+      program.kill();
+      if (!this.clients.has(node)) await this.start(node);
+      return true;
+    };
+    if (await exitsForVotes()) return;
+    let listed = this.nodelist(node);
     for await (const event of await votequorum.track()) {
       if (this.clients.get(node) !== client) return program.kill();
       if (event.kind === 'quorum') client.quorate = event.quorate;
-      if (event.kind !== 'nodes') continue;
+      if (event.kind !== 'nodes') {
+        const isReconfigured = event.kind !== 'quorum' || listed !== this.nodelist(node);
+        listed = this.nodelist(node);
+        if (isReconfigured && (await exitsForVotes())) return;
+        continue;
+      }
       client.ring = event;
+      client.pausedUntil = this.cluster.now + (this.heuristicsMs.get(node) ?? 0);
       if (client.session !== undefined) client.vote = undefined;
       else if (client.vote !== undefined) cast(client, false);
     }
@@ -85,6 +114,26 @@ export class QuorumDevice {
   stop(node: number): void {
     this.clients.delete(node);
     if (!this.unreachable.has(node)) this.sessions.delete(node);
+  }
+
+  membersSeenBy(node: number): readonly number[] | undefined {
+    return this.clients.get(node)?.ring?.members;
+  }
+
+  private nodelist(node: number): ReadonlyMap<number, number> {
+    return this.cluster.node(node).host.service('votequorum')!.engine.quorumRules!().votes;
+  }
+
+  /** Nodes that votequorum has never seen are not checked. */
+  private async checkVotes(node: number, votequorum: VotequorumClient): Promise<string | undefined> {
+    if (this.algorithm !== 'ffsplit') return undefined;
+    for (const listed of this.nodelist(node).keys()) {
+      const info = await votequorum.info(listed).catch(() => undefined);
+      if (info === undefined) continue;
+      if (info.votes !== 1) return `node ${listed} has ${info.votes} votes`;
+      if (info.qdevice && info.qdevice.votes !== 1) return `the device has ${info.qdevice.votes} votes`;
+    }
+    return undefined;
   }
 
   private stepClient(node: number, client: Client): void {
@@ -99,7 +148,8 @@ export class QuorumDevice {
       this.sessions.set(node, (client.session = { ring, heartbeatAt: now, answer: undefined, asksAt: now }));
     } else if (isReachable && this.sessions.get(node) === session) {
       if (now >= session.heartbeatAt + HEARTBEAT_MS) session.heartbeatAt = now;
-      if (session.ring !== ring) Object.assign(session, { ring, answer: undefined, asksAt: now });
+      if (session.ring !== ring && now >= client.pausedUntil)
+        Object.assign(session, { ring, answer: undefined, asksAt: now });
     } else if (isReachable || (!keepsVote && now >= session.heartbeatAt + 2 * HEARTBEAT_MS)) {
       client.session = undefined;
       client.connectsAt = now + RECONNECT_MS;
@@ -136,7 +186,8 @@ export class QuorumDevice {
     const client = this.clients.get(node);
     if (session.answer === vote) return true;
     if (this.unreachable.has(node) || client?.session !== session) return false;
-    cast(client, (session.answer = vote));
+    session.answer = vote;
+    if (session.ring === client.ring) cast(client, vote);
     return true;
   }
 }

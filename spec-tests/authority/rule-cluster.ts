@@ -183,6 +183,18 @@ export class RuleCluster {
     for (const node of unreachable) device.unreachable.add(node);
   }
 
+  /** Separates these nodes. Their ring changes again before the server answers, so their devices are busy with heuristics by then. */
+  async hideRefusal(side: readonly number[]): Promise<void> {
+    const device = this.device as QuorumDevice;
+    const { heuristicsMs } = device;
+    for (const node of this.nodeIds) heuristicsMs.set(node, side.includes(node) ? 0 : 1000);
+    this.split(side);
+    await this.simulated.until(() => device.membersSeenBy(side[0]!)?.length === side.length, 'the partition');
+    await this.simulated.run(200);
+    for (const node of side) heuristicsMs.set(node, 2 * DEVICE_TIMEOUT_MS);
+    this.simulated.node(side[0]!).reform();
+  }
+
   /** Waits until these nodes acknowledge writes, and have the lock and the application among them. */
   async serves(nodes: readonly number[], limitMs = 60_000): Promise<void> {
     const from = this.written.length;

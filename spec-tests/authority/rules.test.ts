@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import amfPlugin from '../../plugins/amf/index.js';
 import { ManagerCluster, service } from '../rgmanager/cluster.js';
+import type { QuorumDevice } from './quorum-device.js';
 import { RuleCluster } from './rule-cluster.js';
 import type { RuleClusterOptions } from './rule-cluster.js';
 
@@ -98,6 +99,25 @@ describe('the guarantees of each quorum rule', () => {
       }
     });
   }
+
+  scenario(
+    'ffsplit: a node waits if its device may have ignored a refusal',
+    { size: 2, device: 'ffsplit' },
+    async () => {
+      await cluster.hideRefusal([2]);
+      await cluster.serves([1]);
+      cluster.crash(1);
+      await waits(2, 'node 1');
+      (cluster.device as QuorumDevice).heuristicsMs.clear();
+    },
+  );
+
+  it('ffsplit: the device exits if a node has not exactly one vote', async () => {
+    const { simulated, device } = (cluster = new RuleCluster({ size: 2, device: 'ffsplit', votes: [0, 1] }));
+    cluster.start(1, 2);
+    await simulated.run(2000).finally(() => simulated.close());
+    expect((device as QuorumDevice).exits).to.include('corosync-qdevice exits on node 1: node 1 has 0 votes');
+  });
 
   scenario(
     'lms: only the tie breaker node goes on alone',

@@ -24,6 +24,7 @@ export class Qdevice implements DeviceVote {
   /** Synchronization waits for the device to poll on the new ring. */
   awaited = false;
   votesSince = Infinity;
+  private ringAt = -Infinity;
   private readonly timer: Timer;
 
   constructor(
@@ -63,7 +64,11 @@ export class Qdevice implements DeviceVote {
    */
   ringChanged(): void {
     const silent = this.awaited;
+    // corosync-qdevice confirms a refusal for an earlier ring without a poll, and the server then votes for the other side.
+    // So the vote is known to be unbroken only from after the start of a ring that had no poll.
+    if (silent) this.votesSince = Math.max(this.votesSince, this.ringAt + 1);
     this.awaited = this.registered && this.alive;
+    if (this.awaited) this.ringAt = this.clock.now();
     if (!this.awaited || silent) return;
     this.timer.start(this.syncTimeoutMs);
     const text = `waiting for quorum device ${this.name} poll (but maximum for ${this.syncTimeoutMs} ms)`;
