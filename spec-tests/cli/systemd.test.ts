@@ -1,5 +1,6 @@
 // @slow
 import { spawn } from 'node:child_process';
+import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Systemd } from '../../core/daemon/process/systemd.js';
@@ -22,6 +23,13 @@ const NOTIFY_SOCKET = [
   'while True: print(s.recv(4096).decode().replace("\\n"," "),flush=True)',
 ].join('\n');
 
+/** Its handover ends at SIGUSR2. */
+const SLOW_PLUGIN = `const service = { id: 60, name: 'slow' };
+export default { name: 'slow', version: '1', sdk: 1, service, create: () => ({
+  ...service, priority: 10, version: 0, messages: [], stopTimeoutMs: 60000, handoverStep: 'the database stops',
+  prepareStop: (done) => process.once('SIGUSR2', done),
+}) };`;
+
 describe('cli: what systemd is told', () => {
   it('is that the node is ready after the first synchronization, what it does, and that it stops', async () => {
     const cluster = await TestCluster.make();
@@ -30,6 +38,8 @@ describe('cli: what systemd is told', () => {
     try {
       const told = new Lines(listener.stdout);
       await told.find(/bound/);
+      writeFileSync(join(cluster.directory, 'slow.mjs'), SLOW_PLUGIN);
+      appendFileSync(cluster.configFile(1), 'service {\nname: ./slow.mjs\n}\n');
       const daemon = cluster.start(1, [], { NOTIFY_SOCKET: path });
       await daemon.synchronized();
       listener.stdin.write('read\n');
@@ -41,6 +51,10 @@ describe('cli: what systemd is told', () => {
       await told.find(/^READY=1$/, mark);
       daemon.child.kill('SIGTERM');
       await told.find(/^STOPPING=1$/);
+      await told.find(/^STATUS=Handing over: slow: the database stops$/);
+      await told.find(/^EXTEND_TIMEOUT_USEC=15000000$/);
+      await daemon.log.find(/Node 1 waits before it stops: slow: the database stops/);
+      daemon.child.kill('SIGUSR2');
       expect(await daemon.ended()).to.equal(0);
       const first = told.all.findIndex((line) => line === 'READY=1');
       expect(

@@ -1,7 +1,9 @@
 // @slow
+import { appendFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { Lines } from '../cli/lines.js';
-import { CHORALE, TestCluster, start } from '../cli/processes.js';
+import { CHORALE, TestCluster, run, start } from '../cli/processes.js';
 
 describe('chorale node drain', () => {
   let cluster: TestCluster;
@@ -10,7 +12,9 @@ describe('chorale node drain', () => {
 
   it('orders restarts, says what it waits for, and ends with an interrupt or a resume', async () => {
     cluster = await TestCluster.make({ nodes: 3, quorum });
-    const [first] = await cluster.formed();
+    const recording = join(cluster.directory, 'recording');
+    appendFileSync(cluster.configFile(3), `system {\nflight_recorder: ${recording}\n}\n`);
+    const [first, , third] = await cluster.formed();
     expect((await cluster.command(2, 'node', 'drain', 'n1')).stdout).to.match(/^Node 1 is drained/);
     const status = await cluster.command(3, 'status', '--check');
     expect(status.code).to.equal(4);
@@ -30,10 +34,15 @@ describe('chorale node drain', () => {
     expect(await first!.ended()).to.equal(0);
     cluster.start(1);
     expect(JSON.parse((await second).stdout)).to.include({ nodeId: 2 });
-    expect((await cluster.command(1, 'node', 'resume', '2')).code).to.equal(0);
+    expect((await cluster.command(3, 'node', 'resume', '2')).code).to.equal(0);
     expect((await cluster.command(1, 'status')).stdout)
       .to.match(/1 more node may fail/)
       .and.not.match(/drained/);
+
+    third!.child.kill('SIGTERM');
+    expect(await third!.ended()).to.equal(0);
+    const replay = await run(CHORALE, ['replay', recording, '--verify'], cluster.env);
+    expect([replay.code, replay.stderr]).to.deep.equal([0, '']);
   });
 
   it('refuses for the only node, and for an unknown one', async () => {

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { coordinationPlugin } from '../../core/coordination/engine/index.js';
 import type { DepartureAnswer } from '../../core/host/departure.js';
 import { failureTolerance } from '../../core/services/maintenance/monitoring.js';
 import { toleratedFailures } from '../../core/services/maintenance/tolerance.js';
@@ -123,6 +124,14 @@ describe('drains', () => {
     await cluster.run(2000);
     expect(first.result ?? first.waiting).to.match(/has failed on node 3/);
     expect(await cluster.resultOf(cluster.drain(3))).to.equal('drained');
+  });
+
+  it('keep a node in the cluster whose failed durable service runs nowhere else', async () => {
+    await form({ size: 2, plugins: (node) => (node === 1 ? [coordinationPlugin()] : []) });
+    cluster.node(1).host.service('coordination')!.state = 'failed';
+    const removal = cluster.drain(1, 2, 'removal');
+    await cluster.run(2000);
+    expect(removal.result ?? removal.waiting).to.match(/coordination runs neither on node 1/);
   });
 
   it('are held for a node of an earlier release until it restarts', async () => {

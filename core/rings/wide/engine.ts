@@ -1,5 +1,7 @@
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
+import { stays } from '../../host/departure.js';
+import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { ServiceEngine } from '../../host/service-engine.js';
@@ -11,6 +13,7 @@ import { Backlog } from './backlog.js';
 import { Candidate } from './candidate.js';
 import { Channel } from './channel.js';
 import { Cohorts } from './cohorts.js';
+import { checkGateways } from './departure.js';
 import { Gateways } from './gateways.js';
 import { RING_WINDOW_BYTES } from './limits.js';
 import type { RingLinks } from './links.js';
@@ -186,6 +189,16 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
       this.vote.read();
     });
     this.offerTopics();
+  }
+
+  checkDeparture(departure: Departure): DepartureAnswer {
+    const { roles, hellos } = this.members;
+    const listed = [...(this.context.cluster?.rules().votes.keys() ?? [])];
+    return checkGateways(
+      departure,
+      roles,
+      listed.every((node) => hellos.has(node) || !stays(departure, node)),
+    );
   }
 
   /** A node's batches are dropped when it leaves, so it waits for them to come back. The last gateway waits for its successor. */

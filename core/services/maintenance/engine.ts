@@ -99,7 +99,8 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
   checkDeparture(departure: Departure): DepartureAnswer {
     const { members, context } = this;
     if (!this[STOP_PEERS].isStable) return { obstacle: RING_CHANGES };
-    if (members.all.some((node) => stays(departure, node))) return {};
+    const remaining = members.all.filter((node) => stays(departure, node));
+    if (remaining.length > 0) return departure.kind === 'removal' ? this.checkFailedServices(remaining) : {};
     const { votes, ownVotes, expectedVotes } = context.cluster!.rules();
     const hasOthers =
       votes.size > 0 ? [...votes.keys()].some((node) => stays(departure, node)) : expectedVotes > ownVotes;
@@ -157,6 +158,19 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
 
   dump(): unknown {
     return Object.fromEntries(this.members.states);
+  }
+
+  /** A service that has failed on a departing node cannot answer, so a remaining member has to. */
+  private checkFailedServices(remaining: readonly number[]): DepartureAnswer {
+    const { ring, nodeId } = this.context;
+    const unanswered = this.host().services.find(
+      ({ id, ready, durability }) =>
+        !ready && durability && !remaining.some((node) => ring.servicesOf?.(node)?.has(id)),
+    );
+    if (unanswered === undefined) return {};
+    return {
+      obstacle: `service ${unanswered.name} runs neither on node ${nodeId}, which stores it, nor on a remaining one`,
+    };
   }
 
   private ownState(): Uint8Array {
