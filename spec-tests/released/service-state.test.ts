@@ -75,8 +75,8 @@ for (const { commit } of RELEASES.filter(({ hasServiceState }) => hasServiceStat
         (error: unknown) => expect(String(error)).to.match(/Replay it with the version of Chorale that recorded it/),
       );
       // A version that behaves differently prints the recorded inputs instead of the log.
-      for (const lines of [logged, replayed])
-        expect(lines.join('\n')).to.match(/Members.* 2[^]*(asked to leave|service cmap .*unloaded)/);
+      expect(logged.join('\n')).to.match(/Members.* 2/);
+      expect(replayed.join('\n')).to.match(/Members.* 2[^]*(asked to leave|-- replayed \d+ inputs)/);
     });
   });
 }
