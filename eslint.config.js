@@ -42,7 +42,7 @@ const upToLevel2 = [...level1, ...Object.keys(ringAndHost)];
 const processParts = {
   state: ['base', 'platform', 'replication'],
   // Services validate their own configuration sections.
-  config: ['base', 'services'],
+  config: ['base', 'platform', 'services'],
   log: ['base', 'platform', 'config', 'protocol'],
   monitoring: ['base', 'platform', 'protocol', 'net', 'knet', 'host', 'node', 'services', 'config', 'log'],
   daemon: [...upToLevel2, 'services', 'config', 'log', 'monitoring', 'state'],

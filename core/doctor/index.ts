@@ -1,7 +1,7 @@
 /** `chorale doctor`: examines a node and its peers, whether or not any daemon runs. */
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
-import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
+import { CsError, CsErrorCode, attempt, messageOf } from '../base/errors.js';
 import { silentLogger } from '../base/logger.js';
 import { ControlClient } from '../client/control-client.js';
 import { ConfigError, formatProblem } from '../config/errors.js';
@@ -10,16 +10,17 @@ import { loadConfig } from '../config/load.js';
 import type { LoadedConfig } from '../config/load.js';
 import type { ClusterConfig } from '../config/model.js';
 import { defaultSource } from '../config/sources/default.js';
+import { isWarning } from '../config/validation/faults.js';
 import { SOURCE_NAME as EMBEDDED } from '../daemon/embedded/config.js';
 import type { KeyRing } from '../daemon/encryption/key-ring.js';
 import { decodeReport, diskSpace } from '../daemon/node-report.js';
 import { readKeys } from '../daemon/node-transport.js';
-import { checkConfiguration } from '../roles/check.js';
-import { hostWarnings } from '../daemon/process/requirements.js';
+import { pidOfRunning } from '../roles/check.js';
+import { pidFilePath } from '../daemon/process/requirements.js';
 import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync.js';
 import { warningsOf } from '../protocol/node-warnings.js';
 import { socketPath } from '../protocol/socket-path.js';
-import { roleOf } from '../roles/index.js';
+import { validate } from '../roles/validate.js';
 import { ok, problem, unchecked, warning } from './finding.js';
 import type { Check, Finding } from './finding.js';
 import { clockOffset, diskFinding, fileFindings, keyFileFinding } from './node-findings.js';
@@ -139,23 +140,25 @@ async function load(file: string, instance: string | undefined): Promise<LoadedC
   }
 }
 
-/** Without a daemon these are the checks of `choraled -t`, which include a dry run of the start. */
+/** These are the checks of `choraled -t`, which include a dry run of the start. */
 async function hostFindings(
   { config, warnings }: LoadedConfig,
-  { isStopped, overview }: Surveyor,
+  { isStopped }: Surveyor,
   { instance }: DoctorOptions,
 ): Promise<Finding[]> {
-  // The key file has a finding of its own.
-  const isFault = (line: string): boolean =>
-    !line.startsWith(`${config.file}: good`) && !line.startsWith('the key file ');
-  const lines = isStopped
-    ? (await checkConfiguration(config.file, instance)).lines.filter(isFault)
-    : [...warnings, ...(overview ? hostWarnings(config, { instance, role: roleOf(config) }) : [])].map(
-        (text) => `warning: ${text}`,
-      );
-  const findings = lines.map((line) =>
-    configurationFinding(line.startsWith('warning: ') ? warning : problem, line.replace(/^warning: /, '')),
+  const faults = await validate({ config }, { instance, isRunning: !isStopped || pidOfRunning(config) !== undefined });
+  // The key file has a finding of its own. A daemon that runs may do so as another user, with other access to the host.
+  const hasAccess =
+    isStopped || process.getuid!() === 0 || attempt(() => statSync(pidFilePath(config)).uid) === process.getuid!();
+  const shown = faults.filter(
+    ({ severity, text }) => !text.startsWith('the key file ') && (hasAccess || severity !== 'fatal'),
   );
+  const findings = [
+    ...warnings.map((text) => configurationFinding(warning, text)),
+    ...shown.flatMap((fault) =>
+      fault.text.split('\n').map((line) => configurationFinding(isWarning(fault) ? warning : problem, line)),
+    ),
+  ];
   for (const { link, localAddress } of config.satellite === undefined ? ownLinks(config) : []) {
     if (interfaceOf(localAddress)?.up === true) continue;
     const text = `this node's address on link ${link}, ${localAddress}, is on no interface that is up`;

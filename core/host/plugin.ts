@@ -65,9 +65,12 @@ export interface CheckedPlugin {
 }
 
 /** The default export of a plugin's `hostCheck` module. `choraled -t` fails if it reports an error. */
-export type HostCheck = (
-  configuration: Pick<ConfigurationView, 'get' | 'keys'>,
-) => Promise<{ readonly errors: readonly string[]; readonly warnings: readonly string[] }>;
+export type HostCheck = (configuration: Pick<ConfigurationView, 'get' | 'keys'>) => Promise<{
+  readonly errors: readonly string[];
+  /** Settings that work, but can do harm. `choraled -t` warns of them. As with errors, a push needs `--force`. */
+  readonly hazards?: readonly string[];
+  readonly warnings: readonly string[];
+}>;
 
 /** Describes a plugin and its requirements. `definePlugin` validates it. */
 export interface PluginManifest<Client = unknown> {
@@ -94,9 +97,9 @@ export interface PluginManifest<Client = unknown> {
   readonly module?: ContainerModule;
   /** Creates the engine. Give either this or `module`. */
   readonly create?: (context: PluginContext) => ServiceEngine;
-  /** For `choraled -t`: validates the files that the engine reads at startup, and returns one line per problem. */
+  /** For `choraled -t`, a push and `chorale doctor`: validates the files that the engine reads at startup, and returns one line per problem. */
   readonly check?: (about: CheckedPlugin) => readonly string[];
-  /** For checks that run programs: the module that exports a `HostCheck`. Only `choraled -t` imports it. */
+  /** For checks that run programs: the module that exports a `HostCheck`. A running daemon never imports it. */
   readonly hostCheck?: URL;
   /** For `chorale node remove` and `chorale recover`: finds a node in the plugin's own sections of corosync.conf. */
   readonly nodeReferences?: NodeReferences;

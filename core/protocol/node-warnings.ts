@@ -15,6 +15,7 @@ export function warningsOf(overview: Overview): string[] {
     ...stateWarnings(overview),
     ...parentWarnings(overview),
     ...quorumWarnings(overview),
+    ...(overview.configHazards?.split('\n') ?? []),
     ...packetWarnings(overview),
     ...healthWarnings(overview),
     ...memberWarnings(overview),

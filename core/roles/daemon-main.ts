@@ -21,6 +21,10 @@ export async function main(args: readonly string[]): Promise<number> {
         exitCode,
       );
     }
+    case 'validate': {
+      const { checkStandardInput } = await import('./check.js');
+      return print(process.stdout, await checkStandardInput(), 0);
+    }
     case 'run': {
       if (!call.options.foreground) return startInBackground(args);
       const { runDaemon } = await import('./run.js');

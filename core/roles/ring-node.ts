@@ -17,7 +17,7 @@ import { ZeroCopyFiles } from '../daemon/machine/zero-copy-files.js';
 import { openNodeTransport } from '../daemon/node-transport.js';
 import { controlPart, httpPart, ipcPart } from '../daemon/parts/clients.js';
 import { hostNamesPart } from '../daemon/parts/host-names.js';
-import { capabilitiesPart, loggingPart, machinePart, portsPart } from '../daemon/parts/machine.js';
+import { capabilitiesPart, helperPart, loggingPart, machinePart, portsPart } from '../daemon/parts/machine.js';
 import { maintenancePart } from '../daemon/parts/maintenance.js';
 import { keyRotationPart } from '../management/daemon/keys/part.js';
 import { managementPart } from '../management/daemon/part.js';
@@ -31,6 +31,7 @@ import { ringsPart } from '../rings/daemon/part.js';
 import { satelliteServerPart } from '../satellites/daemon/server-part.js';
 import { cmapPart } from '../daemon/parts/cmap.js';
 import { effectsPart, nodePart } from '../daemon/parts/services.js';
+import { validationPart } from '../daemon/parts/validation.js';
 import type { Role } from '../daemon/parts/role.js';
 
 /** Corosync's exit code after a pload run. */
@@ -72,7 +73,9 @@ export const ringNode: Role = {
       maintenancePart,
       managementPart,
       keyRotationPart,
+      helperPart,
       capabilitiesPart,
+      validationPart,
       peerStatesPart,
     ],
     ...[controlPart, ipcPart, nodePart, hostNamesPart, encryptionNoticePart, httpPart],

@@ -2,7 +2,7 @@ import type { ClusterConfig } from '../config/model.js';
 import { satellitePart, sectionOf } from '../satellites/daemon/satellite-part.js';
 import { openAloneTransport } from '../daemon/node-transport.js';
 import { controlPart, httpPart, ipcPart } from '../daemon/parts/clients.js';
-import { capabilitiesPart, loggingPart, machinePart, portsPart } from '../daemon/parts/machine.js';
+import { capabilitiesPart, helperPart, loggingPart, machinePart, portsPart } from '../daemon/parts/machine.js';
 import { networkPart, peersPart } from '../daemon/parts/network.js';
 import { recorderPart } from '../daemon/parts/recorder.js';
 import { pluginsPart, reloadPart } from '../daemon/parts/reload.js';
@@ -16,7 +16,7 @@ export const isSatellite = (config: ClusterConfig): boolean => config.satellite 
 export const satellite: Role = {
   parts: [
     ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, reloadPart, peersPart],
-    ...[effectsPart, portsPart, satellitePart, cmapPart, capabilitiesPart],
+    ...[effectsPart, portsPart, satellitePart, cmapPart, helperPart, capabilitiesPart],
     ...[controlPart, ipcPart, nodePart, httpPart],
   ],
   openTransport: openAloneTransport,

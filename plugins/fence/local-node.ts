@@ -100,6 +100,7 @@ export class LocalNode {
   get status(): FenceStatus {
     const { context, domain, configuration, mayStartWork } = this;
     return statusOf({
+      wrongTargets: this.inventory.wrongTargets(this.configuration.nodes),
       ...{ nodeId: context.nodeId, state: this.replica.state(), domain, configuration, mayStartWork },
       quorate: context.quorum.quorate,
       unfenceError: this.unfencing.error,

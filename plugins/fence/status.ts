@@ -61,6 +61,7 @@ export interface StatusSources extends Pick<
   readonly state: DomainState;
   readonly domain: Domain | undefined;
   readonly configuration: FenceConfiguration;
+  readonly wrongTargets: readonly string[];
   waitMsOf(nodeId: number, one: Case): number | undefined;
   watchdogLeftMsOf(one: Case): number | undefined;
 }
@@ -69,6 +70,7 @@ export function statusOf({
   state,
   domain,
   configuration,
+  wrongTargets,
   waitMsOf,
   watchdogLeftMsOf,
   ...own
@@ -121,6 +123,6 @@ export function statusOf({
     ...(master && { master }),
     nodes: nodeIds.map(nodeOf),
     devices: devices.map(({ name, agent }) => ({ name, agent, error: errors?.get(name) ?? '' })),
-    problems,
+    problems: [...problems, ...wrongTargets],
   };
 }

@@ -56,19 +56,27 @@ export const portsPart = definePurePart('ports', (daemon): Part & { readonly por
   ports: new EventPorts((event, dispatch) => daemon.get(recorderPart).command('outside', event, dispatch)),
 }));
 
+/** The process that starts programs for the daemon. */
+export const helperPart = definePart('process helper', (daemon): Part & { readonly helper: ProcessHelper } => {
+  const { socketPath } = daemon.get(dependencies.options);
+  return { helper: new ProcessHelper(socketPath, loadNative(), daemon.get(peersPart).bindings.leases) };
+});
+
 /** The capabilities that plugins may require. */
 export const capabilitiesPart = definePart(
   'capabilities',
   async (daemon): Promise<Part> => {
-    const { socketPath, stateLock } = daemon.get(dependencies.options);
-    const helper = new ProcessHelper(socketPath, loadNative(), daemon.get(peersPart).bindings.leases);
+    const { stateLock } = daemon.get(dependencies.options);
+    const { helper } = daemon.get(helperPart);
     const { ports } = daemon.get(portsPart);
     // A node that is given a disk, as for a check of the configuration, must leave the state directory alone.
     const usesStateDir = daemon.get(dependencies.options).disk === undefined;
     const [{ stateDir }, { nodeId }] = [daemon.config.system, daemon.config.localNode];
     const disk = usesStateDir ? localDisks(stateDir, nodeId, ports, stateLock?.hold) : () => IDLE_DISK;
     const recordDisk = usesStateDir ? localRecordDisks(stateDir, nodeId, ports) : () => IDLE_DISK;
-    if (usesStateDir && daemon.configured.some(({ request }) => request.plugin.urgentProcesses))
+    // Each change of a managed file with plugins runs the validator, and a fork would then delay the token.
+    const { manageConfig } = daemon.config.system;
+    if (usesStateDir && daemon.configured.some(({ request }) => manageConfig || request.plugin.urgentProcesses))
       await helper.start(HELPER_START_MS);
     return {
       capabilities: { ...daemonCapabilities(daemon.map, new LocalPower(daemon.log), ports, helper), disk, recordDisk },

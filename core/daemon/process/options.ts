@@ -7,6 +7,8 @@ import { Command, CommanderError, Option } from 'commander';
 export type DaemonCall =
   | { readonly kind: 'run'; readonly options: RunOptions; readonly variables?: Variables }
   | { readonly kind: 'check'; readonly config: string; readonly instance?: string; readonly variables?: Variables }
+  /** For a daemon or a command: see `validatorCommand`. */
+  | { readonly kind: 'validate' }
   | { readonly kind: 'version' }
   /** Help or a usage error: print `text` and exit with `exitCode`. */
   | { readonly kind: 'text'; readonly text: string; readonly exitCode: 0 | 1 };
@@ -57,6 +59,7 @@ export function readDaemonArguments(
   args: readonly string[],
   environment: Readonly<Record<string, string | undefined>> = {},
 ): DaemonCall {
+  if (args.length === 1 && args[0] === '--validate') return { kind: 'validate' };
   let text = '';
   const program = daemonProgram().configureOutput({
     writeOut: (out) => (text += out),

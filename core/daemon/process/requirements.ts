@@ -23,16 +23,15 @@ const CAP_SYS_NICE = 23n;
 
 /** The role and options with which the daemon is started. */
 export interface Call {
-  readonly role: Role;
+  readonly role: Pick<Role, 'isInNodelist' | 'isLatencyCritical'>;
   /** `-i NAME`. */
   readonly instance?: string | undefined;
 }
 
 /**
- * One error for each prerequisite that the host lacks. They are checked before the node creates anything, and by `choraled -t`. A running
- * daemon has no `call` to check.
+ * One error for each prerequisite that the host lacks. They are checked before the node creates anything, and by the validator.
  */
-export function missingOnHost(config: ClusterConfig, call?: Call): StartError[] {
+export function missingOnHost(config: ClusterConfig, call: Call): StartError[] {
   const { http, stateDir } = config.system;
   const exitWith = (exitCode: number) => (cause: unknown) => new StartError(exitCode, messageOf(cause), { cause });
   const requirements: [check: () => unknown, errorOf: (cause: unknown) => StartError][] = [
@@ -62,11 +61,6 @@ export function hostWarnings(config: ClusterConfig, call: Call): string[] {
   const warnings = instanceNameWarnings(config, call);
   const { bindAddress } = totem.interface;
   const network = loadNative().interfaceOf(bindAddress);
-  if (network?.up !== true) {
-    warnings.push(
-      `the address of this node, ${bindAddress}, is on no interface that is up: the node would wait for it`,
-    );
-  }
   const partition = totem.transport === 'iba' && network !== null ? partitionWarning(network.name) : undefined;
   if (partition !== undefined) warnings.push(partition);
   // Nodes that all share one machine cannot be partitioned.
@@ -171,9 +165,9 @@ export function stateDirectoryError(stateDir: string, cause: unknown): StartErro
   );
 }
 
-function instanceName({ nodes, file }: ClusterConfig, call?: Call): void {
-  const instance = call?.instance;
-  if (instance === undefined || !call?.role.isInNodelist || nodes.some(({ name }) => name === instance)) return;
+function instanceName({ nodes, file }: ClusterConfig, call: Call): void {
+  const { instance } = call;
+  if (instance === undefined || !call.role.isInNodelist || nodes.some(({ name }) => name === instance)) return;
   throw new Error(
     `${file}: no node of the nodelist has the name "${instance}" that -i gives (${namesOf(nodes)}): correct it, or write "name: ${instance}" ` +
       'into the section of this node.',

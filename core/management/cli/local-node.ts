@@ -13,6 +13,9 @@ import { loadConfig } from '../../config/load.js';
 import { dropUnusableListeners, isPlainName, useHostSettings } from '../../config/managed.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { defaultStateDir } from '../../config/system.js';
+import { Source, isWarning, textsOf } from '../../config/validation/faults.js';
+import type { Fault } from '../../config/validation/faults.js';
+import { runValidator } from '../../config/validation/validator-process.js';
 import { packageFolder } from '../../platform/package-folder.js';
 import { runningCorosync } from '../../platform/running-corosync.js';
 import { socketPath } from '../../protocol/socket-path.js';
@@ -140,6 +143,7 @@ export class LocalNode {
       );
     }
     for (const warning of warnings) this.say(`Warning: ${warning}`);
+    await this.validate(config);
     await this.setStateAside(config.system.stateDir, nodeId);
     this.say(`Wrote ${file}${key === undefined ? '' : ` and ${keyFile}`}.`);
     return config;
@@ -183,6 +187,22 @@ export class LocalNode {
       ?.during(() => this.oldState.undo())
       .catch((error: unknown) => this.say(`Cannot put the previous state back: ${messageOf(error)}`));
     this.files.undo();
+  }
+
+  /** A hazard in the file of a cluster that runs already is not the joining host's to refuse. */
+  private async validate(config: ClusterConfig): Promise<void> {
+    const faults = (await runValidator({ config })).filter(
+      (fault) => !isWarning(fault) || fault.source !== Source.HOST,
+    );
+    const isRefused = (fault: Fault): boolean =>
+      fault.severity === 'hazard' ? config.nodes.length === 1 || fault.source === Source.UNCHECKED : !isWarning(fault);
+    const fatal = faults.filter(({ severity }) => severity === 'fatal');
+    // With --no-start, the operator may still provide what is missing.
+    if (fatal.length > 0 && this.options.start)
+      throw failed(['the daemon would not start:', ...textsOf(fatal)].join('\n'));
+    const refused = this.options.force ? [] : faults.filter(isRefused);
+    if (refused.length > 0) throw failed([...textsOf(refused), 'correct that, or add --force'].join('\n'));
+    for (const { text } of faults) this.say(`Warning: ${text}`);
   }
 
   /** Rejects if `write` would set data aside. A restored backup is never obsolete. */

@@ -10,6 +10,7 @@ import { portsPart } from '../../daemon/parts/machine.js';
 import { cfgOf, networkPart } from '../../daemon/parts/network.js';
 import type { Composition, Part } from '../../daemon/parts/part.js';
 import { reloadPart } from '../../daemon/parts/reload.js';
+import { validationPart } from '../../daemon/parts/validation.js';
 import { managedConfigOf } from './capability.js';
 import type { ConfigWork } from './capability.js';
 import { Invitations } from './join/invitations.js';
@@ -59,6 +60,7 @@ class Management {
       checkReload: async (next) => {
         for (const part of daemon.parts) await part.checkReload?.(next);
       },
+      validator: () => daemon.get(validationPart),
       reloader: () => daemon.get(reloadPart),
       connectivity: () => ({
         members: daemon.node.members,

@@ -22,13 +22,14 @@ import { ChangeKind } from '../engine/messages.proto.js';
 import type { Change } from '../engine/messages.proto.js';
 import type { EventPort } from '../../daemon/capabilities/event-ports.js';
 import { keyIdOf, withSecret } from '../../daemon/encryption/secret.js';
-import { missingOnHost } from '../../daemon/process/requirements.js';
 import type { ConfigWork } from './capability.js';
 import { ConfigFile } from './config-file.js';
 import type { HistoryStep } from './config-file.js';
 import { editNodelist, sequelOf, summaryOf } from './edits.js';
 import { changesCipher, dropsLink, risksAtStart, risksNow } from './risks.js';
 import type { Connectivity } from './risks.js';
+import { judgeEdit, judgePush } from './verdict.js';
+import type { Validator, Verdict } from './verdict.js';
 
 /** Bounds a node's answer on the ring. */
 const MAX_PROBLEM_LENGTH = 2000;
@@ -48,6 +49,7 @@ export interface NodeConfigDependencies {
   load(source: ConfigSource): Promise<LoadedConfig>;
   /** Rejects if a reload to this configuration would. */
   checkReload(next: ClusterConfig): Promise<void>;
+  validator(): Validator;
   reloader(): Pick<Reloader, 'request' | 'loaded' | 'substitute'>;
   connectivity(): Connectivity;
   /** Those of the loaded plugins. */
@@ -162,17 +164,18 @@ export class NodeConfig implements ConfigWork {
           const remedy = `make ${dirname(file)} writable for the daemon, with free space`;
           throw new Error(`${file} cannot be replaced: ${messageOf(error)}; ${remedy}`);
         });
-        const { config, summary, notApplied } = await this.check(text);
+        const judge = change.kind === ChangeKind.REPLACE ? judgePush : judgeEdit;
+        const { config, summary, notApplied, verdict } = await this.check(text, judge);
         const notes =
           change.kind === ChangeKind.REPLACE
-            ? [...this.acceptedRisks(change, text, config), ...notApplied, ...kept]
+            ? [...this.acceptedRisks(change, text, config, verdict), ...notApplied, ...kept]
             : [...kept, ...(await this.checkSequel(change, text, config))];
         this.prepared.set(version, {
           config,
           bytes: text.bytes,
           history: await this.historyStep(version, change, text),
         });
-        return { summary, notes: notes.slice(0, MAX_NOTES) };
+        return { summary, notes: [...notes, ...verdict.notes].slice(0, MAX_NOTES) };
       } catch (error) {
         await this.file.discard(version).catch(() => undefined);
         // Without the warnings, which differ between nodes and would repeat the error for each.
@@ -330,25 +333,29 @@ export class NodeConfig implements ConfigWork {
   }
 
   /** The file must suit a reload now, and a start later. */
-  private async check(text: ConfigText) {
-    const { running, checkReload } = this.dependencies;
+  private async check(text: ConfigText, judge = judgeEdit) {
+    const { running, checkReload, validator } = this.dependencies;
     const { config: next } = await this.load(text);
     const { config, notApplied } = reloadConfig(running(), next, true);
     await checkReload(config);
-    const [missing] = missingOnHost(next);
-    if (missing !== undefined) throw missing;
+    const verdict = await judge(validator(), {
+      stored: { config: this.stored, text: this.bytes?.toString() },
+      next: { config: next, text: text.bytes.toString() },
+      needsRestart: notApplied.length > 0,
+    });
     const { keySource, cryptoCipher, cryptoHash } = next.totem;
     const keyId = keySource && withSecret(keySource, cryptoCipher, ({ key }) => keyIdOf(cryptoCipher, cryptoHash, key));
-    return { config: next, summary: { ...summaryOf(next), ...(keyId && { keyId }) }, notApplied };
+    return { config: next, summary: { ...summaryOf(next), ...(keyId && { keyId }) }, notApplied, verdict };
   }
 
   /** Notes on the risks of a pushed file. Throws them instead unless the push is forced. */
-  private acceptedRisks({ trial, force }: Change, text: ConfigText, loaded: ClusterConfig): string[] {
+  private acceptedRisks({ trial, force }: Change, text: ConfigText, loaded: ClusterConfig, verdict: Verdict): string[] {
     const running = this.dependencies.running();
     const next = withAddressesInUse(loaded, running);
     const known = this.bytes && new ConfigText(this.bytes, running.file).unknownDirectives();
     const unknown = [...text.unknownDirectives()].filter(([path]) => !known?.has(path)).map(([, warning]) => warning);
     const risks = [
+      ...verdict.risks,
       ...risksNow(running, next, this.dependencies.connectivity()),
       ...risksAtStart(running, this.stored, next),
     ];

@@ -1,12 +1,12 @@
 import type { Clock } from 'chorale/sdk/engine';
 import { attempt } from 'chorale/sdk/library';
-import type { Device, DeviceUse } from '../configuration/types.js';
+import type { ConfiguredNode, Device, DeviceUse } from '../configuration/types.js';
 import { MAX_OUTPUT_LENGTH } from './agents.js';
 import type { AgentCall, AgentWork } from './agents.js';
 import { parseMetadata } from './metadata.js';
 import type { AgentMetadata } from './metadata.js';
 import { hasChangedState, wasAlreadyOff } from './output.js';
-import { addressOf, mayBeMissing, plugsOf, portsIn, unlistedPlug } from './plugs.js';
+import { addressOf, mayBeMissing, plugsOf, portsIn, unlistedPlug, wrongTargets } from './plugs.js';
 import type { Port } from './plugs.js';
 
 const METADATA_TIMEOUT_MS = 10_000;
@@ -28,8 +28,18 @@ export class Inventory {
   private readonly agents = new Map<string, { metadata: AgentMetadata | undefined; hasAnswered: boolean }>();
   /** By `addressOf`. */
   private readonly listings = new Map<string, Listing>();
+  /** Kept until its inputs change, because it compares all pairs of nodes. */
+  private checked: { readonly nodes: readonly ConfiguredNode[]; readonly wrongTargets: string[] } | undefined;
 
   constructor(private readonly clock: Clock) {}
+
+  /** By what is known so far; it asks no agent. */
+  wrongTargets(nodes: readonly ConfiguredNode[]): readonly string[] {
+    const metadataOf = ({ device }: DeviceUse) => this.agents.get(device.agent)?.metadata;
+    if (this.checked?.nodes !== nodes)
+      this.checked = { nodes, wrongTargets: wrongTargets(nodes, metadataOf, (use) => this.portsOf(use)) };
+    return this.checked.wrongTargets;
+  }
 
   /** Undefined if the agent gives none. */
   *metadataOf(device: Device): AgentWork<AgentMetadata | undefined> {
@@ -49,6 +59,7 @@ export class Inventory {
     const { exitCode, output } = yield { use, action: 'metadata', timeoutMs: METADATA_TIMEOUT_MS };
     const metadata = attempt(() => parseMetadata(agent, output)) ?? this.agents.get(agent)?.metadata;
     this.agents.set(agent, { metadata, hasAnswered: metadata !== undefined || exitCode !== undefined });
+    this.checked = undefined;
   }
 
   /** Undefined if the line's device has never given a list. */
@@ -80,6 +91,7 @@ export class Inventory {
       // Long output may have been cut, and agents that cannot list print nothing or a notice.
       const ports = exitCode === 0 && output.length < MAX_OUTPUT_LENGTH / 2 ? portsIn(output, use) : [];
       if (ports.length > 0) listing.ports = ports;
+      this.checked = undefined;
     }
   }
 

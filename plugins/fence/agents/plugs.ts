@@ -93,11 +93,45 @@ export function sharedPlug(
   };
   const [address, own] = [addressOf(use), outletsOf(use)];
   const isSame = (one: DeviceUse): boolean =>
-    switchesOff(one) && addressOf(one) === address && outletsOf(one).some((outlet) => own.includes(outlet));
+    switchesOff(one) && outletsOf(one).some((outlet) => own.includes(outlet)) && addressOf(one) === address;
   const sharing = nodes.filter((one) => one === node || one.methods.some(({ uses }) => uses.some(isSame)));
   if (sharing.length < 2) return undefined;
   const names = sharing.map(({ name }) => name).join(' and ');
   return `nodes ${names} have the same plug on device ${use.device.name}: give each its own plug or address`;
+}
+
+/** The settings with which the fencing of one node would hit another. */
+export function wrongTargets(
+  nodes: readonly ConfiguredNode[],
+  metadataOf: (use: DeviceUse) => AgentMetadata | undefined,
+  portsOf?: (use: DeviceUse) => readonly Port[] | undefined,
+): string[] {
+  const found = nodes.flatMap((node) =>
+    node.methods
+      .flatMap(({ uses }) => uses.filter(switchesOff))
+      .flatMap(
+        (use) => sharedPlug(use, node, nodes, metadataOf(use), portsOf?.(use)) ?? otherTarget(use, node, nodes) ?? [],
+      ),
+  );
+  const namesakes = nodes.filter((node) => nodes.find(({ name }) => name === node.name) !== node);
+  const ambiguous = namesakes.map(
+    ({ name }) => `several nodes have the name ${name}, by which agents find their target: rename one`,
+  );
+  return [...new Set([...found, ...ambiguous])];
+}
+
+/** The error if the line selects its target by the name of another node, as after a section was copied. */
+function otherTarget(use: DeviceUse, node: ConfiguredNode, nodes: readonly ConfiguredNode[]): string | undefined {
+  const plugs = plugsOf(use);
+  const targets = (plugs.length > 0 ? plugs : [valueOf(use, 'nodename') ?? ''])
+    .filter((one) => /\D/.test(one))
+    .map(normal);
+  const isNamed = ({ name }: ConfiguredNode, target: string): boolean => `${normal(name)}.`.startsWith(`${target}.`);
+  const other = nodes.find((one) => targets.some((target) => isNamed(one, target) && !isNamed(node, target)));
+  return (
+    other &&
+    `device ${use.device.name} of node ${node.name} names node ${other.name} as its target: correct its plug or nodename`
+  );
 }
 
 /** Without a plug, an agent has one outlet, or selects it by the node's name. One without `status` may switch nothing at all. */

@@ -5,14 +5,15 @@ import { actionOf, argumentsOf, inputOf, secretsOf, switchesOff } from '../agent
 import { actionFor, hasAction, missingAction } from '../agents/metadata.js';
 import type { AgentMetadata, AgentParameter } from '../agents/metadata.js';
 import { messagesOf } from '../agents/output.js';
-import { sharedPlug } from '../agents/plugs.js';
-import { fencingUsesOf } from '../agents/queries.js';
+import { wrongTargets } from '../agents/plugs.js';
 import { readConfiguration } from '../configuration/source.js';
 import type { ConfiguredNode, DeviceUse, Method } from '../configuration/types.js';
 import { findAgent, readMetadata, runAgent } from './metadata.js';
 
 /** Every agent accepts these, whatever its metadata says. */
 const ALWAYS_KNOWN = ['agent', 'nodename', 'action', 'option'];
+/** A push has only some seconds for the agents of all nodes. */
+const PARALLEL_AGENTS = 4;
 
 interface Findings {
   readonly errors: Set<string>;
@@ -21,7 +22,7 @@ interface Findings {
   readonly agents: Map<string, AgentMetadata>;
 }
 
-/** For `choraled -t`: checks the fencing configuration, and each agent's parameters against its metadata and by `validate-all`. */
+/** Checks the fencing configuration, and each agent's parameters against its metadata and by `validate-all`. */
 const hostCheck: HostCheck = async (keys) => {
   const { nodes, devices, problems, watchdogSeconds } = readConfiguration(keys);
   const agents = new Map<string, AgentMetadata>();
@@ -37,15 +38,18 @@ const hostCheck: HostCheck = async (keys) => {
   for (const node of nodes) {
     if (node.methods.length === 0 && watchdogSeconds === 0) found.warnings.add(`node ${node.name} has no fence method`);
     checkNode(node, found);
-    await validateNode(node, found);
-    for (const use of fencingUsesOf(node)) {
-      const shared = sharedPlug(use, node, nodes, agents.get(use.device.agent));
-      if (shared !== undefined) found.warnings.add(shared);
+  }
+  for (let first = 0; first < nodes.length; first += PARALLEL_AGENTS) {
+    const batch = nodes.slice(first, first + PARALLEL_AGENTS);
+    for (const { errors, warnings } of await Promise.all(batch.map((node) => validateNode(node, agents)))) {
+      for (const text of errors) found.errors.add(text);
+      for (const text of warnings) found.warnings.add(text);
     }
   }
+  const hazards = wrongTargets(nodes, ({ device }) => agents.get(device.agent));
   if (watchdogSeconds > 0 && nodes.length === 2)
     found.warnings.add('of two nodes, the watchdog resets the survivor too or is not used: add a third node');
-  return { errors: [...found.errors], warnings: [...found.warnings] };
+  return { errors: [...found.errors], hazards, warnings: [...found.warnings] };
 };
 
 export default hostCheck;
@@ -86,7 +90,8 @@ function checkAction(
 }
 
 /** Lets the agents check their own parameters. That reaches no device. */
-async function validateNode(node: ConfiguredNode, found: Findings): Promise<void> {
+async function validateNode(node: ConfiguredNode, agents: Findings['agents']): Promise<Findings> {
+  const found: Findings = { errors: new Set(), warnings: new Set(), agents };
   const checked = new Set<string>();
   for (const use of [...node.methods.flatMap(({ uses }) => uses), ...node.unfence]) {
     const { agent, name } = use.device;
@@ -103,6 +108,7 @@ async function validateNode(node: ConfiguredNode, found: Findings): Promise<void
     if (hasTimedOut) found.warnings.add(`${here} has timed out in validate-all`);
     else if (!ok || failures.size > 0) found.errors.add(`${here} rejects its parameters: ${reason}`);
   }
+  return found;
 }
 
 /** Only power agents can reboot, which is their default action. */

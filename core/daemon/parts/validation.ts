@@ -1,0 +1,60 @@
+import type { ClusterConfig } from '../../config/model.js';
+import { isWarning, textsOf } from '../../config/validation/faults.js';
+import type { Fault } from '../../config/validation/faults.js';
+import { quorumFaults } from '../../config/validation/quorum-faults.js';
+import { decodeFaults, validatorCommand } from '../../config/validation/validator-process.js';
+import type { Candidate } from '../../config/validation/validator-process.js';
+import type { Overview } from '../../protocol/overview.js';
+import { basicFaults } from '../process/basic-faults.js';
+import { helperPart } from './machine.js';
+import { definePart } from './part.js';
+import type { Composition, Part } from './part.js';
+
+export const validationPart = definePart('validation', (daemon) => new Validation(daemon));
+
+/** A ring node's access to the validator. It also reports the hazards of the running configuration. */
+export class Validation implements Part {
+  private hazards: readonly string[] = [];
+  private runs = 0;
+
+  constructor(private readonly daemon: Composition) {}
+
+  start(): void {
+    this.configChanged(this.daemon.config);
+  }
+
+  configChanged(config: ClusterConfig): void {
+    const known = this.hazards;
+    this.hazards = textsOf(quorumFaults(config).filter((fault) => !isWarning(fault)));
+    for (const text of this.hazards) if (!known.includes(text)) this.daemon.log.log('warning', text);
+  }
+
+  extendOverview(overview: Overview): Overview {
+    return this.hazards.length === 0 ? overview : { ...overview, configHazards: this.hazards.join('\n') };
+  }
+
+  basicFaults(config: ClusterConfig): Fault[] {
+    return basicFaults(config, { role: { isInNodelist: true, isLatencyCritical: true } });
+  }
+
+  /** Runs the whole validator at ordinary priority. After `limitMs` it is killed, with the agents that it has started. */
+  allFaults(candidate: Candidate, limitMs: number): Promise<Fault[]> {
+    const { helper } = this.daemon.get(helperPart);
+    const mark = `${helper.mark}/ validator/${++this.runs}/`;
+    const command = { ...validatorCommand(candidate), output: true };
+    const output: Uint8Array[] = [];
+    return new Promise((resolve) => {
+      const finish = (ending: string): void => {
+        clearTimeout(timer);
+        helper.forget(run);
+        const kill = helper.ask({ kind: 'end', mark }, () => helper.forget(kill));
+        resolve(decodeFaults(Buffer.concat(output).toString(), ending));
+      };
+      const timer = setTimeout(finish, limitMs, 'a plugin or an agent is too slow').unref();
+      const run = helper.ask({ kind: 'start', command, mark }, (event) => {
+        if (event.kind === 'output') output.push(event.bytes);
+        if (event.kind === 'ended') finish(event.failure ?? event.signal ?? `exit code ${event.exitCode}`);
+      });
+    });
+  }
+}

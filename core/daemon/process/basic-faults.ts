@@ -1,0 +1,26 @@
+import type { ClusterConfig } from '../../config/model.js';
+import { Source } from '../../config/validation/faults.js';
+import type { Fault } from '../../config/validation/faults.js';
+import { quorumFaults } from '../../config/validation/quorum-faults.js';
+import type { StartError } from '../../host/errors.js';
+import { DaemonExit } from './exit-codes.js';
+import { hostWarnings, missingOnHost } from './requirements.js';
+import type { Call } from './requirements.js';
+
+export function fatal(source: string, errors: readonly StartError[]): Fault[] {
+  return errors.map(({ exitCode, message }) => ({ severity: 'fatal', source, text: message, exitCode }));
+}
+
+export const lacksAddon = (faults: readonly Fault[]): boolean =>
+  faults.some(({ exitCode }) => exitCode === DaemonExit.TRANSPORT);
+
+/** The part of the validator that runs no plugin and no program, and so may run in a daemon. */
+export function basicFaults(config: ClusterConfig, call: Call): Fault[] {
+  const missing = fatal(Source.HOST, missingOnHost(config, call));
+  const warnings = lacksAddon(missing) ? [] : hostWarnings(config, call);
+  return [
+    ...missing,
+    ...warnings.map((text): Fault => ({ severity: 'warning', source: Source.HOST, text })),
+    ...quorumFaults(config),
+  ];
+}

@@ -1,0 +1,70 @@
+import { Source, isSameFault, isWarning, textsOf } from '../../config/validation/faults.js';
+import type { Fault } from '../../config/validation/faults.js';
+import type { Candidate } from '../../config/validation/validator-process.js';
+import type { Validation } from '../../daemon/parts/validation.js';
+import { STEP_TIMEOUT_MS } from '../engine/coordinator.js';
+
+const PUSH_LIMIT_MS = 0.75 * STEP_TIMEOUT_MS;
+/** One step of a join or a removal checks two files. */
+const EDIT_LIMIT_MS = 0.25 * STEP_TIMEOUT_MS;
+
+export type Validator = Pick<Validation, 'basicFaults' | 'allFaults'>;
+
+export interface Proposal {
+  readonly stored: Candidate;
+  readonly next: Candidate;
+  /** Some of its settings take effect only at a start. */
+  readonly needsRestart: boolean;
+}
+
+export interface Verdict {
+  /** They need `--force`. */
+  readonly risks: readonly string[];
+  readonly notes: readonly string[];
+}
+
+const isUnchecked = ({ source }: Fault): boolean => source === Source.UNCHECKED;
+
+/** Rejects if the daemon would not start with a pushed file. Any other fault that the file in use has too is only a note. */
+export async function judgePush(validator: Validator, proposal: Proposal): Promise<Verdict> {
+  const { faults, known } = await validate(validator, proposal, PUSH_LIMIT_MS);
+  refuse(faults.filter(({ severity }) => severity === 'fatal'));
+  const isNew = (fault: Fault): boolean => isUnchecked(fault) || !known.some((one) => isSameFault(one, fault));
+  const risks = faults.filter((fault) => !isWarning(fault) && isNew(fault));
+  const notes = faults.filter((fault) => !risks.includes(fault) && (fault.source !== Source.HOST || isNew(fault)));
+  return { risks: textsOf(risks), notes: textsOf(notes) };
+}
+
+/**
+ * Rejects only if a join, a removal or a recovery is shown to break something that was sound: they have no `--force`, and may be the
+ * repair. Faults are compared by their source, because their texts name and count the nodes.
+ */
+export async function judgeEdit(validator: Validator, proposal: Proposal): Promise<Verdict> {
+  const { faults, known } = await validate(validator, proposal, EDIT_LIMIT_MS);
+  const basic = validator.basicFaults(proposal.next.config);
+  const isCaused = (fault: Fault): boolean =>
+    !known.some(({ source, severity }) => source === fault.source && severity === fault.severity);
+  const serious = faults.filter((fault) => !isWarning(fault));
+  const comparable = [...faults, ...known].some(isUnchecked) ? basic.filter((fault) => !isWarning(fault)) : serious;
+  refuse(comparable.filter(isCaused));
+  return { risks: [], notes: textsOf(serious) };
+}
+
+/** The faults of the next file, and as many of those of the stored one as a comparison needs. */
+async function validate(validator: Validator, { stored, next, needsRestart }: Proposal, limitMs: number) {
+  const deadline = performance.now() + limitMs;
+  // Without plugins, a file that a reload applies in full has had its dry run in the check of that reload.
+  const isBasic = next.config.services.length === 0 && !needsRestart;
+  const faultsOf = async (candidate: Candidate): Promise<Fault[]> => {
+    if (isBasic) return validator.basicFaults(candidate.config);
+    const all = await validator.allFaults(candidate, Math.max(1, deadline - performance.now()));
+    return all.some(isUnchecked) ? [...validator.basicFaults(candidate.config), ...all] : all;
+  };
+  const faults = await faultsOf(next);
+  const needsAll = !faults.every(isWarning) && !faults.some(isUnchecked);
+  return { faults, known: needsAll ? await faultsOf(stored) : validator.basicFaults(stored.config) };
+}
+
+function refuse(faults: readonly Fault[]): void {
+  if (faults.length > 0) throw new Error(textsOf(faults).join('\n'));
+}

@@ -1,0 +1,134 @@
+/** The one validator of configurations: for `choraled -t`, `chorale doctor`, and every command that writes the file. */
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import type { Disk } from '../base/disk.js';
+import { messageOf } from '../base/errors.js';
+import { silentLogger } from '../base/logger.js';
+import { hasPasswords } from '../base/passwords.js';
+import { printable } from '../base/printable.js';
+import { thisHost } from '../config/host.js';
+import type { ClusterConfig } from '../config/model.js';
+import { isLocalAddress } from '../config/node-addresses.js';
+import { Source } from '../config/validation/faults.js';
+import type { Fault } from '../config/validation/faults.js';
+import type { Candidate } from '../config/validation/validator-process.js';
+import { claimantOf } from '../daemon/claimant.js';
+import { LocalMachine } from '../daemon/machine/local-machine.js';
+import { MachineStore, StoredFiles } from '../daemon/machine/machine-store.js';
+import { importServices } from '../daemon/node-plugins.js';
+import { basicFaults, fatal, lacksAddon } from '../daemon/process/basic-faults.js';
+import { DaemonExit } from '../daemon/process/exit-codes.js';
+import { stateDirectoryError } from '../daemon/process/requirements.js';
+import { StartError } from '../host/errors.js';
+import type { HostCheck } from '../host/plugin.js';
+import type { Logging } from '../log/logging.js';
+import { FileDisk } from '../platform/file-disk.js';
+import { ForeignState, ownershipOf } from '../state/ownership.js';
+import { tryDaemonNode } from './compose.js';
+import { roleOf } from './index.js';
+
+/** The daemon of a file that is in place. */
+export interface Installed {
+  readonly instance: string | undefined;
+  readonly isRunning: boolean;
+}
+
+/**
+ * Checks a configuration and the host's prerequisites, without starting, creating or waiting for anything.
+ * @param installed adds the checks of the node's address, ports and state
+ */
+export async function validate(candidate: Candidate, installed?: Installed): Promise<Fault[]> {
+  const { config } = candidate;
+  const { address } = config.localNode;
+  const faults = basicFaults(config, { instance: installed?.instance, role: roleOf(config) });
+  const hasAddon = !lacksAddon(faults);
+  const hasAddress = isLocalAddress(address, thisHost());
+  if (installed && !hasAddress) {
+    const text = `${config.file}: the node cannot start: this machine does not have its address, ${address}`;
+    faults.push(...fatal(Source.HOST, [new StartError(DaemonExit.TRANSPORT, text)]));
+  }
+  if (hasAddon)
+    faults.push(...fatal(Source.START, await tryNode(config, installed?.isRunning === false && hasAddress)));
+  if (hasAddon && installed) faults.push(...fatal(Source.HOST, await checkOwnership(config)));
+  return [...faults, ...(await pluginFaults(candidate))];
+}
+
+/** Puts the candidate in place of its file, and remembers which files the plugins read from the disk. */
+class CandidateFiles extends StoredFiles {
+  readonly paths = new Set<string>();
+
+  constructor(private readonly candidate: Candidate) {
+    const nothing = { load: () => undefined, save: () => undefined };
+    super(new MachineStore(nothing, new LocalMachine(), undefined, candidate.config.file));
+    if (candidate.text === undefined) this.paths.add(resolve(this.configuration));
+  }
+
+  override read(name: string): string | undefined {
+    const path = resolve(dirname(this.configuration), name);
+    if (path === resolve(this.configuration) && this.candidate.text !== undefined) return this.candidate.text;
+    const text = super.read(name);
+    this.paths.add(path);
+    return text;
+  }
+}
+
+async function pluginFaults(candidate: Candidate): Promise<Fault[]> {
+  const { config } = candidate;
+  const files = new CandidateFiles(candidate);
+  const values = new Map(config.entries.map(({ path, value }) => [path, value]));
+  const keys = (prefix: string): string[] => [...values.keys()].filter((key) => key.startsWith(prefix));
+  const faults: Fault[] = [];
+  // A plugin that cannot be imported is reported by the dry run as a start error.
+  for (const { request } of await importServices(config, config.services).catch(() => [])) {
+    const { plugin, settings = {} } = request;
+    const source = `service ${plugin.service.name}`;
+    const report = (severity: Fault['severity'], lines: readonly string[] = []): void => {
+      for (const text of lines.map((line) => `${source}: ${printable(line)}`)) {
+        const error = severity === 'error' && { text: `${config.file}: ${text}`, exitCode: DaemonExit.CONFIGURATION };
+        faults.push({ severity, source, text, ...error });
+      }
+    };
+    try {
+      report('hazard', plugin.check?.({ files, settings }));
+      if (plugin.hostCheck === undefined) continue;
+      const { default: check } = (await import(plugin.hostCheck.href)) as { default: HostCheck };
+      const { errors, hazards, warnings } = await check({ get: (key) => values.get(key), keys });
+      report('error', errors);
+      report('hazard', hazards);
+      report('warning', warnings);
+    } catch (error) {
+      report('error', [`its check has failed: ${messageOf(error)}`]);
+    }
+  }
+  const exposed = [...files.paths].flatMap(passwordWarnings);
+  return [...exposed.map((text): Fault => ({ severity: 'warning', source: Source.HOST, text })), ...faults];
+}
+
+/** `missingOnHost` reports a directory that is missing or inaccessible. */
+function checkOwnership(config: ClusterConfig): Promise<StartError[]> {
+  return ownershipOf(claimantOf(config)).then(
+    () => [],
+    (error: unknown) => (error instanceof ForeignState ? [stateDirectoryError(config.system.stateDir, error)] : []),
+  );
+}
+
+function passwordWarnings(file: string): string[] {
+  const stats = existsSync(file) ? statSync(file) : undefined;
+  const isPublic = stats?.isFile() === true && (stats.mode & 0o004) !== 0 && hasPasswords(readFileSync(file, 'latin1'));
+  return isPublic ? [`${file} has passwords, and every user can read it: run "chmod o-r" on it`] : [];
+}
+
+async function tryNode(config: ClusterConfig, portsAreFree: boolean): Promise<StartError[]> {
+  const files = new FileDisk(config.system.stateDir);
+  const disk: Disk = { read: (key) => files.read(key), write: (_key, _bytes, done) => done() };
+  return tryDaemonNode({ config, logging: silent, disk }, portsAreFree);
+}
+
+const silent: Logging = {
+  loggerOf: () => silentLogger,
+  counters: { lost: 0, suppressed: 0 },
+  reconfigure: () => undefined,
+  reopen: () => Promise.resolve(),
+  flush: () => Promise.resolve(),
+  close: () => Promise.resolve(),
+};
