@@ -38,6 +38,7 @@ interface Deadline {
 }
 
 interface Run {
+  readonly program: SupervisedProgram;
   /** The process of `command` or `startCommand`, while it runs. */
   main: RunningProcess | undefined;
   readonly ends: (() => void)[];
@@ -61,7 +62,8 @@ export class ProgramSupervisor {
   start(program: SupervisedProgram, runId: number, done: ActionDone): void {
     const { name, reportsReady } = program;
     const isForeground = program.command.length > 0;
-    const run: Run = { main: undefined, ends: [] };
+    const run: Run = { program, main: undefined, ends: [] };
+    this.runs.delete(name);
     this.runs.set(name, run);
     const { finish, begin } = this.within(program.startTimeoutMs, done);
     const words = isForeground ? program.command : program.startCommand;
@@ -97,6 +99,8 @@ export class ProgramSupervisor {
       isGone();
       return;
     }
+    // The program may exit before its stop command does, which is no failure.
+    this.whenEnded(program, () => undefined);
     this.spawn(program, stopCommand, (event) => {
       if (event.kind === 'started') begin();
       if (event.kind !== 'ended') return;
@@ -150,6 +154,35 @@ export class ProgramSupervisor {
     const run = this.runs.get(program.name);
     if (run?.main === undefined) then();
     else run.ends.push(then);
+  }
+
+  /** Stops all programs gracefully, in reverse order of their starts. One whose stop fails or times out is cleaned up. */
+  stopAll(done: () => void): void {
+    const runs = [...this.runs.values()];
+    const isAlive = (run: Run): boolean =>
+      this.runs.get(run.program.name) === run && this.started.has(run.program.name);
+    const next = (): boolean => {
+      let run = runs.pop();
+      while (run !== undefined && !isAlive(run)) run = runs.pop();
+      if (run === undefined) done();
+      else stop(run);
+      return true;
+    };
+    const stop = (run: Run): void => {
+      this.stop(run.program, (ok, cause = '') => {
+        if (ok || !isAlive(run)) return next();
+        this.log.log('warning', `${run.program.name} is killed, because its stop has failed: ${cause}`);
+        this.cleanup(run.program, false, next);
+        return true;
+      });
+    };
+    next();
+  }
+
+  /** The time that `stopAll` may need, for the engine's `stopTimeoutMs`. */
+  get stopTimeoutMs(): number {
+    const programs = [...this.runs.values()].map(({ program }) => program);
+    return programs.reduce((sum, one) => sum + one.stopTimeoutMs + one.cleanupTimeoutMs, HELPER_TIMEOUT_MS);
   }
 
   /** Kills all programs. A process that cannot be killed delays `gone` for as long as it runs. */

@@ -21,6 +21,8 @@ export interface QuorumGateOptions {
   isMember(): boolean;
   /** Kills all programs of this node, and calls `gone` when the last process has exited. */
   killAll(gone: () => void): void;
+  /** Stops the programs gracefully for `retire`, as `ProgramSupervisor.stopAll` does. `killAll` follows it, or a loss of quorum. */
+  stopAll?(done: () => void): void;
   /** Multicasts that this node runs nothing, and whether it may start programs. Pass both values to `announced` on delivery. */
   announce(serving: boolean, generation: number): void;
 }
@@ -52,13 +54,17 @@ export class QuorumGate {
 
   /** Whether this node may start programs now. */
   get isOpen(): boolean {
+    return !this.isRetired && this.mayRun;
+  }
+
+  private get mayRun(): boolean {
     const { options } = this;
     return !this.isClosed && options.quorum.quorate && options.isServing() && options.fencing?.()?.isExcluded !== true;
   }
 
   /** Call it from `ringLeft` and `configurationChanged`, so that the loss of quorum takes effect at once. */
   check(): void {
-    if (!this.isOpen) this.close();
+    if (!this.mayRun) this.close();
   }
 
   /** Call it after each synchronization: an announcement of the previous ring may have been lost. */
@@ -72,7 +78,7 @@ export class QuorumGate {
     this.isAnnouncing = false;
     if (serving && generation === this.generation) {
       this.generation++;
-      this.isClosed = false;
+      this.isClosed = this.isRetired;
     }
     this.check();
   }
@@ -96,8 +102,11 @@ export class QuorumGate {
 
   /** Call it from `prepareStop`. It closes the gate for good, and calls `done` when the last process has exited. */
   retire(done: () => void): void {
+    const { isOpen, options } = this;
     this.whenGone = done;
-    this.close(true);
+    this.isRetired = true;
+    if (isOpen && options.stopAll !== undefined) options.stopAll(() => this.close());
+    else this.close();
   }
 
   private announce(): void {

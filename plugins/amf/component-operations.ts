@@ -25,21 +25,24 @@ interface Dependencies {
 
 /** Serves the calls of the AMF library. */
 export function serveComponents(dependencies: Dependencies): void {
-  const { change, model, hasOlderMembers } = dependencies;
+  const { change, model, duty, hasOlderMembers } = dependencies;
+  const answer = (invocation: number, ok: boolean, completes: boolean): void => {
+    const isPrivate = duty.privateModel?.answered(invocation, ok, completes);
+    if (!model().answered(invocation, ok, completes) && !isPrivate) throw notAsked(invocation);
+  };
   serveLocalOperations(dependencies);
   change(Operations.register, (request, { owner }) => {
     const component = registrable(model().cluster, request, owner, hasOlderMembers());
-    model().registered(component, owner, request.proxy || undefined, request.namedWork);
+    for (const one of [model(), duty.privateModel]) {
+      const same = one?.cluster.components.get(component.name);
+      if (same !== undefined) one!.registered(same, owner, request.proxy || undefined, request.namedWork);
+    }
   });
   change(Operations.unregister, (request, { owner }) => {
     model().unregister(registered(model().cluster, request, owner));
   });
-  change(Operations.respond, ({ invocation, ok }) => {
-    if (!model().answered(invocation, ok)) throw notAsked(invocation);
-  });
-  change(Operations.quiescingComplete, ({ invocation, ok }) => {
-    if (!model().answered(invocation, ok, true)) throw notAsked(invocation);
-  });
+  change(Operations.respond, ({ invocation, ok }) => answer(invocation, ok, false));
+  change(Operations.quiescingComplete, ({ invocation, ok }) => answer(invocation, ok, true));
   change(Operations.errorReport, ({ component: name, recovery, cause }) => {
     checkRecovery(recovery);
     const component = componentOf(model(), name);
@@ -83,7 +86,7 @@ function serveLocalOperations({ serveLocal, model, duty, groups, machine }: Depe
     duty.monitors.stop(request);
   });
   serveLocal(Operations.haStateGet, ({ component, work }) => {
-    const ha = componentOf(model(), component).state.held[work];
+    const ha = componentOf(duty.privateModel ?? model(), component).state.held[work];
     if (ha === undefined) throw new SaError('ERR_NOT_EXIST', `${component} does not have ${work}`);
     return { ha };
   });

@@ -14,6 +14,8 @@ import type {
   Activation,
   Client,
   Branch,
+  Departure,
+  DepartureAnswer,
   Fencing,
   Files,
   Machine,
@@ -38,9 +40,12 @@ import type { AmfModel } from './model/index.js';
 import { treeOf } from './model/tree.js';
 import { CrashLoops } from './node/crash-loops.js';
 import { NodeDuty } from './node/duty.js';
+import { Handover } from './node/handover.js';
 import { outlastsProcesses } from './node/resource.js';
+import { nodelistOf } from './nodelist.js';
 import { Operations, SERVICE, callback, change, protectionGroup } from './operations.js';
 import { ProtectionGroups } from './protection-groups.js';
+import { Readiness } from './readiness.js';
 import { AmfState } from './replicated-state.js';
 import { Callback } from './messages.proto.js';
 
@@ -49,8 +54,10 @@ const COMMANDS: readonly number[] = [Operations.configure.id, Operations.adminis
 /**
  * 1: configurations are parsed on a worker thread before they are used, and the rules that ask `hasOlderMembers` apply.
  * 2: SGs wait for leftovers, and the rules that ask `hasEarlierRules` apply.
+ * 3: departing nodes hand their work over, and the rules that ask `ordersStops` apply.
  */
-const GENERATION = 2;
+const GENERATION = 3;
+const READINESS_MS = 100;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -68,6 +75,12 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private readonly followers = new Set<OwnerId>();
   private readonly loader: Loader;
   private readonly fenceWatch: FenceWatch;
+  private readonly handover: Handover;
+  /** Components that have exited under a private model. The cluster learns of it when this node no longer serves. */
+  private readonly exited: Client[] = [];
+  /** Valid until the state changes, or at most for a moment: the nodelist changes without an event. */
+  private cachedReadiness: { readonly value: Readiness; readonly until: number } | undefined;
+  private previousGeneration = 0;
   private ringId = '';
   readonly quorum: LeasedQuorum;
 
@@ -80,6 +93,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.groups = new ProtectionGroups((owner, group) => this.notify(owner, protectionGroup, group));
     this.duty = this.newDuty();
     this.loader = this.newLoader();
+    this.handover = this.newHandover();
     this.fenceWatch = new FenceWatch({
       clock: this.clock,
       quorum: context.quorum,
@@ -146,12 +160,37 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.duty.gate.check();
   }
 
+  checkDeparture(departure: Departure): DepartureAnswer {
+    if (this.state.model !== undefined) return this.readiness.check(departure);
+    return this.state.proposals.length > 0 ? { obstacle: 'its configuration is being loaded' } : {};
+  }
+
+  drainNode(done: (problem?: string) => void): void {
+    this.handover.drainNode(done);
+  }
+
+  resumeNode(): void {
+    this.handover.resume();
+  }
+
   prepareStop(done: () => void): void {
-    this.duty.retire(done);
+    this.handover.stop(done);
+  }
+
+  get handoverStep(): string | undefined {
+    return this.handover.step;
   }
 
   get stopTimeoutMs(): number {
-    return this.duty.resources.stopTimeoutMs;
+    return Math.max(this.handover.stepTimeoutMs, this.duty.resources.stopTimeoutMs);
+  }
+
+  override clientDisconnected(client: Client): void {
+    const { privateModel } = this.duty;
+    if (privateModel === undefined) return super.clientDisconnected(client);
+    this.exited.push(client);
+    privateModel.unregistered((owner) => this.clientOf(owner) === client);
+    this.duty.update(privateModel.cluster, []);
   }
 
   override stop(): void {
@@ -198,6 +237,9 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     for (const [node, { run }] of this.state.serving) {
       if (participants.get(node)?.run !== run && !this.mustBeFenced(node)) this.engineEnded(node);
     }
+    for (const [node, run] of this.state.departing)
+      if (participants.get(node)?.run !== run && this.state.serving.get(node)?.run !== run)
+        this.state.departing.delete(node);
     this.reviewLeftovers();
     for (const node of this.generation < 2 ? [] : participants.keys())
       if (!this.state.serving.has(node)) this.state.leftovers.expect(node, this.hostOf(node));
@@ -206,6 +248,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.membersChanged(undefined);
     this.loader.resume();
     this.duty.synchronized();
+    this.handover.synchronized();
   }
 
   protected override nodeStopped(node: number): void {
@@ -217,6 +260,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
+    if (outOfReach) this.reviewRules();
+    this.duty.privateModel?.unregistered(isGone);
     // The components of a node that is not fenced yet may still run.
     this.state.model?.unregistered((owner) => isGone(owner) && !(outOfReach && this.mustBeFenced(nodeOfOwner(owner))));
     this.settle();
@@ -245,8 +290,17 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
         // An earlier fencing says nothing about what it starts from now on.
         if (on && this.state.leftovers.nodes.get(node)?.isFenced) this.state.leftovers.nodes.delete(node);
       }
-      if (node === this.nodeId) this.duty.gate.announced(on, life);
+      if (node === this.nodeId) {
+        for (const client of this.exited.splice(0)) super.clientDisconnected(client);
+        this.duty.gate.announced(on, life);
+      }
       if (!isSame) this.membersChanged(node);
+    });
+    this.fromNodes(Operations.departing, ({ on }, { node, owner }) => {
+      if (this.generation < 3) return;
+      if (on) this.state.departing.set(node, runOfOwner(owner));
+      else this.state.departing.delete(node);
+      this.state.model?.reconsider();
     });
     this.fromNodes(Operations.fenced, ({ node, ring, hasLeft }) => {
       if (ring !== this.ringId || !this.held.includes(node)) return;
@@ -258,7 +312,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     });
     this.fromNodes(Operations.reported, ({ reports, leftovers }, { node }) => {
       for (const { component, order, ok, cancelled, ineligible } of reports)
-        this.state.model?.ordered(component, order, ok, cancelled, ineligible);
+        for (const model of [this.state.model, this.duty.privateModel])
+          model?.ordered(component, order, ok, cancelled, ineligible);
       if (leftovers === undefined || this.generation < 2) return;
       this.state.leftovers.reported(node, this.hostOf(node), leftovers);
       this.fenceWatch.wake();
@@ -268,7 +323,9 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       const component = this.state.model?.cluster.components.get(name);
       if (component !== undefined) this.state.model!.error(component, recovery, cause, life);
     });
-    this.fromNodes(Operations.late, ({ invocation }) => void this.state.model?.answered(invocation, false));
+    this.fromNodes(Operations.late, ({ invocation }) => {
+      for (const model of [this.state.model, this.duty.privateModel]) model?.answered(invocation, false);
+    });
   }
 
   private serveOperators(): void {
@@ -335,6 +392,22 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     // A daemon that has stopped its engine has killed the programs.
     const remains = (one: Component): boolean => this.participants.has(node) || outlastsProcesses(one.configuration);
     leftovers.abandoned(node, host, model?.startedOn(node).filter(remains) ?? []);
+  }
+
+  /** A member that has just loaded the state looks at all of it, so the others must do the same if their rules have changed. */
+  private reviewRules(): void {
+    if (this.generation < 3) this.state.departing.clear();
+    if (Math.max(this.generation, this.previousGeneration) >= 3) this.state.model?.reconsider();
+    this.previousGeneration = this.generation;
+  }
+
+  private get readiness(): Readiness {
+    const { state, clock, cachedReadiness } = this;
+    if (cachedReadiness !== undefined && clock.now() < cachedReadiness.until) return cachedReadiness.value;
+    const members = new Map([...this.participants.keys()].map((node) => [node, this.hostOf(node)]));
+    const value = new Readiness(state, this.model.cluster, members, nodelistOf(this.context));
+    this.cachedReadiness = { value, until: clock.now() + READINESS_MS };
+    return value;
   }
 
   /** Drops the leftovers that neither a report nor a fencing would end. */
@@ -429,6 +502,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private settle(): void {
     const { state } = this;
     const effects = this.effectsOf(state);
+    this.cachedReadiness = undefined;
     let changed = state.model?.settle() ?? [];
     while (state.reconfigure(effects)) {
       state.model!.members(this.servingNodes, () => false);
@@ -438,6 +512,19 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     if (model === undefined) return;
     this.groups.update(model);
     this.duty.update(model.cluster, changed);
+  }
+
+  private newHandover(): Handover {
+    const { nodeId, clock, log, duty } = this;
+    return new Handover({
+      ...{ nodeId, clock, log, duty },
+      model: () => this.state.model,
+      isRecorded: () => (this.generation < 3 ? undefined : this.state.departing.has(nodeId)),
+      announce: (on) => this.command(Operations.departing, { on }),
+      isServing: () => this.state.serving.has(nodeId),
+      isSynchronizing: () => this.ring.synchronizing,
+      required: (group) => this.readiness.required(group, nodeId),
+    });
   }
 
   private newDuty(): NodeDuty {
@@ -462,6 +549,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     return {
       hasOlderMembers: () => this.generation === 0,
       hasEarlierRules: () => this.generation < 2,
+      hasUnorderedStops: () => this.generation < 3,
+      isDeparting: (member) => state.departing.has(member),
       hasLeftovers: (group) => state.leftovers.blocks(group),
       nextId: () => ++state.lastId,
       timer: (key, milliseconds) => this.expiries.start(key, milliseconds, ++state.lastId),

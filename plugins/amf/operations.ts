@@ -7,6 +7,7 @@ import {
   Checked,
   ComponentName,
   ConfigurationText,
+  Departing,
   ErrorReport,
   Fenced,
   HealthCheck,
@@ -57,6 +58,8 @@ export const Operations = {
   // Sent only by nodes, from generation 1 on.
   checked: ordered(25, Checked, Nothing),
   fenced: ordered(26, Fenced, Nothing),
+  // From generation 3 on.
+  departing: ordered(27, Departing, Nothing),
 } as const;
 
 export const callback = notice(1, Callback);

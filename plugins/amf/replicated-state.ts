@@ -25,6 +25,8 @@ export class AmfState {
   model: AmfModel | undefined;
   serving = new Map<number, Serving>();
   leftovers = new Leftovers();
+  /** The run ids of the engines that are drained or about to stop, by node. */
+  departing = new Map<number, number>();
   /** The last id given to an order, call or timer. */
   lastId = 0;
   private prepared: AmfModel | undefined;
@@ -69,7 +71,17 @@ export class AmfState {
   toJSON() {
     const { configuration, next, proposals, serving, lastId, model } = this;
     const leftovers = this.leftovers.nodes.size > 0 ? [...this.leftovers.nodes] : undefined;
-    return { configuration, next, proposals, serving: [...serving], leftovers, lastId, states: model?.states };
+    const departing = this.departing.size > 0 ? [...this.departing] : undefined;
+    return {
+      configuration,
+      next,
+      proposals,
+      serving: [...serving],
+      leftovers,
+      departing,
+      lastId,
+      states: model?.states,
+    };
   }
 
   /** Loads the output of another node's `toJSON`. */
@@ -78,6 +90,7 @@ export class AmfState {
     const { configuration, next, proposals = [], serving, leftovers, lastId, states } = loaded;
     this.serving = new Map(serving);
     this.leftovers = new Leftovers(leftovers);
+    this.departing = new Map(loaded.departing);
     this.lastId = lastId;
     this.next = next;
     this.proposals = proposals;

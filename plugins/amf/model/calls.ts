@@ -1,8 +1,9 @@
-import { CsiFlags, HaState, Transition } from '../states.js';
+import { CsiFlags, HaState, Presence, Transition } from '../states.js';
 import type { Effects } from './effects.js';
 import type { Component, Duty, Unit, Work } from './entities.js';
 import { without } from './records.js';
 import type { AssignmentRecord, Call } from './records.js';
+import { awaitsHigherLevel } from './stop-order.js';
 import { isAt, isDue, left } from './work-state.js';
 
 const { ACTIVE, STANDBY, QUIESCED, QUIESCING } = HaState;
@@ -50,7 +51,7 @@ export class Calls {
     for (const change of changes) {
       const { work, ha } = change;
       if (ha !== ACTIVE && component.state.held[work.name] !== ACTIVE) accept(component, work.name, ha);
-      else if (!component.isRunning) continue;
+      else if (!component.isRunning || (ha !== ACTIVE && awaitsHigherLevel(component))) continue;
       else {
         if (ha === ACTIVE) accept(component, work.name, 0);
         this.call(component, [ha === ACTIVE ? change : { ...change, ha: 0 }]);
@@ -112,6 +113,7 @@ function accept(component: Component, work: string, ha: HaState | 0): void {
 /** A component without callbacks is active exactly while it runs. */
 function follow(component: Component, changes: readonly Change[]): boolean {
   const { state, isRunning } = component;
+  if (state.presence === Presence.TERMINATION_FAILED && component.cluster.ordersStops()) return false;
   let changed = false;
   for (const { work, ha } of changes) {
     if (state.order !== undefined || isRunning !== (ha === ACTIVE)) continue;

@@ -7,6 +7,10 @@ export interface Effects {
   hasOlderMembers?(): boolean;
   /** The same for the rules of generation 2. */
   hasEarlierRules?(): boolean;
+  /** A member lacks the rules of generation 3: the order of stops, and handovers. */
+  hasUnorderedStops?(): boolean;
+  /** Whether a member is drained, or about to stop. */
+  isDeparting?(member: number): boolean;
   /** Whether a node may have a component of the SG active outside its assignments. */
   hasLeftovers?(group: Group): boolean;
   /** Calls `expired(key)` after the delay, replacing any timer with this key. */

@@ -9,6 +9,7 @@ import type {
 } from '../configuration/types.js';
 import { levelsOf } from '../configuration/levels.js';
 import { AdminState, HaState, Presence } from '../states.js';
+import type { Effects } from './effects.js';
 import type {
   AdminRecord,
   AssignmentRecord,
@@ -56,13 +57,13 @@ export class Cluster implements Administered {
   readonly administered: readonly Exclude<Entity, Component>[];
   /** The applications with proxied components. */
   readonly proxiedApplications = new Set<Application>();
+  readonly proxied: readonly Component[];
   readonly groups: readonly Group[];
   readonly units: readonly Unit[];
 
   constructor(
     readonly configuration: ClusterConfiguration,
-    /** See `Effects.hasEarlierRules`. */
-    readonly hasEarlierRules: () => boolean,
+    private readonly effects: Effects,
   ) {
     this.name = `safAmfCluster=${configuration.name}`;
     this.nodes = configuration.nodes.map((node) => new AmfNode(this, node));
@@ -71,14 +72,26 @@ export class Cluster implements Administered {
     this.groups = this.applications.flatMap(({ groups }) => groups);
     this.units = this.groups.flatMap(({ units }) => units);
     for (const unit of this.units) for (const one of unit.components) this.components.set(one.name, one);
-    for (const { isProxied, unit } of this.components.values())
-      if (isProxied) this.proxiedApplications.add(unit.group.application);
+    this.proxied = [...this.components.values()].filter(({ isProxied }) => isProxied);
+    for (const { unit } of this.proxied) this.proxiedApplications.add(unit.group.application);
     for (const instance of this.applications.flatMap(({ instances }) => instances)) {
       this.instances.set(instance.name, instance);
       for (const { name } of instance.works) this.works.set(name, instance);
     }
     const { nodes, applications, groups, units } = this;
     this.administered = [this, ...nodes, ...applications, ...this.instances.values(), ...groups, ...units];
+  }
+
+  hasEarlierRules(): boolean {
+    return this.effects.hasEarlierRules?.() === true;
+  }
+
+  ordersStops(): boolean {
+    return this.effects.hasUnorderedStops?.() !== true;
+  }
+
+  isDeparting(member: number): boolean {
+    return this.effects.isDeparting?.(member) === true;
   }
 
   all(): readonly Entity[] {
@@ -93,7 +106,7 @@ export class AmfNode implements Administered {
   readonly units: Unit[] = [];
 
   constructor(
-    cluster: Cluster,
+    private readonly cluster: Cluster,
     readonly configuration: NodeConfiguration,
   ) {
     this.name = `safAmfNode=${configuration.name}`;
@@ -103,6 +116,11 @@ export class AmfNode implements Administered {
   /** Whether its host is the cluster node with this id and name. */
   isOn(nodeId: number, name: string): boolean {
     return [name, `${nodeId}`].includes(this.configuration.host);
+  }
+
+  /** It hands its work over and terminates its components, whatever its administrative state. */
+  get departs(): boolean {
+    return this.state.member !== undefined && this.cluster.isDeparting(this.state.member);
   }
 
   get isUp(): boolean {
@@ -126,7 +144,13 @@ export class Application implements Administered {
     const byName = new Map(this.instances.map((instance) => [instance.configuration.name, instance]));
     for (const instance of this.instances) {
       instance.group.instances.push(instance);
-      for (const other of instance.configuration.dependencies) instance.sponsors.push(byName.get(other.name)!);
+      // A reconfiguration may have removed a sponsor already.
+      instance.sponsors.push(...instance.configuration.dependencies.flatMap(({ name }) => byName.get(name) ?? []));
+      for (const sponsor of instance.sponsors) sponsor.dependents.push(instance);
+    }
+    if (this.instances.some(({ sponsors }) => sponsors.length > 0)) {
+      const { levels } = levelsOf(this.instances, ({ sponsors }) => sponsors.map((one) => one.name));
+      for (const one of this.instances) one.group.depth = Math.max(one.group.depth, levels.get(one.name) ?? 0);
     }
     for (const group of this.groups) group.instances.sort((a, b) => a.order - b.order);
   }
@@ -140,6 +164,8 @@ export class Group implements Administered {
   readonly units: readonly Unit[];
   /** The SIs, most important first. */
   readonly instances: Instance[] = [];
+  /** The longest chain of sponsors below one of its SIs. */
+  depth = 0;
 
   constructor(
     readonly application: Application,
@@ -209,9 +235,13 @@ export class Unit implements Administered {
     return duties;
   }
 
-  /** Neither the SU nor any entity above it is locked or shutting down. */
+  /** The SU or an entity above it is locked or shutting down. */
+  get isLockedByOperator(): boolean {
+    return someAbove(this, (admin) => admin !== UNLOCKED);
+  }
+
   get isUnlocked(): boolean {
-    return !this.state.leaves && !someAbove(this, (admin) => admin !== UNLOCKED);
+    return !this.state.leaves && !this.node.departs && !this.isLockedByOperator;
   }
 
   get isShuttingDown(): boolean {
@@ -222,7 +252,8 @@ export class Unit implements Administered {
   }
 
   get mayBeStarted(): boolean {
-    return this.node.isUp && !this.state.leaves && !someAbove(this, (admin) => admin === LOCKED_INSTANTIATION);
+    const { node, state } = this;
+    return node.isUp && !node.departs && !state.leaves && !someAbove(this, (admin) => admin === LOCKED_INSTANTIATION);
   }
 
   get presence(): Presence {
@@ -369,6 +400,7 @@ export class Instance {
   readonly order: number;
   state: InstanceRecord = { admin: UNLOCKED, former: {} };
   readonly sponsors: Instance[] = [];
+  readonly dependents: Instance[] = [];
   readonly works: readonly Work[];
   /** Some of its CSIs depend on others. */
   readonly hasLevels: boolean;
@@ -388,6 +420,11 @@ export class Instance {
 
   get isUnlocked(): boolean {
     return !this.state.leaves && this.state.admin === UNLOCKED && this.application.state.admin === UNLOCKED;
+  }
+
+  /** The time for which it stays active without this sponsor. */
+  toleranceOf(sponsor: Instance): number {
+    return this.configuration.dependencies.find(({ name }) => name === sponsor.configuration.name)!.tolerance;
   }
 
   /** The SUs assigned this HA state, whether or not their components have confirmed it. */

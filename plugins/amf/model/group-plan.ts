@@ -1,11 +1,12 @@
 import { AdminState, HaState, Presence } from '../states.js';
 import type { Effects } from './effects.js';
-import type { Group, Instance, Unit } from './entities.js';
+import type { Component, Group, Instance, Unit } from './entities.js';
 import { isFailed } from './life-cycle.js';
 import { place } from './placement.js';
 import type { Placement } from './placement.js';
 import { without } from './records.js';
 import type { AssignmentRecord } from './records.js';
+import { isWorking, servesAsProxy } from './stop-order.js';
 import { isSettled } from './work-state.js';
 
 const { ACTIVE, STANDBY, QUIESCED, QUIESCING } = HaState;
@@ -39,6 +40,7 @@ export class GroupPlan {
       const steps = group.units.flatMap((unit) => instances.flatMap((one) => stepOf(unit, one, placement, phase)));
       // The phases before this one only take work away.
       if (steps.some(({ ha }) => ha === ACTIVE) && this.effects.hasLeftovers?.(group)) return false;
+      if (phase === 'quiesce' && steps.length > 0) return this.quiesce(steps, placement);
       const possible = steps.filter((step) => this.take(step, placement));
       if (possible.length > 0) return true;
     }
@@ -84,11 +86,10 @@ export class GroupPlan {
           ),
         );
       // A program without callbacks is active from its start, before the model records that it holds a CSI.
+      const hasStarted = ({ isAware, isRunning, state }: Component): boolean =>
+        !isAware && (state.order !== undefined || (isRunning && unit.cluster.ordersStops()));
       const isStartingOn = ({ components }: AssignmentRecord): boolean =>
-        !this.effects.hasOlderMembers?.() &&
-        Object.values(components).some(
-          (name) => !unit.component(name).isAware && unit.component(name).state.order !== undefined,
-        );
+        !this.effects.hasOlderMembers?.() && Object.values(components).some((name) => hasStarted(unit.component(name)));
       for (const assignment of unit.assignments.filter((one) => !isHeld(one) && !isStartingOn(one[1]))) {
         unit.state.assignments = without(unit.state.assignments, assignment[0]);
         changed = true;
@@ -130,6 +131,17 @@ export class GroupPlan {
     return changed;
   }
 
+  /** Quiesces the SIs that nothing needs any more. The others ask their dependents to stop first. */
+  private quiesce(steps: readonly Step[], placement: Placement): boolean {
+    let changed = false;
+    for (const step of steps) {
+      const { state } = step.instance;
+      if (!isStillNeeded(step, placement)) changed = this.take(step, placement) || changed;
+      else if (!state.yields && isInterrupted(step.instance, placement)) changed = state.yields = true;
+    }
+    return changed;
+  }
+
   private take({ unit, instance, ha }: Step, placement: Placement): boolean {
     const { assignments } = unit.state;
     const present = assignments[instance.name];
@@ -139,6 +151,7 @@ export class GroupPlan {
     }
     const components = present?.components ?? componentsFor(unit, instance);
     if (components === undefined) return false;
+    if (ha === ACTIVE && unit.cluster.ordersStops()) delete instance.state.yields;
     assignments[instance.name] = { ha, components, rank: ha === STANDBY ? placement.rank(unit, instance) : 0 };
     const what = {
       [ACTIVE]: 'is assigned active for',
@@ -168,6 +181,11 @@ export class GroupPlan {
     let changed = state.swap !== undefined || state.adjusts !== undefined;
     delete state.swap;
     delete state.adjusts;
+    for (const instance of group.instances) {
+      if (!instance.state.yields || this.effects.hasUnorderedStops?.()) continue;
+      changed = true;
+      delete instance.state.yields;
+    }
     this.rank(group, placement);
     for (const unit of group.units) {
       if (unit.isInService && !units.includes(unit)) {
@@ -177,6 +195,25 @@ export class GroupPlan {
     }
     return changed;
   }
+}
+
+/** None of the SUs that are active for the SI stays so. */
+function isInterrupted(instance: Instance, placement: Placement): boolean {
+  return !instance.holders(ACTIVE).some((unit) => placement.of(unit, instance) === ACTIVE);
+}
+
+/** Whether an assignment has to stay active for work that stops before it. The failover of a failed SU never waits. */
+function isStillNeeded({ unit, instance }: Step, placement: Placement): boolean {
+  if (!unit.cluster.ordersStops() || unit.state.disabled || !isWorking(unit, instance)) return false;
+  const stopsFirst = (dependent: Instance, holder: Unit): boolean => {
+    if (!isWorking(holder, dependent) || isBlocked(holder.group, dependent)) return false;
+    if (dependent.toleranceOf(instance) === 0 && isInterrupted(instance, placement)) return true;
+    // Otherwise the dependent keeps running, unless it moves or stops anyway.
+    if (holder.group === unit.group) return placement.of(holder, dependent) !== ACTIVE;
+    return !holder.isInService || !isAssignable(dependent);
+  };
+  const hasDependents = instance.dependents.some((one) => one.group.units.some((holder) => stopsFirst(one, holder)));
+  return hasDependents || servesAsProxy(unit, instance);
 }
 
 /** The SI is active on an SU whose termination failed, so it cannot be reassigned. */

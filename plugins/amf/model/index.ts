@@ -12,7 +12,7 @@ import { LifeCycle } from './life-cycle.js';
 import { Recovery } from './error-recovery.js';
 import { waitsForProxy } from './proxies.js';
 import type { Call, Order } from './records.js';
-import { isSettled } from './work-state.js';
+import { isServed, isSettled } from './work-state.js';
 
 /** More rounds than any change needs; exceeding it is a bug. */
 const MAX_ROUNDS = 10_000;
@@ -37,7 +37,7 @@ export class AmfModel {
     configuration: ClusterConfiguration,
     private readonly effects: Effects,
   ) {
-    this.cluster = new Cluster(configuration, () => effects.hasEarlierRules?.() === true);
+    this.cluster = new Cluster(configuration, effects);
     this.lifeCycle = new LifeCycle(effects);
     this.calls = new Calls(effects);
     this.plan = new GroupPlan(effects);
@@ -72,6 +72,27 @@ export class AmfModel {
     // While this partition was inquorate another may have been quorate, and may not have noticed its loss of quorum yet.
     const isAwake = !wasAlive && this.cluster.nodes.some(({ isUp }) => isUp);
     if (isAwake) for (const node of this.cluster.nodes) if (!node.isUp) this.linger(node);
+  }
+
+  /** Call it when the rules or the departing members have changed. */
+  reconsider(): void {
+    this.touched = 'all';
+  }
+
+  /** Forgets all members but one. Its components whose proxies are elsewhere get their cleanup command. */
+  isolate(member: number, isLocal: (owner: string) => boolean): void {
+    for (const node of this.cluster.nodes) {
+      if (node.state.member === member) continue;
+      this.nodeLost(node);
+      delete node.state.member;
+      delete node.state.lingers;
+    }
+    for (const component of this.cluster.components.values()) {
+      const { state } = component;
+      delete state.waits;
+      const isOrphan = state.owner === undefined ? component.isProxied && component.isRunning : !isLocal(state.owner);
+      if (isOrphan) this.lifeCycle.lost(component);
+    }
   }
 
   /** The components that have been started on a member, and not stopped. */
@@ -235,10 +256,13 @@ export class AmfModel {
 
   /** Advances the model to a fixed point. Returns the applications that may have changed. */
   settle(): readonly Application[] {
-    const { applications } = this.cluster;
+    const { applications, proxied, nodes } = this.cluster;
     let concerned: readonly Application[] | undefined;
     for (let round = 0; round < MAX_ROUNDS; round++) {
       if (this.recovery.repairNodes()) this.touched = 'all';
+      // A departing proxy waits for components of other applications.
+      const hasEvents = this.touched !== 'all' && this.touched.size > 0;
+      if (hasEvents && proxied.length > 0 && nodes.some(({ departs }) => departs)) this.touched = 'all';
       const { touched } = this;
       // A proxy may be in another application.
       if (touched !== 'all' && touched.size > 0 && !this.cluster.hasEarlierRules())
@@ -267,6 +291,7 @@ export class AmfModel {
     return (
       this.plan.isStable(group, isExempt) &&
       group.state.swap === undefined &&
+      !(this.cluster.ordersStops() && group.instances.some(({ state }) => state.yields)) &&
       group.units.every(
         (unit) => group.instances.every((one) => isSettled(unit, one)) || unit.components.some(waitsForProxy),
       )
@@ -325,9 +350,17 @@ export class AmfModel {
 
   /** Tracks an SI's dependencies and their tolerance time. */
   private sponsor(instance: Instance): boolean {
-    const { state, sponsors, configuration } = instance;
-    const isActive = (one: Instance): boolean => one.holders(HaState.ACTIVE).some((unit) => isSettled(unit, one));
-    const missing = sponsors.find((one) => !isActive(one));
+    const { state, sponsors } = instance;
+    const givesWayTo = (one: Instance): boolean =>
+      one.state.yields === true &&
+      this.cluster.ordersStops() &&
+      (instance.toleranceOf(one) === 0 || instance.holders(HaState.ACTIVE).length === 0);
+    if (sponsors.some(givesWayTo)) {
+      const changed = !state.unsponsored;
+      state.unsponsored = true;
+      return changed;
+    }
+    const missing = sponsors.find((one) => !isServed(one));
     if (missing === undefined) {
       const changed = state.unsponsored === true;
       delete state.unsponsored;
@@ -335,7 +368,7 @@ export class AmfModel {
       return changed;
     }
     if (state.unsponsored || state.tolerates) return false;
-    const tolerance = configuration.dependencies.find(({ name }) => name === missing.configuration.name)!.tolerance;
+    const tolerance = instance.toleranceOf(missing);
     if (tolerance > 0 && instance.holders(HaState.ACTIVE).length > 0) {
       state.tolerates = true;
       this.effects.timer(`tolerance ${instance.name}`, tolerance);

@@ -3,6 +3,7 @@ import type { Effects } from './effects.js';
 import type { Component, Duty, Unit } from './entities.js';
 import { proxyOf } from './proxies.js';
 import type { Order } from './records.js';
+import { awaitsHigherLevel, outlastsOthers } from './stop-order.js';
 import { isNeeded, left } from './work-state.js';
 
 const {
@@ -159,9 +160,10 @@ export class LifeCycle {
   }
 
   /** Whether its CSIs have been removed, and components of higher levels have terminated. */
-  private mayEnd({ unit, state, configuration, isPreInstantiable }: Component): boolean {
-    if (!isPreInstantiable) return true;
-    if (state.calls.length > 0 || Object.keys(state.held).length > 0) return false;
+  private mayEnd(component: Component): boolean {
+    const { unit, state, configuration } = component;
+    if (!component.isPreInstantiable) return !awaitsHigherLevel(component);
+    if (state.calls.length > 0 || Object.keys(state.held).length > 0 || outlastsOthers(component)) return false;
     if (!unit.hasLevels) return true;
     const isHigher = (other: Component): boolean => other.configuration.level > configuration.level;
     const isGone = (other: Component): boolean => other.state.presence === UNINSTANTIATED || isFailed(other);

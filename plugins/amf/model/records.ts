@@ -93,6 +93,8 @@ export interface InstanceRecord {
   /** A dependency is unassigned: within the tolerance time, or beyond it. */
   tolerates?: true;
   unsponsored?: true;
+  /** The SI is about to be interrupted, and waits until its dependents have stopped. */
+  yields?: true;
 }
 
 export interface NodeRecord {

@@ -29,7 +29,8 @@ export function isDue(
   const before = works.filter(({ level }) => (begins ? level < work.level : level > work.level));
   return before.every((other) => {
     const component = unit.component(components[other.name]!);
-    return isAt(component, other, ha) || (!begins && !component.isRunning);
+    const isTerminating = component.state.presence === Presence.TERMINATING && unit.cluster.ordersStops();
+    return isAt(component, other, ha) || (!begins && !component.isRunning && !isTerminating);
   });
 }
 
@@ -55,4 +56,9 @@ export function isNeeded({ unit, state }: Component, duties: readonly Duty[] = [
     const isDueNow = isDue(unit, instance, assignment, work, ha);
     return ha === ACTIVE ? isDueNow : state.held[work.name] === ACTIVE && !isDueNow;
   });
+}
+
+/** Whether an SU has confirmed that it is active for the SI. */
+export function isServed(instance: Instance): boolean {
+  return instance.holders(ACTIVE).some((unit) => isSettled(unit, instance));
 }

@@ -5,6 +5,7 @@ import type { Operation } from 'chorale/sdk/library';
 import type { NodeLeftovers } from '../leftovers.js';
 import type { Callback, LeftoverReport } from '../messages.proto.js';
 import type { Application, Cluster, Component } from '../model/entities.js';
+import type { AmfModel } from '../model/index.js';
 import { Operations } from '../operations.js';
 import { isSameJson } from '../reconfiguration.js';
 import { RecommendedRecovery } from '../states.js';
@@ -14,6 +15,7 @@ import type { CrashLoops } from './crash-loops.js';
 import { HealthChecks } from './health-checks.js';
 import { isEmptyReport, reportOf } from './leftover-report.js';
 import { Monitors } from './monitors.js';
+import { privateModelOf } from './private-model.js';
 import { Reports } from './reports.js';
 import type { Resources } from './resources.js';
 import { Supervisor } from './supervisor.js';
@@ -53,6 +55,10 @@ export class NodeDuty {
   readonly monitors: Monitors;
   readonly gate: QuorumGate;
   readonly resources: Resources;
+  /** The node is drained or stops, and does not begin to serve. */
+  isWithdrawn = false;
+  /** While it is set, the node carries out its orders and calls instead of the cluster's. */
+  privateModel: AmfModel | undefined;
   private readonly supervisor: Supervisor;
   private readonly callbacks: Callbacks;
   private readonly backoff: Backoff;
@@ -60,7 +66,6 @@ export class NodeDuty {
   /** Components whose records may have changed since they were handled. */
   private readonly pending = new Set<Component>();
   private readonly nextTurn: Timer;
-  private isRetiring = false;
   /** Before its first announcement, the node has to stop what an earlier daemon has left. */
   private hasAnnounced = false;
   private hasProbed = false;
@@ -77,8 +82,11 @@ export class NodeDuty {
     const processes = context.capability<Processes>('processes');
     const disk = context.capability<RecordDisk>('recordDisk');
     const common = { ...dependencies, clock, log, nodeId, store, processes, disk };
-    const failed = (component: string, recovery: number, cause: string, life?: number): void =>
+    const failed = (component: string, recovery: number, cause: string, life?: number): void => {
+      // The cluster would take the exits that a private model orders for failures. Real ones show as timeouts there.
+      if (this.privateModel !== undefined) return;
       command(Operations.failed, { component, recovery, cause, ...(life !== undefined && { life }) });
+    };
     this.monitors = new Monitors(processes, failed);
     this.healthChecks = new HealthChecks({ clock, isWaiting: dependencies.isSynchronizing, ask, failed });
     const reports = new Reports(clock, (all) => command(Operations.reported, { reports: all }));
@@ -114,7 +122,7 @@ export class NodeDuty {
     this.gate = new QuorumGate({
       ...common,
       followQuorum: (listener) => context.cluster?.followQuorum(listener),
-      isExclusive: () => this.isExclusive && this.isClean(),
+      isExclusive: () => !this.isWithdrawn && this.isExclusive && this.isClean(),
       delaysTakeover: () => (this.cluster?.configuration.takeoverDelay ?? 0) > 0,
       announce: (on, life) => {
         this.reportLeftovers();
@@ -124,11 +132,12 @@ export class NodeDuty {
       killAll: (gone) => {
         this.callbacks.clear();
         this.backoff.clear();
-        this.supervisor.stop(gone, this.isRetiring);
+        this.privateModel = undefined;
+        this.supervisor.stop(gone, this.isWithdrawn && dependencies.quorum.quorate);
       },
     });
     context.cluster?.followQuorum(() => {
-      if (this.isRetiring && !dependencies.quorum.quorate) this.resources.abortStarts();
+      if (this.isWithdrawn && !dependencies.quorum.quorate) this.resources.abortStarts();
     });
   }
 
@@ -141,6 +150,10 @@ export class NodeDuty {
 
   /** Carries out the model's orders and calls, if this node may run components. */
   update(cluster: Cluster, changed: readonly Application[]): void {
+    if (this.privateModel !== undefined) {
+      cluster = this.privateModel.cluster;
+      changed = this.privateModel.settle();
+    }
     const isNew = cluster !== this.cluster;
     if (isNew) this.pending.clear();
     if (isNew) this.leftoversChanged();
@@ -159,9 +172,14 @@ export class NodeDuty {
     this.gate.close(reboots);
   }
 
-  /** Ends all components for a graceful shutdown. */
+  /** Stops the components in order without the other nodes. */
+  stopPrivately(shared: AmfModel): void {
+    this.privateModel = privateModelOf(shared, this.context.nodeId, this.dependencies.isLocal, this.context.log);
+    this.update(shared.cluster, []);
+  }
+
+  /** Ends whatever a handover has left, for good. */
   retire(done: () => void): void {
-    this.isRetiring = true;
     // The others would fence a node that leaves before they know that it has no leftovers.
     const finish = (): void => {
       this.reportLeftovers();

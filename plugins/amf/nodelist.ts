@@ -1,0 +1,18 @@
+import type { PluginContext } from 'chorale/sdk/engine';
+
+interface Cmap {
+  readonly map: { string(key: string): string | undefined; u32(key: string): number | undefined };
+}
+
+/** The names of the cluster's nodes, by id. AMF also runs without cmap, so it cannot require the `configuration` capability. */
+export function nodelistOf(context: PluginContext): Map<number, string> {
+  const names = new Map([...(context.cluster?.rules().votes.keys() ?? [])].map((id) => [id, '']));
+  const map = context.service?.<Cmap>('cmap')?.map;
+  for (let at = 0; map !== undefined; at++) {
+    const node = `nodelist.node.${at}`;
+    const id = map.u32(`${node}.nodeid`);
+    if (id === undefined) break;
+    names.set(id, map.string(`${node}.name`) ?? map.string(`${node}.ring0_addr`) ?? '');
+  }
+  return names;
+}
