@@ -51,7 +51,8 @@ export function generateCodec(proto: string, fileName: string): string {
     ...enums.flatMap(enumeration),
     ...types.flatMap((type) => message(type, fileName)),
   ].join('\n');
-  return `${code}\n${helpers(code)}`;
+  // A helper may need another.
+  return `${code}\n${helpers(code + helpers(code))}`;
 }
 
 function comment(text: string | null | undefined, indent = ''): string[] {

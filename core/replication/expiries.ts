@@ -2,9 +2,19 @@ import type { Clock, Timer } from '../base/clock.js';
 import { Heap } from '../base/heap.js';
 import { invariant } from '../base/invariant.js';
 import { DeadlineRecord } from './messages.proto.js';
-import { encodeEach } from './records.js';
 
-/** @internal */
+/** The entry of a durable service's log that has started some deadlines. */
+export interface Origin {
+  readonly index: number;
+  /** The deadlines were derived from a snapshot, just before that entry. */
+  readonly isInherited: boolean;
+  /** When they started on this node's clock. */
+  at: number;
+  /** The index of the anchor that has dated them, and their start in service time. Both are Infinity until then. */
+  anchor: number;
+  time: number;
+}
+
 export interface Deadline {
   readonly key: string;
   readonly stamp: number;
@@ -12,6 +22,9 @@ export interface Deadline {
   readonly due: number;
   /** Time of the next check. */
   readonly at: number;
+  readonly delayMs: number;
+  /** Only in a durable service. */
+  readonly origin: Origin | undefined;
 }
 
 export interface ExpiriesOptions {
@@ -39,7 +52,8 @@ const HEAP_SLACK = 64;
  * A stamp identifies one deadline of a key, so that an announcement is ignored if the deadline has changed meanwhile.
  */
 export class Expiries {
-  private readonly deadlines = new Map<string, Deadline>();
+  /** @internal */
+  protected readonly deadlines = new Map<string, Deadline>();
   /** Entries that are no longer in `deadlines` are skipped. */
   private readonly heap = new Heap<Deadline>(({ at }) => at);
   private readonly timer: Timer;
@@ -64,8 +78,9 @@ export class Expiries {
   start(key: string, delayMs: number, stamp: number): void {
     if (delayMs === Infinity) return this.stop(key);
     this.deadlines.delete(key);
-    const due = this.options.clock.now() + Math.max(0, delayMs);
-    this.add({ key, stamp, due, at: due });
+    const now = this.options.clock.now();
+    const due = now + Math.max(0, delayMs);
+    this.add({ key, stamp, due, at: due, delayMs: due - now, origin: this.originAt?.(now) });
     this.arm();
   }
 
@@ -101,21 +116,13 @@ export class Expiries {
     }
   }
 
-  /** @internal Like `records`, but unaffected by later changes. */
-  stableRecords(): Iterable<Uint8Array> {
-    const now = this.options.clock.now();
-    return encodeEach([...this.deadlines.values()], ({ key, stamp, due }) =>
-      DeadlineRecord.encode({ key, stamp, remaining: Math.max(0, due - now) }),
-    );
-  }
-
   /** @internal Decodes a record that has just arrived. Returns this node's own deadline if it is the same one. */
   read(record: Uint8Array): Deadline {
     const { key, stamp, remaining } = DeadlineRecord.decode(record);
     const due = this.options.clock.now() + remaining;
     const known = this.deadlines.get(key);
     if (known?.stamp === stamp && Math.abs(known.due - due) < SAME_MS) return known;
-    return { key, stamp, due, at: due };
+    return { key, stamp, due, at: due, delayMs: remaining, origin: undefined };
   }
 
   /**
@@ -135,7 +142,11 @@ export class Expiries {
     this.arm();
   }
 
-  private add(deadline: Deadline): void {
+  /** @internal */
+  protected originAt?(now: number): Origin;
+
+  /** @internal */
+  protected add(deadline: Deadline): void {
     this.deadlines.set(deadline.key, deadline);
     this.heap.push(deadline);
   }
@@ -164,7 +175,8 @@ export class Expiries {
     if (this.heap.length > 2 * this.deadlines.size + HEAP_SLACK) this.heap.replace(this.deadlines.values());
   }
 
-  private arm(): void {
+  /** @internal */
+  protected arm(): void {
     this.compact();
     const first = this.first();
     invariant(this.heap.length >= this.deadlines.size, 'every deadline is in the heap', this.heap.length, this.size);
@@ -172,8 +184,8 @@ export class Expiries {
     else this.timer.start(Math.min(MAX_WAIT_MS, Math.max(0, first.at - this.options.clock.now())));
   }
 
-  /** The earliest deadline that is still current. */
-  private first(): Deadline | undefined {
+  /** @internal The earliest deadline that is still current. */
+  protected first(): Deadline | undefined {
     const { heap } = this;
     while (heap.first !== undefined && this.deadlines.get(heap.first.key) !== heap.first) heap.pop();
     return heap.first;

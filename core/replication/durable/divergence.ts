@@ -10,10 +10,7 @@ import type { LocalCopy } from './local-copy.js';
 import { Comparison, Fetch, Part } from './messages.proto.js';
 import type { DurableService } from './service.js';
 import { StagedSnapshot } from './snapshots.js';
-import { COMPARISON, EPOCH_BYTES, Fn, PAIR_BYTES, STOPPED_RUN, doubleAt, pair } from './wire.js';
-
-/** No log has this position, so the answer to a Fetch is a snapshot. */
-const NOWHERE = { epoch: 1, index: 0 };
+import { COMPARISON, EPOCH_BYTES, Fn, NOWHERE, PAIR_BYTES, STOPPED_RUN, doubleAt, pair } from './wire.js';
 
 export interface DivergenceListener {
   /** `refusal` has changed. */

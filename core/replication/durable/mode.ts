@@ -6,14 +6,14 @@ import type { ServiceRing } from '../../host/service-engine.js';
 import { SaError } from '../../protocol/ais/error.js';
 import type { Codec } from '../../protocol/operations.js';
 import { bodyOf } from '../../protocol/packet.js';
+import type { DurableExpiries } from '../deadlines/durable-expiries.js';
+import { MARK_KEY, Timekeeper } from '../deadlines/timekeeper.js';
 import { refusalOf } from '../engine-types.js';
 import type { ReplyTo } from '../engine-types.js';
 import { Fn, OPERATION_BYTES, operationOf } from '../engine-wire.js';
-import { Expiries } from '../expiries.js';
 import { Expired, Gone } from '../messages.proto.js';
 import type { EnginePort, ReplicationMode } from '../mode.js';
 import type { OwnerId } from '../owner.js';
-import { ServiceClock } from '../service-clock.js';
 import type { SnapshotRecord } from '../snapshot-blocks.js';
 import type { Participant } from '../state-transfer.js';
 import type { LogLimits } from '../storage/durable-log.js';
@@ -43,7 +43,7 @@ function participantsOf(start: EpochStart | undefined): Map<number, Participant>
 export class DurableMode<S> implements ReplicationMode {
   readonly replica: Replica<S>;
   readonly ring: ServiceRing;
-  readonly expiries: Expiries;
+  readonly expiries: DurableExpiries;
   readonly messages: readonly MessageReceiver[];
   readonly postponesRequests = false;
   /** A committed entry cannot be dropped: it is refused, on all nodes alike. */
@@ -54,6 +54,7 @@ export class DurableMode<S> implements ReplicationMode {
   hooks: DurableHooks<S> | undefined;
   /** Set by a SessionEngine: the records that are equal on all nodes. That engine also tells its clients itself when it does not serve. */
   sessions: { digestRecords(): Iterable<Uint8Array> } | undefined;
+  private readonly timekeeper: Timekeeper;
   private readonly log: Logger;
   private lastDropped = '';
   private readonly outbox: Outbox;
@@ -67,7 +68,11 @@ export class DurableMode<S> implements ReplicationMode {
     this.log = context.log;
     const operations = (this.operations = new Operations(engine.name, engine.generation));
     this.outbox = new Outbox(this.ring, true);
-    this.expiries = new Expiries({ ...engine, clock: new ServiceClock(context.clock, () => this.replica) });
+    // A member that is catching up can announce nothing.
+    const rank = (): number =>
+      [...engine.participants().keys()].filter((node) => node < context.nodeId && !this.replica.isBehind(node)).length;
+    this.timekeeper = new Timekeeper(context, { announce: engine.announce, rank }, () => this.replica);
+    this.expiries = this.timekeeper.expiries;
     this.replica = new Replica(context, this.service(context, operations), limits);
     const onVolatile: MessageReceiver = (message, sender) => {
       const body = bodyOf(message);
@@ -172,10 +177,11 @@ export class DurableMode<S> implements ReplicationMode {
   }
 
   private service({ quorum }: PluginContext, operations: Operations): DurableService<S> {
-    const { engine, expiries } = this;
+    const { engine, expiries, timekeeper } = this;
     return {
       ...engine,
       expiries,
+      timekeeper,
       operations,
       failures: new FailedEntries(engine.name, quorum),
       recordsOf: (stage) => engine.snapshot(stage),
@@ -185,6 +191,7 @@ export class DurableMode<S> implements ReplicationMode {
       },
       replace: (state, start) => {
         engine.assign({ state, generation: start?.generation ?? 0, participants: participantsOf(start) });
+        timekeeper.stateReplaced();
         this.hooks?.stateReplaced();
       },
       begin: (start, revision, replaced) => {
@@ -203,7 +210,10 @@ export class DurableMode<S> implements ReplicationMode {
       },
       apply: (kind, node, body, revision) => {
         if (kind === EntryKind.GONE) return void engine.onGone(Gone.decode(body), node);
-        if (kind === EntryKind.EXPIRED) return engine.onExpired(Expired.decode(body), revision);
+        if (kind === EntryKind.EXPIRED) {
+          const expired = Expired.decode(body);
+          return expired.key === MARK_KEY ? timekeeper.onMark(body, node) : engine.onExpired(expired, revision);
+        }
         // Skipping it would make this node's state differ from the others' for good.
         if (kind !== EntryKind.OPERATION || engine.guaranteeOf(operationOf(body)) === undefined)
           throw new Error(`revision ${revision} has an operation that this version does not know; upgrade this node`);
@@ -218,7 +228,10 @@ export class DurableMode<S> implements ReplicationMode {
         expiries.take(key, stamp);
       },
       refuse: (to, error, cause) => engine.clients.refuse(to, error, cause),
-      availabilityChanged: () => this.hooks?.availabilityChanged(),
+      availabilityChanged: () => {
+        timekeeper.availabilityChanged();
+        this.hooks?.availabilityChanged();
+      },
     };
   }
 }

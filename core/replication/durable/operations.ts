@@ -32,7 +32,7 @@ export class Operations implements AgreedOperations {
     private readonly service: string,
     generation: number,
   ) {
-    this.own = { version: '', generation, operations: [], calls: [] };
+    this.own = { version: '', generation, operations: [], calls: [], marksTime: true };
   }
 
   epochBegan(nodes: readonly Member[], generation: number): void {

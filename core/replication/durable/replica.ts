@@ -13,6 +13,7 @@ import type {
 import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { bodyOf } from '../../protocol/packet.js';
+import { DeadlineImport } from '../deadlines/deadline-import.js';
 import type { LogLimits } from '../storage/durable-log.js';
 import { TieRule, blocksOthers, needsDevice, trustsQuorum } from './authority.js';
 import { CATCHING_UP, ELECTING, LOADING, NO_QUORUM, SERVING, foreignState, unavailable } from './availability.js';
@@ -72,6 +73,7 @@ export class Replica<S> implements Durability {
   private readonly outbox: Outbox;
   private readonly rounds = new Rounds();
   private readonly continuity: Continuity;
+  private readonly deadlineImport: DeadlineImport;
   private readonly transfers: Transfers<S>;
   private readonly founding: Founding;
   private readonly departures: Departures;
@@ -102,6 +104,7 @@ export class Replica<S> implements Durability {
     this.cluster = cluster;
     this.outbox = new Outbox(ring, true);
     this.requests = new Requests(ring, service);
+    this.deadlineImport = new DeadlineImport(nodeId, this.outbox, service.timekeeper);
     this.transfers = new Transfers(clock);
     this.departures = new Departures(service.name);
     this.progress = new CatchUpProgress(this.outbox);
@@ -163,6 +166,7 @@ export class Replica<S> implements Durability {
         (epoch, body, sender) => {
           this.progress.steps++;
           this.divergence.onPart(body, sender);
+          this.deadlineImport.onPart(body, sender);
           epoch.onPart(body, sender);
         },
         () => this.progress.steps++,
@@ -233,9 +237,17 @@ export class Replica<S> implements Durability {
     return answer.catchingUp === undefined ? answer : { ...answer, progress: this.progress.steps };
   }
 
+  /** Whether this member has yet to acknowledge the epoch. Nodes see that at different revisions, so no state may depend on it. */
+  isBehind(node: number): boolean {
+    return this.epoch?.durable.has(node) === false;
+  }
+
+  /** A backup follows, which should have the present service time. */
   barrier(done: (error?: string) => void): void {
-    if (this.requests.reads.isFull) done('too many reads are waiting; try again');
-    else this.requests.read(done, (_error, cause) => done(cause));
+    this.service.timekeeper.record(() => {
+      if (this.requests.reads.isFull) done('too many reads are waiting; try again');
+      else this.requests.read(done, (_error, cause) => done(cause));
+    });
   }
 
   acceptLoss(done: (error?: string) => void, keep = false): void {
@@ -259,7 +271,7 @@ export class Replica<S> implements Durability {
   }
 
   checkpoint(done: () => void): void {
-    this.copy.replay.storeNow(done);
+    this.service.timekeeper.record(() => this.copy.replay.storeNow(done));
   }
 
   start(version = ''): void {
@@ -521,6 +533,7 @@ export class Replica<S> implements Durability {
     proposals.open(epoch.plan.epoch);
     reads.open((barrier) => this.outbox.send(Fn.BARRIER, pair(epoch.plan.epoch, barrier), Guarantee.SAFE));
     this.endAcceptance(undefined);
+    if (this.divergence.refusal === undefined) this.deadlineImport.begin(epoch.plan);
     this.copy.machine.saveIfSkipped();
   }
 

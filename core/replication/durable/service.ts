@@ -1,6 +1,7 @@
 import type { SaErrorName } from '../../protocol/ais/error.js';
+import type { DurableExpiries } from '../deadlines/durable-expiries.js';
+import type { Timekeeper } from '../deadlines/timekeeper.js';
 import type { ReplyTo } from '../engine-types.js';
-import type { Expiries } from '../expiries.js';
 import type { EnginePort } from '../mode.js';
 import type { SnapshotRecord } from '../snapshot-blocks.js';
 import type { FailedEntries } from './failed-entries.js';
@@ -12,7 +13,8 @@ export interface DurableService<S> extends Pick<
   EnginePort<S>,
   'name' | 'run' | 'generation' | 'announcement' | 'participants' | 'stage' | 'load'
 > {
-  readonly expiries: Expiries;
+  readonly expiries: DurableExpiries;
+  readonly timekeeper: Timekeeper;
   readonly operations: Operations;
   readonly failures: FailedEntries;
   recordsOf(stage: S): Iterable<SnapshotRecord<S>>;

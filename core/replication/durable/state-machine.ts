@@ -39,6 +39,9 @@ export interface LogSummary {
 
 /** The entry whose handler is running. */
 export interface CurrentEntry {
+  /** Its index, or that of the last one if no handler is running. */
+  readonly applied: number;
+  readonly isApplying: boolean;
   /** A replay has to reproduce this reply. */
   replied(reply: Uint8Array): void;
   /** Whether the operator has skipped this call of the entry that is being applied. Call 0 is the whole entry. */
@@ -177,7 +180,7 @@ export class StateMachine<S> implements CurrentEntry {
     this.applied = this.committed = index;
     this.replaced = true;
     if (this.start !== undefined) this.service.operations.epochBegan(this.nodes, this.start.generation);
-    this.service.expiries.merge([deadlines]);
+    this.service.expiries.install(header!.time, deadlines, this.start?.members.map(({ node }) => node) ?? []);
     this.service.replace(state, this.start);
     for (const done of waiting) this.capture(done);
   }
@@ -192,6 +195,7 @@ export class StateMachine<S> implements CurrentEntry {
       ...this.header,
       ...(start && { start: { ...start, members: start.members.filter(({ node }) => participants.has(node)) } }),
       deadlines: expiries.size,
+      time: expiries.header(),
       absent: this.nodes.filter(({ node }) => !participants.has(node)),
       ...(this.stopped !== undefined && { stopped: this.stopped }),
     });
@@ -302,6 +306,10 @@ export class StateMachine<S> implements CurrentEntry {
     header.revisionOffset = Math.max(header.revisionOffset, start.minRevision - this.applied);
     header.generation = Math.max(header.generation, start.generation);
     header.epochs = [...header.epochs, this.position].slice(-MAX_EPOCHS);
+    this.service.expiries.epochBegan(
+      this.applied,
+      start.members.map(({ node }) => node),
+    );
     this.service.begin(start, this.revision, replaced);
   }
 }

@@ -36,6 +36,9 @@ export const STOPPED_RUN = 0;
 /** Whether the sender's disk works. The last two are those of commit-collector.ts, and no earlier release is on a ring with unicasts. */
 export const AckKind = { WORKING: 0, FAILING: 1, REPORT: 2, COMMIT: 3 } as const;
 
+/** No log has this position, so the answer to a Fetch is a snapshot. */
+export const NOWHERE = { epoch: 1, index: 0 };
+
 export const EPOCH_BYTES = 8;
 /** Two doubles. */
 export const PAIR_BYTES = 16;

@@ -5,6 +5,7 @@ import type { AuthorityLease } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Nothing } from '../../protocol/operations.js';
 import type { ClusterError, Notice, SessionOperation } from '../../protocol/sessions.js';
+import type { DurableExpiries } from '../deadlines/durable-expiries.js';
 import type { Availability } from '../durable/availability.js';
 import type { LATER } from '../replicated-engine.js';
 import type { FOOTPRINT, Footprint } from './footprint.js';
@@ -81,6 +82,8 @@ export interface PartHost<S> {
   readonly clock: Clock;
   /** The clock of `startTimer`, which pauses while the service commits nothing. */
   readonly serviceClock?: Clock;
+  /** @internal The timers of all parts. */
+  readonly deadlines?: DurableExpiries;
   readonly log: Logger;
   /** The part's replicated state. It is not available in the part's constructor, and a snapshot replaces the object. */
   readonly state: S;

@@ -349,6 +349,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
       nodeId: this.nodeId,
       clock: this.clock,
       serviceClock: this.expiries.clock,
+      deadlines: this[DURABLE]!.expiries,
       log: this.log,
       lease: durabilityOf(this)!.lease!,
       get state() {

@@ -48,6 +48,7 @@ export interface Mutation {
     | 'defined'
     | 'locks'
     | 'programs'
+    | 'deadlines'
     | 'management'
     | 'satellites'
     | 'groups'

@@ -55,6 +55,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   diagnosis: async (seed) => (await import('./diagnosis-run.js')).runDiagnosis(seed),
   sessions: async (seed) => (await import('./session-run.js')).runSessions(seed),
   programs: async (seed) => (await import('./program-run.js')).runPrograms(seed),
+  deadlines: async (seed) => (await import('./deadline-run.js')).runDeadlines(seed),
   locks: async (seed) => (await import('./lock-run.js')).runLocks(seed),
   satellites: async (seed) => (await import('./satellite-run.js')).runSatellites(seed),
   events: async (seed) => (await import('./event-run.js')).runEvents(seed),

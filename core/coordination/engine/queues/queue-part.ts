@@ -27,6 +27,7 @@ import type { Footprint } from '../../../replication/sessions/footprint.js';
 import type { ChangeContext, DetachCause, Part, PartHost, Session } from '../../../replication/sessions/part.js';
 import { DueTimers } from '../due-timers.js';
 import { checkName } from '../names.js';
+import { JobDelays } from './job-delays.js';
 import { JobState, JobTable, RECORD_BYTES } from './job-table.js';
 import type { Job, Worker } from './job-table.js';
 
@@ -49,14 +50,14 @@ export class QueuePart implements Part<JobTable> {
     size: () => this.host.state.storedBytes,
     growth: (operation, request) => (operation === QueueOperations.add.id ? RECORD_BYTES + request.length : 0),
   };
-  private readonly delays: DueTimers;
-  /** A worker cannot acknowledge during an outage, so these do not run then. */
+  private readonly delays: JobDelays;
+  /** A worker cannot acknowledge during an outage, so these do not run then. A restart of its node ends the attempt anyway. */
   private readonly ackTimeouts: DueTimers;
 
   constructor(readonly host: PartHost<JobTable>) {
     const announce = (due: readonly [id: string, version: number][]): void =>
       host.command(QueueOperations.due, { jobs: due.map(([id, version]) => ({ id: Number(id), version })) });
-    this.delays = new DueTimers(host, announce);
+    this.delays = new JobDelays(host, `${this.id}:`, new DueTimers(host, announce));
     this.ackTimeouts = new DueTimers(host, announce, host.serviceClock);
     host.serveChange(QueueOperations.add, (request, context) => this.add(request, context));
     host.serveChange(QueueOperations.take, (request, { session }) => this.take(request, session));
@@ -118,10 +119,14 @@ export class QueuePart implements Part<JobTable> {
     for (const worker of workers) this.dismiss(worker, error, undefined);
   }
 
+  expired(id: string): void {
+    this.delays.expired(id);
+  }
+
   replaced(): void {
     this.delays.reset();
     this.ackTimeouts.reset();
-    for (const job of this.host.state.jobs.values()) this.schedule(job, false);
+    for (const job of this.host.state.jobs.values()) this.schedule(job);
   }
 
   dump(maxEntries: number): unknown {
@@ -180,7 +185,7 @@ export class QueuePart implements Part<JobTable> {
     const job = { ...old, session: '', take: 0, ...change, version: old.version + 1 };
     this.host.state.put(job);
     if (waits(old)) this.timersOf(old).stop(`${job.id}`);
-    this.schedule(job, this.host.status.state === 'serving');
+    this.schedule(job);
     if (job.state === JobState.READY) this.deliver(job.queue);
   }
 
@@ -205,17 +210,13 @@ export class QueuePart implements Part<JobTable> {
     if (waits(job)) this.timersOf(job).stop(`${job.id}`);
   }
 
-  /** A change that has just been made is timed on the monotonic clock. For one from the past only the wall clock can tell what is left. */
-  private schedule(job: Job, isRecent: boolean): void {
+  private schedule(job: Job): void {
     if (!waits(job)) return;
-    let delayMs = job.state === JobState.ACTIVE ? job.ackTimeoutMs : job.delayMs;
-    if (job.state === JobState.DELAYED && !isRecent && job.dueAt > 0) {
-      delayMs = Math.min(delayMs, job.dueAt - milliseconds(this.host.context.machine.epochNs()));
-    }
+    const delayMs = job.state === JobState.ACTIVE ? job.ackTimeoutMs : job.delayMs;
     this.timersOf(job).start(`${job.id}`, delayMs, job.version);
   }
 
-  private timersOf({ state }: Job): DueTimers {
+  private timersOf({ state }: Job): DueTimers | JobDelays {
     return state === JobState.ACTIVE ? this.ackTimeouts : this.delays;
   }
 

@@ -29,14 +29,14 @@ export const programMutations: readonly Mutation[] = [
   deadline(
     'runs-in-an-outage',
     'time without service does not count',
-    'replication/durable/mode.ts',
-    'new ServiceClock(context.clock, () => this.replica)',
-    'context.clock',
+    'replication/deadlines/timekeeper.ts',
+    'clock: this.serviceClock',
+    'clock: context.clock',
   ),
   deadline(
     'runs-while-disks-hang',
     'a ring that commits nothing does not serve',
-    'replication/service-clock.ts',
+    'replication/deadlines/service-clock.ts',
     'applied >= Math.min(index, logged)',
     'true',
   ),

@@ -1,5 +1,5 @@
-import type { Clock, Timer } from '../base/clock.js';
-import type { Replica } from './durable/replica.js';
+import type { Clock, Timer } from '../../base/clock.js';
+import type { Replica } from '../durable/replica.js';
 
 /** An outage counts until the next probe, so probes come more often as a deadline approaches. */
 const PROBES_PER_DELAY = 8;
@@ -19,7 +19,8 @@ export class ServiceClock implements Clock {
   private readonly running = new Map<Timer, number>();
   private readonly probeTimer: Timer;
   /** On the underlying clock; Infinity while no probe is planned or under way. */
-  private stopsAt = Infinity;
+  private stopsAt: number;
+  private hasBegun = false;
   private skippedMs = 0;
   private isProbing = false;
   /** The index that must be applied for the present probe to succeed. */
@@ -27,9 +28,17 @@ export class ServiceClock implements Clock {
 
   constructor(
     private readonly clock: Clock,
-    private readonly service: () => Pick<Replica<unknown>, 'barrier' | 'requests' | 'logged' | 'applied'>,
+    private readonly service: () => Pick<Replica<unknown>, 'requests' | 'logged' | 'applied'>,
   ) {
+    this.stopsAt = clock.now();
     this.probeTimer = clock.timer(() => (this.awaited === undefined ? this.probe() : this.awaitCommit(this.awaited)));
+  }
+
+  /** The service serves. Before the first time the clock stands still. */
+  begin(): void {
+    if (this.hasBegun) return;
+    this.hasBegun = true;
+    this.resume();
   }
 
   now(): number {
@@ -74,10 +83,10 @@ export class ServiceClock implements Clock {
     if (this.running.size === 0) return this.resume();
     const service = this.service();
     this.isProbing = true;
-    service.barrier((error) => {
-      if (error === undefined && service.requests.canCommit) this.awaitCommit(service.logged);
-      else this.probeTimer.start(intervalFor(Math.min(...this.running.values()) - this.now()));
-    });
+    const { requests } = service;
+    const retry = (): void => this.probeTimer.start(intervalFor(Math.min(...this.running.values()) - this.now()));
+    if (requests.reads.isFull) retry();
+    else requests.read(() => (requests.canCommit ? this.awaitCommit(service.logged) : retry()), retry);
   }
 
   private awaitCommit(index: number): void {
