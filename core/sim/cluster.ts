@@ -77,7 +77,8 @@ export class SimulatedCluster {
     problem: (_property, text) => (this.firstProblem ??= text),
   };
   private readonly conditions: Conditions;
-  private readonly nodes = new Map<number, SimNode>();
+  /** @internal */
+  protected readonly nodes = new Map<number, SimNode>();
   /** By node. Only those of nodes with the core services: tests from before them expect that a crash leaves connections open. */
   private readonly connections: ReadonlyMap<number, ServiceConnection[]>;
   private readonly lines: string[] = [];
@@ -275,7 +276,8 @@ export class SimulatedCluster {
     return [network, new VirtualHosts(this.scheduler, nodeIds, delayOf)];
   }
 
-  private cutLinks(isCut: (from: number, to: number) => boolean): void {
+  /** @internal */
+  protected cutLinks(isCut: (from: number, to: number) => boolean): void {
     const links: [number, number][] = [];
     for (const [a, { position: from }] of this.nodes) {
       for (const [b, { position: to }] of this.nodes) if (a !== b && isCut(a, b)) links.push([from, to]);

@@ -76,7 +76,7 @@ export class SimNode {
 
   constructor(
     readonly position: number,
-    private readonly dependencies: SimNodeDependencies,
+    readonly dependencies: SimNodeDependencies,
   ) {
     const { options, scheduler, random } = dependencies;
     this.nodeId = options.nodeId;

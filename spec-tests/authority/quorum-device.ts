@@ -55,7 +55,8 @@ export class QuorumDevice {
 
   constructor(
     private readonly cluster: SimulatedCluster,
-    private readonly nodeCount: number,
+    /** The length of the nodelist. */
+    public nodeCount: number,
     private readonly algorithm: 'ffsplit' | 'lms',
     private readonly waitsForAll: boolean,
   ) {

@@ -10,8 +10,8 @@ export class Refusal extends Error {}
 export interface Operator {
   /** The hosts in the nodelist, in ascending order. A copy. */
   readonly hosts: readonly number[];
-  /** Whether the other listed hosts have quorum once this one is off. From the rule's definition, never from the product. */
-  keepsQuorumWithout(host: number): boolean;
+  /** Whether the other listed hosts go on once this one has stopped, or failed. From the manual's rules, never from the product. */
+  keepsQuorumWithout(host: number, hasFailed?: boolean): boolean;
 
   /** `chorale node drain` on that host. */
   drain(host: number): Promise<void>;

@@ -6,6 +6,8 @@ export interface Procedure {
   readonly minimumHosts?: number;
   /** The hosts begin with release 0.4.0. */
   readonly beginsReleased?: boolean;
+  /** Its commands need `system.manage_config`, and so votequorum. */
+  readonly isManaged?: boolean;
   /** How many hosts join, given the number at the beginning. */
   readonly newHosts?: (size: number) => number;
   run(operator: Operator): Promise<void>;
@@ -51,6 +53,7 @@ export const PROCEDURES: readonly Procedure[] = [
   },
   {
     name: 'add a node',
+    isManaged: true,
     newHosts: () => 1,
     async run(operator) {
       await operator.join(operator.hosts[0]!);
@@ -59,6 +62,7 @@ export const PROCEDURES: readonly Procedure[] = [
   {
     // The first host decides ties and begins with the workloads.
     name: 'remove a node',
+    isManaged: true,
     async run(operator) {
       const { hosts } = operator;
       const remove = (): Promise<void> => operator.remove(hosts[0]!, hosts.at(-1)!);
@@ -67,11 +71,12 @@ export const PROCEDURES: readonly Procedure[] = [
   },
   {
     name: 'replace a failed node',
+    isManaged: true,
     minimumHosts: 2,
     newHosts: () => 1,
     async run(operator) {
       const [failed, survivor] = operator.hosts as [number, number];
-      if (operator.keepsQuorumWithout(failed)) {
+      if (operator.keepsQuorumWithout(failed, true)) {
         await operator.fail([failed]);
         await operator.remove(failed, survivor);
       } else {
@@ -92,6 +97,7 @@ export const PROCEDURES: readonly Procedure[] = [
   },
   {
     name: 'move to new hosts',
+    isManaged: true,
     newHosts: (size) => size,
     async run(operator) {
       for (const host of operator.hosts) await operator.remove(host, await operator.join(host));
@@ -105,10 +111,11 @@ export const PROCEDURES: readonly Procedure[] = [
         await Promise.all(operator.hosts.map((host) => operator.start(host)));
       }),
   },
-  { name: 'push', run: (operator) => operator.push(operator.hosts[0]!) },
-  { name: 'key rotation', run: (operator) => operator.rotateKey(operator.hosts[0]!) },
+  { name: 'push', isManaged: true, run: (operator) => operator.push(operator.hosts[0]!) },
+  { name: 'key rotation', isManaged: true, run: (operator) => operator.rotateKey(operator.hosts[0]!) },
   {
     name: 'recover',
+    isManaged: true,
     minimumHosts: 2,
     run: (operator) =>
       operator.outage(async () => {

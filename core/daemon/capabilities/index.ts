@@ -79,7 +79,7 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
 }
 
 /** Capabilities that need only the node's cmap and store. */
-function internalCapabilities(map: Icmap): Capabilities {
+export function internalCapabilities(map: Icmap): Capabilities {
   return {
     configuration: (user) => configurationView(map, user),
     files: ({ store }) => new StoredFiles(store),

@@ -1,0 +1,70 @@
+import { Property } from './properties.js';
+import { RULES } from './rules.js';
+import type { Cell } from './run.js';
+import { SCENARIOS } from './scenarios.js';
+
+export function cellOf(scenario: string, size: number, rule: string, options: Partial<Cell> = {}): Cell {
+  return {
+    scenario: SCENARIOS.find(({ name }) => name === scenario)!,
+    rule: RULES.find(({ name }) => name === rule)!,
+    ...{ size, slow: 'map', hasFencing: false, seed: 1 },
+    ...options,
+  };
+}
+
+export interface KnownFault {
+  readonly cell: Cell;
+  readonly property: string;
+}
+
+/** The faults of release 0.4.0, each with a cell that shows it. The mutations that bring one back run the same cell. */
+export const KNOWN_FAULTS = {
+  'a join and a removal leave an empty cluster': {
+    cell: cellOf('move to new hosts', 1, 'plain votes'),
+    property: Property.DURABLE,
+  },
+  'a removal stops the quorum device': {
+    cell: cellOf('replace a failed node', 2, 'ffsplit'),
+    property: Property.COMPLETES,
+  },
+  'a removal leaves the node in the fencing section': {
+    cell: cellOf('remove a node', 3, 'plain votes', { hasFencing: true }),
+    property: Property.COMPLETES,
+  },
+  'the next disk is replaced during a catch-up': {
+    cell: cellOf('replace each disk', 3, 'plain votes'),
+    property: Property.DELAY,
+  },
+  'the only voter stops during a catch-up': {
+    cell: cellOf('rolling restart without drain', 2, 'ffsplit'),
+    property: Property.DELAY,
+  },
+  'two voters that stop rely on each other': {
+    cell: cellOf('stop two nodes at once', 3, 'lms'),
+    property: Property.COMPLETES,
+  },
+  'full disks cost the tie vote': {
+    cell: cellOf('a node fails after all disks were full', 2, 'ffsplit'),
+    property: Property.COMPLETES,
+  },
+  'a node without quorum becomes the only voter': {
+    cell: cellOf('stop all in turn, and start all but the last', 4, 'auto_tie_breaker'),
+    property: Property.COMPLETES,
+  },
+  'a returning node costs the last one its lock': {
+    cell: cellOf('shrink to one node, and grow again', 3, 'lms'),
+    property: Property.KEEPS_LOCK,
+  },
+  'a rolling restart deletes a checkpoint': {
+    cell: cellOf('rolling restart without drain', 2, 'plain votes', { slow: 'checkpoint' }),
+    property: Property.MEMORY,
+  },
+  'a stop kills the components': {
+    cell: cellOf('stop and start all', 2, 'plain votes'),
+    property: Property.NOT_KILLED,
+  },
+  'a rolling restart starts the timers again': {
+    cell: cellOf('rolling restart', 3, 'plain votes', { slow: 'checkpoint' }),
+    property: Property.TIMERS,
+  },
+} satisfies Record<string, KnownFault>;

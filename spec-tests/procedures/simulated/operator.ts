@@ -1,0 +1,327 @@
+import { messageOf } from '../../../core/base/errors.js';
+import { ConfigText } from '../../../core/config/config-text.js';
+import type { Request } from '../../../core/management/engine/contract.js';
+import { KeyCoordinator } from '../../../core/management/keys/coordinator.js';
+import { maintenanceOf } from '../../../core/services/maintenance/contract.js';
+import { simulatedAddress } from '../../../core/sim/core-services.js';
+import { range } from '../../support/effort.js';
+import { Refusal } from '../operator.js';
+import type { Operator } from '../operator.js';
+import type { ProcedureCluster } from './cluster.js';
+import type { Daemon } from './daemon.js';
+import { SimulatedKeyHolder } from './key-holder.js';
+import { Outages } from './outages.js';
+import { Property } from './properties.js';
+import { TODAY } from './release.js';
+import { serves, votesOf } from './rules.js';
+import { CATCH_UP_MS } from './slow-transfers.js';
+import { Workloads } from './workloads/index.js';
+
+const REFUSAL_MS = 5000;
+/** The stop of a whole cluster has nobody to wait for. */
+const STOP_ALL_MS = 5000;
+/** The time from a daemon's end to its next start: a restart of the unit, or a reboot. */
+const DOWNTIME_MS = [300, 15_000] as const;
+/** Whatever keeps `chorale recover` from lowering the expected votes. */
+const UNFORCIBLE = /^device \{\nmodel[^}]*\}[^}]*\}\n|^allow_downscale.*\n/m;
+
+/** Runs each command as the calls that `chorale` and the daemon make on the engines. */
+export class SimulatedOperator implements Operator {
+  readonly outages: Outages;
+  readonly workloads: Workloads;
+  private listed: number[];
+  private readonly emptyDisks = new Set<number>();
+  /** The commands that have not returned, each with what it waits for. */
+  private readonly commands = new Set<{ readonly name: string; readonly waitsFor: () => string }>();
+  private progressAt = 0;
+
+  constructor(readonly cluster: ProcedureCluster) {
+    this.outages = new Outages(cluster);
+    this.workloads = new Workloads(cluster, this.outages);
+    this.listed = range(1, cluster.setting.size);
+  }
+
+  get hosts(): readonly number[] {
+    return [...this.listed];
+  }
+
+  /** Describes the running commands if none has returned for several catch-ups. */
+  get stall(): string | undefined {
+    if (this.cluster.now - this.progressAt < 5 * CATCH_UP_MS) return undefined;
+    const warnings = new Set(this.cluster.daemons.flatMap((daemon) => daemon.warnings));
+    return [...[...this.commands].map(({ name, waitsFor }) => `${name} waits: ${waitsFor()}`), ...warnings].join('; ');
+  }
+
+  /** Starts the first hosts and their workloads. */
+  async setUp(): Promise<void> {
+    await this.outage(async () => void (await Promise.all(this.listed.map((host) => this.boot(host)))));
+    await this.awaitHealth();
+    await this.workloads.writeBallast();
+    await this.workloads.timers.set(this.workloads.client!);
+  }
+
+  /** After a procedure, exactly the listed hosts run, with one file, no warning and all data. */
+  async verify(): Promise<void> {
+    const { cluster } = this;
+    await this.waitFor('the end of removed nodes', () =>
+      cluster.daemons.flatMap(({ id }) => (this.listed.includes(id) ? [] : `node ${id}`)),
+    );
+    await this.awaitService();
+    await this.command('the last check', () => this.workloads.verify());
+    await this.awaitHealth();
+    if (new Set(cluster.daemons.map(({ host }) => host.file)).size > 1) throw new Error('the files differ');
+  }
+
+  keepsQuorumWithout(host: number, hasFailed = false): boolean {
+    return serves(this.cluster.setting.rule, this.without([host]), this.listed, hasFailed);
+  }
+
+  async drain(host: number): Promise<void> {
+    const daemon = this.daemon(host);
+    let text = '';
+    const waiting = (next: string): void => this.cluster.note(`OPERATOR drain ${host} waits: ${(text = next)}`);
+    await this.command(
+      `drain ${host}`,
+      () => answerOf(daemon, (done) => maintenanceOf(daemon.node.host)!.drain(host, 'stop', { waiting, done })),
+      () => text,
+    );
+    daemon.isDrained = true;
+    this.workloads.check();
+  }
+
+  resume(host: number): Promise<void> {
+    const daemon = this.daemon(host);
+    daemon.isDrained = false;
+    return this.command(`resume ${host}`, () =>
+      answerOf(daemon, (done) => maintenanceOf(daemon.node.host)!.resume(host, done)),
+    );
+  }
+
+  async stop(host: number): Promise<void> {
+    const { cluster } = this;
+    const began = cluster.now;
+    const stopped = this.command(`stop ${host}`, () => this.daemon(host).stop());
+    const stopsAll = this.outages.isOngoing && cluster.daemons.every(({ isStopping }) => isStopping);
+    if (stopsAll) this.workloads.memory.excuseLoss();
+    await stopped;
+    if (stopsAll && cluster.now - began > STOP_ALL_MS)
+      throw new Error(`the stop of all took ${cluster.now - began} ms`);
+  }
+
+  async start(host: number): Promise<void> {
+    const { cluster } = this;
+    const isAlone = cluster.daemons.length === 0;
+    if (!this.emptyDisks.delete(host)) this.workloads.writeBallast().catch(() => undefined);
+    // Hosts that start much later than the others meet startup fencing, by design.
+    await cluster.sleep(isAlone ? cluster.random.uniform(300, 2000) : cluster.random.logUniform(...DOWNTIME_MS));
+    await this.boot(host);
+  }
+
+  awaitVotes(host: number): Promise<void> {
+    return this.waitFor(`status on ${host}`, () => this.missingVotes(host));
+  }
+
+  awaitCheck(host: number): Promise<void> {
+    return this.waitFor(`status --check on ${host}`, async () => [
+      ...(await this.missingVotes(host)),
+      ...this.daemon(host).warnings,
+    ]);
+  }
+
+  awaitService(): Promise<void> {
+    const since = this.cluster.now;
+    return this.waitFor('service', () => this.workloads.unserved(since));
+  }
+
+  async join(sponsor: number): Promise<number> {
+    const host = this.cluster.hosts.find(({ file }) => file === '')!;
+    const { id } = host;
+    const nodeId = await this.request(sponsor, { kind: 'add', name: `n${id}`, addresses: [simulatedAddress(id)] });
+    if (nodeId !== id) throw new Error(`host ${id} has got the node id ${nodeId}`);
+    ({ file: host.file, key: host.key } = this.cluster.host(sponsor));
+    this.listed.push(id);
+    await this.cluster.sleep(DOWNTIME_MS[0]);
+    await this.boot(id);
+    await this.awaitJoin(id);
+    return id;
+  }
+
+  async remove(host: number, from: number): Promise<void> {
+    const { daemon = { isLeaving: false } } = this.cluster.host(host);
+    daemon.isLeaving = this.listed.length > 1;
+    await this.request(from, { kind: 'remove', nodeId: host });
+    this.listed = this.without([host]);
+  }
+
+  async push(from: number): Promise<void> {
+    const { host, config } = this.daemon(from);
+    const file = new ConfigText(Buffer.from(host.file), 'the new file');
+    file.set('totem.token', 5000);
+    const version = Number(config.totem.configVersion);
+    await this.request(from, { kind: 'push', text: file.bytes.toString('base64'), version, allowDown: false });
+    if (this.cluster.daemons.some((daemon) => daemon.config.totem.tokenMs === config.totem.tokenMs))
+      throw new Error('a node runs the old file');
+  }
+
+  async rotateKey(from: number): Promise<void> {
+    const key = 'second key';
+    const nodes = this.cluster.daemons.map((daemon) => new SimulatedKeyHolder(daemon));
+    const own = nodes.find(({ nodeId }) => nodeId === from)!;
+    const coordinator = new KeyCoordinator({
+      nodes,
+      own,
+      absent: new Map(),
+      findKey: async (id) => id,
+      newKey: () => key,
+    });
+    await this.command('key rotate', () => coordinator.rotate());
+    if (nodes.some(({ state }) => state.installed !== key || state.loaded.join() !== key))
+      throw new Error('a node has the old key');
+  }
+
+  /** The steps of core/management/cli/recover.ts, and where that refuses, those of its message. */
+  async recover(survivor: number): Promise<void> {
+    const { cluster } = this;
+    const gone = this.listed.filter((host) => cluster.host(host).daemon === undefined);
+    const isQuorate = (): boolean => this.daemon(survivor).isQuorate;
+    if (!isQuorate() && UNFORCIBLE.test(cluster.host(survivor).file)) {
+      const survivors = this.without(gone);
+      for (const host of survivors) cluster.host(host).file = cluster.host(host).file.replace(UNFORCIBLE, '');
+      await Promise.all(survivors.map((host) => this.stop(host)));
+      await Promise.all(survivors.map((host) => this.start(host)));
+      await this.awaitRing();
+    }
+    const { votequorum } = this.daemon(survivor);
+    const forceQuorum = async (): Promise<void> => {
+      if (!isQuorate()) await votequorum.setExpectedVotes(votesOf(cluster.setting.rule, this.without(gone)));
+      await this.waitFor('recover', () => (isQuorate() ? [] : ['quorum']));
+    };
+    await forceQuorum();
+    await this.request(survivor, { kind: 'remove', nodeId: gone[0]!, gone });
+    this.listed = this.without(gone);
+    await forceQuorum();
+    await this.waitFor('recover', () => {
+      const stopped = this.daemon(survivor).durabilities.filter(({ status }) => status.state !== 'serving');
+      for (const one of stopped)
+        if (one.status.text.includes('lose any later changes')) one.acceptLoss(() => undefined);
+      return stopped.map(({ status }) => status.text);
+    });
+  }
+
+  async install(host: number): Promise<void> {
+    this.cluster.host(host).release = TODAY;
+  }
+
+  async replaceDisk(host: number): Promise<void> {
+    this.cluster.disk(host).clear();
+    this.emptyDisks.add(host);
+  }
+
+  fail(hosts: readonly number[]): Promise<void> {
+    this.cluster.note(`OPERATOR power failure of ${hosts.join(' ')}`);
+    return new Promise((resolve) => {
+      void this.outage(async () => {
+        for (const host of hosts) this.cluster.cutPower(this.cluster.host(host));
+        resolve(await this.awaitRing());
+      });
+    });
+  }
+
+  outage(steps: () => Promise<void>): Promise<void> {
+    return this.outages.during(() => steps().then(() => this.awaitService()));
+  }
+
+  async refused(command: () => Promise<unknown>): Promise<void> {
+    const { cluster } = this;
+    const files = (): string => cluster.hosts.map(({ file }) => file).join();
+    const [began, before] = [cluster.now, files()];
+    const outcome = await command().then(
+      () => 'the command has succeeded',
+      (error: unknown) => error,
+    );
+    const violate = (text: string): void => cluster.violate(Property.REFUSES, `${text}: ${messageOf(outcome)}`);
+    if (!(outcome instanceof Refusal)) violate('no refusal');
+    if (cluster.now - began > REFUSAL_MS) violate(`it took ${Math.round(cluster.now - began)} ms`);
+    if (files() !== before) violate('a file has changed');
+  }
+
+  /** The end of `chorale join`. */
+  protected async awaitJoin(host: number): Promise<void> {
+    await this.request(host, { kind: 'ready' });
+  }
+
+  protected daemon(host: number): Daemon {
+    const { daemon } = this.cluster.host(host);
+    if (daemon === undefined) throw new Refusal(`no daemon runs on host ${host}`);
+    return daemon;
+  }
+
+  protected waitFor(name: string, check: () => string[] | Promise<string[]>): Promise<void> {
+    let obstacles: string[] = [];
+    return this.command(
+      name,
+      () => this.cluster.when(async () => (obstacles = await check()).length === 0),
+      () => obstacles.join(', '),
+    );
+  }
+
+  private without(hosts: readonly number[]): number[] {
+    return this.listed.filter((host) => !hosts.includes(host));
+  }
+
+  private async boot(host: number): Promise<void> {
+    const { cluster, workloads } = this;
+    void workloads.begin(await this.command(`start ${host}`, () => cluster.boot(cluster.host(host), workloads.equip)));
+  }
+
+  private async awaitHealth(): Promise<void> {
+    for (const host of this.listed) await this.awaitCheck(host);
+  }
+
+  private awaitRing(): Promise<void> {
+    const { daemons } = this.cluster;
+    const isOnRing = ({ node }: Daemon): boolean =>
+      node.state === 'operational' && node.members.length === daemons.length;
+    return this.waitFor('a new ring', () => daemons.flatMap((daemon) => (isOnRing(daemon) ? [] : `node ${daemon.id}`)));
+  }
+
+  private async missingVotes(host: number): Promise<string[]> {
+    const { node, listed, isQuorate } = this.daemon(host);
+    if (node.state !== 'operational' || node.members.join() !== listed.join()) return [`a ring of ${listed.join(' ')}`];
+    return [
+      ...(isQuorate ? [] : ['quorum']),
+      ...((await this.daemon(host).lacksDeviceVote()) ? ["the device's vote"] : []),
+    ];
+  }
+
+  /** Resolves to the id of the node that has changed. */
+  private async request(host: number, request: Request): Promise<number> {
+    const file = this.daemon(host).file!;
+    const name = `${request.kind}${'nodeId' in request ? ` ${request.nodeId}` : ''} on ${host}`;
+    const outcome = await this.command(
+      name,
+      () => file.request(request),
+      () => file.waitsFor,
+    );
+    if (outcome.kind === 'applied') return outcome.nodeId;
+    throw new (outcome.kind === 'refused' ? Refusal : Error)(`${name} is ${outcome.kind}: ${outcome.reason}`);
+  }
+
+  private async command<Result>(name: string, run: () => Promise<Result>, waitsFor = () => ''): Promise<Result> {
+    const command = { name, waitsFor };
+    this.cluster.note(`OPERATOR ${name}`);
+    this.commands.add(command);
+    try {
+      return await run();
+    } finally {
+      this.cluster.note(`OPERATOR ${name} has returned`);
+      this.commands.delete(command);
+      this.progressAt = this.cluster.now;
+    }
+  }
+}
+
+async function answerOf(daemon: Daemon, call: (done: (refusal?: string) => void) => void): Promise<void> {
+  const refusal = await Promise.race([new Promise(call), daemon.ended.then(() => 'the daemon has ended')]);
+  if (refusal !== undefined) throw new Refusal(`node ${daemon.id}: ${refusal}`);
+}

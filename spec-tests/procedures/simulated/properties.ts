@@ -1,0 +1,15 @@
+export const Property = {
+  COMPLETES: 'procedures: every command ends as the manual says',
+  REFUSES: 'procedures: a refusal is prompt and changes nothing',
+  DURABLE: 'procedures: no acknowledged durable change is lost',
+  MEMORY: 'procedures: the checkpoint and the message queue survive',
+  DELAY: 'procedures: no durable write waits for more than 2 s',
+  ONE_HOLDER: 'procedures: a lock has one holder, and its tokens grow',
+  KEEPS_LOCK: 'procedures: a node that stays keeps its lock',
+  TIMERS: 'procedures: timers and TTLs are on time',
+  NOT_KILLED: 'procedures: no component is killed',
+  ONE_ACTIVE: 'procedures: at most one component is active',
+  ACTIVE: 'procedures: the application stays active',
+  DRAINED: 'procedures: a drained node has no workload',
+  NOT_FENCED: 'procedures: no healthy node is fenced',
+} as const;

@@ -1,0 +1,84 @@
+import { concat } from '../../../core/base/bytes.js';
+import type { Clock, Timer } from '../../../core/base/clock.js';
+import type { Plugin, PluginContext } from '../../../core/host/plugin.js';
+import type { ServiceEngine, ServiceRing } from '../../../core/host/service-engine.js';
+import type { ChoraleNode } from '../../../core/node/node.js';
+import { EPOCH_BYTES, Fn as DurableFn, doubleAt } from '../../../core/replication/durable/wire.js';
+import { Fn } from '../../../core/replication/engine-wire.js';
+import { Chunk } from '../../../core/replication/messages.proto.js';
+
+export const CATCH_UP_MS = 30_000;
+/** What a catch-up transfers in that time. */
+export const BALLAST_BYTES = 256 * 1024;
+const RETRY_MS = 250;
+
+type Room = Pick<ServiceRing, 'whenRoom'>;
+
+/** The messages of one transfer, which leave in order at that rate. */
+class Stream {
+  private readonly waiting: Uint8Array[] = [];
+  private readonly timer: Timer;
+  private transfer = 0;
+
+  constructor({ ring, clock }: PluginContext, fn: number) {
+    this.timer = clock.timer(() => {
+      if (!ring.synchronizing && ring.multicast(fn, [this.waiting[0]!])) this.waiting.shift();
+      this.schedule();
+    });
+  }
+
+  /** `transfer` is the epoch or the ring. Receivers ignore the messages of an earlier one. */
+  send(transfer: number, body: Uint8Array): void {
+    if (transfer !== this.transfer) this.waiting.length = 0;
+    this.transfer = transfer;
+    if (this.waiting.push(body) === 1) this.schedule();
+  }
+
+  private schedule(): void {
+    const [next] = this.waiting;
+    if (next !== undefined) this.timer.start((CATCH_UP_MS * next.length) / BALLAST_BYTES);
+  }
+}
+
+/** Makes a small state as slow to transfer as a large one, which would cost too much CPU time. No other message is delayed. */
+export function withSlowTransfers(plugin: Plugin): Plugin {
+  const create = (context: PluginContext) => {
+    const { ring } = context;
+    const streams = new Map<number, Stream>();
+    const multicast: ServiceRing['multicast'] = (fn, parts, guarantee) => {
+      if (fn !== DurableFn.PART && (fn !== Fn.CHUNK || ring.synchronizing)) return ring.multicast(fn, parts, guarantee);
+      const body = concat(parts).slice();
+      const receiver = fn === Fn.CHUNK ? 0 : doubleAt(body, EPOCH_BYTES);
+      if (!streams.has(receiver)) streams.set(receiver, new Stream(context, fn));
+      streams.get(receiver)!.send(fn === Fn.CHUNK ? Chunk.decode(body).seq : doubleAt(body, 0), body);
+      return true;
+    };
+    const whenRoom = throttled(
+      ring,
+      context.clock,
+      () => plugin.service.name === 'ckpt' && !ring.synchronizing && engine.isTransferring === true,
+    );
+    const slowRing = Object.create(ring, {
+      multicast: { value: multicast },
+      whenRoom: { value: whenRoom },
+    }) as ServiceRing;
+    const engine: ServiceEngine = plugin.create!({ ...context, ring: slowRing });
+    return engine;
+  };
+  return { ...plugin, create };
+}
+
+/** Requests that wait for a transfer are retried at each token. A real transfer slows the token down; here it would spin. */
+export function throttleRetries(node: ChoraleNode, clock: Clock): void {
+  const hub = node.hub as unknown as { room: Room };
+  const isFrozen = (): boolean =>
+    node.state === 'operational' && node.host.service('ckpt')!.engine.isTransferring === true;
+  hub.room = Object.create(hub.room, { whenRoom: { value: throttled(hub.room, clock, isFrozen) } }) as Room;
+}
+
+function throttled(room: Room, clock: Clock, isFrozen: () => boolean): Room['whenRoom'] {
+  return (listener) => {
+    if (isFrozen()) clock.timer(() => room.whenRoom(listener)).start(RETRY_MS - (clock.now() % RETRY_MS));
+    else room.whenRoom(listener);
+  };
+}

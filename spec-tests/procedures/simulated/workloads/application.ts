@@ -1,0 +1,69 @@
+import type { Files } from 'chorale/sdk';
+import type { Capabilities } from '../../../../core/host/capabilities.js';
+import { HaState } from '../../../../plugins/amf/index.js';
+import { AmfMachine } from '../../../ais/amf/machine.js';
+import type { ComponentProgram } from '../../../ais/amf/machine.js';
+import type { Daemon } from '../daemon.js';
+import { Property } from '../properties.js';
+import { TODAY } from '../release.js';
+import { MAX_DELAY_MS, Workload } from './workload.js';
+
+const CALLBACK_MS = 100;
+const BOOT_ID = '/proc/sys/kernel/random/boot_id';
+
+/** An AMF application with one active and one standby component, which may run on any host. */
+export class ApplicationWorkload extends Workload {
+  private readonly components = new Map<ComponentProgram, Daemon>();
+  private activeAt = 0;
+
+  get active(): Daemon[] {
+    return [...this.components].flatMap(([{ works }, daemon]) =>
+      daemon.isRunning && [...works.values()].includes(HaState.ACTIVE) ? daemon : [],
+    );
+  }
+
+  capabilities(daemon: Daemon): Capabilities {
+    const application = {
+      nodes: this.cluster.hosts.map(({ id }) => `n${id}`),
+      components: { c: { category: 'sa_aware', instantiate: '/start', cleanup: '/clean' } },
+    };
+    const configuration = JSON.stringify({ startupTimeout: 2000, applications: { A: application } });
+    const machine = new AmfMachine(daemon.id, () => this.cluster, configuration);
+    machine.began = (component) => this.watch(component, daemon);
+    const files = machine.capabilities.files();
+    const read: Files['read'] = (path) => (path === BOOT_ID ? `${daemon.host.boots}` : files.read(path));
+    return { ...machine.capabilities, files: (): Files => ({ ...files, read, list: () => [] }) };
+  }
+
+  check(): void {
+    const { cluster, active } = this;
+    const { uptime } = this.outages;
+    if (active.length > 0) this.activeAt = uptime;
+    if (uptime - this.activeAt > MAX_DELAY_MS) cluster.violate(Property.ACTIVE, 'no component is active');
+    // Without a provider, a node that starts is quorate alone.
+    if (active.length > 1 && cluster.setting.rule.provider !== 'none')
+      cluster.violate(Property.ONE_ACTIVE, `nodes ${active.map(({ id }) => id).join(' and ')} are active`);
+    const drained = active.find(({ isDrained }) => isDrained);
+    if (drained !== undefined) cluster.violate(Property.DRAINED, `the component on node ${drained.id} is active`);
+  }
+
+  private watch(component: ComponentProgram, daemon: Daemon): void {
+    this.components.set(component, daemon);
+    component.delayMs = () => CALLBACK_MS;
+    component.answers = () => {
+      this.check();
+      return 'OK';
+    };
+    component.process.watchers.add(({ signal }) => {
+      this.components.delete(component);
+      // An upgrade cannot change how the old daemon stops.
+      if (signal === undefined || (daemon.release !== TODAY && daemon.isStopping)) return;
+      const isPlanned = daemon.isStopping && !this.cluster.hosts.some(({ hasFailed }) => hasFailed);
+      if (isPlanned || !this.outages.isOngoing)
+        this.cluster.violate(
+          Property.NOT_KILLED,
+          `${signal} on node ${daemon.id} after ${component.words.slice(-2).join(', ')}`,
+        );
+    });
+  }
+}

@@ -1,0 +1,91 @@
+import { connect } from '../../../../core/coordination/client/index.js';
+import type { Cluster } from '../../../../core/coordination/client/index.js';
+import type { Equipment, ProcedureCluster } from '../cluster.js';
+import type { Daemon } from '../daemon.js';
+import type { Outages } from '../outages.js';
+import { BALLAST_BYTES } from '../slow-transfers.js';
+import { ApplicationWorkload } from './application.js';
+import { DurableWorkload } from './durable.js';
+import { MemoryWorkload } from './memory.js';
+import { fenceAgents } from './power-switch.js';
+import { TimerWorkload, alarmService } from './timers.js';
+
+/** All programs of a cluster. */
+export class Workloads {
+  readonly durable: DurableWorkload;
+  readonly memory: MemoryWorkload;
+  readonly timers: TimerWorkload;
+  readonly application: ApplicationWorkload;
+  private readonly clients = new Map<Daemon, Cluster>();
+
+  constructor(
+    private readonly cluster: ProcedureCluster,
+    outages: Outages,
+  ) {
+    this.durable = new DurableWorkload(cluster, outages);
+    this.memory = new MemoryWorkload(cluster, outages);
+    this.timers = new TimerWorkload(cluster, outages);
+    this.application = new ApplicationWorkload(cluster, outages);
+  }
+
+  /** The client of a node that has caught up and stays. */
+  get client(): Cluster | undefined {
+    return [...this.clients].find(([daemon]) => !daemon.isStopping && this.durable.hasServed(daemon))?.[1];
+  }
+
+  readonly equip = (daemon: Daemon): Equipment => {
+    const machine = this.application.capabilities(daemon);
+    return {
+      plugins: [alarmService(daemon.release)],
+      capabilities: {
+        ...machine,
+        processes: (user) => (user.service === 'fence' ? fenceAgents(this.cluster, user) : machine['processes']!(user)),
+      },
+    };
+  };
+
+  async begin(daemon: Daemon): Promise<void> {
+    const { cluster, durable } = this;
+    const program = cluster.program(daemon.id);
+    void daemon.ended.then(() => {
+      this.clients.delete(daemon);
+      program.kill();
+    });
+    const client = await connect(program, { timeoutMs: Infinity }).catch(() => undefined);
+    if (client === undefined || !daemon.isRunning) return;
+    this.clients.set(daemon, client);
+    durable.begin(daemon, client);
+    this.timers.begin(daemon, client);
+    // The SA Forum's services also work on the ring of one node with which a daemon starts.
+    await cluster.when(() => !daemon.isRunning || durable.hasServed(daemon));
+    this.memory.begin(daemon, program);
+  }
+
+  check(): void {
+    this.durable.check();
+    this.application.check();
+  }
+
+  /** Gives the nodes that are off 30 s of changes to fetch. */
+  async writeBallast(): Promise<void> {
+    if (this.cluster.setting.slow === 'map') await this.client?.map.set('ballast', new Uint8Array(BALLAST_BYTES));
+  }
+
+  /** The workloads that have not been served on every running node since that time. */
+  unserved(since: number): string[] {
+    const { durable, memory, application } = this;
+    return [
+      ...this.cluster.daemons.flatMap((daemon) => [
+        ...(durable.hasServed(daemon, since) ? [] : [`the map on node ${daemon.id}`]),
+        ...(memory.hasServed(daemon, since) ? [] : [`the checkpoint on node ${daemon.id}`]),
+      ]),
+      ...(durable.holder === undefined ? ['the lock'] : []),
+      ...(application.active.length === 0 ? ['the application'] : []),
+    ];
+  }
+
+  async verify(): Promise<void> {
+    await Promise.all([...this.clients].map(([daemon, client]) => this.durable.verify(daemon, client)));
+    await this.timers.next();
+  }
+}

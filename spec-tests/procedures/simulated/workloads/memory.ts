@@ -1,0 +1,109 @@
+import { B_01_01 } from 'chorale/sdk';
+import type { SimulatedProgram } from '../../../../core/sim/program.js';
+import * as ckpt from '../../../../plugins/ckpt/index.js';
+import * as msg from '../../../../plugins/msg/index.js';
+import type { Daemon } from '../daemon.js';
+import { Property } from '../properties.js';
+import { BALLAST_BYTES } from '../slow-transfers.js';
+import { Workload } from './workload.js';
+
+const INTERVAL_MS = 2000;
+const HOUR = 3_600_000_000_000n;
+/** Synchronization itself carries the first chunks, at full speed. */
+const CHECKPOINT_BYTES = BALLAST_BYTES + 128 * 1024;
+const CHECKPOINT = {
+  ...{ creationFlags: ckpt.CreationFlags.WR_ALL_REPLICAS, retentionDuration: HOUR },
+  ...{
+    checkpointSize: 2 * CHECKPOINT_BYTES,
+    maxSections: 10_000,
+    maxSectionSize: CHECKPOINT_BYTES,
+    maxSectionIdSize: 8,
+  },
+};
+const QUEUE = { creationFlags: msg.CreationFlags.PERSISTENT, size: [65536, 65536, 65536, 65536], retentionTime: 0n };
+const ACCESS = ckpt.OpenFlags.READ | ckpt.OpenFlags.WRITE;
+const DATA = new Uint8Array(1);
+
+/** A checkpoint and a message queue of one name, with the number of acknowledged additions. */
+interface Objects {
+  readonly name: string;
+  /** The daemons that have shown all of it. */
+  readonly holders: Set<Daemon>;
+  creator?: Daemon;
+  sections: number;
+  messages: number;
+}
+
+/** Each host adds sections to a checkpoint and messages to a queue, and counts them. Both are only in memory. */
+export class MemoryWorkload extends Workload {
+  private objects: Objects = { name: 'first', holders: new Set(), sections: 0, messages: 0 };
+  private readonly servedAt = new Map<Daemon, number>();
+  private sectionIds = 0;
+
+  get holders(): Daemon[] {
+    return [...this.objects.holders].filter(({ isRunning }) => isRunning);
+  }
+
+  hasServed(daemon: Daemon, since: number): boolean {
+    return (this.servedAt.get(daemon) ?? -1) >= since;
+  }
+
+  /** No host is left to keep the state, so the programs begin again. */
+  excuseLoss(): void {
+    this.objects = { name: `after ${this.cluster.now}`, holders: new Set(), sections: 0, messages: 0 };
+  }
+
+  begin(daemon: Daemon, program: SimulatedProgram): void {
+    let checkpoints: ckpt.Ckpt | undefined;
+    let queues: msg.Msg | undefined;
+    void this.repeat(daemon, INTERVAL_MS, async () => {
+      checkpoints ??= await new ckpt.CkptLibrary(program).initialize({}, B_01_01);
+      queues ??= await new msg.MsgLibrary(program).initialize({}, B_01_01);
+      const { objects } = this;
+      const lost = (text: string): void => {
+        if (objects === this.objects) this.cluster.violate(Property.MEMORY, `node ${daemon.id}: ${text}`);
+      };
+      if (objects.holders.size === 0) return this.create(objects, daemon, checkpoints, queues);
+      const began = this.cluster.now;
+      await this.add(objects, checkpoints, queues, lost).catch((error: Error & { spec?: string }) => {
+        if (error.spec === 'SA_AIS_ERR_NOT_EXIST') lost(error.message);
+        throw error;
+      });
+      objects.holders.add(daemon);
+      this.servedAt.set(daemon, began);
+    });
+  }
+
+  private async create(objects: Objects, daemon: Daemon, checkpoints: ckpt.Ckpt, queues: msg.Msg): Promise<void> {
+    if (objects.creator?.isRunning !== true) objects.creator = daemon;
+    if (objects.creator !== daemon) return;
+    const checkpoint = await checkpoints.checkpointOpen(objects.name, CHECKPOINT, ACCESS | ckpt.OpenFlags.CREATE, HOUR);
+    const ballast = this.cluster.setting.slow === 'checkpoint' ? new Uint8Array(CHECKPOINT_BYTES) : DATA;
+    await checkpoint.sectionCreate({ sectionId: `${++this.sectionIds}` }, ballast);
+    objects.sections++;
+    await (await queues.queueOpen(objects.name, QUEUE, msg.OpenFlags.CREATE, HOUR)).close();
+    objects.holders.add(daemon);
+  }
+
+  private async add(
+    objects: Objects,
+    checkpoints: ckpt.Ckpt,
+    queues: msg.Msg,
+    lost: (text: string) => void,
+  ): Promise<void> {
+    const { name, sections, messages } = objects;
+    const [checkpoint, { usage }] = await Promise.all([
+      checkpoints.checkpointOpen(name, null, ACCESS, HOUR),
+      queues.queueStatusGet(name),
+    ]);
+    const [{ numberOfSections }] = await Promise.all([
+      checkpoint.statusGet(),
+      checkpoint.sectionCreate({ sectionId: `${++this.sectionIds}` }, DATA).then(() => objects.sections++),
+      queues.messageSend(name, { priority: 0, data: DATA }, HOUR).then(() => objects.messages++),
+    ]);
+    const { numberOfMessages } = usage[0]!;
+    if (numberOfSections < sections) lost(`${numberOfSections} of ${sections} sections`);
+    if (numberOfMessages < messages) lost(`${numberOfMessages} of ${messages} messages`);
+    await checkpoint.close();
+  }
+}
