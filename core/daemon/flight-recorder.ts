@@ -64,6 +64,7 @@ export interface DaemonCommands {
   repair: { readonly service: string; readonly from?: number; readonly keep?: boolean };
   /** A durable service is about to get new code. */
   checkpoint: { readonly service: string };
+  prepareUnload: { readonly service: string };
   /** A graceful shutdown begins. */
   plannedStop: null;
   /** The same in releases up to 0.4.0, in which each service prepared on its own. */

@@ -98,12 +98,14 @@ export class NodePlugins {
     return `service ${name} (id ${id}) loaded: ${describePlugin(plugin)} ${await this.outcome(name)}`;
   }
 
-  unload(service: string): string {
+  async unload(service: string): Promise<string> {
     // A plugin may have taken the place of a built-in service that is younger than it.
     const isPlugin = this.plugins.some((plugin) => plugin.service === service);
     if (!isPlugin && CORE_SERVICE_NAMES.some((core) => core === service)) {
       throw new Error(`service ${service} is built in and cannot be unloaded; it can be restarted`);
     }
+    this.daemon.node.host.rehearse([service], []);
+    await this.handOver(service);
     this.command('unload', { service }, () => this.daemon.node.host.unload(service));
     // A reload restores it if the configuration still lists it.
     this.plugins = this.plugins.filter((plugin) => plugin.service !== service);
@@ -115,6 +117,7 @@ export class NodePlugins {
     const { host } = this.daemon.node;
     const recovery = { recoversBy: performance.now() + waitMs };
     if (!fresh) {
+      await this.handOver(service);
       this.command('restart', { service }, () => host.restart(service));
       return this.checked(
         service,
@@ -133,6 +136,7 @@ export class NodePlugins {
     }
     const old = host.service(service)?.plugin;
     host.rehearse([service], [{ ...host.requestOf(service), plugin }]);
+    await this.handOver(service);
     await this.checkpoint(service);
     const hadDiverged = host.service(service)?.durability?.status.diverged === true;
     this.command('restart', { service, specifier: place }, () => host.restart(service, plugin));
@@ -197,6 +201,19 @@ export class NodePlugins {
     return { gone, added, adopted };
   }
 
+  /** As `changesFor`, and lets the services that end hand their work over. `apply` or `abort` has to follow. */
+  async prepare(next: ClusterConfig): Promise<PluginChanges> {
+    const changes = await this.changesFor(next);
+    for (const { service } of changes.gone) await this.handOver(service);
+    return changes;
+  }
+
+  /** An engine that has handed its work over takes none again. */
+  abort({ gone }: PluginChanges): void {
+    for (const { service } of gone.filter((one) => this.handsOver(one.service)))
+      this.command('restart', { service }, () => this.daemon.node.host.restart(service));
+  }
+
   /** Atomic; throws a PluginError. */
   apply({ gone, added, adopted }: PluginChanges): void {
     const { host } = this.daemon.node;
@@ -227,6 +244,17 @@ export class NodePlugins {
 
   private versionOf({ service }: NodePlugin): number | undefined {
     return this.daemon.node.host.service(service)?.engine.version;
+  }
+
+  private handsOver(service: string): boolean {
+    const hosted = this.daemon.node.host.service(service);
+    return hosted?.running === true && hosted.engine.prepareUnload !== undefined;
+  }
+
+  private async handOver(service: string): Promise<void> {
+    if (!this.handsOver(service)) return;
+    const { host } = this.daemon.node;
+    await new Promise((done) => this.command('prepareUnload', { service }, () => done(host.prepareUnload(service))));
   }
 
   /** Waits at most `CHECKPOINT_MS`, because the disk may hang. */

@@ -162,9 +162,15 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   /** @internal A durable engine passes its vote on. */
   resign(done: () => void): void {
-    const next = (): void => this.checkpoint(done);
+    const next = (): void => this.checkpoint(() => this.awaitHook('finishStop', done));
     if (this.durability?.prepareStop) this.guarded('prepareStop', () => this.durability!.prepareStop!(next));
     if (!this.durability?.prepareStop || !this.running) next();
+  }
+
+  /** @internal */
+  awaitHook(hook: 'finishStop' | 'prepareUnload', done: () => void): void {
+    if (!this.running || this.engine[hook] === undefined) done();
+    else this.guarded(hook, () => this.engine[hook]!(done));
   }
 
   /** @internal */

@@ -41,7 +41,7 @@ type Steps = Generator<string, void>;
 /** The handover before a node leaves its ring. It cannot be refused, so every step ends when nothing progresses. */
 export class PlannedStop {
   private readonly catchUps = new CatchUpWatch();
-  private readonly steps = this.run();
+  private readonly steps: Steps;
   private readonly timer: Timer;
   private progressAt: number;
   private logAt: number;
@@ -50,7 +50,12 @@ export class PlannedStop {
     private readonly node: StoppingNode,
     private readonly progress: (text: string) => void,
     private readonly done: () => void,
+    /** The given services end, and the node stays. */
+    private readonly isUnload = false,
   ) {
+    this.steps = isUnload
+      ? this.onAllServices((service, done) => service.awaitHook('prepareUnload', done), stopTimeoutOf)
+      : this.run();
     this.timer = node.clock.timer(() => this.proceed());
     this.progressAt = this.logAt = node.clock.now() + PROGRESS_MS;
   }
@@ -66,7 +71,7 @@ export class PlannedStop {
     this.progress(step.value);
     if (now < this.logAt) return;
     this.logAt = now + LOG_MS;
-    log.log('notice', `Node ${nodeId} waits before it stops: ${step.value}`);
+    log.log('notice', `Node ${nodeId} waits before it stops${this.isUnload ? ' a service' : ''}: ${step.value}`);
   }
 
   private *run(): Steps {
@@ -144,7 +149,10 @@ export class PlannedStop {
         if (service.running && clock.now() - wait.since < wait.timeoutMs) continue;
         pending.delete(service);
         const cause = service.running ? `has made no progress for ${wait.timeoutMs} ms` : 'has ended';
-        log.log('warning', `Node ${nodeId} stops without the handover of service ${service.name}, which ${cause}`);
+        log.log(
+          'warning',
+          `Node ${nodeId} ${this.isUnload ? 'goes on' : 'stops'} without the handover of service ${service.name}, which ${cause}`,
+        );
       }
       if (pending.size === 0) return;
       yield describeHandovers([...pending.keys()]);

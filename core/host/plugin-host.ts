@@ -190,13 +190,22 @@ export class PluginHost {
 
   /** Hands state, workloads and votes over before the node leaves. `progress` is told every second what that waits for. */
   prepareStop(progress: (text: string) => void = () => undefined): Promise<void> {
+    return new Promise((done) => new PlannedStop(this.stoppingNode, progress, done).proceed());
+  }
+
+  /** @internal The handover of one service, before it is unloaded or restarted. */
+  prepareUnload(name: string): Promise<void> {
+    const node = { ...this.stoppingNode, services: () => [this.find(name).service] };
+    return new Promise((done) => new PlannedStop(node, () => undefined, done, true).proceed());
+  }
+
+  private get stoppingNode(): StoppingNode {
     const { identity, clock } = this.node;
-    const node: StoppingNode = {
+    return {
       ...{ nodeId: identity.nodeId, clock, log: this.log },
       services: () => this.services,
       checkDeparture: (departure) => this.checkDeparture(departure),
     };
-    return new Promise((done) => new PlannedStop(node, progress, done).proceed());
   }
 
   /** Releases the resources of engines that were not stopped, so that a crashed node leaks nothing. */

@@ -85,6 +85,10 @@ export interface ServiceEngine {
    * still run. End here whatever other nodes will take over. Default: `drainNode`.
    */
   prepareStop?(done: () => void): void;
+  /** The last step of a graceful shutdown, after every engine's `prepareStop`. It has 3 s. */
+  finishStop?(done: () => void): void;
+  /** As `prepareStop`, before an operator unloads or restarts only this service. */
+  prepareUnload?(done: () => void): void;
   /** The time that `prepareStop` may need, if that is more than 3 s. It is read when the shutdown begins. */
   readonly stopTimeoutMs?: number;
   /** The node is leaving (or the plugin is being unloaded): release everything. */

@@ -177,6 +177,10 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.handover.stop(done);
   }
 
+  prepareUnload(done: () => void): void {
+    this.handover.stop(done);
+  }
+
   get handoverStep(): string | undefined {
     return this.handover.step;
   }

@@ -6,6 +6,8 @@ import type {
   ClusterPorts,
   Configuration,
   ConfigurationView,
+  Departure,
+  DepartureAnswer,
   Machine,
   MessageReceiver,
   NodeControl,
@@ -26,6 +28,7 @@ import { confchgPacket, eventPacket } from './libcman/packet.js';
 import { Reason } from './libcman/protocol.js';
 import { commonPartOf, readConfiguration } from './model/configuration.js';
 import type { CmanConfiguration } from './model/configuration.js';
+import { checkVotes } from './model/departure.js';
 import { Membership } from './model/membership.js';
 import {
   ADDRESS_BYTES,
@@ -122,7 +125,8 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       listeners: () => [...this.programs].filter(({ listens }) => listens),
       mayLeave: () => [...this.portHolders].every((mayLeave) => mayLeave()),
       timeoutMs: () => this.configuration.shutdownTimeoutMs,
-      leave: (reason) => send(encodeLeave(reason)),
+      stopDaemon: () => this.control.leave('a program asked cman to leave the cluster'),
+      announce: (reason) => send(encodeLeave(reason)),
     });
     this.updates = new ConfigurationUpdates({
       nodeId,
@@ -165,6 +169,14 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     serveCcs(sockets, `${directory}/chorale-ccs`, () => this.clusterConf.read(), log);
   }
 
+  checkDeparture(departure: Departure): DepartureAnswer {
+    return checkVotes(departure, this.membership, this.configuration.twoNode);
+  }
+
+  finishStop(done: () => void): void {
+    this.shutdown.finish(done);
+  }
+
   stop(): void {
     this.control.takeReloads(undefined);
     this.updates.end();
@@ -203,7 +215,8 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
   }
 
   syncInit(): void {
-    this.isIntroduced = false;
+    // An introduction would undo this node's LEAVE.
+    this.isIntroduced = this.shutdown.hasLeft;
   }
 
   syncProcess(): boolean {
@@ -328,9 +341,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
         return;
       case Notice.LEAVE:
         membership.leaves(sender, message.u16(at + 2));
-        if (sender !== this.context.nodeId) return;
-        this.shutdown.left();
-        this.control.leave('a program asked cman to leave the cluster');
+        if (sender === this.context.nodeId) this.shutdown.left();
         return;
       case Notice.RECONFIGURE:
         if (message.u32(at + 12) !== membership.messageRing) return;

@@ -1,9 +1,11 @@
-import { ReplicatedEngine, assertPrivileged, formatRingId } from 'chorale/sdk/engine';
+import { ReplicatedEngine, assertPrivileged, formatRingId, ringExtension } from 'chorale/sdk/engine';
 import type {
   Activation,
   Branch,
   Client,
   Configuration,
+  Departure,
+  DepartureAnswer,
   FenceState,
   Fencing,
   Machine,
@@ -13,6 +15,7 @@ import type {
 } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { ConfigurationSource } from './configuration/types.js';
+import { checkFencing } from './departure.js';
 import { serveDevices } from './device-operations.js';
 import { serveNodes, serveRequests } from './domain-operations.js';
 import { Domain } from './domain.js';
@@ -29,12 +32,14 @@ import type { FenceStatus } from './status.js';
 
 /** It starts before the services that wait for it, and stops after them. */
 const PRIORITY = 8;
+const STOP_MARGIN_MS = 3000;
 const OPEN_TO_ALL: readonly number[] = [Operations.status.id, Operations.history.id, Operations.follow.id];
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /** The fence service. `Domain` has the replicated rules and `LocalNode` this node's part; this class connects them to the ring and the clients. */
 export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencing {
+  readonly handoverStep = 'this node is leaving the fence domain';
   private readonly local: LocalNode;
   private readonly tools: FencedTools;
   private readonly followers = new Set<OwnerId>();
@@ -123,8 +128,24 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     this.local.setDomain(undefined);
   }
 
+  checkDeparture(departure: Departure): DepartureAnswer {
+    return checkFencing(departure, this.state, this.local, this.nodeId);
+  }
+
+  /** A node that goes before the domain knows is fenced, so it outlasts the new ring after another node's failure. */
+  get stopTimeoutMs(): number {
+    return 2 * ringExtension(this.context.ring, 'contact').timeoutMs + STOP_MARGIN_MS;
+  }
+
   prepareStop(done: () => void): void {
-    this.local.leave(done);
+    if (this.local.hasKernelState) done();
+    else this.local.leave(done);
+  }
+
+  /** The handover of the workloads may have released the last lockspace or mount. */
+  finishStop(done: () => void): void {
+    if (this.local.wantsToJoin) this.local.leave(done);
+    else done();
   }
 
   override stop(): void {
@@ -146,7 +167,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   }
 
   protected override announcement(): Uint8Array {
-    return Announcement.encode(this.local.announcement);
+    return Announcement.encode(this.local.announce());
   }
 
   /** A new domain fences the nodes of which it knows nothing. */

@@ -45,7 +45,9 @@ export class LocalNode {
   private readonly settling: Timer;
   /** `domain` is that of the present ring. */
   private isCurrent = false;
-  private wantsToJoin = true;
+  wantsToJoin = true;
+  /** Other nodes may count this one as a member. */
+  private isAnnounced = false;
   private hasServed = false;
   private isPrepared = false;
   /** This node's `membership` message has not been delivered yet. */
@@ -91,7 +93,8 @@ export class LocalNode {
     return this.isMember && !state.cases.some(([, { reason }]) => reason === 'startup');
   }
 
-  get announcement(): Announcement {
+  announce(): Announcement {
+    this.isAnnounced = true;
     const { hasKernelState } = this;
     const bootId = attempt(() => this.context.capability<Files>('files').read(BOOT_ID))?.trim() ?? '';
     return { ...this.membership, served: this.hasServed, hasKernelState, bootId };
@@ -153,7 +156,7 @@ export class LocalNode {
       return done?.();
     }
     this.wantsToJoin = false;
-    if (this.domain === undefined) return done?.();
+    if (!this.isAnnounced) return done?.();
     this.whenLeft = done ?? this.whenLeft;
     this.update();
   }

@@ -12,6 +12,8 @@ import type {
   Branch,
   Client,
   Configuration,
+  Departure,
+  DepartureAnswer,
   Machine,
   OwnerId,
   PluginContext,
@@ -20,6 +22,7 @@ import type {
 import { SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation } from 'chorale/sdk/library';
 import { Configurations } from './local/configurations.js';
+import { Drain, handoverStepOf } from './local/drain.js';
 import { Executor } from './local/executor.js';
 import { FlagStore } from './local/flag-store.js';
 import { Loader } from './local/loader.js';
@@ -29,6 +32,7 @@ import { Cluster } from './model/cluster.js';
 import type { Effects } from './model/cluster.js';
 import { install, introduce, mergeStates, release } from './model/membership.js';
 import type { Introduction } from './model/membership.js';
+import { Readiness } from './model/readiness.js';
 import { applyRequest } from './model/requests.js';
 import { schedule } from './model/scheduler.js';
 import { ManagerState } from './model/state.js';
@@ -84,6 +88,10 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   /** Reports wait here while earlier ones are on their way, so that a burst takes few messages. */
   private readonly reports: Report[] = [];
   private isReporting = false;
+  private drain: Drain | undefined;
+  /** Valid until the state changes. */
+  private readiness: Readiness | undefined;
+  private isStopping = false;
   readonly quorum: LeasedQuorum;
 
   constructor(
@@ -106,7 +114,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
       changed: () => this.member.update(),
       hardRecover: (service) => this.hardRecover(service),
     });
-    this.tools = new OriginalTools(context, this, () => this.executor.services.length > 0);
+    this.tools = new OriginalTools(context, this);
     this.member = new Member({
       ...{ context, quorum, configurations, executor: this.executor, flags: this.flags },
       cluster: () => this.cluster,
@@ -157,6 +165,9 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   get stopTimeoutMs(): number {
     const { holdings } = this.executor;
     const roots = [...holdings.names].map((name) => holdings.definitionOf(name)!.root);
+    // Dependents on other nodes stop first.
+    for (const { name, root, depend } of this.configurations.inEffect?.configuration.services.values() ?? [])
+      if (depend?.mode === 'hard' && !holdings.holds(name)) roots.push(root);
     const runningMs = Math.max(0, ...roots.map(longestActionMsOf));
     return roots.reduce((sum, root) => sum + stopTimeMsOf(root), STOP_MARGIN_MS + runningMs);
   }
@@ -177,7 +188,32 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     this.member.ringChanged();
   }
 
+  checkDeparture(departure: Departure): DepartureAnswer {
+    return (this.readiness ??= new Readiness(this.cluster)).check(departure);
+  }
+
+  drainNode(done: (problem?: string) => void): void {
+    if (this.isStopping) return done('the node is shutting down');
+    const { nodeId, clock, member } = this;
+    this.drain?.cancel();
+    this.drain = new Drain(
+      { nodeId, clock, member, cluster: () => this.cluster, request: this.request.bind(this) },
+      done,
+    );
+  }
+
+  resumeNode(): void {
+    this.drain?.cancel();
+    if (!this.isStopping) this.member.resume();
+  }
+
+  get handoverStep(): string | undefined {
+    return handoverStepOf(this.cluster);
+  }
+
   prepareStop(done: () => void): void {
+    this.isStopping = true;
+    this.drain?.cancel();
     this.member.leave(done);
   }
 
@@ -246,6 +282,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   }
 
   private installParticipants(): void {
+    this.readiness = undefined;
     install(this.cluster, new Map([...this.participants].map(([nodeId, { run }]) => [nodeId, run])), this.members);
   }
 
@@ -288,6 +325,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
       this.cluster.timeMs = Number(time / 1_000_000n);
       handle(request, node);
       schedule(this.cluster);
+      this.readiness = undefined;
       this.member.update();
       return LATER;
     });

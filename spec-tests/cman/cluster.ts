@@ -25,6 +25,7 @@ export class CmanMachine {
   constructor(
     private readonly nodeId: number,
     public keys: Keys,
+    private readonly handOver = (): Promise<void> => Promise.resolve(),
   ) {
     this.written = keys;
   }
@@ -41,7 +42,7 @@ export class CmanMachine {
       priority: 1,
       version: 1,
       messages: [],
-      leave: (reason) => void this.ended.push(`left: ${reason}`),
+      leave: (reason) => void this.handOver().then(() => this.ended.push(`left: ${reason}`)),
       end: (reason) => void this.ended.push(reason),
       readConfiguration: (done) => {
         const { written, isReadable, isSilent } = this;
@@ -108,7 +109,7 @@ export class CmanCluster {
     );
     for (const id of nodes) {
       const all = { 'totem.cluster_name': 'alpha', 'totem.config_version': 1, ...configured, ...keys };
-      this.machines.set(id, new CmanMachine(id, all));
+      this.machines.set(id, new CmanMachine(id, all, () => this.simulated.node(id).host.prepareStop()));
     }
     this.simulated = new SimulatedCluster({
       ...options,

@@ -1,4 +1,6 @@
 import { expect } from 'chai';
+import { definePlugin } from 'chorale/sdk';
+import type { Departure } from 'chorale/sdk/engine';
 import { ExtraFlag, NodeState } from '../../plugins/cman/index.js';
 import { clusterIdOf } from '../../core/base/cluster-id.js';
 import { Fields } from '../../plugins/cman/libcman/fields.js';
@@ -92,6 +94,70 @@ describe('cman: votes and quorum', () => {
     await cluster.simulated.formed(1, 2);
     expect(await quorum()).to.equal(2);
     expect(cluster.isQuorate(1)).to.equal(true);
+  });
+
+  for (const [how, rounds] of [
+    ['in turn', [[1], [2]]],
+    ['together', [[1, 2]]],
+  ] as const) {
+    it(`nodes that leave for good ${how} hand over first, and nobody loses quorum`, async () => {
+      const events: string[] = [];
+      const service = { id: 60, name: 'work' };
+      const work = definePlugin({
+        ...{ name: 'work', version: '1', sdk: 1, service },
+        create: ({ nodeId, clock, quorum, cluster }) => {
+          cluster!.followQuorum(() => quorum.quorate || nodeId !== 3 || events.push('no quorum'));
+          const prepareStop = (done: () => void): void =>
+            clock.timer(() => (events.push(`${nodeId} quorate: ${quorum.quorate}`), done())).start(500 * nodeId);
+          return { ...service, priority: 10, version: 0, messages: [], prepareStop };
+        },
+      });
+      const cluster = await CmanCluster.formed([1, 2, 3], {}, [work]);
+      const { simulated } = cluster;
+      events.length = 0;
+      for (const round of rounds) {
+        const requests = round.map((id) => [id, cluster.client(id).leave({ isRemoved: true })] as const);
+        await cluster.settled(Promise.all(requests.map(([, left]) => left)));
+        for (const id of round) {
+          await simulated.leave(id);
+          await simulated.formed(...[2, 3].filter((other) => other > id));
+        }
+      }
+      expect(events).to.deep.equal(['1 quorate: true', '2 quorate: true']);
+    });
+  }
+
+  it('a partition during a removal leaves at most one side quorate', async () => {
+    const cluster = await CmanCluster.formed([1, 2, 3, 4, 5]);
+    await cluster.settled(cluster.client(5).leave({ isRemoved: true }));
+    await cluster.simulated.run(100);
+    cluster.simulated.partition([1, 2], [3, 4], [5]);
+    await cluster.simulated.formed(1, 2);
+    await cluster.simulated.formed(3, 4);
+    expect([1, 3].filter((id) => cluster.isQuorate(id))).to.deep.equal([]);
+  });
+
+  it('tells whether the others stay quorate without some nodes', async () => {
+    const answer = ({ simulated }: CmanCluster, nodes: number[], kind: Departure['kind'] = 'stop'): string => {
+      const [{ obstacle = 'yes', isPermanent = false } = {}] = simulated.node(1).host.checkDeparture({ nodes, kind });
+      return isPermanent ? 'never' : obstacle;
+    };
+    const three = await CmanCluster.formed([1, 2, 3]);
+    expect([answer(three, [1]), answer(three, [1, 2]), answer(three, [2, 3], 'removal')]).to.deep.equal([
+      'yes',
+      'never',
+      'yes',
+    ]);
+    await three.simulated.leave(3);
+    await three.simulated.formed(1, 2);
+    expect(answer(three, [2])).to.contain('n3 must return');
+    const two = await CmanCluster.formed([1, 2], { 'quorum.two_node': 1, 'quorum.expected_votes': 1 });
+    expect([answer(two, [1]), answer(two, [1, 2])]).to.deep.equal(['yes', 'never']);
+    const disk = await CmanCluster.formed([1, 2], { 'quorum.expected_votes': 3 });
+    expect(answer(disk, [2])).to.contain('the quorum disk must vote on n1');
+    const client = disk.client(1);
+    await disk.settled(client.registerQuorumDevice('disk', 1).then(() => client.pollQuorumDevice(true)));
+    expect(answer(disk, [2])).to.equal('yes');
   });
 
   it('a quorum device votes while it is polled, and is lost at once when it says no or is silent', async () => {

@@ -17,7 +17,7 @@ describe('chorale rgmanager on a real daemon', () => {
   beforeEach(async () => void (cluster = await TestCluster.make()));
   afterEach(() => cluster.close());
 
-  it('controls, explains and previews, keeps cman from leaving, and waits for a slow stop', async () => {
+  it('controls, explains and previews, and waits for a slow stop before cman leaves', async () => {
     const [, port] = /port: (\d{4,})/.exec(readFileSync(cluster.configFile(1), 'utf8'))!;
     const script = `#!/bin/sh
 cd ${cluster.directory}
@@ -54,11 +54,10 @@ case $1 in start) touch running ;; status) [ -e running ] || exit 3 ;; stop) [ !
     expect((await command('explain', 'web')).stdout).to.match(/started on n1[^]*restarted by .* \(chorale rgmanager\)/);
     writeFileSync(fileOf('next'), text.replace('name="one"', 'name="two"'));
     expect((await command('preview', fileOf('next'))).stdout).to.contain('stop script:one\n  start script:two');
-    expect((await cluster.command(1, 'cman', 'leave')).stderr).to.contain('has refused');
 
     writeFileSync(fileOf('slow'), '');
-    daemon!.child.kill('SIGTERM');
-    expect(await daemon!.ended()).to.equal(0);
+    expect((await cluster.command(1, 'cman', 'leave')).code).to.equal(0);
     expect(existsSync(fileOf('running'))).to.equal(false);
+    expect(await daemon!.ended()).to.equal(0);
   });
 });

@@ -34,7 +34,8 @@ export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
       .description('unload a service from the running node')
       .argument('<service>', 'service name'),
   ).action(async (name: string, json: JsonOption) => {
-    done(io, json, await withControl(daemon(), (control) => control.unload(name)));
+    const choice = { ...daemon(), timeout: daemon().timeout ?? RESTART_TIMEOUT_S };
+    done(io, json, await withControl(choice, (control) => control.unload(name)));
   });
   withJson(
     plugin

@@ -21,7 +21,8 @@ export const pluginsPart = definePart('plugins', (daemon): Part<PluginChanges> &
   return {
     plugins,
     checkReload: (next) => plugins.changesFor(next),
-    prepareReload: (next) => plugins.changesFor(next),
+    prepareReload: (next) => plugins.prepare(next),
+    abortReload: (changes, isCommitted) => void (isCommitted || plugins.abort(changes)),
     commitReload: (_next, changes) => plugins.apply(changes),
   };
 });

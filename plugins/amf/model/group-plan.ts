@@ -6,7 +6,7 @@ import { place } from './placement.js';
 import type { Placement } from './placement.js';
 import { without } from './records.js';
 import type { AssignmentRecord } from './records.js';
-import { isWorking, servesAsProxy } from './stop-order.js';
+import { isWorking, servesAsProxy, sharesProgram } from './stop-order.js';
 import { isSettled } from './work-state.js';
 
 const { ACTIVE, STANDBY, QUIESCED, QUIESCING } = HaState;
@@ -207,6 +207,7 @@ function isStillNeeded({ unit, instance }: Step, placement: Placement): boolean 
   if (!unit.cluster.ordersStops() || unit.state.disabled || !isWorking(unit, instance)) return false;
   const stopsFirst = (dependent: Instance, holder: Unit): boolean => {
     if (!isWorking(holder, dependent) || isBlocked(holder.group, dependent)) return false;
+    if (holder === unit && sharesProgram(unit, instance, dependent)) return false;
     if (dependent.toleranceOf(instance) === 0 && isInterrupted(instance, placement)) return true;
     // Otherwise the dependent keeps running, unless it moves or stops anyway.
     if (holder.group === unit.group) return placement.of(holder, dependent) !== ACTIVE;

@@ -18,6 +18,12 @@ export function isWorking(unit: Unit, instance: Instance): boolean {
   });
 }
 
+/** Whether a component without callbacks does the work of both SIs, which can then only stop together. */
+export function sharesProgram(unit: Unit, one: Instance, other: Instance): boolean {
+  const namesOf = ({ name }: Instance): string[] => Object.values(unit.state.assignments[name]!.components);
+  return namesOf(one).some((name) => !unit.component(name).isAware && namesOf(other).includes(name));
+}
+
 /** Whether a component of a higher instantiation level is giving up its work, so that this one has to keep running. */
 export function awaitsHigherLevel({ unit, configuration, cluster }: Component): boolean {
   if (!unit.hasLevels || !cluster.ordersStops()) return false;

@@ -40,7 +40,9 @@ interface Drain {
 export class Handover {
   step: string | undefined;
   private readonly timer: Timer;
-  private whenStopped: (() => void) | undefined;
+  /** A shutdown may overtake an unload. */
+  private readonly whenStopped: (() => void)[] = [];
+  private mustRetire = false;
   private isStopping = false;
   private drain: Drain | undefined;
   /** The last announcement on this ring. */
@@ -63,8 +65,8 @@ export class Handover {
   }
 
   stop(done: () => void): void {
-    this.isStopping = true;
-    this.whenStopped = done;
+    this.isStopping = this.mustRetire = true;
+    this.whenStopped.push(done);
     this.begin();
   }
 
@@ -111,9 +113,8 @@ export class Handover {
     if (duty.gate.isOpen) return;
     const [leftover] = duty.resources.leftovers(false);
     this.step = leftover && `${leftover.name} is being stopped`;
-    const { whenStopped } = this;
-    this.whenStopped = undefined;
-    if (whenStopped !== undefined) duty.retire(whenStopped);
+    if (this.mustRetire) duty.retire(() => this.whenStopped.splice(0).forEach((done) => done()));
+    this.mustRetire = false;
     if (this.drain !== undefined) this.awaitSuccessors(this.drain);
   }
 

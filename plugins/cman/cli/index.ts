@@ -133,16 +133,20 @@ function addChanges(cman: Command, { io, daemon }: CommandContext): void {
   });
 }
 
+/** The answer follows the handover, which the daemon limits. */
+const LEAVE_TIMEOUT_S = 86_400;
+
 function addLeaving(cman: Command, { io, daemon }: CommandContext): void {
   withJson(
     cman
       .command('leave')
       .summary('leave the cluster and stop the daemon')
-      .description('Programs that listen to cman are asked first, and may refuse.')
+      .description('Programs that listen to cman are asked first, and may refuse. The node then hands its work over.')
       .option('--remove', 'permanently: lowers the expected votes')
       .option('--force', 'ignore refusals by programs'),
   ).action(async ({ remove, force, json }: JsonOption & { readonly remove?: true; readonly force?: true }) => {
-    await asked(daemon(), (client) => client.leave({ isRemoved: remove === true, isForced: force === true }));
+    const choice = { ...daemon(), timeout: daemon().timeout ?? LEAVE_TIMEOUT_S };
+    await asked(choice, (client) => client.leave({ isRemoved: remove === true, isForced: force === true }));
     done(io, { ...(json && { json }) }, 'this node leaves the cluster');
   });
   withJson(

@@ -100,7 +100,9 @@ export class Membership {
       for (const id of members) this.nodes.seen(id);
       return;
     }
-    for (const id of left) this.gone(this.nodes.seen(id));
+    // Removals come first, so that nodes that fail in the same change stay among the expected votes.
+    const lost = left.map((id) => this.nodes.seen(id));
+    for (const node of [...lost.filter(isRemoved), ...lost.filter((one) => !isRemoved(one))]) this.gone(node);
     if (left.length > 0) this.effects.stateChanged();
   }
 
@@ -158,6 +160,10 @@ export class Membership {
     const node = this.nodes.seen(sender);
     node.leaveReason = reason;
     if (node.state === NodeState.MEMBER || node.state === NodeState.DISALLOWED) node.state = NodeState.LEAVING;
+    if (!isRemoved(node) || node.state !== NodeState.LEAVING) return;
+    // Its votes no longer count, so the quorum has to fall before the ring changes. Clients learn of both with that change.
+    this.expectMembers();
+    this.quorum = count(this.nodes.members, this.rules(0)).quorum;
   }
 
   kill(node: CmanNode, reason: number): void {
@@ -283,7 +289,7 @@ export class Membership {
   }
 
   private gone(node: CmanNode): void {
-    const { fencing, leaveReason, state } = node;
+    const { fencing, state } = node;
     const since = this.effects.nowUs() / 1_000_000n - fencing.time;
     const staysFenced = fencing.whileUp && since < FENCED_FOR_SECONDS;
     node.fencing = { ...fencing, isFenced: staysFenced };
@@ -291,9 +297,13 @@ export class Membership {
     node.ports = undefined;
     node.state = NodeState.DEAD;
     if (state === NodeState.DISALLOWED) return;
-    const isRemoved = leaveReason === LeaveReason.REMOVED;
-    if (isRemoved) for (const member of this.nodes.members) member.expectedVotes = this.nodes.members.length;
-    this.recount(isRemoved);
+    if (isRemoved(node)) this.expectMembers();
+    this.recount(isRemoved(node));
+  }
+
+  private expectMembers(): void {
+    const { members } = this.nodes;
+    for (const member of members) member.expectedVotes = members.length;
   }
 
   private expectAtMost(votes: number): void {
@@ -357,6 +367,10 @@ export class Membership {
     this.effects.decide(report);
     this.effects.stateChanged();
   }
+}
+
+function isRemoved({ leaveReason }: CmanNode): boolean {
+  return leaveReason === LeaveReason.REMOVED;
 }
 
 function adviceFor(used: number): string {

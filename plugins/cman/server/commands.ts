@@ -28,7 +28,7 @@ import type { ExtraRecord, NodeRecord } from '../libcman/records.js';
 import type { CmanConfiguration } from '../model/configuration.js';
 import { QuorumDevice } from '../model/device.js';
 import type { Membership } from '../model/membership.js';
-import { encodeFenceStatus, encodeLeave, encodeReconfigure, KillReason, Notice, Parameter } from '../model/messages.js';
+import { encodeFenceStatus, encodeReconfigure, KillReason, Notice, Parameter } from '../model/messages.js';
 import type { CmanNode } from '../model/node-table.js';
 import type { Count } from '../model/quorum.js';
 import type { ConfigurationUpdates } from '../model/update.js';
@@ -172,7 +172,7 @@ export class Commands {
         return 0;
       }
       case Command.LEAVE_CLUSTER:
-        if (hasRing()) link.send(encodeLeave(argument & 0xf));
+        if (hasRing()) shutdown.leave(argument & 0xf);
         else this.dependencies.end('a program asked cman to leave before it was on a ring');
         return 0;
       case Command.TRY_SHUTDOWN:

@@ -11,8 +11,10 @@ export interface ShutdownDependencies {
   /** Whether the engines that hold a port agree. */
   mayLeave(): boolean;
   timeoutMs(): number;
+  /** Begins the daemon's planned stop. */
+  stopDaemon(): void;
   /** Multicasts that this node is leaving. */
-  leave(reason: number): void;
+  announce(reason: number): void;
 }
 
 interface Question {
@@ -21,13 +23,16 @@ interface Question {
   readonly answers: Map<Program, boolean | undefined>;
 }
 
-/** Asks the clients whether the node may leave. */
+/** Asks the clients whether the node may leave. It keeps its votes until it has handed its work over. */
 export class Shutdown {
+  hasLeft = false;
   private question: Question | undefined;
   /** The client that waits for the leave to complete. */
   private waiting: Program | undefined;
   private readonly timeout: Timer;
-  private isLeaving = false;
+  /** Set once the node is leaving. */
+  private reason: number | undefined;
+  private whenLeft: (() => void) | undefined;
 
   constructor(private readonly dependencies: ShutdownDependencies) {
     this.timeout = dependencies.clock.timer(() => this.decide());
@@ -38,7 +43,7 @@ export class Shutdown {
   }
 
   ask(asker: Program, flags: number): void {
-    if (this.question !== undefined || this.isLeaving) throw new Refusal('EALREADY');
+    if (this.question !== undefined || this.reason !== undefined) throw new Refusal('EALREADY');
     this.question = { asker, flags, answers: new Map() };
     for (const program of this.dependencies.listeners()) this.joined(program);
     this.timeout.start(this.dependencies.timeoutMs());
@@ -68,11 +73,24 @@ export class Shutdown {
     } else this.answered(program, true);
   }
 
+  leave(reason: number): void {
+    this.reason = reason;
+    this.dependencies.stopDaemon();
+  }
+
+  /** The handover is complete. */
+  finish(done: () => void): void {
+    if (this.reason === undefined) return done();
+    this.whenLeft = done;
+    this.dependencies.announce(this.reason);
+  }
+
   /** This node's LEAVE has been delivered. */
   left(): void {
-    this.isLeaving = true;
+    this.hasLeft = true;
     this.waiting?.write(reply(Command.TRY_SHUTDOWN, 0));
     this.waiting = undefined;
+    this.whenLeft?.();
   }
 
   close(): void {
@@ -92,8 +110,7 @@ export class Shutdown {
       asker.write(reply(Command.TRY_SHUTDOWN, -Errno.EBUSY));
       return;
     }
-    this.isLeaving = true;
     this.waiting = asker;
-    this.dependencies.leave((flags & ShutdownFlag.REMOVED) === 0 ? LeaveReason.DOWN : LeaveReason.REMOVED);
+    this.leave((flags & ShutdownFlag.REMOVED) === 0 ? LeaveReason.DOWN : LeaveReason.REMOVED);
   }
 }

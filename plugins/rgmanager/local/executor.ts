@@ -92,10 +92,6 @@ export class Executor {
     this.rules = new ProbeRules({ ...common, eligibility: this.eligibility });
   }
 
-  get services(): Service[] {
-    return [...this.instances.keys()].flatMap((name) => this.definitionOf(name) ?? []);
-  }
-
   /** Work is under way that no task has ordered. */
   get isBusy(): boolean {
     return this.abandoning > 0 || !this.orphans.isIdle || !this.holdings.isIdle;

@@ -160,6 +160,13 @@ export class Member {
     this.update();
   }
 
+  /** Takes services again. */
+  resume(): void {
+    this.isLeaving = false;
+    this.whenLeft = undefined;
+    this.update();
+  }
+
   update(): void {
     const { context, quorum, executor, flags, configurations } = this.dependencies;
     const cluster = this.dependencies.cluster();

@@ -17,7 +17,6 @@ export class OriginalTools {
   constructor(
     private readonly context: PluginContext,
     private readonly manager: Manager,
-    private readonly runsServices: () => boolean,
   ) {
     this.poll = context.clock.timer(() => this.holdPort());
   }
@@ -56,15 +55,8 @@ export class OriginalTools {
     const { cman } = this;
     this.poll.start(POLL_MS, POLL_MS / 2);
     if (cman === this.held?.cman) return;
-    const release = cman?.holdPort(PORT, () => this.mayLeave());
+    // cman leaves only after the services have been handed over.
+    const release = cman?.holdPort(PORT, () => true);
     this.held = cman && release && { cman, release };
-  }
-
-  /** cman gives up this node's votes before the daemon stops its services, and the other nodes would take that for a failure. */
-  private mayLeave(): boolean {
-    if (!this.runsServices()) return true;
-    const advice = 'relocate them first, or stop the daemon, which hands them over';
-    this.context.log.log('warning', `this node refuses to leave the cluster while it runs services: ${advice}`);
-    return false;
   }
 }

@@ -1,4 +1,4 @@
-import type { Departure, DepartureAnswer } from 'chorale/sdk';
+import type { Departure, DepartureAnswer } from 'chorale/sdk/engine';
 import { SimulatedCluster } from 'chorale/testing';
 import { B_01_01 } from 'chorale/sdk';
 import { maintenancePlugin } from '../../../core/services/maintenance/index.js';

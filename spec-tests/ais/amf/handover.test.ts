@@ -85,6 +85,25 @@ describe('AMF: planned stops and drains', function () {
     });
   }
 
+  it('a restart of the service hands over first', async () => {
+    await start(STACK);
+    const { host } = at.cluster.node(1);
+    await at.cluster.settled(host.prepareUnload('amf'));
+    host.restart('amf');
+    expect(await events(/up|down/)).to.deep.equal(MOVED);
+  });
+
+  it('a loss of quorum does not wait for the handover', async () => {
+    await start(layered({ db: {} }));
+    const delays = [9000];
+    at.delayMs = () => delays.pop() ?? 20;
+    const stopped = at.cluster.node(1).host.prepareStop();
+    await at.cluster.run(100);
+    at.cluster.partition([1], [2, 3]);
+    await at.cluster.settled(stopped);
+    expect(await events(/1$/)).to.deep.equal(['db clean 1']);
+  });
+
   it('a tolerant dependent on another node keeps running', async () => {
     await start(layered({ disk: {}, db: { nodes: [3], dependencies: { disk: { tolerance: 5000 } } } }));
     await at.stop(1);
