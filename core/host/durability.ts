@@ -14,6 +14,10 @@ export interface QuorumRules {
   readonly disjoint: boolean;
   /** With `disjoint`: what decides between two halves of the voters. Default: the node with the lowest id. */
   readonly tieBreaker?: TieBreaker;
+  /** With `disjoint`: the fewest votes of nodes with which this node can stay quorate when other members leave. Default: any. */
+  readonly quorumVotes?: number;
+  /** The same after a restart of this node. */
+  readonly restartQuorumVotes?: number;
 }
 
 /** Whether two sides can be quorate at once under rules that do not rely on fencing to end one of them. */

@@ -10,6 +10,7 @@ import {
 import { elect } from '../../core/replication/durable/election.js';
 import * as proto from '../../core/replication/durable/messages.proto.js';
 import { equalVoters, votersOf } from '../../core/replication/durable/voters.js';
+import { ELECTION_VERSION } from '../../core/replication/durable/wire.js';
 import type { Report } from '../../core/replication/durable/wire.js';
 
 function report(node: number, fields: Partial<Report>): Report {
@@ -56,6 +57,26 @@ describe('an election', () => {
     const survivor = (index: number): Report => report(2, { ...alone(2), unbroken: true, last: { epoch: 1, index } });
     expect(elect('s', [1, 2], [restarted, survivor(5)])).to.include({ source: 1 });
     expect(elect('s', [1, 2], [restarted, survivor(6)])).to.include({ source: 2 });
+  });
+
+  it('applies no later rule beside a node of release 0.4.0', () => {
+    const voters = [withTieRule(equalVoters([1], true), { by: 'node' })];
+    const outcomes = (first: Partial<Report>, second = first) =>
+      [0, ELECTION_VERSION]
+        .map((electionVersion) =>
+          elect(
+            's',
+            [1, 2],
+            [
+              report(1, { tieRule: TieRule.node, electionVersion: ELECTION_VERSION, ...first }),
+              report(2, { tieRule: TieRule.node, electionVersion, ...second }),
+            ],
+          ),
+        )
+        .map((outcome) => ('epoch' in outcome ? outcome.start.voters.unanimous : outcome.reason));
+    expect(outcomes({ voters }, { voters, quorate: false })).to.deep.equal(['no-quorum', true]);
+    expect(outcomes({ voters, stopping: true, resigns: true })).to.deep.equal([true, false]);
+    expect(outcomes({ voters: [] })).to.deep.equal([true, false]);
   });
 
   it('records no tie rule beside a node of release 9951e65b, which writes the same entry', () => {

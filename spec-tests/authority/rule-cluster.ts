@@ -23,6 +23,7 @@ export const AuthorityProperty = {
   ONE_HOLDER: 'authority: a lock has one holder',
   TOKENS: 'authority: tokens only grow',
   ONE_ACTIVE: 'authority: AMF is active on one node',
+  GOES_ON: 'authority: quorate nodes go on where that is safe',
   SERVES: 'authority: the services recover',
 } as const;
 
@@ -148,13 +149,25 @@ export class RuleCluster {
     }
   }
 
-  async shutDown(node: number): Promise<void> {
-    if (!this.programs.has(node) || this.isPaused(node)) return;
+  /** Stops these nodes gracefully, all at the same moment. */
+  async shutDown(...nodes: readonly number[]): Promise<void> {
     const { simulated } = this;
-    const limit = new Promise<void>((resolve) => simulated.program(node).clock.timer(resolve).start(2000));
-    await simulated.settled(Promise.race([simulated.node(node).host.prepareStop(), limit]));
-    await simulated.leave(node);
-    this.ended(node);
+    const stopping = nodes.filter((node) => this.programs.has(node) && !this.isPaused(node));
+    const prepared: number[] = [];
+    for (const node of stopping)
+      void simulated
+        .node(node)
+        .host.prepareStop()
+        .then(() => prepared.push(node));
+    for (let left = 0; left < stopping.length; left++) {
+      await simulated.until(() => prepared.length > left, 'the handover', 120_000);
+      await simulated.leave(prepared[left]!);
+      this.ended(prepared[left]!);
+    }
+  }
+
+  isQuorate(node: number): boolean {
+    return this.simulated.node(node).host.service('quorum')!.context.quorum.quorate;
   }
 
   pause(node: number): void {
@@ -238,7 +251,7 @@ export class RuleCluster {
     return this.simulated.now < (this.pausedUntil.get(node) ?? 0);
   }
 
-  private violate(property: string, text: string): void {
+  violate(property: string, text: string): void {
     this.violations.push({ property, text: `${text}, at ${Math.round(this.simulated.now)} ms` });
   }
 

@@ -154,6 +154,63 @@ describe('the guarantees of each quorum rule', () => {
     },
   );
 
+  scenario(
+    'lms: the last node goes on if the others stop together, and keeps its lock when one returns',
+    { size: 3, device: 'lms' },
+    async () => {
+      await cluster.shutDown(1, 2);
+      await cluster.serves([3]);
+      const hold = cluster.holds.at(-1)!;
+      cluster.split([], [2]);
+      cluster.start(2);
+      await cluster.simulated.formed(2, 3);
+      await cluster.serves([3], 2000);
+      cluster.split([]);
+      await cluster.serves([2, 3]);
+      expect(hold.signal.aborted).to.equal(false);
+    },
+  );
+
+  for (const [options, stops, back] of [
+    [{ size: 4, quorum: TIE_BREAKER }, [[4], [3], [2], [1]], [2, 3, 4]],
+    [{ size: 2, quorum: { ...TIE_BREAKER, auto_tie_breaker_node: '1 2' } }, [[1], [2]], [1]],
+    [{ size: 3, quorum: LAST_MAN }, [[3], [2], [1]], [2, 3]],
+    [{ size: 3, device: 'lms' }, [[1, 2, 3]], [2, 3]],
+    [{ size: 2, device: 'ffsplit' }, [[1, 2]], [1]],
+  ] as const) {
+    scenario(
+      `${JSON.stringify(options)}: ${back} can restart after the stop of ${stops.join(' then ')}`,
+      options,
+      async () => {
+        for (const nodes of stops) {
+          const began = cluster.simulated.now;
+          await cluster.shutDown(...nodes);
+          expect(cluster.simulated.now - began).to.be.below(2000);
+          await cluster.simulated.run(1000);
+        }
+        cluster.start(...back);
+        await cluster.serves(back);
+      },
+    );
+  }
+
+  for (const options of [
+    { size: 2, device: 'ffsplit' },
+    { size: 2, quorum: { two_node: 1 } },
+  ] as const) {
+    scenario(`${JSON.stringify(options)}: either node goes on after both disks have failed`, options, async () => {
+      for (const node of [1, 2]) {
+        const disks = [1, 2].map((id) => cluster.simulated.disk(id));
+        for (const disk of disks) disk.trouble = 'hangs';
+        await cluster.simulated.run(3000);
+        cluster.crash(node);
+        for (const disk of disks) disk.trouble = undefined;
+        await cluster.serves([3 - node]);
+        await cluster.recover();
+      }
+    });
+  }
+
   const detectsExits = { hostTimeoutMs: 0, detectsExits: true };
   scenario(
     'auto_tie_breaker: a stale log that never lost quorum does not win',

@@ -60,12 +60,34 @@ export function needsDevice(voters: Voters, has: Nodes): boolean {
 }
 
 /** For the operator: why these nodes cannot go on, if they are half of the voters. */
-export function missingTieVote(voters: Voters, has: Nodes): string | undefined {
+export function missingTieVote(voters: Voters, members: readonly Report[]): string | undefined {
+  const has = among(members);
   if (!voters.unanimous || trustsQuorum(voters) || !isHalf(voters, has)) return undefined;
-  if (voters.tieRule === TieRule.device)
-    return "this half of the voters has not had the quorum device's vote throughout";
   const { tieBreaker } = voters;
-  return `the tie breaker, node ${tieBreaker}, ${has(tieBreaker!) ? 'has restarted or had a failing disk' : 'is absent'}`;
+  if (tieBreaker !== undefined && !has(tieBreaker)) return `the tie breaker, node ${tieBreaker}, is absent`;
+  const half = members.filter((member) => voters.nodes.includes(nodeOf(member)));
+  if (half.some(({ resigns, metadata }) => resigns || !metadata.intact))
+    return 'half of the voters can go on only if each has a working disk with the state, and none is shutting down';
+  if (tieBreaker !== undefined) return `the tie breaker, node ${tieBreaker}, has restarted or had a failing disk`;
+  return half.every(({ tieVote }) => tieVote === TieVote.NONE)
+    ? 'this half of the voters has restarted or had failing disks'
+    : "this half of the voters has not had the quorum device's vote throughout";
+}
+
+/** Whether no entry of an epoch with these voters is committed without this node's disk. */
+export function dependsOn({ unanimous, nodes }: Voters, node: number): boolean {
+  return unanimous && nodes.includes(node);
+}
+
+/**
+ * Whether a round shows that no ring has made use of a member's earlier resignations: all voters of its log are present with their
+ * logs, and none has a later epoch.
+ */
+export function isUnsucceeded({ voters, last, history }: Report, members: readonly Report[]): boolean {
+  const isWitness = among(
+    members.filter((one) => one.metadata.intact && one.history?.id === history?.id && one.last.epoch <= last.epoch),
+  );
+  return voters.length > 0 && voters.every(({ nodes }) => nodes.every(isWitness));
 }
 
 /** Whether any voter that stays quorate may go on alone: with `two_node`, or in an epoch with a node of release 9951e65b. */

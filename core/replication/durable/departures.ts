@@ -116,7 +116,7 @@ export class Departures {
     const report = this.reportOf(node);
     if (report === undefined) return !ringMembers.includes(node);
     if (epoch === undefined) return report.loading;
-    if (!epoch.durable.has(node)) return true;
+    if (!epoch.durable.has(node) || report.storing) return true;
     const { voters } = epoch.plan.start;
     const isListed = report.configured.nodes.length === 0 || votesOf(report.configured, node) > 0;
     return isListed && report.ownVotes > 0 && !report.resigns && votesOf(voters, node) === 0;
@@ -138,6 +138,9 @@ export class Departures {
       return `node ${node} has the state of another cluster`;
     if (epoch!.failing.has(node)) return `the disk of node ${node} is full or failing`;
     if (this.isCatchingUp(node)) return `node ${node} is catching up`;
+    if (report.stopping) return `node ${node} is shutting down`;
+    if (report.lagging) return `the disk of node ${node} is slow`;
+    // Release 0.4.0 gives no cause.
     if (report.resigns) return `node ${node} is shutting down or has a slow disk`;
     return report.member.run === STOPPED_RUN ? `node ${node} has diverged` : undefined;
   }

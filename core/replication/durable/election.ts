@@ -1,10 +1,12 @@
-import { TieRule, TieVote, knowRule, missingTieVote, requiredVoters, unanimousVoters } from './authority.js';
+import { TieRule, TieVote, knowRule, missingTieVote, requiredVoters } from './authority.js';
 import { AWAITING_DEVICE, NO_QUORUM, nodeList, recovering, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
 import { foundingDelay, isDamaged } from './founding.js';
 import type { History, LogPosition, Voters } from './messages.proto.js';
-import { allOf, among, equalVoters, isQuorum, meetsEveryMajority, nodeOf, sameVoters, votersOf } from './voters.js';
-import { EPOCH_STEP, STOPPED_RUN, comparePositions, includes } from './wire.js';
+import { configuredVoters, nextVoters } from './next-voters.js';
+import type { ElectingRing, Succession } from './next-voters.js';
+import { allOf, among, isQuorum, meetsEveryMajority, nodeOf } from './voters.js';
+import { ELECTION_VERSION, EPOCH_STEP, STOPPED_RUN, comparePositions, includes } from './wire.js';
 import type { EpochStart, Report } from './wire.js';
 
 /** A history remembers this many of those that it replaces. */
@@ -30,68 +32,111 @@ export interface Plan {
 
 /**
  * Decides a round from the members' reports, which are in the order of the node ids. Every member computes the same result: a plan, or
- * the reason for which the ring cannot serve.
+ * the reason for which the ring cannot serve. The first of these that applies decides whose data survives:
+ *
+ * 1. The members continue a history if they are certain to have all its committed changes.
+ * 2. The operator has accepted a loss, so the latest log on the ring begins a new history.
+ * 3. A majority that has never had an epoch founds a cluster, empty or from a backup.
  *
  * @param ringMembers includes the members that do not run the service
  */
 export function elect(service: string, ringMembers: readonly number[], all: readonly Report[]): Plan | Availability {
   const loaded = all.filter(({ loading }) => !loading);
   const reports = knowRule(loaded) ? loaded : loaded.map(withoutTieRule);
-  // The members can disagree, because each has its own tie breaker and its own vote of the quorum device.
-  const inquorate = reports.filter(({ quorate }) => !quorate).map(nodeOf);
-  if (inquorate.length === reports.length && reports.length > 0) return NO_QUORUM;
-  if (inquorate.length > 0)
-    return unavailable(
-      'no-quorum',
-      `waiting for quorum on ${nodeList(inquorate)}; start or reconnect the missing nodes`,
-    );
+  const isUpgraded = all.every(({ electionVersion }) => electionVersion >= ELECTION_VERSION);
+  const ring = { nodes: ringMembers, reports, isUpgraded };
+  if (reports.some(({ quorate }) => !quorate)) return electAmongQuorate(ring);
+
+  const continued = continuation(reports);
+  if (continued !== undefined) return planOf(ring, continued);
+  // Everything below begins a history or asks the operator to, and an unread disk may make that unnecessary.
   const loading = all.filter((report) => report.loading).map(nodeOf);
+  if (loading.length > 0) return recovering(`the state is being read from disk on ${nodeList(loading)}`);
+
+  const histories = rivalHistories(reports);
+  const accepting = reports.find(({ acceptsLoss }) => acceptsLoss);
+  // Among several histories, the operator chooses by the node on which the loss is accepted.
+  const kept =
+    histories.length > 1
+      ? histories.find((group) => accepting && group.includes(accepting))
+      : (histories[0] ?? reports);
+  if (kept === undefined) return conflictOf(service, histories);
+  const holder = holderOf(kept);
+  if (accepting !== undefined) return planOf(ring, { occasion: 'accept loss', holder, members: reports });
+  if (holder.voters.length === 0) return found(service, ring, holder);
+  if (isElectable(holder, reports.map(withDeviceVote))) return AWAITING_DEVICE;
+  const lost = reports.filter(({ metadata }) => !metadata.intact);
+  return waitingFor(service, ring, holder.voters, lost);
+}
+
+/**
+ * The members can disagree about quorum, because each has its own tie breaker and its own vote of the quorum device. The quorate ones
+ * go on if they could do so with the others absent.
+ */
+function electAmongQuorate(ring: ElectingRing): Plan | Availability {
+  const quorate = ring.reports.filter((report) => report.quorate);
+  const others = ring.reports.filter((report) => !report.quorate);
+  if (quorate.length === 0) return NO_QUORUM;
+  // A device decides between rings. It may vote for both halves of this one.
+  const isDeviceShared = others.some(({ tieVote }) => tieVote !== TieVote.NONE);
+  const continued = continuation(isDeviceShared ? quorate.map(withoutDeviceVote) : quorate);
+  if (ring.isUpgraded && continued !== undefined) return planOf(ring, continued);
+  const nodes = nodeList(others.map(nodeOf));
+  return unavailable('no-quorum', `waiting for quorum on ${nodes}; start or reconnect the missing nodes`);
+}
+
+/** The history that these members can continue without a loss, unless there is none, or more than one with data. */
+function continuation(reports: readonly Report[]): Succession | undefined {
   const histories = rivalHistories(reports);
   const electable = histories.filter((group) => isElectable(holderOf(group), followersOf(group, histories, reports)));
   // Unused histories have nothing to lose: nodes without a nodelist each begin one before they meet.
-  const [chosen] = electable.length === 1 || !electable.some(isUsed) ? electable : [];
-  if (chosen !== undefined) {
-    // The state of another history is overwritten only on the operator's command.
-    const followers = followersOf(chosen, histories, reports);
-    const members = reports.filter((report) => report.acceptsLoss || followers.includes(report));
-    return planOf(holderOf(chosen), members, reports, 'continue');
-  }
-  if (loading.length > 0) return recovering(`the state is being read from disk on ${nodeList(loading)}`);
+  const isAmbiguous = electable.length > 1 && electable.some(isUsed);
+  const [chosen] = electable;
+  if (chosen === undefined || isAmbiguous) return undefined;
+  // The state of another history is overwritten only on the operator's command.
+  const followers = followersOf(chosen, histories, reports);
+  const members = reports.filter((report) => report.acceptsLoss || followers.includes(report));
+  return { occasion: 'continue', holder: holderOf(chosen), members };
+}
 
-  const accepting = reports.find(({ acceptsLoss }) => acceptsLoss);
-  if (histories.length > 1) {
-    const kept = histories.find((group) => group.some((report) => report === accepting));
-    if (kept !== undefined) return planOf(holderOf(kept), reports, reports, 'accept loss');
-    const sides = histories.map((group) => nodeList(group.map(nodeOf))).join(' and ');
-    const choice = `to keep one and discard the others, run on a node that has it: chorale accept-loss --keep ${service}`;
-    return unavailable('conflict', `${sides} have states of different clusters or backups; ${choice}`);
-  }
-  const holder = holderOf(histories[0] ?? reports);
-  if (accepting !== undefined) return planOf(holder, reports, reports, 'accept loss');
-  if (isElectable(holder, reports.map(withDeviceVote))) return AWAITING_DEVICE;
-  const remedy = `to go on with the latest state on this ring and lose any later changes, run on any member: chorale accept-loss ${service}`;
-  const isNew = holder.voters.length === 0;
-  const needed = isNew ? reports.map((report) => configuredVoters(report, reports, undefined)) : holder.voters;
-  const present = among(reports);
-  const isLost = isNew && holder.history === undefined && reports.some(({ damaged }) => damaged);
-  if (isNew && needed.every((voters) => isQuorum(voters, present))) {
-    const outcome = isLost ? foundingDelay(service, reports) : planOf(holder, reports, reports, 'new');
-    if (outcome !== undefined) return outcome;
-  }
+/** A founding needs a majority of each member's nodelist. Without a backup, no member may know of an earlier state. */
+function found(service: string, ring: ElectingRing, holder: Report): Plan | Availability {
+  const { reports } = ring;
+  const needed = reports.map((report) => configuredVoters(report, reports));
+  const hasMajority = needed.every((voters) => isQuorum(voters, among(reports)));
+  const mayHideState = holder.history === undefined && reports.some(({ damaged }) => damaged);
+  if (hasMajority && !mayHideState) return planOf(ring, { occasion: 'new', holder, members: reports });
+  const delay = hasMajority ? foundingDelay(service, reports) : undefined;
+  return delay ?? waitingFor(service, ring, needed, reports.filter(isDamaged));
+}
 
-  const without = ringMembers.filter((node) => !present(node));
+function conflictOf(service: string, histories: readonly Report[][]): Availability {
+  const sides = histories.map((group) => nodeList(group.map(nodeOf))).join(' and ');
+  const choice = `to keep one and discard the others, run on a node that has it: chorale accept-loss --keep ${service}`;
+  return unavailable('conflict', `${sides} have states of different clusters or backups; ${choice}`);
+}
+
+/** Tells the operator why the ring does not satisfy the `needed` voters. `lost`: the members without their stored state. */
+function waitingFor(
+  service: string,
+  ring: ElectingRing,
+  needed: readonly Voters[],
+  lost: readonly Report[],
+): Availability {
+  const present = among(ring.reports);
+  const without = ring.nodes.filter((node) => !present(node));
   const absent = [...new Set(needed.flatMap(({ nodes }) => nodes))].filter((node) => !present(node));
   if (without.length > 0 && !needed.every((voters) => isQuorum(voters, present))) {
     const text = `too few nodes run the service: it is missing on ${nodeList(without)}; upgrade Chorale or load it there`;
     const down = absent.filter((node) => !without.includes(node));
     return unavailable('too-few-members', down.length > 0 ? `${text}, or start ${nodeList(down)}` : text);
   }
-  const lost = reports.filter((report) => (isNew ? isDamaged(report) : !report.metadata.intact)).map(nodeOf);
   const causes = [
     ...(absent.length > 0 ? [`waiting for ${nodeList(absent)}, where the latest changes may be`] : []),
-    ...needed.flatMap((voters) => missingTieVote(voters, present) ?? []).slice(0, 1),
-    ...(lost.length > 0 ? [`the stored state is missing or damaged on ${nodeList(lost)}`] : []),
+    ...needed.flatMap((voters) => missingTieVote(voters, ring.reports) ?? []).slice(0, 1),
+    ...(lost.length > 0 ? [`the stored state is missing or damaged on ${nodeList(lost.map(nodeOf))}`] : []),
   ];
+  const remedy = `to go on with the latest state on this ring and lose any later changes, run on any member: chorale accept-loss ${service}`;
   return unavailable('waiting', `${causes.join('; ') || 'waiting for a majority of the expected nodes'}; ${remedy}`);
 }
 
@@ -103,6 +148,10 @@ function withoutTieRule(report: Report): Report {
 
 function withDeviceVote(report: Report): Report {
   return report.tieVote === TieVote.DEVICE_PENDING ? { ...report, tieVote: TieVote.DEVICE } : report;
+}
+
+function withoutDeviceVote(report: Report): Report {
+  return report.tieVote === TieVote.DEVICE ? { ...report, tieVote: TieVote.OWN } : report;
 }
 
 function latestOf(reports: readonly Report[]): Report {
@@ -165,46 +214,13 @@ function withoutRemoved(voters: Voters, members: readonly Report[]): Voters {
   return allOf(voters.nodes.filter((node, at) => present(node) && voters.votes[at]! > 0));
 }
 
-/** The majority that a member's configuration asks for. Without a nodelist the voters are the nodes that have been seen. */
-function configuredVoters({ configured }: Report, members: readonly Report[], before: Voters | undefined): Voters {
-  if (configured.nodes.length > 0) return configured;
-  const present = members.map((report) => [nodeOf(report), report.ownVotes] as const);
-  const seen = before?.nodes.map((node, at) => [node, before.votes[at]!] as const) ?? [];
-  const voters = votersOf(new Map([...seen, ...present]), configured.total);
-  const hasRetired = configured.total > 0 && voters.total > configured.total;
-  return hasRetired ? votersOf(new Map(present), configured.total) : voters;
-}
-
-type Occasion = 'continue' | 'new' | 'accept loss';
-
-/** A member that is far behind would hold up every commit until it has caught up. */
-function isNear({ unbroken, last }: Report, holder: Report): boolean {
-  return unbroken || last.epoch === holder.last.epoch;
-}
-
-function nextVoters(holder: Report, members: readonly Report[], occasion: Occasion): [Voters, deferred: boolean] {
-  const before = occasion === 'continue' ? withoutRemoved(holder.voters.at(-1)!, members) : undefined;
-  const agree = members.every(
-    ({ configured, disjointQuorums }) =>
-      sameVoters(configured, holder.configured) && disjointQuorums === holder.disjointQuorums,
-  );
-  const near = members.filter((report) => isNear(report, holder));
-  const ready = near.filter(({ resigns }) => !resigns);
-  if (agree || before === undefined ? holder.disjointQuorums : before.unanimous)
-    return [unanimousVoters(ready.length > 0 ? ready : near, members), true];
-  const wanted = configuredVoters(holder, members, before);
-  if (before === undefined)
-    return [isQuorum(wanted, among(members)) ? wanted : equalVoters(members.map(nodeOf), false), false];
-  if (!agree || sameVoters(wanted, before)) return [before, false];
-  return isQuorum(wanted, among(ready)) ? [wanted, false] : [before, true];
-}
-
-function planOf(holder: Report, members: readonly Report[], all: readonly Report[], occasion: Occasion): Plan {
+function planOf(ring: ElectingRing, succession: Succession): Plan {
+  const { occasion, holder, members } = succession;
   const { nonce, round } = members[0]!;
-  const promised = Math.max(...all.flatMap(({ metadata, last }) => [metadata.promised, last.epoch]));
-  const [voters, isDeferred] = nextVoters(holder, members, occasion);
+  const promised = Math.max(...ring.reports.flatMap(({ metadata, last }) => [metadata.promised, last.epoch]));
   const first = occasion !== 'continue';
   const earlier = first ? [] : holder.voters.map((voters) => withoutRemoved(voters, members));
+  const { voters, latecomers } = nextVoters(ring, succession, earlier.at(-1));
   return {
     epoch: (Math.floor(promised / EPOCH_STEP) + 1) * EPOCH_STEP + (nonce % EPOCH_STEP),
     source: nodeOf(sourceOf(holder, members)),
@@ -223,7 +239,7 @@ function planOf(holder: Report, members: readonly Report[], all: readonly Report
     },
     earlierVoters: earlier.map((voters) => requiredVoters(voters, members) ?? voters),
     isNewCluster: occasion === 'new',
-    latecomers: isDeferred ? members.filter((report) => !isNear(report, holder)).map(nodeOf) : [],
+    latecomers,
   };
 }
 

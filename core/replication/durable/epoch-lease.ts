@@ -91,9 +91,19 @@ export class EpochLease implements AuthorityLease {
     if (resigns && this.tieVote === 'held') this.tieVote = 'offered';
   }
 
-  /** A round has ended. `lastEpoch`: of this node's log. */
-  decided(plan: Plan | undefined, lastEpoch: number): void {
-    if (this.tieVote === 'offered') this.tieVote = plan === undefined ? 'held' : 'given up';
+  /** No ring has gone on without this node, and none can with its consent so far. */
+  regainTieVote(): void {
+    this.tieVote = 'held';
+  }
+
+  /**
+   * A round has ended.
+   *
+   * @param lastEpoch of this node's log
+   * @param isNeeded the plan commits nothing without this node, so it makes no use of a resignation
+   */
+  decided(plan: Plan | undefined, lastEpoch: number, isNeeded: boolean): void {
+    if (this.tieVote === 'offered') this.tieVote = plan === undefined || isNeeded ? 'held' : 'given up';
     if (plan === undefined) return;
     const backing = this.backingOf(plan);
     const { votes } = this.cluster.rules();

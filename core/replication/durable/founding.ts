@@ -21,7 +21,7 @@ export class Founding {
 
   /** @param outdated this node's report no longer holds */
   constructor(
-    private readonly copy: Pick<LocalCopy<unknown>, 'context' | 'report' | 'isLoading'>,
+    private readonly copy: Pick<LocalCopy<unknown>, 'context' | 'report' | 'isLoading' | 'sawHistory'>,
     private readonly rounds: Rounds,
     private readonly outdated: () => void,
   ) {
@@ -59,6 +59,8 @@ export class Founding {
       if (report?.history !== undefined) this.known.set(node, 'state');
       else if (report?.loading !== true) this.known.delete(node);
     }
+    const used = reports.find((report) => report.used)?.history;
+    if (used !== undefined) this.copy.sawHistory(used.id);
     this.isWaiting = !hasEpoch;
     this.review();
   }
@@ -77,7 +79,9 @@ export class Founding {
 
   private objection(): Objection {
     const absent = this.absent();
-    const awaited = absent.filter((node) => this.mayHaveState(node));
+    // Taking a node off the nodelist does not accept the loss of its state.
+    const holders = [...this.known.keys()].filter((node) => this.known.get(node) === 'state');
+    const awaited = [...new Set([...absent, ...this.outside(holders)])].filter((node) => this.mayHaveState(node));
     return { awaited, asking: absent.some((node) => !this.known.has(node)) };
   }
 
@@ -86,14 +90,18 @@ export class Founding {
     return state === 'state' || state === 'unknown';
   }
 
-  /** The listed nodes outside the ring, if this node is empty. */
   private absent(): number[] {
+    return this.isOver ? [] : this.outside([...this.copy.context.cluster!.rules().votes.keys()]);
+  }
+
+  /** Those of the nodes that are outside the ring, if this node is empty. */
+  private outside(nodes: readonly number[]): number[] {
     if (this.isOver || this.peers === undefined || this.copy.isLoading) return [];
     const stored = this.copy.report();
     this.isOver = stored.history !== undefined;
-    const { nodeId, cluster } = this.copy.context;
-    const listed = hasState(stored) ? [] : [...cluster!.rules().votes.keys()];
-    return listed.filter((node) => node !== nodeId && !this.rounds.ringMembers.includes(node));
+    if (hasState(stored)) return [];
+    const { nodeId } = this.copy.context;
+    return nodes.filter((node) => node !== nodeId && !this.rounds.ringMembers.includes(node));
   }
 }
 

@@ -37,6 +37,10 @@ export class LocalCopy<S> {
   /** The log has committed entries that the other members lack. It then counts as a history of its own. */
   hasDiverged = false;
   isRingForming = true;
+  /** The log has caught up in memory only. As a voter, this node would hold up all commits until it is on disk. */
+  isStoring = false;
+  /** See `Metadata.seenHistory`. It is known here even while the disk is being read. */
+  private seenHistory: number | undefined;
   private loadedRecords = 0;
   private phase: 'reading' | 'replaying' | 'loaded' = 'reading';
 
@@ -118,10 +122,27 @@ export class LocalCopy<S> {
     );
   }
 
+  /** Another member has a used state. Until this node has that too, being empty does not mean that the cluster is new. */
+  sawHistory(id: number): void {
+    if (!this.isLoading && (this.metadata.seenHistory === id || this.machine.isUsed)) return;
+    this.seenHistory = id;
+    if (!this.isLoading && this.damage === undefined) this.store({});
+  }
+
+  /** The log has become that of an epoch. */
+  joined(): void {
+    this.hasDiverged = false;
+    if (this.seenHistory === undefined) return;
+    this.seenHistory = undefined;
+    this.store({});
+  }
+
   /** Changes the metadata, after all earlier writes to the log. */
   store(change: Partial<Metadata>): void {
     invariant((change.promised ?? Infinity) > this.metadata.promised, 'promises rise', change.promised);
     this.metadata = { ...this.metadata, ...change, skipped: this.service.failures.skipped };
+    if (this.seenHistory === undefined) delete this.metadata.seenHistory;
+    else this.metadata.seenHistory = this.seenHistory;
     this.log.setMetadata(Metadata.encode(this.metadata));
     if (this.damage === undefined) return;
     // The metadata now says that the log is not intact, so the files need not show the damage any longer.
@@ -145,6 +166,9 @@ export class LocalCopy<S> {
     // A backup is a history of its own, which has no voters yet.
     if (metadata.restored)
       return { ...common, history: { id: metadata.backup, replaces: [] }, used: true, voters: [], loggedGeneration };
+    // Every release founds no cluster beside a damaged member. An unused history of its own must not go on either.
+    if (!used && this.seenHistory !== undefined && this.seenHistory !== history?.id)
+      return { ...common, damaged: true, used, voters: [], loggedGeneration };
     const own = history && this.hasDiverged ? { ...history, id: history.id + 1 } : history;
     return { ...common, ...(own && { history: own }), used, voters, epochs, loggedGeneration };
   }
@@ -152,6 +176,7 @@ export class LocalCopy<S> {
   private opened({ state, problem }: OpenedLog, staged: StagedSnapshot<S>): void {
     const { log, machine, context } = this;
     this.metadata = Metadata.decode(log.metadata);
+    this.seenHistory ??= this.metadata.seenHistory;
     if (this.metadata.restored) this.metadata.backup ||= log.last.epoch + log.last.index;
     if (state === 'damaged') {
       this.damage = problem;
@@ -181,7 +206,10 @@ export class LocalCopy<S> {
 
   private progressed(): void {
     if (this.replay.isPending) return;
-    if (this.phase === 'replaying' && this.machine.applied === this.machine.committed) this.phase = 'loaded';
+    if (this.phase === 'replaying' && this.machine.applied === this.machine.committed) {
+      this.phase = 'loaded';
+      if (this.seenHistory !== undefined) this.sawHistory(this.seenHistory);
+    }
     this.listener.progressed();
   }
 }

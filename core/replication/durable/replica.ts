@@ -15,7 +15,7 @@ import type { PluginContext } from '../../host/plugin.js';
 import { bodyOf } from '../../protocol/packet.js';
 import { DeadlineImport } from '../deadlines/deadline-import.js';
 import type { LogLimits } from '../storage/durable-log.js';
-import { TieRule, blocksOthers, needsDevice, trustsQuorum } from './authority.js';
+import { TieRule, blocksOthers, dependsOn, isUnsucceeded, needsDevice, trustsQuorum } from './authority.js';
 import { CATCHING_UP, ELECTING, LOADING, NO_QUORUM, SERVING, foreignState, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
 import { CatchUpProgress } from './catch-up-progress.js';
@@ -28,6 +28,7 @@ import { Epoch } from './epoch.js';
 import { Founding, isDamaged } from './founding.js';
 import { EpochLease } from './epoch-lease.js';
 import { ObservedEpoch } from './epoch-view.js';
+import { Handover } from './handover.js';
 import { LocalCopy } from './local-copy.js';
 import { Promised, Report, Round } from './messages.proto.js';
 import { DISKS_FAIL, Requests } from './requests.js';
@@ -40,6 +41,7 @@ import { needsOperator, statusOf } from './status.js';
 import { Transfers } from './transfers.js';
 import {
   COMPARISON,
+  ELECTION_VERSION,
   EPOCH_BYTES,
   Fn,
   NO_EPOCH,
@@ -49,6 +51,7 @@ import {
   doubleAt,
   pair,
 } from './wire.js';
+import type { Report as DecodedReport } from './wire.js';
 
 /** The interval at which the configuration is compared with the last report. Unanimous voters also watch for their own pauses. */
 const CHECK_MS = 1000;
@@ -78,6 +81,7 @@ export class Replica<S> implements Durability {
   private readonly founding: Founding;
   private readonly departures: Departures;
   private readonly progress: CatchUpProgress;
+  private readonly handover: Handover;
   private readonly timer: Timer;
   private epoch: Epoch<S> | undefined;
   private observed: ObservedEpoch | undefined;
@@ -87,8 +91,6 @@ export class Replica<S> implements Durability {
   /** This node's report in the current round. */
   private reported: Standing | undefined;
   private reportedVote = 0;
-  private isStopping = false;
-  private resigned: (() => void) | undefined;
   private wantsRound = false;
   private isUsed = false;
   private accepted: ((error?: string) => void) | undefined;
@@ -108,6 +110,7 @@ export class Replica<S> implements Durability {
     this.transfers = new Transfers(clock);
     this.departures = new Departures(service.name);
     this.progress = new CatchUpProgress(this.outbox);
+    this.handover = new Handover(nodeId, clock);
     this.timer = clock.timer(() => this.tick());
     this.contact = ring.extensions?.contact ?? assumedContact(clock);
     this.epochLease = new EpochLease(clock, this.contact, cluster, () => this.requests.mayServe);
@@ -282,15 +285,14 @@ export class Replica<S> implements Durability {
     this.founding.start();
   }
 
-  /** A unanimous voter resigns if the others could not be sure of going on without it. */
+  /** With unanimous voters a node always resigns, since the others that it would rely on may be stopping too. */
   prepareStop(done: () => void): void {
     const voters = this.copy.machine.start?.voters;
-    const others = voters?.nodes.filter((node) => node !== this.context.nodeId) ?? [];
-    const isNeeded = voters?.unanimous && others.length > 0 && !blocksOthers(voters, (node) => others.includes(node));
-    if (!isNeeded || this.isTwoNode || !(this.requests.mayServe || (this.isServing && this.reported!.hasDiverged)))
-      return done();
-    this.isStopping = true;
-    this.resigned = done;
+    const isUnanimous = voters !== undefined && (voters.unanimous || this.cluster.rules().disjoint);
+    // With two_node, a second voter goes on by itself.
+    const hasSuccessor = voters?.tieRule === TieRule.fencing && voters.nodes.length > 1;
+    if (!isUnanimous || hasSuccessor || this.rounds.ringMembers.length <= 1) return done();
+    this.handover.begin(done);
     this.checkStanding();
     this.update();
   }
@@ -339,7 +341,11 @@ export class Replica<S> implements Durability {
 
   private standing(): Standing {
     const hasDiverged = this.divergence.refusal !== undefined;
-    return { ...standingOf(this.copy, this.isStopping), acceptsLoss: this.accepted !== undefined, hasDiverged };
+    return {
+      ...standingOf(this.copy, this.handover.isStopping),
+      acceptsLoss: this.accepted !== undefined,
+      hasDiverged,
+    };
   }
 
   /** A node of release 9951e65b does not resign before it stops, so its exit has to do. */
@@ -352,6 +358,7 @@ export class Replica<S> implements Durability {
   private report(): Uint8Array {
     const { context, service } = this;
     const standing = (this.reported = this.standing());
+    const { quorumVotes, restartQuorumVotes } = this.cluster.rules();
     this.epochLease.reporting(standing.resigns);
     this.reportedVote = this.epochLease.vote;
     return Report.encode({
@@ -370,6 +377,8 @@ export class Replica<S> implements Durability {
       unbroken:
         this.continuity.report(standing.resigns) && (this.epochLease.isUncontested || this.hasOnlyLostEndedVoters),
       tieVote: this.reportedVote,
+      electionVersion: ELECTION_VERSION,
+      quorumVotes: (standing.stopping ? restartQuorumVotes : quorumVotes) ?? 0,
       generation: service.generation,
       nonce: 1 + context.entropy.below(2 ** 24) * 2 ** 24 + context.entropy.below(2 ** 24),
       now: Number(context.machine.epochNs() / 1000n),
@@ -385,12 +394,17 @@ export class Replica<S> implements Durability {
     if (this.reported !== undefined) this.progress.announce(this.copy.diskWork, this.awaitsDisk);
     this.checkStanding();
     if (this.isServing && !this.wantsRound) this.divergence.proceed();
+    if (this.handover.isPending) this.update();
   }
 
   private checkStanding(): void {
     if (this.reported === undefined) return;
     const hasNewVote = this.epoch === undefined && this.reportedVote !== this.epochLease.vote;
-    if (hasNewVote || JSON.stringify(this.reported) !== JSON.stringify(this.standing())) this.requestRound();
+    const standing = this.standing();
+    // An epoch that has begun before this node caught up does not wait for its disk.
+    const { resigns, lagging, storing } = this.reported;
+    if (standing.storing) Object.assign(standing, { resigns, lagging, storing });
+    if (hasNewVote || JSON.stringify(this.reported) !== JSON.stringify(standing)) this.requestRound();
   }
 
   private quorumChanged(): void {
@@ -439,11 +453,11 @@ export class Replica<S> implements Durability {
     const plan = 'epoch' in outcome ? outcome : undefined;
     const before = this.verdict;
     this.isUsed = reports.some((one) => one.used || isDamaged(one) || (plan === undefined && one.awaited.length > 0));
-    this.continuity.decided(plan?.start.voters);
-    this.epochLease.decided(plan, this.copy.log.last.epoch);
+    this.settleResignation(plan, reports);
     if (plan === undefined) this.verdict = outcome as Availability;
     else if (plan.start.members.some(({ node }) => node === context.nodeId)) this.begin(plan);
     else if (this.reported!.loading) this.verdict = LOADING;
+    else if (!this.reported!.quorate) this.verdict = NO_QUORUM;
     else this.verdict = foreignState(service.name, context.nodeId);
     if (!context.quorum.quorate) this.verdict = NO_QUORUM;
     if (plan !== undefined && this.epoch === undefined) this.observed = new ObservedEpoch(plan);
@@ -457,6 +471,18 @@ export class Replica<S> implements Durability {
     if (verdict !== undefined && this.reported!.acceptsLoss) this.endAcceptance(verdict.text);
     this.founding.decided(reports, plan !== undefined);
     this.update();
+  }
+
+  /** A resignation costs this node its say in a tie, unless the round shows that nobody goes on without it. */
+  private settleResignation(plan: Plan | undefined, reports: readonly DecodedReport[]): void {
+    const { nodeId, quorum } = this.context;
+    const own = reports.find(({ member }) => member.node === nodeId)!;
+    const isNeeded = plan !== undefined && dependsOn(plan.start.voters, nodeId);
+    this.continuity.decided(plan?.start.voters);
+    this.epochLease.decided(plan, this.copy.log.last.epoch, isNeeded);
+    if (!isNeeded || !own.resigns || !isUnsucceeded(own, reports)) return;
+    this.epochLease.regainTieVote();
+    if (quorum.quorate) this.continuity.joined(plan.start.voters);
   }
 
   private begin(plan: Plan): void {
@@ -478,7 +504,8 @@ export class Replica<S> implements Durability {
         diverged: () => this.diverged(plan),
         replacing: () => this.requests.proposals.forgetSent(),
         joined: () => {
-          copy.hasDiverged = false;
+          copy.joined();
+          if (plan.latecomers.includes(nodeId) && !plan.isNewCluster) this.storeCatchUp();
           if (!this.wantsRound) this.continuity.joined(plan.start.voters);
           // A snapshot may have left no entry to apply.
           this.progressed();
@@ -486,6 +513,14 @@ export class Replica<S> implements Durability {
       },
       plan,
     );
+  }
+
+  private storeCatchUp(): void {
+    this.copy.isStoring = true;
+    this.copy.log.sync(() => {
+      this.copy.isStoring = false;
+      this.checkStanding();
+    });
   }
 
   private diverged({ source }: Plan): void {
@@ -558,8 +593,16 @@ export class Replica<S> implements Durability {
     const refusal = availability.state === 'unavailable' ? undefined : this.divergence.refusal;
     requests.update(refusal ?? (isRejoining ? ELECTING : availability), canCommit);
     requests.reads.proceed(this.applied);
-    if (availability.state !== 'unavailable' && !(this.isServing && this.reported!.resigns)) return;
-    this.resigned?.();
-    this.resigned = undefined;
+    if (this.handover.isPending) this.handOver(availability);
+  }
+
+  private handOver(availability: Availability): void {
+    const { handover, epoch, reported } = this;
+    const hasNothingToGive = availability.state === 'unavailable' || this.copy.isLoading || this.copy.isStoring;
+    if (hasNothingToGive || (epoch?.isCatchingUp && epoch.plan.latecomers.includes(this.context.nodeId)))
+      return handover.end();
+    if (!this.isServing || !reported!.stopping) return;
+    const { catchingUp } = this.checkDeparture({ kind: 'stop', nodes: [] });
+    handover.committed(epoch!.plan.start.voters, reported!.configured, catchingUp !== undefined);
   }
 }

@@ -6,13 +6,25 @@ import { sameVoters, votersOf } from './voters.js';
 /** The parts of a report whose change calls for a new round. */
 export type Standing = Pick<
   Report,
-  'loading' | 'quorate' | 'ownVotes' | 'disjointQuorums' | 'tieRule' | 'tieRank' | 'resigns' | 'acceptsLoss'
+  | 'loading'
+  | 'quorate'
+  | 'ownVotes'
+  | 'disjointQuorums'
+  | 'tieRule'
+  | 'tieRank'
+  | 'resigns'
+  | 'stopping'
+  | 'lagging'
+  | 'storing'
+  | 'acceptsLoss'
 > &
   Required<Pick<Report, 'configured'>> & { hasDiverged: boolean };
 
 export function standingOf<S>(copy: LocalCopy<S>, isStopping: boolean): Omit<Standing, 'acceptsLoss' | 'hasDiverged'> {
   const { nodeId, cluster, quorum } = copy.context;
   const { votes, ownVotes, expectedVotes, disjoint, tieBreaker = LOWEST_NODE } = cluster!.rules();
+  // A majority goes on without a disk. Only unanimous voters have to be replaced.
+  const lagging = copy.isStoring || (disjoint && copy.log.health.state !== 'ok');
   return {
     loading: copy.isLoading,
     quorate: quorum.quorate,
@@ -21,8 +33,10 @@ export function standingOf<S>(copy: LocalCopy<S>, isStopping: boolean): Omit<Sta
     disjointQuorums: disjoint,
     tieRule: TieRule[tieBreaker.by],
     tieRank: tieBreaker.rankOf?.(nodeId) ?? 0,
-    // A majority goes on without a disk. Only unanimous voters have to be replaced.
-    resigns: isStopping || (disjoint && copy.log.health.state !== 'ok'),
+    resigns: isStopping || lagging,
+    stopping: isStopping,
+    lagging,
+    storing: copy.isStoring,
   };
 }
 

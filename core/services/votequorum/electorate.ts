@@ -155,6 +155,16 @@ export class Electorate {
     return { votes, needed: total < needed && this.wouldSuffice(members, before) ? total : needed };
   }
 
+  /** The fewest votes of nodes with which this node can stay quorate, at best, when other members leave. */
+  fewestQuorateVotes(hasDevice: boolean, mayWinTies: boolean): number {
+    const { rules, us, quorum } = this;
+    if (rules.masterWins) return 0;
+    const winsTies = mayWinTies && this.tieWinner(this.members) === us.nodeId;
+    const expected = rules.allowDownscale ? rules.expectedVotesBarrier : us.expectedVotes;
+    const needed = Math.min(quorum, Math.floor(expected / 2) + (winsTies ? 0 : 1));
+    return Math.max(0, needed - (hasDevice ? this.qdevice.votes : 0));
+  }
+
   private tieWinner(members: readonly number[]): number | undefined {
     const { tieBreaker } = this.rules;
     if (tieBreaker.kind === 'list') return tieBreaker.nodeIds.find((nodeId) => members.includes(nodeId));

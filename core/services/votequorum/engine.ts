@@ -210,6 +210,9 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
       ownVotes: votes,
       expectedVotes,
       disjoint: twoNode || hasDevice || tieBreaker.kind !== 'none' || this.lastManStanding || allowDownscale,
+      quorumVotes: this.electorate.fewestQuorateVotes(hasDevice, true),
+      // A restarted node knows no lowest or highest member.
+      restartQuorumVotes: this.electorate.fewestQuorateVotes(hasDevice, tieBreaker.kind === 'list'),
       tieBreaker: {
         by: twoNode && (votesById.size || expectedVotes) <= 2 ? 'fencing' : rule.isExclusive ? 'device' : 'node',
         rankOf: (nodeId) => tieRank(hasDevice ? rule.tieBreaker : tieBreaker, nodeId),

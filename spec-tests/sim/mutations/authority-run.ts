@@ -1,6 +1,8 @@
 import { Random } from '../../../core/sim/random.js';
+import type { QuorumDevice } from '../../authority/quorum-device.js';
 import { AuthorityProperty, RuleCluster } from '../../authority/rule-cluster.js';
 import type { RuleClusterOptions } from '../../authority/rule-cluster.js';
+import { LivenessEpisodes } from './authority-liveness.js';
 import { QUICK_RING } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
@@ -51,17 +53,24 @@ export function configurationOf(seed: number): RuleClusterOptions {
 }
 
 /** Writers, a lock and an AMF application, under faults that make the quorum rule vote for two sides at once or in turn. */
-export async function runAuthority(seed: number): Promise<ServiceRunResult> {
+export async function runAuthority(seed: number, onlyLiveness = false): Promise<ServiceRunResult> {
   const options = configurationOf(seed);
   const cluster = new RuleCluster(options);
   const faults = new Faults(cluster, new Random(seed, 'authority'), options);
   let stage = 'start';
   try {
     await cluster.recover();
-    for (const episode of faults.draw()) {
+    for (const episode of onlyLiveness ? [] : faults.draw()) {
       if (cluster.violations.length > 0) break;
       stage = episode.name;
       await episode.call(faults);
+      await cluster.recover();
+    }
+    const liveness = new LivenessEpisodes(cluster, new Random(seed, 'liveness'), options);
+    for (const episode of liveness.draw(onlyLiveness ? Infinity : 1)) {
+      if (cluster.violations.length > 0) break;
+      stage = episode.name;
+      await episode.call(liveness);
       await cluster.recover();
     }
   } catch (error) {
@@ -77,6 +86,7 @@ class Faults {
   private readonly takeoverMs: number;
   /** `two_node` relies on fencing, so a node that is out of reach is off. */
   private readonly onlyCrashes: boolean;
+  private readonly hasFfsplit: boolean;
 
   constructor(
     private readonly cluster: RuleCluster,
@@ -84,13 +94,18 @@ class Faults {
     { device, quorum }: RuleClusterOptions,
   ) {
     this.takeoverMs = device === 'disk' ? DISK_TAKEOVER_MS : TAKEOVER_MS;
+    this.hasFfsplit = device === 'ffsplit';
     this.onlyCrashes = quorum?.['two_node'] === 1;
   }
 
   draw(): (() => Promise<void>)[] {
     if (this.onlyCrashes) return [this.anyFaults, this.anyFaults];
     const all = [this.activeSideIsCutOff, this.voteChangesSides, this.nodesChangeSides, this.staleNodeReturns];
-    return [...this.random.shuffled([...all, this.droppedDiskReturns]).slice(0, EPISODES), this.anyFaults];
+    return [
+      ...this.random.shuffled([...all, this.droppedDiskReturns]).slice(0, EPISODES),
+      this.anyFaults,
+      ...(this.hasFfsplit ? [this.refusalIsIgnored] : []),
+    ];
   }
 
   private async activeSideIsCutOff(): Promise<void> {
@@ -114,6 +129,17 @@ class Faults {
     cluster.split([]);
     cluster.resume();
     await this.wait(this.takeoverMs);
+  }
+
+  /** Likewise, but the losing side's device never polls without the vote. */
+  private async refusalIsIgnored(): Promise<void> {
+    const { cluster } = this;
+    const half = cluster.nodeIds.length / 2;
+    await cluster.hideRefusal(cluster.nodeIds.slice(half));
+    await this.nextWrite();
+    cluster.crash(...cluster.nodeIds.slice(0, half));
+    await this.wait(this.takeoverMs);
+    (cluster.device as QuorumDevice).heuristicsMs.clear();
   }
 
   /** The nodes move to the other side one by one, and each side adapts its quorum. */
