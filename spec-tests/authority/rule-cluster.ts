@@ -4,6 +4,7 @@ import type { Capabilities } from '../../core/host/capabilities.js';
 import type { Durability } from '../../core/host/durability.js';
 import type { Plugin } from '../../core/host/plugin.js';
 import { coordinationPlugin } from '../../core/coordination/engine/index.js';
+import type { QuorumEngine } from '../../core/services/quorum/engine.js';
 import { quorumPlugin } from '../../core/services/quorum/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import type { SimulatedProgram } from '../../core/sim/program.js';
@@ -167,7 +168,7 @@ export class RuleCluster {
   }
 
   isQuorate(node: number): boolean {
-    return this.simulated.node(node).host.service('quorum')!.context.quorum.quorate;
+    return (this.simulated.node(node).host.service('quorum')!.engine as QuorumEngine).quorate;
   }
 
   pause(node: number): void {

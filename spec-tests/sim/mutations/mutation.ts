@@ -42,6 +42,7 @@ export interface Mutation {
     | 'durable'
     | 'mistakes'
     | 'authority'
+    | 'liveness'
     | 'flapping'
     | 'diagnosis'
     | 'sessions'

@@ -50,6 +50,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),
   mistakes: async (seed) => (await import('./mistakes-run.js')).runMistakes(seed),
   authority: async (seed) => (await import('./authority-run.js')).runAuthority(seed),
+  liveness: async (seed) => (await import('./authority-run.js')).runAuthority(seed, true),
   defined: async (seed) => (await import('./defined-run.js')).runDefined(seed),
   flapping: async (seed) => (await import('./flapping-run.js')).runFlapping(seed),
   diagnosis: async (seed) => (await import('./diagnosis-run.js')).runDiagnosis(seed),
