@@ -8,6 +8,8 @@ import { statusData, statusText } from './status/status-text.js';
 import type { StatusOptions } from './status/status-text.js';
 import { warningsOf } from '../../protocol/node-warnings.js';
 import type { CommandFamily } from '../../command/command-io.js';
+import { leave } from './leave.js';
+import type { LeaveOptions } from './leave.js';
 import { top } from './top/top.js';
 
 interface StatusFlags extends JsonOption, StatusOptions {
@@ -15,7 +17,8 @@ interface StatusFlags extends JsonOption, StatusOptions {
 }
 
 /** Commands about the node as a whole. */
-export const nodeFamily: CommandFamily = (program, { io, daemon, finish }) => {
+export const nodeFamily: CommandFamily = (program, context) => {
+  const { io, daemon, finish } = context;
   withJson(
     program
       .command('status')
@@ -65,8 +68,10 @@ export const nodeFamily: CommandFamily = (program, { io, daemon, finish }) => {
       .command('leave')
       .summary('leave the ring gracefully and stop the daemon')
       .description(
-        'Leaves the ring gracefully, so that the other nodes need not wait for a timeout, and stops the daemon. "chorale cfg ' +
-          'shutdown" first asks the programs that track cfg.',
-      ),
-  ).action(async (json: JsonOption) => done(io, json, await withControl(daemon(), (control) => control.leave())));
+        'Hands over state and workloads, leaves the ring gracefully, and ends when the daemon has stopped. It only warns if the ' +
+          'other nodes cannot go on; "chorale node drain" waits until they can. "chorale cfg shutdown" first asks the programs ' +
+          'that track cfg.',
+      )
+      .option('--no-wait', 'end as soon as the daemon has the request'),
+  ).action((options: LeaveOptions) => leave(options, context));
 };

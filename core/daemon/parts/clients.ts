@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { describeObstacles } from '../../host/departure.js';
 import type { LibqbServer } from '../../ipc/server.js';
 import { logPage } from '../../log/log-page.js';
 import { NOT_MANAGED } from '../../protocol/management.js';
@@ -81,7 +82,11 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
         leave: async () => {
           // Delayed so that the response is sent before the sockets close.
           setTimeout(() => daemon.get(dependencies.shutdown)(0, 'requested'), 50);
-          return `node ${node.nodeId} leaves the ring`;
+          const text = `node ${node.nodeId} leaves the ring`;
+          const hasPeers = daemon.config.satellite === undefined && node.members.length > 1;
+          const obstacles =
+            hasPeers && describeObstacles(node.host.checkDeparture({ nodes: [node.nodeId], kind: 'stop' }));
+          return obstacles ? `${text}\nthe other nodes cannot go on without it now: ${obstacles}` : text;
         },
         ...daemon.merged('control'),
       });

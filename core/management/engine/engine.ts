@@ -3,6 +3,8 @@ import type { Logger } from '../../base/logger.js';
 import { Guarantee, sameRing } from '../../base/ring.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
+import { stays } from '../../host/departure.js';
+import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import { Outbox } from '../../host/outbox.js';
 import type { ServiceEngine, ServiceRing } from '../../host/service-engine.js';
 import { bodyOf } from '../../protocol/packet.js';
@@ -164,6 +166,18 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
 
   syncAbort(): void {
     // Nothing is collected before activation.
+  }
+
+  /** A node that stops makes a running change fail, and may take the only copy of the latest file with it. */
+  checkDeparture(departure: Departure): DepartureAnswer {
+    const { view } = this;
+    if (departure.kind !== 'stop' || departure.nodes.length === 0) return {};
+    if (this.open !== undefined || this.phase !== undefined || view?.installing.size)
+      return { obstacle: 'a change of the configuration is running' };
+    if (!view?.isComplete) return { obstacle: 'the members have not compared their configurations yet' };
+    const others = view.staying.filter((node) => stays(departure, node));
+    if (others.length === 0 || others.some((node) => !view.behind.includes(node))) return {};
+    return { obstacle: `${view.names(others)} has not taken over version ${view.latest.version} of the configuration` };
   }
 
   dump(): unknown {

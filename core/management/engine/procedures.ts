@@ -117,16 +117,18 @@ export class Procedures {
     if (check.kind !== 'applied') return check;
     const refusal = yield* this.drain(nodeId, isCancelled);
     if (refusal !== undefined) return refused(refusal);
-    let isMarked = false;
-    try {
-      const outcome = yield* this.change(request, 'one change');
-      yield* this.until(() => (this.dependencies.view() === undefined ? NO_RING : undefined));
-      isMarked = outcome.kind === 'applied' || this.isLeaving(nodeId);
-      if (!isMarked) return outcome;
-    } finally {
-      if (!isMarked) this.dependencies.maintenance()?.resume(nodeId, () => undefined);
-    }
-    return yield* this.departure(nodeId, check.notes);
+    const outcome = yield* this.change(request, 'one change');
+    // After an interrupted commit, the next ring shows whether it took effect.
+    yield* this.until(() => (this.dependencies.view() === undefined ? NO_RING : undefined));
+    if (outcome.kind === 'applied' || this.isLeaving(nodeId)) return yield* this.departure(nodeId, check.notes);
+    const obstacle = yield* this.resume(nodeId);
+    return obstacle === undefined ? outcome : { ...outcome, reason: `${outcome.reason}\n${obstacle}` };
+  }
+
+  private resume(nodeId: number): Steps<string | undefined> {
+    let obstacle: string | undefined = `node ${nodeId} is still drained, which "chorale node resume ${nodeId}" ends`;
+    this.dependencies.maintenance()?.resume(nodeId, () => (obstacle = undefined));
+    return this.until(() => obstacle);
   }
 
   /** Returns the reason for a refusal. */

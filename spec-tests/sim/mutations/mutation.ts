@@ -51,6 +51,7 @@ export interface Mutation {
     | 'programs'
     | 'deadlines'
     | 'management'
+    | 'move'
     | 'satellites'
     | 'groups'
     | 'slow'

@@ -42,6 +42,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   resize: async (seed) => (await import('./resize-run.js')).runResize(seed),
   votes: async (seed) => (await import('./cman-votes-run.js')).runVotes(seed),
   management: async (seed) => (await import('./management-run.js')).runManagement(seed),
+  move: async (seed) => (await import('../../management/move-run.js')).runMove(seed),
   clustermap: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed),
   durablemap: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed, 'durable'),
   upgrade: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed, 'upgraded'),
