@@ -15,6 +15,8 @@ export const TOLERANCE_MS = 100;
 const TIME_ZERO: Origin = { index: 0, isInherited: false, at: -Infinity, anchor: 0, time: 0 };
 
 export interface DurableExpiriesOptions extends ExpiriesOptions {
+  /** See `ServiceClock.settle`. */
+  readonly settle: () => void;
   readonly position: () => { readonly applied: number; readonly isApplying: boolean };
   /** There is a deadline that no mark has dated, and there was none before. */
   readonly needsAnchor: () => void;
@@ -74,6 +76,11 @@ export class DurableExpiries extends Expiries {
   /** Whether the record has one of this node's deadlines, with less time left. */
   isSooner({ key, stamp, remaining }: DeadlineRecord): boolean {
     return this.stampOf(key) === stamp && remaining < this.remaining(key)! - TOLERANCE_MS;
+  }
+
+  override start(key: string, delayMs: number, stamp: number): void {
+    this.host.settle();
+    super.start(key, delayMs, stamp);
   }
 
   override remaining(key: string): number | undefined {
@@ -149,6 +156,7 @@ export class DurableExpiries extends Expiries {
   /** @internal */
   override read(record: Uint8Array): Deadline {
     const { key, stamp, remaining, delay, origin: index } = DeadlineRecord.decode(record);
+    this.host.settle();
     const now = this.clock.now();
     const due = now + remaining;
     if (delay === undefined) return { key, stamp, due, at: due, delayMs: remaining, origin: undefined };
@@ -159,6 +167,7 @@ export class DurableExpiries extends Expiries {
   /** Replaces everything with a snapshot's. One of release 0.4.0 has an empty header, and deadlines without an origin. */
   install(header: Uint8Array, deadlines: readonly Deadline[], members: readonly number[]): void {
     const record = TimeRecord.decode(header);
+    this.host.settle();
     this.time.restore(record);
     this.members = members;
     const epochIndex = this.host.position().applied;

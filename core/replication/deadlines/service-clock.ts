@@ -8,6 +8,10 @@ const MAX_INTERVAL_MS = 1000;
 /** A probe that takes longer shows a stall. */
 const PROBE_MS = 100;
 const COMMIT_POLL_MS = 25;
+/** A stall up to this length is no outage, and counts when it is over. Slow commits and new epochs would otherwise add up. */
+const SHORT_STALL_MS = 1750;
+/** After such a stall, the changes that it has held up get this long to precede the expiries. */
+const GRACE_MS = 250;
 
 /**
  * A clock that pauses while a durable service commits nothing, for deadlines that clients meet with a change. A lost token or a
@@ -22,6 +26,11 @@ export class ServiceClock implements Clock {
   private stopsAt: number;
   private hasBegun = false;
   private skippedMs = 0;
+  /** When the present stall began; -Infinity if the service has been unavailable. */
+  private stalledAt: number | undefined = -Infinity;
+  /** The part of the present stall that has counted. */
+  private countedMs = 0;
+  private graceEndsAt = -Infinity;
   private isProbing = false;
   /** The index that must be applied for the present probe to succeed. */
   private awaited: number | undefined;
@@ -45,10 +54,33 @@ export class ServiceClock implements Clock {
     return Math.min(this.clock.now(), this.stopsAt) - this.skippedMs;
   }
 
+  /** Decides how much of a stall has counted so far. Call it before a deadline starts, which must not gain that time later. */
+  settle(): void {
+    if (this.stopsAt === Infinity) return;
+    const now = this.clock.now();
+    if (now <= this.stopsAt) return;
+    this.stalledAt ??= this.stopsAt;
+    if (now - this.stalledAt <= SHORT_STALL_MS) this.countedMs += now - this.stopsAt;
+    else this.skippedMs += now - this.stopsAt;
+    this.stopsAt = now;
+  }
+
+  /** An entry is about to be applied. On a serving node, that ends a stall without waiting for the probe. */
+  committed(): void {
+    this.settle();
+    if (this.stalledAt === undefined || !this.isProbing) return;
+    const { availability, canCommit } = this.service().requests;
+    if (availability.state !== 'serving' || !canCommit) return;
+    this.endStall();
+    this.stopsAt = this.graceEndsAt + PROBE_MS;
+  }
+
   timer(onExpiry: () => void): Timer {
     const { clock, running } = this;
     const timer: Timer = clock.timer(() => {
-      const remainingMs = running.get(timer)! - this.now();
+      // The end of a stall starts all timers again.
+      if (this.stalledAt !== undefined) return;
+      const remainingMs = Math.max(running.get(timer)! - this.now(), this.graceEndsAt - clock.now());
       if (remainingMs <= 0) {
         running.delete(timer);
         onExpiry();
@@ -72,8 +104,10 @@ export class ServiceClock implements Clock {
 
   /** Brings the next probe forward if a timer with this delay needs that. */
   private plan(delayMs: number): void {
-    const intervalMs = intervalFor(delayMs);
-    const stopsAt = this.clock.now() + intervalMs + PROBE_MS;
+    const now = this.clock.now();
+    // Another stall must not renew the grace before the timers have had their turn.
+    const intervalMs = Math.max(intervalFor(delayMs), this.graceEndsAt - now);
+    const stopsAt = now + intervalMs + PROBE_MS;
     if (this.isProbing || stopsAt >= this.stopsAt) return;
     this.stopsAt = stopsAt;
     this.probeTimer.start(intervalMs);
@@ -84,7 +118,10 @@ export class ServiceClock implements Clock {
     const service = this.service();
     this.isProbing = true;
     const { requests } = service;
-    const retry = (): void => this.probeTimer.start(intervalFor(Math.min(...this.running.values()) - this.now()));
+    const retry = (): void => {
+      this.stalledAt = -Infinity;
+      this.probeTimer.start(intervalFor(Math.min(...this.running.values()) - this.now()));
+    };
     if (requests.reads.isFull) retry();
     else requests.read(() => (requests.canCommit ? this.awaitCommit(service.logged) : retry()), retry);
   }
@@ -98,15 +135,19 @@ export class ServiceClock implements Clock {
   }
 
   private resume(): void {
-    this.skippedMs += Math.max(0, this.clock.now() - this.stopsAt);
+    this.settle();
+    this.endStall();
     this.stopsAt = Infinity;
     this.isProbing = false;
     this.awaited = undefined;
-    for (const [timer, due] of this.running) {
-      const remainingMs = Math.max(0, due - this.now());
-      timer.start(remainingMs);
-      this.plan(remainingMs);
-    }
+    for (const due of this.running.values()) this.plan(due - this.now());
+  }
+
+  private endStall(): void {
+    this.graceEndsAt = Math.max(this.graceEndsAt, this.clock.now() + Math.min(GRACE_MS, this.countedMs));
+    this.stalledAt = undefined;
+    this.countedMs = 0;
+    for (const [timer, due] of this.running) timer.start(Math.max(0, due - this.now()));
   }
 }
 

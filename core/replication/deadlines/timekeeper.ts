@@ -28,7 +28,7 @@ export type TimedReplica = Pick<Replica<unknown>, 'requests' | 'logged' | 'appli
 /** Writes the service time into the log while a deadline is pending. README.md describes the marks. */
 export class Timekeeper {
   readonly expiries: DurableExpiries;
-  private readonly serviceClock: ServiceClock;
+  readonly serviceClock: ServiceClock;
   private readonly timer: Timer;
   private readonly recordTimer: Timer;
   private plannedAt = Infinity;
@@ -51,6 +51,7 @@ export class Timekeeper {
     this.expiries = new DurableExpiries({
       ...engine,
       clock: this.serviceClock,
+      settle: () => this.serviceClock.settle(),
       position: () => replica().currentEntry,
       needsAnchor: () => this.plan(),
     });

@@ -5,8 +5,9 @@ const busy = mutationsOf('busy-holder', 'core/coordination/client', 'programs', 
 const close = mutationsOf('close', 'core/coordination/client', 'programs', ['close: ']);
 const poison = mutationsOf('poison-job', 'core/coordination/client', 'programs', ['poison job: ']);
 const deadline = mutationsOf('deadline', 'core', 'programs', ['deadlines: ']);
+const time = mutationsOf('service-time', 'core/replication/deadlines', 'deadlines', ['service time: no restart']);
 
-/** Bugs that show when programs compute, close or crash, and when deadlines meet an outage. */
+/** Bugs that show when programs compute, close or crash, and when deadlines meet an outage or a restart. */
 export const programMutations: readonly Mutation[] = [
   busy(
     'may-block-only-once',
@@ -47,4 +48,10 @@ export const programMutations: readonly Mutation[] = [
     ', host.serviceClock',
     '',
   ),
+  time('is-not-replayed', 'marks date the deadlines', 'durable-expiries.ts', 'origin.time = time - mark.age;', ''),
+  time('is-not-in-snapshots', 'a snapshot has the service time', 'service-time.ts', 'this.anchor = anchor;', ''),
+  time('omits-outages-for-jobs', 'a delay runs while all nodes are down', 'outages.ts', 'Math.min(...lengths)', '0'),
+  time('trusts-one-clock', 'two wall clocks measure an outage', 'outages.ts', 'WITNESSES = 2', 'WITNESSES = 1', [
+    'service time: no deadline is early',
+  ]),
 ];
