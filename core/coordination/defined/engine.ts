@@ -1,4 +1,5 @@
 import { concat } from '../../base/bytes.js';
+import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import type { Upgrade } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { Nothing, ordered } from '../../protocol/operations.js';
@@ -22,7 +23,7 @@ import { DefinedState, TIMER_PREFIX } from './state.js';
 import { Submissions } from './submissions.js';
 import { Transaction } from './transaction.js';
 import type { Input } from './transaction.js';
-import { obstacleOf } from './versions.js';
+import { canRun, checkRemainingCode, obstacleOf } from './versions.js';
 
 const SUBMIT = ordered(32, Submission, Nothing);
 const PIECE = ordered(33, Piece, Nothing);
@@ -79,7 +80,7 @@ export class DefinedEngine extends SessionEngine {
     });
   }
 
-  /** After a reload the previous code serves until all voters have the new one. */
+  /** After a reload the previous code serves until all listed nodes have the new one. */
   get code(): Code {
     if (this.current.header.version === this.installed.version) return this.installed;
     return this.earlierCode(this.current.agreedVersion) ?? this.installed;
@@ -116,6 +117,18 @@ export class DefinedEngine extends SessionEngine {
   /** The size up to which the disks let the state grow. */
   get quota(): number {
     return this.replica.quota ?? Infinity;
+  }
+
+  /** Whether this member has the state, so that it can run handlers. */
+  readonly hasCaughtUp = (node: number): boolean => !this.replica.isBehind(node);
+
+  checkDeparture(departure: Departure): DepartureAnswer {
+    // The state may be out of date, and the replica answers for that.
+    if (!this.mayServe) return {};
+    const { name, current } = this;
+    if (this.isMigrating && this.candidates.length > 0)
+      return { obstacle: `the state is being migrated to version ${current.agreedVersion}` };
+    return checkRemainingCode(name, current, departure, (node) => this.isMember(node) && this.hasCaughtUp(node));
   }
 
   sessionOf(owner: string): SessionEntry | undefined {
@@ -164,9 +177,9 @@ export class DefinedEngine extends SessionEngine {
 
   protected override activated(activation: Activation): void {
     super.activated(activation);
-    const { participants, voters = [] } = activation;
+    const { participants, listed = [] } = activation;
     const { header } = this.current;
-    const absent = header.voters.filter(({ node }) => voters.includes(node) && !participants.has(node));
+    const absent = header.voters.filter(({ node }) => listed.includes(node) && !participants.has(node));
     const present = Array.from(participants.values(), ({ announcement }) => NodeCode.decode(announcement));
     header.voters = [...present, ...absent];
     header.failure = '';
@@ -195,6 +208,11 @@ export class DefinedEngine extends SessionEngine {
     this.proceed();
   }
 
+  /** A member that has stopped serving has the run 0. */
+  private isMember(node: number): boolean {
+    return (this.participants.get(node)?.run ?? 0) !== 0;
+  }
+
   private earlierCode(version: number): Code | undefined {
     return this.earlier.find((code) => code.version === version);
   }
@@ -202,10 +220,7 @@ export class DefinedEngine extends SessionEngine {
   /** The members or the state have changed, so any submission may be lost. */
   private restart(): void {
     const { header, agreedVersion } = this.current;
-    // A member that has stopped serving has the run 0.
-    const fitting = header.voters.filter(
-      ({ node, version, previous }) => [version, previous].includes(agreedVersion) && this.participants.get(node)?.run,
-    );
+    const fitting = header.voters.filter((code) => canRun(code, agreedVersion) && this.isMember(code.node));
     const before = this.obstacle;
     this.candidates = fitting.map(({ node }) => node);
     this.obstacle = this.candidates.length > 0 ? undefined : obstacleOf(this.name, this.current);

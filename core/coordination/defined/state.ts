@@ -70,12 +70,16 @@ export class DefinedState {
   due = new Set<string>();
   private hasHeader = false;
 
-  /** The version whose handlers serve: that of the state, until all voters have a higher one that migrates it. */
+  /** The version whose handlers serve: that of the state, until all listed nodes have a higher one that migrates it. */
   get agreedVersion(): number {
-    const { version, voters, failure } = this.header;
-    return voters.length === 0 || failure !== ''
+    return this.versionAmong(this.header.voters);
+  }
+
+  versionAmong(nodes: Header['voters']): number {
+    const { version, failure } = this.header;
+    return nodes.length === 0 || failure !== ''
       ? version
-      : Math.max(version, Math.min(...voters.map((voter) => voter.version)));
+      : Math.max(version, Math.min(...nodes.map((code) => code.version)));
   }
 
   snapshot(): Iterable<Uint8Array> {

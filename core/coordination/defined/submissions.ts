@@ -31,8 +31,8 @@ export class Submissions {
   }
 
   get executor(): number | undefined {
-    const { candidates } = this.host;
-    return candidates.includes(this.preferred) ? this.preferred : candidates[0];
+    const { candidates, hasCaughtUp } = this.host;
+    return candidates.includes(this.preferred) ? this.preferred : (candidates.find(hasCaughtUp) ?? candidates[0]);
   }
 
   get isFull(): boolean {

@@ -1,3 +1,5 @@
+import { stays } from '../../host/departure.js';
+import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
 import type { NodeCode } from '../protocol/defined.proto.js';
 import type { DefinedState } from './state.js';
@@ -9,7 +11,7 @@ export function nodesText(voters: readonly NodeCode[]): string {
     .join(', ');
 }
 
-/** Throws unless all voters have the operation. A version that has not taken over yet may have removed it. */
+/** Throws unless all listed nodes have the operation. A version that has not taken over yet may have removed it. */
 export function checkAgreed(service: string, operation: string, voters: readonly NodeCode[], version: number): void {
   const lacks = (voter: NodeCode): boolean => voter.version <= version && !voter.operations.includes(operation);
   if (!voters.some(lacks)) return;
@@ -18,6 +20,33 @@ export function checkAgreed(service: string, operation: string, voters: readonly
     'NOT_SUPPORTED',
     `${text}: upgrade it there, with "chorale plugin restart ${service} --fresh"`,
   );
+}
+
+export function canRun(code: NodeCode, version: number): boolean {
+  return code.version === version || code.previous === version;
+}
+
+/** Whether a node that remains, and is ready, has the code that the state will need. */
+export function checkRemainingCode(
+  service: string,
+  state: DefinedState,
+  departure: Departure,
+  isReady: (node: number) => boolean,
+): DepartureAnswer {
+  const listed = state.header.voters.filter(
+    ({ node }) => departure.kind !== 'removal' || !departure.nodes.includes(node),
+  );
+  const version = state.versionAmong(listed);
+  const remaining = listed.filter(({ node }) => stays(departure, node));
+  const able = remaining.filter((code) => canRun(code, version));
+  // Without any ready node, the obstacle is not the code.
+  if (able.some(({ node }) => isReady(node)) || !remaining.some(({ node }) => isReady(node))) return {};
+  const needs = `the state needs version ${version}`;
+  if (able.length > 0) return { obstacle: `${needs}, and so has to wait for ${nodesText(able)}` };
+  const newest = state.header.failure === '' ? Math.max(version, ...listed.map((code) => code.version)) : version;
+  const others = nodesText(listed.filter((code) => code.version !== newest));
+  const remedy = `install version ${newest} on ${others}, and run "chorale plugin restart ${service} --fresh" there`;
+  return { obstacle: `${needs}, which no remaining node runs: ${remedy}`, isPermanent: true };
 }
 
 /** Why the installed handlers cannot run. */

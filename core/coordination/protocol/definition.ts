@@ -65,7 +65,7 @@ export interface ServiceDefinition<Changes = unknown, Reads = unknown> {
   readonly timers?: Handlers<Omit<ServiceContext, 'caller'>>;
   /** By operation: a validator for each argument, or one for the array of them. The handler gets their output. */
   readonly validate?: Readonly<Record<string, StandardSchema | readonly StandardSchema[]>>;
-  /** The handlers of a higher version take over when all voters have it. Default: 1. */
+  /** The handlers of a higher version take over when all listed nodes have it. Default: 1. */
   readonly version?: number;
   /** Converts the state of the version `from`, in one transaction. */
   readonly migrate?: (context: Omit<ServiceContext, 'caller'>, from: number) => void;

@@ -18,7 +18,7 @@ import type { SnapshotRecord } from '../snapshot-blocks.js';
 import type { Participant } from '../state-transfer.js';
 import type { LogLimits } from '../storage/durable-log.js';
 import { FailedEntries } from './failed-entries.js';
-import { Operations } from './operations.js';
+import { Operations, agreedNodes } from './operations.js';
 import type { AgreedOperations } from './operations.js';
 import { Replica } from './replica.js';
 import type { DurableService } from './service.js';
@@ -197,6 +197,7 @@ export class DurableMode<S> implements ReplicationMode {
       begin: (start, revision, replaced) => {
         const { representative, seq, generation, minRevision } = start;
         const ringId = { representative, seq };
+        timekeeper.serviceClock.settle();
         engine.assign({ generation });
         engine.activate({
           ringId,
@@ -206,9 +207,11 @@ export class DurableMode<S> implements ReplicationMode {
           revision,
           minRevision,
           voters: start.voters.nodes,
+          listed: agreedNodes(start),
         });
       },
       apply: (kind, node, body, revision) => {
+        timekeeper.serviceClock.committed();
         if (kind === EntryKind.GONE) return void engine.onGone(Gone.decode(body), node);
         if (kind === EntryKind.EXPIRED) {
           const expired = Expired.decode(body);

@@ -2,10 +2,21 @@ import { nodeList } from './availability.js';
 import type { Code, Member } from './messages.proto.js';
 import type { EpochStart } from './wire.js';
 
-/** The voters that are not members of an epoch, as they were last seen. */
-export function absentVoters({ members, voters }: EpochStart, before: readonly Member[]): Member[] {
+/** The nodes that may have to apply the log. Unanimous voters are only the members that are ready, and say nothing about the others. */
+function listedNodes({ members, voters }: EpochStart): number[] {
+  return [...new Set([...voters.nodes, ...members.flatMap(({ nodelist }) => nodelist?.nodes ?? [])])];
+}
+
+/** The same for a replicated rule. A member of release 0.4.0 knows only the voters. */
+export function agreedNodes(start: EpochStart): number[] {
+  return start.members.every(({ nodelist }) => nodelist !== undefined) ? listedNodes(start) : start.voters.nodes;
+}
+
+/** The listed nodes that are not members of an epoch, as they were last seen. */
+export function absentNodes(start: EpochStart, before: readonly Member[]): Member[] {
+  const listed = listedNodes(start);
   const isAbsent = ({ node }: Member): boolean =>
-    voters.nodes.includes(node) && !members.some((member) => member.node === node);
+    listed.includes(node) && !start.members.some((member) => member.node === node);
   return before.filter(isAbsent);
 }
 

@@ -371,6 +371,7 @@ export class Replica<S> implements Durability {
         run: standing.hasDiverged ? STOPPED_RUN : service.run,
         announcement: service.announcement(),
         code: service.operations.own,
+        nodelist: { nodes: standing.configured.nodes },
       },
       skipped: service.failures.skipped,
       applied: standing.hasDiverged ? 0 : this.applied,

@@ -7,7 +7,7 @@ import type { DurableLog, Position } from '../storage/durable-log.js';
 import { hashOf } from './digest.js';
 import { SnapshotHeader } from './messages.proto.js';
 import type { History, Member, Voters } from './messages.proto.js';
-import { absentVoters } from './operations.js';
+import { absentNodes } from './operations.js';
 import type { DurableService } from './service.js';
 import type { StagedSnapshot } from './snapshots.js';
 import { sameVoters } from './voters.js';
@@ -299,7 +299,7 @@ export class StateMachine<S> implements CurrentEntry {
 
   private begin(start: EpochStart): void {
     const { header, replaced } = this;
-    header.absent = absentVoters(start, this.nodes);
+    header.absent = absentNodes(start, this.nodes);
     this.start = start;
     this.service.operations.epochBegan(this.nodes, start.generation);
     this.replaced = false;

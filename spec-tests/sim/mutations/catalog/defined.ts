@@ -21,7 +21,7 @@ export const definedMutations: readonly Mutation[] = [
   ),
   mutation(
     'forgets-absent-voters',
-    'a migration waits for all voters',
+    'a migration waits for all listed nodes',
     'engine.ts',
     '[...present, ...absent]',
     'present',
