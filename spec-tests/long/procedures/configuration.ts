@@ -43,7 +43,7 @@ ${body}
   const fence = `input=$(cat)
 case $input in *action=reboot* | *action=off*) add fenced '"victim":'$(sed -n 's/^plug=//p' <<< "$input") ;; esac`;
   const plain = `report() { for state; do add component '"name":"plain","pid":'$$',"state":"'$state'"'; done; }
-trap 'report released stopped; kill $!; exit 0' TERM
+trap 'report released stopped; exit 0' TERM
 report started active
 sleep infinity & wait`;
   write('fence', script(fence));

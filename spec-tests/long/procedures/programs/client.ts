@@ -9,11 +9,11 @@ import ledger from './service.js';
 import { checkpointStore, durableStores, messageStore } from './stores.js';
 import type { MemoryStore, Store } from './stores.js';
 
-const WRITE_INTERVAL_MS = 250;
-const READ_INTERVAL_MS = 2000;
+const WRITE_INTERVAL_MS = 500;
+const READ_INTERVAL_MS = 4000;
 /** The longer ones span the restarts of several nodes. */
 const DELAYS_MS = [3000, 12_000, 45_000, 80_000];
-const ARM_INTERVAL_MS = 7000;
+const ARM_INTERVAL_MS = 11_000;
 
 const hosts = Array.from({ length: Number(process.argv[3]) }, (_, i) => i + 1);
 const cluster = await connect({ timeoutMs: Infinity });
@@ -36,8 +36,8 @@ async function repeat(intervalMs: number, step: () => Promise<unknown>): Promise
 
 function useMemoryStore(name: StoreName, open: () => Promise<MemoryStore>): Promise<never> {
   const use = async (store: MemoryStore): Promise<never> =>
-    repeat(1000, () => write(name, store).then(() => read(name, store))).finally(() => store.close());
-  return repeat(500, () =>
+    repeat(READ_INTERVAL_MS, () => write(name, store).then(() => read(name, store))).finally(() => store.close());
+  return repeat(1000, () =>
     open()
       .then(use)
       .catch((error) => console.log(`${name}: ${error}`)),

@@ -1,4 +1,4 @@
-// An SA-aware component that needs CKPT to give up its work. Argument: the history.
+// An SA-aware component that needs CKPT to start and for each change of its role. Argument: the history.
 import { randomUUID } from 'node:crypto';
 import { runComponent } from 'chorale/amf';
 import type { Event } from '../history.js';
@@ -8,16 +8,14 @@ const report = (state: Event<'component'>['state']): void =>
   history.add('component', HOST, { name: 'aware', pid: process.pid, state });
 let isActive = false;
 
-async function save(): Promise<void> {
-  const ckpt = await openCkpt();
-  const checkpoint = await openCheckpoint(ckpt, 'handovers');
-  await checkpoint.sectionCreate({ sectionId: randomUUID() }, Uint8Array.of(HOST));
-  await ckpt.finalize();
-}
-
 report('started');
+const checkpoint = await openCheckpoint(await openCkpt(), 'handovers');
+const save = () => checkpoint.sectionCreate({ sectionId: randomUUID() }, Uint8Array.of(HOST));
+
 await runComponent({
-  active() {
+  standby: () => checkpoint.statusGet(),
+  async active() {
+    await checkpoint.statusGet();
     isActive = true;
     report('active');
   },
