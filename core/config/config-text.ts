@@ -1,9 +1,11 @@
+import { dirname } from 'node:path';
 import { decodeText } from '../base/text-encoding.js';
 import { collect } from './collect.js';
 import { assignmentsIn, joinPath, sectionsIn } from './directive-tree.js';
 import type { Assignment, Section } from './directive-tree.js';
 import { ConfigError, Report } from './errors.js';
 import { parseCorosyncConf } from './parser.js';
+import type { ConfigSource } from './sources/source.js';
 
 const INDENT = '  ';
 
@@ -100,6 +102,11 @@ export class ConfigText {
       else this.replace([item], values.get(item));
     }
     return found.map(({ path }) => path);
+  }
+
+  /** For loading the text as if it were this file. */
+  asSource(file: string): ConfigSource {
+    return { name: file, directory: dirname(file), read: async (report) => ({ root: this.tree(report) }) };
   }
 
   tree(report: Report): Section {

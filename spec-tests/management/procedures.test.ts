@@ -42,6 +42,18 @@ describe('management: the waits of joins, removals and pushes', () => {
     expect(cluster.losses).to.deep.equal([]);
   });
 
+  it('removes the only voter after the join of its successor, which no command follows', async () => {
+    await formed(1);
+    await resultOf(cluster.admit(1, 'n2'));
+    cluster.start(2);
+    workloadOf(cluster, 2).checkDeparture = () => ({ catchingUp: [2] });
+    await cluster.sim.run(2000);
+    const removed = remove(2, 1);
+    await cluster.sim.until(() => cluster.host(2).daemon!.waitsFor === 'n2 is still joining', 'the wait');
+    workloadOf(cluster, 2).checkDeparture = () => ({});
+    expect(await resultOf(removed)).to.equal('applied');
+  });
+
   it('changes nothing if a service refuses a removal, or the command is interrupted', async () => {
     await formed(3);
     workloadOf(cluster, 2).checkDeparture = () => ({ obstacle: 'it needs node 3', isPermanent: true });

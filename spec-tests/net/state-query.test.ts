@@ -27,6 +27,14 @@ describe("net: the query for another node's state", () => {
     }
   });
 
+  it('fails if this host has lost its address, unless the node refuses on another link', async () => {
+    const port = reservePort();
+    // No interface has the first address, so the bind fails and no packet is sent.
+    const links = ['192.0.2.1', OWN].map((localAddress) => ({ localAddress, port }));
+    const on = (...addresses: string[]) => queryState({ links, peers: [{ nodeId: 2, addresses }] }, 2, 'used');
+    expect([await on(OTHER), await on(OTHER, OTHER)]).to.deep.equal(['failed', 'down']);
+  });
+
   for (const [banner, expected] of [
     [OLD_BANNER, 'empty'],
     [BANNER, 'unknown'],

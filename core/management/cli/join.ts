@@ -69,10 +69,16 @@ export async function join(target: string, options: JoinOptions, context: Comman
       const config = await node.write(file, key === undefined ? undefined : Buffer.from(key, 'base64'), nodeId);
       await node.start();
       await untilOnRing(node, config, options.start, until);
-      await untilCounting(node, interrupted);
     } catch (error) {
       await cancel(link, node, nodeId, interrupted.aborted ? INTERRUPTED : messageOf(error));
     }
+    await untilCounting(node, interrupted).catch((error: unknown) => {
+      if (!interrupted.aborted) return cancel(link, node, nodeId, messageOf(error));
+      throw failed(
+        'the command was interrupted, and the join goes on: the node counts when "chorale status --check" passes. ' +
+          `To undo it, run "chorale node remove ${node.name}"`,
+      );
+    });
     const nodes = (await readNodeRows(node.daemon)).filter(({ votes }) => votes > 0).length;
     const joined = `${node.name} has joined the cluster ${clusterName} as node ${nodeId}. The cluster has ${nodes} nodes.`;
     done(context.io, options, [joined, ...hintsFor(file, nodes)].join('\n'), {

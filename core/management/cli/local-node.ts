@@ -135,16 +135,18 @@ export class LocalNode {
     if (key !== undefined) files.write(keyFile, key, 0o400);
     // An earlier file stays as a backup.
     await restrictIfSecret(file);
-    files.write(file, text.bytes, modeFor(text.bytes, 0o644));
-    const { config, warnings } = await loadConfig(file, thisHost());
+    files.setAside(file);
+    const { config, warnings } = await loadConfig(text.asSource(file), thisHost());
     if (config.localNode.nodeId !== nodeId) {
       throw failed(
         `this host would take itself for node ${config.localNode.nodeId}: give each node on one host an --instance NAME`,
       );
     }
     for (const warning of warnings) this.say(`Warning: ${warning}`);
-    await this.validate(config);
+    await this.validate(config, text);
     await this.setStateAside(config.system.stateDir, nodeId);
+    // Last, because a supervisor may start the daemon as soon as the file exists.
+    files.write(file, text.bytes, modeFor(text.bytes, 0o644));
     this.say(`Wrote ${file}${key === undefined ? '' : ` and ${keyFile}`}.`);
     return config;
   }
@@ -190,8 +192,8 @@ export class LocalNode {
   }
 
   /** A hazard in the file of a cluster that runs already is not the joining host's to refuse. */
-  private async validate(config: ClusterConfig): Promise<void> {
-    const faults = (await runValidator({ config })).filter(
+  private async validate(config: ClusterConfig, { bytes }: ConfigText): Promise<void> {
+    const faults = (await runValidator({ config, text: bytes.toString() })).filter(
       (fault) => !isWarning(fault) || fault.source !== Source.HOST,
     );
     const isRefused = (fault: Fault): boolean =>

@@ -71,8 +71,9 @@ class Management {
       shutdown: (reason) => daemon.get(dependencies.shutdown)(0, reason),
     });
     const text = async () => (await this.config.textInUse()).bytes;
+    const isMember = (nodeId: number) => daemon.node.members.includes(nodeId);
     this.invitations = new Invitations(
-      { running, text, request: (one) => this.request(one), key: () => this.key() },
+      { running, text, isMember, request: (one) => this.request(one), key: () => this.key() },
       log,
     );
   }

@@ -292,11 +292,8 @@ export class NodeConfig implements ConfigWork {
     await reloader.request();
   }
 
-  /** Loads a text as if it were the file. */
   private load(text: ConfigText): Promise<LoadedConfig> {
-    const { file } = this.stored;
-    const read: ConfigSource['read'] = async (report) => ({ root: text.tree(report) });
-    return this.dependencies.load({ name: file, directory: dirname(file), read });
+    return this.dependencies.load(text.asSource(this.stored.file));
   }
 
   private async changed(change: Change): Promise<{ text: ConfigText; kept: string[] }> {

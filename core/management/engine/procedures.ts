@@ -10,6 +10,7 @@ import type { RingView } from './ring-view.js';
 export const STALL_MS = 30_000;
 /** After a push that changes no votes: the time for the services to follow, before a note names the one that has not. */
 const FOLLOW_MS = 5000;
+const INTERRUPTED = 'the command was interrupted';
 const NO_RING = 'the ring is forming';
 
 export interface ProcedureDependencies {
@@ -112,6 +113,9 @@ export class Procedures {
   private *removal(nodeId: number, isCancelled: () => boolean): Steps<Outcome> {
     const request = { kind: 'remove', nodeId } as const;
     if (this.isLeaving(nodeId)) return yield* this.departure(nodeId, []);
+    // A joining node may be the successor. The cluster undoes a join that stalls.
+    while (!isCancelled() && this.joiningBeside(nodeId)) yield `${this.joiningBeside(nodeId)} is still joining`;
+    if (isCancelled()) return refused(INTERRUPTED);
     // No workload moves for a removal that the file or the quorum rule forbids.
     const check = yield* this.change(request, 'check');
     if (check.kind !== 'applied') return check;
@@ -148,7 +152,7 @@ export class Procedures {
     });
     try {
       while (end === undefined) {
-        if (isCancelled()) return 'the command was interrupted';
+        if (isCancelled()) return INTERRUPTED;
         if (maintenance() !== service) return stopped;
         yield text;
       }
@@ -173,6 +177,13 @@ export class Procedures {
     const outcome = yield* this.change({ kind: 'remove', nodeId });
     if (outcome.kind !== 'applied') return stillLeaving(nodeId, outcome.reason);
     return yield* this.withVoters({ ...outcome, notes });
+  }
+
+  /** The names of the other members that are joining; empty if there is none, or the node is not on the ring. */
+  private joiningBeside(nodeId: number): string {
+    const view = this.dependencies.view();
+    if (!view?.members.includes(nodeId)) return '';
+    return view.names(view.members.filter((node) => node !== nodeId && view.listed(node)?.state === NodeState.JOINING));
   }
 
   private isLeaving(nodeId: number): boolean {
@@ -214,7 +225,7 @@ export class Procedures {
         return `nothing has progressed for ${STALL_MS / 1000} s: ${obstacle}`;
       yield obstacle;
     }
-    return 'the command was interrupted';
+    return INTERRUPTED;
   }
 
   /** Returns the obstacle that remains after this time. */

@@ -12,6 +12,7 @@ import { sharedFiles } from './shared-files.js';
 /** The node through which a host joins. */
 export interface Sponsor {
   running(): ClusterConfig;
+  isMember(nodeId: number): boolean;
   request(request: Request): Promise<Outcome>;
   /** The configuration file. */
   text(): Promise<Buffer>;
@@ -28,6 +29,7 @@ export function addressesOf({ localNode: { address, addresses = [address] } }: C
 export class JoinExchange {
   /** Resolves to the host's node id if it may have been listed. */
   private admission: Promise<number | undefined> | undefined;
+  private acceptedAs: number | undefined;
   private hasEnded = false;
 
   /** @param spend uses the token up; false if it has expired or been revoked meanwhile */
@@ -47,8 +49,9 @@ export class JoinExchange {
     else void this.end();
   }
 
+  /** A node on the ring catches up without its command, so that a lost terminal does not cost the transfer. */
   closed(): void {
-    void this.end();
+    if (this.acceptedAs === undefined || !this.sponsor.isMember(this.acceptedAs)) void this.end();
   }
 
   private async admit({ name, addresses }: { name?: unknown; addresses?: unknown }): Promise<number | undefined> {
@@ -67,6 +70,7 @@ export class JoinExchange {
       if (this.hasEnded) return nodeId;
       if (!this.spend()) throw new Error('the token has expired or been revoked');
       this.log.log('notice', `${name} (${this.peer}) has used a join token, and gets the configuration and the key`);
+      this.acceptedAs = nodeId;
       this.send({ kind: 'accepted', nodeId: outcome.nodeId, text, files, ...(key !== undefined && { key }) });
       return nodeId;
     } catch (error) {
