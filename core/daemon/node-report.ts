@@ -1,6 +1,6 @@
 /** The report that a daemon gives to `chorale doctor` on the nodes of its nodelist, over the TCP port of its failure detector. */
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
-import { access, constants, statfs } from 'node:fs/promises';
+import { access, constants } from 'node:fs/promises';
 import { isAbsolute } from 'node:path';
 import { messageOf } from '../base/errors.js';
 import { silentLogger } from '../base/logger.js';
@@ -9,6 +9,7 @@ import { thisHost } from '../config/host.js';
 import { loadConfig } from '../config/load.js';
 import type { ClusterConfig } from '../config/model.js';
 import { runningHost } from '../config/running-host.js';
+import { freeSpace } from '../platform/free-space.js';
 import type { KeyRing } from './encryption/key-ring.js';
 import { readKeys } from './node-transport.js';
 
@@ -63,8 +64,8 @@ export function differingSettings(config: ClusterConfig, other: SharedSettings):
 export async function diskSpace(stateDir: string): Promise<DiskSpace> {
   try {
     await access(stateDir, constants.W_OK);
-    const { bavail, bsize, files, ffree } = await statfs(stateDir);
-    return { stateDir, freeBytes: files > 0 && ffree === 0 ? 0 : bavail * bsize };
+    const { bytes = 0, hasInodes } = await freeSpace(stateDir);
+    return { stateDir, freeBytes: hasInodes ? bytes : 0 };
   } catch (error) {
     return { stateDir, freeBytes: 0, failure: messageOf(error) };
   }

@@ -1,5 +1,5 @@
 import { close, constants, fdatasync, open } from 'node:fs';
-import { mkdir, open as openHandle, readdir, rename, rm, stat, statfs } from 'node:fs/promises';
+import { mkdir, open as openHandle, readdir, rename, rm, stat } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -7,6 +7,7 @@ import { messageOf } from '../base/errors.js';
 import type { DiskFile, DiskRequest, DiskResult, ServiceDisk } from '../base/service-disk.js';
 import { syncDirectory, using } from './durable-file.js';
 import { checkMounted, deviceOf } from './file-disk.js';
+import { freeSpace } from './free-space.js';
 import { startWriteThread, writeParts } from './write-thread.js';
 
 const { O_CREAT, O_DSYNC, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
@@ -197,10 +198,10 @@ async function read(file: FileHandle, { offset, length }: { offset: number; leng
 
 /** The directory may not exist yet, and some file systems report no size. */
 async function spaceOf(directory: string): Promise<{ freeBytes?: number }> {
-  const found = await statfs(directory)
-    .catch(() => statfs(dirname(directory)))
+  const found = await freeSpace(directory)
+    .catch(() => freeSpace(dirname(directory)))
     .catch(() => undefined);
-  return found === undefined || found.blocks === 0 ? {} : { freeBytes: found.bavail * found.bsize };
+  return found?.bytes === undefined ? {} : { freeBytes: found.bytes };
 }
 
 /** Equal for two paths of one directory, also across mount namespaces. */

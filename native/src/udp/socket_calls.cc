@@ -1,7 +1,10 @@
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <cerrno>
+#include <cstring>
 
 #include "../binding.h"
 #include "../owned_fd.h"
@@ -56,10 +59,37 @@ Napi::Value InterfaceOf(Napi::Env env, Napi::Value address) {
   return result;
 }
 
+std::string TextOf(const sockaddr* from) {
+  Address address;
+  address.length = from->sa_family == AF_INET ? sizeof address.v4 : sizeof address.v6;
+  std::memcpy(&address.v6, from, address.length);
+  return address.Text();
+}
+
+Napi::Value InterfaceEntries(Napi::Env env) {
+  ifaddrs* first = nullptr;
+  if (getifaddrs(&first) != 0) throw SystemError(env, errno, "getifaddrs", "of this machine");
+  const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> list(first, freeifaddrs);
+  Napi::Array result = Napi::Array::New(env);
+  for (const ifaddrs* entry = first; entry != nullptr; entry = entry->ifa_next) {
+    Napi::Object one = Napi::Object::New(env);
+    one.Set("name", std::string(entry->ifa_name));
+    one.Set("isUp", (entry->ifa_flags & IFF_UP) != 0);
+    one.Set("hasCarrier", (entry->ifa_flags & IFF_RUNNING) != 0);
+    if (entry->ifa_addr != nullptr && (entry->ifa_addr->sa_family == AF_INET || entry->ifa_addr->sa_family == AF_INET6)) {
+      one.Set("address", TextOf(entry->ifa_addr));
+      if (entry->ifa_netmask != nullptr) one.Set("netmask", TextOf(entry->ifa_netmask));
+    }
+    result.Set(result.Length(), one);
+  }
+  return result;
+}
+
 }  // namespace
 
 /** Node.js lacks these: the type of service of a TCP socket, ICMP sockets, and the state and MTU of an interface. */
 static const Exports kExports([](Napi::Object exports) {
+  Export<InterfaceEntries>(exports, "interfaceEntries");
   Export<InterfaceOf>(exports, "interfaceOf");
   Export<OpenEchoSocket>(exports, "openEchoSocket");
   Export<OpenTcpSocket>(exports, "openTcpSocket");
