@@ -71,6 +71,16 @@ export class BackupWriter {
   }
 }
 
+/** A regular file, and the name that the operator knows it by. */
+export interface BackupSource {
+  readonly path: string;
+  readonly name: string;
+}
+
+/** Whether a stream that begins so is worth reading on. */
+export const mayBeBackup = (start: Uint8Array): boolean =>
+  NAME.startsWith(Buffer.from(start.subarray(0, NAME.length)).toString());
+
 /** Reads a backup block by block. Every method throws a CommandError if the file is not a complete, undamaged backup. */
 export class BackupReader {
   readonly size: number;
@@ -78,8 +88,8 @@ export class BackupReader {
   private readonly fd: number;
   private next: { readonly section: number; readonly records: Uint8Array[] } | undefined;
 
-  constructor(private readonly path: string) {
-    this.fd = openSync(path, 'r');
+  constructor(private readonly source: BackupSource) {
+    this.fd = openSync(source.path, 'r');
     try {
       const stats = fstatSync(this.fd);
       this.size = stats.size;
@@ -147,6 +157,6 @@ export class BackupReader {
   }
 
   private failure(text: string): CommandError {
-    return new CommandError(CommandExit.FAILED, `${this.path} ${text}`);
+    return new CommandError(CommandExit.FAILED, `${this.source.name} ${text}`);
   }
 }

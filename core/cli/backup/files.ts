@@ -7,6 +7,10 @@ export function explainedAs(what: string, error: unknown): unknown {
   return error instanceof Error && 'syscall' in error ? failed(`${what}: ${error.message}`) : error;
 }
 
+export function scratchFailure(error: unknown): never {
+  throw explainedAs('a piped backup needs a temporary copy; set TMPDIR to a directory with room for it', error);
+}
+
 /** Reports the bytes done so far, once a second. */
 export function progressOf(say: (line: string) => void): (bytes: number) => void {
   let saidAt = performance.now();

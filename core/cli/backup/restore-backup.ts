@@ -15,7 +15,8 @@ import { writeSnapshot } from '../../replication/storage/snapshot-file.js';
 import { REPLACED, replacedSuffix } from '../../state/owner.js';
 import { perform } from '../../state/stored-log.js';
 import { BackupReader, Section } from './backup-file.js';
-import type { BackupTrailer, ServiceHeader } from './backup-file.js';
+import type { BackupSource, BackupTrailer, ServiceHeader } from './backup-file.js';
+import { backupSource } from './backup-source.js';
 import { explainedAs, namesIn, progressOf } from './files.js';
 
 const SERVICE_NAME = /^[a-z][a-z0-9_-]{0,31}$/;
@@ -26,7 +27,7 @@ export interface BackupContents extends BackupTrailer {
 }
 
 export interface RestoreOptions {
-  readonly file: string;
+  readonly file: string | BackupSource;
   readonly stateDir: string;
   readonly nodeId: number;
   /** Existing state is moved aside. Otherwise it is an error. */
@@ -35,7 +36,7 @@ export interface RestoreOptions {
 }
 
 /** Reads all of a backup. Rejects with a CommandError if it is damaged. */
-export function checkBackup(file: string): Promise<BackupContents> {
+export function checkBackup(file: string | BackupSource): Promise<BackupContents> {
   return readBackup(file, async (reader) => {
     for (const section of [Section.SNAPSHOT, Section.ENTRIES]) {
       const records = reader.records(section);
@@ -45,7 +46,8 @@ export function checkBackup(file: string): Promise<BackupContents> {
 }
 
 /** Verifies a backup for `chorale init`, and resolves to the function that restores it. */
-export async function openBackup(file: string, say: (line: string) => void) {
+export async function openBackup(name: string, say: (line: string) => void) {
+  const file = await backupSource(name, progressOf(say));
   const { missing = [] } = await checkBackup(file);
   for (const { service, reason } of missing) say(printable(`Warning: the backup lacks service ${service}: ${reason}`));
   return async (stateDir: string, nodeId: number): Promise<string[]> => {
@@ -98,12 +100,12 @@ export async function restoreBackup(options: RestoreOptions): Promise<BackupCont
 }
 
 async function readBackup(
-  file: string,
+  file: string | BackupSource,
   readService: (reader: BackupReader, header: ServiceHeader) => Promise<void>,
 ): Promise<BackupContents> {
   let reader: BackupReader;
   try {
-    reader = new BackupReader(file);
+    reader = new BackupReader(typeof file === 'string' ? await backupSource(file) : file);
   } catch (error) {
     throw explainedAs('the backup cannot be read', error);
   }

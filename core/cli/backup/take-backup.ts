@@ -1,10 +1,13 @@
 import { open, rename, rm, stat } from 'node:fs/promises';
+import type { FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { failed } from '../../command/context.js';
 import { diskDirectoryOf } from '../../base/service-disk.js';
 import { DirectoryDisk } from '../../platform/directory-disk.js';
 import { syncDirectory, using } from '../../platform/durable-file.js';
+import { isTerminal, namedFile, scratchFile, writeStream } from '../../platform/named-file.js';
+import type { Stream } from '../../platform/named-file.js';
 import { packageVersion } from '../../platform/version.js';
 import type { DurableState } from '../../protocol/control.js';
 import { promisedEpochOf } from '../../replication/durable/metadata.js';
@@ -13,7 +16,7 @@ import { Recovery } from '../../replication/storage/recovery.js';
 import { SnapshotCursor } from '../../replication/storage/snapshot-file.js';
 import { perform } from '../../state/stored-log.js';
 import { BackupWriter, Section } from './backup-file.js';
-import { explainedAs, namesIn } from './files.js';
+import { explainedAs, namesIn, scratchFailure } from './files.js';
 
 /** A running node may compact its log during each attempt, however long the attempt takes. */
 const MIN_ATTEMPTS = 3;
@@ -33,7 +36,7 @@ export interface BackupSummary extends Pick<DurableState, 'missing'> {
   readonly services: DurableState['services'];
 }
 
-/** Copies the logs in a state directory to one file, which appears atomically. The daemon does none of the work. */
+/** Copies the logs in a state directory to one file, which appears atomically, or to a stream. The daemon does none of the work. */
 export async function takeBackup(options: BackupOptions): Promise<BackupSummary> {
   const { file, stateDir, nodeId } = options;
   const suffix = diskDirectoryOf('', nodeId);
@@ -48,31 +51,52 @@ export async function takeBackup(options: BackupOptions): Promise<BackupSummary>
     const reason = `it is not loaded on this node; load it, or remove ${join(stateDir, service + suffix)} if it is no longer used`;
     if (![...services, ...missing].some((known) => known.service === service)) missing.push({ service, reason });
   }
-  const temporary = `${file}.${process.pid}.new`;
-  try {
-    if ((await stat(file).catch(() => undefined))?.isFile() === false) {
-      throw failed(`${file} is not a regular file: name the file to write`);
+  const fill = async (handle: FileHandle): Promise<BackupSummary> => {
+    const writer = new BackupWriter(handle);
+    const copied = [];
+    for (const { service, index } of services) {
+      const result = await copy(service, index, writer, options);
+      if (typeof result === 'number') copied.push({ service, index: result });
+      else missing.push({ service, reason: result });
     }
-    const summary = await using(await open(temporary, 'wx', 0o600), async (handle) => {
-      const writer = new BackupWriter(handle);
-      const copied = [];
-      for (const { service, index } of services) {
-        const result = await copy(service, index, writer, options);
-        if (typeof result === 'number') copied.push({ service, index: result });
-        else missing.push({ service, reason: result });
-      }
-      if (copied.length === 0) throw failed(missing.at(-1)!.reason);
-      const lacks = missing.length > 0 && { missing };
-      await writer.finish({ takenAt: new Date().toISOString(), version: packageVersion(), ...lacks });
-      return { bytes: writer.size, services: copied, ...lacks };
-    });
-    await rename(temporary, file);
-    await syncDirectory(dirname(file));
+    if (copied.length === 0) throw failed(missing.at(-1)!.reason);
+    const lacks = missing.length > 0 && { missing };
+    await writer.finish({ takenAt: new Date().toISOString(), version: packageVersion(), ...lacks });
+    return { bytes: writer.size, services: copied, ...lacks };
+  };
+  try {
+    const target = namedFile(file, 1);
+    return await (target.kind === 'file' ? toFile(target.path, fill) : toStream(target, fill));
+  } catch (error) {
+    throw explainedAs(`${file === '-' ? 'standard output' : file} cannot be written`, error);
+  }
+}
+
+type Fill = (handle: FileHandle) => Promise<BackupSummary>;
+
+async function toFile(path: string, fill: Fill): Promise<BackupSummary> {
+  if ((await stat(path).catch(() => undefined))?.isFile() === false)
+    throw failed(`${path} is not a regular file: name the file to write`);
+  const temporary = `${path}.${process.pid}.new`;
+  try {
+    const summary = await using(await open(temporary, 'wx', 0o600), fill);
+    await rename(temporary, path);
+    await syncDirectory(dirname(path));
     return summary;
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => undefined);
-    throw explainedAs(`${file} cannot be written`, error);
+    throw error;
   }
+}
+
+/** A copy begins again if the node compacts its log, so a stream gets only the finished backup. */
+async function toStream(stream: Stream, fill: Fill): Promise<BackupSummary> {
+  if (isTerminal(stream)) throw failed('a backup is not written to a terminal: redirect the output, or name a file');
+  return using(await scratchFile().catch(scratchFailure), async (scratch) => {
+    const summary = await fill(scratch).catch(scratchFailure);
+    await writeStream(stream, scratch.createReadStream({ start: 0 }));
+    return summary;
+  });
 }
 
 /** Returns the index of the last change in the copy, or the reason why there is no copy. */

@@ -3,8 +3,10 @@ import { printable } from '../../base/printable.js';
 import { ControlClient } from '../../client/control-client.js';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import { identityOf } from '../../platform/directory-disk.js';
+import { isStandardOutput, namedFile } from '../../platform/named-file.js';
 import type { DurableState } from '../../protocol/control.js';
 import { StateDirectoryInUse, StateLock } from '../../state/lock.js';
+import { backupSource } from '../backup/backup-source.js';
 import { explainedAs, namesIn, onlyNodeOf, progressOf } from '../backup/files.js';
 import type { CommandFamily } from '../../command/command-io.js';
 import { explained, socketOf, timeoutOf, withControl, failed, usage } from '../../command/context.js';
@@ -48,7 +50,10 @@ export const backupFamily: CommandFamily = (program, { io, daemon, finish }) => 
           'node, as root or as the user of the daemon. The file is not encrypted, and only its owner can read it. ' +
           'If a service has failed or is not loaded, the file has the others, and the exit code is 4.',
       )
-      .argument('<file>', 'the file to write; an existing one is replaced when the new one is complete')
+      .argument(
+        '<file>',
+        'the file to write, or - for standard output; an existing file is replaced when the new one is complete',
+      )
       .option(
         '--state-dir <directory>',
         'ask no daemon: take what a stopped node has in this directory, which may be out of date',
@@ -58,8 +63,8 @@ export const backupFamily: CommandFamily = (program, { io, daemon, finish }) => 
     const { takeBackup } = await import('../backup/take-backup.js');
     const source = (await namedDirectory(options, true)) ?? (await currentState(daemon()));
     const summary = await takeBackup({ file, ...source, timeoutMs: timeoutOf(daemon()), progress });
-    const text = `wrote ${file}, ${summary.bytes} bytes: ${servicesText(summary.services)}`;
-    done(io, options, text, { file, ...summary });
+    const text = `wrote ${file === '-' ? 'to standard output' : file}, ${summary.bytes} bytes: ${servicesText(summary.services)}`;
+    done(isStandardOutput(namedFile(file, 1)) ? { ...io, out: io.err } : io, options, text, { file, ...summary });
     if (warnOfMissing(summary)) finish(CommandExit.UNHEALTHY);
   });
   withExamples(backup, [
@@ -74,7 +79,7 @@ export const backupFamily: CommandFamily = (program, { io, daemon, finish }) => 
         'Puts a backup into the state directory of a stopped node. Stop all nodes, restore the same file on each, and start them: ' +
           'the cluster then has the state of the backup. It may have other nodes than the cluster that the backup came from.',
       )
-      .argument('<file>', 'a file that "chorale backup" wrote')
+      .argument('<file>', 'a file that "chorale backup" wrote, or - for standard input')
       .option('-c, --config <file>', 'the configuration that names the state directory', DEFAULT_CONFIG_FILE)
       .option('--state-dir <directory>', 'the state directory, instead of that of the configuration')
       .option('--node <id>', NODE_OPTION, positive)
@@ -83,15 +88,22 @@ export const backupFamily: CommandFamily = (program, { io, daemon, finish }) => 
   ).action(async (file: string, options: RestoreFlags) => {
     const { checkBackup, restoreBackup } = await import('../backup/restore-backup.js');
     if (options.check) {
-      const contents = await checkBackup(file);
-      const text = `${file} is ${warnOfMissing(contents) ? 'a partial' : 'a complete'} backup of ${printable(contents.takenAt)}: ${servicesText(contents.services)}`;
+      const source = await backupSource(file, progress);
+      const contents = await checkBackup(source);
+      const text = `${source.name} is ${warnOfMissing(contents) ? 'a partial' : 'a complete'} backup of ${printable(contents.takenAt)}: ${servicesText(contents.services)}`;
       return done(io, options, text, { file, ...contents });
     }
     const { stateDir, nodeId, instance }: Target =
       (await namedDirectory(options)) ?? (await configured(options.config, daemon()));
     await refuseRunningNode(stateDir, { ...daemon(), ...(instance !== undefined && { instance }) });
-    const restored = await whileLocked(stateDir, nodeId, () =>
-      restoreBackup({ file, stateDir, nodeId, replace: options.replace === true, progress }),
+    const restored = await whileLocked(stateDir, nodeId, async () =>
+      restoreBackup({
+        file: await backupSource(file, progress),
+        stateDir,
+        nodeId,
+        replace: options.replace === true,
+        progress,
+      }),
     );
     warnOfMissing(restored);
     const lines = [

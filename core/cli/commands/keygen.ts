@@ -9,6 +9,8 @@ import { satelliteKey } from '../../base/satellite-keys.js';
 import type { CommandError } from '../../command/context.js';
 import { createFile, replaceFile } from '../../platform/durable-file.js';
 import { KeyFile } from '../../platform/key-file.js';
+import { isStandardOutput, isTerminal, namedFile, regularPath, writeStream } from '../../platform/named-file.js';
+import type { NamedFile, Stream } from '../../platform/named-file.js';
 import { MASTER_FILE, readMaster } from '../../config/satellite-keys.js';
 import { systemCipher } from '../../platform/system-cipher.js';
 import { failed } from '../../command/context.js';
@@ -51,7 +53,7 @@ export const keygenFamily: CommandFamily = (program, { io }) => {
           'bytes in a file that only its owner can read. Copy it to every node, with the same owner and mode 0400. Corosync ' +
           'reads the same format.',
       )
-      .option('-k, --key-file <file>', 'the file to write', DEFAULT_KEY_FILE)
+      .option('-k, --key-file <file>', 'the file to write, or - for standard output', DEFAULT_KEY_FILE)
       .option(
         '-s, --size <bytes>',
         `${MIN_SIZE} to ${MAX_SIZE}`,
@@ -67,6 +69,7 @@ export const keygenFamily: CommandFamily = (program, { io }) => {
       .option('--out <dir>', 'the directory for the satellite keys, satellite-ID.key', '.'),
   ).action(async (options: KeygenOptions) => {
     if (options.satellites !== undefined) {
+      if (options.out === '-') throw failed('each satellite gets a file of its own: name a directory with --out');
       const isNamed = command.getOptionValueSource('keyFile') !== 'default';
       const master = resolve(isNamed ? options.keyFile : MASTER_FILE);
       const files = await writeSatelliteKeys(master, options.satellites, resolve(options.out), options.force === true);
@@ -77,14 +80,43 @@ export const keygenFamily: CommandFamily = (program, { io }) => {
       done(io, options, `${what}; give each satellite its own, and delete them here`, { files });
       return;
     }
+    const target = targetOf(options.keyFile);
+    if (target.kind !== 'file') {
+      await sendKey(target, options.size);
+      const output = isStandardOutput(target) ? { ...io, out: io.err } : io;
+      return done(output, options, `wrote a key of ${options.size} bytes`, {
+        file: options.keyFile,
+        bytes: options.size,
+      });
+    }
     const file = resolve(options.keyFile);
-    await writeKey(file, options.size, options.force === true);
+    await writeKey(resolve(target.path), options.size, options.force === true);
     done(io, options, `a key of ${options.size} bytes is in ${file}; copy it to every node`, {
       file,
       bytes: options.size,
     });
   });
 };
+
+function targetOf(name: string): NamedFile {
+  try {
+    return namedFile(name, 1);
+  } catch (error) {
+    throw unwritable(error, 'file with --key-file');
+  }
+}
+
+async function sendKey(stream: Stream, size: number): Promise<void> {
+  if (isTerminal(stream)) throw failed('a key is not written to a terminal: redirect the output, or name a file');
+  const key = systemCipher().random(size);
+  try {
+    await writeStream(stream, [key]);
+  } catch (error) {
+    throw unwritable(error, 'file with --key-file');
+  } finally {
+    key.fill(0);
+  }
+}
 
 /** Writes a new key with mode 0400. Throws a CommandError. */
 async function writeKey(file: string, size: number, force: boolean): Promise<void> {
@@ -126,7 +158,9 @@ async function writeSatelliteKeys(
   try {
     await mkdir(directory, { recursive: true });
     for (let from = 0; from < files.length; from += PARALLEL_WRITES)
-      await Promise.all(files.slice(from, from + PARALLEL_WRITES).map((file, at) => write(file, ids[from + at]!)));
+      await Promise.all(
+        files.slice(from, from + PARALLEL_WRITES).map((file, at) => write(regularPath(file), ids[from + at]!)),
+      );
   } catch (error) {
     throw unwritable(error, 'directory with --out');
   }

@@ -18,6 +18,7 @@ export function makeCodecs(files: readonly string[], { c }: { readonly c?: strin
   if (c !== undefined && files.length > 1) {
     throw new ProtoError('--c is for one .proto file at a time; run the command for each, with a path of its own');
   }
+  if (c === '-') throw new ProtoError('--c writes two files, PATH.h and PATH.c: give it a path');
   for (const file of files) {
     const proto = decodeText(readFileSync(file)).text;
     if (c === undefined) {

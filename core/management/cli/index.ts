@@ -34,7 +34,7 @@ export function addSetupCommands(program: Command, context: CommandContext, open
         .default(2),
     )
     .addOption(lifetimeOption())
-    .option('--from-backup <file>', 'start with the state in a file of "chorale backup"')
+    .option('--from-backup <file>', 'start with the state in a file of "chorale backup", or - for standard input')
     .option('--set <key=value>', 'a further directive, such as totem.token=5000; may be repeated', collect);
   withHostOptions(init)
     .option('--no-start', 'only write the files')
@@ -150,7 +150,7 @@ export const pushFamily: CommandFamily = (config, context) => {
       'Sends an edited corosync.conf to the running daemon. Every node checks it and runs it on trial; unless all confirm it on ' +
         'a quorate ring, they return to the previous file. The cluster must have "system.manage_config: yes".',
     )
-    .argument('[file]', "the edited file (default: the daemon's own)");
+    .argument('[file]', "the edited file, or - for standard input (default: the daemon's own)");
   add('rollback')
     .summary('undo the last push')
     .description(

@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { messageOf } from '../../base/errors.js';
+import { attempt, messageOf } from '../../base/errors.js';
 import type { ConfigText } from '../../config/config-text.js';
 import { modeFor, restrictIfSecret } from '../../config/file-mode.js';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
@@ -16,6 +16,7 @@ import { defaultStateDir } from '../../config/system.js';
 import { Source, isWarning, textsOf } from '../../config/validation/faults.js';
 import type { Fault } from '../../config/validation/faults.js';
 import { runValidator } from '../../config/validation/validator-process.js';
+import { namedFile } from '../../platform/named-file.js';
 import { packageFolder } from '../../platform/package-folder.js';
 import { runningCorosync } from '../../platform/running-corosync.js';
 import { socketPath } from '../../protocol/socket-path.js';
@@ -78,6 +79,8 @@ export class LocalNode {
     this.daemon = { ...daemon(), socket: socketPath(instance === undefined ? 'choraled' : `choraled-${instance}`) };
     this.name = options.name ?? instance ?? hostname();
     checkName(this.name, `the node's name "${this.name}" (--name)`);
+    if (attempt(() => namedFile(options.config, 1).kind !== 'file'))
+      throw usage(`--config ${options.config} is not a regular file: name the file that the daemon will read`);
     this.file = resolve(options.config);
     this.keyFile = join(dirname(this.file), 'authkey');
     const isDefault = this.file === DEFAULT_CONFIG_FILE;

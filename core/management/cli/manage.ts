@@ -1,9 +1,9 @@
-import { createReadStream } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { messageOf } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import { ControlClient } from '../../client/control-client.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
+import { namedFile, readStream } from '../../platform/named-file.js';
 import { DEFAULT_JOIN_PORT } from '../protocol/join-channel.js';
 import { PUSH_FAILURES } from '../../protocol/management.js';
 import type { ManageReplies, ManageRequest, PushDifference, PushReply } from '../../protocol/management.js';
@@ -127,9 +127,13 @@ function differenceLine({ key, before, after, needsRestart }: PushDifference): s
 }
 
 async function readEdited(file: string): Promise<Buffer> {
-  const chunks: Buffer[] = [];
+  const chunks: Uint8Array[] = [];
   try {
-    for await (const chunk of createReadStream(file, { end: MAX_MANAGED_BYTES })) chunks.push(chunk as Buffer);
+    let size = 0;
+    for await (const chunk of readStream(namedFile(file, 0))) {
+      chunks.push(chunk);
+      if ((size += chunk.length) > MAX_MANAGED_BYTES) break;
+    }
   } catch (error) {
     throw failed(`${file} cannot be read: ${messageOf(error)}`);
   }

@@ -1,4 +1,4 @@
-import { rename, writeFile } from 'node:fs/promises';
+import { lstat, rename, writeFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   CommandError,
@@ -122,9 +122,15 @@ function statusWriter(path: string | undefined, io: CommandIo, log: Logger): (re
     if (path === STANDARD_OUTPUT) return io.write(statusText(report));
     if (path === undefined || isWriting) return;
     isWriting = true;
-    writeFile(`${path}.new`, statusText(report))
-      .then(() => rename(`${path}.new`, path))
+    replaceStatus(path, statusText(report))
       .finally(() => (isWriting = false))
       .catch((error: unknown) => log.log('warning', `the status file cannot be written: ${messageOf(error)}`));
   };
+}
+
+async function replaceStatus(path: string, text: string): Promise<void> {
+  // A rename would destroy a link, a pipe or a device, such as /dev/stdout.
+  if ((await lstat(path).catch(() => undefined))?.isFile() === false) return writeFile(path, text);
+  await writeFile(`${path}.new`, text);
+  await rename(`${path}.new`, path);
 }
