@@ -79,3 +79,20 @@ export function multicastAddressFor(clusterName: string | Uint8Array, linkNumber
 export function multicastAddressOf(id: number, family: 4 | 6): string {
   return family === 4 ? `239.192.${id >> 8}.${id % 0xff}` : canonicalAddress(`ff15::${id.toString(16)}`);
 }
+
+/** @param network an address, as in 10.9.0.0/16 */
+export function isInNetwork(address: string, network: string, prefix: number): boolean {
+  const [bare, base] = [withoutZone(address), withoutZone(network)];
+  const type = familyOf(base) === 4 ? 'ipv4' : 'ipv6';
+  const subnet = new BlockList();
+  subnet.addSubnet(base, prefix, type);
+  return familyOf(bare) === familyOf(base) && subnet.check(bare, type);
+}
+
+export function isOnNetworkOf(address: string, { address: own, netmask, family }: LocalAddress): boolean {
+  if (netmask === undefined) return false;
+  const bits = netmask.split(/[.:]/).map((group) => parseInt(group || '0', family === 4 ? 10 : 16).toString(2));
+  return isInNetwork(address, own, bits.join('').replaceAll('0', '').length);
+}
+
+export const isHostName = (text: string): boolean => /^(?![\d.]+$)[\w.-]+$/.test(text);

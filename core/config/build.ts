@@ -82,7 +82,7 @@ export async function buildConfig(
     ringsSection && list && !satellite ? ringsOf(ringsSection, collected.rings, list, usedPorts) : undefined;
   const hasFencing = services.some(({ name }) => isFenceService(name));
   if (list !== undefined && !satellite) storeFencing(collected.fencing, list.nodes, hasFencing, store, report);
-  report.throwIfFailed();
+  report.throwIfFailed({ logging, system });
   if (list === undefined || link === undefined || quorum === undefined) {
     throw new Error('an unusable nodelist was not reported');
   }

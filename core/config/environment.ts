@@ -7,6 +7,8 @@ export interface NumericAddress {
 export interface LocalAddress extends NumericAddress {
   /** Missing if unknown. */
   readonly netmask?: string;
+  /** Missing if the interface works. */
+  readonly state?: 'no carrier' | 'down';
 }
 
 /** The host as the configuration code sees it. All host queries go through this interface, so that tests can replace it. */
@@ -24,6 +26,8 @@ export interface Environment {
    * kept with a warning. Such a model can be displayed but not run.
    */
   readonly anyHost?: boolean;
+  /** The daemon is starting, so the address of a listener may still appear. */
+  readonly isStarting?: boolean;
   /** The base of the instances' state directories for a non-root user. */
   readonly stateHome?: string;
   /** The process's environment variables. */
@@ -31,6 +35,7 @@ export interface Environment {
   /** Whether another node with a `nodeid` counts as down while this name of it does not resolve. Otherwise that is an error. */
   mayBeUnresolved?(name: string): boolean;
   hasDirectory(path: string): boolean;
+  /** All that are configured, those of working interfaces first. */
   localAddresses(): readonly LocalAddress[];
   /** Addresses of a name, in the resolver's order of preference; empty if it has none. */
   resolve(name: string): Promise<readonly NumericAddress[]>;

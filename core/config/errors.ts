@@ -1,3 +1,4 @@
+import type { ClusterConfig } from './model.js';
 import { visible } from './text/invisible.js';
 
 /** A location in a configuration. Line 0 means the whole file. */
@@ -24,6 +25,20 @@ export interface ConfigProblem extends Place {
   readonly stage: ProblemStage;
   /** The cause and the remedy. */
   readonly text: string;
+  /** A network that is not up yet would explain it. */
+  readonly mayPass?: boolean;
+}
+
+/** What a daemon needs in order to log and to lock its pid file. */
+export type ProcessConfig = Pick<ClusterConfig, 'logging' | 'system'>;
+
+/** A nodelist in which this host was not found. */
+export interface UnmatchedNodes {
+  readonly cluster: string;
+  readonly nodes: readonly { readonly nodeId: number; readonly name: string | undefined }[];
+  /** Numeric, of all nodes and links. */
+  readonly addresses: readonly string[];
+  readonly hasUnresolved: boolean;
 }
 
 /** Formats `file:line:column: key: value: text`, omitting unknown parts. Invisible and control characters are escaped. */
@@ -42,7 +57,12 @@ export class ConfigError extends Error {
   /** Corosync's exit code for the first failing stage: 8 main configuration, 7 logging, 20 quorum. */
   readonly exitCode: number;
 
-  constructor(problems: readonly ConfigProblem[], warnings: readonly string[] = []) {
+  /** @param partial what could be read all the same */
+  constructor(
+    problems: readonly ConfigProblem[],
+    warnings: readonly string[] = [],
+    readonly partial?: ProcessConfig & { readonly unmatched: UnmatchedNodes | undefined },
+  ) {
     super([...warnings.map((warning) => `warning: ${warning}`), ...problems.map(formatProblem)].join('\n'));
     this.problems = problems;
     const first = STAGES.find((stage) => problems.some((problem) => problem.stage === stage));
@@ -73,6 +93,7 @@ export class Report {
   readonly problems: ConfigProblem[] = [];
   /** Braces are unbalanced, so the section of a key cannot be trusted. */
   unbalanced = false;
+  unmatched: UnmatchedNodes | undefined;
   /** The warnings about unknown keys and sections, by path. */
   readonly unknown = new Map<string, string>();
   private readonly entries: Warning[] = [];
@@ -93,8 +114,8 @@ export class Report {
     return [...warnings.slice(0, MAX_WARNINGS), `${warnings.length - MAX_WARNINGS} more warnings are omitted`];
   }
 
-  problem(stage: ProblemStage, at: Place, text: string): void {
-    this.problems.push({ ...at, stage, text });
+  problem(stage: ProblemStage, at: Place, text: string, mayPass = false): void {
+    this.problems.push({ ...at, stage, text, ...(mayPass && { mayPass }) });
   }
 
   /** @param meant the suggested path; if that key turns out to be missing, this warning becomes the problem */
@@ -136,7 +157,8 @@ export class Report {
     return true;
   }
 
-  throwIfFailed(): void {
-    if (this.problems.length > 0) throw new ConfigError(this.problems, this.firstWarnings);
+  throwIfFailed(known?: ProcessConfig): void {
+    if (this.problems.length > 0)
+      throw new ConfigError(this.problems, this.firstWarnings, known && { ...known, unmatched: this.unmatched });
   }
 }

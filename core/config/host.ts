@@ -2,9 +2,10 @@ import { execFile } from 'node:child_process';
 import { promises as dns } from 'node:dns';
 import { statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { homedir, hostname, networkInterfaces } from 'node:os';
+import { homedir, hostname } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
+import { interfaceEntries } from '../platform/interfaces.js';
 import type { Environment, LocalAddress, NumericAddress } from './environment.js';
 
 const run = promisify(execFile);
@@ -37,9 +38,13 @@ function stateHome(): Pick<Environment, 'stateHome'> {
 }
 
 function localAddresses(): readonly LocalAddress[] {
-  return Object.values(networkInterfaces()).flatMap((addresses = []) =>
-    addresses.map(({ address, family, netmask }) => ({ address, family: family === 'IPv6' ? 6 : 4, netmask })),
-  );
+  return interfaceEntries()
+    .sort((a, b) => Number(b.isUp) - Number(a.isUp) || Number(b.hasCarrier) - Number(a.hasCarrier))
+    .flatMap(({ address, netmask, isUp, hasCarrier }): LocalAddress[] => {
+      if (address === undefined) return [];
+      const state = !isUp ? 'down' : hasCarrier ? undefined : 'no carrier';
+      return [{ address, family: address.includes(':') ? 6 : 4, ...(netmask && { netmask }), ...(state && { state }) }];
+    });
 }
 
 /** A lookup cannot be cancelled, and occupies a thread until it ends. Callers that have given up on one must not pile up more. */

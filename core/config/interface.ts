@@ -61,7 +61,7 @@ async function multicastAddress(reading: RingReading, nodes: NodeList): Promise<
     address = (await resolver.one(given, ipVersion))?.address;
     if (address === undefined) {
       const text = `is not an address that totem.ip_version (${ipVersion}) allows; write a multicast address`;
-      report.problem('totem', at(store, 'mcastaddr'), text);
+      report.problem('totem', at(store, 'mcastaddr'), text, await resolver.mayResolveLater(given));
       return undefined;
     }
   }

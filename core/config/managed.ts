@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
+import { interfaceEntries } from '../platform/interfaces.js';
 import type { ConfigText } from './config-text.js';
 import type { Origin, Report } from './errors.js';
 import type { ConfigStore } from './store.js';
@@ -30,8 +30,7 @@ function hostAddressIn(value = 'no'): string | undefined {
     : host;
 }
 
-const isOfThisHost = (host: string): boolean =>
-  Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === host));
+const isOfThisHost = (host: string): boolean => interfaceEntries().some(({ address }) => address === host);
 
 /** Puts this node's paths, and the listeners that are tied to a host, into a pushed file. Returns a note for each changed value. */
 export function keepOwnSettings(text: ConfigText, own: (path: string) => string | undefined): string[] {

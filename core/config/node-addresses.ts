@@ -119,11 +119,11 @@ function advice({ address, written }: PlacedAddress): string {
     : `correct "${written}" in /etc/hosts, or write the node's address in the network`;
 }
 
-/** Whether this host currently has the address. All of 127/8 belongs to the loopback interface. */
+/** Whether this host has the address on an interface that is up, with or without a carrier. All of 127/8 is local. */
 export function isLocalAddress(address: string, environment: Environment): boolean {
   const bare = withoutZone(address);
   if (familyOf(bare) === 4 && scopeOf(bare) === 'loopback') return true;
-  return environment.localAddresses().some((local) => withoutZone(local.address) === bare);
+  return environment.localAddresses().some((local) => local.state !== 'down' && withoutZone(local.address) === bare);
 }
 
 /** For a name with several addresses, each host uses the first that its resolver returns, so hosts may disagree. */

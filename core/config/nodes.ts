@@ -3,7 +3,7 @@ import { addressOn } from './host-names.js';
 import { checkAddresses, checkOwnLinks } from './node-addresses.js';
 import { deriveNodeId, findLocalNode } from './resolve.js';
 import type { Environment } from './environment.js';
-import type { Origin, Report } from './errors.js';
+import type { Origin, Report, UnmatchedNodes } from './errors.js';
 import type { IpVersion, NodeConfig, TransportName } from './model.js';
 import type { NameResolver } from './resolve.js';
 import type { ConfigStore } from './store.js';
@@ -51,17 +51,21 @@ export async function nodeListOf(reading: RingReading, origins: readonly Origin[
   if (named === undefined) return undefined;
   await resolver.prepare(named.flatMap(({ written }) => written.filter((one) => one !== undefined)));
   const position = (await findLocalNode(named, environment, resolver)) ?? firstNode(reading, named[0]!);
-  const links = position === undefined ? [0] : LINKS.filter((link) => named[position]!.written[link] !== undefined);
+  const links =
+    position === undefined
+      ? [named[0]!.written.findIndex(Boolean)]
+      : LINKS.filter((link) => named[position]!.written[link] !== undefined);
   const nodes: NodeConfig[] = [];
   for (const node of named) {
     const isPeer = position !== undefined && node.position !== position;
     const resolved = await resolveNode(reading, node, isPeer, links);
     if (resolved !== undefined) nodes.push(resolved);
   }
+  if (position === undefined) report.unmatched = await unmatchedOf(reading, named, nodes);
   // A node whose address cannot be read may be this one.
   if (position === undefined && !report.problems.some(({ key }) => /^nodelist\.node\.ring\d_addr$/.test(key))) {
     const text = `no node of the nodelist is this host: none has the name "${environment.instance ?? environment.hostname}" or an address of its interfaces (${addressList(environment)}); add it, or correct ring0_addr`;
-    report.problem('totem', { origin: file, key: 'nodelist' }, text);
+    report.problem('totem', { origin: file, key: 'nodelist' }, text, true);
   }
   const localNode = nodes.find((node) => node.position === position);
   if (nodes.length < named.length || localNode === undefined) return undefined;
@@ -81,6 +85,26 @@ export async function nodeListOf(reading: RingReading, origins: readonly Origin[
   if (transport === 'knet') checkOwnLinks(localNode, store, report);
   const family = familyOf(withoutZone(localNode.address)) ?? (ipVersion === 'ipv6' ? 6 : 4);
   return report.problems.length === before ? { nodes, localNode, family, links } : undefined;
+}
+
+async function unmatchedOf(
+  { store, resolver }: RingReading,
+  named: readonly NamedNode[],
+  resolved: readonly NodeConfig[],
+): Promise<UnmatchedNodes> {
+  const found = await Promise.all(
+    named.flatMap(({ written }) => written.flatMap((one) => (one ? [resolver.all(one)] : []))),
+  );
+  const idAt = (position: number): number =>
+    resolved.find((node) => node.position === position)?.nodeId ??
+    store.number(`nodelist.node.${position}.nodeid`) ??
+    0;
+  return {
+    cluster: store.string('totem.cluster_name') ?? '',
+    nodes: named.map(({ position, name }) => ({ nodeId: idAt(position), name })),
+    addresses: found.flat().map(({ address }) => address),
+    hasUnresolved: found.some((addresses) => addresses.length === 0),
+  };
 }
 
 /** Assumes the first node when checking another host's file. */
@@ -156,7 +180,7 @@ async function resolveNode(
     const address = await resolver.one(value, ipVersion);
     if (address === undefined) {
       const text = `has no address that totem.ip_version (${ipVersion}) allows; check the name in DNS or /etc/hosts, or write an address`;
-      report.problem('totem', { origin, key, value }, text);
+      report.problem('totem', { origin, key, value }, text, await resolver.mayResolveLater(value));
       return undefined;
     }
     if (/^fe[89ab][^%]*$/i.test(address.address)) {

@@ -1,4 +1,12 @@
-import { canonicalAddress, chooseAddress, familyOf, ipv4Number, scopeOf, withoutZone } from './addresses.js';
+import {
+  canonicalAddress,
+  chooseAddress,
+  familyOf,
+  ipv4Number,
+  isHostName,
+  scopeOf,
+  withoutZone,
+} from './addresses.js';
 import type { Environment, NumericAddress } from './environment.js';
 import type { Place, Report } from './errors.js';
 import type { IpVersion } from './model.js';
@@ -7,6 +15,8 @@ import type { IpVersion } from './model.js';
 export interface NodeNames {
   readonly name?: string | undefined;
   readonly ring0Address: string;
+  /** Its addresses on all links. */
+  readonly written?: readonly (string | undefined)[];
 }
 
 /** Resolves names once each, in canonical form. */
@@ -35,6 +45,11 @@ export class NameResolver {
   /** The address that `ipVersion` selects, or undefined. */
   async one(name: string, ipVersion: IpVersion): Promise<NumericAddress | undefined> {
     return chooseAddress(await this.shared(name), ipVersion);
+  }
+
+  /** Whether it is a host name without an address, and not a mistyped address. */
+  async mayResolveLater(name: string): Promise<boolean> {
+    return isHostName(name) && (await this.all(name)).length === 0;
   }
 
   /** Warns and returns true if the name does not resolve and the file may belong to another host. */
@@ -90,7 +105,7 @@ export async function deriveNodeId(
 
 /**
  * Finds this host in the nodelist. The first match wins, in this order: the host name, shortened label by label; entries without their
- * domain; interface addresses; DNS lookups of the interfaces' addresses and the nodes' names.
+ * domain; interface addresses, on the first link and then on the others; DNS lookups of the interfaces' addresses and the nodes' names.
  *
  * These are Corosync's steps, but local information comes before DNS, so that an unresponsive server delays only the hosts that need
  * it. The two orders disagree only if an address has the name of another node.
@@ -112,7 +127,12 @@ export async function findLocalNode(
   if (written !== undefined) return written;
   // The ring addresses are already resolved.
   const found = await Promise.all(nodes.map((node) => resolver.all(node.ring0Address)));
-  const known = byAddress((own) => found.findIndex((list) => list.some(({ address }) => withoutZone(address) === own)));
+  const holderIn = (lists: readonly (readonly NumericAddress[])[]): number | undefined =>
+    byAddress((own) => lists.findIndex((list) => list.some(({ address }) => withoutZone(address) === own)));
+  const onAllLinks = await Promise.all(
+    nodes.map(async ({ written = [] }) => (await Promise.all(written.map((one = '') => resolver.all(one)))).flat()),
+  );
+  const known = holderIn(found) ?? holderIn(onAllLinks);
   return known ?? (environment.anyHost === true ? undefined : byFurtherNames(nodes, addresses, environment, resolver));
 }
 

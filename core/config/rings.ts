@@ -1,5 +1,4 @@
-import { BlockList } from 'node:net';
-import { canonicalAddress, familyOf, scopeOf, withoutZone } from './addresses.js';
+import { canonicalAddress, familyOf, isHostName, isInNetwork, scopeOf, withoutZone } from './addresses.js';
 import { readFields } from './directives/fields.js';
 import { RINGS_DIRECTIVES } from './directives/rings.js';
 import type { Origin } from './errors.js';
@@ -8,7 +7,6 @@ import type { NodeList } from './nodes.js';
 import type { SectionReader } from './section-reader.js';
 
 const RING_NAME = /^[\w.-]{1,32}$/;
-const HOST_NAME = /^(?![\d.]+$)[\w.-]+$/;
 const MAX_RINGS = 32;
 const MAX_SEEDS = 64;
 /** An announcement lists the nodes of its ring, and must fit in one packet. */
@@ -89,21 +87,22 @@ function addressOf(section: SectionReader, { localNode, family }: NodeList): str
     section.problem('listen', 'is not an address or a network; write "10.9.0.1" or "10.9.0.0/16"');
     return undefined;
   }
-  const type = bits === 32 ? 'ipv4' : 'ipv6';
   const own = section.host.localAddresses().map(({ address }) => address);
   if (prefix === undefined) {
     const address = canonicalAddress(network);
     const isLocal = ['0.0.0.0', '::', ...own.map(withoutZone)].includes(withoutZone(address));
-    if (!isLocal && scopeOf(address) !== 'loopback' && section.host.anyHost !== true) {
+    if (!isLocal && scopeOf(address) !== 'loopback' && !section.host.anyHost && !section.host.isStarting) {
       section.problem('listen', 'is not an address of this host; in a file that nodes share, write "NETWORK/PREFIX"');
     }
     return address;
   }
-  const subnet = new BlockList();
-  subnet.addSubnet(withoutZone(network), Number(prefix), type);
-  return [localNode.address, ...own].find(
-    (address) => familyOf(address) === familyOf(network) && subnet.check(withoutZone(address), type),
-  );
+  return addressIn(text, [localNode.address, ...own]);
+}
+
+/** The first of the addresses that is in the network of `rings.listen`. */
+export function addressIn(listen: string, addresses: readonly string[]): string | undefined {
+  const [network, prefix] = listen.split('/');
+  return addresses.find((address) => isInNetwork(address, network!, Number(prefix)));
 }
 
 function seedsOf(section: SectionReader, own: string | undefined): string[] {
@@ -112,7 +111,7 @@ function seedsOf(section: SectionReader, own: string | undefined): string[] {
     section.problem('seed', `has more than ${MAX_SEEDS} hosts; two of each ring are enough`);
   for (const seed of seeds) {
     const family = familyOf(seed);
-    if (family === undefined ? !HOST_NAME.test(seed) : scopeOf(seed) === 'unassignable') {
+    if (family === undefined ? !isHostName(seed) : scopeOf(seed) === 'unassignable') {
       section.problem('seed', 'is not a host name or the address of a host; all rings use the port rings.port', seed);
     } else if (family !== undefined && own !== undefined && family !== familyOf(own)) {
       section.problem(

@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import { familyOf, withoutZone } from './addresses.js';
+import { familyOf, scopeOf, withoutZone } from './addresses.js';
 import type { Environment, NumericAddress } from './environment.js';
 import { namedAddresses } from './host-names.js';
 import type { ClusterConfig } from './model.js';
@@ -14,9 +14,11 @@ const RESOLVE_TIMEOUT_MS = 1000;
 export function runningHost(host: Environment, current: ClusterConfig): Environment {
   const numeric = (address: string): NumericAddress => ({ address, family: familyOf(withoutZone(address))! });
   const named = namedAddresses(current);
+  const listens = current.rings?.address;
+  const own = [current.localNode.address, ...(listens && scopeOf(listens) !== 'unassignable' ? [listens] : [])];
   return {
     ...host,
-    localAddresses: () => [...host.localAddresses(), numeric(current.localNode.address)],
+    localAddresses: () => [...host.localAddresses(), ...own.map(numeric)],
     // A new name that does not resolve is more likely a mistake, and the reload can be repeated.
     mayBeUnresolved: (name) => named.some((one) => one.name === name),
     resolve: async (name) => {

@@ -8,6 +8,7 @@ import { formatRingId } from '../base/ring.js';
 import type { Daemon, DaemonEnd } from './compose.js';
 import { roleOf } from './index.js';
 import { DaemonExit } from '../daemon/process/exit-codes.js';
+import { STOP_SIGNALS } from '../daemon/process/network-wait.js';
 import { stateLines } from '../daemon/process/state-dump.js';
 import type { Systemd } from '../daemon/process/systemd.js';
 
@@ -15,8 +16,6 @@ import type { Systemd } from '../daemon/process/systemd.js';
 const LEAVE_DEADLINE_MS = 5000;
 /** Each sign of progress gives the daemon the unit's whole `TimeoutStopSec` again. */
 const EXTENSION_MS = 15_000;
-
-const STOP_SIGNALS: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT', 'SIGQUIT'];
 
 /** Handles the signals, systemd notifications and shutdown of a running daemon. */
 export class DaemonLifecycle {

@@ -1,7 +1,9 @@
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
+import { silentLogger } from '../base/logger.js';
 import type { Logger } from '../base/logger.js';
 import { ConfigError } from '../config/errors.js';
+import type { ProcessConfig } from '../config/errors.js';
 import { thisHost } from '../config/host.js';
 import { loadConfig } from '../config/load.js';
 import type { LoadedConfig } from '../config/load.js';
@@ -28,6 +30,7 @@ import { BLACKBOX_FILE, writeRecords } from '../log/record-file.js';
 import { DaemonExit } from '../daemon/process/exit-codes.js';
 import { watchForLargeMemory } from '../daemon/process/large-memory.js';
 import { DaemonLifecycle } from './lifecycle.js';
+import { loadWhenNetworkIsUp } from '../daemon/process/network-wait.js';
 import type { RunOptions } from '../daemon/process/options.js';
 import { raisePriority } from '../daemon/process/priority.js';
 import { takeProcessName } from '../daemon/process/process-name.js';
@@ -41,6 +44,7 @@ import {
   throwMissing,
 } from '../daemon/process/requirements.js';
 import { releaseStandardError, reportToStderr, startReport } from '../daemon/process/start-report.js';
+import type { StartReport } from '../daemon/process/start-report.js';
 import { Systemd, notifyEnvironment } from '../daemon/process/systemd.js';
 
 /** Maximum wait at exit for a blocked log target. */
@@ -54,7 +58,8 @@ export async function runDaemon(options: RunOptions): Promise<number> {
   const report = startReport(options.background, process.env);
   const program = new DaemonProcess(options);
   try {
-    const lifecycle = await program.start();
+    const lifecycle = await program.start(report);
+    if (lifecycle === undefined) return await program.finish(DaemonExit.OK);
     report.started();
     return await program.finish(await lifecycle.end());
   } catch (error) {
@@ -68,7 +73,8 @@ export async function runDaemon(options: RunOptions): Promise<number> {
 /** Owns the daemon's resources: log, pid files and node. */
 class DaemonProcess {
   private logging: Logging | undefined;
-  private config: ClusterConfig | undefined;
+  private pidFile: string | undefined;
+  private config: ProcessConfig | undefined;
   private removePidFile: (() => void) | undefined;
   private removeNamedPidFile: (() => void) | undefined;
   private stateLock: StateLock | undefined;
@@ -77,15 +83,19 @@ class DaemonProcess {
 
   constructor(private readonly options: RunOptions) {}
 
-  /** Rejects with a StartError or a ConfigError. */
-  async start(): Promise<DaemonLifecycle> {
+  /** Undefined if it is stopped while it waits for the network. Rejects with a StartError or a ConfigError. */
+  async start(report: StartReport): Promise<DaemonLifecycle | undefined> {
     // Captured now, so that a reload resolves relative paths the same way after the daemon has changed to its state directory.
     const environment = { ...thisHost(this.options.instance), mayBeUnresolved: () => true };
-    const { config, warnings } = await loadConfig(this.options.config, environment);
-    const identity = { program: 'choraled', hostname: hostname(), pid: process.pid };
-    const logging = createLogging(config.logging, identity, undefined, this.recent);
-    this.config = config;
-    this.logging = logging;
+    const loaded = await loadWhenNetworkIsUp({
+      load: () => loadConfig(this.options.config, { ...environment, isStarting: true }),
+      prepare: (known) => this.prepareWait(known, report),
+      report,
+      stdin: this.options.withStdin ? process.stdin : undefined,
+    });
+    if (loaded === undefined) return undefined;
+    const { config, warnings } = loaded;
+    const logging = this.openLog(config);
     const log = logging.loggerOf('MAIN');
     log.log('notice', `Chorale Cluster Engine ${packageVersion()} starting up`);
     log.log('info', `Chorale built-in features: ${builtInFeatures()}`);
@@ -97,10 +107,7 @@ class DaemonProcess {
     for (const warning of instanceNameWarnings(config, call)) log.log('warning', warning);
     const native = loadNative();
     const socket = resolve(socketPath(config.system.runName));
-    this.removePidFile = lockPidFile(pidFilePath(config), native);
-    // The default pid file is locked too: it guards the client sockets beside it.
-    if (this.options.pidFile !== undefined)
-      this.removeNamedPidFile = lockPidFile(resolve(this.options.pidFile), native, true);
+    this.lockPidFiles(config);
     this.stateLock = await enterStateDirectory(config, log);
     // Half of the pages touched during startup are never needed again.
     native.releaseMemory();
@@ -126,6 +133,36 @@ class DaemonProcess {
     const running = (): bigint => daemon.config.totem.configVersion;
     sourceOf(this.options.config, environment).watch?.(running, () => lifecycle.requestReload());
     return lifecycle;
+  }
+
+  /** Whoever has started a daemon in the foreground sees why it waits, wherever its log goes. */
+  private prepareWait(config: ProcessConfig | undefined, report: StartReport): Logger {
+    if (config !== undefined) this.lockPidFiles(config);
+    const log = config === undefined ? silentLogger : this.openLog(config).loggerOf('MAIN');
+    if (report !== reportToStderr || config?.logging.toStderr === true) return log;
+    return {
+      ...silentLogger,
+      log: (severity, text) => {
+        log.log(severity, text);
+        process.stderr.write(`choraled: ${text}\n`);
+      },
+    };
+  }
+
+  private openLog(config: ProcessConfig): Logging {
+    const identity = { program: 'choraled', hostname: hostname(), pid: process.pid };
+    this.config = config;
+    this.logging?.reconfigure(config.logging);
+    return (this.logging ??= createLogging(config.logging, identity, undefined, this.recent));
+  }
+
+  /** The default pid file is always locked: it guards the client sockets beside it. Its name may change during a wait. */
+  private lockPidFiles(config: ProcessConfig): void {
+    const [path, { pidFile: named }] = [pidFilePath(config), this.options];
+    if (path === this.pidFile) return;
+    this.removePidFile?.();
+    this.removePidFile = lockPidFile((this.pidFile = path), loadNative());
+    if (named !== undefined) this.removeNamedPidFile ??= lockPidFile(resolve(named), loadNative(), true);
   }
 
   /** Logs a startup failure. Returns false if the log does not go to standard error. */

@@ -33,9 +33,12 @@ export async function override(cluster: ClusterElement, environment: Environment
   const forNode = Object.entries(FOR_NODE).filter(([variable]) => variables[variable]);
   const name = variables['CMAN_NODENAME'];
   const nodes = clusterNodesOf(cluster);
-  const names = nodes.map(({ attributes }) => {
+  const names = nodes.map(({ attributes, children }) => {
     const written = attributes.get('name')?.value ?? '';
-    return { name: written, ring0Address: attributes.get('ring0_addr')?.value ?? written };
+    const others = children
+      .filter((child) => child.name === 'altname')
+      .map((child) => child.attributes.get('name')?.value);
+    return { name: written, ring0Address: attributes.get('ring0_addr')?.value ?? written, written: others };
   });
   if (name && !names.some((one) => one.name === name || one.ring0Address === name)) {
     const at = { origin: { file: 'CMAN_NODENAME', line: 0 }, key: '', value: name };

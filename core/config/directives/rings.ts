@@ -36,7 +36,7 @@ export const RINGS_DIRECTIVES = directivesOf('rings', {
   listen: {
     default: "all addresses; only the node's own if that is a loopback address",
     meaning:
-      "This node's address on the backbone, or a network such as `10.9.0.0/16` that selects it. A node without an address in that network is never a gateway.",
+      "This node's address on the backbone, or a network such as `10.9.0.0/16` that selects it. A node without an address in that network is no gateway until it gets one.",
     ...atStart,
   },
   port: {

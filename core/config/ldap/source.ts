@@ -67,6 +67,7 @@ export class LdapSource implements ConfigSource {
     const { entries, referrals } = await this.search('sub').catch((error: unknown) =>
       this.refuse(
         `the LDAP directory cannot be read: ${messageOf(error)}; check its address and certificate, and the credentials in COROSYNC_LDAP_BINDDN and COROSYNC_LDAP_BINDPWD`,
+        /\b(ENETUNREACH|EHOSTUNREACH|EAI_AGAIN|ENOTFOUND|ETIMEDOUT|Connection timeout)\b/.test(messageOf(error)),
       ),
     );
     // Without the referred entries, a node could be quorate with only a part of the cluster.
@@ -163,8 +164,8 @@ export class LdapSource implements ConfigSource {
     return `${this.server}/${distinguishedName}`;
   }
 
-  private refuse(text: string): never {
-    throw new ConfigError([{ origin: { file: this.name, line: 0 }, stage: 'parse', key: '', text }]);
+  private refuse(text: string, mayPass = false): never {
+    throw new ConfigError([{ origin: { file: this.name, line: 0 }, stage: 'parse', key: '', text, mayPass }]);
   }
 }
 

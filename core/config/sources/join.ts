@@ -40,7 +40,8 @@ export class JoinSource implements ConfigSource {
     const resolver = new NameResolver(this.environment);
     const addresses = await resolver.all(name);
     const advice = "name this node's address in the network with --node ADDRESS";
-    if (addresses.length === 0) this.refuse(`"${name}" has no address; ${advice}`);
+    if (addresses.length === 0)
+      this.refuse(`"${name}" has no address; ${advice}`, await resolver.mayResolveLater(name));
     if (!variables['CMAN_NODENAME'] && addresses.every(({ address }) => scopeOf(address) === 'loopback')) {
       this.refuse(`the host name "${name}" is ${addresses[0]!.address}, a loopback address; ${advice}`);
     }
@@ -61,7 +62,7 @@ export class JoinSource implements ConfigSource {
     return { name, origin, attributes, children };
   }
 
-  private refuse(text: string): never {
-    throw new ConfigError([{ origin: { file: this.name, line: 0 }, stage: 'totem', key: '', text }]);
+  private refuse(text: string, mayPass = false): never {
+    throw new ConfigError([{ origin: { file: this.name, line: 0 }, stage: 'totem', key: '', text, mayPass }]);
   }
 }

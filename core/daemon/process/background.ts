@@ -40,12 +40,17 @@ export async function startInBackground(args: readonly string[]): Promise<number
   return message.exitCode;
 }
 
-/** The child's first message, or a failure if it exits without one. */
-function reportOf(child: ChildProcess): Promise<StartMessage> {
+type StartResult = Exclude<StartMessage, { kind: 'waiting' }>;
+
+/** The child's result, or a failure if it exits without one. */
+function reportOf(child: ChildProcess): Promise<StartResult> {
   const forward = (signal: NodeJS.Signals): void => void child.kill(signal);
   for (const signal of FORWARDED) process.on(signal, forward);
-  return new Promise<StartMessage>((resolve) => {
-    child.on('message', resolve);
+  return new Promise<StartResult>((resolve) => {
+    child.on('message', (message: StartMessage) => {
+      if (message.kind === 'waiting') process.stderr.write(`choraled: ${message.text}\n`);
+      else resolve(message);
+    });
     child.on('error', (error) => {
       resolve({ kind: 'failed', exitCode: DaemonExit.FORK, text: `the daemon cannot be started: ${error.message}` });
     });

@@ -141,7 +141,7 @@ function reliesOnDefaultOfSecauth({ entries, nodes, totem }: ClusterConfig): boo
 }
 
 /** The pid file is in the same directory as the sockets. */
-export function pidFilePath({ system }: ClusterConfig): string {
+export function pidFilePath({ system }: Pick<ClusterConfig, 'system'>): string {
   return join(dirname(resolve(socketPath(system.runName))), `${system.runName}.pid`);
 }
 

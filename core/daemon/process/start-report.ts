@@ -2,12 +2,16 @@ import { closeSync, openSync, writeSync } from 'node:fs';
 
 /** The background process's report to its parent. */
 export type StartMessage =
-  { readonly kind: 'started' } | { readonly kind: 'failed'; readonly exitCode: number; readonly text: string };
+  | { readonly kind: 'started' }
+  | { readonly kind: 'waiting'; readonly text: string }
+  | { readonly kind: 'failed'; readonly exitCode: number; readonly text: string };
 
 /** The recipient of the start result. */
 export interface StartReport {
   /** The node accepts commands and is forming a ring. */
   started(): void;
+  /** The daemon waits for the network. If that has no limit, a boot script must go on, since it may bring the network up. */
+  waiting?(text: string, isUnlimited: boolean): void;
   /** The daemon is about to exit with `exitCode`. Resolves when the text has been sent. */
   failed(exitCode: number, text: string): Promise<void>;
 }
@@ -38,6 +42,10 @@ export const reportToStderr: StartReport = {
 };
 
 const reportToParent: StartReport = {
+  waiting: (text, isUnlimited) => {
+    if (process.connected) process.send!({ kind: 'waiting', text } satisfies StartMessage, () => undefined);
+    if (isUnlimited) reportToParent.started();
+  },
   started: () => void sendToParent({ kind: 'started' }),
   failed: (exitCode, text) => sendToParent({ kind: 'failed', exitCode, text }),
 };

@@ -8,7 +8,11 @@ import { usage } from '../../command/context.js';
 
 function globalAddresses(): string[] {
   const all = thisHost().localAddresses();
-  return all.map(({ address }) => address).filter((address) => scopeOf(address) === 'global');
+  // An idle bridge, such as Docker's, has no carrier.
+  return all
+    .filter(({ state }) => state === undefined)
+    .map(({ address }) => address)
+    .filter((address) => scopeOf(address) === 'global');
 }
 
 const choices = (): string => globalAddresses().join(', ') || 'only loopback addresses';

@@ -32,15 +32,18 @@ export class AnnouncementSocket {
     this.usesMulticast = multicast && address !== '::1';
   }
 
-  /** Rejects with a StartError. */
-  async open(): Promise<void> {
+  /** Resolves to false if the host lacks the address. Rejects with a StartError. */
+  async open(): Promise<boolean> {
     const { address, port } = this;
     try {
       this.own = await this.bind(address, false);
-      if (!this.usesMulticast) return;
+      if (!this.usesMulticast) return true;
       this.own.setMulticastTTL(this.isLoopback ? 0 : 1);
       this.group = isWildcard(address) ? this.own : await this.bind(GROUPS[this.type], true);
+      return true;
     } catch (error) {
+      this.close();
+      if ((error as NodeJS.ErrnoException).code === 'EADDRNOTAVAIL') return false;
       const remedy =
         'Set rings.port to a free port in all rings, or give each node of this host its own address in rings.listen';
       const text = `UDP port ${port} of ${address} cannot be used to find other rings: ${messageOf(error)}. ${remedy}`;

@@ -7,9 +7,11 @@ import type { RingDescription } from '../backbone/identity.js';
 import { ringsViewOf } from '../backbone/view.js';
 import { CsError, messageOf } from '../../base/errors.js';
 import type { ClusterConfig } from '../../config/model.js';
+import { addressIn } from '../../config/rings.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
 import type { ClientService } from '../../host/client-hub.js';
 import { LocalService } from '../../host/local-service.js';
+import { interfaceEntries } from '../../platform/interfaces.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
 import { systemCipher } from '../../platform/system-cipher.js';
@@ -36,6 +38,7 @@ import { Seeds } from './seeds.js';
 
 /** A ring that no `ring` section names is shown as unreachable for this long. */
 const REMEMBER_MS = 3_600_000;
+const ADDRESS_RETRY_MS = 2000;
 
 type ListInForce = Pick<RingDescription, 'wide' | 'acceptsOtherLists'>;
 
@@ -76,7 +79,7 @@ export function serviceOf(
         ports.open(user, 'a report of other rings', heard),
         ports.open(user, 'an event of the backbone', backbone),
       ] as const;
-      connector()?.listen(opened[0].emit, opened[1].emit);
+      rings?.listen(opened[0].emit, opened[1].emit);
       user.onEnd(() => {
         for (const port of opened) port.close();
         connector()?.stopBackbone();
@@ -97,6 +100,12 @@ export function serviceOf(
 class Rings {
   /** Undefined before the start, and on a node that has no address on the backbone. */
   connector: Connector | undefined;
+  private address: string | undefined;
+  /** Why the socket is not open yet. */
+  private failure: string | undefined;
+  private retry: NodeJS.Timeout | undefined;
+  private isStopped = false;
+  private listeners: Parameters<Connector['listen']> | undefined;
   private keys: readonly RingsKey[];
   private backboneKeys: BackboneKeys | undefined;
   private socket: AnnouncementSocket | undefined;
@@ -113,26 +122,71 @@ class Rings {
     const { config } = this.daemon;
     const { findings = NO_FINDINGS, backbone } = this.connector ?? {};
     const problems = [...(this.seeds?.problems ?? [])];
+    if (this.failure !== undefined) problems.push(`this node cannot be a gateway: ${this.failure}`);
     if (backbone?.problem !== undefined) problems.push(`this gateway cannot join the backbone: ${backbone.problem}`);
     return ringsViewOf({
       ...{ nodeId: config.localNode.nodeId, config: config.rings!, wide: this.readWide(), findings, problems },
-      hasAddress: config.rings!.address !== undefined,
+      hasAddress: (this.address ?? config.rings!.address) !== undefined,
       backbone: backbone?.view,
       remembered: [...this.connectedAt.keys()],
     });
   }
 
+  /** The node's own ring does not wait for the address on the backbone. */
   async start(): Promise<void> {
     const { node, config, loggerOf } = this.daemon;
-    const { address, port, mtu, multicast, seeds } = config.rings!;
-    const log = loggerOf('RINGS');
     node.hub.register(new RingsService(() => this.view));
-    if (address === undefined)
-      return log.log('notice', 'This node has no address in rings.listen, so it is never a gateway');
+    if (await this.open()) return;
+    const { address = 'in rings.listen' } = config.rings!;
+    loggerOf('RINGS').log('notice', `This node has no address ${address}, so it is no gateway until it gets one`);
+    this.openLater();
+  }
+
+  listen(...listeners: Parameters<Connector['listen']>): void {
+    this.listeners = listeners;
+    this.connector?.listen(...listeners);
+  }
+
+  private openLater(): void {
+    const again = async (): Promise<void> => {
+      const isOpen = await this.open().catch((error: unknown) => void (this.failure = messageOf(error)));
+      if (isOpen)
+        this.daemon
+          .loggerOf('RINGS')
+          .log('notice', `This node has got the address ${this.address}, and can be a gateway`);
+      else this.openLater();
+    };
+    if (!this.isStopped) this.retry = setTimeout(() => void again(), ADDRESS_RETRY_MS).unref();
+  }
+
+  /** Resolves to false while the host lacks the address. */
+  private async open(): Promise<boolean> {
+    const { rings, entries } = this.daemon.config;
+    const listen = `${entries.find(({ path }) => path === 'rings.listen')?.value}`;
+    const address =
+      rings!.address ??
+      addressIn(
+        listen,
+        interfaceEntries().flatMap((one) => one.address ?? []),
+      );
+    if (address === undefined) return false;
     const receive = (bytes: Uint8Array, from: string): void => this.connector?.discovery.receive(bytes, from);
-    const socket = (this.socket = new AnnouncementSocket(address, port, multicast, receive));
+    const socket = new AnnouncementSocket(address, rings!.port, rings!.multicast, receive);
+    if (!(await socket.open()) || this.isStopped) {
+      socket.close();
+      this.failure = `this host does not have ${address}: bring it up, or correct rings.listen`;
+      return false;
+    }
+    [this.socket, this.address, this.failure] = [socket, address, undefined];
+    this.connect(socket, address);
+    return true;
+  }
+
+  private connect(socket: AnnouncementSocket, address: string): void {
+    const { node, config, loggerOf } = this.daemon;
+    const { port, mtu, seeds } = config.rings!;
+    const log = loggerOf('RINGS');
     const keys = (this.backboneKeys = new BackboneKeys(this.keys, log));
-    await socket.open();
     this.connector = new Connector({ nodeId: node.nodeId, address, port: port + 1, mtu }, this.settingsOf(config), {
       ...{ clock: nodeClock, entropy: new NodeEntropy(), cipher: systemCipher(), log },
       store: this.daemon.get(machinePart).bindings!.store!,
@@ -144,6 +198,7 @@ class Rings {
           done(messageOf(error)),
         ),
     });
+    if (this.listeners !== undefined) this.connector.listen(...this.listeners);
     this.seeds = new Seeds(isIPv4(address) ? 4 : 6, () => this.configure());
     this.seeds.use(seeds);
   }
@@ -161,13 +216,16 @@ class Rings {
   }
 
   async stop(): Promise<void> {
+    this.isStopped = true;
+    clearTimeout(this.retry);
     this.seeds?.use([]);
     this.socket?.close();
     await this.connector?.stop();
   }
 
   private settingsOf({ rings, totem, nodes, localNode, satellites }: ClusterConfig): ConnectorSettings {
-    const { address, tokenMs } = rings!;
+    const { address } = this;
+    const { tokenMs } = rings!;
     const reachesMembers =
       address === localNode.address || (isWildcard(address!) && isIPv4(address!) === isIPv4(localNode.address));
     return {
