@@ -302,6 +302,19 @@ describe('management: init, join, node and config push on real daemons', () => {
     expectNoSecrets(Buffer.from(outputs.join()));
   });
 
+  it("refuses a file that a plugin's own check rejects", async () => {
+    const fencing = 'service {\nname: chorale/fence\n}\nfencing {\ndevice {\nname: d\nagent: fence_absent\n}\n}\n';
+    expect(await failureOf(push(1, textOf(1) + fencing))).to.include('fence_absent is not installed');
+  });
+
+  it('takes a file that allows two quorums only with --force, and then warns of it', async () => {
+    writeFileSync(fileOf(1), textOf(1).replace('quorum {', 'quorum {\ntwo_node: 1'));
+    expect(await failureOf(push(1, textOf(1)))).to.include('two_node is set for 3');
+    expect((await chorale(1, 'config', 'push', '--force')).code).to.equal(0);
+    expect((await chorale(2, 'status')).stdout).to.include('two_node is set for 3');
+    expect((await chorale(1, 'config', 'rollback')).code).to.equal(0);
+  });
+
   it('removes a remote node and the local one', async () => {
     expect((await chorale(1, 'node', 'remove', 'n3')).code).to.equal(0);
     expect((await chorale(1, 'node', 'remove', 'n1')).code).to.equal(0);

@@ -1,4 +1,16 @@
-import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  openSync,
+  readlinkSync,
+  symlinkSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -7,6 +19,7 @@ import { checkBackup, restoreBackup } from '../../core/cli/backup/restore-backup
 import { takeBackup } from '../../core/cli/backup/take-backup.js';
 import type { BackupOptions } from '../../core/cli/backup/take-backup.js';
 import { restoredMetadata } from '../../core/replication/durable/metadata.js';
+import { loadNative } from '../../core/platform/native.js';
 import { LogBench, bytesOf } from './log-bench.js';
 
 const progress = (): void => undefined;
@@ -51,6 +64,27 @@ describe('a backup', () => {
     expect([...bench.log.metadata]).to.deep.equal([...restoredMetadata()]);
     return bench;
   }
+
+  it('keeps a symbolic link, and writes its target', async () => {
+    symlinkSync('real', file);
+    await take();
+    expect(readlinkSync(file)).to.equal('real');
+    expect((await checkBackup(join(root, 'real'))).services).to.have.length(1);
+  });
+
+  it('goes through a pipe', async () => {
+    loadNative().makeFifo(file);
+    await Promise.all([take(), restore()]);
+    expect(restored().entries).to.deep.equal(['two', 'three', 'four']);
+  });
+
+  it('goes to an open descriptor, whose file becomes private', async () => {
+    const fd = openSync(file, 'w', 0o644);
+    const { ino } = statSync(file);
+    await take({ file: `/dev/fd/${fd}` }).finally(() => closeSync(fd));
+    expect(statSync(file)).to.include({ ino, mode: 0o100600 });
+    expect((await checkBackup(file)).services).to.have.length(1);
+  });
 
   it('of a running node has the committed changes', async () => {
     await take({ services: [{ service: 'test', index: 2 }] });

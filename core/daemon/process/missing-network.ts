@@ -14,17 +14,18 @@ import { readOwner } from '../../state/owner.js';
 /** The wait of a host that has a network, and has never been a node of the file. */
 export const DOUBT_MS = 60_000;
 
-/**
- * How long a start waits for this error to pass: 0, `DOUBT_MS` or Infinity.
- * @param expectsAddress an interface is up, and has none yet
- */
+/** How long a start waits for this error to pass: 0, `DOUBT_MS` or Infinity. */
 export function patienceFor(
   { problems, partial }: ConfigError,
   local: readonly LocalAddress[],
-  expectsAddress: boolean,
+  expects: typeof expectsAddress = expectsAddress,
 ): number {
   if (!problems.every(({ mayPass }) => mayPass)) return 0;
-  const global = local.filter(({ address }) => scopeOf(address) === 'global');
+  // An interface often gets its IPv6 address from the router before DHCP has answered.
+  const families = partial?.unmatched?.addresses.map((address) => familyOf(withoutZone(address))) ?? [];
+  const isUseful = (address: string): boolean =>
+    scopeOf(address) === 'global' && (families.length === 0 || families.includes(familyOf(address)));
+  const global = local.filter(({ address }) => isUseful(address));
   if (global.length === 0) return Infinity;
   if (partial === undefined) return DOUBT_MS;
   if (partial.unmatched === undefined) return Infinity;
@@ -34,13 +35,15 @@ export function patienceFor(
     if (typeof owner === 'object' && owner.cluster === cluster && owner.name === (name ?? '')) return Infinity;
   }
   const isNeighbour = global.some((own) => addresses.some((address) => isOnNetworkOf(address, own)));
-  return hasUnresolved || (expectsAddress && !isNeighbour) ? DOUBT_MS : 0;
+  return hasUnresolved || (!isNeighbour && expects(isUseful)) ? DOUBT_MS : 0;
 }
 
-/** The ports of a bridge or a bond never get an address. */
-export function expectsAddress(): boolean {
+/** Whether an interface is up, and has no useful address yet. The ports of a bridge or a bond never get one. */
+function expectsAddress(isUseful: (address: string) => boolean): boolean {
   const entries = interfaceEntries();
-  const served = entries.filter(({ address }) => address !== undefined && scopeOf(address) !== 'link-local');
+  const served = entries.filter(
+    ({ address }) => address !== undefined && (isUseful(address) || scopeOf(address) === 'loopback'),
+  );
   return entries.some(
     ({ name, isUp }) =>
       isUp && !served.some((one) => one.name === name) && !existsSync(`/sys/class/net/${name}/master`),

@@ -5,7 +5,7 @@ import type { ProcessConfig } from '../../config/errors.js';
 import { thisHost } from '../../config/host.js';
 import type { LoadedConfig } from '../../config/load.js';
 import { loadNative } from '../../platform/native.js';
-import { DOUBT_MS, expectsAddress, missingAddress, patienceFor } from './missing-network.js';
+import { DOUBT_MS, missingAddress, patienceFor } from './missing-network.js';
 import type { StartReport } from './start-report.js';
 import { Systemd, notifyEnvironment } from './systemd.js';
 
@@ -44,7 +44,7 @@ export async function loadWhenNetworkIsUp(dependencies: NetworkWaitDependencies)
       return { reason, config: loaded.config, limitMs: Infinity };
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
-      const patienceMs = patienceFor(error, thisHost().localAddresses(), expectsAddress());
+      const patienceMs = patienceFor(error, thisHost().localAddresses());
       // A booting host gets its addresses one by one, so the first of them proves nothing.
       const limitMs = patienceMs || (wait && error.problems.every(({ mayPass }) => mayPass) ? DOUBT_MS : 0);
       doubtsSince = limitMs === Infinity ? undefined : (doubtsSince ?? performance.now());

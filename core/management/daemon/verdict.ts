@@ -7,6 +7,7 @@ import { STEP_TIMEOUT_MS } from '../engine/coordinator.js';
 const PUSH_LIMIT_MS = 0.75 * STEP_TIMEOUT_MS;
 /** One step of a join or a removal checks two files. */
 const EDIT_LIMIT_MS = 0.25 * STEP_TIMEOUT_MS;
+const UNCHECKED_EDIT = 'the checks of the plugins have given no result in time: run "chorale doctor"';
 
 export type Validator = Pick<Validation, 'basicFaults' | 'allFaults'>;
 
@@ -47,7 +48,7 @@ export async function judgeEdit(validator: Validator, proposal: Proposal): Promi
   const serious = faults.filter((fault) => !isWarning(fault));
   const comparable = [...faults, ...known].some(isUnchecked) ? basic.filter((fault) => !isWarning(fault)) : serious;
   refuse(comparable.filter(isCaused));
-  return { risks: [], notes: textsOf(serious) };
+  return { risks: [], notes: serious.map((fault) => (isUnchecked(fault) ? UNCHECKED_EDIT : fault.text)) };
 }
 
 /** The faults of the next file, and as many of those of the stored one as a comparison needs. */
