@@ -98,6 +98,18 @@ describe('management: chorale key rotate on real daemons', function () {
     expect([await warns(), await rotate(2, 'cancel'), await warns()]).to.deep.equal([true, 'cancelled', false]);
   });
 
+  it('warns of an old key that a rotation has left behind', async () => {
+    const leftOver = async () => (await control(1, (client) => client.overview())).previousKeyFile;
+    const other = await channelTo(1, '127.0.0.2', commonKey());
+    writeFileSync(keyFile(1).previous, randomBytes(256));
+    const { state } = (await other.call({ nodeIds: IDS })) as { state: { installed: string } };
+    await other.call({ nodeIds: IDS, order: { kind: 'await', id: state.installed } });
+    await other.close();
+    expect(await leftOver()).to.equal(keyFile(1).previous);
+    await rotate(2, 'cancel');
+    expect(await leftOver()).to.equal(undefined);
+  });
+
   it('cancels a rotation that one node has begun', async () => {
     const key = commonKey();
     await testProgram().run('keygen', '-k', keyFile(1).path, '--force');

@@ -1,3 +1,4 @@
+// @simulation
 import { expect } from 'chai';
 import { coordinationPlugin } from '../../core/coordination/engine/index.js';
 import type { Outcome } from '../../core/management/engine/contract.js';

@@ -239,7 +239,7 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
 
   /** A reload changes neither the tie breaker's list nor the tracked votes, and this node may have missed the commit. */
   private forgetUnlisted({ nodes, expectedVotes }: Summary): void {
-    if (!this.view?.isUpgraded) return;
+    if (this.actsAsEarlierRelease || (this.view?.isComplete && !this.view.isUpgraded)) return;
     for (const { nodeId } of this.own?.summary.nodes ?? [])
       if (!nodes.some((node) => node.nodeId === nodeId)) this.dependencies.votequorum.forget(nodeId, expectedVotes);
   }
