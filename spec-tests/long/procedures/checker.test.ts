@@ -37,6 +37,13 @@ const CASES: readonly [string, Row[], Row[]?][] = [
   ['has waited 3000 ms', [...write(1, 1, 4), leaving(0, 2)], [leaving(0, 1)]],
   ['has waited 4000 ms', [...write(1, 1, 9), leaving(5, 1)], outage(2, 9)],
   ['no host has written', [...write(1, 0, 1), leaving(1, 1), ...write(1, 2, 9)], outage(2, 9)],
+  [
+    '4000 ms late',
+    [
+      [1, 1, 'armed', timer],
+      [12, 1, 'expired', { ...timer, ranAt: 6000 }],
+    ],
+  ],
   ['1000 ms early', expiry(5)],
   ['3000 ms late', expiry(9), outage(2, 4)],
   ['at least 3000 ms late', [[1, 1, 'armed', timer], leaving(9, 1)]],

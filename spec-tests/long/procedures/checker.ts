@@ -91,12 +91,12 @@ export class Checker {
     }
   }
 
-  /** An outage may extend a deadline by its own length. */
+  /** An outage may extend a deadline by its own length. A handler's effect may take as long as a write. */
   private checkTimers(): void {
     const expiries = new Map(
       only(this.events, 'expired')
         .reverse()
-        .map(({ key, at }) => [key, at]),
+        .map(({ key, at, ranAt = at }) => [key, Math.max(ranAt, at - MAX_DELAY_MS)]),
     );
     for (const armed of only(this.events, 'armed')) {
       const { key, since, delayMs } = armed;

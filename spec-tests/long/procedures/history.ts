@@ -14,7 +14,8 @@ interface Details {
   unlocked: { token: number };
   /** A timer or TTL has been started by a call that began at `since`. */
   armed: { key: string; since: number; delayMs: number };
-  expired: { key: string };
+  /** A client sees the effect. A timer's handler has run earlier, by the time of a write. */
+  expired: { key: string; ranAt?: number };
   component: { name: string; pid: number; state: 'started' | 'active' | 'released' | 'stopped' };
   fenced: { victim: number };
   /** A program has met something that must not happen. */

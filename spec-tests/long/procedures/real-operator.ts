@@ -135,7 +135,7 @@ export class RealOperator implements Operator {
     await host.start();
     this.history.add('back', id);
     if (this.locked.delete(id)) {
-      await this.awaitVotes(id);
+      await this.awaitCheck(id);
       for (const action of ['unlock-instantiation', 'unlock']) await host.chorale(`amf ${action} ${unitOf(id)}`);
     }
   }
@@ -253,7 +253,11 @@ export class RealOperator implements Operator {
 
   private async pushEdit(from: number, old: string, edited: string): Promise<void> {
     writeFileSync(this.lab.file('edited'), this.read(from, 'corosync.conf').replace(old, edited));
-    await this.host(from).chorale(`config push ${this.lab.file('edited')}`);
+    const push = (): Promise<string> => this.host(from).chorale(`config push ${this.lab.file('edited')}`);
+    // On a busy machine the command asks to be repeated.
+    await push().catch((error: Error) =>
+      /check of the file still runs/.test(error.message) ? push() : Promise.reject(error),
+    );
     for (const host of this.hosts) expect(this.read(host, 'corosync.conf')).to.include(edited);
   }
 

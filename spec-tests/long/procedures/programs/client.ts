@@ -57,8 +57,8 @@ async function watchTimers(): Promise<void> {
   const seen = new Set<string>();
   for await (const timers of service.expired.watch()) {
     for (const { key, runs } of timers) {
-      if (runs > 1) throw new Error(`${key} has run ${runs} times`);
-      if (!seen.has(key)) history.add('expired', HOST, { key });
+      if (runs.length > 1) throw new Error(`${key} has run ${runs.length} times`);
+      if (!seen.has(key)) history.add('expired', HOST, { key, ranAt: runs[0]! });
       seen.add(key);
     }
   }
