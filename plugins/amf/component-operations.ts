@@ -26,8 +26,8 @@ interface Dependencies {
 /** Serves the calls of the AMF library. */
 export function serveComponents(dependencies: Dependencies): void {
   const { change, model, duty, hasOlderMembers } = dependencies;
-  const answer = (invocation: number, ok: boolean, completes: boolean): void => {
-    const isPrivate = duty.privateModel?.answered(invocation, ok, completes);
+  const answer = (node: number, invocation: number, ok: boolean, completes: boolean): void => {
+    const isPrivate = duty.answered(node, invocation, ok, completes);
     if (!model().answered(invocation, ok, completes) && !isPrivate) throw notAsked(invocation);
   };
   serveLocalOperations(dependencies);
@@ -41,8 +41,8 @@ export function serveComponents(dependencies: Dependencies): void {
   change(Operations.unregister, (request, { owner }) => {
     model().unregister(registered(model().cluster, request, owner));
   });
-  change(Operations.respond, ({ invocation, ok }) => answer(invocation, ok, false));
-  change(Operations.quiescingComplete, ({ invocation, ok }) => answer(invocation, ok, true));
+  change(Operations.respond, ({ invocation, ok }, { node }) => answer(node, invocation, ok, false));
+  change(Operations.quiescingComplete, ({ invocation, ok }, { node }) => answer(node, invocation, ok, true));
   change(Operations.errorReport, ({ component: name, recovery, cause }) => {
     checkRecovery(recovery);
     const component = componentOf(model(), name);

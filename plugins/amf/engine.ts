@@ -327,8 +327,9 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       const component = this.state.model?.cluster.components.get(name);
       if (component !== undefined) this.state.model!.error(component, recovery, cause, life);
     });
-    this.fromNodes(Operations.late, ({ invocation }) => {
-      for (const model of [this.state.model, this.duty.privateModel]) model?.answered(invocation, false);
+    this.fromNodes(Operations.late, ({ invocation }, { node }) => {
+      this.state.model?.answered(invocation, false);
+      this.duty.answered(node, invocation, false);
     });
   }
 

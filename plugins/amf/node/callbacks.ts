@@ -35,6 +35,8 @@ export class Callbacks {
     private readonly isLocal: (owner: OwnerId) => boolean,
     private readonly notify: (owner: OwnerId, callback: Partial<Callback>) => void,
     private readonly late: (invocation: number) => void,
+    /** Whether the programs' calls to other services have to wait, so that a late response is not their fault. */
+    private readonly areCallsDelayed: () => boolean,
   ) {}
 
   /** `hasCommand`: a command is carrying out the component's order. */
@@ -79,7 +81,13 @@ export class Callbacks {
     }
     // A proxy that takes over gets the callback again.
     known?.timer.stop();
-    const timer = this.clock.timer(() => this.late(id));
+    let wasDelayed = false;
+    const timer = this.clock.timer(() => {
+      const isDelayed = this.areCallsDelayed();
+      if (isDelayed || wasDelayed) timer.start(limit);
+      else this.late(id);
+      wasDelayed = isDelayed;
+    });
     timer.start(limit);
     this.notify(owner, { invocation: id, ...callback() });
     return { owner, timer, accepted };

@@ -1,6 +1,15 @@
 import type { RecordDisk } from 'chorale/sdk/agents';
 import { QuorumGate } from 'chorale/sdk/engine';
-import type { Fencing, LeasedQuorum, OwnerId, PluginContext, Power, Processes, Timer } from 'chorale/sdk/engine';
+import type {
+  Fencing,
+  LeasedQuorum,
+  OwnerId,
+  PluginContext,
+  Power,
+  Processes,
+  ServiceEngine,
+  Timer,
+} from 'chorale/sdk/engine';
 import type { Operation } from 'chorale/sdk/library';
 import type { NodeLeftovers } from '../leftovers.js';
 import type { Callback, LeftoverReport } from '../messages.proto.js';
@@ -22,7 +31,9 @@ import { Supervisor } from './supervisor.js';
 
 /** Components with an order or a call that are handled in one turn of the event loop. */
 const MAX_BUSY_PER_TURN = 100;
-const EXCLUSIVE_POLL_MS = 10;
+/** The services that SA-aware components call, and that make requests wait while they transfer their state. */
+const AIS_SERVICES = ['ckpt', 'clm', 'evt', 'lck', 'msg'];
+const POLL_MS = 10;
 /** Changes of the leftovers are collected for this long, and 1 ms more for each SG: every report makes all nodes plan again. */
 const LEFTOVERS_MS = 10;
 
@@ -88,7 +99,8 @@ export class NodeDuty {
       command(Operations.failed, { component, recovery, cause, ...(life !== undefined && { life }) });
     };
     this.monitors = new Monitors(processes, failed);
-    this.healthChecks = new HealthChecks({ clock, isWaiting: dependencies.isSynchronizing, ask, failed });
+    const isWaiting = (): boolean => dependencies.isSynchronizing() || this.areCallsDelayed;
+    this.healthChecks = new HealthChecks({ clock, isWaiting, ask, failed });
     const reports = new Reports(clock, (all) => command(Operations.reported, { reports: all }));
     this.backoff = new Backoff({
       ...common,
@@ -118,11 +130,11 @@ export class NodeDuty {
     });
     this.resources = this.supervisor.resources;
     const late = (invocation: number): void => command(Operations.late, { invocation, ok: false });
-    this.callbacks = new Callbacks(clock, this.backoff, isLocal, ask, late);
+    this.callbacks = new Callbacks(clock, this.backoff, isLocal, ask, late, () => this.areCallsDelayed);
     this.gate = new QuorumGate({
       ...common,
       followQuorum: (listener) => context.cluster?.followQuorum(listener),
-      isExclusive: () => !this.isWithdrawn && this.isExclusive && this.isClean(),
+      isExclusive: () => !this.isWithdrawn && this.isExclusive && this.isClean() && !this.awaitsServices,
       delaysTakeover: () => (this.cluster?.configuration.takeoverDelay ?? 0) > 0,
       announce: (on, life) => {
         this.reportLeftovers();
@@ -170,6 +182,11 @@ export class NodeDuty {
     const reboots = settings['reboot'] === 'yes';
     if (reboots) this.context.capability<Power>('power').restartMachine();
     this.gate.close(reboots);
+  }
+
+  /** Passes a response to the private model. Those of other nodes are not its own, although they may have the same ids. */
+  answered(nodeId: number, invocation: number, ok: boolean, completes = false): boolean {
+    return nodeId === this.context.nodeId && this.privateModel?.answered(invocation, ok, completes) === true;
   }
 
   /** Stops the components in order without the other nodes. */
@@ -221,6 +238,16 @@ export class NodeDuty {
     return this.dependencies.quorum.isExclusive(this.cluster?.configuration.takeoverDelay);
   }
 
+  private get areCallsDelayed(): boolean {
+    return AIS_SERVICES.some((name) => this.context.service?.<ServiceEngine>(name)?.isTransferring);
+  }
+
+  /** A component that opens a checkpoint when it starts would exceed its timeout. */
+  private get awaitsServices(): boolean {
+    const { areCallsDelayed, cluster } = this;
+    return areCallsDelayed && cluster !== undefined && this.ownComponents(cluster).some(({ isAware }) => isAware);
+  }
+
   private ownComponents({ nodes }: Cluster): Component[] {
     const own = nodes.filter((node) => node.isOn(this.context.nodeId, this.context.machine.name));
     return own.flatMap(({ units }) => units.flatMap(({ components }) => components));
@@ -228,10 +255,14 @@ export class NodeDuty {
 
   private handlePending(): void {
     if (!this.gate.isOpen) return;
-    if (!this.isExclusive) return this.nextTurn.start(EXCLUSIVE_POLL_MS);
+    if (!this.isExclusive) return this.nextTurn.start(POLL_MS);
     let busy = 0;
     for (const component of this.pending) {
       const { order, calls } = component.state;
+      if (order?.kind === 'instantiate' && component.isAware && this.areCallsDelayed) {
+        this.nextTurn.start(POLL_MS);
+        continue;
+      }
       if ((order !== undefined || calls.length > 0) && ++busy > MAX_BUSY_PER_TURN) return this.nextTurn.start(1);
       this.pending.delete(component);
       this.backoff.update(component);

@@ -1,6 +1,6 @@
 import type { Departure, DepartureAnswer } from 'chorale/sdk/engine';
 import { SimulatedCluster } from 'chorale/testing';
-import { B_01_01 } from 'chorale/sdk';
+import { B_01_01, definePlugin } from 'chorale/sdk';
 import { maintenancePlugin } from '../../../core/services/maintenance/index.js';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';
 import amfPlugin, { HaState } from '../../../plugins/amf/index.js';
@@ -44,6 +44,8 @@ export class HandoverCluster {
   /** `db` is slower than the other components, so it ends last unless they wait for it. */
   delayMs = (name: string): number => (name === 'db' ? 200 : 20);
   fails: (event: string) => boolean = () => false;
+  /** Stands for the checkpoint service of all nodes. */
+  readonly checkpoints = { id: 60, name: 'ckpt', priority: 10, version: 0, messages: [], isTransferring: false };
 
   /** `old` are nodes of release 0.4.0. */
   constructor(application: object, { old = [] as readonly number[], seed = 1, takeoverDelay = 0 } = {}) {
@@ -53,6 +55,13 @@ export class HandoverCluster {
       plugins: (id) => [
         ...quorumPlugins(id, new Map(NODES.map((node) => [node, 1]))),
         maintenancePlugin(() => this.cluster.node(id).host),
+        definePlugin({
+          name: 'ckpt',
+          version: '1',
+          sdk: 1,
+          service: { id: 60, name: 'ckpt' },
+          create: () => this.checkpoints,
+        }),
         old.includes(id) ? olderPlugin(amfPlugin, 2, 27) : amfPlugin,
       ],
       capabilities: (id) => this.newMachine(id, file).capabilities,

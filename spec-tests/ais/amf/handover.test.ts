@@ -1,6 +1,8 @@
 // @simulation
 import { expect } from 'chai';
 import { AdminOperation } from '../../../plugins/amf/index.js';
+import { runHandover } from '../../sim/mutations/handover-run.js';
+import { seeds } from '../../support/effort.js';
 import { AWARE, HandoverCluster, LOCAL, NODES, layered } from './handover-cluster.js';
 
 const ON_DISK = { dependencies: { disk: {} } };
@@ -104,6 +106,19 @@ describe('AMF: planned stops and drains', function () {
     expect(await events(/1$/)).to.deep.equal(['db clean 1']);
   });
 
+  it('no SA-aware component starts or times out while a checkpoint is transferred', async () => {
+    await start(layered({ db: { component: { ...AWARE, callbackTimeout: 500 }, nodes: [1, 2] } }));
+    at.checkpoints.isTransferring = true;
+    const delays = [2000];
+    at.delayMs = () => delays.pop() ?? 20;
+    await at.stop(1);
+    at.cluster.start(1);
+    await at.cluster.formed(...NODES);
+    expect(await events(/1$/)).to.deep.equal(['db QUIESCED 1', 'db csiRemove 1', 'db componentTerminate 1']);
+    at.checkpoints.isTransferring = false;
+    expect((await events()).at(-1)).to.equal('db STANDBY 1');
+  });
+
   it('a tolerant dependent on another node keeps running', async () => {
     await start(layered({ disk: {}, db: { nodes: [3], dependencies: { disk: { tolerance: 5000 } } } }));
     await at.stop(1);
@@ -181,4 +196,14 @@ describe('AMF: planned stops and drains', function () {
       .and.have.property('obstacle')
       .that.contains('is locked');
   });
+});
+
+describe('AMF: random planned work', function () {
+  this.timeout(120_000);
+
+  for (const seed of seeds(48)) {
+    it(`is gentle and in order, with seed ${seed}`, async () => {
+      expect((await runHandover(seed)).violations.slice(0, 3)).to.deep.equal([]);
+    });
+  }
 });

@@ -25,6 +25,7 @@ export interface Mutation {
     | 'restarts'
     | 'applications'
     | 'agents'
+    | 'handover'
     | 'cman'
     | 'votes'
     | 'fence'

@@ -31,6 +31,7 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   services: async (seed) => (await import('./service-run.js')).runServices(seed),
   restarts: async (seed) => (await import('./restart-run.js')).runRestarts(seed),
   applications: async (seed) => (await import('./application-run.js')).runApplications(seed),
+  handover: async (seed) => (await import('./handover-run.js')).runHandover(seed),
   agents: async (seed) => (await import('./agent-run.js')).runAgents(seed),
   cman: async (seed) => (await import('./cman-run.js')).runCman(seed),
   rgmanager: async (seed) => (await import('./rgmanager-run.js')).runManager(seed),

@@ -2,6 +2,7 @@ import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
 
 const ONE_OWNER = ['amf: work has one owner'];
+const ofHandover = mutationsOf('amf', 'plugins/amf', 'handover');
 const ofAgents = mutationsOf('amf', 'plugins/amf', 'agents', ['amf: a resource starts only']);
 
 /** Bugs in the Availability Management Framework (docs/programming/amf.md). */
@@ -98,9 +99,48 @@ export const applicationMutations: readonly Mutation[] = [
   ofAgents(
     'shutdown-kills-start',
     'an orderly stop waits for the running action',
-    'node/agent-resource.ts',
-    'if (isGentle) return begin();',
-    '',
+    'node/handover.ts',
+    'private begin(): void {',
+    'private begin(): void {\n    this.dependencies.duty.gate.close();',
     ['amf: an orderly stop'],
+  ),
+  ofAgents(
+    'failed-stop-moves-work',
+    'work whose planned stop has failed stays',
+    'model/calls.ts',
+    'state.presence === Presence.TERMINATION_FAILED',
+    'false',
+  ),
+  ofHandover(
+    'stop-kills',
+    'a planned stop switches over and terminates',
+    'node/handover.ts',
+    'groups.length === 0',
+    'true',
+    ['handover: a node releases'],
+  ),
+  ofHandover(
+    'mixed-stop-kills',
+    'a planned stop is gentle beside an earlier release',
+    'node/handover.ts',
+    'duty.stopPrivately(model()!)',
+    'duty.gate.close()',
+    ['handover: a node releases'],
+  ),
+  ofHandover(
+    'sponsor-stops-first',
+    'dependents stop before their sponsors',
+    'model/group-plan.ts',
+    'hasDependents || ',
+    '',
+    ['handover: dependents'],
+  ),
+  ofHandover(
+    'drain-ends-early',
+    'a drain ends when the work runs elsewhere',
+    'node/handover.ts',
+    '< required.get(name)!',
+    '< 0',
+    ['handover: after a yes'],
   ),
 ];
