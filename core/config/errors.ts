@@ -29,7 +29,7 @@ export interface ConfigProblem extends Place {
   readonly mayPass?: boolean;
 }
 
-/** What a daemon needs in order to log and to lock its pid file. */
+/** The settings that a daemon needs in order to log and to lock its pid file. */
 export type ProcessConfig = Pick<ClusterConfig, 'logging' | 'system'>;
 
 /** A nodelist in which this host was not found. */

@@ -15,7 +15,7 @@ export function warningsOf(overview: Overview): string[] {
     ...stateWarnings(overview),
     ...parentWarnings(overview),
     ...quorumWarnings(overview),
-    ...(overview.configHazards?.split('\n') ?? []),
+    ...(overview.configHazards?.split('\n') ?? []).map((text) => `the configuration is unsafe: ${text}`),
     ...packetWarnings(overview),
     ...healthWarnings(overview),
     ...memberWarnings(overview),

@@ -11,7 +11,7 @@ import type { Fault } from './faults.js';
 /** A configuration that need not be on the disk. */
 export interface Candidate {
   readonly config: ClusterConfig;
-  /** What a plugin gets if it reads `config.file`; missing: the file's content. */
+  /** The text that a plugin gets if it reads `config.file`; missing: the file's content. */
   readonly text?: string | undefined;
 }
 
