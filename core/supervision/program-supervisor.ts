@@ -93,14 +93,14 @@ export class ProgramSupervisor {
         suspend();
         this.end(program.name, finish);
       });
+    // From now on its exit is no failure, even before the stop command has ended.
+    this.whenEnded(program, () => undefined);
     if (stopCommand.length === 0) {
       begin();
       this.runs.get(program.name)?.main?.signal('SIGTERM');
       isGone();
       return;
     }
-    // The program may exit before its stop command does, which is no failure.
-    this.whenEnded(program, () => undefined);
     this.spawn(program, stopCommand, (event) => {
       if (event.kind === 'started') begin();
       if (event.kind !== 'ended') return;

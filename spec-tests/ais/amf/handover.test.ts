@@ -113,7 +113,7 @@ describe('AMF: planned stops and drains', function () {
     at.delayMs = () => delays.pop() ?? 20;
     await at.stop(1);
     at.cluster.start(1);
-    await at.cluster.formed(...NODES);
+    await at.cluster.until(() => at.check([]).catchingUp?.[0] === 1, 'the return of node 1');
     expect(await events(/1$/)).to.deep.equal(['db QUIESCED 1', 'db csiRemove 1', 'db componentTerminate 1']);
     at.checkpoints.isTransferring = false;
     expect((await events()).at(-1)).to.equal('db STANDBY 1');
