@@ -1,3 +1,5 @@
+import { stays } from '../../host/departure.js';
+import type { Departure } from '../../host/departure.js';
 import type { Outbox } from '../../host/outbox.js';
 import type { Plan } from '../durable/election.js';
 import { Fetch, Part, SnapshotHeader } from '../durable/messages.proto.js';
@@ -39,6 +41,12 @@ export class DeadlineImport {
       this.sources.set(node, { left: undefined, pieces: [] });
       this.fetch({ source: node });
     }
+  }
+
+  /** The deadlines would start again if their source left now. */
+  obstacleTo(departure: Departure): string | undefined {
+    const source = [...this.sources.keys()].find((node) => !stays(departure, node));
+    return source === undefined ? undefined : `node ${this.nodeId} is still fetching the deadlines of node ${source}`;
   }
 
   onPart(message: Uint8Array, sender: number): void {

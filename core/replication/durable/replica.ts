@@ -237,6 +237,8 @@ export class Replica<S> implements Durability {
     const { ringMembers } = this.rounds;
     const members = ringMembers.length > 0 ? ringMembers : [this.context.nodeId];
     const answer = this.departures.check(departure, members, this.isUsed || this.copy.machine.isUsed);
+    const importing = this.requests.availability.state === 'serving' && this.deadlineImport.obstacleTo(departure);
+    if (importing && answer.obstacle === undefined) return { ...answer, obstacle: importing };
     return answer.catchingUp === undefined ? answer : { ...answer, progress: this.progress.steps };
   }
 
