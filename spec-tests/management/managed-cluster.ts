@@ -66,6 +66,8 @@ export class ManagedCluster {
   readonly losses: number[] = [];
   readonly random: Random;
   hasTwoNode = false;
+  /** Off by default, because this second guard would hide a missing check of quorum, on which other rules depend. */
+  needsMajority = false;
   /** Further plugins of each node. */
   services: (nodeId: number) => readonly Plugin[] = () => [];
   private cut: NetworkFault | undefined;
@@ -344,7 +346,7 @@ class Daemon implements ManagedConfig {
   }
 
   private summaryOf({ version, nodes }: File): Summary {
-    const rule = { hasDevice: false, deviceVotes: 0, lowersVotes: false, needsMajority: !this.cluster.hasTwoNode };
+    const rule = { hasDevice: false, deviceVotes: 0, lowersVotes: false, needsMajority: this.cluster.needsMajority };
     const expectedVotes = nodes.reduce((sum, { votes }) => sum + votes, 0);
     return { version, nodes: [...nodes], expectedVotes, ...(!isEarlier(this.host) && { rule }) };
   }

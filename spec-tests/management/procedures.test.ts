@@ -83,7 +83,7 @@ describe('management: the waits of joins, removals and pushes', () => {
   });
 
   it('refuses a push whose reload would end a forced quorum, and names the way out', async () => {
-    await formed(2);
+    await formed(2, () => (cluster.needsMajority = true));
     cluster.crash(2);
     await cluster.sim.formed(1);
     (cluster.sim.node(1).host.service('votequorum')!.engine as VotequorumEngine).useVotes(new Map([[1, 1]]), 1);
