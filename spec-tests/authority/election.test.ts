@@ -79,6 +79,19 @@ describe('an election', () => {
     expect(outcomes({ voters: [] })).to.deep.equal([true, false]);
   });
 
+  it('serves no unused state beside a member without quorum that has a used one', () => {
+    const alone = (node: number, fields: Partial<Report>): Report =>
+      report(node, {
+        electionVersion: ELECTION_VERSION,
+        voters: [equalVoters([node], false)],
+        history: { id: node, replaces: [] },
+        ...fields,
+      });
+    expect(elect('s', [1, 2], [alone(1, { used: false }), alone(2, { quorate: false })])).to.include({
+      reason: 'no-quorum',
+    });
+  });
+
   it('records no tie rule beside a node of release 9951e65b, which writes the same entry', () => {
     const voters = [equalVoters([1, 2], true)];
     const upgraded = (node: number): Report => report(node, { voters, tieRule: TieRule.device });

@@ -80,7 +80,8 @@ function electAmongQuorate(ring: ElectingRing): Plan | Availability {
   // A device decides between rings. It may vote for both halves of this one.
   const isDeviceShared = others.some(({ tieVote }) => tieVote !== TieVote.NONE);
   const continued = continuation(isDeviceShared ? quorate.map(withoutDeviceVote) : quorate);
-  if (ring.isUpgraded && continued !== undefined) return planOf(ring, continued);
+  const hidesState = isUsed(others) && !isUsed(quorate);
+  if (ring.isUpgraded && continued !== undefined && !hidesState) return planOf(ring, continued);
   const nodes = nodeList(others.map(nodeOf));
   return unavailable('no-quorum', `waiting for quorum on ${nodes}; start or reconnect the missing nodes`);
 }

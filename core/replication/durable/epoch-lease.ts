@@ -122,7 +122,12 @@ export class EpochLease implements AuthorityLease {
       const endsAt = confirmedAt + MARGIN * Math.max(lengthMs, this.lengthMs) + NOTICE_MS;
       this.othersEndAt = Math.max(this.othersEndAt, endsAt);
     }
-    this.backings = [this.backingOf(plan)];
+    const backing = this.backingOf(plan);
+    // A member that has lost quorum is still on the ring, and has only just told its programs.
+    const isLeftOut = (node: number): boolean => !backing.survivors.has(node);
+    if (this.backings.some(({ survivors }) => [...survivors].some(isLeftOut)))
+      this.othersEndAt = Math.max(this.othersEndAt, this.clock.now() + NOTICE_MS);
+    this.backings = [backing];
     this.last = undefined;
     this.tieVote = 'held';
     this.hasLostHolder = false;

@@ -5,6 +5,7 @@ const SAFETY = ['authority: no acknowledged', 'authority: a lock', 'authority: t
 
 const durable = mutationsOf('authority', 'core/replication/durable', 'authority', SAFETY);
 const votequorum = mutationsOf('authority', 'core/services/votequorum', 'authority', SAFETY);
+const liveness = mutationsOf('authority', 'core/replication/durable', 'liveness', ['authority: quorate nodes']);
 const cman = mutationsOf('authority', 'plugins/cman/model', 'authority', SAFETY);
 
 /** Bugs in the rule by which a ring gets authority (core/replication/durable/authority.md). */
@@ -80,5 +81,41 @@ export const authorityMutations: readonly Mutation[] = [
     'epoch-lease.ts',
     'this.othersEndAt = Math.max(this.othersEndAt, endsAt);',
     '',
+  ),
+  votequorum(
+    'misses-an-ignored-refusal',
+    'a ring without a poll is a break in the vote',
+    'qdevice.ts',
+    'if (silent) this.votesSince',
+    'if (false) this.votesSince',
+    [...SAFETY, 'authority: the services recover'],
+  ),
+  liveness(
+    'relies-on-stopping-voters',
+    'a stopping voter always resigns',
+    'replica.ts',
+    'voters?.tieRule === TieRule.fencing && voters.nodes.length > 1',
+    'voters?.nodes.length > 1',
+  ),
+  liveness(
+    'hands-over-to-a-minority',
+    'nodes that cannot be quorate get no authority',
+    'next-voters.ts',
+    'closing ?? ',
+    '',
+  ),
+  liveness(
+    'waits-for-an-inquorate-member',
+    'a member without quorum holds up nobody',
+    'election.ts',
+    'ring.isUpgraded && continued',
+    'false && continued',
+  ),
+  liveness(
+    'loses-an-unused-tie-vote',
+    'a resignation that no epoch has used costs no vote',
+    'replica.ts',
+    'dependsOn(plan.start.voters, nodeId)',
+    'false',
   ),
 ];
