@@ -90,6 +90,14 @@ export async function followService<C extends Closeable, T>(
   }
 }
 
+/** Limits one request inside `followService`. Rejects with a CommandError that has `text`. */
+export function answerWithin<T>(limitMs: number, reply: Promise<T>, text: string): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(failed(text, 'CS_ERR_TIMEOUT')), limitMs);
+    void reply.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}
+
 export function timeoutOf({ timeout = DEFAULT_TIMEOUT_S }: DaemonChoice): number {
   return timeout * 1000;
 }

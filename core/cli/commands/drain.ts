@@ -2,7 +2,7 @@ import { printable } from '../../base/printable.js';
 import { ControlClient } from '../../client/control-client.js';
 import { nodeIdOf } from '../../command/cluster-nodes.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
-import { failed, followService, timeoutOf, withControl } from '../../command/context.js';
+import { answerWithin, failed, followService, timeoutOf, withControl } from '../../command/context.js';
 import { done, seconds, withExamples, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import type { MaintenanceReply } from '../../protocol/maintenance.js';
@@ -12,6 +12,7 @@ import type { Overview } from '../../protocol/overview.js';
 const REPEAT_MS = 10_000;
 /** The daemon replies to a waiting drain well within this time. */
 const REPLY_MS = 1000;
+const NO_ANSWER = 'the daemon does not respond, so the node is not drained: see its log';
 const PACEMAKER_GROUPS = ['crmd', 'pacemakerd', 'cib'];
 const NODE_ARGUMENT = ['[node]', 'its name, id or address (default: this node)'] as const;
 
@@ -84,7 +85,11 @@ async function untilDrained(
 ): Promise<MaintenanceReply> {
   const start = performance.now();
   for (let shown = { text: '', atMs: 0 }; ;) {
-    const reply = await within(timeoutOf(daemon()) + REPLY_MS, control.maintain({ kind: 'drain', nodeId }));
+    const reply = await answerWithin(
+      timeoutOf(daemon()) + REPLY_MS,
+      control.maintain({ kind: 'drain', nodeId }),
+      NO_ANSWER,
+    );
     if (reply.waiting === undefined) return reply;
     const text = printable(reply.waiting || 'the members are being asked');
     const atMs = performance.now() - start;
@@ -94,12 +99,4 @@ async function untilDrained(
     shown = { text, atMs };
     io.err(`Waiting (${Math.round(atMs / 1000)} s): ${text}`);
   }
-}
-
-function within<T>(limitMs: number, reply: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const text = 'the daemon does not respond, so the node is not drained: see its log';
-    const timer = setTimeout(() => reject(failed(text, 'CS_ERR_TIMEOUT')), limitMs);
-    void reply.then(resolve, reject).finally(() => clearTimeout(timer));
-  });
 }

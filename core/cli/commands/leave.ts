@@ -3,12 +3,14 @@ import { CsError, CsErrorCode } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import { ControlClient } from '../../client/control-client.js';
 import type { CommandContext } from '../../command/command-io.js';
-import { failed, followService, timeoutOf } from '../../command/context.js';
+import { answerWithin, followService, timeoutOf } from '../../command/context.js';
 import { done } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 
 const POLL_MS = 50;
 const PROGRESS_MS = 5000;
+const NO_ANSWER =
+  'the daemon does not respond, and may not have stopped: see its log, or wait longer with --timeout SECONDS';
 
 export interface LeaveOptions extends JsonOption {
   readonly wait: boolean;
@@ -16,12 +18,12 @@ export interface LeaveOptions extends JsonOption {
 
 /** An obstacle is only a warning, because the command also stops the last nodes of a cluster. */
 export async function leave(options: LeaveOptions, { io, daemon }: CommandContext): Promise<void> {
-  const limitMs = timeoutOf(daemon());
+  const inTime = <T>(reply: Promise<T>): Promise<T> => answerWithin(timeoutOf(daemon()), reply, NO_ANSWER);
   const text = await followService(daemon(), ControlClient.connect, async (control) => {
-    const [answer = '', ...warnings] = (await within(limitMs, control.leave())).split('\n');
+    const [answer = '', ...warnings] = (await inTime(control.leave())).split('\n');
     for (const warning of warnings) io.err(`Warning: ${printable(warning)}`);
     const start = performance.now();
-    for (let shownMs = 0; options.wait && (await within(limitMs, isOpen(control))); await delay(POLL_MS)) {
+    for (let shownMs = 0; options.wait && (await inTime(isOpen(control))); await delay(POLL_MS)) {
       if (performance.now() - start < shownMs + PROGRESS_MS) continue;
       shownMs += PROGRESS_MS;
       io.err(`Waiting (${shownMs / 1000} s): the node hands over its state and its workloads; its log has the steps`);
@@ -40,13 +42,4 @@ async function isOpen(control: ControlClient): Promise<boolean> {
     if (!(error instanceof CsError)) throw error;
     return error.code === CsErrorCode.ERR_TRY_AGAIN;
   }
-}
-
-function within<T>(limitMs: number, reply: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const text =
-      'the daemon does not respond, and may not have stopped: see its log, or wait longer with --timeout SECONDS';
-    const timer = setTimeout(() => reject(failed(text, 'CS_ERR_TIMEOUT')), limitMs);
-    void reply.then(resolve, reject).finally(() => clearTimeout(timer));
-  });
 }
