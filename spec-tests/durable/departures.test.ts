@@ -83,6 +83,14 @@ describe('whether a durable service can go on without some nodes', () => {
     expect(ask('removal', [2, 3])).to.include({ losesState: true });
   });
 
+  it('refuses for good if it waits only for the nodes that are being removed', async () => {
+    await begin({ nodes: [1, 2, 3] });
+    for (const node of [2, 3]) cluster.crash(node);
+    await cluster.together(1);
+    expect(ask('removal', [2, 3])).to.include({ isPermanent: true });
+    expect(ask('removal', [2])).to.have.keys('obstacle', 'losesState');
+  });
+
   it('objects beside a node without the service only once it is used', async () => {
     cluster = new JournalCluster({ nodes: [1, 2, 3], quorum: {}, journal: (node) => (node < 3 ? {} : undefined) });
     await cluster.together(1, 2, 3);

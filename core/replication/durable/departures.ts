@@ -59,9 +59,9 @@ export class Departures {
   }
 
   private objection(departure: Departure, mayHaveData: boolean): DepartureAnswer {
-    const { epoch, verdict, reports } = this.last;
+    const { epoch, reports } = this.last;
     if (this.isElecting) return { obstacle: ELECTING.text };
-    if (epoch === undefined) return this.servesAfter(departure, mayHaveData) ? {} : { obstacle: verdict!.text };
+    if (epoch === undefined) return this.servesAfter(departure, mayHaveData) ? {} : this.unavailability(departure);
     const { voters } = epoch.plan.start;
     if (!hasBegun(epoch)) return { obstacle: this.explain(reports.map(nodeOf)) || ELECTING.text };
 
@@ -80,6 +80,19 @@ export class Departures {
     if (mayGrow || canGoOn(eventual, listed, departure, () => true))
       return { obstacle: causes || 'the voters are not yet those of the nodelist' };
     return { obstacle: `too few votes would remain on ${nodeList(others)}; add a node first`, isPermanent: true };
+  }
+
+  /** Nodes that are being removed are not expected back, so it is no use to wait if only they are missing. */
+  private unavailability({ kind, nodes }: Departure): DepartureAnswer {
+    const { verdict, reports, ringMembers } = this.last;
+    const { reason, text } = verdict!;
+    const absent = reports.flatMap(({ configured }) => configured.nodes).filter((node) => !ringMembers.includes(node));
+    const removesAll = kind === 'removal' && absent.length > 0 && absent.every((node) => nodes.includes(node));
+    if (reason !== 'waiting' || !removesAll || reports.some(({ resigns }) => resigns)) return { obstacle: text };
+    return {
+      obstacle: `${text}; to give up the absent nodes in all services, run: chorale recover`,
+      isPermanent: true,
+    };
   }
 
   /** Whether the removal of absent nodes lets a waiting service go on with every committed change. */
