@@ -9,6 +9,8 @@ import type { HostedService } from './hosted-service.js';
 const POLL_MS = 25;
 /** The wait for anything that shows no progress: an election, a ring that forms, a hook without a timeout of its own. */
 const STEP_MS = 3000;
+/** Nodes that are stopped at once get their signals within this time. */
+const SIGNAL_SKEW_MS = 750;
 const MAX_STEP_MS = 86_400_000;
 const PROGRESS_MS = 1000;
 const LOG_MS = 5000;
@@ -19,6 +21,8 @@ export interface StopPeers {
   /** The other members that stop, and those of them that still have workloads. */
   readonly stopping: readonly number[];
   readonly handingOver: readonly number[];
+  /** The members whose stop has not been delivered, at first including this node. */
+  readonly running: readonly number[];
   /** False while a ring forms or synchronizes. */
   readonly isStable: boolean;
   /** An obstacle may end within seconds: a ring is forming, or all other nodes run and stay. */
@@ -75,10 +79,12 @@ export class PlannedStop {
   }
 
   private *run(): Steps {
+    const beganAt = this.node.clock.now();
     this.peers?.announceStop(false);
     yield* this.awaitCopies(STEP_MS);
     yield* this.onAllServices((service, done) => service.stopWorkloads(done), stopTimeoutOf);
     this.peers?.announceStop(true);
+    yield* this.awaitAnnouncements(beganAt + SIGNAL_SKEW_MS);
     yield* this.awaitStoppingPeers();
     // A node may have returned meanwhile.
     yield* this.awaitCopies(0);
@@ -116,6 +122,19 @@ export class PlannedStop {
       if (catchUp !== '') graceEnd = clock.now() + STEP_MS;
       else if (obstacles === '' || clock.now() >= graceEnd || this.peers?.mayImprove() !== true) return;
       yield catchUp || obstacles;
+    }
+  }
+
+  /** Idle nodes would otherwise leave, and end the quorum, before they hear that a busy one stops too. */
+  private *awaitAnnouncements(until: number): Steps {
+    const { clock, nodeId } = this.node;
+    const hasWorkloads = this.node.services().some(({ running, engine }) => running && engine.drainNode !== undefined);
+    while (clock.now() < until) {
+      const { running = [], stopping = [] } = this.peers ?? {};
+      if (running.every((node) => node === nodeId)) return;
+      const mayBeNeeded = (hasWorkloads || stopping.length > 0) && describeObstacles(this.check()) !== '';
+      if (!running.includes(nodeId) && !mayBeNeeded) return;
+      yield 'other nodes may be stopping too';
     }
   }
 

@@ -28,6 +28,11 @@ export class Stopping implements StopPeers {
     return this.members.stopping.filter((node) => node !== this.context.nodeId);
   }
 
+  get running(): number[] {
+    const { all, stopping } = this.members;
+    return all.filter((node) => !stopping.includes(node));
+  }
+
   get handingOver(): number[] {
     return this.stopping.filter((node) => this.members.states.get(node)!.stop === StopPhase.HANDING_OVER);
   }

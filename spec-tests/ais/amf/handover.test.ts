@@ -87,6 +87,18 @@ describe('AMF: planned stops and drains', function () {
     });
   }
 
+  it('idle nodes keep the quorum for a busy one that gets its signal a moment later', async () => {
+    await start(layered({ db: { nodes: [1] } }));
+    const stop = async (id: number): Promise<void> => {
+      await at.cluster.node(id).host.prepareStop();
+      await at.cluster.node(id).leave();
+    };
+    const idle = [2, 3].map(stop);
+    await at.cluster.run(100);
+    await at.cluster.settled(Promise.all([...idle, stop(1)]));
+    expect(at.events).to.deep.equal(['db down 1']);
+  });
+
   it('a restart of the service hands over first', async () => {
     await start(STACK);
     const { host } = at.cluster.node(1);
