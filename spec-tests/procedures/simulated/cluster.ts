@@ -29,7 +29,7 @@ export interface Equipment {
   readonly capabilities: Capabilities;
 }
 
-const POLL_MS = 20;
+const POLL_MS = 50;
 /** The longest time from the daemon's readiness to that of the quorum device's client. */
 const DEVICE_START_MS = 3000;
 const TUNING = { windowLeast: 50, windowMost: 160, maxMessagesMost: 160 };
@@ -42,6 +42,7 @@ export class ProcedureCluster extends SimulatedCluster {
   readonly device: QuorumDevice | QuorumDisk | undefined;
   /** The first of each property. */
   readonly violations: { property: string; text: string }[] = [];
+  commandCount = 0;
   private readonly clock = this.program(1).clock;
 
   constructor(

@@ -13,7 +13,7 @@ import { SimulatedKeyHolder } from './key-holder.js';
 import { Outages } from './outages.js';
 import { Property } from './properties.js';
 import { TODAY } from './release.js';
-import { serves, votesOf } from './rules.js';
+import { fenceMethodOf, serves, votesOf } from './rules.js';
 import { CATCH_UP_MS } from './slow-transfers.js';
 import { Workloads } from './workloads/index.js';
 
@@ -47,7 +47,7 @@ export class SimulatedOperator implements Operator {
 
   /** Describes the running commands if none has returned for several catch-ups. */
   get stall(): string | undefined {
-    if (this.cluster.now - this.progressAt < 5 * CATCH_UP_MS) return undefined;
+    if (this.cluster.now - this.progressAt < 3 * CATCH_UP_MS) return undefined;
     const warnings = new Set(this.cluster.daemons.flatMap((daemon) => daemon.warnings));
     return [...[...this.commands].map(({ name, waitsFor }) => `${name} waits: ${waitsFor()}`), ...warnings].join('; ');
   }
@@ -143,6 +143,7 @@ export class SimulatedOperator implements Operator {
     await this.cluster.sleep(DOWNTIME_MS[0]);
     await this.boot(id);
     await this.awaitJoin(id);
+    if (this.cluster.setting.hasFencing) await this.pushText(id, host.file.replace('fencing {', `$&\n${fenceMethodOf(id)}`));
     return id;
   }
 
@@ -157,8 +158,7 @@ export class SimulatedOperator implements Operator {
     const { host, config } = this.daemon(from);
     const file = new ConfigText(Buffer.from(host.file), 'the new file');
     file.set('totem.token', 5000);
-    const version = Number(config.totem.configVersion);
-    await this.request(from, { kind: 'push', text: file.bytes.toString('base64'), version, allowDown: false });
+    await this.pushText(from, file.bytes.toString());
     if (this.cluster.daemons.some((daemon) => daemon.config.totem.tokenMs === config.totem.tokenMs))
       throw new Error('a node runs the old file');
   }
@@ -294,6 +294,11 @@ export class SimulatedOperator implements Operator {
     ];
   }
 
+  private async pushText(from: number, text: string): Promise<void> {
+    const version = Number(this.daemon(from).config.totem.configVersion);
+    await this.request(from, { kind: 'push', text: btoa(text), version, allowDown: false });
+  }
+
   /** Resolves to the id of the node that has changed. */
   private async request(host: number, request: Request): Promise<number> {
     const file = this.daemon(host).file!;
@@ -310,6 +315,7 @@ export class SimulatedOperator implements Operator {
   private async command<Result>(name: string, run: () => Promise<Result>, waitsFor = () => ''): Promise<Result> {
     const command = { name, waitsFor };
     this.cluster.note(`OPERATOR ${name}`);
+    this.cluster.commandCount++;
     this.commands.add(command);
     try {
       return await run();

@@ -80,6 +80,9 @@ export function serves(rule: Rule, staying: readonly number[], listed: readonly 
   return staying.length > 0 && rule.minorityServes?.(staying, listed, haveFailed) === true;
 }
 
+export const fenceMethodOf = (host: number): string =>
+    section('node', `name: n${host}`, section('method', 'name: power', section('device', 'name: pdu', `port: ${host}`)));
+
 /** The corosync.conf of the first hosts. Its timeouts are the defaults. */
 export function configurationOf(rule: Rule, size: number, hasFencing: boolean): string {
   const hosts = range(1, size);
@@ -91,13 +94,7 @@ export function configurationOf(rule: Rule, size: number, hasFencing: boolean): 
       `ring0_addr: ${simulatedAddress(host)}`,
       `quorum_votes: ${votesOf(rule, [host])}`,
     );
-  const plug = (host: number): string =>
-    section(
-      'node',
-      `name: n${host}`,
-      section('method', 'name: power', section('device', 'name: pdu', `port: ${host}`)),
-    );
-  const fencing = section('fencing', section('device', 'name: pdu', 'agent: fence_pdu'), ...hosts.map(plug));
+  const fencing = section('fencing', section('device', 'name: pdu', 'agent: fence_pdu'), ...hosts.map(fenceMethodOf));
   const isManaged = rule.provider === undefined;
   return [
     section('totem', 'version: 2', 'cluster_name: procedures', 'transport: udpu', 'config_version: 1'),

@@ -9,7 +9,7 @@ import { TODAY, release040 } from './release.js';
 import { RULES } from './rules.js';
 import type { Rule } from './rules.js';
 
-const CHECK_INTERVAL_MS = 100;
+const CHECK_INTERVAL_MS = 200;
 
 /** A procedure that may use the simulator's faults. */
 export interface Scenario extends Omit<Procedure, 'run'> {

@@ -10,7 +10,7 @@ import { Chunk } from '../../../core/replication/messages.proto.js';
 export const CATCH_UP_MS = 30_000;
 /** What a catch-up transfers in that time. */
 export const BALLAST_BYTES = 256 * 1024;
-const RETRY_MS = 250;
+const RETRY_MS = 1000;
 
 type Room = Pick<ServiceRing, 'whenRoom'>;
 

@@ -3,9 +3,11 @@ import type { Daemon } from '../daemon.js';
 import { Property } from '../properties.js';
 import { MAX_DELAY_MS, Workload } from './workload.js';
 
-const WRITE_INTERVAL_MS = 500;
-const JOB_INTERVAL_MS = 5000;
-const READ_INTERVAL_MS = 10_000;
+/** A node writes at the first interval while anything changes, and at the second in between, to save CPU time. */
+const WRITE_INTERVAL_MS = 250;
+const QUIET_INTERVAL_MS = 5000;
+const JOB_INTERVAL_MS = 15_000;
+const READ_INTERVAL_MS = 15_000;
 
 interface Writer {
   /** The uptime at which its unanswered write began. */
@@ -21,6 +23,8 @@ export class DurableWorkload extends Workload {
   private jobs = 0;
   private writes = 0;
   private revision = 0;
+  private situation = '';
+  private changedAt = 0;
   private anyServedAt = 0;
   private hold: (Hold & { readonly daemon: Daemon }) | undefined;
 
@@ -36,7 +40,9 @@ export class DurableWorkload extends Workload {
   begin(daemon: Daemon, client: Cluster): void {
     const writer: Writer = { waitsSince: undefined, servedAt: -1 };
     this.writers.set(daemon, writer);
-    void this.repeat(daemon, WRITE_INTERVAL_MS, () => this.write(daemon, client, writer));
+    void this.repeat(daemon, WRITE_INTERVAL_MS, async () => {
+      if (writer.servedAt <= this.changedAt) await this.write(daemon, client, writer);
+    });
     void this.repeat(daemon, JOB_INTERVAL_MS, () =>
       client
         .queue('jobs')
@@ -49,6 +55,7 @@ export class DurableWorkload extends Workload {
 
   /** A node that is still catching up serves nobody. But one of the nodes must serve. */
   check(): void {
+    this.noteChanges();
     const { uptime, isOngoing } = this.outages;
     const serving = this.cluster.daemons.filter((daemon) => this.hasServed(daemon));
     if (serving.length > 0 || isOngoing) this.anyServedAt = uptime;
@@ -72,6 +79,17 @@ export class DurableWorkload extends Workload {
     const lost = expected.find((key) => !keys.has(key));
     if (lost !== undefined) this.cluster.violate(Property.DURABLE, `node ${id} lacks the key ${lost}`);
     if (ready < jobs) this.cluster.violate(Property.DURABLE, `node ${id} has ${ready} of ${jobs} jobs`);
+  }
+
+  private noteChanges(): void {
+    const { daemons, now, commandCount } = this.cluster;
+    const states = daemons.map(({ node, durabilities, isStopping }) => {
+      const { state, epoch, disk } = durabilities[0]!.status;
+      return [node.state, isStopping, state, epoch, disk];
+    });
+    const situation = [Math.floor(now / QUIET_INTERVAL_MS), commandCount, ...states].join();
+    if (situation !== this.situation) this.changedAt = now;
+    this.situation = situation;
   }
 
   private async write({ id }: Daemon, client: Cluster, writer: Writer): Promise<void> {

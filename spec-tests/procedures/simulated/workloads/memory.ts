@@ -7,7 +7,7 @@ import { Property } from '../properties.js';
 import { BALLAST_BYTES } from '../slow-transfers.js';
 import { Workload } from './workload.js';
 
-const INTERVAL_MS = 2000;
+const INTERVAL_MS = 5000;
 const HOUR = 3_600_000_000_000n;
 /** Synchronization itself carries the first chunks, at full speed. */
 const CHECKPOINT_BYTES = BALLAST_BYTES + 128 * 1024;

@@ -6,7 +6,7 @@ import type { Release } from '../release.js';
 import { MAX_DELAY_MS, Workload } from './workload.js';
 
 /** They end all over a procedure, also after the restart of every node that saw them start. */
-const DELAYS_MS = [3, 7, 12, 20, 35, 50, 70, 100, 130, 160, 200, 260].map((seconds) => 1000 * seconds);
+const DELAYS_MS = [8, 20, 50, 85, 120, 160, 210].map((seconds) => 1000 * seconds);
 const INTERVAL_MS = 500;
 
 export function alarmService({ defineService }: Release) {
