@@ -13,8 +13,8 @@ export interface Operator {
   /** Whether the other listed hosts go on once this one has stopped, or failed. From the manual's rules, never from the product. */
   keepsQuorumWithout(host: number, hasFailed?: boolean): boolean;
 
-  /** `chorale node drain` on that host. */
-  drain(host: number): Promise<void>;
+  /** `chorale node drain` on that host, or `chorale node drain HOST` on `from`. */
+  drain(host: number, from?: number): Promise<void>;
   /** `chorale node resume` on that host. */
   resume(host: number): Promise<void>;
   /** `systemctl stop choraled`: SIGTERM, until the process has ended. */

@@ -29,13 +29,17 @@ export const PROCEDURES: readonly Procedure[] = [
     },
   },
   {
-    // 0.4.0 has no drain, so the upgraded node says when the next may stop.
+    // 0.4.0 has no drain, so the node that was upgraded last runs it for the next.
     name: 'upgrade from 0.4.0',
     beginsReleased: true,
     async run(operator) {
+      let upgraded: number | undefined;
       for (const host of operator.hosts) {
-        const wait = (): Promise<void> => operator.awaitCheck(host);
+        if (upgraded !== undefined && operator.keepsQuorumWithout(host)) await operator.drain(host, upgraded);
+        else await operator.awaitCheck(upgraded ?? host);
+        const wait = (): Promise<void> => operator.awaitVotes(host);
         await restart(operator, host, wait, () => operator.install(host));
+        upgraded = host;
       }
     },
   },

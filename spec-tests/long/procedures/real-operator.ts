@@ -106,8 +106,8 @@ export class RealOperator implements Operator {
     return others >= (this.arbiter === undefined ? 2 : 1);
   }
 
-  async drain(host: number): Promise<void> {
-    await this.host(host).chorale('node drain');
+  async drain(host: number, from = host): Promise<void> {
+    await this.host(from).chorale(from === host ? 'node drain' : `node drain ${host}`);
   }
 
   async resume(host: number): Promise<void> {

@@ -12,6 +12,7 @@ import { MANAGED_CONFIG } from '../../../core/management/engine/contract.js';
 import { pluginViews } from '../../../core/monitoring/overview/plugin-views.js';
 import type { ChoraleNode } from '../../../core/node/node.js';
 import { packageVersion } from '../../../core/platform/version.js';
+import type { LocalCopy } from '../../../core/replication/durable/local-copy.js';
 import type { CfgEngine, KeyIds, ReloadProgress } from '../../../core/services/cfg/index.js';
 import type { Icmap } from '../../../core/services/cmap/index.js';
 import { maintenancePlugin } from '../../../core/services/maintenance/index.js';
@@ -168,6 +169,12 @@ export class Daemon {
       void this.handOver().then(() => this.cluster.leaveRing(this));
     }
     return this.ended;
+  }
+
+  /** As when the map's log has reached its limit of 16 MiB. */
+  compactLog(): void {
+    const replica = this.node.host.service('coordination')?.durability as { copy: LocalCopy<unknown> } | undefined;
+    replica?.copy.machine.save();
   }
 
   exited(): void {

@@ -1,5 +1,7 @@
+import type { ServiceRunResult } from '../../sim/mutations/cluster-run.js';
 import { Property } from './properties.js';
 import { RULES } from './rules.js';
+import { runCell } from './run.js';
 import type { Cell } from './run.js';
 import { SCENARIOS } from './scenarios.js';
 
@@ -59,6 +61,10 @@ export const KNOWN_FAULTS = {
     cell: cellOf('rolling restart without drain', 2, 'plain votes', { slow: 'checkpoint' }),
     property: Property.MEMORY,
   },
+  'two scripts both get a yes': {
+    cell: cellOf('drain of all nodes at once', 3, 'plain votes'),
+    property: Property.DELAY,
+  },
   'a stop kills the components': {
     cell: cellOf('stop and start all', 2, 'plain votes'),
     property: Property.NOT_KILLED,
@@ -68,3 +74,9 @@ export const KNOWN_FAULTS = {
     property: Property.TIMERS,
   },
 } satisfies Record<string, KnownFault>;
+
+export type FaultName = keyof typeof KNOWN_FAULTS;
+
+export function runKnownFault(name: string, seed: number): Promise<ServiceRunResult> {
+  return runCell({ ...KNOWN_FAULTS[name as FaultName].cell, seed });
+}

@@ -30,7 +30,8 @@ export class SimulatedOperator implements Operator {
   readonly outages: Outages;
   readonly workloads: Workloads;
   private listed: number[];
-  private readonly emptyDisks = new Set<number>();
+  /** The stopped hosts that have enough to fetch. */
+  private readonly farBehind = new Set<number>();
   /** The commands that have not returned, each with what it waits for. */
   private readonly commands = new Set<{ readonly name: string; readonly waitsFor: () => string }>();
   private progressAt = 0;
@@ -47,7 +48,7 @@ export class SimulatedOperator implements Operator {
 
   /** Describes the running commands if none has returned for several catch-ups. */
   get stall(): string | undefined {
-    if (this.cluster.now - this.progressAt < 3 * CATCH_UP_MS) return undefined;
+    if (this.cluster.now - this.progressAt < 4 * CATCH_UP_MS) return undefined;
     const warnings = new Set(this.cluster.daemons.flatMap((daemon) => daemon.warnings));
     return [...[...this.commands].map(({ name, waitsFor }) => `${name} waits: ${waitsFor()}`), ...warnings].join('; ');
   }
@@ -55,8 +56,9 @@ export class SimulatedOperator implements Operator {
   /** Starts the first hosts and their workloads. */
   async setUp(): Promise<void> {
     await this.outage(async () => void (await Promise.all(this.listed.map((host) => this.boot(host)))));
+    await this.awaitService(true);
     await this.awaitHealth();
-    await this.workloads.writeBallast();
+    await this.workloads.writeBallast(true);
     await this.workloads.timers.set(this.workloads.client!);
   }
 
@@ -66,7 +68,7 @@ export class SimulatedOperator implements Operator {
     await this.waitFor('the end of removed nodes', () =>
       cluster.daemons.flatMap(({ id }) => (this.listed.includes(id) ? [] : `node ${id}`)),
     );
-    await this.awaitService();
+    await this.awaitService(true);
     await this.command('the last check', () => this.workloads.verify());
     await this.awaitHealth();
     if (new Set(cluster.daemons.map(({ host }) => host.file)).size > 1) throw new Error('the files differ');
@@ -76,8 +78,8 @@ export class SimulatedOperator implements Operator {
     return serves(this.cluster.setting.rule, this.without([host]), this.listed, hasFailed);
   }
 
-  async drain(host: number): Promise<void> {
-    const daemon = this.daemon(host);
+  async drain(host: number, from = host): Promise<void> {
+    const daemon = this.daemon(from);
     let text = '';
     const waiting = (next: string): void => this.cluster.note(`OPERATOR drain ${host} waits: ${(text = next)}`);
     await this.command(
@@ -85,7 +87,7 @@ export class SimulatedOperator implements Operator {
       () => answerOf(daemon, (done) => maintenanceOf(daemon.node.host)!.drain(host, 'stop', { waiting, done })),
       () => text,
     );
-    daemon.isDrained = true;
+    this.daemon(host).isDrained = true;
     this.workloads.check();
   }
 
@@ -111,9 +113,11 @@ export class SimulatedOperator implements Operator {
   async start(host: number): Promise<void> {
     const { cluster } = this;
     const isAlone = cluster.daemons.length === 0;
-    if (!this.emptyDisks.delete(host)) this.workloads.writeBallast().catch(() => undefined);
+    if (!this.farBehind.has(host)) this.workloads.writeBallast(cluster.random.chance(0.5)).catch(() => undefined);
+    for (const { id, daemon } of cluster.hosts) if (daemon === undefined) this.farBehind.add(id);
     // Hosts that start much later than the others meet startup fencing, by design.
     await cluster.sleep(isAlone ? cluster.random.uniform(300, 2000) : cluster.random.logUniform(...DOWNTIME_MS));
+    this.farBehind.delete(host);
     await this.boot(host);
   }
 
@@ -128,9 +132,9 @@ export class SimulatedOperator implements Operator {
     ]);
   }
 
-  awaitService(): Promise<void> {
+  awaitService(withMemory = false): Promise<void> {
     const since = this.cluster.now;
-    return this.waitFor('service', () => this.workloads.unserved(since));
+    return this.waitFor('service', () => this.workloads.unserved(since, withMemory));
   }
 
   async join(sponsor: number): Promise<number> {
@@ -143,7 +147,8 @@ export class SimulatedOperator implements Operator {
     await this.cluster.sleep(DOWNTIME_MS[0]);
     await this.boot(id);
     await this.awaitJoin(id);
-    if (this.cluster.setting.hasFencing) await this.pushText(id, host.file.replace('fencing {', `$&\n${fenceMethodOf(id)}`));
+    if (this.cluster.setting.hasFencing)
+      await this.pushText(id, host.file.replace('fencing {', `$&\n${fenceMethodOf(id)}`));
     return id;
   }
 
@@ -214,7 +219,7 @@ export class SimulatedOperator implements Operator {
 
   async replaceDisk(host: number): Promise<void> {
     this.cluster.disk(host).clear();
-    this.emptyDisks.add(host);
+    this.farBehind.add(host);
   }
 
   fail(hosts: readonly number[]): Promise<void> {

@@ -3,6 +3,11 @@ import { SimulatedOperator } from './operator.js';
 
 /** Follows the manual of 0.4.0, to show that the suite finds the faults of that release. */
 export class ReleasedOperator extends SimulatedOperator {
+  override setUp(): Promise<void> {
+    this.workloads.application.excusesRelease = false;
+    return super.setUp();
+  }
+
   /** "Before the next node, wait until the status no longer says `this node does not count`", and for the votes. */
   override async drain(): Promise<void> {
     for (const host of this.hosts) {

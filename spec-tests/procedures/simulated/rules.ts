@@ -81,7 +81,7 @@ export function serves(rule: Rule, staying: readonly number[], listed: readonly 
 }
 
 export const fenceMethodOf = (host: number): string =>
-    section('node', `name: n${host}`, section('method', 'name: power', section('device', 'name: pdu', `port: ${host}`)));
+  section('node', `name: n${host}`, section('method', 'name: power', section('device', 'name: pdu', `port: ${host}`)));
 
 /** The corosync.conf of the first hosts. Its timeouts are the defaults. */
 export function configurationOf(rule: Rule, size: number, hasFencing: boolean): string {

@@ -76,12 +76,21 @@ export const SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    name: 'stop two nodes in turn',
+    suits: sparesFirst(2),
+    async run(operator) {
+      await operator.stop(1);
+      await operator.stop(2);
+      await operator.awaitService();
+      await Promise.all([operator.start(1), operator.start(2)]);
+    },
+  },
+  {
     name: 'shrink to one node, and grow again',
     suits: (rule, size) => size > 2 && serves(rule, [1], range(1, size)),
     async run(operator) {
       const others = operator.hosts.slice(1);
-      for (const host of others) await operator.stop(host);
-      await operator.awaitService();
+      for (const host of others) await operator.stop(host).then(() => operator.awaitService());
       for (const host of others) await operator.start(host);
     },
   },

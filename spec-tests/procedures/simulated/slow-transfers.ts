@@ -14,7 +14,7 @@ const RETRY_MS = 1000;
 
 type Room = Pick<ServiceRing, 'whenRoom'>;
 
-/** The messages of one transfer, which leave in order at that rate. */
+/** The messages of one transfer, which leave in order at that rate. The pause follows a message, since a large state's first part is not slow. */
 class Stream {
   private readonly waiting: Uint8Array[] = [];
   private readonly timer: Timer;
@@ -22,8 +22,11 @@ class Stream {
 
   constructor({ ring, clock }: PluginContext, fn: number) {
     this.timer = clock.timer(() => {
-      if (!ring.synchronizing && ring.multicast(fn, [this.waiting[0]!])) this.waiting.shift();
-      this.schedule();
+      const [next] = this.waiting;
+      if (next === undefined) return;
+      if (ring.synchronizing || !ring.multicast(fn, [next])) return this.timer.start(RETRY_MS);
+      this.waiting.shift();
+      this.timer.start((CATCH_UP_MS * next.length) / BALLAST_BYTES);
     });
   }
 
@@ -31,12 +34,8 @@ class Stream {
   send(transfer: number, body: Uint8Array): void {
     if (transfer !== this.transfer) this.waiting.length = 0;
     this.transfer = transfer;
-    if (this.waiting.push(body) === 1) this.schedule();
-  }
-
-  private schedule(): void {
-    const [next] = this.waiting;
-    if (next !== undefined) this.timer.start((CATCH_UP_MS * next.length) / BALLAST_BYTES);
+    this.waiting.push(body);
+    if (!this.timer.running) this.timer.start(0);
   }
 }
 

@@ -50,6 +50,7 @@ export interface Mutation {
     | 'defined'
     | 'locks'
     | 'programs'
+    | 'procedures'
     | 'deadlines'
     | 'management'
     | 'move'
@@ -65,6 +66,8 @@ export interface Mutation {
     | 'ring-vote'
     | 'wide-list'
     | 'events';
+  /** With `procedures`: the key of its cell in spec-tests/procedures/simulated/known-faults.ts. */
+  readonly fault?: string;
   readonly change?: (plan: Plan) => Plan;
 }
 

@@ -104,8 +104,8 @@ export class Control {
   private readonly known = new Map<string, Promise<WorkerResult>>();
 
   /** The properties that the seed breaks without any mutation. */
-  async broken({ id, options, change, runs }: Mutation, seed: number): Promise<readonly string[]> {
-    const key = options === undefined && change === undefined ? `${seed} ${runs ?? ''}` : `${seed} ${id}`;
+  async broken({ id, options, change, runs, fault }: Mutation, seed: number): Promise<readonly string[]> {
+    const key = options === undefined && change === undefined ? `${seed} ${fault ?? runs ?? ''}` : `${seed} ${id}`;
     let result = this.known.get(key);
     if (result === undefined) this.known.set(key, (result = this.worker.run({ id, seed })));
     return (await result).properties;

@@ -27,7 +27,10 @@ export interface WorkerResult {
 const MAX_STEPS = 500_000;
 
 /** Each is imported on demand, because loading all of them takes longer than most runs. */
-const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise<ServiceRunResult>> = {
+const SCENARIOS: Record<
+  NonNullable<Mutation['runs']>,
+  (seed: number, mutation: Mutation) => Promise<ServiceRunResult>
+> = {
   services: async (seed) => (await import('./service-run.js')).runServices(seed),
   restarts: async (seed) => (await import('./restart-run.js')).runRestarts(seed),
   applications: async (seed) => (await import('./application-run.js')).runApplications(seed),
@@ -59,6 +62,8 @@ const SCENARIOS: Record<NonNullable<Mutation['runs']>, (seed: number) => Promise
   sessions: async (seed) => (await import('./session-run.js')).runSessions(seed),
   programs: async (seed) => (await import('./program-run.js')).runPrograms(seed),
   deadlines: async (seed) => (await import('./deadline-run.js')).runDeadlines(seed),
+  procedures: async (seed, { fault }) =>
+    (await import('../../procedures/simulated/known-faults.js')).runKnownFault(fault!, seed),
   locks: async (seed) => (await import('./lock-run.js')).runLocks(seed),
   satellites: async (seed) => (await import('./satellite-run.js')).runSatellites(seed),
   events: async (seed) => (await import('./event-run.js')).runEvents(seed),
@@ -97,7 +102,7 @@ process.once('message', ({ patched }: WorkerStart) => {
     const mutation = mutations.find((one) => one.id === id) as Mutation;
     const { violations } = await (mutation.runs === undefined
       ? runRing(mutation, seed)
-      : SCENARIOS[mutation.runs](seed));
+      : SCENARIOS[mutation.runs](seed, mutation));
     if (patched !== undefined && !('mutated' in globalThis)) {
       throw new Error(`mutation ${id}: its file is not part of the simulated node`);
     }

@@ -15,6 +15,8 @@ const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 export class ApplicationWorkload extends Workload {
   private readonly components = new Map<ComponentProgram, Daemon>();
   private activeAt = 0;
+  /** An upgrade cannot change how the old daemon stops. */
+  excusesRelease = true;
 
   get active(): Daemon[] {
     return [...this.components].flatMap(([{ works }, daemon]) =>
@@ -43,7 +45,7 @@ export class ApplicationWorkload extends Workload {
     // Without a provider, a node that starts is quorate alone.
     if (active.length > 1 && cluster.setting.rule.provider !== 'none')
       cluster.violate(Property.ONE_ACTIVE, `nodes ${active.map(({ id }) => id).join(' and ')} are active`);
-    const drained = active.find(({ isDrained }) => isDrained);
+    const drained = active.find(({ isDrained, release }) => isDrained && release === TODAY);
     if (drained !== undefined) cluster.violate(Property.DRAINED, `the component on node ${drained.id} is active`);
   }
 
@@ -56,8 +58,7 @@ export class ApplicationWorkload extends Workload {
     };
     component.process.watchers.add(({ signal }) => {
       this.components.delete(component);
-      // An upgrade cannot change how the old daemon stops.
-      if (signal === undefined || (daemon.release !== TODAY && daemon.isStopping)) return;
+      if (signal === undefined || (this.excusesRelease && daemon.release !== TODAY && daemon.isStopping)) return;
       const isPlanned = daemon.isStopping && !this.cluster.hosts.some(({ hasFailed }) => hasFailed);
       if (isPlanned || !this.outages.isOngoing)
         this.cluster.violate(

@@ -84,7 +84,7 @@ export class DurableWorkload extends Workload {
   private noteChanges(): void {
     const { daemons, now, commandCount } = this.cluster;
     const states = daemons.map(({ node, durabilities, isStopping }) => {
-      const { state, epoch, disk } = durabilities[0]!.status;
+      const { state, epoch, disk } = durabilities[0]?.status ?? {};
       return [node.state, isStopping, state, epoch, disk];
     });
     const situation = [Math.floor(now / QUIET_INTERVAL_MS), commandCount, ...states].join();

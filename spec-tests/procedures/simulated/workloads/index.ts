@@ -10,6 +10,9 @@ import { MemoryWorkload } from './memory.js';
 import { fenceAgents } from './power-switch.js';
 import { TimerWorkload, alarmService } from './timers.js';
 
+/** An interrupted catch-up keeps only whole entries of the log. */
+const BALLAST_ENTRIES = 8;
+
 /** All programs of a cluster. */
 export class Workloads {
   readonly durable: DurableWorkload;
@@ -66,18 +69,22 @@ export class Workloads {
     this.application.check();
   }
 
-  /** Gives the nodes that are off 30 s of changes to fetch. */
-  async writeBallast(): Promise<void> {
-    if (this.cluster.setting.slow === 'map') await this.client?.map.set('ballast', new Uint8Array(BALLAST_BYTES));
+  /** Gives the nodes that are off 30 s of changes to fetch: as a snapshot if the logs are compacted, and otherwise as entries. */
+  async writeBallast(compacts: boolean): Promise<void> {
+    const { client, cluster } = this;
+    if (cluster.setting.slow !== 'map' || client === undefined) return;
+    const value = new Uint8Array(BALLAST_BYTES / BALLAST_ENTRIES);
+    for (let written = 0; written < BALLAST_ENTRIES; written++) await client.map.set(`ballast ${written}`, value);
+    if (compacts) for (const daemon of cluster.daemons) if (this.durable.hasServed(daemon)) daemon.compactLog();
   }
 
   /** The workloads that have not been served on every running node since that time. */
-  unserved(since: number): string[] {
+  unserved(since: number, withMemory: boolean): string[] {
     const { durable, memory, application } = this;
     return [
       ...this.cluster.daemons.flatMap((daemon) => [
         ...(durable.hasServed(daemon, since) ? [] : [`the map on node ${daemon.id}`]),
-        ...(memory.hasServed(daemon, since) ? [] : [`the checkpoint on node ${daemon.id}`]),
+        ...(!withMemory || memory.hasServed(daemon, since) ? [] : [`the checkpoint on node ${daemon.id}`]),
       ]),
       ...(durable.holder === undefined ? ['the lock'] : []),
       ...(application.active.length === 0 ? ['the application'] : []),

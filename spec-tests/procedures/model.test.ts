@@ -1,0 +1,22 @@
+import { expect } from 'chai';
+import { cellOf } from './simulated/known-faults.js';
+import { runCell } from './simulated/run.js';
+import type { Scenario } from './simulated/run.js';
+import { CATCH_UP_MS } from './simulated/slow-transfers.js';
+
+/** With a quick catch-up, every procedure would pass without its waits. */
+describe('the model of the simulated procedures', () => {
+  for (const slow of ['map', 'checkpoint'] as const) {
+    it(`takes 30 s to transfer the ${slow}`, async () => {
+      const run: Scenario['run'] = async (operator) => {
+        await operator.stop(2);
+        await operator.start(2);
+        const began = operator.cluster.now;
+        await operator.awaitCheck(2);
+        expect(operator.cluster.now - began).to.be.within(CATCH_UP_MS - 1000, CATCH_UP_MS + 3000);
+      };
+      const cell = cellOf('rolling restart', 2, 'auto_tie_breaker', { slow, scenario: { name: 'one restart', run } });
+      expect((await runCell(cell)).violations).to.deep.equal([]);
+    });
+  }
+});
