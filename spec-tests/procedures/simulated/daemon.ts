@@ -171,10 +171,12 @@ export class Daemon {
     return this.ended;
   }
 
-  /** As when the map's log has reached its limit of 16 MiB. */
+  /** As when the map's log has grown by many megabytes. */
   compactLog(): void {
     const replica = this.node.host.service('coordination')?.durability as { copy: LocalCopy<unknown> } | undefined;
-    replica?.copy.machine.save();
+    if (replica === undefined) return;
+    replica.copy.log['limits'].retainedBytes = 0;
+    replica.copy.machine.save();
   }
 
   exited(): void {

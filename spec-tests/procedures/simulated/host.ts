@@ -10,7 +10,7 @@ export class Host {
   /** The text of corosync.conf. */
   file = '';
   /** A key is its own id. */
-  key = 'first key';
+  key = '1111111111111111';
   boots = 0;
   /** It has lost power or its network, so that nothing tells the others. */
   isCutOff = false;

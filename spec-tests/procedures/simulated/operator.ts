@@ -169,7 +169,7 @@ export class SimulatedOperator implements Operator {
   }
 
   async rotateKey(from: number): Promise<void> {
-    const key = 'second key';
+    const key = '2222222222222222';
     const nodes = this.cluster.daemons.map((daemon) => new SimulatedKeyHolder(daemon));
     const own = nodes.find(({ nodeId }) => nodeId === from)!;
     const coordinator = new KeyCoordinator({

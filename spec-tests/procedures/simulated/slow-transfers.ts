@@ -32,7 +32,10 @@ class Stream {
 
   /** `transfer` is the epoch or the ring. Receivers ignore the messages of an earlier one. */
   send(transfer: number, body: Uint8Array): void {
-    if (transfer !== this.transfer) this.waiting.length = 0;
+    if (transfer !== this.transfer) {
+      this.waiting.length = 0;
+      this.timer.stop();
+    }
     this.transfer = transfer;
     this.waiting.push(body);
     if (!this.timer.running) this.timer.start(0);
