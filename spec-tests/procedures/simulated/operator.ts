@@ -4,6 +4,7 @@ import type { Request } from '../../../core/management/engine/contract.js';
 import { KeyCoordinator } from '../../../core/management/keys/coordinator.js';
 import { maintenanceOf } from '../../../core/services/maintenance/contract.js';
 import { simulatedAddress } from '../../../core/sim/core-services.js';
+import { openFence } from '../../../plugins/fence/index.js';
 import { range } from '../../support/effort.js';
 import { Refusal } from '../operator.js';
 import type { Operator } from '../operator.js';
@@ -211,6 +212,13 @@ export class SimulatedOperator implements Operator {
         if (one.status.text.includes('lose any later changes')) one.acceptLoss(() => undefined);
       return stopped.map(({ status }) => status.text);
     });
+    if (!cluster.setting.hasFencing) return;
+    // The manual's last step. A node that was not fenced before its removal has no fence method any more.
+    const fence = await openFence(cluster.program(survivor));
+    const victims = (await fence.status()).nodes.filter(
+      ({ nodeId, state }) => gone.includes(nodeId) && state === 'victim',
+    );
+    for (const { nodeId } of victims) await this.command(`fence ack ${nodeId}`, () => fence.acknowledge(nodeId));
   }
 
   async install(host: number): Promise<void> {

@@ -83,7 +83,7 @@ export function serves(rule: Rule, staying: readonly number[], listed: readonly 
 export const fenceMethodOf = (host: number): string =>
   section('node', `name: n${host}`, section('method', 'name: power', section('device', 'name: pdu', `port: ${host}`)));
 
-/** The corosync.conf of the first hosts. Its timeouts are the defaults. */
+/** The corosync.conf of the first hosts. Its timeouts are the defaults, or the least that a quorum disk accepts. */
 export function configurationOf(rule: Rule, size: number, hasFencing: boolean): string {
   const hosts = range(1, size);
   const listed = (host: number): string =>
@@ -95,9 +95,17 @@ export function configurationOf(rule: Rule, size: number, hasFencing: boolean): 
       `quorum_votes: ${votesOf(rule, [host])}`,
     );
   const fencing = section('fencing', section('device', 'name: pdu', 'agent: fence_pdu'), ...hosts.map(fenceMethodOf));
+  const tokenMs = rule.device === 'disk' ? 10_000 : 3000;
   const isManaged = rule.provider === undefined;
   return [
-    section('totem', 'version: 2', 'cluster_name: procedures', 'transport: udpu', 'config_version: 1'),
+    section(
+      'totem',
+      'version: 2',
+      'cluster_name: procedures',
+      'transport: udpu',
+      'config_version: 1',
+      `token: ${tokenMs}`,
+    ),
     section('nodelist', ...hosts.map(listed)),
     section('quorum', ...(isManaged ? ['provider: corosync_votequorum'] : []), ...(rule.lines?.(size) ?? [])),
     ...(isManaged ? [section('system', 'manage_config: yes')] : []),
