@@ -117,6 +117,7 @@ export class RealOperator implements Operator {
   async stop(id: number): Promise<void> {
     const host = this.host(id);
     if (host.release !== TODAY) {
+      await this.listed.find(({ release }) => release === TODAY)?.chorale(`node drain n${id}`);
       // 0.4.0 would kill the components, so the manual has the operator end them.
       for (const action of ['lock', 'lock-instantiation']) await host.chorale(`amf ${action} ${unitOf(id)}`);
       this.locked.add(id);
@@ -135,7 +136,9 @@ export class RealOperator implements Operator {
     await host.start();
     this.history.add('back', id);
     if (this.locked.delete(id)) {
+      if (this.listed.some(({ release }) => release !== TODAY)) this.history.add('mixedCatchUp', 0);
       await this.awaitCheck(id);
+      this.history.add('caughtUp', 0);
       for (const action of ['unlock-instantiation', 'unlock']) await host.chorale(`amf ${action} ${unitOf(id)}`);
     }
   }
