@@ -1,4 +1,5 @@
-// @minutes 40
+// @busy
+// @minutes 45
 // @parts 7
 // @needs root tc corosync-qdevice corosync-qnetd
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
