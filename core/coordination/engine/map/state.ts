@@ -6,6 +6,10 @@ import { Entry, RECORD_BYTES, storedSize } from './entry.js';
 import { History, sizeOf } from './history.js';
 import { SortedKeys } from './sorted-keys.js';
 
+/** The lookup of a shorter value's entry costs more than a second copy in a snapshot. */
+const MIN_SHARED_BYTES = 1024;
+const NO_VALUE = new Uint8Array(0);
+
 /** The replicated state of the map. */
 export class MapState {
   readonly entries = new Map<string, Entry>();
@@ -44,12 +48,13 @@ export class MapState {
     const changes = this.history.all();
     const lastOmitted = changes.findLastIndex((change) => (historyBytes -= RECORD_BYTES + sizeOf(change)) < 0);
     const compacted = changes[lastOmitted]?.revision ?? this.history.compacted;
+    const kept = changes.slice(lastOmitted + 1).map((change) => this.withoutCurrentValue(change));
     const { count, confirmed, forgotten, lastImport, shared } = this.cluster;
     const head = { compacted, counters: { count, confirmed, forgotten, lastImport, shared } };
     return concatenated(
       [MapRecord.encode({ ...head, session: '', gaps: this.history.gaps })],
       encodeEach([...this.entries.values()], (entry) => MapRecord.encode({ entry, session: entry.session, gaps: [] })),
-      encodeEach(changes.slice(lastOmitted + 1), (change) => MapRecord.encode({ change, session: '', gaps: [] })),
+      encodeEach(kept, (change) => MapRecord.encode({ change, session: '', gaps: [] })),
       encodeEach(this.cluster.records(), (cmapKey) => MapRecord.encode({ cmapKey, session: '', gaps: [] })),
     );
   }
@@ -67,5 +72,13 @@ export class MapState {
     this.history.gaps.push(...gaps);
     if (counters !== undefined) Object.assign(this.cluster, counters);
     if (cmapKey !== undefined) this.cluster.load(cmapKey);
+  }
+
+  /** `load` of every release takes the value of a key's latest change from its entry. */
+  private withoutCurrentValue(change: Entry): Entry {
+    const { key, length, revision } = change;
+    return length >= MIN_SHARED_BYTES && this.entries.get(key)?.revision === revision
+      ? new Entry(key, NO_VALUE, revision)
+      : change;
   }
 }
