@@ -42,6 +42,21 @@ describe('whether a durable service can go on without some nodes', () => {
     await cluster.until(() => ask('stop', [2]).obstacle !== undefined, 'the failure');
     expect(ask('stop', [2]).obstacle).to.equal('the disk of node 3 is full or failing');
     expect(ask('stop', [3])).to.deep.equal({});
+    expect(cluster.durability(1).status.warnings.join()).to.match(/does not count .* the disk of node 3/);
+  });
+
+  it('never names the members that have the log as catching up', async () => {
+    await begin({ nodes: [1, 2, 3], quorum: {} });
+    cluster.crash(3);
+    await cluster.together(1, 2);
+    cluster.disk(1).trouble = 'slow';
+    cluster.start(3);
+    const named = new Set<number>();
+    await cluster.until(() => {
+      for (const node of ask('stop', []).catchingUp ?? []) named.add(node);
+      return cluster.durability(3).status.counts;
+    }, 'the catch-up');
+    expect([...named]).to.deep.equal([3]);
   });
 
   for (const quorum of [{}, { last_man_standing: 1 }]) {

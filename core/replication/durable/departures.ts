@@ -9,7 +9,7 @@ import type { EpochView } from './epoch-view.js';
 import type { Voters } from './messages.proto.js';
 import { isMajority, nodeOf, votesOf, votingNodes, without } from './voters.js';
 import type { Nodes } from './voters.js';
-import { STOPPED_RUN } from './wire.js';
+import { STOPPED_RUN, comparePositions } from './wire.js';
 import type { Report } from './wire.js';
 
 /** The result of a round. */
@@ -56,6 +56,17 @@ export class Departures {
       ...(mayLose && !ringMembers.some(keepsCopy) && { losesState: true }),
       ...(catchingUp.length > 0 && { catchingUp }),
     };
+  }
+
+  /** Why other members do not count, unless they are catching up or stopping. `shouldRun` tells which could run the service. */
+  faultsOfOthers(nodeId: number, shouldRun: Nodes): string {
+    const { epoch, ringMembers } = this.last;
+    if (this.isElecting || epoch === undefined) return '';
+    const isFaulty: Nodes = (node) => {
+      const report = this.reportOf(node);
+      return report === undefined ? shouldRun(node) : epoch.failing.has(node) || report.lagging === true;
+    };
+    return this.explain(ringMembers.filter((node) => node !== nodeId && isFaulty(node)));
   }
 
   private objection(departure: Departure, mayHaveData: boolean): DepartureAnswer {
@@ -129,7 +140,9 @@ export class Departures {
     const report = this.reportOf(node);
     if (report === undefined) return !ringMembers.includes(node);
     if (epoch === undefined) return report.loading;
-    if (!epoch.durable.has(node) || report.storing) return true;
+    // A member that has the adopted log only has to store the epoch's first entry.
+    const hasLog = report.metadata.intact && comparePositions(report.last, epoch.plan.last) === 0;
+    if (!(hasLog || epoch.durable.has(node)) || report.storing) return true;
     const { voters } = epoch.plan.start;
     const isListed = report.configured.nodes.length === 0 || votesOf(report.configured, node) > 0;
     return isListed && report.ownVotes > 0 && !report.resigns && votesOf(voters, node) === 0;

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { Guarantee } from '../../base/ring.js';
 import type { Configuration, MessageReceiver, RingContact, RingId } from '../../base/ring.js';
+import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import type {
   AuthorityLease,
@@ -230,7 +231,17 @@ export class Replica<S> implements Durability {
   get status(): DurabilityStatus {
     const { copy, epoch, requests, isTwoNode } = this;
     const isUsed = this.isUsed || copy.machine.isUsed;
-    return statusOf(copy, this.divergence, { epoch, isUsed, isTwoNode, availability: requests.availability });
+    const { nodeId, ring } = this.context;
+    // The service may be missing for good on Corosync and on earlier releases.
+    const shouldRun = (node: number): boolean => ring.servicesOf?.(node)?.has(SERVICE_IDS.maintenance) === true;
+    const faultsOfOthers = this.departures.faultsOfOthers(nodeId, shouldRun);
+    return statusOf(copy, this.divergence, {
+      epoch,
+      isUsed,
+      isTwoNode,
+      faultsOfOthers,
+      availability: requests.availability,
+    });
   }
 
   checkDeparture(departure: Departure): DepartureAnswer {

@@ -13,6 +13,8 @@ export interface StatusSources<S> {
   /** Some member's state has had a change. */
   readonly isUsed: boolean;
   readonly isTwoNode: boolean;
+  /** Empty if the other members count. */
+  readonly faultsOfOthers: string;
 }
 
 /** Whether the operator has to act. The loss of quorum has its own warning, and a service that nobody has used is not missed. */
@@ -25,7 +27,7 @@ export function statusOf<S>(
   divergence: Divergence<S>,
   sources: StatusSources<S>,
 ): DurabilityStatus {
-  const { epoch, availability, isUsed, isTwoNode } = sources;
+  const { epoch, availability, isUsed, isTwoNode, faultsOfOthers } = sources;
   const { name } = copy.service;
   const { nodeId } = copy.context;
   const { log, machine, damage } = copy;
@@ -58,6 +60,8 @@ export function statusOf<S>(
       `the disk of service ${name} on node ${nodeId} is ${health.state}${problem}, so the node does not count towards commits; free space or check the disk`,
     );
   }
+  if (isUsed && faultsOfOthers !== '')
+    warnings.push(`a member does not count for service ${name}: ${faultsOfOthers}; see the status there`);
   if (log.space.isLow)
     warnings.push(`the state of service ${name} nearly fills the disk of node ${nodeId}; delete data or add space`);
   return {
