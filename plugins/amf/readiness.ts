@@ -16,7 +16,7 @@ interface Candidate {
   readonly needsOperator: boolean;
 }
 
-/** What an SG with work needs in order to go on. */
+/** The conditions under which an SG with work goes on. */
 interface Demand {
   readonly group: Group;
   readonly candidates: readonly Candidate[];

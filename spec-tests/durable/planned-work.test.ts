@@ -37,7 +37,7 @@ describe('a durable service during planned work', () => {
       expect(await cluster.acceptLoss(2)).to.equal(undefined);
       cluster.crash(2);
       await cluster.together(2);
-      await cluster.append(2, 'anew');
+      await cluster.append(2, 'again');
     });
   }
 

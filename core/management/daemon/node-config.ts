@@ -52,7 +52,7 @@ export interface NodeConfigDependencies {
   validator(): Validator;
   reloader(): Pick<Reloader, 'request' | 'loaded' | 'substitute'>;
   connectivity(): Connectivity;
-  /** Those of the loaded plugins. */
+  /** The hooks of the loaded plugins. */
   nodeReferences(): readonly NodeReferences[];
   shutdown(reason: string): void;
   readonly log: Logger;

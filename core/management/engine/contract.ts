@@ -50,7 +50,7 @@ export type ConfigEvent =
 export interface ManagedConfig {
   follow(listener: (event: ConfigEvent) => void): void;
   answer(id: number, outcome: Outcome): void;
-  /** What a request waits for, as a clause; empty during a change of the file. */
+  /** A request's reason to wait, as a clause; empty during a change of the file. */
   progress(id: number, text: string): void;
   /** Writes the changed file durably beside the one in use, and checks it as a reload would. */
   prepare(version: number, change: Change, done: (prepared: Prepared) => void): void;

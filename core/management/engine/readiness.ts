@@ -29,7 +29,7 @@ export class Readiness {
     return this.latest?.answers.some(({ isPermanent }) => isPermanent) === true;
   }
 
-  /** What to wait for, by the last answer on this ring. It asks again when that is due. */
+  /** The reason to wait, by the last answer on this ring. It asks again when that is due. */
   poll(view: RingView): string | undefined {
     const maintenance = this.maintenance();
     if (maintenance === undefined) return 'the maintenance service does not run';

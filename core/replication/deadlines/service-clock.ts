@@ -43,7 +43,7 @@ export class ServiceClock implements Clock {
     this.probeTimer = clock.timer(() => (this.awaited === undefined ? this.probe() : this.awaitCommit(this.awaited)));
   }
 
-  /** The service serves. Before the first time the clock stands still. */
+  /** The service serves. Before the first time the clock is paused. */
   begin(): void {
     if (this.hasBegun) return;
     this.hasBegun = true;

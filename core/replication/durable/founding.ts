@@ -94,7 +94,7 @@ export class Founding {
     return this.isOver ? [] : this.outside([...this.copy.context.cluster!.rules().votes.keys()]);
   }
 
-  /** Those of the nodes that are outside the ring, if this node is empty. */
+  /** The given nodes that are outside the ring, if this node is empty. */
   private outside(nodes: readonly number[]): number[] {
     if (this.isOver || this.peers === undefined || this.copy.isLoading) return [];
     const stored = this.copy.report();

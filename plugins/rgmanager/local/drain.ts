@@ -74,7 +74,7 @@ function isChanging({ tasks }: ServiceRecord): boolean {
   return Object.keys(tasks).length > 0;
 }
 
-/** What a drain or a shutdown is waiting for. */
+/** The current step of a drain or a shutdown. */
 export function handoverStepOf(cluster: Cluster): string | undefined {
   const [first, ...others] = cluster.records.filter(isChanging);
   if (first === undefined) return undefined;

@@ -59,7 +59,7 @@ export class Workloads {
     for (const host of hosts) await this.ballast(host, 'verify', ...stores);
   }
 
-  /** Waits until each of these hosts has written and read every store anew, and the lock and the application are on one of them. */
+  /** Waits until each of these hosts has written and read every store again, and the lock and the application are on one of them. */
   async served(hosts: readonly number[]): Promise<void> {
     const since = Date.now();
     for (let missing; (missing = this.unserved(hosts, since)).length > 0; await sleep(500))

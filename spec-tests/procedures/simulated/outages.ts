@@ -12,7 +12,7 @@ export class Outages {
     return this.open > 0;
   }
 
-  /** A clock that stands still during an outage. */
+  /** A clock that pauses during an outage. */
   get uptime(): number {
     return (this.isOngoing ? this.beganAt : this.cluster.now) - this.earlierMs;
   }
