@@ -25,8 +25,7 @@ async function write(name: StoreName, store: Store): Promise<void> {
   history.add('written', HOST, { store: name });
 }
 
-async function read(name: StoreName, store: Store): Promise<void> {
-  const since = Date.now();
+async function read(name: StoreName, store: Store, since = Date.now()): Promise<void> {
   history.add('read', HOST, { store: name, since, counts: await Promise.all(hosts.map((host) => store.count(host))) });
 }
 
@@ -36,7 +35,12 @@ async function repeat(intervalMs: number, step: () => Promise<unknown>): Promise
 
 function useMemoryStore(name: StoreName, open: () => Promise<MemoryStore>): Promise<never> {
   const use = async (store: MemoryStore): Promise<never> =>
-    repeat(READ_INTERVAL_MS, () => write(name, store).then(() => read(name, store))).finally(() => store.close());
+    repeat(READ_INTERVAL_MS, async () => {
+      // A queue's status comes from the local copy, which is only known to have all that was ordered before this write.
+      const since = Date.now();
+      await write(name, store);
+      await read(name, store, since);
+    }).finally(() => store.close());
   return repeat(1000, () =>
     open()
       .then(use)
