@@ -15,6 +15,7 @@ import type { Block, SnapshotRecord } from './snapshot-blocks.js';
 import { chunksOf, wholeRecords } from './snapshot-chunks.js';
 import type { ChunkContent } from './snapshot-chunks.js';
 import { SnapshotDelta, indexOf, listsOf } from './snapshot-delta.js';
+import { TransferWindow } from './transfer-window.js';
 
 /** A member of the ring that has the service. */
 export interface Participant {
@@ -121,6 +122,8 @@ export class StateTransfer<S> {
   private allSent = false;
   /** Chunks of this node that are not delivered yet. */
   private inFlight = 0;
+  /** Only in a catch-up, beside which the other services run. */
+  private window: TransferWindow | undefined;
   /** This node's part of a catch-up. */
   private steps: Iterator<Step, void> | undefined;
   /** Messages of a catch-up that hold no state and are not sent yet. */
@@ -200,7 +203,8 @@ export class StateTransfer<S> {
       if (!this.multicast(this.control[0]!)) return false;
       this.control.shift();
     }
-    return this.chunks === undefined || this.inFlight > 0 || this.sendBatch(this.chunks);
+    this.window ??= new TransferWindow(this.context.clock, BATCH_CHUNKS);
+    return this.chunks === undefined || this.inFlight > 0 || this.sendBatch(this.chunks, this.window.size);
   }
 
   /** The members of this transfer by the state that they have, those without one under ''. */
@@ -242,7 +246,10 @@ export class StateTransfer<S> {
       staged.delta ??= new SnapshotDelta(new Set(others.map(([node]) => node)));
       return staged.delta.list(chunk.blocks);
     }
-    if (sender === this.context.nodeId) this.inFlight--;
+    if (sender === this.context.nodeId) {
+      this.inFlight--;
+      this.window?.delivered();
+    }
     if (chunk.last) staged.complete = true;
     if (staged.state === undefined) return;
     for (const whole of wholeRecords(chunk, staged.cut)) {
@@ -289,6 +296,7 @@ export class StateTransfer<S> {
     this.waiting = undefined;
     this.allSent = false;
     this.inFlight = 0;
+    this.window = undefined;
     this.steps = undefined;
     this.control = [];
     this.merged = undefined;
@@ -442,9 +450,9 @@ export class StateTransfer<S> {
   }
 
   /** Returns false if the ring's queue is full. */
-  private sendBatch(chunks: Iterator<ChunkContent, void>): boolean {
+  private sendBatch(chunks: Iterator<ChunkContent, void>, size = BATCH_CHUNKS): boolean {
     let records = 0;
-    for (let sent = 0; sent < BATCH_CHUNKS && records < BATCH_RECORDS && !this.allSent; sent++) {
+    for (let sent = 0; sent < size && records < BATCH_RECORDS && !this.allSent; sent++) {
       this.waiting ??= chunks.next().value!;
       if (!this.send(this.waiting)) return false;
       records += this.waiting.records.length;

@@ -1,13 +1,20 @@
 import { chunksOf } from '../snapshot-chunks.js';
 import type { DurableLog, Position } from '../storage/durable-log.js';
+import { TransferWindow } from '../transfer-window.js';
 import type { Plan } from './election.js';
 import type { EpochContext } from './epoch.js';
 import { PartStream } from './transfers.js';
 import { Fn, comparePositions, pair } from './wire.js';
 import type { Fetch } from './wire.js';
 
-/** Parts on their way to one member. Other messages of this node wait behind no more than these. */
+/** The most parts on their way to one member. Other messages of this node wait behind no more than these. */
 const WINDOW = 6;
+
+interface Transfer {
+  readonly stream: PartStream;
+  readonly window: TransferWindow;
+  inFlight: number;
+}
 
 /** Whether the log has this position, and so also the same entries before it. */
 export function logHas(log: DurableLog, { epoch, index }: Position): boolean {
@@ -16,7 +23,7 @@ export function logHas(log: DurableLog, { epoch, index }: Position): boolean {
 
 /** Sends members that are behind what they lack. It reads only memory, so it works while the disk fails. */
 export class CatchUpSource<S> {
-  private readonly streams = new Map<number, PartStream>();
+  private readonly streams = new Map<number, Transfer>();
   /** The requests that wait until this node has the epoch's log itself. */
   private waiting: Map<number, Fetch> | undefined = new Map();
   private isClosed = false;
@@ -47,13 +54,13 @@ export class CatchUpSource<S> {
     machine.capture(({ position, records }) => this.begin(node, new PartStream(chunksOf(records, []), position)));
   }
 
-  /** A part for this member has been delivered: sends the next. */
+  /** A part for this member has been delivered: sends the next ones. */
   proceed(node: number): void {
-    const stream = this.streams.get(node);
-    const part = stream?.next();
-    if (stream === undefined || part === undefined) return void this.streams.delete(node);
-    if (stream.snapshot !== undefined) this.context.transfers.keep(node, stream);
-    this.context.outbox.send(Fn.PART, pair(this.plan.epoch, node, part));
+    const transfer = this.streams.get(node);
+    if (transfer === undefined) return;
+    transfer.window.delivered();
+    transfer.inFlight--;
+    this.send(node, transfer);
   }
 
   close(): void {
@@ -63,8 +70,19 @@ export class CatchUpSource<S> {
 
   private begin(node: number, stream: PartStream): void {
     if (this.isClosed) return;
-    this.streams.set(node, stream);
-    for (let i = 0; i < WINDOW; i++) this.proceed(node);
+    const transfer = { stream, inFlight: 0, window: new TransferWindow(this.context.clock, WINDOW) };
+    this.streams.set(node, transfer);
+    this.send(node, transfer);
+  }
+
+  private send(node: number, transfer: Transfer): void {
+    const { stream, window } = transfer;
+    for (; transfer.inFlight < window.size; transfer.inFlight++) {
+      const part = stream.next();
+      if (part === undefined) return void this.streams.delete(node);
+      if (stream.snapshot !== undefined) this.context.transfers.keep(node, stream);
+      this.context.outbox.send(Fn.PART, pair(this.plan.epoch, node, part));
+    }
   }
 
   /** The rest of a snapshot, or else an empty answer. After a split brain or an accepted loss, the epoch's log may not include it. */
