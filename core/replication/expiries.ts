@@ -2,6 +2,7 @@ import type { Clock, Timer } from '../base/clock.js';
 import { Heap } from '../base/heap.js';
 import { invariant } from '../base/invariant.js';
 import { DeadlineRecord } from './messages.proto.js';
+import { encodeEach } from './records.js';
 
 /** The entry of a durable service's log that has started some deadlines. */
 export interface Origin {
@@ -114,6 +115,14 @@ export class Expiries {
     for (const { key, stamp } of this.deadlines.values()) {
       yield DeadlineRecord.encode({ key, stamp, remaining: this.remaining(key)! });
     }
+  }
+
+  /** @internal Like `records`, but unaffected by later changes. */
+  stableRecords(): Iterable<Uint8Array> {
+    const now = this.options.clock.now();
+    return encodeEach([...this.deadlines.values()], ({ key, stamp, due }) =>
+      DeadlineRecord.encode({ key, stamp, remaining: Math.max(0, due - now) }),
+    );
   }
 
   /** @internal Decodes a record that has just arrived. Returns this node's own deadline if it is the same one. */

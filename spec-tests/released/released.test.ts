@@ -53,10 +53,16 @@ const WIDER: Readonly<Record<string, string>> = {
   WriteVectorElement: 'WriteVectorInput',
 };
 
+const HOST_CHECK =
+  "(configuration: Pick<ConfigurationView, 'get' | 'keys'>) => Promise<{ readonly errors: readonly string[];";
+
 /** Types of properties that were replaced by one that promises more. */
 const NARROWER: Readonly<Record<string, string>> = {
   '?RingTuning & { readonly agreed: boolean; }':
     '?RingTuning & { readonly agreed: boolean; readonly accelerated: number; }',
+  '{ readonly version: number; readonly isLocal: boolean; }':
+    '{ readonly version: number; readonly isLocal: boolean; readonly notes?: readonly string[]; }',
+  [`${HOST_CHECK} readonly warnings: readonly string[]; }>`]: `${HOST_CHECK} readonly hazards?: readonly string[]; readonly warnings: readonly string[]; }>`,
   RingTuning: 'Required<RingTuning>',
   'TuningLimits | undefined': 'Required<TuningLimits> | undefined',
   '{ readonly isSated: boolean; }': 'SendQueue',

@@ -150,7 +150,8 @@ export class Coordinator {
     const silent = proposal.awaited.filter((node) => !replies.has(node));
     if (silent.length > 0 && this.clock.now() < proposal.deadline) return;
     const problems = problemsOf(proposal, view);
-    if (silent.length > 0) problems.push(`${view.names(silent)}: no answer; check the disk and the log there`);
+    if (silent.length > 0)
+      problems.push(`${view.names(silent)}: no answer; check the disk, the load and the log there`);
     if (!proposal.isCommitted) {
       const reason =
         problems.join('\n') || objectionOf(proposal, situation) || (quorate ? '' : 'this node has lost quorum');

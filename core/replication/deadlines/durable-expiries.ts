@@ -142,7 +142,7 @@ export class DurableExpiries extends Expiries {
   }
 
   /** Like `records`, but with their place in service time, and unaffected by later changes. */
-  stableRecords(): Iterable<Uint8Array> {
+  override stableRecords(): Iterable<Uint8Array> {
     const now = this.clock.now();
     const { anchor, offset } = this.time;
     return encodeEach([...this.deadlines.values()], ({ key, stamp, due, origin, delayMs }) => {

@@ -6,7 +6,7 @@ import type { ServiceRing } from '../../host/service-engine.js';
 import { SaError } from '../../protocol/ais/error.js';
 import type { Codec } from '../../protocol/operations.js';
 import { bodyOf } from '../../protocol/packet.js';
-import type { DurableExpiries } from '../deadlines/durable-expiries.js';
+import type { Expiries } from '../expiries.js';
 import { MARK_KEY, Timekeeper } from '../deadlines/timekeeper.js';
 import { refusalOf } from '../engine-types.js';
 import type { ReplyTo } from '../engine-types.js';
@@ -43,7 +43,7 @@ function participantsOf(start: EpochStart | undefined): Map<number, Participant>
 export class DurableMode<S> implements ReplicationMode {
   readonly replica: Replica<S>;
   readonly ring: ServiceRing;
-  readonly expiries: DurableExpiries;
+  readonly expiries: Expiries;
   readonly messages: readonly MessageReceiver[];
   readonly postponesRequests = false;
   /** A committed entry cannot be dropped: it is refused, on all nodes alike. */
@@ -177,7 +177,8 @@ export class DurableMode<S> implements ReplicationMode {
   }
 
   private service({ quorum }: PluginContext, operations: Operations): DurableService<S> {
-    const { engine, expiries, timekeeper } = this;
+    const { engine, timekeeper } = this;
+    const { expiries } = timekeeper;
     return {
       ...engine,
       expiries,

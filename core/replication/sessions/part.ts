@@ -5,7 +5,7 @@ import type { AuthorityLease } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Nothing } from '../../protocol/operations.js';
 import type { ClusterError, Notice, SessionOperation } from '../../protocol/sessions.js';
-import type { DurableExpiries } from '../deadlines/durable-expiries.js';
+import type { Expiries } from '../expiries.js';
 import type { Availability } from '../durable/availability.js';
 import type { LATER } from '../replicated-engine.js';
 import type { FOOTPRINT, Footprint } from './footprint.js';
@@ -83,7 +83,7 @@ export interface PartHost<S> {
   /** The clock of `startTimer`, which pauses while the service commits nothing. */
   readonly serviceClock?: Clock;
   /** @internal The timers of all parts. */
-  readonly deadlines?: DurableExpiries;
+  readonly deadlines?: Expiries;
   readonly log: Logger;
   /** The part's replicated state. It is not available in the part's constructor, and a snapshot replaces the object. */
   readonly state: S;

@@ -18,7 +18,8 @@ export class JobDelays implements DelayOwner {
     private readonly prefix: string,
     private readonly timers: DueTimers,
   ) {
-    this.deadlines = host.deadlines!;
+    // The SDK's type hides the durable subclass, which every session engine has.
+    this.deadlines = host.deadlines as DurableExpiries;
     this.deadlines.delayOwner = this;
   }
 
