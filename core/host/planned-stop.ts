@@ -82,6 +82,7 @@ export class PlannedStop {
     const beganAt = this.node.clock.now();
     this.peers?.announceStop(false);
     yield* this.awaitCopies(STEP_MS);
+    const members = this.peers?.running ?? [];
     yield* this.onAllServices((service, done) => service.stopWorkloads(done), stopTimeoutOf);
     this.peers?.announceStop(true);
     yield* this.awaitAnnouncements(beganAt + SIGNAL_SKEW_MS);
@@ -94,6 +95,8 @@ export class PlannedStop {
       (service, done) => service.resign(done),
       () => STEP_MS,
     );
+    // A node that has just returned may owe its quorum to this one until its quorum device votes.
+    if (this.peers?.running.some((node) => !members.includes(node))) yield* this.awaitCopies(STEP_MS);
   }
 
   private get peers(): StopPeers | undefined {

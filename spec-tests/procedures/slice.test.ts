@@ -19,6 +19,7 @@ describe('a slice of the simulated procedures', () => {
     cellOf('key rotation', 2, 'allow_downscale'),
     cellOf('recover', 3, 'wait_for_all', FENCING),
     cellOf('stop two nodes at once', 3, 'lms'),
+    cellOf('a node returns while another stops', 3, 'lms', FENCING),
     cellOf('stop all in turn, and start all but the last', 4, 'auto_tie_breaker'),
   ]);
 });

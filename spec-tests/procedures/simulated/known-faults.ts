@@ -58,7 +58,7 @@ export const KNOWN_FAULTS = {
     property: Property.KEEPS_LOCK,
   },
   'a rolling restart deletes a checkpoint': {
-    cell: cellOf('rolling restart without drain', 2, 'plain votes', { slow: 'checkpoint' }),
+    cell: cellOf('rolling restart without drain', 2, 'ffsplit', { slow: 'checkpoint' }),
     property: Property.MEMORY,
   },
   'two scripts both get a yes': {

@@ -282,7 +282,8 @@ export class SimulatedOperator implements Operator {
     return this.listed.filter((host) => !hosts.includes(host));
   }
 
-  private async boot(host: number): Promise<void> {
+  /** Starts a host without any downtime. */
+  async boot(host: number): Promise<void> {
     const { cluster, workloads } = this;
     void workloads.begin(await this.command(`start ${host}`, () => cluster.boot(cluster.host(host), workloads.equip)));
   }

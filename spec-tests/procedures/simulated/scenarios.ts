@@ -36,7 +36,7 @@ export const DRAINS_WITH_A_FAULT: Scenario = {
   suits: (rule, size) => size > 1 && serves(rule, range(1, size - 1), range(1, size)),
   async run(operator) {
     const { cluster } = operator;
-    const { random } = cluster;
+    const random = cluster.random.split(`${cluster.setting.size} with ${cluster.setting.rule.name}`);
     const { memory } = operator.workloads;
     const reboot = async (host: Host): Promise<void> => {
       const daemon = host.daemon!;
@@ -83,6 +83,17 @@ export const SCENARIOS: readonly Scenario[] = [
       await operator.stop(2);
       await operator.awaitService();
       await Promise.all([operator.start(1), operator.start(2)]);
+    },
+  },
+  {
+    // Until its device votes, the returning node has quorum only with the one that is about to leave.
+    name: 'a node returns while another stops',
+    suits: sparesFirst(2),
+    async run(operator) {
+      await operator.stop(1);
+      await operator.drain(2);
+      await Promise.all([operator.stop(2), operator.boot(1)]);
+      await operator.start(2);
     },
   },
   {

@@ -7,9 +7,10 @@ const undone: readonly (Mutation & { readonly fault: FaultName })[] = [
     id: 'procedures-stops-during-a-transfer',
     breaks: 'the last holder of a state in memory waits for its transfer',
     fault: 'a rolling restart deletes a checkpoint',
-    file: 'core/replication/memory-mode.ts',
-    find: 'if (this.catchUp.frozen) return this.checkCatchUp(remains);',
-    replace: 'if (this.catchUp.frozen) return {};',
+    // AMF waits for the transfer too, so the fault returns only without the whole handover.
+    file: 'core/host/planned-stop.ts',
+    find: 'this.peers?.announceStop(false);',
+    replace: 'return;',
     properties: [Property.MEMORY],
   },
   {
@@ -18,7 +19,7 @@ const undone: readonly (Mutation & { readonly fault: FaultName })[] = [
     fault: 'a join and a removal leave an empty cluster',
     file: 'core/management/engine/index.ts',
     find: '        ...node,\n',
-    replace: `...node, services: () => [], maintenance: () => ({
+    replace: `...node, services: () => node.services().filter(({ durability }) => !durability), maintenance: ((one) => () => one)({
   ask: (_departure, done) => clock.timer(() => done([])).start(0),
   drain: (_node, _kind, { done }) => (clock.timer(() => done()).start(0), () => undefined),
   resume: () => undefined,
