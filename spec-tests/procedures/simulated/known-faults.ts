@@ -62,7 +62,7 @@ export const KNOWN_FAULTS = {
     property: Property.MEMORY,
   },
   'two scripts both get a yes': {
-    cell: cellOf('drain of all nodes at once', 3, 'plain votes'),
+    cell: cellOf('drain of all nodes at once, with slow shutdowns', 3, 'plain votes'),
     property: Property.DELAY,
   },
   'a stop kills the components': {

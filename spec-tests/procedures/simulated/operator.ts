@@ -114,7 +114,7 @@ export class SimulatedOperator implements Operator {
   async start(host: number): Promise<void> {
     const { cluster } = this;
     const isAlone = cluster.daemons.length === 0;
-    if (!this.farBehind.has(host)) this.workloads.writeBallast(cluster.random.chance(0.5)).catch(() => undefined);
+    if (!this.farBehind.has(host)) this.workloads.writeBallast(false).catch(() => undefined);
     for (const { id, daemon } of cluster.hosts) if (daemon === undefined) this.farBehind.add(id);
     // Hosts that start much later than the others meet startup fencing, by design.
     await cluster.sleep(isAlone ? cluster.random.uniform(300, 2000) : cluster.random.logUniform(...DOWNTIME_MS));

@@ -67,6 +67,20 @@ export const DRAINS_WITH_A_FAULT: Scenario = {
 export const SCENARIOS: readonly Scenario[] = [
   ...PROCEDURES,
   {
+    // A reboot stops other units first, so a drained node stays on the ring for a while.
+    name: 'drain of all nodes at once, with slow shutdowns',
+    suits: (rule, size) => size <= 3 && sparesFirst(1)(rule, size),
+    async run(operator) {
+      const reboot = async (host: number): Promise<void> => {
+        await operator.drain(host);
+        await operator.cluster.sleep(5000);
+        await operator.stop(host);
+        await operator.start(host);
+      };
+      await Promise.all(operator.hosts.map(reboot));
+    },
+  },
+  {
     name: 'stop two nodes at once',
     suits: sparesFirst(2),
     async run(operator) {

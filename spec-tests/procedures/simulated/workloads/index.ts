@@ -73,7 +73,8 @@ export class Workloads {
   async writeBallast(compacts: boolean): Promise<void> {
     const { client, cluster } = this;
     if (cluster.setting.slow !== 'map' || client === undefined) return;
-    const value = new Uint8Array(BALLAST_BYTES / BALLAST_ENTRIES);
+    // A snapshot has each value twice, because it includes the map's history.
+    const value = new Uint8Array(BALLAST_BYTES / BALLAST_ENTRIES / (compacts ? 2 : 1));
     for (let written = 0; written < BALLAST_ENTRIES; written++) await client.map.set(`ballast ${written}`, value);
     if (compacts) for (const daemon of cluster.daemons) if (this.durable.hasServed(daemon)) daemon.compactLog();
   }

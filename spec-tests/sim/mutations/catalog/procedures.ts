@@ -24,7 +24,8 @@ const undone: readonly (Mutation & { readonly fault: FaultName })[] = [
   drain: (_node, _kind, { done }) => (clock.timer(() => done()).start(0), () => undefined),
   resume: () => undefined,
 }),`,
-    properties: [Property.DURABLE, Property.DELAY],
+    // The removed node's own stop still waits for the catch-up, so the data survives and the removal fails.
+    properties: [Property.DURABLE, Property.DELAY, Property.COMPLETES],
   },
   {
     id: 'procedures-takes-a-vote-from-the-device',
