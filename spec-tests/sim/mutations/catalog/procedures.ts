@@ -19,13 +19,16 @@ const undone: readonly (Mutation & { readonly fault: FaultName })[] = [
     fault: 'a join and a removal leave an empty cluster',
     file: 'core/management/engine/index.ts',
     find: '        ...node,\n',
-    replace: `...node, services: () => node.services().filter(({ durability }) => !durability), maintenance: ((one) => () => one)({
+    replace: `...node, services: () => node.services().filter(({ durability }) => {
+  // The removed node's own stop would still wait for the catch-up.
+  if (durability) durability.checkDeparture = () => ({});
+  return !durability;
+}), maintenance: ((one) => () => one)({
   ask: (_departure, done) => clock.timer(() => done([])).start(0),
   drain: (_node, _kind, { done }) => (clock.timer(() => done()).start(0), () => undefined),
   resume: () => undefined,
 }),`,
-    // The removed node's own stop still waits for the catch-up, so the data survives and the removal fails.
-    properties: [Property.DURABLE, Property.DELAY, Property.COMPLETES],
+    properties: [Property.DURABLE, Property.DELAY],
   },
   {
     id: 'procedures-takes-a-vote-from-the-device',
@@ -95,8 +98,8 @@ const undone: readonly (Mutation & { readonly fault: FaultName })[] = [
     breaks: 'quorate members go on without one whose device has not voted',
     fault: 'a returning node costs the last one its lock',
     file: 'core/replication/durable/election.ts',
-    find: 'if (ring.isUpgraded && continued !== undefined)',
-    replace: 'if (false)',
+    find: 'if (quorate.length === 0) return NO_QUORUM;',
+    replace: 'return NO_QUORUM;',
     properties: [Property.KEEPS_LOCK, Property.DELAY],
   },
   {
