@@ -1,6 +1,6 @@
 // @simulation
-// @minutes 24
-// @parts 4
+// @minutes 36
+// @parts 6
 import { RUN_SEED } from '../support/effort.js';
 import { testCells } from './simulated/cell-tests.js';
 import { cellsOf } from './simulated/run.js';
