@@ -1,20 +1,34 @@
 import { pathToFileURL } from 'node:url';
 import type { Plugin } from '../../../core/host/plugin.js';
+import type * as configText from '../../../core/config/config-text.js';
+import type * as entries from '../../../core/config/entries.js';
+import type * as loader from '../../../core/config/load.js';
+import type * as reload from '../../../core/config/reload.js';
+import type * as define from '../../../core/coordination/defined/define.js';
+import type * as coordination from '../../../core/coordination/engine/index.js';
+import type * as edits from '../../../core/management/daemon/edits.js';
+import type * as management from '../../../core/management/engine/index.js';
+import type * as cfg from '../../../core/services/cfg/index.js';
+import type * as cmap from '../../../core/services/cmap/index.js';
+import type * as quorum from '../../../core/services/quorum/index.js';
+import type * as tuning from '../../../core/services/tuning/index.js';
+import type * as votequorum from '../../../core/services/votequorum/index.js';
+import type * as simNode from '../../../core/sim/sim-node.js';
 
-type Modules = typeof import('../../../core/config/config-text.js') &
-  typeof import('../../../core/config/entries.js') &
-  typeof import('../../../core/config/load.js') &
-  typeof import('../../../core/config/reload.js') &
-  typeof import('../../../core/coordination/defined/define.js') &
-  typeof import('../../../core/coordination/engine/index.js') &
-  typeof import('../../../core/management/daemon/edits.js') &
-  typeof import('../../../core/management/engine/index.js') &
-  typeof import('../../../core/services/cfg/index.js') &
-  typeof import('../../../core/services/cmap/index.js') &
-  typeof import('../../../core/services/quorum/index.js') &
-  typeof import('../../../core/services/tuning/index.js') &
-  typeof import('../../../core/services/votequorum/index.js') &
-  typeof import('../../../core/sim/sim-node.js');
+type Modules = typeof configText &
+  typeof entries &
+  typeof loader &
+  typeof reload &
+  typeof define &
+  typeof coordination &
+  typeof edits &
+  typeof management &
+  typeof cfg &
+  typeof cmap &
+  typeof quorum &
+  typeof tuning &
+  typeof votequorum &
+  typeof simNode;
 
 const MODULES = [
   ...['config/config-text', 'config/entries', 'config/load', 'config/reload', 'sim/sim-node'],
