@@ -26,6 +26,24 @@ describe('management: the waits of joins, removals and pushes', () => {
   }
   const remove = (at: number, nodeId: number) => cluster.request(at, { kind: 'remove', nodeId });
 
+  it('completes changes whose reload forms a new ring, as it does for an unloaded service', async () => {
+    await formed(3);
+    const daemon = cluster.host(2).daemon!;
+    const { install } = daemon;
+    daemon.install = (version, done) => {
+      cluster.sim
+        .program(2)
+        .clock.timer(() => cluster.sim.node(2).reform())
+        .start(0);
+      cluster.sim
+        .program(2)
+        .clock.timer(() => install(version, done))
+        .start(500);
+    };
+    expect(await resultOf(remove(1, 3))).to.equal('applied');
+    expect(await resultOf(cluster.admit(1, 'n4'))).to.equal('applied');
+  });
+
   it('lets a catch-up take long, and undoes the join when it stalls', async () => {
     await formed(1);
     await resultOf(cluster.admit(1, 'n2'));

@@ -110,9 +110,8 @@ export class Coordinator {
   ringEnded(): void {
     const { proposal } = this;
     if (proposal?.isCommitted !== true) this.proposal = undefined;
-    // A file that loads a service forms a new ring by itself.
-    else if (proposal.job.request.kind === 'push') proposal.isInterrupted = true;
-    else this.unconfirmed(proposal, interrupted(proposal));
+    // A reload that loads a service forms a new ring by itself. Any change does that where a configured service is unloaded.
+    else proposal.isInterrupted = true;
   }
 
   close(): void {
@@ -145,23 +144,29 @@ export class Coordinator {
   }
 
   private review(proposal: Proposal, situation: Situation): void {
-    const { view, quorate, nodeId } = situation;
-    const { job, change, replies } = proposal;
+    const { view, quorate } = situation;
+    const { replies } = proposal;
     const silent = proposal.awaited.filter((node) => !replies.has(node));
     if (silent.length > 0 && this.clock.now() < proposal.deadline) return;
     const problems = problemsOf(proposal, view);
     if (silent.length > 0)
-      problems.push(`${view.names(silent)}: no answer; check the disk, the load and the log there`);
+      problems.push(
+        `${view.names(silent)}: no answer; unless another node has just failed, check the disk, the load and the log there`,
+      );
     if (!proposal.isCommitted) {
       const reason =
         problems.join('\n') || objectionOf(proposal, situation) || (quorate ? '' : 'this node has lost quorum');
       if (reason === '') this.decide(proposal, view);
       else this.abort(proposal, { kind: 'refused', reason });
     } else if (problems.length > 0) this.unconfirmed(proposal, notApplied(proposal, problems));
+    else this.installed(proposal, situation);
+  }
+
+  private installed({ job, change, notes }: Proposal, { view, nodeId }: Situation): void {
     // The request goes on: the node leaves, and its section is deleted.
-    else if (change.kind === ChangeKind.DEMOTE && change.nodeId !== nodeId && job.limit === undefined)
+    if (change.kind === ChangeKind.DEMOTE && change.nodeId !== nodeId && job.limit === undefined)
       this.proposal = undefined;
-    else this.finish(job, applied(view, change.nodeId, proposal.notes));
+    else this.finish(job, applied(view, change.nodeId, notes));
   }
 
   /** Commits or aborts a proposal that no member objects to. */
@@ -181,11 +186,11 @@ export class Coordinator {
 
   private reviewVersions(proposal: Proposal, situation: Situation | undefined): void {
     const view = situation?.view;
-    const { job, change, version, participants, deadline, notes } = proposal;
+    const { change, version, participants, deadline } = proposal;
     const versions = view && participants.map((node) => view.states.get(node)?.summary.version);
     // The commit was not delivered here, and no trial succeeds without this node, so the request is planned again.
     if (change.trial && situation && participants.includes(situation.nodeId)) this.proposal = undefined;
-    else if (versions?.every((one) => one === version)) this.finish(job, applied(view!, change.nodeId, notes));
+    else if (versions?.every((one) => one === version)) this.installed(proposal, situation!);
     else if (versions?.includes(undefined) || this.clock.now() >= deadline)
       this.unconfirmed(proposal, interrupted(proposal));
   }
