@@ -2,6 +2,7 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { openCpg } from '../../core/client/cpg/index.js';
 import { Lines } from '../cli/lines.js';
 import { CHORALE, TestCluster, run, start } from '../cli/processes.js';
 
@@ -15,7 +16,10 @@ describe('chorale node drain', () => {
     const recording = join(cluster.directory, 'recording');
     appendFileSync(cluster.configFile(3), `system {\nflight_recorder: ${recording}\n}\n`);
     const [first, , third] = await cluster.formed();
-    expect((await cluster.command(2, 'node', 'drain', 'n1')).stdout).to.match(/^Node 1 is drained/);
+    const pacemaker = await openCpg({ path: join(cluster.runDirectory, 'choraled-n1.sock') });
+    await pacemaker.join('crmd\0');
+    const drain = await cluster.command(2, 'node', 'drain', 'n1').finally(() => pacemaker.close());
+    expect(drain.stdout).to.match(/^Node 1 is drained.*\nPacemaker's resources were not moved/);
     const status = await cluster.command(3, 'status', '--check');
     expect(status.code).to.equal(4);
     expect(status.stdout)
