@@ -25,7 +25,7 @@ export interface StopPeers {
   readonly running: readonly number[];
   /** False while a ring forms or synchronizes. */
   readonly isStable: boolean;
-  /** An obstacle may end within seconds: a ring is forming, or all other nodes run and stay. */
+  /** An obstacle may end within seconds: a ring is forming, an absent node runs, or none is absent and one stays. */
   mayImprove(): boolean;
 }
 

@@ -1,3 +1,4 @@
+import type { Capabilities } from '../../core/host/capabilities.js';
 import type { DepartureAnswer } from '../../core/host/departure.js';
 import { definePlugin } from '../../core/host/plugin.js';
 import type { Plugin, PluginContext } from '../../core/host/plugin.js';
@@ -54,6 +55,7 @@ export interface Options {
   readonly old?: readonly number[];
   readonly plugins?: (node: number) => readonly Plugin[];
   readonly latencyMs?: number;
+  readonly capabilities?: () => Capabilities;
 }
 
 export class MaintainedCluster extends SimulatedCluster {

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import type { Logger } from '../../core/base/logger.js';
+import type { PeerStates } from '../../core/base/peer-states.js';
 import { definePlugin } from '../../core/host/plugin.js';
 import type { PluginContext } from '../../core/host/plugin.js';
 import { ReplicatedEngine } from '../../core/replication/replicated-engine.js';
@@ -40,11 +41,11 @@ class Records extends ReplicatedEngine<{ count: number }> {
 describe('a planned stop', () => {
   let cluster: MaintainedCluster;
   const form = async (options: Options) => (cluster = await MaintainedCluster.formed(options));
+  const recordsOf = (node: number) => cluster.node(node).host.service('records')!.engine as Records;
   afterEach(() => cluster.close());
 
   describe('of the last holder of a state in memory', () => {
     let errors: string[];
-    const recordsOf = (node: number) => cluster.node(node).host.service('records')!.engine as Records;
 
     beforeEach(async () => {
       errors = [];
@@ -83,6 +84,28 @@ describe('a planned stop', () => {
       await cluster.formed(2);
       expect(errors.join()).to.match(/on node 2 has lost the state of node 1/);
     });
+  });
+
+  it('of two nodes waits for a third that has started, and is not on their ring yet', async () => {
+    const create = (context: PluginContext) => new Records(context);
+    const plugin = definePlugin({ name: 'records', version: '1', sdk: 1, service: SERVICE, create });
+    const peerStates = (): PeerStates => ({ ask: (_node, done) => done('empty'), answerWith: () => undefined });
+    await form({ size: 3, plugins: () => [plugin], capabilities: () => ({ peerStates }) });
+    for (const node of [1, 2]) recordsOf(node).state.count = 5;
+    await cluster.leave(3);
+    await cluster.formed(1, 2);
+    cluster.partition([1, 2], [3]);
+    cluster.start(3);
+    const stops = [1, 2].map((node) =>
+      cluster
+        .node(node)
+        .host.prepareStop()
+        .then(() => cluster.crash(node)),
+    );
+    await cluster.run(1500);
+    cluster.partition();
+    await cluster.settled(Promise.all(stops));
+    expect(recordsOf(3).state.count).to.equal(5);
   });
 
   const catchUps: [string, (seconds: number) => number, number][] = [

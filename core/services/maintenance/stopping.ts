@@ -44,10 +44,12 @@ export class Stopping implements StopPeers {
   mayImprove(): boolean {
     const { members, context } = this;
     // Before its first ring, a node has nothing that others could lack.
-    if (members.states.size === 0 || this.stopping.length > 0) return false;
-    if (!this.isStable) return true;
+    if (members.states.size === 0) return false;
+    const staying = this.running.filter((node) => node !== context.nodeId);
+    if (!this.isStable && (staying.length > 0 || this.stopping.length === 0)) return true;
     const absent = [...context.cluster!.rules().votes.keys()].filter((node) => !members.all.includes(node));
-    return absent.length === 0 ? members.all.length > 1 : absent.filter((node) => this.mayRun(node)).length > 0;
+    if (absent.length > 0) return absent.filter((node) => this.mayRun(node)).length > 0;
+    return staying.length > 0;
   }
 
   /** systemd reports a restarted daemon as ready on its first ring, which may be a moment before it joins this one. */
