@@ -9,6 +9,7 @@ import { CONTROL_SERVICE, ControlRequest } from '../protocol/control.js';
 import type { DurableState } from '../protocol/control.js';
 import {
   DumpReply,
+  LeaveRequest,
   ListsRequest,
   LoadRequest,
   LogReply,
@@ -106,8 +107,9 @@ export class ControlClient {
     return this.command(ControlRequest.REPAIR, RepairRequest.encode({ keep: false, ...options, service }));
   }
 
-  leave(): Promise<string> {
-    return this.command(ControlRequest.LEAVE);
+  /** With `warns`, the text has a further line if the other nodes cannot go on without this one. */
+  leave(warns = false): Promise<string> {
+    return this.command(ControlRequest.LEAVE, LeaveRequest.encode({ warns }));
   }
 
   /** Changes the nodes or the configuration of a managed cluster. */

@@ -12,6 +12,7 @@ import type { NodeStatus } from '../protocol/node-status.js';
 import type { Client } from '../host/service-engine.js';
 import {
   DumpReply,
+  LeaveRequest,
   ListsRequest,
   LoadRequest,
   LogReply,
@@ -54,7 +55,7 @@ export interface ControlActions {
   /** @param closed is the same for all requests of a connection */
   maintain?(request: MaintenanceRequest, closed: AbortSignal): Promise<MaintenanceReply>;
   /** Leaves the ring gracefully and exits. Resolves before the shutdown begins. */
-  leave(): Promise<string>;
+  leave(warns: boolean): Promise<string>;
   stateDirIdentity(): Promise<string>;
   durableState(waitMs: number): Promise<DurableState>;
 }
@@ -112,7 +113,7 @@ export class ControlService extends LocalService {
       case ControlRequest.LISTS:
         return this.answer(client, id, this.actions.lists(decode(ListsRequest, request)).then(JSON.stringify));
       case ControlRequest.LEAVE:
-        return this.answer(client, id, this.actions.leave());
+        return this.answer(client, id, this.actions.leave(decode(LeaveRequest, request).warns));
       case ControlRequest.MANAGE:
         return this.answer(client, id, this.manage(decode(TextReply, request).text, client));
       case ControlRequest.ROTATE_KEY:

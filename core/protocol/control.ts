@@ -17,6 +17,7 @@ export const ControlRequest = {
   UNLOAD: 4,
   /** ServiceRequest. */
   RESTART: 5,
+  /** LeaveRequest. */
   LEAVE: 6,
   /** OverviewReply. */
   OVERVIEW: 7,

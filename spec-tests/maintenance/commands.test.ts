@@ -43,7 +43,9 @@ describe('chorale node drain', () => {
       .to.match(/1 more node may fail/)
       .and.not.match(/drained/);
 
-    third!.child.kill('SIGTERM');
+    expect((await cluster.command(1, 'leave')).stderr).to.equal('');
+    await third!.isWith(cluster, [2, 3]);
+    expect((await cluster.command(3, 'leave')).stderr).to.match(/^Warning: the other nodes cannot go on/);
     expect(await third!.ended()).to.equal(0);
     const replay = await run(CHORALE, ['replay', recording, '--verify'], cluster.env);
     expect([replay.code, replay.stderr]).to.deep.equal([0, '']);

@@ -20,7 +20,7 @@ export interface LeaveOptions extends JsonOption {
 export async function leave(options: LeaveOptions, { io, daemon }: CommandContext): Promise<void> {
   const inTime = <T>(reply: Promise<T>): Promise<T> => answerWithin(timeoutOf(daemon()), reply, NO_ANSWER);
   const text = await followService(daemon(), ControlClient.connect, async (control) => {
-    const [answer = '', ...warnings] = (await inTime(control.leave())).split('\n');
+    const [answer = '', ...warnings] = (await inTime(control.leave(true))).split('\n');
     for (const warning of warnings) io.err(`Warning: ${printable(warning)}`);
     const start = performance.now();
     for (let shownMs = 0; options.wait && (await inTime(isOpen(control))); await delay(POLL_MS)) {

@@ -79,13 +79,13 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
           const stateDir = resolve(daemon.config.system.stateDir);
           return { nodeId: node.nodeId, stateDir, identity: await identityOf(stateDir), ...indices };
         },
-        leave: async () => {
+        leave: async (warns) => {
           // Delayed so that the response is sent before the sockets close.
           setTimeout(() => daemon.get(dependencies.shutdown)(0, 'requested'), 50);
           const text = `node ${node.nodeId} leaves the ring`;
           const hasPeers = daemon.config.satellite === undefined && node.members.length > 1;
           const obstacles =
-            hasPeers && describeObstacles(node.host.checkDeparture({ nodes: [node.nodeId], kind: 'stop' }));
+            warns && hasPeers && describeObstacles(node.host.checkDeparture({ nodes: [node.nodeId], kind: 'stop' }));
           return obstacles ? `${text}\nthe other nodes cannot go on without it now: ${obstacles}` : text;
         },
         ...daemon.merged('control'),
