@@ -28,8 +28,8 @@ export const drainFamily: CommandFamily = (node, context) => {
       .command('drain')
       .summary('wait until a node may be stopped, and move its workloads')
       .description(
-        'Waits until quorum and every service can go on without the node, and moves the workloads of AMF and the resource ' +
-          'manager. Drained nodes count as gone, so the command may run on all hosts at once. The drain ends when the daemon ' +
+        'Waits until quorum and every service can go on without the node, and moves the workloads that the services ' +
+          'run there. Drained nodes count as gone, so the command may run on all hosts at once. The drain ends when the daemon ' +
           'restarts. The command refuses if waiting cannot help, and interrupting it cancels the drain. It does not move ' +
           "Pacemaker's resources.",
       )

@@ -97,7 +97,8 @@ class DeadlineRun extends ClusterRun {
         const lateMs = cluster.now - began - delayMs;
         const text = `the ${name} ${kind} is off by ${Math.round(lateMs)} ms after ${this.procedure} (${this.nodeIds.length} nodes)`;
         if (lateMs < 0) this.violate(EARLY, text);
-        if (lateMs > SLACK_MS + (kind === 'job' && countsOutages ? 0 : this.outageMs - outageMs)) this.violate(EXTENDED, text);
+        if (lateMs > SLACK_MS + (kind === 'job' && countsOutages ? 0 : this.outageMs - outageMs))
+          this.violate(EXTENDED, text);
         break;
       }
       this.pending--;
