@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { freePort } from '../../core/platform/free-port.js';
 import type { ClusterSnapshot } from '../../core/monitoring/http/queries.js';
+import { eventually } from '../support/wait.js';
 import { CHORALED, TestCluster, run } from './processes.js';
 
 const TOKEN = 'correct-horse-battery-staple';
@@ -66,7 +67,9 @@ describe('cli: system.http', function () {
     writeFileSync(configuration, JSON.stringify({ applications: { shop } }));
     const [daemon] = await cluster.formed();
     await daemon!.log.find(/HTTP is served at 127\.0\.0\.1/);
-    expect(await (await ask('/readyz')).text()).to.equal('ready: on a ring, synchronized, quorate\n');
+    // The services read their files and disks after the first synchronization.
+    const ready = 'ready: on a ring, synchronized, quorate\n';
+    await eventually('readiness', async () => (await (await ask('/readyz')).text()) === ready);
     expect(await (await ask('/metrics')).text()).to.match(/^chorale_node_state{state="operational"} 1$/m);
 
     expect((await cluster.command(1, 'amf', 'load', configuration)).code).to.equal(0);
