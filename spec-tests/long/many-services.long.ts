@@ -56,7 +56,7 @@ esac
   });
   after(() => cluster.close());
 
-  it('starts them and fails them over with bounded memory, and without delaying the token', async () => {
+  it('starts them and fails them over with bounded memory, and without delaying the token @alone', async () => {
     const running = (id: number): string[] => readdirSync(fileOf(`runs-${id}`));
     const timed = async (what: string, holds: () => boolean): Promise<number> => {
       const began = Date.now();
