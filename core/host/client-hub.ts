@@ -8,6 +8,7 @@ import { MERGED_AT } from '../protocol/list.js';
 import type { EventList, RequestMerging, SharedEvent } from '../protocol/list.js';
 import { RequestPostponed } from './service-engine.js';
 import type { Client, RequestRoom } from './service-engine.js';
+import type { Inbox } from './turns/inbox.js';
 
 /** A service's message may be this much longer than the request that causes it. */
 const MESSAGE_OVERHEAD_BYTES = 256;
@@ -36,6 +37,8 @@ export interface ClientService {
   readonly merging?: RequestMerging | undefined;
   /** The queue that flow-controlled requests wait for. Default: this node's ring. */
   readonly requestRoom?: RequestRoom | undefined;
+  /** @internal With it, clients take turns. */
+  readonly inbox?: Inbox | undefined;
   /** Throws a CsError to refuse the client. */
   clientConnected(client: Client): void;
   clientDisconnected(client: Client): void;
@@ -93,6 +96,8 @@ export interface ClientPort {
   /** See `ClientService.hasBulk`. */
   readonly hasBulk?: boolean;
   readonly pid: number;
+  /** @internal A request is held only until its turn, which comes whatever the ring does. */
+  readonly awaitsTurn?: boolean;
   /** See `ClientSession.request`. */
   request(bytes: Uint8Array, data: DataView, offset: number, length: number, shared?: boolean): boolean;
   /** See `ServiceEngine.clientBacklog` and `clientExiting`. Call them only while the node handles nothing else. */
@@ -279,6 +284,8 @@ export class ClientHub implements ClientGate {
 export class ClientSession implements Client, ClientPort {
   /** One of its requests waits for room on the ring, rather than in a queue of its service. */
   waiting = false;
+  /** @internal */
+  awaitsTurn = false;
   /** Requests handled so far. */
   handled = 0;
   /** Responses and events given to the channel. */
@@ -362,6 +369,10 @@ export class ClientSession implements Client, ClientPort {
       id = request.u32(0);
     }
     if (request.i32(8) !== length) return this.malformed();
+    // The send queue bounds bulk requests, and a flood cannot afford the clock.
+    const inbox = this.service.isBulk?.(id) === true ? undefined : this.service.inbox;
+    this.awaitsTurn = inbox?.admitsRequest() === false;
+    if (this.awaitsTurn) return this.keep(inbox);
     // After a stall the response must not come from a stale membership. A multicast is only queued, and needs no check.
     if (!this.service.isUnanswered(id)) this.hub.queue.extensions.membershipHints?.checkLease();
     if (this.service.isFlowControlled(id) && !this.ringAccepts(id, length)) {
@@ -371,6 +382,7 @@ export class ClientSession implements Client, ClientPort {
       return true;
     }
     this.handled++;
+    inbox?.budget.enter();
     try {
       const merged = id === this.service.merging?.listId && length >= MERGED_AT + 4 ? request.u32(MERGED_AT) : 0;
       this.service.request(id, this, request);
@@ -382,13 +394,15 @@ export class ClientSession implements Client, ClientPort {
       if (!this.service.isUnanswered(id)) this.answer(refusal.code);
       else if (refusal.code === CsErrorCode.ERR_TRY_AGAIN && this.service.isFlowControlled(id)) return this.keep();
       if (refusal instanceof RequestFailure) this.end(refusal);
+    } finally {
+      inbox?.budget.leave();
     }
     return true;
   }
 
   /** @internal */
   retry(): void {
-    this.waiting = false;
+    this.waiting = this.awaitsTurn = false;
     if (this.open) this.channel.resume();
   }
 

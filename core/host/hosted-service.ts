@@ -14,6 +14,7 @@ import type { Durability } from './durability.js';
 import type { Plugin } from './plugin.js';
 import type { FunctionCounters, MessageTarget } from './router.js';
 import type { Client, RequestRoom, ServiceEngine } from './service-engine.js';
+import type { Inbox } from './turns/inbox.js';
 import type { WorkWatch } from './work-watch.js';
 
 const TRACE_LINES = 12;
@@ -39,6 +40,8 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   failure: string | undefined;
   /** Called when another node skips the log entry that has isolated this engine. */
   onSkipped: (() => void) | undefined;
+  /** @internal */
+  inbox: Inbox | undefined;
   readonly counters: FunctionCounters;
   readonly id: number;
   readonly name: string;
@@ -51,6 +54,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   private readonly unanswered: ReadonlySet<number>;
   private readonly bulk: ReadonlySet<number>;
   private readonly readOnce: ReadonlySet<number>;
+  private readonly defersMessages: boolean;
   /** The engine has not been synchronized yet, even if the node was on an earlier ring. */
   private fresh = true;
   /** True while the engine synchronizes. Its message handlers may be slow then, so they are timed. */
@@ -81,6 +85,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.unanswered = engine.unanswered ?? NONE;
     this.bulk = engine.bulk ?? NONE;
     this.readOnce = engine.readOnce ?? NONE;
+    this.defersMessages = engine.defersMessages === true;
   }
 
   get merging(): ServiceEngine['merging'] {
@@ -137,6 +142,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   stop(): void {
+    this.finishMessages();
     if (this.running) this.lastCall('stop');
     this.state = 'stopped';
     this.release();
@@ -192,12 +198,30 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   deliver(fn: number, message: MessageView, sender: number): void {
     if (this.state !== 'running') return this.observe(fn, message);
     try {
-      if (this.synchronizing) this.handleWatched(fn, message, sender);
+      if (this.inbox?.isBehind === true) this.inbox.defer(fn, message, sender);
+      else if (this.synchronizing) this.handleWatched(fn, message, sender);
+      else if (this.defersMessages) this.handleInTurn(fn, message, sender);
       else this.handle(fn, message, sender);
     } catch (error) {
       if (isMalformed(error)) throw error;
       this.isolate(`message handler ${fn}`, error);
     }
+  }
+
+  /** @internal Handles a message that has waited in the inbox. Returns the error of a malformed one. */
+  handleDeferred(fn: number, message: MessageView, sender: number): Error | undefined {
+    try {
+      this.handle(fn, message, sender);
+    } catch (error) {
+      if (isMalformed(error)) return error as Error;
+      this.isolate(`message handler ${fn}`, error);
+    }
+    return undefined;
+  }
+
+  /** @internal A message must be handled in the configuration in which the ring has delivered it. */
+  finishMessages(): void {
+    if (this.inbox?.isBehind === true) this.guarded('its waiting messages', () => this.inbox!.finish());
   }
 
   /** A waiting service starts with the next regular configuration, and sees all members as having joined. */
@@ -246,16 +270,19 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
+    this.finishMessages();
     this.synchronizing = true;
     const came = this.fresh ? transitional.filter((nodeId) => nodeId === this.nodeId) : transitional;
     this.guarded('syncInit', () => this.engine.sync!.syncInit(came, members, ringId));
   }
 
   syncProcess(): boolean {
+    this.finishMessages();
     return this.guarded('syncProcess', () => this.engine.sync!.syncProcess()) || !this.running;
   }
 
   syncActivate(): void {
+    this.finishMessages();
     this.guarded('syncActivate', () => {
       this.engine.sync!.syncActivate();
       this.fresh = false;
@@ -332,9 +359,22 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.messages[fn]!.call(this.engine, message, sender);
   }
 
+  private handleInTurn(fn: number, message: MessageView, sender: number): void {
+    const inbox = this.inbox!;
+    if (inbox.budget.isSpent()) return inbox.defer(fn, message, sender);
+    inbox.budget.enter();
+    try {
+      this.handle(fn, message, sender);
+    } finally {
+      inbox.budget.leave();
+    }
+  }
+
   /** Apart from `deliver`, which would allocate the closure's context for every message. */
   private handleWatched(fn: number, message: MessageView, sender: number): void {
     this.watch(`message handler ${fn}`, () => this.handle(fn, message, sender));
+    // Its steps must not see the members' lists of services change.
+    this.finishMessages();
   }
 
   /** The result is undefined unless the engine runs and the callback returns. */

@@ -20,6 +20,8 @@ import { FIRST_OWN_SERVICE_ID } from './service-engine.js';
 import type { ServiceEngine } from './service-engine.js';
 import type { ServiceHostDependencies } from './service-host.js';
 import { capability, tokens } from './tokens.js';
+import { Inbox } from './turns/inbox.js';
+import { ServiceTurns, TurnScheduler } from './turns/scheduler.js';
 import { workWatch } from './work-watch.js';
 
 export interface LoadRequest {
@@ -38,6 +40,8 @@ export interface PluginEnvironment extends ServiceHostDependencies {
   /** Has the capabilities of the loaded plugins. */
   readonly container: Container;
   readonly router: Router;
+  /** @internal */
+  readonly scheduler: TurnScheduler;
   readonly rules: ClusterView['rules'];
 }
 
@@ -64,7 +68,12 @@ export function createInstance(
   const gate = new ServiceGate();
   const log = node.loggerOf(subsystemKey(name));
   const clock = new ClockScope(node.clock, (callback) => gate.run(callback));
-  const ends = [() => clock.close()];
+  const turns = new ServiceTurns(node.scheduler, (work) => gate.run(work, 'a step of long work'));
+  const inbox = new Inbox(turns, (fn, message, sender) => {
+    const error = gate.service!.handleDeferred(fn, message, sender);
+    if (error !== undefined) node.router.malformed(gate.service!, fn, sender, error);
+  });
+  const ends = [() => clock.close(), () => turns.close(), () => inbox.clear()];
   const release = (): void => ends.splice(0).forEach((end) => end());
   const container = new Container({ parent: node.container });
   const machine = new StoredPluginMachine(identity, store, clock);
@@ -86,6 +95,7 @@ export function createInstance(
     const context: PluginContext = {
       nodeId: identity.nodeId,
       clock,
+      turns,
       entropy,
       store: id < FIRST_OWN_SERVICE_ID ? store : scopedStore(store, name),
       ...(disk && { disk }),
@@ -109,6 +119,7 @@ export function createInstance(
     const engine = plugin.module === undefined ? plugin.create!(context) : inject(container, plugin.module, context);
     checkEngine(plugin, engine, request.serviceVersion);
     const service = new HostedService(plugin, engine, identity.nodeId, release, log, workWatch(plugin, node), failed);
+    service.inbox = inbox;
     gate.service = service;
     gate.tx = service.counters.tx;
     return { request, service, capabilities: capabilitiesOf(container, plugin, engine) };
@@ -146,7 +157,7 @@ export function dryRunOf(node: PluginEnvironment): PluginEnvironment {
   const idle: Timer = { running: false, start: () => undefined, stop: () => undefined };
   const clock = { now: () => node.clock.now(), timer: () => idle };
   const capabilities = { ...node.capabilities, disk: () => IDLE_DISK, recordDisk: () => IDLE_DISK };
-  return { ...node, clock, capabilities, entropy: { below: () => 0 } };
+  return { ...node, clock, scheduler: new TurnScheduler(clock), capabilities, entropy: { below: () => 0 } };
 }
 
 /** Binds a plugin's capabilities in the node's container, for the plugins that require them. */

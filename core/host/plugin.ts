@@ -8,6 +8,7 @@ import type { ServiceConnection } from '../protocol/service-connection.js';
 import type { ServiceDisk } from '../base/service-disk.js';
 import { USER_SERVICE_IDS_TEXT } from '../base/service-table.js';
 import type { Store } from '../base/store.js';
+import type { Turns } from '../base/turns.js';
 import type { ClusterView } from './durability.js';
 import { PluginError } from './errors.js';
 import type { NodeReferences } from './node-references.js';
@@ -38,6 +39,8 @@ export interface PluginContext {
   readonly nodeId: number;
   /** Its timers end when the plugin is unloaded. */
   readonly clock: Clock;
+  /** For long work. Every node gives it; `turnsOf` also serves a context that a test has built without it. */
+  readonly turns?: Turns;
   readonly entropy: Entropy;
   readonly store: Store;
   /** The service's own directory, where a durable engine has its log. Missing if the node was built without the capability `disk`. */

@@ -150,7 +150,8 @@ export class Router {
     });
   }
 
-  private malformed({ id, name }: MessageTarget, fn: number, sender: number, error: Error): void {
+  /** @internal */
+  malformed({ id, name }: MessageTarget, fn: number, sender: number, error: Error): void {
     this.counters.malformed++;
     this.warn(`malformed ${id} ${fn} ${sender}`, () => {
       return `node ${sender} sent a malformed message ${fn} of service ${name}, dropped: ${error.message}`;

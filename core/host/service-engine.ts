@@ -53,6 +53,11 @@ export interface ServiceEngine {
   readonly readOnce?: ReadonlySet<number>;
   /** @internal Lets the transport hand over a client's consecutive `unanswered` requests of one kind as one list request. */
   readonly merging?: RequestMerging;
+  /**
+   * Messages wait for a later turn of the event loop when this one's time is used up. They keep their order among themselves and with
+   * requests and configurations, but not with other services' messages. Their handlers must not read another service or `position`.
+   */
+  readonly defersMessages?: boolean;
   clientConnected?(client: Client): void;
   /** Called when the connection has closed for any reason. Nothing may be sent to the client afterwards. */
   clientDisconnected?(client: Client): void;

@@ -12,6 +12,7 @@ import type { QuorumRules } from './durability.js';
 import { PluginHost } from './plugin-host.js';
 import type { NodeIdentity } from './plugin-machine.js';
 import { Router } from './router.js';
+import { TurnScheduler } from './turns/scheduler.js';
 
 export interface ServiceHostDependencies {
   /** Not started yet. Its owner starts it, and then the host. */
@@ -27,6 +28,8 @@ export interface ServiceHostDependencies {
   readonly littleEndian: boolean;
   readonly capabilities?: Capabilities | undefined;
   readonly stopwatch?: Stopwatch | undefined;
+  /** @internal See `NodeOptions`. */
+  readonly simulatedSteps?: number | undefined;
 }
 
 /**
@@ -52,6 +55,7 @@ export class ServiceHost {
 
     // Before the synchronization engine, which begins its work at the same event.
     ring.onConfiguration((configuration) => {
+      for (const service of this.plugins.services) service.finishMessages();
       this.router.synchronizing = true;
       this.plugins.configurationChanged(configuration);
       for (const listener of this.configurationListeners) listener(configuration);
@@ -69,7 +73,8 @@ export class ServiceHost {
     const logger = loggerOf('SYNC');
     this.sync = new SyncEngine({ totem: ring, logger, clock, littleEndian, onComplete });
     const rules = (): QuorumRules => this.quorumRules(dependencies.nodes?.() ?? []);
-    const node = { ...dependencies, container: new Container(), router: this.router, rules };
+    const scheduler = new TurnScheduler(clock, dependencies.simulatedSteps);
+    const node = { ...dependencies, container: new Container(), router: this.router, scheduler, rules };
     this.plugins = new PluginHost(node, this.hub, this.sync, loggerOf('SERV'), () => this.reformWhenSettled());
     this.router.servicesOf = (nodeId) => this.sync.servicesOf(nodeId);
     this.reformTimer = clock.timer(() => ring.reform());

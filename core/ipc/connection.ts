@@ -145,6 +145,11 @@ export class Connection implements ClientChannel {
     return !this.cut && this.port?.hasBulk === true && (this.held >= 0 || this.carrier?.more === true);
   }
 
+  /** A request is held, and `resume` will follow soon. */
+  get awaitsTurn(): boolean {
+    return this.port?.awaitsTurn === true;
+  }
+
   private get blocked(): boolean {
     return this.cut || this.flowControl !== FlowControl.OPEN || (this.held >= 0 && !this.resumed);
   }

@@ -270,7 +270,7 @@ export class LibqbServer implements ConnectionHost {
   /** Serves a round, and schedules another if requests remain. A disconnected client is removed once it has none or cannot be served. */
   private serve(connection: Connection): void {
     connection.serve();
-    if (!connection.open) return;
+    if (!connection.open || connection.awaitsTurn) return;
     if (connection.dying && !connection.ready && connection.hasUnsentMulticasts) {
       connection.linger ??= setTimeout(() => this.drop(connection, LOST_MULTICASTS), LINGER_MS);
     } else if (connection.dying && (!connection.ready || ++connection.lastRounds > MAX_LAST_ROUNDS)) {

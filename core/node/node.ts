@@ -142,6 +142,7 @@ export class ChoraleNode {
       ring: this.packing,
       identity,
       nodes,
+      simulatedSteps: options.simulatedSteps,
       clock: this.clock,
       littleEndian,
     });

@@ -85,6 +85,10 @@ class OutsidePort implements ClientPort {
     return this.port.hasBulk === true;
   }
 
+  get awaitsTurn(): boolean {
+    return this.port.awaitsTurn === true;
+  }
+
   get pid(): number {
     return this.port.pid;
   }

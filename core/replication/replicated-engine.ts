@@ -12,6 +12,9 @@ import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../host
 import type { SyncParticipant } from '../sync/participant.js';
 import { Guarantee } from '../base/ring.js';
 import type { MessageReceiver, RingId } from '../base/ring.js';
+import { oneStep } from '../base/turns.js';
+import type { Turns } from '../base/turns.js';
+import { turnsOf } from '../host/turns/scheduler.js';
 import { SaError } from '../protocol/ais/error.js';
 import type { SaErrorName } from '../protocol/ais/error.js';
 import { callOf, requestBody, viewed } from '../protocol/operations.js';
@@ -87,6 +90,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   // Members with # cannot collide with those of subclasses that were written before they existed.
   readonly #mode: ReplicationMode;
   readonly #clients: LocalClients;
+  readonly #turns: Turns;
   private readonly run: number;
   private readonly ordered: (OrderedHandler | undefined)[] = [];
   private readonly ownerNames = new OwnerNames();
@@ -106,6 +110,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     // The engine's incarnation. 0 is reserved for "none".
     this.run = 1 + context.entropy.below(2 ** 32 - 1);
     this.#clients = new LocalClients(this.nodeId, this.run);
+    this.#turns = turnsOf(context);
     this.state = initial;
     const port = this.#port(generation);
     const durable = identity.durable === true ? new DurableMode(context, port, identity.logLimits) : undefined;
@@ -315,7 +320,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       cached((owner) => participants.get(nodeOfOwner(owner))?.run !== runOfOwner(owner)),
       true,
     );
-    this.activated?.(activation);
+    // `ownersGone` may go on in steps.
+    this.#turns.inOrder(oneStep(() => this.activated?.(activation)));
   }
 
   private answer(id: number, handle: (owner: OwnerId, call: number, body: Uint8Array) => void): void {
@@ -364,7 +370,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     }
     this.participants = new Map([...this.participants].filter(([node]) => node !== sender));
     this.ownersGone((owner) => nodeOfOwner(owner) === sender, false);
-    this.nodeStopped?.(sender);
+    this.#turns.inOrder(oneStep(() => this.nodeStopped?.(sender)));
     return true;
   }
 

@@ -46,6 +46,8 @@ export interface SimulatedClusterOptions {
   readonly capabilities?: (nodeId: number) => Capabilities;
   /** Time of a frame from node to node; 0.2 ms if not given. */
   readonly latencyMs?: number;
+  /** The steps of long work after which a node's turn ends; 512 if not given. Give the nodes small, different numbers to test it. */
+  readonly stepsPerTurn?: (nodeId: number) => number;
 }
 
 /** The frames that a node can hold. */
@@ -114,7 +116,7 @@ export class SimulatedCluster {
     const peers = options.nodes.map((nodeId) => ({ nodeId, address: simulatedAddress(nodeId) }));
     for (const [nodeId, position] of positionOf) {
       const node = new SimNode(position, {
-        options: { nodeId, peers, parameters },
+        options: { nodeId, peers, parameters, simulatedSteps: options.stepsPerTurn?.(nodeId) },
         memory: [SLOT_BYTES, SLOTS],
         scheduler: this.scheduler,
         openTransport: ({ frames, guard }) => new VirtualTransport(frames, network, position, positionOf, guard),

@@ -65,7 +65,7 @@ export class LocalCopy<S> {
         listener.diskChanged();
       },
     });
-    this.machine = new StateMachine(service, this.log, nodeId, clock, {
+    this.machine = new StateMachine(service, this.log, nodeId, context, {
       ownEntry: (number) => listener.ownEntry(number),
       progressed: () => this.progressed(),
       mayCompact: () => this.mayCompact(),
@@ -206,7 +206,7 @@ export class LocalCopy<S> {
 
   private progressed(): void {
     if (this.replay.isPending) return;
-    if (this.phase === 'replaying' && this.machine.applied === this.machine.committed) {
+    if (this.phase === 'replaying' && this.machine.completed === this.machine.committed) {
       this.phase = 'loaded';
       if (this.seenHistory !== undefined) this.sawHistory(this.seenHistory);
     }

@@ -2,6 +2,7 @@ import type { Clock, Timer } from '../../base/clock.js';
 import { Guarantee } from '../../base/ring.js';
 import type { Configuration, MessageReceiver, RingContact, RingId } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
+import type { TurnTask } from '../../base/turns.js';
 import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import type {
   AuthorityLease,
@@ -13,6 +14,7 @@ import type {
 } from '../../host/durability.js';
 import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
+import { turnsOf } from '../../host/turns/scheduler.js';
 import { bodyOf } from '../../protocol/packet.js';
 import { DeadlineImport } from '../deadlines/deadline-import.js';
 import type { LogLimits } from '../storage/durable-log.js';
@@ -84,6 +86,7 @@ export class Replica<S> implements Durability {
   private readonly progress: CatchUpProgress;
   private readonly handover: Handover;
   private readonly timer: Timer;
+  private readonly reading: TurnTask;
   private epoch: Epoch<S> | undefined;
   private observed: ObservedEpoch | undefined;
   private isServing = false;
@@ -112,6 +115,7 @@ export class Replica<S> implements Durability {
     this.departures = new Departures(service.name);
     this.progress = new CatchUpProgress(this.outbox);
     this.handover = new Handover(nodeId, clock);
+    this.reading = turnsOf(context).task(() => this.runRead());
     this.timer = clock.timer(() => this.tick());
     this.contact = ring.extensions?.contact ?? assumedContact(clock);
     this.epochLease = new EpochLease(clock, this.contact, cluster, () => this.requests.mayServe);
@@ -160,7 +164,7 @@ export class Replica<S> implements Durability {
         if (doubleAt(body, EPOCH_BYTES) === COMPARISON)
           return this.divergence.onComparison(body, sender, this.isServing);
         if (sender === nodeId) this.requests.reads.delivered(doubleAt(body, EPOCH_BYTES), epoch.committed);
-        this.requests.reads.proceed(this.applied);
+        this.runReads();
       }),
       (message, sender) => {
         const fetch = decodeFetch(bodyOf(message));
@@ -287,7 +291,7 @@ export class Replica<S> implements Durability {
   }
 
   checkpoint(done: () => void): void {
-    this.service.timekeeper.record(() => this.copy.replay.storeNow(done));
+    this.service.timekeeper.record(() => this.copy.machine.betweenEntries(() => this.copy.replay.storeNow(done)));
   }
 
   start(version = ''): void {
@@ -387,7 +391,7 @@ export class Replica<S> implements Durability {
         nodelist: { nodes: standing.configured.nodes },
       },
       skipped: service.failures.skipped,
-      applied: standing.hasDiverged ? 0 : this.applied,
+      applied: standing.hasDiverged ? 0 : this.copy.machine.completed,
       unbroken:
         this.continuity.report(standing.resigns) && (this.epochLease.isUncontested || this.hasOnlyLostEndedVoters),
       tieVote: this.reportedVote,
@@ -561,14 +565,24 @@ export class Replica<S> implements Durability {
   }
 
   private progressed(): void {
-    const { epoch, requests } = this;
-    const { applied, committed } = this.copy.machine;
+    const { epoch } = this;
+    const { completed: applied, committed } = this.copy.machine;
     if (!this.isServing) {
       if (epoch?.isCatchingUp === false && applied >= epoch.first && applied === committed) this.setServing(epoch);
       this.checkStanding();
       this.update();
     }
-    requests.reads.proceed(applied);
+    this.runReads();
+  }
+
+  /** The first does not wait for a turn, since each might begin within an entry. */
+  private runReads(): void {
+    if (this.runRead()) this.reading.run();
+  }
+
+  /** `progressed` follows the entry that is half applied. */
+  private runRead(): boolean {
+    return !this.copy.machine.isMidEntry && this.requests.reads.runNext(this.applied);
   }
 
   private setServing(epoch: Epoch<S> | undefined): void {
@@ -606,7 +620,7 @@ export class Replica<S> implements Durability {
     const isRejoining = availability === SERVING && this.reported!.hasDiverged;
     const refusal = availability.state === 'unavailable' ? undefined : this.divergence.refusal;
     requests.update(refusal ?? (isRejoining ? ELECTING : availability), canCommit);
-    requests.reads.proceed(this.applied);
+    this.runReads();
     if (this.handover.isPending) this.handOver(availability);
   }
 

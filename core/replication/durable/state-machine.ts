@@ -1,6 +1,10 @@
 import { u32At } from '../../base/bytes.js';
-import type { Clock, Timer } from '../../base/clock.js';
+import type { Timer } from '../../base/clock.js';
 import { invariant, rethrowViolation } from '../../base/invariant.js';
+import type { TurnTask, Turns } from '../../base/turns.js';
+import type { PluginContext } from '../../host/plugin.js';
+import { turnsOf } from '../../host/turns/scheduler.js';
+import { StepSequence } from '../../host/turns/step-sequence.js';
 import { concatenated } from '../records.js';
 import { encoded } from '../snapshot-blocks.js';
 import type { DurableLog, Position } from '../storage/durable-log.js';
@@ -14,9 +18,6 @@ import { sameVoters } from './voters.js';
 import { ENTRY_HEADER_BYTES, EntryField, EntryKind, checkedStart, includes, startOf } from './wire.js';
 import type { EpochStart } from './wire.js';
 
-/** The work of one turn of the event loop, in bytes of entries or records, each of which also has a fixed cost. */
-const TURN_COST = 128 * 1024;
-const ITEM_COST = 512;
 /** This many epochs are remembered, to recognize the changes of a split brain. */
 const MAX_EPOCHS = 32;
 
@@ -84,16 +85,46 @@ export class StateMachine<S> implements CurrentEntry {
   private replaced = false;
   private copying: Copying | undefined;
   private isSaveRequested = false;
-  private readonly timer: Timer;
+  /** The rest of the last entry's handler. */
+  private readonly unfinished: StepSequence;
+  /** Callers that need the state at the end of that entry. */
+  private readonly afterEntry: (() => void)[] = [];
+  private entry: Uint8Array = new Uint8Array(0);
+  private readonly turns: Turns;
+  private readonly task: TurnTask;
+  private readonly pause: Timer;
 
   constructor(
     private readonly service: DurableService<S>,
     private readonly log: DurableLog,
     private readonly nodeId: number,
-    clock: Clock,
+    context: Pick<PluginContext, 'clock' | 'turns'>,
     private readonly listener: StateMachineListener & { mayCompact(): boolean; pauseMs(): number },
   ) {
-    this.timer = clock.timer(() => this.step());
+    const turns = (this.turns = turnsOf(context));
+    this.unfinished = new StepSequence((steps) => turns.advance(steps));
+    this.task = turns.task(() => this.step());
+    this.pause = context.clock.timer(() => this.task.run());
+    turns.divertOrdered((steps) => {
+      if (this.isApplying) this.unfinished.start(steps);
+      return this.isApplying;
+    });
+  }
+
+  /** The entry at `applied` has steps left. */
+  get isMidEntry(): boolean {
+    return this.unfinished.length > 0;
+  }
+
+  /** The last entry that has had all its effects. */
+  get completed(): number {
+    return this.applied - Number(this.isMidEntry);
+  }
+
+  /** Calls `run` as soon as no entry is half applied. */
+  betweenEntries(run: () => void): void {
+    if (this.isMidEntry) this.afterEntry.push(run);
+    else run();
   }
 
   /** The revision of the last applied entry. */
@@ -123,7 +154,7 @@ export class StateMachine<S> implements CurrentEntry {
 
   /** Calls `reached` when the entry at `index` is the last one applied. */
   at(index: number, reached: () => void): void {
-    if (index === this.applied) reached();
+    if (index === this.applied && !this.isMidEntry) reached();
     else this.breakpoint = { index, reached };
   }
 
@@ -131,7 +162,7 @@ export class StateMachine<S> implements CurrentEntry {
   hold(): () => void {
     this.holds++;
     return () => {
-      if (--this.holds === 0) this.timer.start(0);
+      if (--this.holds === 0) this.task.schedule();
     };
   }
 
@@ -139,7 +170,7 @@ export class StateMachine<S> implements CurrentEntry {
     if (index <= this.committed) return;
     invariant(index <= this.log.lastIndex, 'the log has every committed entry', index, this.log.lastIndex);
     this.committed = index;
-    if (!this.timer.running) this.step();
+    if (!this.pause.running) this.task.run();
   }
 
   summary(): LogSummary {
@@ -172,6 +203,7 @@ export class StateMachine<S> implements CurrentEntry {
   /** Replaces the state with a snapshot at `index`. Those who wait for a snapshot get one of the new state. */
   install({ header, state, deadlines }: StagedSnapshot<S>, index: number): void {
     const waiting = this.copying?.waiting ?? [];
+    this.unfinished.clear();
     this.copying = undefined;
     const { stopped, ...rest } = header!;
     this.header = rest;
@@ -183,10 +215,12 @@ export class StateMachine<S> implements CurrentEntry {
     this.service.expiries.install(header!.time, deadlines, this.start?.members.map(({ node }) => node) ?? []);
     this.service.replace(state, this.start);
     for (const done of waiting) this.capture(done);
+    for (const run of this.afterEntry.splice(0)) run();
   }
 
   /** Takes a snapshot of the present state. Unless the engine has a stable one, no entry is applied while the records are copied. */
   capture(done: (snapshot: Snapshot) => void): void {
+    if (this.isMidEntry) return this.betweenEntries(() => this.capture(done));
     if (this.copying !== undefined) return void this.copying.waiting.push(done);
     const { service, start } = this;
     const { expiries } = service;
@@ -203,7 +237,7 @@ export class StateMachine<S> implements CurrentEntry {
     const source = concatenated([header], expiries.stableRecords(), encoded(records));
     if (stable) return done({ position: this.position, records: source });
     this.copying = { source, records: [], waiting: [done] };
-    this.timer.start(0);
+    this.task.schedule();
   }
 
   /** Stores a snapshot if the log asks for one. */
@@ -239,40 +273,51 @@ export class StateMachine<S> implements CurrentEntry {
     return [...(this.start?.members ?? []), ...this.header.absent];
   }
 
-  private step(): void {
-    if (this.copying !== undefined && !this.copy(this.copying)) return this.timer.start(0);
+  /** Returns true if it has more to do at once. */
+  private step(): boolean {
+    if (this.copying !== undefined && !this.copy(this.copying)) return true;
     invariant(this.applied <= this.committed, 'only committed entries are applied', this.applied, this.committed);
     invariant(this.committed <= this.log.lastIndex, 'no committed entry leaves the log', this.committed);
-    if (this.holds > 0) return;
+    if (this.holds > 0 && !this.isMidEntry) return false;
     const { breakpoint } = this;
     const { failures } = this.service;
     this.isApplying = true;
-    for (let cost = 0; this.applied < this.committed && cost < TURN_COST;) {
-      const entry = this.log.entry(++this.applied);
-      cost += entry.length + ITEM_COST;
+    while (this.completed < this.committed) {
+      const isResumed = this.isMidEntry;
+      const entry = isResumed ? this.entry : (this.entry = this.log.entry(++this.applied));
       try {
-        this.apply(entry);
+        if (isResumed) this.unfinished.proceed();
+        else this.apply(entry);
       } catch (thrown) {
         rethrowViolation(thrown);
         if (!failures.isDiscarding) throw failures.fail(entry, this.position, this.revision, thrown);
       }
-      if (this.applied === breakpoint?.index) break;
+      if (isResumed || this.applied === breakpoint?.index || this.turns.shouldYield()) break;
     }
     this.isApplying = false;
+    if (this.isMidEntry) return this.continues();
     this.log.commit(this.applied);
     if (this.applied >= (failures.failed?.skip.index ?? Infinity)) failures.failed = undefined;
     if (this.applied === breakpoint?.index) {
       this.breakpoint = undefined;
       breakpoint.reached();
     }
-    if (this.applied < this.committed) this.timer.start(this.listener.pauseMs());
+    if (this.afterEntry.length > 0) for (const run of this.afterEntry.splice(0)) run();
     this.listener.progressed();
     this.saveIfDue();
+    return this.applied < this.committed && this.continues();
+  }
+
+  private continues(): boolean {
+    const pauseMs = this.listener.pauseMs();
+    if (pauseMs === 0 || !this.turns.shouldYield()) return true;
+    this.pause.start(pauseMs);
+    return false;
   }
 
   /** Returns true when the copy is complete. */
   private copy({ source, records, waiting }: Copying): boolean {
-    for (let cost = 0; cost < TURN_COST;) {
+    do {
       const next = source.next();
       if (next.done === true) {
         this.copying = undefined;
@@ -281,8 +326,7 @@ export class StateMachine<S> implements CurrentEntry {
       }
       // A record may be a view of the state's own memory.
       records.push(new Uint8Array(next.value));
-      cost += next.value.length + ITEM_COST;
-    }
+    } while (!this.turns.shouldYield());
     return false;
   }
 

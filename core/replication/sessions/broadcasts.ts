@@ -1,7 +1,15 @@
 import { concat } from '../../base/bytes.js';
+import type { Steps, TurnQueue, Turns } from '../../base/turns.js';
+import { MAX_INBOX_BYTES } from '../../host/turns/inbox.js';
 import { FRAGMENT_BYTES } from '../../protocol/sessions.js';
+import { CallBatch } from '../../protocol/sessions.proto.js';
+import type { Call } from '../../protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';
+import type { ClientEnd } from './client-end.js';
+import { CALL_BYTES } from './client-ends.js';
+import type { ClientEnds } from './client-ends.js';
 import type { Broadcast } from './messages.proto.js';
+import type { Parts } from './parts.js';
 
 /** With the largest frames, a message of the ring holds barely 1 MiB. */
 const PIECE_BYTES = 2 * FRAGMENT_BYTES;
@@ -31,5 +39,47 @@ export class BroadcastPieces {
     if (piece.index === piece.count - 1) return concat([...before, piece].map(({ bytes }) => bytes));
     this.partial.set(sender, [...before, { ...piece, bytes: piece.bytes.slice() }]);
     return undefined;
+  }
+}
+
+/** Hands delivered broadcasts to the parts, in order and in steps. The service's changes and reads do not wait for them. */
+export class BroadcastDelivery {
+  private readonly queue: TurnQueue;
+  private bytes = 0;
+
+  constructor(
+    private readonly parts: Parts,
+    private readonly ends: ClientEnds,
+    turns: Turns,
+  ) {
+    this.queue = turns.queue();
+  }
+
+  add(batch: Uint8Array, owner: OwnerId): void {
+    const { ends, queue } = this;
+    const end = ends.byOwner.get(owner);
+    if (end !== undefined) ends.charge(end, -batch.length);
+    // The ring reuses the memory of its message.
+    const { calls } = CallBatch.view(new Uint8Array(batch));
+    const bytes = batch.length + CALL_BYTES * calls.length;
+    this.bytes += bytes;
+    queue.add(ends.batchedSteps(this.deliver(calls, bytes, end)));
+    while (this.bytes > MAX_INBOX_BYTES && queue.length > 1) queue.finish(queue.length - 1);
+  }
+
+  finish(): void {
+    this.queue.finish();
+  }
+
+  /** `end` is the sender's, on its own node. */
+  private *deliver(calls: readonly Call[], bytes: number, end: ClientEnd | undefined): Steps {
+    for (const call of calls) {
+      const result = this.parts.broadcast(call);
+      const rest = this.parts.rest();
+      if (rest !== undefined) yield* rest;
+      end?.callResult(call.number, result);
+      yield;
+    }
+    this.bytes -= bytes;
   }
 }

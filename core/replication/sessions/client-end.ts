@@ -1,5 +1,6 @@
 import { concat } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
+import type { Steps } from '../../base/turns.js';
 import type { Client } from '../../host/service-engine.js';
 import { EventWriter } from '../../protocol/operations.js';
 import type { Codec, Notice } from '../../protocol/operations.js';
@@ -45,8 +46,12 @@ export class ClientEnd implements Connection {
   readonly pid: number;
   readonly uid: number;
   readonly satellite: number;
-  /** Reads and queries that may run, but wait for the client to read its output. Queries go first. */
+  /** Reads and queries that may run, but wait for their turn or for the client to read its output. Queries go first. */
   readonly waiting: Readonly<Record<'query' | 'read', Call[]>> = { query: [], read: [] };
+  /** Those of them that the caller has given up. They still run, because a query may have an effect, but do not stay open. */
+  readonly cancelled = new Set<Call>();
+  /** The rest of a long read, for which the others wait. */
+  unfinished: Steps | undefined;
   /** The bytes of its requests that wait in this node. */
   queuedBytes = 0;
   isOpen = true;
@@ -179,6 +184,21 @@ class PendingCall<R> implements OpenCall<R> {
   reply(reply: R): void {
     const { connection } = this;
     if (connection.isPending(this)) connection.callResult(this.number, { error: '', body: this.codec.encode(reply) });
+  }
+
+  replyInSteps(parts: Iterable<R | void>): void {
+    this.connection.unfinished = this.join(parts);
+  }
+
+  private *join(parts: Iterable<R | void>): Steps {
+    const { connection } = this;
+    const encoded: Uint8Array[] = [];
+    for (const part of parts) {
+      if (part !== undefined) encoded.push(this.codec.encode(part));
+      yield;
+      if (!connection.isPending(this)) return;
+    }
+    connection.callResult(this.number, { error: '', body: concat(encoded) });
   }
 
   fail(error: ClusterError): void {

@@ -1,5 +1,6 @@
 import { CsError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
+import type { Steps, TurnTask, Turns } from '../../base/turns.js';
 import type { Client } from '../../host/service-engine.js';
 import { FRAGMENT_BYTES } from '../../protocol/sessions.js';
 import type { Call } from '../../protocol/sessions.proto.js';
@@ -11,7 +12,7 @@ import type { Parts } from './parts.js';
 /** The most that one client's requests, or its output, may take of the node's memory. The client library stays below it. */
 const MAX_CLIENT_BYTES = 64 * 1024 * 1024;
 /** The estimated memory of a waiting call without its body. */
-const CALL_BYTES = 128;
+export const CALL_BYTES = 128;
 
 /** The connections of this node's clients. */
 export class ClientEnds {
@@ -21,12 +22,21 @@ export class ClientEnds {
   private readonly unflushed = new Set<ClientEnd>();
   /** The nesting of `batched`. */
   private depth = 0;
+  /** The ends with waiting calls, which take turns. */
+  private readonly ready = new Set<ClientEnd>();
+  private readonly answering: TurnTask;
 
   constructor(
     private readonly parts: Parts,
     private readonly log: Logger,
     readonly sessionOf: (owner: OwnerId) => Session | undefined,
-  ) {}
+    private readonly turns: Turns,
+  ) {
+    this.answering = turns.task(() => {
+      this.batched(() => this.answerInRotation());
+      return this.ready.size > 0;
+    });
+  }
 
   of(owner: OwnerId, client: Client): ClientEnd {
     let end = this.byOwner.get(owner);
@@ -55,6 +65,14 @@ export class ClientEnds {
     }
   }
 
+  /** The same steps, with one event for each client and turn. */
+  *batchedSteps(steps: Steps): Steps {
+    for (let hasEnded = false; ; yield) {
+      this.batched(() => (hasEnded = this.turns.advance(steps)));
+      if (hasEnded) return;
+    }
+  }
+
   /** Counts the bytes of requests that begin to wait in this node, or with a negative number those that have left it. */
   charge(end: ClientEnd, bytes: number): void {
     end.queuedBytes += bytes;
@@ -63,6 +81,10 @@ export class ClientEnds {
 
   enqueue(end: ClientEnd, kind: 'read' | 'query', calls: readonly Call[]): void {
     for (const call of calls) {
+      if (!this.isPaused && this.parts.urgent.has(call.operation)) {
+        this.parts.answer(kind, end, call);
+        continue;
+      }
       end.waiting[kind].push(call);
       this.charge(end, CALL_BYTES + call.body.length);
     }
@@ -71,15 +93,49 @@ export class ClientEnds {
 
   /** Answers waiting calls while the client keeps up with its output, so that many large replies do not pile up. */
   answer(end: ClientEnd): void {
+    if (!this.canAnswer(end)) return;
+    this.ready.add(end);
+    this.answering.run();
+  }
+
+  private canAnswer(end: ClientEnd): boolean {
     const { query, read } = end.waiting;
-    while (!this.isPaused && end.isOpen && end.backlog < FRAGMENT_BYTES) {
-      const kind = query.length > 0 ? 'query' : 'read';
-      const call = query.shift() ?? read.shift();
-      if (call === undefined) return;
-      this.charge(end, -CALL_BYTES - call.body.length);
-      this.parts.answer(kind, end, call);
-      if (end.backlog >= FRAGMENT_BYTES) end.flush();
+    const hasCalls = end.unfinished !== undefined || query.length + read.length > 0;
+    return hasCalls && !this.isPaused && end.isOpen && end.backlog < FRAGMENT_BYTES;
+  }
+
+  private answerInRotation(): void {
+    const { ready } = this;
+    for (const end of ready) {
+      ready.delete(end);
+      let isOver = false;
+      while (!isOver && this.canAnswer(end)) {
+        this.answerNext(end);
+        if (end.backlog >= FRAGMENT_BYTES) end.flush();
+        isOver = this.turns.shouldYield();
+        if (ready.size > 0) break;
+      }
+      if (this.canAnswer(end)) ready.add(end);
+      if (isOver) return;
     }
+  }
+
+  private answerNext(end: ClientEnd): void {
+    if (end.unfinished !== undefined) {
+      if (end.unfinished.next().done === true) end.unfinished = undefined;
+      return;
+    }
+    const kind = end.waiting.query.length > 0 ? 'query' : 'read';
+    const call = end.waiting[kind].shift()!;
+    this.charge(end, -CALL_BYTES - call.body.length);
+    this.parts.answer(kind, end, call);
+    if (end.cancelled.size > 0 && end.cancelled.delete(call)) end.cancel(call.number);
+  }
+
+  /** The caller has given up a call, which may not have had its turn yet. */
+  cancel(end: ClientEnd, number: number): void {
+    end.cancel(number);
+    for (const call of [...end.waiting.query, ...end.waiting.read]) if (call.number === number) end.cancelled.add(call);
   }
 
   private flush(end: ClientEnd): void {

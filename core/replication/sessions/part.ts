@@ -1,6 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { Configuration } from '../../base/ring.js';
+import type { Steps } from '../../base/turns.js';
 import type { AuthorityLease } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Nothing } from '../../protocol/operations.js';
@@ -65,6 +66,8 @@ export interface OpenCall<R> {
   /** Called if the call ends without an answer: the client has cancelled it, has sent it again, or is gone. */
   onCancel: (() => void) | undefined;
   reply(reply: R): void;
+  /** @internal For the handler itself. It takes one part in each step, and joins them as Protobuf joins repeated fields. */
+  replyInSteps?(parts: Iterable<R | void>): void;
   fail(error: ClusterError): void;
 }
 
@@ -99,6 +102,13 @@ export interface PartHost<S> {
   serveChange<Q, R>(operation: SessionOperation<Q, R, 'change'>, handle: ChangeHandler<Q, R>): void;
   serveRead<Q, R>(operation: SessionOperation<Q, R, 'read'>, handle: CallHandler<Q, R>): void;
   serveQuery<Q, R>(operation: SessionOperation<Q, R, 'query'>, handle: CallHandler<Q, R>): void;
+  /** @internal A short query that does not wait for its turn, nor for the client's other calls. */
+  serveUrgentQuery?<Q, R>(operation: SessionOperation<Q, R, 'query'>, handle: (request: Q) => R): void;
+  /**
+   * @internal Continues a change, command, broadcast or hook of a session in steps, before the next one. Queries run in between. The
+   * steps begin when the hooks of all parts have returned.
+   */
+  inSteps?(steps: Steps): void;
   /** `handle` is called on every member of the ring, and must neither throw nor change `state`. */
   serveBroadcast<Q>(operation: SessionOperation<Q, unknown, 'broadcast'>, handle: (request: Q) => void): void;
   /** Offers this node's broadcasts of one kind to `take` first. If it returns true, it answers the call, and nothing is multicast. */

@@ -1,5 +1,6 @@
 import { concat } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
+import type { Steps } from '../../base/turns.js';
 import { Nothing, viewed } from '../../protocol/operations.js';
 import type { Codec } from '../../protocol/operations.js';
 import { FIRST_PART_ID } from '../../protocol/sessions.js';
@@ -11,6 +12,7 @@ import { DONE, failureOf, unknownOperation } from './client-end.js';
 import type { ClientEnd } from './client-end.js';
 import { FOOTPRINT } from './footprint.js';
 import { Counters } from './messages.proto.js';
+import type { Result } from './messages.proto.js';
 import type { CallHandler, ChangeContext, ChangeHandler, CommandContext, Diversion, LocalPart, Part } from './part.js';
 import { Sessions } from './table.js';
 
@@ -37,6 +39,10 @@ export class Parts {
   readonly all: Partial<Part<unknown>>[] = [];
   /** By the id of a broadcast. */
   readonly diversions = new Map<number, Diversion<never>>();
+  /** See `PartHost.serveUrgentQuery`. */
+  readonly urgent = new Set<number>();
+  /** See `PartHost.inSteps`. */
+  readonly unfinished: Steps[] = [];
   private readonly served = new Map<number, Served<unknown>>();
 
   add(part: Part<unknown> | LocalPart): void {
@@ -97,15 +103,13 @@ export class Parts {
     }
   }
 
-  /** `end` is the sender's, on its own node. */
-  broadcast({ operation, number, body }: Call, end: ClientEnd | undefined): void {
+  broadcast({ operation, body }: Call): Result {
     try {
       const { request, handle } = this.find<(request: unknown) => void>('broadcast', operation);
       handle(viewed(request, body));
-      end?.callResult(number, DONE);
+      return DONE;
     } catch (thrown) {
-      const failure = failureOf(thrown);
-      end?.callResult(number, failure);
+      return failureOf(thrown);
     }
   }
 
@@ -118,6 +122,11 @@ export class Parts {
     } catch (thrown) {
       end.callResult(number, failureOf(thrown));
     }
+  }
+
+  /** The steps that the last handler or hook has left, if any. */
+  rest(): Steps | undefined {
+    return this.unfinished.length === 0 ? undefined : inSequence(this.unfinished.splice(0));
   }
 
   size(): number {
@@ -174,6 +183,10 @@ export class Parts {
 
 export function emptyState(parts: readonly unknown[]): SessionState {
   return { counters: { revision: 0, timers: 0 }, sessions: new Sessions(), parts };
+}
+
+function* inSequence(all: readonly Steps[]): Steps {
+  for (const steps of all) yield* steps;
 }
 
 function tagged(tag: number, records: Iterable<Uint8Array>): Iterable<Uint8Array> {

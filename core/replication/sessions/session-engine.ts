@@ -1,7 +1,9 @@
 import type { Configuration } from '../../base/ring.js';
+import type { Steps, Turns } from '../../base/turns.js';
 import { durabilityOf } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Client } from '../../host/service-engine.js';
+import { turnsOf } from '../../host/turns/scheduler.js';
 import { SaError } from '../../protocol/ais/error.js';
 import { Nothing, ordered } from '../../protocol/operations.js';
 import type { Operation } from '../../protocol/operations.js';
@@ -14,7 +16,7 @@ import type { OwnerId } from '../owner.js';
 import { LATER } from '../replicated-engine.js';
 import type { Activation, EngineIdentity, OrderedContext } from '../replicated-engine.js';
 import { Admission, explained } from './admission.js';
-import { BroadcastPieces } from './broadcasts.js';
+import { BroadcastDelivery, BroadcastPieces } from './broadcasts.js';
 import type { ClientEnd } from './client-end.js';
 import { ClientEnds } from './client-ends.js';
 import { LoggedCalls } from './logged-calls.js';
@@ -53,6 +55,14 @@ interface Delegate {
   takeChanges(end: ClientEnd, batch: Uint8Array, attachment: number): boolean;
 }
 
+interface Internals {
+  readonly ends: ClientEnds;
+  readonly table: SessionTable;
+  delegate: Delegate | undefined;
+  sendState(end: ClientEnd, resend: boolean): void;
+  sendForwarded(): void;
+}
+
 interface Forwarded {
   readonly end: ClientEnd;
   readonly operation: Operation<unknown, unknown>;
@@ -68,7 +78,7 @@ interface Forwarded {
  */
 export class SessionEngine extends DurableEngine<SessionState> {
   private readonly parts = new Parts();
-  private readonly ends = new ClientEnds(this.parts, this.log, (owner) => this.state.sessions.byOwner.get(owner));
+  private readonly ends: ClientEnds;
   private readonly table = new SessionTable(this.effects());
   private readonly pieces = new BroadcastPieces();
   /** Changes wait here for the log and not in the client's connection, where they would delay its queries. */
@@ -76,17 +86,23 @@ export class SessionEngine extends DurableEngine<SessionState> {
   private isWaitingForRoom = false;
   readonly #calls = new LoggedCalls(this[DURABLE]!, this.parts, this.nodeId);
   readonly #admission: Admission<SessionState>;
+  readonly #turns: Turns;
+  readonly #broadcasts: BroadcastDelivery;
   /** @internal */
-  readonly [SESSIONS] = {
-    ends: this.ends,
-    table: this.table,
-    sendState: (end: ClientEnd, resend: boolean): void => this.sendState(end, resend),
-    sendForwarded: (): void => this.sendForwarded(),
-    delegate: undefined as Delegate | undefined,
-  };
+  readonly [SESSIONS]: Internals;
 
   constructor(context: PluginContext, identity: Omit<EngineIdentity, 'durable'>, factories: readonly PartFactory[]) {
     super(context, identity, emptyState([]));
+    this.#turns = turnsOf(context);
+    this.ends = new ClientEnds(this.parts, this.log, (owner) => this.state.sessions.byOwner.get(owner), this.#turns);
+    this.#broadcasts = new BroadcastDelivery(this.parts, this.ends, this.#turns);
+    this[SESSIONS] = {
+      ends: this.ends,
+      table: this.table,
+      sendState: (end, resend) => this.sendState(end, resend),
+      sendForwarded: () => this.sendForwarded(),
+      delegate: undefined,
+    };
     factories.forEach((create, at) => this.parts.add(create(this.hostOf(context, at) as PartHost<never>)));
     this.state = this.stage();
     const mode = this[DURABLE]!;
@@ -105,6 +121,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
   }
 
   configurationChanged(configuration: Configuration): void {
+    this.#broadcasts.finish();
     this.each((part) => part.configurationChanged?.(configuration));
   }
 
@@ -113,6 +130,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
   }
 
   override stop(): void {
+    this.#broadcasts.finish();
     this.each((part) => part.stop?.());
     super.stop();
   }
@@ -180,15 +198,13 @@ export class SessionEngine extends DurableEngine<SessionState> {
   }
 
   protected ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
-    this.ends.batched(() => this.table.ownersGone(isGone, outOfReach));
+    this.#inOrder(this.table.ownersGone(isGone, outOfReach));
   }
 
   protected override expired(key: string): void {
     const colon = key.indexOf(':');
-    this.ends.batched(() => {
-      if (key.startsWith(SESSION_TIMER)) this.table.expired(key.slice(colon + 1));
-      else this.parts.byId(Number(key.slice(0, colon)))?.expired?.(key.slice(colon + 1));
-    });
+    if (key.startsWith(SESSION_TIMER)) this.#inOrder(this.table.expired(key.slice(colon + 1)));
+    else this.ends.batched(() => this.parts.byId(Number(key.slice(0, colon)))?.expired?.(key.slice(colon + 1)));
   }
 
   protected override allow(_client: Client, operation: number): void {
@@ -235,7 +251,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
       this.afterBarrier(to, () => ends.batched(() => ends.enqueue(end, 'read', calls)));
     });
     serve(Requests.query, (last, end) => ends.enqueue(end, 'query', CallBatch.view(end.whole(last)).calls));
-    serve(Requests.cancel, ({ value }, end) => end.cancel(value));
+    serve(Requests.cancel, ({ value }, end) => ends.cancel(end, value));
     serve(Requests.received, ({ value }, end) => {
       end.acknowledged(value);
       ends.answer(end);
@@ -243,24 +259,30 @@ export class SessionEngine extends DurableEngine<SessionState> {
   }
 
   private serveRing(): void {
-    const { ends, table, parts } = this;
-    const serve = <Q>(operation: Operation<Q, Nothing>, apply: (request: Q, context: OrderedContext) => void): void =>
+    const { table } = this;
+    const serve = <Q>(operation: Operation<Q, Nothing>, apply: (request: Q, context: OrderedContext) => Steps): void =>
       this.serve(operation, (request, context) => {
-        ends.batched(() => apply(request, context));
+        this.#inOrder(apply(request, context));
         return LATER;
       });
     serve(Ordered.attach, (request, { owner, node }) => table.attach(request, owner, node));
-    serve(Ordered.changes, (batch, context) => table.changes(ChangeBatch.view(batch), context.owner, context));
+    serve(Ordered.changes, (batch, context) => table.changesInSteps(ChangeBatch.view(batch), context.owner, context));
     serve(Ordered.exited, ({ owner }) => table.exited(owner));
-    serve(Ordered.command, ({ operation, body }, context) => this.#calls.command(operation, body, context));
+    serve(Ordered.command, (command, context) => this.#applyCommand(command, context));
     this.serveVolatile(Ordered.broadcast, (piece, _to, sender) => {
       const batch = this.pieces.join(piece, sender);
-      if (batch === undefined) return LATER;
-      const end = ends.byOwner.get(piece.owner);
-      if (end !== undefined) ends.charge(end, -batch.length);
-      ends.batched(() => CallBatch.view(batch).calls.forEach((call) => parts.broadcast(call, end)));
+      if (batch !== undefined) this.#broadcasts.add(batch, piece.owner);
       return LATER;
     });
+  }
+
+  *#applyCommand({ operation, body }: Command, context: OrderedContext): Steps {
+    this.#calls.command(operation, body, context);
+    yield* this.parts.rest() ?? [];
+  }
+
+  #inOrder(steps: Steps): void {
+    this.#turns.inOrder(this.ends.batchedSteps(steps));
   }
 
   private forward<Q>(end: ClientEnd, operation: Operation<Q, unknown>, request: Q, batch?: ChangeBatch): void {
@@ -327,6 +349,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
       attached: (session) => this.each((part) => part.attached?.(session)),
       detached: (session, cause) => this.each((part) => part.detached?.(session, cause)),
       ended: (session) => this.each((part) => part.sessionEnded?.(session)),
+      rest: () => this.parts.rest(),
       startTimer: (session, delayMs) => this.startTimer(SESSION_TIMER + session, delayMs),
       stopTimer: (session) => this.expiries.stop(SESSION_TIMER + session),
       result: (owner, number, result) =>
@@ -368,6 +391,11 @@ export class SessionEngine extends DurableEngine<SessionState> {
       serveChange: (operation, handle) => parts.serve('change', operation, handle),
       serveRead: (operation, handle) => parts.serve('read', operation, handle),
       serveQuery: (operation, handle) => parts.serve('query', operation, handle),
+      serveUrgentQuery: (operation, handle) => {
+        parts.serve('query', operation, handle);
+        parts.urgent.add(operation.id);
+      },
+      inSteps: (steps) => void parts.unfinished.push(steps),
       serveBroadcast: (operation, handle) => parts.serve('broadcast', operation, handle),
       divertBroadcast: ({ id }, take) => void (take ? parts.diversions.set(id, take) : parts.diversions.delete(id)),
       serveCommand: (operation, handle) => parts.serve('command', operation, handle),

@@ -1,6 +1,8 @@
 import { concat } from '../../base/bytes.js';
 import { invariant } from '../../base/invariant.js';
 import { MalformedMessage } from '../../base/message-view.js';
+import { finishSteps } from '../../base/turns.js';
+import type { Steps } from '../../base/turns.js';
 import type { Notice } from '../../protocol/operations.js';
 import { ClusterError, MAX_CHANGE_BYTES, Notices, SessionChange, WINDOW_CALLS } from '../../protocol/sessions.js';
 import type { AttachRequest, Call, ChangeBatch } from '../../protocol/sessions.proto.js';
@@ -63,6 +65,8 @@ export interface SessionEffects {
   attached(session: Session): void;
   detached(session: Session, cause: DetachCause): void;
   ended(session: Session): void;
+  /** The steps that the last of these four has left, if any. */
+  rest(): Steps | undefined;
   startTimer(session: string, delayMs: number): void;
   stopTimer(session: string): void;
   result(owner: OwnerId, number: number, result: Result): void;
@@ -78,7 +82,7 @@ export interface SessionEffects {
 export class SessionTable {
   constructor(private readonly effects: SessionEffects) {}
 
-  attach(request: AttachRequest, owner: OwnerId, node: number): void {
+  *attach(request: AttachRequest, owner: OwnerId, node: number): Steps {
     const { effects } = this;
     const { byId, byOwner } = effects.sessions();
     let session = byId.get(request.session);
@@ -88,10 +92,10 @@ export class SessionTable {
       return;
     }
     for (const earlier of [session, byOwner.get(owner)])
-      if (earlier !== undefined) this.detach(earlier, 'disconnected');
+      if (earlier !== undefined) yield* this.detach(earlier, 'disconnected');
     // The cluster was restored to a time before results that the client has.
     if (session !== undefined && lastNumber(session) < request.acknowledged) {
-      this.end(session);
+      yield* this.end(session);
       session = undefined;
     }
     const { attachment, satellite, pid, program, timeoutMs } = request;
@@ -110,15 +114,20 @@ export class SessionTable {
     effects.stopTimer(next.id);
     this.confirm(next, owner);
     effects.attached(next);
+    yield* effects.rest() ?? [];
   }
 
-  /** @param results those of the new calls, if one node has computed them for all */
-  changes(
+  /** Applies a batch at once, with the results of its new calls, which one node has computed for all. */
+  changes(batch: ChangeBatch, owner: OwnerId, context: CommandContext, results: Iterator<Result, undefined>): void {
+    finishSteps(this.changesInSteps(batch, owner, context, results));
+  }
+
+  *changesInSteps(
     batch: ChangeBatch,
     owner: OwnerId,
     { node, time }: CommandContext,
     results?: Iterator<Result, undefined>,
-  ): void {
+  ): Steps {
     const { effects } = this;
     const session = effects.sessions().byOwner.get(owner);
     if (session?.attachment !== batch.attachment) {
@@ -132,14 +141,17 @@ export class SessionTable {
     const context = { session, node, time };
     let number = batch.first;
     for (const call of batch.calls) {
+      if (number > batch.first) yield;
       if (number > lastNumber(session)) {
         if (call.operation === SessionChange.END) {
-          this.exited(owner);
+          yield* this.exited(owner);
           effects.result(owner, number, DONE);
           return;
         }
         const result = applyCall(call, session, effects.apply, context);
         session.results.push(results?.next().value ?? result);
+        const rest = effects.rest();
+        if (rest !== undefined) yield* rest;
       }
       if (number > session.forgotten) effects.result(owner, number, session.results[number - session.forgotten - 1]!);
       number++;
@@ -148,28 +160,28 @@ export class SessionTable {
     this.forget(session, lastNumber(session) - WINDOW_CALLS);
   }
 
-  exited(owner: OwnerId): void {
+  *exited(owner: OwnerId): Steps {
     const session = this.effects.sessions().byOwner.get(owner);
     if (session === undefined) return;
-    this.detach(session, 'exited');
-    this.end(session);
+    yield* this.detach(session, 'exited');
+    yield* this.end(session);
     this.remove(session);
   }
 
-  ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
+  *ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): Steps {
     for (const [owner, session] of [...this.effects.sessions().byOwner]) {
       if (!isGone(owner)) continue;
-      this.detach(session, outOfReach || session.satellite !== 0 ? 'unreachable' : 'disconnected');
+      yield* this.detach(session, outOfReach || session.satellite !== 0 ? 'unreachable' : 'disconnected');
       this.effects.notify(owner, Notices.detached, { attachment: session.attachment });
     }
   }
 
   /** The timer of a detached session has expired: first the session ends, and later its results go. */
-  expired(id: string): void {
+  *expired(id: string): Steps {
     const session = this.effects.sessions().byId.get(id);
     if (session === undefined || session.isAttached) return;
     if (session.ended) return this.remove(session);
-    this.end(session);
+    yield* this.end(session);
     this.effects.startTimer(id, RESULT_RETENTION_MS);
   }
 
@@ -184,7 +196,7 @@ export class SessionTable {
     session.forgotten += count;
   }
 
-  private detach(session: SessionEntry, cause: DetachCause): void {
+  private *detach(session: SessionEntry, cause: DetachCause): Steps {
     if (session.owner === undefined) return;
     const { byOwner } = this.effects.sessions();
     invariant(byOwner.get(session.owner) === session, 'an attached session belongs to its connection');
@@ -193,13 +205,15 @@ export class SessionTable {
     session.isAttached = false;
     this.effects.startTimer(session.id, session.timeoutMs);
     this.effects.detached(session, cause);
+    yield* this.effects.rest() ?? [];
   }
 
-  private end(session: SessionEntry): void {
+  private *end(session: SessionEntry): Steps {
     if (session.ended) return;
     invariant(!session.isAttached, 'a session is detached before it ends');
     session.ended = true;
     this.effects.ended(session);
+    yield* this.effects.rest() ?? [];
   }
 
   private remove({ id }: SessionEntry): void {

@@ -60,6 +60,11 @@ export type { OwnerId } from '../../replication/owner.js';
 export { assertFromNode, assertPrivileged, isFromNode, isPrivileged } from '../../replication/access.js';
 export { Expiries } from '../../replication/expiries.js';
 
+// Long work
+export { finishSteps, oneStep } from '../../base/turns.js';
+export type { Steps, TurnQueue, TurnTask, Turns } from '../../base/turns.js';
+export { turnsOf } from '../../host/turns/scheduler.js';
+
 // The ring
 export { Guarantee, formatRingId, sameRing } from '../../base/ring.js';
 export type { Configuration, MessageReceiver, RingContact, RingId } from '../../base/ring.js';

@@ -1,0 +1,112 @@
+import { Fifo } from '../../base/fifo.js';
+import { MessageView } from '../../base/message-view.js';
+import type { Steps, TurnTask } from '../../base/turns.js';
+import type { TurnBudget } from './budget.js';
+import type { ServiceTurns } from './scheduler.js';
+import { StepSequence } from './step-sequence.js';
+
+/** With more than this waiting, a message is handled for each that arrives. That slows the ring, and with it the senders. */
+export const MAX_INBOX_BYTES = 16 * 1024 * 1024;
+/** The estimated memory of a waiting message without its bytes. */
+const MESSAGE_BYTES = 512;
+
+interface WaitingMessage {
+  readonly fn: number;
+  readonly message: MessageView;
+  readonly sender: number;
+}
+
+interface WaitingClient {
+  /** The number of messages that were deferred before its request. */
+  readonly after: number;
+  readonly resume: () => void;
+}
+
+/** The messages and clients that wait for a service's turn, in the order of their arrival. */
+export class Inbox {
+  readonly budget: TurnBudget;
+  /** The rest of the last message's handler. */
+  private readonly unfinished: StepSequence;
+  private readonly messages = new Fifo<WaitingMessage>();
+  private readonly clients = new Fifo<WaitingClient>();
+  private readonly task: TurnTask;
+  private bytes = 0;
+  private handled = 0;
+  /** The requests so far of the client whose turn it is. */
+  private admitted: number | undefined;
+
+  constructor(
+    turns: ServiceTurns,
+    private readonly handle: (fn: number, message: MessageView, sender: number) => void,
+  ) {
+    this.budget = turns.budget;
+    this.unfinished = new StepSequence(turns.advance);
+    this.task = turns.task(() => this.step());
+    turns.inOrder = (steps) => this.inOrder(steps);
+  }
+
+  /** The engine has not finished every message that the ring has delivered. */
+  get isBehind(): boolean {
+    return this.unfinished.length > 0 || this.messages.length > 0;
+  }
+
+  /** Keeps a copy of the message. */
+  defer(fn: number, view: MessageView, sender: number): void {
+    const message = MessageView.over(new Uint8Array(view.subarray(0, view.length)), view.littleEndian);
+    this.messages.push({ fn, message, sender });
+    this.bytes += MESSAGE_BYTES + message.length;
+    this.task.schedule();
+    while (this.bytes > MAX_INBOX_BYTES) this.handleNext();
+  }
+
+  /** A request must see the effects of all messages that were delivered before it, and of no half of one. */
+  admitsRequest(): boolean {
+    if (this.admitted === undefined) return !this.isBehind && !this.budget.isSpent();
+    return this.unfinished.length === 0 && (this.admitted++ === 0 || !this.budget.isSpent());
+  }
+
+  /** Calls `resume` once, when a request that was not admitted has its turn. */
+  whenRoom(resume: () => void): void {
+    this.clients.push({ after: this.handled + this.messages.length, resume });
+    this.task.schedule();
+  }
+
+  /** Handles all messages now. */
+  finish(): void {
+    while (this.messages.length > 0) this.handleNext();
+    this.unfinished.finish();
+  }
+
+  clear(): void {
+    this.unfinished.clear();
+    this.messages.clear();
+    this.clients.clear();
+    this.bytes = 0;
+  }
+
+  private inOrder(steps: Steps): void {
+    this.unfinished.start(steps);
+    if (this.unfinished.length > 0) this.task.schedule();
+  }
+
+  private step(): boolean {
+    if (this.unfinished.length > 0) this.unfinished.proceed();
+    else if ((this.clients.at(0)?.after ?? Infinity) <= this.handled) this.resumeNext();
+    else if (this.messages.length > 0) this.handleNext();
+    return this.isBehind || this.clients.length > 0;
+  }
+
+  private handleNext(): void {
+    this.unfinished.finish();
+    const { fn, message, sender } = this.messages.shift()!;
+    this.bytes -= MESSAGE_BYTES + message.length;
+    this.handled++;
+    this.handle(fn, message, sender);
+  }
+
+  private resumeNext(): void {
+    this.admitted = 0;
+    this.clients.shift()!.resume();
+    this.admitted = undefined;
+  }
+}

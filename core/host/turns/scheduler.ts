@@ -1,0 +1,158 @@
+import type { Clock, Timer } from '../../base/clock.js';
+import { finishSteps } from '../../base/turns.js';
+import type { Steps, TurnQueue, TurnTask, Turns } from '../../base/turns.js';
+import type { Guard } from '../clock-scope.js';
+import { TurnBudget } from './budget.js';
+import { StepSequence } from './step-sequence.js';
+
+/** Gives the turns of a node's event loop to the services that have work left, in rotation. */
+export class TurnScheduler {
+  readonly budget: TurnBudget;
+  private readonly waiting = new Set<ServiceTurns>();
+  private timer: Timer | undefined;
+  private isInTurn = false;
+
+  constructor(
+    private readonly clock: Clock,
+    simulatedSteps?: number,
+  ) {
+    this.budget = new TurnBudget(clock, () => this.requestTurn(), simulatedSteps);
+  }
+
+  add(service: ServiceTurns): void {
+    this.waiting.add(service);
+    this.requestTurn();
+  }
+
+  private requestTurn(): void {
+    this.timer ??= this.clock.timer(() => this.turn());
+    if (!this.isInTurn && !this.timer.running) this.timer.start(0);
+  }
+
+  private turn(): void {
+    const { budget, waiting } = this;
+    budget.reset();
+    this.isInTurn = true;
+    try {
+      for (const service of waiting) {
+        waiting.delete(service);
+        service.takeTurn();
+        if (budget.isSpent()) break;
+      }
+    } finally {
+      this.isInTurn = false;
+      // New work has its own budget, so a short request does not wait behind long work.
+      budget.reset();
+      if (waiting.size > 0) this.requestTurn();
+    }
+  }
+}
+
+/** The tasks of one service, which share its turns in rotation. */
+export class ServiceTurns implements Turns {
+  /** Until an inbox takes this over, nothing would hold the next message back. */
+  inOrder: Turns['inOrder'] = finishSteps;
+  readonly budget: TurnBudget;
+  private readonly pending = new Set<() => void>();
+  private isClosed = false;
+
+  /** @param guard runs the work that has waited */
+  constructor(
+    private readonly scheduler: TurnScheduler,
+    private readonly guard: Guard = (work) => work(),
+  ) {
+    this.budget = scheduler.budget;
+  }
+
+  task(step: () => boolean): TurnTask {
+    const { budget, pending } = this;
+    let isRunning = false;
+    let isCancelled = false;
+    const schedule = (): void => {
+      if (this.isClosed) return;
+      pending.add(work);
+      this.scheduler.add(this);
+    };
+    const work = (): void => {
+      isRunning = true;
+      isCancelled = false;
+      budget.enter();
+      try {
+        while (!this.isClosed && step() && !isCancelled) if (budget.isSpent()) return schedule();
+      } finally {
+        budget.leave();
+        isRunning = false;
+      }
+    };
+    return {
+      get isPending() {
+        return pending.has(work);
+      },
+      run: () => (isRunning || pending.has(work) || budget.isSpent() ? schedule() : work()),
+      schedule,
+      cancel: () => {
+        isCancelled = true;
+        pending.delete(work);
+      },
+    };
+  }
+
+  queue(): TurnQueue {
+    const sequence = new StepSequence(this.advance);
+    const task = this.task(() => sequence.proceed());
+    return {
+      get length() {
+        return sequence.length;
+      },
+      add: (steps) => {
+        sequence.push(steps);
+        task.run();
+      },
+      finish: (keep) => sequence.finish(keep),
+      clear: () => sequence.clear(),
+    };
+  }
+
+  shouldYield(): boolean {
+    return this.budget.isSpent();
+  }
+
+  readonly advance = (steps: Steps): boolean => {
+    const { budget } = this;
+    budget.enter();
+    try {
+      while (steps.next().done !== true) if (budget.isSpent()) return false;
+      return true;
+    } finally {
+      budget.leave();
+    }
+  };
+
+  divertOrdered(take: (steps: Steps) => boolean): void {
+    const { inOrder } = this;
+    this.inOrder = (steps) => void (take(steps) || inOrder(steps));
+  }
+
+  takeTurn(): void {
+    const [work] = this.pending;
+    if (work === undefined) return;
+    this.pending.delete(work);
+    if (this.pending.size > 0) this.scheduler.add(this);
+    this.guard(work);
+  }
+
+  /** No task takes another step. */
+  close(): void {
+    this.isClosed = true;
+    this.pending.clear();
+  }
+}
+
+const standalone = new WeakMap<Clock, Turns>();
+
+/** The `turns` of a context. One that a test has built without them gets its own, on its clock. */
+export function turnsOf({ clock, turns }: { readonly clock: Clock; readonly turns?: Turns | undefined }): Turns {
+  if (turns !== undefined) return turns;
+  if (!standalone.has(clock)) standalone.set(clock, new ServiceTurns(new TurnScheduler(clock)));
+  return standalone.get(clock)!;
+}
