@@ -141,6 +141,8 @@ export interface SystemConfig extends Omit<FieldsOf<typeof SYSTEM_DIRECTIVES>, '
   /** Without schedRr: a nice value, or the lowest or highest priority; undefined leaves it unchanged. */
   readonly priority?: number | 'min' | 'max';
   readonly http?: HttpConfig;
+  /** Undefined for a share of the memory. */
+  readonly ipcAllQueuesBytes?: number;
 }
 
 /** The HTTP endpoint for metrics, health checks and the status page. Paths are absolute. */

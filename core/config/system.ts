@@ -31,9 +31,11 @@ export function systemOf(store: ConfigStore, environment: Environment, report: R
   const directory = stateDir === undefined ? ownDir : resolve(environment.workingDirectory, stateDir);
   const { recordingBytes, ...fields } = readFields(SYSTEM_DIRECTIVES, store, 'system');
   const file = recordingOf(store, directory);
+  const ipcAllQueuesBytes = store.number('system.ipc_queue_total');
   const http = httpOf(store, environment.workingDirectory, report);
   return {
     ...fields,
+    ...(ipcAllQueuesBytes !== undefined && { ipcAllQueuesBytes }),
     ...(instance === undefined ? {} : { instance }),
     runName: instance === undefined ? RUN_NAME : `${RUN_NAME}-${instance}`,
     stateDir: directory,

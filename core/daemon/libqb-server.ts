@@ -9,7 +9,7 @@ import { CONTROL_SERVICE } from '../protocol/control.js';
 import { socketName } from '../protocol/libqb/names.js';
 import { LibqbServer, NAME_IN_USE } from '../ipc/server.js';
 import { prepareDirectory } from '../protocol/socket-path.js';
-import { backlogLimits } from './backlog-limits.js';
+import { backlogPoolOf } from './backlog-limits.js';
 import type { Icmap } from '../services/cmap/index.js';
 
 export interface LibqbDependencies {
@@ -41,7 +41,7 @@ export function openLibqbServer({ node, map, config, log, path }: LibqbDependenc
     },
     ...(schedRr && { cpus }),
     type: qbIpcType,
-    ...backlogLimits(config),
+    pool: backlogPoolOf(node, config),
   });
   const offered = (): string[] => node.hub.serviceNames;
   try {

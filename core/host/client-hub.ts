@@ -43,7 +43,7 @@ export interface ClientService {
   clientConnected(client: Client): void;
   clientDisconnected(client: Client): void;
   /** See `ServiceEngine`. */
-  clientBacklog?(client: Client, level: number): void;
+  clientBacklog?(client: Client, state: number): void;
   clientExiting?(client: Client): void;
   /**
    * A thrown CsError becomes the response; a RequestFailure also closes the connection. On ERR_TRY_AGAIN, a flow-controlled request
@@ -101,7 +101,7 @@ export interface ClientPort {
   /** See `ClientSession.request`. */
   request(bytes: Uint8Array, data: DataView, offset: number, length: number, shared?: boolean): boolean;
   /** See `ServiceEngine.clientBacklog` and `clientExiting`. Call them only while the node handles nothing else. */
-  backlog?(level: number): void;
+  backlog?(state: number): void;
   exiting?(): void;
   /** The client is gone. For `dropped` see `Client.dropped`. */
   close(dropped?: boolean): void;
@@ -339,8 +339,8 @@ export class ClientSession implements Client, ClientPort {
     if (this.open) this.channel.refuseMulticasts?.(refuses);
   }
 
-  backlog(level: number): void {
-    if (this.open) this.service.clientBacklog?.(this, level);
+  backlog(state: number): void {
+    if (this.open) this.service.clientBacklog?.(this, state);
   }
 
   exiting(): void {

@@ -304,8 +304,8 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     }
   }
 
-  clientBacklog(client: Client, level: number): void {
-    this.guarded('clientBacklog', () => this.engine.clientBacklog?.(client, level));
+  clientBacklog(client: Client, state: number): void {
+    this.guarded('clientBacklog', () => this.engine.clientBacklog?.(client, state));
   }
 
   clientExiting(client: Client): void {

@@ -61,8 +61,8 @@ export interface ServiceEngine {
   clientConnected?(client: Client): void;
   /** Called when the connection has closed for any reason. Nothing may be sent to the client afterwards. */
   clientDisconnected?(client: Client): void;
-  /** @internal The level of a client's backlog of shared events has changed: see `backlogLevel`. */
-  clientBacklog?(client: Client, level: number): void;
+  /** @internal A client that gets shared events has a new ReaderState. */
+  clientBacklog?(client: Client, state: number): void;
   /** @internal The client has closed its connection, and its last requests still wait. */
   clientExiting?(client: Client): void;
   /** Missing for a service without shared state: it takes no part in synchronization. */

@@ -7,8 +7,8 @@ const MAX_RETRY_MS = 16;
 
 export interface Backlogged {
   readonly queuedBytes: number;
-  /** Its current backlog has slowed down its group's senders. */
-  readonly holdsGroup?: boolean;
+  /** Its current backlog has grown so long that pauses evidently do not help. */
+  readonly isFarBehind?: boolean;
   /** Moves queued messages to the client's buffer. Returns true if none remain. */
   flush(): boolean;
 }
@@ -39,11 +39,11 @@ export class Backlogs<Client extends Backlogged> {
   /**
    * Call before handling frames. A real-time daemon would take the CPU from its readers, and order ever more messages that it has to
    * queue for them. While no CPU is free, it lets them read first, which slows the ring to their pace. It does not pause for a
-   * reader that has had to hold its group back, since that would delay all other groups for as long as a flood lasts.
+   * reader that is far behind, since that would delay all other groups for as long as a flood lasts.
    */
   pauseForReaders(): void {
     const { cpus, clients } = this;
-    if (clients.size === 0 || this.pausesLeft === 0 || this.allHoldGroups) return;
+    if (clients.size === 0 || this.pausesLeft === 0 || this.areAllFarBehind) return;
     this.flush();
     if (clients.size === 0 || cpus?.areAllBusy() !== true) return;
     this.wakeClients();
@@ -57,8 +57,8 @@ export class Backlogs<Client extends Backlogged> {
     this.clients.clear();
   }
 
-  private get allHoldGroups(): boolean {
-    for (const client of this.clients) if (client.holdsGroup !== true) return false;
+  private get areAllFarBehind(): boolean {
+    for (const client of this.clients) if (client.isFarBehind !== true) return false;
     return true;
   }
 

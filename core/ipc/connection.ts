@@ -1,3 +1,4 @@
+import { FAR_BEHIND_BYTES, ReaderState } from '../base/reader-state.js';
 import { REQUEST_HEADER_BYTES } from '../protocol/client-message.js';
 import type { ChannelLoad, ClientChannel, ClientPort, Credentials } from '../host/client-hub.js';
 import { ClientBacklog } from '../host/queues/client-backlog.js';
@@ -19,7 +20,7 @@ export interface ConnectionHost {
   readonly requestsAtOnce: number;
   /** The connection has queued messages: schedule a `flush`. */
   queued(connection: Connection): void;
-  /** The client has begun to slow down its group. */
+  /** The client lags behind its group, or holds it. */
   fellBehind(connection: Connection): void;
   /** The connection is `ready`: schedule a `serve`. */
   due(connection: Connection): void;
@@ -56,7 +57,7 @@ export class Connection implements ClientChannel {
   /** Limits how long its last multicasts wait for the ring. */
   linger: NodeJS.Timeout | undefined;
   open = true;
-  holdsGroup = false;
+  isFarBehind = false;
   private port: ClientPort | undefined;
   private carrier: Carrier | undefined;
   private readonly backlog: ClientBacklog;
@@ -81,7 +82,7 @@ export class Connection implements ClientChannel {
   ) {
     this.backlog = new ClientBacklog(host.pool, {
       queued: () => host.queued(this),
-      levelChanged: (level) => this.levelChanged(level),
+      stateChanged: (state) => this.stateChanged(state),
       overflowed: (why) => host.drop(this, why),
     });
   }
@@ -236,7 +237,8 @@ export class Connection implements ClientChannel {
     if (!this.open || this.cut || carrier === undefined) return true;
     if (responses.length > 0) responses.flush({ event: carrier.respond.bind(carrier), readMark: 0 });
     if (responses.length > 0) counts.sendRetries++;
-    if (backlog.flush(carrier, performance.now())) this.holdsGroup = false;
+    if (backlog.flush(carrier, performance.now())) this.isFarBehind = false;
+    else this.isFarBehind ||= backlog.bytes >= FAR_BEHIND_BYTES;
     if (backlog.events.length > 0) counts.sendRetries++;
     if (carrier.fault !== undefined) {
       this.host.drop(this, carrier.fault);
@@ -302,9 +304,11 @@ export class Connection implements ClientChannel {
     }
   }
 
-  private levelChanged(level: number): void {
-    if (!this.holdsGroup && level > 0) this.host.fellBehind(this);
-    this.holdsGroup ||= level > 0;
-    this.port?.backlog?.(level);
+  private stateChanged(state: number): void {
+    if (state !== ReaderState.KEEPS_UP) {
+      this.isFarBehind = true;
+      this.host.fellBehind(this);
+    }
+    this.port?.backlog?.(state);
   }
 }

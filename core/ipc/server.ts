@@ -32,6 +32,8 @@ import { SocketCarrier } from './socket-carrier.js';
 import { TurnQueue } from './turn-queue.js';
 
 export interface LibqbServerOptions extends BacklogLimits {
+  /** Shared with the node's other transports. By default the server has its own, with the given limits. */
+  readonly pool?: BacklogPool;
   readonly gate: ClientGate;
   readonly log: Logger;
   /** A service's socket name, as returned by `socketName`. */
@@ -114,7 +116,7 @@ export class LibqbServer implements ConnectionHost {
   private closed = false;
 
   constructor(private readonly options: LibqbServerOptions) {
-    this.pool = new BacklogPool(options);
+    this.pool = options.pool ?? new BacklogPool(options);
     this.poller = new this.native.IpcPoller((count) => this.wake(count));
     this.wakeups = new Wakeups(this.poller);
     this.backlogs = new Backlogs(this.wakeups.flush, options.cpus);

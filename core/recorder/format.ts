@@ -51,7 +51,7 @@ export const Tag = {
   ENDED: 15,
   /** Only in recordings of 4eb924b: a probed host has not answered. One number. */
   DISTURBED: 16,
-  /** Number of the connection, and the level of its backlog. */
+  /** Number of the connection, and its ReaderState. */
   BACKLOG: 17,
   /** Number of a connection that has closed while requests of it wait. */
   EXITING: 18,

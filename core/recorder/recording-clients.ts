@@ -107,8 +107,8 @@ class RecordingPort extends OutsidePort {
   /** A request in shared memory is recorded and handled from this copy, since the client could modify the original. */
   private copy: Uint8Array | undefined;
 
-  backlog(level: number): void {
-    this.recorder.input(Tag.BACKLOG, [this.number, level], () => this.port.backlog?.(level));
+  backlog(state: number): void {
+    this.recorder.input(Tag.BACKLOG, [this.number, state], () => this.port.backlog?.(state));
   }
 
   exiting(): void {

@@ -197,8 +197,8 @@ export class Replay {
       case Tag.REQUEST_AGAIN:
         return clients.request(cursor.number(), undefined);
       case Tag.BACKLOG: {
-        const [port, level] = [clients.port(cursor.number()), cursor.number()];
-        return port?.backlog?.(level);
+        const [port, state] = [clients.port(cursor.number()), cursor.number()];
+        return port?.backlog?.(state);
       }
       case Tag.EXITING:
         return clients.port(cursor.number())?.exiting?.();

@@ -22,9 +22,8 @@ import { createDaemonNode } from './compose.js';
 import type { Daemon } from './compose.js';
 import { embeddedNode } from './embedded.js';
 import { embeddedConfig } from '../daemon/embedded/config.js';
-import { BacklogPool } from '../host/queues/client-backlog.js';
 import { onUncaughtError } from '../host/stray-errors.js';
-import { backlogLimits } from '../daemon/backlog-limits.js';
+import { backlogPoolOf } from '../daemon/backlog-limits.js';
 import { PortChannel } from '../daemon/embedded/port-channel.js';
 import { ClusterError } from '../protocol/cluster-error.js';
 
@@ -116,7 +115,7 @@ async function finish(last: FromNode): Promise<void> {
 
 async function serve(daemon: Daemon): Promise<FromNode> {
   const log = logging!.loggerOf('IPC');
-  const pool = new BacklogPool(backlogLimits(daemon.config));
+  const pool = backlogPoolOf(daemon.node, daemon.config);
   const asked = new Promise<void>((leave) =>
     parentPort!.on('message', (message: ToNode) => {
       if (message.kind === 'leave') return leave();

@@ -31,7 +31,7 @@ describe('the connection to an embedded node', () => {
     },
   };
   const postMessage = (client: PortClient): void =>
-    new PortChannel(client, new BacklogPool({ queueBytes: 4_000_000 }), silentLogger).open(gate);
+    new PortChannel(client, new BacklogPool({ queueBytes: 1_900_000 }), silentLogger).open(gate);
   const connect = (service: string) => connectToThread({ postMessage } as unknown as Worker, service);
 
   it('holds the messages of a client that does not read, and loses none', async () => {
@@ -53,8 +53,8 @@ describe('the connection to an embedded node', () => {
   it('lets a client go on that reads only after its messages have been handled', async () => {
     const connection = await connect('echo');
     connection.pauseEvents();
-    for (let i = 0; i < 6; i++) connection.send(new Uint8Array(10_000));
-    await eventually('all messages', () => handled.length === 6);
+    for (let i = 0; i < 5; i++) connection.send(new Uint8Array(10_000));
+    await eventually('all messages', () => handled.length === 5);
     connection.close();
   });
 

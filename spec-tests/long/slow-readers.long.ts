@@ -1,48 +1,38 @@
 // @busy
-import { spawn } from 'node:child_process';
-import type { ChildProcessWithoutNullStreams } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { createInterface } from 'node:readline';
+// @minutes 9
+import { appendFileSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { startNode } from 'chorale';
 import { openCpg } from 'chorale/cpg';
 import type { CpgClient } from 'chorale/cpg';
+import { backlogShare } from '../../core/daemon/backlog-limits.js';
+import { memorySize } from '../../core/platform/memory-size.js';
 import { needsLab } from '../interop/lab.js';
 import type { Daemon, Kind } from '../interop/lab.js';
 import { SatelliteLab, parentOf } from '../interop/satellite-lab.js';
-import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
+import { Member, compileMember } from './paced-program.js';
 import { releasedDaemon } from './releases.js';
 
-const SOURCE = fileURLToPath(new URL('paced-member.c', import.meta.url));
 const CHORALE = fileURLToPath(new URL('../../dist/core/cli/chorale.js', import.meta.url));
 const TOKEN_MS = 5000;
 const PATIENCE_MS = 120_000;
+const MIB = 1024 * 1024;
+/** The default of a machine with 1 GiB. */
+const SMALL_MACHINE = [`ipc_queue_total: ${256 * MIB}`];
+const WRITTEN_LIMIT = [`ipc_queue_limit: ${32 * MIB}`];
 const MAX_DAEMON_BYTES = 300e6;
 
-/** See paced-member.c. */
-class Member {
-  readonly child: ChildProcessWithoutNullStreams;
-  counts: { readonly sent: number; readonly received: number; readonly refused: number } | undefined;
-  errors = '';
-
-  constructor(daemon: Daemon, mode: 'read' | 'flood' | 'answer', pauseUs: number, bytes = 8000) {
-    const command = [daemon.lab.file('paced-member'), 'news', `${pauseUs}`, `${bytes}`, mode];
-    this.child = spawn('nsenter', ['-t', `${daemon.pid}`, '-m', '-n', ...command]);
-    // libcpg reports there each retry of a fragment.
-    createInterface(this.child.stderr).on('line', (line) => (this.errors += line.startsWith('sleep.') ? '' : line));
-    createInterface(this.child.stdout).on('line', (line) => {
-      const [sent = 0, received = 0, refused = 0] = line.split(' ').map(Number);
-      this.counts = { sent, received, refused };
-    });
-  }
+function memoryOf({ pid }: Daemon, field: 'VmHWM' | 'RssAnon'): number {
+  return 1024 * Number(new RegExp(`${field}:\\s+(\\d+)`).exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
 }
 
 /** Each multicast is awaited in the loop that reads, so the reader does not dispatch while it waits. */
-async function floodOwnClients(sender: CpgClient, reader: CpgClient): Promise<void> {
-  const [count, data] = [2500, new Uint8Array(50_000)];
+async function floodOwnClients(sender: CpgClient, reader: CpgClient, limitBytes: number): Promise<void> {
+  const [holdBytes, data] = [0.6 * limitBytes, new Uint8Array(50_000)];
+  const count = Math.round((holdBytes + 100e6) / data.length);
   const events = reader.events();
   await reader.join('news');
   await sender.join('news');
@@ -51,19 +41,19 @@ async function floodOwnClients(sender: CpgClient, reader: CpgClient): Promise<vo
     for (; sent < count; sent++) await sender.multicast(data.fill(sent));
   };
   const read = async (): Promise<void> => {
-    await eventually('a backlog', () => sent * data.length > 22e6, PATIENCE_MS);
+    await eventually('a backlog', () => sent * data.length > holdBytes, PATIENCE_MS);
     for await (const event of events) {
       if (event.kind !== 'message' || event.data.length < data.length) continue;
       expect(event.data[0]).to.equal(received % 256);
       lead = Math.max(lead, sent - received);
       if (++received === count) return;
       await reader.multicast('seen');
-      await sleep(3);
+      if (sent < count) await sleep(3);
     }
   };
   await Promise.all([send(), read()]).finally(() => [sender, reader].forEach((client) => client.close()));
   expect(received).to.equal(count);
-  expect(lead * data.length).to.be.below(64e6);
+  expect(lead * data.length).to.be.below(holdBytes + 32 * MIB);
 }
 
 describe('slow readers under a flood', function () {
@@ -77,11 +67,15 @@ describe('slow readers under a flood', function () {
     await lab.close();
   });
 
-  async function ring(third: Kind | 'released' = 'chorale', clientsOutside = false): Promise<[Daemon, Daemon, Daemon]> {
-    lab = new SatelliteLab(5, TOKEN_MS, clientsOutside);
-    execFileSync('cc', ['-O2', '-Wall', '-Werror', '-o', lab.file('paced-member'), SOURCE, '-lcpg']);
-    const last = lab.daemon(3, third === 'released' ? 'chorale' : third);
-    if (third === 'released') last.program = releasedDaemon('9951e65b');
+  async function ring(
+    third: Kind | '9951e65b' | '2106772f' = 'chorale',
+    clientsOutside = false,
+    limits = WRITTEN_LIMIT,
+  ): Promise<[Daemon, Daemon, Daemon]> {
+    lab = new SatelliteLab(5, TOKEN_MS, clientsOutside, { system: ['sched_rr: no', 'rehearsal: no', ...limits] });
+    compileMember(lab);
+    const last = lab.daemon(3, third === 'corosync' ? third : 'chorale');
+    if (third !== last.kind) last.program = releasedDaemon(third);
     const [one, two] = lab.start('chorale', 'chorale');
     last.start();
     await lab.oneRing(PATIENCE_MS);
@@ -98,7 +92,7 @@ describe('slow readers under a flood', function () {
     daemon.output.find(/the senders of group news are held back/, 0, daemon.name, PATIENCE_MS);
 
   /** Lets the flood go on, and then expects that every member gets every message. */
-  async function finish(floodMs: number): Promise<void> {
+  async function finish(floodMs: number, maxBytes = MAX_DAEMON_BYTES): Promise<void> {
     const marks = lab.daemons.map(({ output }) => output.count);
     await sleep(floodMs);
     for (const { child } of members) child.kill('SIGUSR2');
@@ -107,24 +101,67 @@ describe('slow readers under a flood', function () {
       counts!.received === members.reduce((sum, member) => sum + member.counts!.sent, 0);
     await eventually('all messages', () => errors() !== '' || members.every(hasAll), PATIENCE_MS);
     expect(errors()).to.equal('');
-    lab.daemons.forEach(({ name, pid, output }, i) => {
-      expect(output.since(marks[i]!).join('\n')).not.to.match(/is disconnected|new membership|unknown|ignored/i);
-      const peakKb = Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
-      expect(peakKb * 1024, `memory of ${name}`).to.be.below(MAX_DAEMON_BYTES);
+    lab.daemons.forEach((daemon, i) => {
+      expect(daemon.output.since(marks[i]!).join('\n')).not.to.match(/is disconnected|new membership|unknown|ignored/i);
+      expect(memoryOf(daemon, 'VmHWM'), `memory of ${daemon.name}`).to.be.below(maxBytes);
     });
   }
 
-  it('stay for 60 s, 30 on one node, with each daemon below 300 MB', async () => {
-    const [one, two] = await ring();
-    const sender = new Member(one, 'flood', 0);
-    await begin(sender, ...Array.from({ length: 30 }, (_, i) => new Member(two, 'read', 500 + 50 * i)));
+  for (const [what, limits, maxBytes] of [
+    ['a small machine', SMALL_MACHINE, 400e6],
+    ['this machine', [], 1700e6],
+  ] as const) {
+    it(`stay for 60 s, 30 on one node, with the defaults of ${what}, and the memory returns`, async () => {
+      const [one, two] = await ring('chorale', false, [...limits]);
+      const before = memoryOf(two, 'RssAnon');
+      const sender = new Member(one, 'flood', 0);
+      await begin(sender, ...Array.from({ length: 30 }, (_, i) => new Member(two, 'read', 500 + 50 * i)));
+      await heldAt(one);
+      const isNamed = (): boolean =>
+        /process \d+ on node 2 reads too slowly/.test(one.exec(process.execPath, CHORALE, 'status'));
+      await eventually('the warning in the status', isNamed, PATIENCE_MS);
+      await finish(60_000, maxBytes);
+      expect(sender.counts!.refused).to.be.above(0);
+      expect(sender.counts!.sent).to.be.above(10_000);
+      await eventually('the return of the memory', () => memoryOf(two, 'RssAnon') < before + 64 * MIB);
+    });
+  }
+
+  it('keep no sender waiting for a second, whatever the length of its messages @alone', async () => {
+    const [one, two, three] = await ring('chorale', false, SMALL_MACHINE);
+    const flooders = [16, 8000, 1_000_000, MIB].map((bytes) => new Member(one, 'flood', 0, bytes));
+    const senders = [...flooders, new Member(one, 'write', 100_000), new Member(three, 'write', 500_000, MIB)];
+    await begin(...senders, new Member(two, 'read', 2000));
     await heldAt(one);
-    const isNamed = (): boolean =>
-      /process \d+ on node 2 reads too slowly/.test(one.exec(process.execPath, CHORALE, 'status'));
-    await eventually('the warning in the status', isNamed, PATIENCE_MS);
-    await finish(60_000);
-    expect(sender.counts!.refused).to.be.above(0);
-    expect(sender.counts!.sent).to.be.above(10_000);
+    await finish(6000, 400e6);
+    for (const { counts } of senders) expect(counts!.longestMs).to.be.below(1000);
+  });
+
+  it('are named and then disconnected if even a slowed sender is too fast', async () => {
+    const [one, two] = await ring();
+    const [sender, reader] = [new Member(one, 'flood', 0), new Member(two, 'read', 1_000_000)];
+    await begin(sender, reader);
+    expect(await heldAt(one)).to.include(`process ${reader.child.pid} on node 2`);
+    await two.output.find(
+      new RegExp(`client ${reader.child.pid} .* is disconnected: .*ipc_queue_limit`),
+      0,
+      two.name,
+      PATIENCE_MS,
+    );
+    expect(sender.errors).to.equal('');
+  });
+
+  it('stay on a node of 0.4.0, and beside a sender there', async () => {
+    const [one, , old] = await ring('2106772f');
+    for (const [from, to] of [
+      [one, old],
+      [old, one],
+    ] as const) {
+      await begin(new Member(from, 'flood', 0), new Member(to, 'read', 2000));
+      await from.output.find(new RegExp(`held back: process \\d+ on node ${to.host}`), 0, from.name, PATIENCE_MS);
+      await finish(8000);
+      for (const { child } of members) child.kill('SIGKILL');
+    }
   });
 
   it('go on if they answer each message and retry without dispatching', async () => {
@@ -139,21 +176,23 @@ describe('slow readers under a flood', function () {
 
   it('get messages that libcpg sends in fragments', async () => {
     const [one, two] = await ring();
-    await begin(new Member(one, 'flood', 0, 5_000_000), new Member(two, 'read', 900_000));
+    await begin(new Member(one, 'flood', 0, 5_000_000), new Member(two, 'read', 500_000));
     await heldAt(one);
     await finish(10_000);
   });
 
   it('stay on a satellite, with senders on the ring and on another satellite', async () => {
     const [one] = await ring();
-    const [near, far] = [lab.satellite(4, [2]).start(), lab.satellite(5, [3]).start()];
+    const [near, far] = [lab.satellite(4, [2]), lab.satellite(5, [3])];
+    appendFileSync(near.configuration!, `system {\n  ${WRITTEN_LIMIT[0]}\n}\n`);
+    for (const satellite of [near, far]) satellite.start();
     await eventually('the parents', () => parentOf(near) > 0 && parentOf(far) > 0, PATIENCE_MS);
-    await begin(new Member(one, 'flood', 0), new Member(far, 'flood', 0), new Member(near, 'read', 2000));
+    await begin(new Member(one, 'flood', 0), new Member(far, 'flood', 0), new Member(near, 'read', 1000));
     await heldAt(far);
     await finish(15_000);
   });
 
-  for (const other of ['corosync', 'released'] as const) {
+  for (const other of ['corosync', '9951e65b'] as const) {
     it(`stay beside a ${other} node, until a sender there exceeds the memory limit`, async () => {
       const [one, two, three] = await ring(other);
       await begin(new Member(one, 'flood', 0), new Member(two, 'read', 2000), new Member(three, 'read', 0));
@@ -161,13 +200,13 @@ describe('slow readers under a flood', function () {
       await finish(10_000);
       for (const { child } of members) child.kill('SIGKILL');
       await begin(new Member(three, 'flood', 0), new Member(two, 'read', 20_000));
-      await two.output.find(/is disconnected: its group has senders that could not/, 0, two.name, PATIENCE_MS);
+      await two.output.find(/is disconnected: it does not read its messages fast enough/, 0, two.name, PATIENCE_MS);
     });
   }
 
   it('stay with chorale/cpg', async () => {
     const [one, two] = await ring('chorale', true);
-    await floodOwnClients(await openCpg({ path: one.socket }), await openCpg({ path: two.socket }));
+    await floodOwnClients(await openCpg({ path: one.socket }), await openCpg({ path: two.socket }), 32 * MIB);
   });
 });
 
@@ -176,6 +215,10 @@ describe('a slow reader of an embedded node', function () {
 
   it('stays under a flood', async () => {
     await using cluster = await startNode();
-    await floodOwnClients(await openCpg({ ...cluster.node, pid: 1 }), await openCpg(cluster.node));
+    await floodOwnClients(
+      await openCpg({ ...cluster.node, pid: 1 }),
+      await openCpg(cluster.node),
+      Math.min(2048 * MIB, backlogShare(memorySize())),
+    );
   });
 });

@@ -57,7 +57,7 @@ describe('a recorded node', () => {
     const shared = { gate: cluster.node(2).clients, pool, clock: cluster.clock, group: 'group', messageBytes: 4000 };
     const [reader, sender] = [new PacedMember({ ...shared, pid: 1 }), new PacedMember({ ...shared, pid: 2 })];
     [reader.readRate, sender.sendRate] = [100, 5000];
-    await cluster.until(() => reader.backlog.level > 0 && sender.refused > 0, 'the hold');
+    await cluster.until(() => reader.backlog.state > 0 && sender.refused > 0, 'the hold');
     sender.exit();
     reader.readRate = Infinity;
     await cluster.until(() => cluster.node(2).hub.clientCount() === 1, 'the exit');

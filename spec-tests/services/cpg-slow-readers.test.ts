@@ -8,7 +8,7 @@ describe('a flooded group with slow readers (docs/operating/tuning.md)', functio
   this.timeout(600_000);
 
   EPISODES.forEach((episode, index) => {
-    it(`keeps B1 to B7 in the episode ${episode}`, async () => {
+    it(`keeps B1 to B10 in the episode ${episode}`, async () => {
       for (const round of seeds(12)) {
         const seed = index + (round - 1) * EPISODES.length;
         const { violations } = await runReaders(seed);

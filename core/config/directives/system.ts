@@ -13,9 +13,9 @@ export const SYSTEM_DIRECTIVES = directivesOf('system', {
     type: 'u32',
     min: 1048576,
     field: 'ipcQueueBytes',
-    value: 67108864,
+    value: 2147483648,
     meaning:
-      'Maximum bytes queued for one client that does not read; beyond that it is disconnected. From a quarter of it on, a CPG client slows down its group.',
+      'Maximum bytes queued for one client that does not read; beyond that it is disconnected. From 60 % of it on, a CPG client slows down its group.',
     own: true,
   },
   ipc_stall_timeout: {
@@ -29,8 +29,7 @@ export const SYSTEM_DIRECTIVES = directivesOf('system', {
   ipc_queue_total: {
     type: 'u32',
     min: 1048576,
-    field: 'ipcAllQueuesBytes',
-    value: 268435456,
+    default: "a quarter of the machine's or control group's memory, up to 4 GiB; up to half below 1 GiB",
     meaning: 'Maximum bytes queued for all clients; beyond that the client with the longest queue is disconnected.',
     own: true,
   },

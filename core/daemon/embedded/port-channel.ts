@@ -11,6 +11,8 @@ import type { PortAnswer, PortRequest } from '../../protocol/embedded.js';
 
 /** Further events stay in the backlog while the program has not taken this much. */
 const WINDOW_BYTES = 1024 * 1024;
+/** The window for the last events of a connection that the node ends. They are copied in one turn. */
+const LAST_WINDOW_BYTES = 64 * 1024 * 1024;
 /** The polling interval for a full window, and its maximum for a program that does not read. */
 const RETRY_MS = 1;
 const MAX_RETRY_MS = 16;
@@ -45,7 +47,7 @@ export class PortChannel implements ClientChannel {
   ) {
     this.backlog = new ClientBacklog(pool, {
       queued: () => void (this.retry ??= setTimeout(this.poll, (this.retryMs = RETRY_MS))),
-      levelChanged: (level) => this.session?.backlog?.(level),
+      stateChanged: (state) => this.session?.backlog?.(state),
       overflowed: (why) => this.overflowed(why),
     });
     this.buffer = {
@@ -92,7 +94,7 @@ export class PortChannel implements ClientChannel {
   }
 
   end({ code, spec, message }: CsError): void {
-    this.windowBytes = Infinity;
+    this.windowBytes = LAST_WINDOW_BYTES;
     this.backlog.events.flush(this.buffer);
     this.requests.length = 0;
     this.queue({ kind: 'ended', code, advice: message.slice(`${spec}: `.length) });

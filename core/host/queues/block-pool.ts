@@ -1,6 +1,6 @@
 /** Block sizes are powers of two, starting here. */
 const MIN_BLOCK_BYTES = 64 * 1024;
-/** Idle blocks beyond this total are left to the garbage collector. */
+/** Idle blocks beyond this total are freed. */
 const MAX_IDLE_BYTES = 8 * 1024 * 1024;
 
 /** A pool of reusable memory blocks. */
@@ -8,6 +8,9 @@ export class BlockPool {
   /** Idle blocks by the logarithm of their size. */
   private readonly idle: (Uint8Array[] | undefined)[] = [];
   private idleBytes = 0;
+
+  /** Without `free`, surplus blocks are left to the garbage collector. */
+  constructor(private readonly free?: (block: Uint8Array) => void) {}
 
   /** An uninitialized block of at least `length` bytes. */
   take(length: number): Uint8Array {
@@ -21,7 +24,7 @@ export class BlockPool {
   give(block: Uint8Array): void {
     const own = (this.idle[Math.log2(block.length)] ??= []);
     if (!this.hasRoomFor(block)) this.dropOtherSizes(own);
-    if (!this.hasRoomFor(block)) return;
+    if (!this.hasRoomFor(block)) return this.free?.(block);
     this.idleBytes += block.length;
     own.push(block);
   }
@@ -34,7 +37,10 @@ export class BlockPool {
   private dropOtherSizes(own: readonly Uint8Array[]): void {
     for (const blocks of this.idle) {
       if (blocks === undefined || blocks === own) continue;
-      for (const block of blocks) this.idleBytes -= block.length;
+      for (const block of blocks) {
+        this.idleBytes -= block.length;
+        this.free?.(block);
+      }
       blocks.length = 0;
     }
   }
@@ -43,7 +49,8 @@ export class BlockPool {
 /** The total size of all clients' queues, and their shared memory pool. */
 export class QueueBudget {
   bytes = 0;
-  readonly blocks = new BlockPool();
+
+  constructor(readonly blocks = new BlockPool()) {}
 }
 
 function sizeFor(length: number): number {

@@ -1,43 +1,51 @@
-import { STALL_TIMEOUT_MS, backlogLevel } from '../../base/backlog-level.js';
+import { READER_TIMEOUTS, ReaderMonitor, ReaderState, isNearLimit } from '../../base/reader-state.js';
+import type { ReaderTimeouts } from '../../base/reader-state.js';
 import type { EventList, SharedEvent } from '../../protocol/list.js';
 import { BacklogThrottle } from './backlog-throttle.js';
-import { QueueBudget } from './block-pool.js';
+import { BlockPool, QueueBudget } from './block-pool.js';
 import { SharedLogs } from './event-log.js';
 import { EventQueue, sendList } from './event-queue.js';
 import type { EventBuffer } from './event-queue.js';
 
-const QUEUE_BYTES = 64 * 1024 * 1024;
 const ALL_QUEUES_BYTES = 256 * 1024 * 1024;
 const IN_FLIGHT_BYTES = 32 * 1024 * 1024;
-/** The fraction of its limit from which a reader slows down its group. */
-const FIRST_LEVEL = 1 / 4;
+/** When the total limit is reached, the backlog of a reader that is given up counts this many times. */
+const GIVEN_UP_WEIGHT = 4;
 
-export interface BacklogLimits {
+export interface BacklogLimits extends Partial<ReaderTimeouts> {
   /** Limits for queued bytes, per client and in total. */
   readonly queueBytes?: number;
   readonly allQueuesBytes?: number;
   /** A group's reader may exceed its limit by this much, since messages are under way when their senders learn of its backlog. */
   readonly inFlightBytes?: number;
-  /** A client that reads nothing of its backlog for this long is stalled. */
-  readonly stallTimeoutMs?: number;
+  /** See `BlockPool`. */
+  readonly freeBlock?: (block: Uint8Array) => void;
 }
 
 /** The memory and the limits that the backlogs of a node's clients share. */
 export class BacklogPool {
-  readonly budget = new QueueBudget();
-  readonly logs = new SharedLogs(this.budget);
+  readonly budget: QueueBudget;
+  readonly logs: SharedLogs;
   /** The backlogs that are not empty. */
   readonly backlogs = new Set<ClientBacklog>();
+  /** Those whose readers are given up: see `ReaderMonitor`. */
+  readonly givenUp = new Set<ClientBacklog>();
   readonly queueBytes: number;
   readonly allQueuesBytes: number;
   readonly inFlightBytes: number;
-  readonly stallTimeoutMs: number;
+  readonly timeouts: ReaderTimeouts;
 
   constructor(limits: BacklogLimits = {}) {
-    this.queueBytes = limits.queueBytes ?? QUEUE_BYTES;
+    this.budget = new QueueBudget(new BlockPool(limits.freeBlock));
+    this.logs = new SharedLogs(this.budget);
     this.allQueuesBytes = limits.allQueuesBytes ?? ALL_QUEUES_BYTES;
+    this.queueBytes = limits.queueBytes ?? Infinity;
     this.inFlightBytes = limits.inFlightBytes ?? IN_FLIGHT_BYTES;
-    this.stallTimeoutMs = limits.stallTimeoutMs ?? STALL_TIMEOUT_MS;
+    this.timeouts = { ...READER_TIMEOUTS, ...limits };
+  }
+
+  get freeBytes(): number {
+    return this.allQueuesBytes - this.budget.bytes;
   }
 }
 
@@ -45,8 +53,8 @@ export class BacklogPool {
 export interface BacklogOwner {
   /** Messages are queued: call `flush` at intervals until it returns true. */
   queued(): void;
-  /** Called only from `flush`. */
-  levelChanged(level: number): void;
+  /** Called only from `flush`, with a ReaderState. */
+  stateChanged(state: number): void;
   /** The client must be disconnected. The node may be in the middle of a delivery. */
   overflowed(why: string): void;
 }
@@ -56,13 +64,10 @@ export class ClientBacklog {
   readonly responses: EventQueue;
   readonly events: EventQueue;
   readonly throttle: BacklogThrottle;
-  /** See `backlogLevel`. */
-  level = 0;
+  state: number = ReaderState.KEEPS_UP;
+  private readonly monitor: ReaderMonitor;
   /** The client gets shared events, whose senders its service can slow down. */
   private isGroupReader = false;
-  private isStalled = false;
-  /** Undefined until the first flush of a backlog. */
-  private progressAt: number | undefined;
   private readMark = 0;
 
   constructor(
@@ -71,7 +76,8 @@ export class ClientBacklog {
   ) {
     this.responses = new EventQueue(pool.budget, pool.logs);
     this.events = new EventQueue(pool.budget, pool.logs);
-    this.throttle = new BacklogThrottle(pool.queueBytes);
+    this.throttle = new BacklogThrottle(Math.min(pool.queueBytes, pool.allQueuesBytes));
+    this.monitor = new ReaderMonitor(pool.timeouts);
   }
 
   get bytes(): number {
@@ -101,73 +107,78 @@ export class ClientBacklog {
   flush(buffer: EventBuffer, now: number): boolean {
     const before = this.bytes;
     this.events.flush(buffer);
-    const { bytes, pool } = this;
+    const { bytes, pool, monitor } = this;
     const { readMark } = buffer;
-    if (bytes < before || readMark !== this.readMark) this.progressAt = now;
+    if (!monitor.isGivenUp && pool.givenUp.size > 0) this.makeRoom();
+    monitor.update(bytes, this.roomBytes, bytes < before || readMark !== this.readMark, now);
     this.readMark = readMark;
-    this.isStalled = now - (this.progressAt ??= now) >= pool.stallTimeoutMs;
-    this.throttle.flushed(bytes, before - bytes, now);
+    if (monitor.isGivenUp) pool.givenUp.add(this);
+    else pool.givenUp.delete(this);
+    this.throttle.flushed(bytes, before - bytes, monitor.isNearLimit, now);
     if (bytes === 0) this.clear();
     this.enforceLimit();
-    this.updateLevel();
+    this.reportState();
     return this.bytes === 0;
   }
 
   clear(): void {
     this.responses.clear();
     this.events.clear();
-    this.progressAt = undefined;
-    this.isStalled = false;
     this.pool.backlogs.delete(this);
+    this.pool.givenUp.delete(this);
   }
 
-  /** A stalled reader must not stop its group for good. */
   private get slowsSenders(): boolean {
-    return this.isGroupReader && !this.isStalled;
+    return this.isGroupReader && !this.monitor.isGivenUp;
   }
 
-  private get maxBytes(): number {
-    return this.pool.queueBytes + (this.slowsSenders ? this.pool.inFlightBytes : 0);
+  private get roomBytes(): number {
+    return Math.min(this.pool.queueBytes - this.bytes, this.pool.freeBytes);
   }
 
-  private updateLevel(): void {
-    const { pool, maxBytes } = this;
-    // When many groups are behind, each has only its share of the total limit.
-    const weight = Math.max(1, (pool.logs.count * maxBytes) / pool.allQueuesBytes);
-    const level = this.slowsSenders
-      ? backlogLevel(this.bytes * weight, this.level, pool.queueBytes * FIRST_LEVEL, maxBytes)
-      : 0;
-    if (level === this.level) return;
-    this.level = level;
-    this.owner.levelChanged(level);
+  private reportState(): void {
+    const state = this.isGroupReader && this.bytes > 0 ? this.monitor.state : ReaderState.KEEPS_UP;
+    if (state === this.state) return;
+    this.state = state;
+    this.owner.stateChanged(state);
   }
 
   private queued(shared: SharedEvent | undefined): void {
-    const { budget, backlogs, allQueuesBytes } = this.pool;
+    const { pool, bytes } = this;
     this.isGroupReader ||= shared !== undefined;
-    this.throttle.queued(this.bytes);
-    backlogs.add(this);
+    this.throttle.queued(bytes, isNearLimit(bytes, this.roomBytes));
+    pool.backlogs.add(this);
     this.owner.queued();
     this.enforceLimit();
-    while (budget.bytes > allQueuesBytes) {
-      this.nextToDrop().overflow(`, and ${budget.bytes} bytes are queued for all clients (system.ipc_queue_total)`);
+    while (pool.freeBytes < 0) this.nextToDrop().exceedTotal();
+  }
+
+  /** Nobody is slowed down in order to keep the longer backlog of a reader that is given up. */
+  private makeRoom(): void {
+    const { pool, bytes } = this;
+    for (const other of pool.givenUp) {
+      if (!isNearLimit(bytes, pool.freeBytes)) return;
+      if (other.bytes > bytes) other.exceedTotal();
     }
   }
 
-  /** The longest backlog, of a stalled client if that is not much shorter. */
   private nextToDrop(): ClientBacklog {
-    const rank = ({ bytes, isStalled }: ClientBacklog): number => (isStalled ? bytes / FIRST_LEVEL : bytes);
+    const rank = ({ bytes, monitor }: ClientBacklog): number => (monitor.isGivenUp ? bytes * GIVEN_UP_WEIGHT : bytes);
     return [...this.pool.backlogs].reduce((a, b) => (rank(b) > rank(a) ? b : a));
   }
 
   private enforceLimit(): void {
-    if (this.bytes > this.maxBytes) this.overflow(' (system.ipc_queue_limit)');
+    const { queueBytes, inFlightBytes } = this.pool;
+    if (this.bytes > queueBytes + (this.slowsSenders ? inFlightBytes : 0)) this.overflow(' (system.ipc_queue_limit)');
+  }
+
+  private exceedTotal(): void {
+    const { budget, allQueuesBytes } = this.pool;
+    this.overflow(`, and ${budget.bytes} of ${allQueuesBytes} for all clients (system.ipc_queue_total)`);
   }
 
   private overflow(limit: string): void {
-    const cause = this.slowsSenders
-      ? 'its group has senders that could not be slowed down, such as those on Corosync or an earlier release'
-      : `it does not read its messages${this.isStalled ? '' : ' fast enough'}`;
+    const cause = `it does not read its messages${this.monitor.isStalled ? '' : ' fast enough'}`;
     const why = `${cause}: ${this.bytes} bytes are queued${limit}`;
     this.clear();
     this.owner.overflowed(why);

@@ -6,6 +6,8 @@ export const RECORD_HEADER_BYTES = 4;
 /** A block has room for several records of its first one's size, so that little of it stays unused. */
 const RECORDS_PER_BLOCK = 8;
 const MAX_BLOCK_BYTES = 4 * 1024 * 1024;
+/** A long log takes blocks that the C library maps one by one, so that each returns to the system when it is freed. */
+const LONG_LOG_BYTES = 8 * 1024 * 1024;
 
 /** Consecutive records of a log. */
 export interface LogBlock {
@@ -22,13 +24,9 @@ export class EventLog {
   tail: LogBlock | undefined;
   lastAt = 0;
   lastSerial = -1;
-  private blocks = 0;
+  private blockBytes = 0;
 
   constructor(private readonly budget: QueueBudget) {}
-
-  get isEmpty(): boolean {
-    return this.blocks === 0;
-  }
 
   append(prefix: Uint8Array, parts: readonly Uint8Array[]): void {
     let length = prefix.length;
@@ -49,7 +47,7 @@ export class EventLog {
   release(block: LogBlock): void {
     if (--block.cursors > 0) return;
     if (block === this.tail) this.tail = undefined;
-    this.blocks--;
+    this.blockBytes -= block.bytes.length;
     this.budget.bytes -= block.end;
     this.budget.blocks.give(block.bytes);
   }
@@ -57,35 +55,22 @@ export class EventLog {
   private blockFor(length: number): LogBlock {
     const { tail } = this;
     if (tail !== undefined && tail.bytes.length - tail.end >= length) return tail;
-    const size = Math.max(length, Math.min(RECORDS_PER_BLOCK * length, MAX_BLOCK_BYTES));
-    this.blocks++;
-    return (this.tail = { log: this, bytes: this.budget.blocks.take(size), end: 0, cursors: 0 });
+    const wanted = this.blockBytes < LONG_LOG_BYTES ? RECORDS_PER_BLOCK * length : MAX_BLOCK_BYTES;
+    const bytes = this.budget.blocks.take(Math.max(length, Math.min(wanted, MAX_BLOCK_BYTES)));
+    this.blockBytes += bytes.length;
+    return (this.tail = { log: this, bytes, end: 0, cursors: 0 });
   }
 }
 
 /** The logs of the events that several clients get, by their source. */
 export class SharedLogs {
   private readonly logs = new WeakMap<object, EventLog>();
-  private readonly used = new Set<EventLog>();
 
   constructor(private readonly budget: QueueBudget) {}
 
-  /** The number of logs that hold events. */
-  get count(): number {
-    return this.used.size;
-  }
-
-  /** For a caller that is about to queue an event. */
   open(source: object): EventLog {
     let log = this.logs.get(source);
     if (log === undefined) this.logs.set(source, (log = new EventLog(this.budget)));
-    if (log.isEmpty) this.used.add(log);
     return log;
-  }
-
-  /** A cursor has left a block, which need not be of a shared log. */
-  release(block: LogBlock): void {
-    block.log.release(block);
-    if (block.log.isEmpty) this.used.delete(block.log);
   }
 }

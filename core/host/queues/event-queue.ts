@@ -84,15 +84,20 @@ export class EventQueue {
       if (!this.send(buffer, bytes, cursor.at + RECORD_HEADER_BYTES, cursor.at + size)) return false;
       this.recordBytes -= size;
       cursor.at += size;
-      if (cursor.at === cursor.end) this.logs.release(this.cursors.shift()!.block);
+      if (cursor.at === cursor.end) this.dropFirstCursor();
     }
     return true;
   }
 
   clear(): void {
-    while (this.cursors.length > 0) this.logs.release(this.cursors.shift()!.block);
+    while (this.cursors.length > 0) this.dropFirstCursor();
     this.current = undefined;
     this.length = this.recordBytes = 0;
+  }
+
+  private dropFirstCursor(): void {
+    const { block } = this.cursors.shift()!;
+    block.log.release(block);
   }
 
   /** Adds the log's last record to this queue. */

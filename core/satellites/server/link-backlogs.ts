@@ -1,15 +1,14 @@
-import { STALL_TIMEOUT_MS, backlogLevel } from '../../base/backlog-level.js';
 import type { Clock, Timer } from '../../base/clock.js';
+import { ReaderMonitor, ReaderState } from '../../base/reader-state.js';
 import type { SatelliteLink } from './satellite-link.js';
 
-/** The fraction of the retained order from which a satellite slows down its groups. */
-const FIRST_LEVEL = 1 / 4;
+/** The fraction of the retained order that counts as a satellite's limit. The rest is for messages that are under way when a hold begins. */
+const LIMIT = 1 / 2;
 const CHECK_MS = 1000;
 
 interface Backlog {
-  level: number;
+  readonly monitor: ReaderMonitor;
   position: number;
-  progressAt: number;
 }
 
 /** Finds the satellites whose links fall behind their groups, so that the senders slow down before the parent discards messages. */
@@ -20,7 +19,7 @@ export class LinkBacklogs {
   constructor(
     private readonly clock: Clock,
     private readonly tailBytes: number,
-    private readonly levelChanged: (satellite: number, level: number) => void,
+    private readonly stateChanged: (satellite: number, state: number) => void,
   ) {
     this.timer = clock.timer(() => [...this.behind.keys()].forEach((link) => this.check(link)));
   }
@@ -30,20 +29,26 @@ export class LinkBacklogs {
     const { order } = link;
     if (order === undefined) return;
     const { next: position, backlogBytes } = order;
+    if (backlogBytes === 0) return this.forget(link);
     let backlog = this.behind.get(link);
-    const level = backlogLevel(backlogBytes, backlog?.level ?? 0, this.tailBytes * FIRST_LEVEL, this.tailBytes);
-    if (level === 0) return this.forget(link);
-    const now = this.clock.now();
-    if (backlog === undefined) this.behind.set(link, (backlog = { level: 0, position, progressAt: now }));
-    if (position !== backlog.position) backlog.progressAt = now;
+    if (backlog === undefined) this.behind.set(link, (backlog = { monitor: new ReaderMonitor(), position }));
+    const { monitor } = backlog;
+    const before = monitor.state;
+    monitor.update(
+      backlogBytes,
+      this.tailBytes * LIMIT - backlogBytes,
+      position !== backlog.position,
+      this.clock.now(),
+    );
     backlog.position = position;
-    const held = now - backlog.progressAt < STALL_TIMEOUT_MS ? level : 0;
-    if (held !== backlog.level) this.levelChanged(link.id.nodeId, (backlog.level = held));
+    if (monitor.state !== before) this.stateChanged(link.id.nodeId, monitor.state);
     if (!this.timer.running) this.timer.start(CHECK_MS);
   }
 
   forget(link: SatelliteLink): void {
-    if (this.behind.delete(link)) this.levelChanged(link.id.nodeId, 0);
+    const state = this.behind.get(link)?.monitor.state ?? ReaderState.KEEPS_UP;
+    this.behind.delete(link);
+    if (state !== ReaderState.KEEPS_UP) this.stateChanged(link.id.nodeId, ReaderState.KEEPS_UP);
   }
 
   stop(): void {

@@ -101,7 +101,7 @@ export type ServerReport =
   /** Satellites know of this ring, or are about to. If it is inquorate, those that could move have moved. */
   | { readonly kind: 'settled'; readonly ringId: RingId }
   | ({ readonly kind: 'send' } & SentMessage)
-  /** The level of what waits for a satellite's link has changed: see `backlogLevel`. */
+  /** A satellite's link has a new ReaderState, which is `level`. */
   | { readonly kind: 'backlog'; readonly nodeId: number; readonly level: number }
   /** `silentMs`: time since the satellite's last frame. `graceful`: the satellite left the cluster gracefully. */
   | { readonly kind: 'detach'; readonly link: LinkName; readonly silentMs: number; readonly graceful: boolean }

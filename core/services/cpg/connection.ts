@@ -32,8 +32,6 @@ export class CpgConnection {
   isGone = false;
   /** Runs when all its lists have been delivered. */
   afterDelivery: (() => void) | undefined;
-  /** See `backlogLevel`. */
-  backlogLevel = 0;
   /** Set while a slow reader limits its multicasts. */
   quota: SendQuota | undefined;
   /** The client has closed the connection, and its last requests are being handled. */
@@ -60,9 +58,9 @@ export class CpgConnection {
     return this.state === 'join started' || this.state === 'join completed';
   }
 
-  /** Postpones the current request if the quota is exhausted. */
-  awaitQuota(): void {
-    if (this.quota?.isExhausted === true) throw this.quota.postponed;
+  /** Postpones the current request unless the quota has these bytes. The library refuses multicasts once its buffer is full. */
+  awaitQuota(bytes: number): void {
+    if (this.quota?.admits(bytes) === false) throw this.quota.postponed;
   }
 
   /**
@@ -73,7 +71,7 @@ export class CpgConnection {
     return (this.widePostponement ??= new RequestPostponed({
       whenRoom: (resume) => {
         this.afterWideRoom = resume;
-        this.signalQuota();
+        this.signalWideRoom();
         full.room!.whenRoom(() => this.resumeWide());
       },
     }));
@@ -84,22 +82,15 @@ export class CpgConnection {
     if (resume === undefined) return;
     this.afterWideRoom = undefined;
     resume();
-    this.signalQuota();
-  }
-
-  /** A multicast request of this length has been sent. */
-  charge(bytes: number): void {
-    if (this.quota === undefined) return;
-    this.quota.charge(bytes);
-    if (this.quota.isExhausted) this.signalQuota();
+    this.signalWideRoom();
   }
 
   /**
    * Tells libcpg whether to return ERR_TRY_AGAIN. Between fragments it would soon give up the message, and then start over. Chorale's
    * own client waits when its buffer is full, and would hold back all its other requests too.
    */
-  signalQuota(): void {
-    const mustWait = this.afterWideRoom !== undefined || this.quota?.isExhausted === true;
+  private signalWideRoom(): void {
+    const mustWait = this.afterWideRoom !== undefined;
     this.client.refuseMulticasts?.(mustWait && !this.isInMessage && !this.readsLists);
   }
 

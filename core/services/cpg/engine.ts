@@ -4,6 +4,7 @@ import { CsErrorCode } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
+import { ReaderState } from '../../base/reader-state.js';
 import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/service-engine.js';
 import type { Configuration, MessageReceiver } from '../../base/ring.js';
 import type { SyncParticipant } from '../../sync/participant.js';
@@ -178,15 +179,16 @@ export class CpgEngine implements ServiceEngine {
     this.membership.connect(client);
   }
 
-  clientBacklog(client: Client, level: number): void {
+  clientBacklog(client: Client, state: number): void {
     const connection = this.membership.connection(client);
-    if (connection) this.slowReaders.readerIs(connection, level);
+    if (connection) this.slowReaders.readerIs(connection, state);
   }
 
   clientExiting(client: Client): void {
     const connection = this.membership.connection(client);
     if (!connection) return;
     connection.isExiting = true;
+    this.holds.exiting(connection);
     connection.resumeWide();
   }
 
@@ -195,7 +197,7 @@ export class CpgEngine implements ServiceEngine {
     this.buffers?.disconnect(client);
     const connection = this.membership.connection(client);
     if (!connection) return;
-    this.slowReaders.readerIs(connection, 0);
+    this.slowReaders.readerIs(connection, ReaderState.KEEPS_UP);
     const { group, state, pid } = connection;
     if (group?.isWide === true) {
       if (state !== 'leave started') this.membership.wide!.leave(group, pid, Reason.PROCESS_DOWN);

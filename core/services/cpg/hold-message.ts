@@ -7,12 +7,12 @@ import { ringMessage } from '../../protocol/packet.js';
  * a warning, so it also works between the other nodes of a mixed ring.
  */
 
-/** A node's request to slow down a group's senders. */
+/** A node names a group's slow reader, and may ask to slow down the senders. */
 export interface Hold {
   readonly nodeId: number;
-  /** The reader with the longest backlog on that node, or NO_PROCESS for the link to a satellite. */
+  /** A slow reader on that node, or NO_PROCESS for the link to a satellite. */
   readonly pid: number;
-  /** See `backlogLevel`. 0 ends the hold. */
+  /** 1 slows the senders down, and 0 only names the reader. Nodes of 0.4.0 also send 2 to 4, which count as 1. */
   readonly level: number;
 }
 

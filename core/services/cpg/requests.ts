@@ -29,7 +29,7 @@ import {
   RingFn,
   Size,
 } from '../../protocol/cpg.js';
-import { entryData, nextEntry } from '../../protocol/list.js';
+import { MERGED_AT, entryData, nextEntry } from '../../protocol/list.js';
 import type { Membership } from './membership.js';
 import type { DeliveredMessage } from './outside.js';
 import { keyOf } from './processes.js';
@@ -178,23 +178,25 @@ export class CpgRequests {
       this.refusals.note(`process ${client.pid} multicast ${length} bytes in a request of ${request.length}`);
       return;
     }
-    connection.awaitQuota();
+    connection.awaitQuota(request.length);
     const data = request.piece(Size.REQUEST_MCAST, length);
     if (connection.group!.isWide) {
       if (!this.multicastData(connection, data, ringGuarantee(guarantee)))
         throw connection.postponeWide(this.wide.full);
     } else if (!this.lists.sendOne(connection, data, ringGuarantee(guarantee))) throw LATER;
-    connection.charge(length);
+    connection.quota?.charge(request.length);
   }
 
   private multicasts(client: Client, request: MessageView): void {
     const connection = this.senderOf(client);
     if (!connection) return;
-    connection.awaitQuota();
+    // Merged requests count with the headers that they had in the library's buffer.
+    const bytes = request.length + request.u32(MERGED_AT) * (Size.REQUEST_MCAST - Size.ENTRY);
+    connection.awaitQuota(bytes);
     const guarantee = ringGuarantee(request.u32(16));
     if (connection.group!.isWide) this.multicastWideList(connection, request, guarantee);
     else if (!this.lists.sendAll(connection, request, guarantee)) throw LATER;
-    connection.charge(request.length);
+    connection.quota?.charge(bytes);
   }
 
   private multicastWideList(connection: CpgConnection, list: MessageView, guarantee: Guarantee): void {
@@ -235,9 +237,9 @@ export class CpgRequests {
     const message = this.buffers.message(connection.client, request);
     if (typeof message === 'number') return message;
     if (connection.listsInFlight > 0) throw LATER;
-    if (connection.quota?.isExhausted === true) return ERR_TRY_AGAIN;
+    if (connection.quota?.admits(1) === false) return ERR_TRY_AGAIN;
     if (!this.multicastData(connection, message.data, ringGuarantee(message.guarantee))) return ERR_TRY_AGAIN;
-    connection.charge(message.data.length);
+    connection.quota?.charge(Size.REQUEST_MCAST + message.data.length);
     return OK;
   }
 
@@ -248,7 +250,8 @@ export class CpgRequests {
     if (fragment.length > FRAGMENT_LIMIT) return ERR_INVALID_PARAM;
     const data = request.subarray(Size.REQUEST_PARTIAL_MCAST, fragment.length);
     if (connection.listsInFlight > 0) throw LATER;
-    connection.awaitQuota();
+    // A long message waits once, and takes the rest of the period's quota. A wait for each fragment would add up to seconds.
+    if (type === FragmentType.FIRST) connection.awaitQuota(1);
     if (type === FragmentType.FIRST) connection.transitionsAtFirstFragment = connection.transitions;
     // Members that joined meanwhile missed the first fragments, so the client must start over.
     if (connection.transitions !== connection.transitionsAtFirstFragment) return CsErrorCode.ERR_INTERRUPT;
@@ -265,7 +268,7 @@ export class CpgRequests {
         return ERR_TRY_AGAIN;
     }
     connection.isInMessage = type !== FragmentType.LAST;
-    connection.charge(data.length);
+    connection.quota?.charge(Infinity);
     return OK;
   }
 

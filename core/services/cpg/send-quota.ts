@@ -1,46 +1,37 @@
 import { RequestPostponed } from '../../host/service-engine.js';
 
-/** A bucket holds the bytes of this much time. */
-const BURST_MS = 1000;
-/** A message takes more room in a backlog than in its request. */
-const REQUEST_COST_BYTES = 200;
+/** The longest wait of a sender. With a program's own pause between retries, it stays below a second. */
+export const QUOTA_PERIOD_MS = 600;
+/**
+ * No less than a client library can have accepted. Each period thus empties the library's buffer, which then has room for a message
+ * of any length.
+ */
+export const QUOTA_BYTES = 1.25 * 1024 * 1024;
 
-/** A token bucket for the multicasts of one connection. A request of any length passes while the balance is positive. */
+/** What one connection may still multicast in this period, while its group is held. */
 export class SendQuota {
-  /** Throwing this makes a request wait for `resume`. */
+  /** Throwing this makes a request wait for `renew`. */
   readonly postponed = new RequestPostponed(this);
-  private balance: number;
+  private balance = QUOTA_BYTES;
   private waiting: (() => void) | undefined;
 
-  constructor(private bytesPerSecond: number) {
-    this.balance = this.burst;
-  }
-
-  get isExhausted(): boolean {
-    return this.balance <= 0;
+  admits(bytes: number): boolean {
+    return Math.min(bytes, QUOTA_BYTES) <= this.balance;
   }
 
   charge(bytes: number): void {
-    this.balance -= bytes + REQUEST_COST_BYTES;
-  }
-
-  refill(elapsedMs: number, bytesPerSecond: number): void {
-    const earned = (this.bytesPerSecond * elapsedMs) / 1000;
-    this.bytesPerSecond = bytesPerSecond;
-    this.balance = Math.min(this.burst, this.balance + earned);
+    this.balance -= bytes;
   }
 
   whenRoom(listener: () => void): void {
     this.waiting = listener;
   }
 
-  resume(): void {
+  /** Debts are not carried over, since a long message would stop its sender for several periods. */
+  renew(): void {
     const { waiting } = this;
+    this.balance = QUOTA_BYTES;
     this.waiting = undefined;
     waiting?.();
-  }
-
-  private get burst(): number {
-    return (this.bytesPerSecond * BURST_MS) / 1000;
   }
 }

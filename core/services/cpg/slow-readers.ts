@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.js';
+import { ReaderState } from '../../base/reader-state.js';
 import { NO_PROCESS, holdKey } from './hold-message.js';
 import type { Hold } from './hold-message.js';
 import type { Membership } from './membership.js';
@@ -18,8 +19,8 @@ type OwnHolds = Map<string, Hold & { readonly group: Group }>;
 
 /** Announces the holds of this node: one for each group that has a slow reader here, and those for slow links to its satellites. */
 export class SlowReaders {
-  private readonly connections = new Set<CpgConnection>();
-  /** Levels by satellite. */
+  /** The ReaderState of each connection and each satellite that does not keep up. */
+  private readonly connections = new Map<CpgConnection, number>();
   private readonly links = new Map<number, number>();
   private announced: OwnHolds = new Map();
   /** Created on first use, because recordings identify timers by the order of their creation. */
@@ -31,22 +32,20 @@ export class SlowReaders {
     private readonly sender: HoldSender,
   ) {}
 
-  readerIs(connection: CpgConnection, level: number): void {
-    if (level === connection.backlogLevel) return;
-    connection.backlogLevel = level;
-    if (level > 0) this.connections.add(connection);
-    else this.connections.delete(connection);
+  readerIs(connection: CpgConnection, state: number): void {
+    if (state !== ReaderState.KEEPS_UP) this.connections.set(connection, state);
+    else if (!this.connections.delete(connection)) return;
     this.announce(false);
   }
 
-  linkIs(satellite: number, level: number): void {
-    if (level > 0) this.links.set(satellite, level);
+  linkIs(satellite: number, state: number): void {
+    if (state !== ReaderState.KEEPS_UP) this.links.set(satellite, state);
     else if (!this.links.delete(satellite)) return;
     this.announce(false);
   }
 
   forgetLinks(): void {
-    for (const satellite of this.links.keys()) this.linkIs(satellite, 0);
+    for (const satellite of this.links.keys()) this.linkIs(satellite, ReaderState.KEEPS_UP);
   }
 
   /** A new member's node may not know the holds, and a reader that has left holds nothing. */
@@ -57,9 +56,10 @@ export class SlowReaders {
   private announce(isRefresh: boolean): void {
     const { announced, sender } = this;
     // A satellite removes the connections of expelled programs before they close.
-    for (const connection of this.connections) if (!connection.listed) this.connections.delete(connection);
+    for (const connection of this.connections.keys()) if (!connection.listed) this.connections.delete(connection);
     const current = (this.announced = this.currentHolds());
-    for (const [key, hold] of announced) if (!current.has(key)) sender.send(hold.group, { ...hold, level: 0 });
+    for (const [key, hold] of announced)
+      if (hold.level > 0 && !current.has(key)) sender.send(hold.group, { ...hold, level: 0 });
     for (const [key, hold] of current) {
       if (isRefresh || announced.get(key)?.level !== hold.level) sender.send(hold.group, hold);
     }
@@ -69,17 +69,18 @@ export class SlowReaders {
 
   private currentHolds(): OwnHolds {
     const holds: OwnHolds = new Map();
-    const add = (group: Group, hold: Hold): void => {
+    const add = (group: Group, nodeId: number, pid: number, state: number): void => {
+      const hold = { group, nodeId, pid, level: state === ReaderState.LAGS ? 0 : 1 };
       const key = holdKey(group.key, hold);
-      if (hold.level > (holds.get(key)?.level ?? 0)) holds.set(key, { ...hold, group });
+      if (hold.level > (holds.get(key)?.level ?? -1)) holds.set(key, hold);
     };
     const { nodeId, table } = this.membership;
-    for (const { group, pid, backlogLevel } of this.connections) {
-      if (group?.find(nodeId, pid) !== undefined) add(group, { nodeId, pid, level: backlogLevel });
+    for (const [{ group, pid }, state] of this.connections) {
+      if (group?.find(nodeId, pid) !== undefined) add(group, nodeId, pid, state);
     }
     for (const { group, nodeId: satellite } of this.links.size > 0 ? table.all : []) {
-      const level = this.links.get(satellite);
-      if (level !== undefined) add(group, { nodeId: satellite, pid: NO_PROCESS, level });
+      const state = this.links.get(satellite);
+      if (state !== undefined) add(group, satellite, NO_PROCESS, state);
     }
     return holds;
   }

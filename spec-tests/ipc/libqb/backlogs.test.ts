@@ -10,7 +10,7 @@ describe('pauses for clients with a backlog (docs/internals/performance-mechanis
   let pauses: number;
   const client = {
     queuedBytes: 0,
-    holdsGroup: false,
+    isFarBehind: false,
     flush(): boolean {
       this.queuedBytes = Math.max(0, this.queuedBytes - room);
       room = 0;
@@ -26,7 +26,7 @@ describe('pauses for clients with a backlog (docs/internals/performance-mechanis
 
   beforeEach(() => {
     [isBusy, readsBytes, room, client.queuedBytes] = [true, 10, 0, 1000];
-    client.holdsGroup = false;
+    client.isFarBehind = false;
     const yieldFor = (): void => {
       pauses++;
       room += readsBytes;
@@ -48,8 +48,8 @@ describe('pauses for clients with a backlog (docs/internals/performance-mechanis
     expect(pausesIn(1000)).to.equal(8);
   });
 
-  it('are not made for a reader that holds its group back', () => {
-    client.holdsGroup = true;
+  it('are not made for a reader that is far behind', () => {
+    client.isFarBehind = true;
     expect(pausesIn(1000)).to.equal(0);
   });
 

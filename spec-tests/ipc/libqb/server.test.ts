@@ -128,7 +128,7 @@ describe("libqb's server", function () {
   describe('with a client that has a large backlog', () => {
     let client: RawClient;
 
-    /** Sends more than its allowance of 8 KiB. */
+    /** Sends more than its allowance of 5 KiB. */
     async function sendMuch(bytes: number): Promise<void> {
       client.send(Request.ECHO, new Uint8Array(bytes));
       await client.response();
@@ -137,7 +137,7 @@ describe("libqb's server", function () {
 
     beforeEach(async () => {
       fixture.server.close();
-      fixture = new Fixture({ queueBytes: 4 * 1024 * 1024 });
+      fixture = new Fixture({ queueBytes: 2.5 * 1024 * 1024 });
       client = await connect();
       client.send(Request.EVENTS, u32s(3000, 1000));
       await client.response();

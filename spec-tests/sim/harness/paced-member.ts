@@ -10,8 +10,9 @@ import type { EventList, SharedEvent } from '../../../core/protocol/list.js';
 import { request } from '../../../core/protocol/packet.js';
 
 const STEP_MS = 5;
-/** The size of the buffers for events and for requests. */
+/** The buffer for events is scaled down with the limits. That for requests decides how long a sender is refused. */
 const BUFFER_BYTES = 64 * 1024;
+const REQUEST_BUFFER_BYTES = 1024 * 1024;
 
 export interface PacedMemberOptions {
   readonly gate: ClientGate;
@@ -35,6 +36,9 @@ export class PacedMember implements ClientChannel {
   /** Multicasts that the library has accepted, and that it has refused with ERR_TRY_AGAIN. */
   sent = 0;
   refused = 0;
+  longestRefusalMs = 0;
+  /** The length of its next multicasts. */
+  messageBytes: number;
   hasJoined = false;
   /** The reason why the node has disconnected it. */
   failure: string | undefined;
@@ -55,6 +59,8 @@ export class PacedMember implements ClientChannel {
       return true;
     },
   };
+  private requestBytes = 0;
+  private refusedAt: number | undefined;
   private readCredit = 0;
   private sendCredit = 0;
   private mustJoin = true;
@@ -63,9 +69,10 @@ export class PacedMember implements ClientChannel {
   private hasExited = false;
 
   constructor(readonly options: PacedMemberOptions) {
+    this.messageBytes = options.messageBytes;
     this.backlog = new ClientBacklog(options.pool, {
       queued: () => undefined,
-      levelChanged: (level) => this.port.backlog?.(level),
+      stateChanged: (state) => this.port.backlog?.(state),
       overflowed: (why) => void (this.failure ??= why),
     });
     this.port = options.gate.open('cpg', { pid: options.pid, uid: 0, gid: 0 }, this);
@@ -119,14 +126,14 @@ export class PacedMember implements ClientChannel {
     if (this.mustJoin) this.join();
     this.dispatch();
     this.sendCredit = Math.min(this.sendCredit, 0) + this.sendRate * STEP_MS;
-    while (this.hasJoined && this.sendCredit > 0 && this.multicast()) this.sendCredit -= this.options.messageBytes;
+    while (this.hasJoined && this.sendCredit > 0 && this.multicast()) this.sendCredit -= this.messageBytes;
     this.serve();
   }
 
   private join(): void {
     const { group, pid } = this.options;
     const name = nameField(new TextEncoder().encode(group));
-    this.requests.push(request(RequestId.JOIN, 168).put(16, name).u32(152, pid).bytes);
+    this.submit(request(RequestId.JOIN, 168).put(16, name).u32(152, pid).bytes);
   }
 
   private dispatch(): void {
@@ -145,15 +152,24 @@ export class PacedMember implements ClientChannel {
   }
 
   private multicast(): boolean {
-    const { messageBytes } = this.options;
-    if (this.isRefused || this.backlog.throttle.isClosed || this.requests.length * messageBytes >= BUFFER_BYTES) {
+    const { messageBytes } = this;
+    const now = this.options.clock.now();
+    const isFull = this.requestBytes + Size.REQUEST_MCAST + messageBytes > REQUEST_BUFFER_BYTES;
+    if (this.isRefused || this.backlog.throttle.isClosed || isFull) {
       this.refused++;
+      this.longestRefusalMs = Math.max(this.longestRefusalMs, now - (this.refusedAt ??= now));
       return false;
     }
+    this.refusedAt = undefined;
     const message = request(RequestId.MCAST, Size.REQUEST_MCAST + messageBytes);
     message.u32(24, CpgGuarantee.AGREED).u32(32, messageBytes).u32(Size.REQUEST_MCAST, this.sent++);
-    this.requests.push(message.bytes);
+    this.submit(message.bytes);
     return true;
+  }
+
+  private submit(bytes: Uint8Array): void {
+    this.requests.push(bytes);
+    this.requestBytes += bytes.length;
   }
 
   private serve(): void {
@@ -161,7 +177,9 @@ export class PacedMember implements ClientChannel {
       const bytes = this.requests.at(0)!;
       const data = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
       this.isHeld = !this.port.request(bytes, data, 0, bytes.length);
-      if (!this.isHeld) this.backlog.throttle.requested(this.requests.shift()!.length);
+      if (this.isHeld) return;
+      this.requestBytes -= bytes.length;
+      this.backlog.throttle.requested(this.requests.shift()!.length);
     }
   }
 }

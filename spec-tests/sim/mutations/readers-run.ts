@@ -1,3 +1,4 @@
+import { FAR_BEHIND_BYTES, ReaderState } from '../../../core/base/reader-state.js';
 import { ClientHub } from '../../../core/host/client-hub.js';
 import type { ClientGate } from '../../../core/host/client-hub.js';
 import { BacklogPool } from '../../../core/host/queues/client-backlog.js';
@@ -15,18 +16,31 @@ import { QUICK_RING } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
 /** The limits are scaled down, and so is a flood, in bytes per millisecond. */
-const LIMITS = { queueBytes: 1 << 20, inFlightBytes: 1 << 20, allQueuesBytes: 4 << 20, stallTimeoutMs: 3000 };
-const FLOOD = 3000;
+const LIMITS = {
+  queueBytes: 4 << 20,
+  inFlightBytes: 5 << 20,
+  allQueuesBytes: 16 << 20,
+  lagTimeoutMs: 500,
+  stallTimeoutMs: 1500,
+  holdTimeoutMs: 60_000,
+};
+const FLOOD = 10_000;
+/** The rate that a slowed sender keeps, less the headers of short messages. */
+const SLOWED = 1900;
+const MAX_REFUSAL_MS = 1000;
 const SATELLITES = [1001, 1002];
 const MAX_OTHER_LATENCY_MS = 100;
 
-const STAYS = 'B1 a reader that makes progress stays';
+const STAYS = 'B1 a reader that keeps up with slowed senders stays';
 const COMPLETE = 'B2 accepted messages arrive in order';
 const OTHERS = 'B3 other groups are not delayed';
 const NO_DEADLOCK = 'B4 retrying without dispatching ends';
 const STALLED = 'B5 a stalled reader is disconnected, and only after the timeout';
 const ENDS = 'B6 a hold ends';
 const NAMED = 'B7 all nodes name the reader';
+const BRIEF = 'B8 no healthy sender is refused for more than a second';
+const FULL_SPEED = 'B9 only a backlog near its limit slows senders down, and only fast ones';
+const GIVEN_UP = 'B10 a reader that cannot keep up with slowed senders is given up';
 
 export const EPISODES = [
   'manyReaders',
@@ -40,6 +54,12 @@ export const EPISODES = [
   'lateSender',
   'exit',
   'slowLink',
+  'transfers',
+  'sickReader',
+  'hopelessReader',
+  'longMessages',
+  'stalledNeighbor',
+  'oldLevels',
 ] as const;
 
 /**
@@ -53,7 +73,9 @@ export function runReaders(seed: number): Promise<ServiceRunResult> {
 class ReadersRun extends Satellites {
   readonly violations: { property: string; text: string }[] = [];
   protected readonly streams: VirtualStreams;
-  protected override readonly tail = 2 << 20;
+  protected override readonly tail = 8 << 20;
+  /** An episode may change them before its first member. */
+  private readonly limits = { ...LIMITS };
   private readonly rings: SimulatedRings;
   private readonly choice: Random;
   private readonly episode: (typeof EPISODES)[number];
@@ -113,48 +135,125 @@ class ReadersRun extends Satellites {
 
   /** With a copy for each reader, the node would exceed its total limit. */
   private async manyReaders(): Promise<void> {
-    const readers = await this.slowReaders(20);
+    const readers = await this.slowReaders(10);
     const sender = await this.flooder();
-    await this.rings.run(300);
-    await this.watchOtherGroup(2000);
+    await this.untilHeld(readers);
     this.checkNamed(readers);
+    await this.watchOtherGroup(1000);
     for (const reader of readers) reader.readRate = Infinity;
     await this.checkFullSpeed(sender, 200);
   }
 
   private async floodingReaders(): Promise<void> {
-    const readers = await this.slowReaders(6);
+    const readers = await this.slowReaders(3);
     await this.flooder();
     for (const reader of readers) reader.sendRate = FLOOD / 2;
-    await this.rings.run(6000);
+    await this.rings.run(1500);
   }
 
   /** Each group alone would stay below the total limit. */
   private async manyGroups(): Promise<void> {
-    for (let i = 0; i < 8; i++) {
-      (await this.member(this.readerNode, `${this.group}${i}`)).readRate = 10;
-      (await this.member(this.senderNode, `${this.group}${i}`)).sendRate = FLOOD / 6;
+    this.limits.queueBytes = this.limits.allQueuesBytes = 24 << 20;
+    for (let i = 0; i < 2; i++) {
+      (await this.member(this.readerNode, `${this.group}${i}`)).readRate = 2800;
+      (await this.member(this.senderNode, `${this.group}${i}`)).sendRate = FLOOD;
     }
-    await this.rings.run(4000);
+    await this.rings.run(2200);
   }
 
-  /** At the highest level, the reader that holds the group must send before it reads on. */
+  /** The reader that holds the group must send before it reads on. */
   private async responder(): Promise<void> {
-    const reader = await this.member(this.readerNode, this.group, 100);
-    await this.reachHighestLevel(reader);
-    [reader.mustSend, reader.readRate] = [2, Infinity];
-    await this.rings.run(LIMITS.stallTimeoutMs / 2);
+    const reader = await this.holdingReader();
+    reader.messageBytes = 20_000;
+    for (let i = 0; i < 3; i++) {
+      reader.mustSend++;
+      await this.rings.run(10);
+    }
+    await this.rings.run(MAX_REFUSAL_MS);
     this.check(reader.mustSend === 0, NO_DEADLOCK, `the reader got ERR_TRY_AGAIN ${reader.refused} times`);
   }
 
-  /** A short pause under a flood, and a long one with a small backlog. */
+  /** A long pause below the limit, and a short one under a flood. */
   private async pause(): Promise<void> {
-    const reader = await this.member(this.readerNode);
-    const sender = await this.flooder();
+    const reader = await this.holdingReader();
+    reader.readRate = 0;
+    await this.rings.run(2 * LIMITS.stallTimeoutMs);
+    reader.readRate = Infinity;
+    await this.flooder();
     reader.readRate = 0;
     await this.rings.run(LIMITS.stallTimeoutMs - 200);
-    sender.sendRate = 0;
-    await this.rings.run(2 * LIMITS.stallTimeoutMs);
+  }
+
+  /** Members on three nodes send their state from inside a callback, so none of them reads. */
+  private async transfers(): Promise<void> {
+    this.limits.queueBytes = LIMITS.allQueuesBytes;
+    const nodes = [this.readerNode, this.senderNode, 4];
+    for (const nodeId of nodes) await this.member(nodeId);
+    const members = [...this.members.keys()];
+    for (const member of members) [member.readRate, member.sendRate] = [0, FLOOD / 2];
+    await this.rings.run(400);
+    const isHeld = members.some(({ refused, backlog }) => refused > 0 || backlog.state === ReaderState.HOLDS);
+    this.check(!isHeld, FULL_SPEED, 'a member was slowed down');
+  }
+
+  /** Far from its limit, a reader is only named. */
+  private async sickReader(): Promise<void> {
+    this.limits.queueBytes = this.limits.allQueuesBytes = 4 * FAR_BEHIND_BYTES;
+    const reader = await this.member(this.readerNode);
+    const sender = await this.flooder();
+    reader.readRate = 20;
+    await this.rings.run(FAR_BEHIND_BYTES / FLOOD + LIMITS.lagTimeoutMs + 600);
+    this.checkNamed([reader]);
+    this.check(sender.refused === 0, FULL_SPEED, `${sender.refused} multicasts were refused`);
+  }
+
+  private async hopelessReader(): Promise<void> {
+    Object.assign(this.limits, { holdTimeoutMs: 1000, inFlightBytes: 10 << 20 });
+    const reader = await this.holdingReader();
+    this.members.delete(reader);
+    const sender = await this.flooder();
+    await this.rings.run(500);
+    this.check(reader.failure === undefined, GIVEN_UP, `too early: ${reader.failure}`);
+    await this.checkFullSpeed(sender, 800);
+    this.check(reader.failure?.includes('fast enough') === true, GIVEN_UP, reader.failure ?? 'it is still connected');
+  }
+
+  /** A long message needs the whole buffer that a flood has filled. A steady writer on the same node notices nothing. */
+  private async longMessages(): Promise<void> {
+    this.limits.inFlightBytes = this.limits.allQueuesBytes = 32 << 20;
+    await this.holdingReader();
+    const [writer, sender] = [await this.member(this.senderNode), await this.flooder()];
+    writer.sendRate = SLOWED;
+    await this.rings.run(this.choice.between(300, 900));
+    sender.messageBytes = 1_040_000;
+    await this.rings.run(1500);
+    this.check(writer.refused === 0, FULL_SPEED, `${writer.refused} multicasts were refused`);
+  }
+
+  /** The stalled reader of another group occupies most of the total limit. */
+  private async stalledNeighbor(): Promise<void> {
+    this.limits.queueBytes = this.limits.allQueuesBytes = 6 << 20;
+    const stalled = await this.member(this.readerNode, `${this.group} too`);
+    this.members.delete(stalled);
+    stalled.readRate = 0;
+    (await this.member(4, `${this.group} too`, 8000)).mustSend = 500;
+    await this.rings.run(LIMITS.stallTimeoutMs + 200);
+    const reader = await this.member(this.readerNode);
+    reader.readRate = 0;
+    (await this.member(this.senderNode, this.group, 8000)).mustSend = 220;
+    await this.rings.run(500);
+    this.check(reader.backlog.state === ReaderState.KEEPS_UP, OTHERS, 'a short backlog holds its group');
+  }
+
+  /** In 0.4.0, level 4 stopped the senders. */
+  private async oldLevels(): Promise<void> {
+    const reader = await this.member(this.readerNode);
+    const sender = await this.flooder();
+    const { holds, proxyAccess } = this.engine(this.senderNode);
+    const group = proxyAccess.table.named(new TextEncoder().encode(this.group))!;
+    holds.delivered(group, { nodeId: this.readerNode, pid: reader.options.pid, level: 4 });
+    await this.rings.run(1500);
+    this.check(sender.refused > 0, STAYS, 'the sender was not slowed down');
   }
 
   private async hang(): Promise<void> {
@@ -181,68 +280,71 @@ class ReadersRun extends Satellites {
 
   /** The sender's node starts during a hold, which then outlasts the expiry of its announcement. */
   private async lateSender(): Promise<void> {
-    const [reader] = await this.slowReaders(1);
-    const early = await this.flooder(4);
-    reader!.readRate = 4;
-    await this.rings.until(() => reader!.backlog.level === 1 || reader!.failure !== undefined, 'a backlog');
-    early.sendRate = 4;
+    const reader = await this.holdingReader();
     this.rings.start(this.senderNode);
     await this.rings.connected();
     await this.member(this.senderNode);
     await this.rings.run(50);
-    this.checkNamed([reader!]);
+    this.checkNamed([reader]);
     await this.rings.run(16_000);
-    this.checkNamed([reader!]);
+    this.checkNamed([reader]);
     await this.flooder();
-    await this.rings.run(1000);
+    await this.rings.run(700);
   }
 
-  /** The daemon waits only two seconds for the last multicasts of a program. */
+  /** The last multicasts of a program do not wait for its next quota. */
   private async exit(): Promise<void> {
-    const [reader, observer] = [await this.member(this.readerNode), await this.member(4)];
-    reader.readRate = 4;
-    const sender = await this.flooder();
+    const [observer, sender] = [await this.member(4), await this.member(this.senderNode)];
+    await this.holdingReader();
     sender.sendRate = 10 * FLOOD;
-    await this.rings.run(6000);
+    await this.rings.run(100);
     this.members.delete(sender);
     sender.exit();
-    await this.rings.run(500);
+    await this.rings.run(250);
     const got = this.members.get(observer)!.get(sender.options.pid);
     this.check(got === sender.sent, COMPLETE, `${got} of ${sender.sent} messages of a program that has exited arrived`);
   }
 
   private async slowLink(): Promise<void> {
     await this.member(this.readerNode);
-    this.streams.limitRate(hostOf(this.readerNode), this.choice.between(500, 1000));
+    this.streams.limitRate(hostOf(this.readerNode), this.choice.between(2800, 3500));
     await this.flooder();
-    await this.rings.run(3000);
+    await this.rings.run(2000);
   }
 
   private async loseReader(fault: (reader: PacedMember) => void): Promise<void> {
-    const [reader] = await this.slowReaders(1);
+    const reader = await this.holdingReader();
     const sender = await this.flooder();
-    await this.rings.run(500);
-    this.members.delete(reader!);
-    fault(reader!);
+    await this.rings.run(300);
+    this.members.delete(reader);
+    fault(reader);
     const isGone = (): boolean => !this.engine(this.senderNode).nodesOf(this.group).includes(this.readerNode);
     await this.rings.until(isGone, 'the reader leaves');
     await this.checkFullSpeed(sender, 200);
+    // It has waited for the new ring.
+    sender.longestRefusalMs = 0;
   }
 
-  /** Each new sender may send one message below the highest level. */
-  private async reachHighestLevel(reader: PacedMember): Promise<void> {
-    reader.readRate = 60;
-    for (let i = 0; i < 40 && reader.backlog.level < 4; i++) {
-      (await this.member(this.senderNode, this.group, 120_000)).mustSend = 1;
-      await this.rings.run(40);
-    }
-    await this.rings.run(100);
+  /** A reader just beyond the start of its hold, which reads too little to end it. */
+  private async holdingReader(): Promise<PacedMember> {
+    const reader = await this.member(this.readerNode);
+    reader.readRate = 10;
+    (await this.member(4, this.group, 8000)).mustSend = 330;
+    await this.untilHeld([reader]);
+    return reader;
+  }
+
+  private async untilHeld(readers: readonly PacedMember[]): Promise<void> {
+    const holds = ({ backlog, failure }: PacedMember): boolean =>
+      backlog.state === ReaderState.HOLDS || failure !== undefined;
+    await this.rings.until(() => readers.some(holds), 'a hold');
+    await this.rings.run(50);
   }
 
   private async watchOtherGroup(durationMs: number): Promise<void> {
     const reader = await this.member(this.readerNode, `${this.group} too`);
     const sender = await this.member(this.senderNode, `${this.group} too`);
-    sender.sendRate = 400;
+    sender.sendRate = FLOOD / 2;
     for (let passed = 0; passed < durationMs; passed += MAX_OTHER_LATENCY_MS) {
       const { sent } = sender;
       await this.rings.run(MAX_OTHER_LATENCY_MS);
@@ -262,13 +364,16 @@ class ReadersRun extends Satellites {
   private async checkFullSpeed(sender: PacedMember, afterMs: number): Promise<void> {
     await this.rings.run(afterMs);
     const { sent } = sender;
-    await this.rings.run(100);
-    const rate = ((sender.sent - sent) * sender.options.messageBytes) / 100;
-    this.check(rate > FLOOD / 2, ENDS, `the sender is limited to ${rate} bytes per millisecond`);
+    await this.rings.run(400);
+    const rate = ((sender.sent - sent) * sender.options.messageBytes) / 400;
+    this.check(rate > 0.8 * FLOOD, ENDS, `the sender is limited to ${rate} bytes per millisecond`);
   }
 
   private async drain(): Promise<void> {
     const members = [...this.members.keys()];
+    for (const { readRate, longestRefusalMs: ms, options } of members) {
+      this.check(readRate < Infinity || ms < MAX_REFUSAL_MS, BRIEF, `process ${options.pid} waited ${ms} ms`);
+    }
     for (const member of members) [member.readRate, member.sendRate] = [Infinity, 0];
     await this.rings.run(3000);
     for (const [member, next] of this.members) {
@@ -289,19 +394,19 @@ class ReadersRun extends Satellites {
   private async slowReaders(count: number): Promise<PacedMember[]> {
     const readers: PacedMember[] = [];
     while (readers.length < count) readers.push(await this.member(this.readerNode));
-    for (const reader of readers) reader.readRate = this.choice.between(20, 300);
+    for (const reader of readers) reader.readRate = this.choice.between(3000, 4000);
     return readers;
   }
 
-  private async flooder(nodeId = this.senderNode): Promise<PacedMember> {
-    const sender = await this.member(nodeId);
+  private async flooder(): Promise<PacedMember> {
+    const sender = await this.member(this.senderNode);
     sender.sendRate = FLOOD;
     return sender;
   }
 
-  private async member(nodeId: number, group = this.group, messageBytes = this.choice.between(500, 8000)) {
+  private async member(nodeId: number, group = this.group, messageBytes = this.choice.between(1500, 8000)) {
     const { rings } = this;
-    const pool = this.pools.get(nodeId) ?? new BacklogPool(LIMITS);
+    const pool = this.pools.get(nodeId) ?? new BacklogPool(this.limits);
     this.pools.set(nodeId, pool);
     const gate = this.hubs.get(nodeId) ?? rings.node(nodeId).clients;
     const clock = new VirtualClock(rings.scheduler, 1);

@@ -1,13 +1,14 @@
 import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
 
-const mutation = mutationsOf('readers', 'core', 'readers', ['B1']);
+const mutation = mutationsOf('readers', 'core', 'readers', ['B1 ']);
 const BACKLOG = 'host/queues/client-backlog.ts';
+const STATE = 'base/reader-state.ts';
 const HOLDS = 'services/cpg/holds.ts';
 const SLOW_READERS = 'services/cpg/slow-readers.ts';
 
 export const readerMutations: readonly Mutation[] = [
-  mutation('hold-nobody', 'a slow reader slows down its senders', BACKLOG, 'this.owner.levelChanged(level);', ''),
+  mutation('hold-nobody', 'a slow reader slows down its senders', BACKLOG, 'this.owner.stateChanged(state);', ''),
   mutation(
     'have-own-copies',
     "a group's backlog is stored once",
@@ -15,7 +16,13 @@ export const readerMutations: readonly Mutation[] = [
     'log.lastSerial === shared?.serial',
     'false',
   ),
-  mutation('ignore-the-total', 'groups share the total limit', BACKLOG, 'this.bytes * weight', 'this.bytes'),
+  mutation(
+    'ignore-the-total',
+    'groups share the total limit',
+    BACKLOG,
+    'this.bytes, this.pool.freeBytes)',
+    'this.bytes)',
+  ),
   mutation(
     'hold-no-wide-group',
     'a hold reaches other rings',
@@ -41,24 +48,24 @@ export const readerMutations: readonly Mutation[] = [
     'hold-all-groups',
     'a hold applies to one group',
     HOLDS,
-    'group === undefined ? 0 : (this.levels.get(group) ?? 0)',
-    'Math.max(0, ...this.levels.values())',
+    'this.heldGroups.has(group)',
+    'this.heldGroups.size > 0',
     ['B3'],
   ),
   mutation(
     'hold-themselves',
     'the slowest reader may always send',
-    HOLDS,
-    'backlogLevel >= level ? level - 1 : level',
-    'level',
+    'host/queues/backlog-throttle.ts',
+    'this.allowance = Math.min(0, this.allowance) + this.maxAllowance;',
+    '',
     ['B4'],
   ),
   mutation(
     'hold-exited-senders',
     'the accepted multicasts of a program that has exited are sent',
     HOLDS,
-    'level === 0 || isExiting',
-    'level === 0',
+    ' && !isExiting',
+    '',
     ['B2'],
   ),
   mutation(
@@ -73,7 +80,7 @@ export const readerMutations: readonly Mutation[] = [
     'never-release',
     'a hold ends when the reader has caught up',
     SLOW_READERS,
-    'if (!current.has(key))',
+    'if (hold.level > 0 && !current.has(key))',
     'if (false)',
     ['B6'],
   ),
@@ -89,8 +96,8 @@ export const readerMutations: readonly Mutation[] = [
   mutation(
     'never-stall',
     'a reader without progress stops holding its group',
-    BACKLOG,
-    '>= pool.stallTimeoutMs',
+    STATE,
+    '>= stallTimeoutMs',
     '>= Infinity',
     ['B5'],
   ),
@@ -100,5 +107,33 @@ export const readerMutations: readonly Mutation[] = [
     BACKLOG,
     'bytes < before || readMark !== this.readMark',
     'false',
+  ),
+  mutation('stop-senders', 'each period renews the quotas', HOLDS, 'isReleased || isNewPeriod', 'isReleased', ['B8']),
+  mutation(
+    'starve-long-messages',
+    "a quota empties the library's buffer",
+    'services/cpg/send-quota.ts',
+    '1.25 * 1024 * 1024',
+    '256 * 1024',
+    ['B8'],
+  ),
+  mutation('hold-early', 'a hold begins near the limit', STATE, 'HOLD_FACTOR = 1.5', 'HOLD_FACTOR = 1 / 3', ['B9']),
+  mutation(
+    'hold-when-named',
+    'a reader that only lags slows nobody down',
+    SLOW_READERS,
+    'LAGS ? 0 : 1',
+    'LAGS ? 1 : 1',
+    ['B9'],
+  ),
+  mutation('lag-unnamed', 'a reader that stays far behind is named', STATE, '>= lagTimeoutMs', '>= Infinity', ['B7']),
+  mutation('hold-in-vain', 'a hold that does not help ends', STATE, '>= holdTimeoutMs', '>= Infinity', ['B10']),
+  mutation(
+    'keep-room-when-stalled',
+    'a reader that is given up makes room for others',
+    BACKLOG,
+    'this.makeRoom();',
+    ';',
+    ['B3'],
   ),
 ];
