@@ -34,7 +34,8 @@ export interface Turns {
   queue(): TurnQueue;
   /**
    * Continues the handler of an ordered message in steps, which may change replicated state. The engine gets its next message, request
-   * or configuration after the last one. Its timers and status hooks can run in between.
+   * or configuration after the last one. Its timers and status hooks can run in between. The caller must change nothing after
+   * this call, except by calling it again. Called from a step, it continues when that step's generator has ended.
    */
   inOrder(steps: Steps): void;
   /** For a loop within a step or a request: whether this turn's time is used up. */

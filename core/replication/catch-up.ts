@@ -1,6 +1,6 @@
-import type { Clock, Timer } from '../base/clock.js';
 import { invariant } from '../base/invariant.js';
 import type { Guarantee } from '../base/ring.js';
+import type { TurnTask, Turns } from '../base/turns.js';
 import type { ServiceRing } from '../host/service-engine.js';
 import type { StateTransfer } from './state-transfer.js';
 
@@ -23,14 +23,15 @@ export class CatchUp {
   private skipped: OwnMessage[] = [];
   private unsent: OwnMessage[] = [];
   private armed = false;
-  /** Created on first use: recordings of releases without it number their timers in the order of creation. */
-  private timer: Timer | undefined;
+  private readonly task: TurnTask;
 
   constructor(
     private readonly ring: ServiceRing,
-    private readonly clock: Clock,
+    private readonly turns: Turns,
     private readonly transfer: Pick<StateTransfer<unknown>, 'step' | 'resume'>,
-  ) {}
+  ) {
+    this.task = turns.task(() => this.proceed());
+  }
 
   /** Nothing new may be multicast: it would be skipped, or overtake the retransmissions. */
   get blocks(): boolean {
@@ -65,16 +66,17 @@ export class CatchUp {
     this.armed = true;
     this.ring.whenRoom(() => {
       this.armed = false;
-      this.proceed();
+      this.task.run();
     });
   }
 
-  private proceed(): void {
-    if (!this.blocks) return;
-    if (this.ring.synchronizing) return this.schedule();
-    // The event loop runs between two steps.
-    if (this.frozen && this.transfer.step()) (this.timer ??= this.clock.timer(() => this.proceed())).start(0);
-    if (!this.send()) this.schedule();
+  /** Returns true if the next step need not wait for a message. */
+  private proceed(): boolean {
+    if (!this.blocks) return false;
+    let hasMore = this.frozen && !this.ring.synchronizing;
+    while (hasMore && (hasMore = this.transfer.step()) && !this.turns.shouldYield());
+    if (this.ring.synchronizing || !this.send()) this.schedule();
+    return hasMore;
   }
 
   /** Returns false if the ring's queue is full. */

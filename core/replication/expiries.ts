@@ -1,6 +1,8 @@
 import type { Clock, Timer } from '../base/clock.js';
 import { Heap } from '../base/heap.js';
 import { invariant } from '../base/invariant.js';
+import type { Steps, TurnTask, Turns } from '../base/turns.js';
+import { turnsOf } from '../host/turns/scheduler.js';
 import { DeadlineRecord } from './messages.proto.js';
 import { encodeEach } from './records.js';
 
@@ -34,6 +36,9 @@ export interface ExpiriesOptions {
   readonly rank: () => number;
   /** Multicasts that the deadline of `key` with this stamp has expired. */
   readonly announce: (key: string, stamp: number) => void;
+  /** Whether this node's announcements may still wait to be delivered. None is repeated meanwhile. */
+  readonly isQueued?: () => boolean;
+  readonly turns?: Turns | undefined;
 }
 
 /** Extra delay per rank before a node announces an expiry that a lower rank should have announced. */
@@ -44,6 +49,8 @@ const SAME_MS = 1000;
 const MAX_WAIT_MS = 2 ** 30;
 /** The heap is rebuilt when its obsolete entries outnumber the current ones by this much. */
 const HEAP_SLACK = 64;
+/** The most announcements on their way, so that other messages do not wait behind all expiries. */
+export const MAX_ANNOUNCED = 1024;
 
 /**
  * Deadlines in the replicated state, such as expirations and retention times. Every node tracks the same deadlines on its own clock.
@@ -58,9 +65,16 @@ export class Expiries {
   /** Entries that are no longer in `deadlines` are skipped. */
   private readonly heap = new Heap<Deadline>(({ at }) => at);
   private readonly timer: Timer;
+  private readonly checking: TurnTask;
+  /** The keys that this node has announced, until their deadlines end. */
+  private readonly announced = new Set<string>();
+  private announcedAt = -Infinity;
+  /** When another node last announced a deadline late. It is working through many, and has not failed. */
+  private backlogSeenAt = -Infinity;
 
   constructor(private readonly options: ExpiriesOptions) {
-    this.timer = options.clock.timer(() => this.check());
+    this.checking = turnsOf(options).task(() => this.checkNext());
+    this.timer = options.clock.timer(() => this.checking.run());
   }
 
   /** @internal */
@@ -78,7 +92,7 @@ export class Expiries {
    */
   start(key: string, delayMs: number, stamp: number): void {
     if (delayMs === Infinity) return this.stop(key);
-    this.deadlines.delete(key);
+    if (this.deadlines.delete(key)) this.ended(key);
     const now = this.options.clock.now();
     const due = now + Math.max(0, delayMs);
     this.add({ key, stamp, due, at: due, delayMs: due - now, origin: this.originAt?.(now) });
@@ -87,6 +101,7 @@ export class Expiries {
 
   stop(key: string): void {
     if (!this.deadlines.delete(key)) return;
+    this.ended(key);
     if (this.deadlines.size === 0) this.clear();
     else this.compact();
   }
@@ -99,6 +114,7 @@ export class Expiries {
 
   clear(): void {
     this.deadlines.clear();
+    this.announced.clear();
     this.heap.replace([]);
     this.timer.stop();
   }
@@ -106,6 +122,8 @@ export class Expiries {
   /** Handles an announcement. If it matches the current deadline of `key`, removes that deadline and returns true. */
   take(key: string, stamp: number): boolean {
     if (this.deadlines.get(key)?.stamp !== stamp) return false;
+    const now = this.options.clock.now();
+    if (!this.announced.has(key) && now - this.deadlines.get(key)!.due > SAME_MS) this.backlogSeenAt = now;
     this.stop(key);
     return true;
   }
@@ -138,15 +156,21 @@ export class Expiries {
    * @internal Replaces the deadlines with those of several branches; the first branch with a key wins. An undefined branch stands for
    * this node's deadlines. Deadlines that the branches share, usually nearly all, stay in place.
    */
-  merge(branches: readonly (readonly Deadline[] | undefined)[]): void {
+  *merge(branches: readonly (readonly Deadline[] | undefined)[]): Steps {
     const own = branches.indexOf(undefined);
     if (own < 0) this.clear();
-    for (const deadline of branches.slice(own + 1).flatMap((list) => list ?? [])) {
-      if (!this.deadlines.has(deadline.key)) this.add(deadline);
+    for (const list of branches.slice(own + 1)) {
+      for (const deadline of list ?? []) {
+        if (!this.deadlines.has(deadline.key)) this.add(deadline);
+        yield;
+      }
     }
     // The first branch is applied last, so that it wins.
     for (const list of branches.slice(0, Math.max(0, own)).reverse()) {
-      for (const deadline of list!) if (this.deadlines.get(deadline.key) !== deadline) this.add(deadline);
+      for (const deadline of list!) {
+        if (this.deadlines.get(deadline.key) !== deadline) this.add(deadline);
+        yield;
+      }
     }
     this.arm();
   }
@@ -160,23 +184,43 @@ export class Expiries {
     this.heap.push(deadline);
   }
 
-  private check(): void {
-    const now = this.options.clock.now();
-    const waitMs = Math.max(0, this.options.rank()) * RANK_DELAY_MS;
-    const passed: Deadline[] = [];
-    for (let first = this.first(); first !== undefined && first.at <= now; first = this.first()) {
-      this.heap.pop();
-      passed.push(first);
+  /** Returns false if no deadline needs a check now. */
+  private checkNext(): boolean {
+    const { options, announced } = this;
+    const now = options.clock.now();
+    const deadline = this.first();
+    if (deadline === undefined || deadline.at > now) {
+      this.arm();
+      return false;
     }
-    for (const deadline of passed) {
-      const isMine = deadline.due + waitMs <= now;
-      // The deadline stays until its announcement is delivered. This node's rank may change meanwhile.
-      const at = isMine ? now + RANK_DELAY_MS : Math.min(deadline.due + waitMs, now + RANK_DELAY_MS);
-      this.add({ ...deadline, at });
+    if (announced.size >= MAX_ANNOUNCED) {
+      if (now - this.announcedAt < RANK_DELAY_MS || options.isQueued?.() === true) {
+        this.timer.start(RANK_DELAY_MS);
+        return false;
+      }
+      // They were dropped, as during an outage.
+      announced.clear();
     }
-    // Announced only now, so that an exception cannot leave deadlines out of the heap.
-    for (const { key, stamp, due } of passed) if (due + waitMs <= now) this.options.announce(key, stamp);
-    this.arm();
+    this.heap.pop();
+    if (this.deadlines.get(deadline.key) === deadline) this.check(deadline, now);
+    return true;
+  }
+
+  private check(deadline: Deadline, now: number): void {
+    const { options, announced } = this;
+    const { key, stamp, due } = deadline;
+    const mineAt = Math.max(due, this.backlogSeenAt) + Math.max(0, options.rank()) * RANK_DELAY_MS;
+    const isMine = mineAt <= now;
+    // The deadline stays until its announcement is delivered. This node's rank may change meanwhile.
+    this.add({ ...deadline, at: Math.min(isMine ? Infinity : mineAt, now + RANK_DELAY_MS) });
+    if (!isMine || (announced.has(key) && options.isQueued?.() === true)) return;
+    announced.add(key);
+    this.announcedAt = now;
+    options.announce(key, stamp);
+  }
+
+  private ended(key: string): void {
+    if (this.announced.delete(key) && this.announced.size === MAX_ANNOUNCED - 1) this.checking.schedule();
   }
 
   /** Obsolete entries leave the heap only at its top, so they would pile up behind an earlier deadline. */
@@ -193,10 +237,13 @@ export class Expiries {
     else this.timer.start(Math.min(MAX_WAIT_MS, Math.max(0, first.at - this.options.clock.now())));
   }
 
-  /** @internal The earliest deadline that is still current. */
+  /** @internal The earliest deadline. After many obsolete entries it is the next of them, which keeps the call short. */
   protected first(): Deadline | undefined {
     const { heap } = this;
-    while (heap.first !== undefined && this.deadlines.get(heap.first.key) !== heap.first) heap.pop();
+    for (let left = HEAP_SLACK; left > 0 && heap.first !== undefined; left--) {
+      if (this.deadlines.get(heap.first.key) === heap.first) break;
+      heap.pop();
+    }
     return heap.first;
   }
 }

@@ -3,11 +3,14 @@ import { MalformedMessage } from '../base/message-view.js';
 import { nodeList } from '../base/node-list.js';
 import { Guarantee } from '../base/ring.js';
 import type { MessageReceiver, RingId } from '../base/ring.js';
+import { oneStep, finishSteps } from '../base/turns.js';
+import type { Steps, Turns } from '../base/turns.js';
 import { stays } from '../host/departure.js';
 import type { Departure, DepartureAnswer } from '../host/departure.js';
 import { Outbox } from '../host/outbox.js';
 import type { PluginContext } from '../host/plugin.js';
 import type { ServiceRing } from '../host/service-engine.js';
+import { turnsOf } from '../host/turns/scheduler.js';
 import { bodyOf } from '../protocol/packet.js';
 import { CatchUp } from './catch-up.js';
 import { Fn, OPERATION_BYTES, OperationField, operationOf } from './engine-wire.js';
@@ -28,7 +31,7 @@ export class MemoryMode<S> implements ReplicationMode {
   readonly messages: readonly MessageReceiver[] = [
     (message, sender) => this.onOperation(bodyOf(message), sender),
     (message, sender) => this.onGone(bodyOf(message), sender),
-    (message) => this.onExpired(Expired.decode(bodyOf(message))),
+    (message, sender) => this.onExpired(Expired.decode(bodyOf(message)), sender),
     (message, sender) => this.transfer.hello(bodyOf(message), sender),
     (message, sender) => this.onChunk(bodyOf(message), sender),
   ];
@@ -42,6 +45,11 @@ export class MemoryMode<S> implements ReplicationMode {
   private readonly catchUp: CatchUp;
   /** Runs of engines that have stopped since the last synchronization began, by node. */
   private readonly stopped = new Map<number, number>();
+  private readonly turns: Turns;
+  /** The last activation has steps left. */
+  private isActivating = false;
+  /** This node's announcements of expiries that are not delivered yet. */
+  private queuedExpiries = 0;
   private catchUpBegan = 0;
   private progressLogged = 0;
   /** The state may have changed since the engine started empty. */
@@ -55,13 +63,14 @@ export class MemoryMode<S> implements ReplicationMode {
     readonly mayCatchUp: boolean,
   ) {
     const { ring, clock } = context;
+    const turns = (this.turns = turnsOf(context));
     // For the service, synchronization lasts until it has caught up.
-    const synchronizing = { get: () => ring.synchronizing || this.catchUp.blocks };
+    const synchronizing = { get: () => ring.synchronizing || this.catchUp.blocks || this.isActivating };
     this.ring = Object.create(ring, { synchronizing }) as ServiceRing;
     this.outbox = new Outbox(this.ring, true);
-    this.expiries = new Expiries({ ...engine, clock });
+    this.expiries = new Expiries({ ...engine, clock, turns, isQueued: () => this.queuedExpiries > 0 });
     this.transfer = new StateTransfer(context, engine, this);
-    this.catchUp = new CatchUp(ring, clock, this.transfer);
+    this.catchUp = new CatchUp(ring, turns, this.transfer);
   }
 
   get postponesRequests(): boolean {
@@ -100,6 +109,7 @@ export class MemoryMode<S> implements ReplicationMode {
   }
 
   originate(kind: keyof typeof Fn, body: Uint8Array, guarantee?: Guarantee): void {
+    if (kind === 'EXPIRED') this.queuedExpiries++;
     this.outbox.send(Fn[kind], body, guarantee);
   }
 
@@ -110,6 +120,8 @@ export class MemoryMode<S> implements ReplicationMode {
 
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     this.stopped.clear();
+    // A change of the ring can lose a message.
+    this.queuedExpiries = 0;
     this.isTransferring = true;
     this.transfer.init(transitional, members, ringId);
   }
@@ -192,7 +204,8 @@ export class MemoryMode<S> implements ReplicationMode {
   }
 
   /** An expiry is announced again until it has been handled. */
-  private onExpired(expired: Expired): void {
+  private onExpired(expired: Expired, sender: number): void {
+    if (sender === this.context.nodeId && this.queuedExpiries > 0) this.queuedExpiries--;
     if (!this.catchUp.frozen) this.engine.onExpired(expired, ++this.sequence);
   }
 
@@ -214,6 +227,14 @@ export class MemoryMode<S> implements ReplicationMode {
   }
 
   private activate(): void {
+    // Other engines may rely on the order in which the services are activated.
+    if (this.engine.defersMessages()) this.turns.inOrder(this.adoptTransfer());
+    else finishSteps(this.adoptTransfer());
+    this.isActivating = this.isTransferring = true;
+    this.turns.inOrder(oneStep(() => (this.isActivating = this.isTransferring = false)));
+  }
+
+  private *adoptTransfer(): Steps {
     const result = this.transfer.activate();
     this.isTransferring = false;
     this.catchUp.end();
@@ -237,8 +258,9 @@ export class MemoryMode<S> implements ReplicationMode {
     const replaced = merged || (branches.length === 1 && result.own === undefined);
     engine.assign({ generation });
     if (replaced) {
-      engine.assign({ state: merged ? (result.merged ?? engine.merge(branches)) : branches[0]!.state });
-      this.expiries.merge(result.deadlines);
+      const state = merged ? (result.merged ?? engine.merge(branches)) : branches[0]!.state;
+      yield* this.expiries.merge(result.deadlines);
+      engine.assign({ state });
     }
     this.sequence = result.sequence + 1;
     engine.activate({ ringId, participants, merged, replaced });

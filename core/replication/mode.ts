@@ -39,7 +39,7 @@ export interface ReplicationMode extends Pick<SyncParticipant, 'syncInit' | 'syn
 }
 
 /** A `ReplicatedEngine` as its mode sees it. The engine documents the methods of the service. */
-export interface EnginePort<S> extends Omit<ExpiriesOptions, 'clock'> {
+export interface EnginePort<S> extends Pick<ExpiriesOptions, 'rank' | 'announce'> {
   readonly id: number;
   readonly name: string;
   /** The incarnation of the engine. */
@@ -47,6 +47,7 @@ export interface EnginePort<S> extends Omit<ExpiriesOptions, 'clock'> {
   /** The newest generation of its rules. */
   readonly generation: number;
   readonly clients: LocalClients;
+  defersMessages(): boolean;
   state(): S;
   participants(): ReadonlyMap<number, Participant>;
   /** Replaces these members of the engine. */

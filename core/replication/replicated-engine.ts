@@ -13,7 +13,7 @@ import type { SyncParticipant } from '../sync/participant.js';
 import { Guarantee } from '../base/ring.js';
 import type { MessageReceiver, RingId } from '../base/ring.js';
 import { oneStep } from '../base/turns.js';
-import type { Turns } from '../base/turns.js';
+import type { Turns, Steps } from '../base/turns.js';
 import { turnsOf } from '../host/turns/scheduler.js';
 import { SaError } from '../protocol/ais/error.js';
 import type { SaErrorName } from '../protocol/ais/error.js';
@@ -147,7 +147,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
   /**
    * The same result as `merge`, for a service whose merge takes long. A large state is merged by this generator instead, and the
-   * event loop runs at each `yield`. A new ring may abandon it at any of them, so it must not change the states given. It runs
+   * event loop can run at each `yield`. A new ring may abandon it at any of them, so it must not change the states given. It runs
    * before `generation` is updated, and must not read that.
    */
   protected mergeInSteps?(branches: readonly Branch<S>[]): Iterator<void, S>;
@@ -220,6 +220,20 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       if (!this.send(operation, call, owner, suffix === undefined ? body : concat([body, suffix]))) {
         throw new SaError('ERR_TRY_AGAIN', 'the ring is busy');
       }
+    });
+  }
+
+  /**
+   * Like `serve`, for a handler that may take long. The event loop can run at each `yield`, and the engine gets its next message or
+   * request after the last step: see `Turns.inOrder`. The bytes of an `inPlace` request are valid only until the first `yield`.
+   */
+  protected serveInSteps<Q, R>(
+    operation: Operation<Q, R>,
+    handle: (request: Q, context: OrderedContext) => Steps<R | typeof LATER>,
+  ): void {
+    this.serve(operation, (request, context) => {
+      this.#turns.inOrder(this.#answerAfter(handle(request, context), operation, context));
+      return LATER;
     });
   }
 
@@ -313,6 +327,17 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.#mode.syncAbort?.();
   }
 
+  *#answerAfter<Q, R>(steps: Steps<R | typeof LATER>, operation: Operation<Q, R>, to: ReplyTo): Steps {
+    try {
+      const reply = yield* steps;
+      if (reply === LATER) return;
+      this.#mode.replied?.(operation.reply, reply);
+      this.reply(to, operation, reply);
+    } catch (thrown) {
+      this.#clients.fail(to, refusalOf(thrown));
+    }
+  }
+
   #admit(activation: Activation): void {
     const { participants } = activation;
     this.participants = participants;
@@ -391,6 +416,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   #port(generation: number): EnginePort<S> {
     return {
       ...{ id: this.id, name: this.name, run: this.run, generation, clients: this.#clients },
+      defersMessages: () => (this as ServiceEngine).defersMessages === true,
       state: () => this.state,
       participants: () => this.participants,
       assign: (members) => void Object.assign(this, members),

@@ -32,7 +32,7 @@ export interface Block<S> {
 }
 
 /** The work of encoding, hashing or loading a record, in bytes. */
-export function costOf<S>(record: SnapshotRecord<S>): number {
+function costOf<S>(record: SnapshotRecord<S>): number {
   return contentOf(record).reduce((sum, { length }) => sum + length, RECORD_COST);
 }
 

@@ -10,7 +10,7 @@ import type { Deadline } from './expiries.js';
 import type { MemoryMode } from './memory-mode.js';
 import { Chunk, Hello } from './messages.proto.js';
 import type { EnginePort } from './mode.js';
-import { blocksOf, costOf, encoded } from './snapshot-blocks.js';
+import { blocksOf, encoded } from './snapshot-blocks.js';
 import type { Block, SnapshotRecord } from './snapshot-blocks.js';
 import { chunksOf, wholeRecords } from './snapshot-chunks.js';
 import type { ChunkContent } from './snapshot-chunks.js';
@@ -69,9 +69,6 @@ const NS_IN_MS = 1_000_000n;
 const BATCH_CHUNKS = 4;
 /** Records per batch. Short records take longer to encode than to send. */
 const BATCH_RECORDS = 500;
-
-/** The work of one step of a catch-up, see `costOf`: a few milliseconds before the JIT compiler has seen the code. */
-const STEP_COST = 64 * 1024;
 
 /** The result of a catch-up step: continue at once, or wait for the next message. */
 type Step = 'more' | 'wait';
@@ -332,7 +329,6 @@ export class StateTransfer<S> {
   /** Changes nothing but the stages, so that a new ring can abandon it after any step. */
   private *catchUp(): Generator<Step, void> {
     for (const [staged, records] of yield* this.compare()) {
-      let cost = 0;
       for (const record of records) {
         if (record === undefined) {
           if (staged.complete) throw new Error(`node ${staged.sender} sent fewer records than it had listed`);
@@ -341,9 +337,6 @@ export class StateTransfer<S> {
         }
         if ('content' in record) record.loadInto(staged.state!);
         else this.load(staged, record, false);
-        cost += costOf(record);
-        if (cost < STEP_COST) continue;
-        cost = 0;
         yield 'more';
       }
     }
@@ -363,12 +356,8 @@ export class StateTransfer<S> {
     const others = [...this.staged.values()].filter(({ delta, state }) => delta !== undefined && state !== undefined);
     if (own === undefined && others.length === 0) return [];
     const blocks: Block<S>[] = [];
-    let cost = 0;
     for (const block of blocksOf(this.snapshot())) {
       blocks.push(block);
-      for (const record of block.records) cost += costOf(record);
-      if (cost < STEP_COST) continue;
-      cost = 0;
       yield 'more';
     }
     if (own !== undefined) for (const list of listsOf(blocks)) this.control.push({ blocks: list });

@@ -7,6 +7,8 @@ import {
   runOfOwner,
   assertFromNode,
   assertPrivileged,
+  turnsOf,
+  oneStep,
 } from 'chorale/sdk/engine';
 import { SERVICE_IDS, SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation, SaErrorName } from 'chorale/sdk/library';
@@ -24,6 +26,8 @@ import type {
   PluginContext,
   Severity,
   Workers,
+  Steps,
+  Turns,
 } from 'chorale/sdk/engine';
 import { serveComponents } from './component-operations.js';
 import { readInitial } from './configuration/initial.js';
@@ -67,6 +71,8 @@ const decoder = new TextDecoder();
  * quorum it kills them at once, before other nodes may start them.
  */
 export class AmfEngine extends ReplicatedEngine<AmfState> {
+  readonly defersMessages = true;
+  private readonly turns: Turns;
   private readonly files: Files;
   private readonly machineView: Machine;
   private readonly crashLoops = new CrashLoops(this.clock);
@@ -80,6 +86,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private readonly exited: Client[] = [];
   /** Valid until the state changes, or at most for a moment: the nodelist changes without an event. */
   private cachedReadiness: { readonly value: Readiness; readonly until: number } | undefined;
+  /** The calls of `settle` that have steps left. The node does not act on the model meanwhile. */
+  private unsettled = 0;
   private previousGeneration = 0;
   private ringId = '';
   readonly quorum: LeasedQuorum;
@@ -87,6 +95,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   constructor(private readonly context: PluginContext) {
     const quorum = new LeasedQuorum(context, () => context.service?.('fence') !== undefined);
     super(quorum.inContext(), { ...SERVICE, priority: 10, generation: GENERATION }, new AmfState());
+    this.turns = turnsOf(context);
     this.quorum = quorum;
     this.files = context.capability<Files>('files');
     this.machineView = context.capability<Machine>('machine');
@@ -250,9 +259,11 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.ringId = formatRingId(ringId);
     this.fenceWatch.restart();
     this.membersChanged(undefined);
-    this.loader.resume();
-    this.duty.synchronized();
-    this.handover.synchronized();
+    this.afterSettling(() => {
+      this.loader.resume();
+      this.duty.synchronized();
+      this.handover.synchronized();
+    });
   }
 
   protected override nodeStopped(node: number): void {
@@ -260,7 +271,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.reviewLeftovers();
     this.fenceWatch.wake();
     this.membersChanged(undefined);
-    this.loader.decideIfComplete();
+    this.afterSettling(() => this.loader.decideIfComplete());
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
@@ -503,16 +514,26 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     return new Map([...this.state.serving].map(([node, { name }]) => [node, name]));
   }
 
-  /** Brings the model to a fixed point, then carries out this node's part. */
+  /** Brings the model to a fixed point, then carries out this node's part. Later changes of the caller need `afterSettling`. */
   private settle(): void {
+    this.unsettled++;
+    this.turns.inOrder(this.settleInSteps());
+  }
+
+  private afterSettling(work: () => void): void {
+    this.turns.inOrder(oneStep(work));
+  }
+
+  private *settleInSteps(): Steps {
     const { state } = this;
     const effects = this.effectsOf(state);
-    this.cachedReadiness = undefined;
-    let changed = state.model?.settle() ?? [];
-    while (state.reconfigure(effects)) {
+    let changed = state.model === undefined ? [] : yield* state.model.settleInSteps();
+    while (yield* state.reconfigure(effects)) {
       state.model!.members(this.servingNodes, () => false);
-      changed = state.model!.settle();
+      changed = yield* state.model!.settleInSteps();
     }
+    this.cachedReadiness = undefined;
+    this.unsettled--;
     const { model } = state;
     if (model === undefined) return;
     this.groups.update(model);
@@ -528,6 +549,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       announce: (on) => this.command(Operations.departing, { on }),
       isServing: () => this.state.serving.has(nodeId),
       isSynchronizing: () => this.ring.synchronizing,
+      isSettling: () => this.unsettled > 0,
       required: (group) => this.readiness.required(group, nodeId),
     });
   }
@@ -542,6 +564,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       folder: this.files.configuration.replace(/\/[^/]*$/, '') || '/',
       hasOlderMembers: () => this.generation === 0,
       isServing: () => this.state.serving.has(nodeId),
+      isSettling: () => this.unsettled > 0,
       isMember: () => this.participants.has(nodeId),
       isSynchronizing: () => this.ring.synchronizing,
       isLocal: (owner) => this.isLocal(owner),

@@ -1,3 +1,4 @@
+import type { Steps } from 'chorale/sdk/engine';
 import type {
   ApplicationConfiguration,
   ClusterConfiguration,
@@ -53,9 +54,10 @@ export class Reconfiguration {
     this.units = new Map(model.cluster.units.map((unit) => [unit.configuration, unit]));
   }
 
-  step(): Step {
+  *step(): Steps<Step> {
     const { applications } = this.model.cluster.configuration;
-    const mixed = pairsOf(applications, this.next.applications).flatMap((pair) => this.application(...pair));
+    const mixed: ApplicationConfiguration[] = [];
+    for (const pair of pairsOf(applications, this.next.applications)) mixed.push(...(yield* this.application(...pair)));
     const hosts = new Set(mixed.flatMap(({ groups }) => groups.flatMap(({ units }) => units.map(({ node }) => node))));
     for (const { name } of this.next.nodes) hosts.delete(name);
     const gone = this.model.cluster.configuration.nodes.filter(({ name }) => hosts.has(name));
@@ -63,14 +65,16 @@ export class Reconfiguration {
     return { configuration, leaving: this.leaving, renewed: this.renewed };
   }
 
-  private application(
+  private *application(
     before: ApplicationConfiguration | undefined,
     next: ApplicationConfiguration | undefined,
-  ): ApplicationConfiguration[] {
+  ): Steps<ApplicationConfiguration[]> {
     if (before === undefined) return [next!];
     const { name } = before;
-    const groups = pairsOf(before.groups, next?.groups).flatMap((pair) => this.group(...pair));
-    const instances = pairsOf(before.instances, next?.instances).flatMap((pair) => this.instance(name, ...pair));
+    const groups = yield* flatMapInSteps(pairsOf(before.groups, next?.groups), (pair) => this.group(...pair));
+    const instances = yield* flatMapInSteps(pairsOf(before.instances, next?.instances), (pair) =>
+      this.instance(name, ...pair),
+    );
     return groups.length + instances.length === 0 && next === undefined ? [] : [{ name, groups, instances }];
   }
 
@@ -201,6 +205,28 @@ export function isSameJson(one: unknown, other: unknown): boolean {
   let at = 0;
   for (const key in one) if (key !== keys[at++] || !isSameJson(one[key as never], other[key as never])) return false;
   return at === keys.length;
+}
+
+/** `isSameJson` for whole configurations, with one step for each component, which is at the default depth. */
+export function* isSameInSteps(one: unknown, other: unknown, depth = 8): Steps<boolean> {
+  if (one === other) return true;
+  if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false;
+  yield;
+  if (depth === 0) return isSameJson(one, other);
+  const keys = Object.keys(one);
+  if (!isSameJson(keys, Object.keys(other))) return false;
+  for (const key of keys as never[])
+    if (one[key] !== other[key] && !(yield* isSameInSteps(one[key], other[key], depth - 1))) return false;
+  return true;
+}
+
+function* flatMapInSteps<T, R>(items: readonly T[], map: (item: T) => R[]): Steps<R[]> {
+  const results: R[] = [];
+  for (const item of items) {
+    results.push(...map(item));
+    yield;
+  }
+  return results;
 }
 
 function canKeepRunning(before: UnitConfiguration, next: UnitConfiguration): boolean {

@@ -1,9 +1,10 @@
+import type { Steps } from 'chorale/sdk/engine';
 import type { ClusterConfiguration } from './configuration/types.js';
 import { Leftovers } from './leftovers.js';
 import type { Proposal } from './loader.js';
 import type { Effects } from './model/effects.js';
 import { AmfModel } from './model/index.js';
-import { Reconfiguration, isSameJson } from './reconfiguration.js';
+import { Reconfiguration, isSameInSteps } from './reconfiguration.js';
 
 /** A node that may run components. */
 export interface Serving {
@@ -36,32 +37,35 @@ export class AmfState {
     if (this.model === undefined) this.prepared = new AmfModel(configuration, effects);
   }
 
+  /** Sets the first configuration. */
   configure(configuration: ClusterConfiguration, effects: Effects): void {
-    const states = this.model?.states;
     this.configuration = configuration;
     const isPrepared = this.prepared?.cluster.configuration === configuration;
     this.model = isPrepared ? this.prepared! : new AmfModel(configuration, effects);
     this.prepared = undefined;
-    if (states !== undefined) this.model.restore(states);
   }
 
   /** Applies as much of the next configuration as is possible now. Returns whether anything changed. */
-  reconfigure(effects: Effects): boolean {
+  *reconfigure(effects: Effects): Steps<boolean> {
     if (this.next === undefined || this.model === undefined) return false;
-    const { configuration, leaving, renewed } = new Reconfiguration(this.model, this.next).step();
-    const isOther = !isSameJson(configuration, this.configuration);
+    const { configuration, leaving, renewed } = yield* new Reconfiguration(this.model, this.next).step();
+    const isOther = !(yield* isSameInSteps(configuration, this.configuration));
     if (isOther) {
-      this.configure(configuration, effects);
+      const model = new AmfModel(configuration, effects);
+      yield* model.inherit(this.model);
+      this.configuration = configuration;
+      this.model = model;
       for (const unit of this.model.cluster.units) if (renewed.has(unit.name)) this.model.renew(unit);
     }
     let changed = isOther;
     for (const { name, state } of [...this.model.cluster.units, ...this.model.cluster.instances.values()]) {
+      yield;
       if ((state.leaves === true) === leaving.has(name)) continue;
       changed = true;
       if (leaving.has(name)) state.leaves = true;
       else delete state.leaves;
     }
-    if (leaving.size === 0 && isSameJson(configuration, this.next)) {
+    if (leaving.size === 0 && (yield* isSameInSteps(configuration, this.next))) {
       this.next = undefined;
       effects.log('notice', undefined, 'the new configuration is in use');
     }

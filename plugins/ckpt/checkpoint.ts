@@ -1,6 +1,6 @@
 import { nodeOfOwner } from 'chorale/sdk/engine';
 import { SA_TIME_END, SaError, invalid } from 'chorale/sdk/library';
-import type { OwnerId } from 'chorale/sdk/engine';
+import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import type { SaErrorName, SaTime } from 'chorale/sdk/library';
 import { MAX_ID_BYTES } from './attributes.js';
 import type { CreationAttributes } from './attributes.js';
@@ -142,11 +142,13 @@ export class Checkpoint {
   }
 
   /** Writes all elements or none. Throws ElementError. */
-  write(elements: readonly WriteElement[], time: SaTime): void {
+  *write(elements: readonly WriteElement[], time: SaTime): Steps {
     const { maxSectionSize } = this.created;
     const sizes = new Map<Section, number>();
     let total = this.bytes;
-    const targets = elements.map(({ id, offset, data }, index) => {
+    const targets: Section[] = [];
+    for (const [index, { id, offset, data }] of elements.entries()) {
+      if (index > 0) yield;
       const section = this.sections.get(idKey(id));
       if (section === undefined) throw new ElementError(index, NO_SECTION, 'ERR_NOT_EXIST');
       if (offset + data.length > maxSectionSize) {
@@ -157,14 +159,15 @@ export class Checkpoint {
       total += end - size;
       if (!this.hasRoom(total)) throw new ElementError(index, this.noRoom(total), 'ERR_NO_SPACE');
       sizes.set(section, end);
-      return section;
-    });
-    targets.forEach((section, index) => {
+      targets.push(section);
+    }
+    for (const [index, section] of targets.entries()) {
+      if (index > 0) yield;
       const { offset, data } = elements[index]!;
-      if (data.length === 0) return;
-      section.write(offset, data);
+      if (data.length === 0) continue;
+      yield* section.write(offset, data);
       section.lastUpdate = time;
-    });
+    }
     this.bytes = total;
   }
 
@@ -180,9 +183,11 @@ export class Checkpoint {
   }
 
   /** Returns views of the sections' data, not copies. Throws ElementError. */
-  read(elements: readonly ReadElement[]): Uint8Array[] {
+  *read(elements: readonly ReadElement[]): Steps<Uint8Array[]> {
     const { maxSectionSize } = this.created;
-    return elements.map(({ id, offset, size }, index) => {
+    const found: Uint8Array[] = [];
+    for (const [index, { id, offset, size }] of elements.entries()) {
+      if (index > 0) yield;
       const section = this.sections.get(idKey(id));
       if (section === undefined) throw new ElementError(index, NO_SECTION, 'ERR_NOT_EXIST');
       if (offset > section.size) {
@@ -191,8 +196,9 @@ export class Checkpoint {
       if (size !== undefined && size > maxSectionSize) {
         throw new ElementError(index, `dataSize exceeds maxSectionSize, ${maxSectionSize} bytes`);
       }
-      return section.data.subarray(offset, size === undefined ? section.size : offset + size);
-    });
+      found.push(section.data.subarray(offset, size === undefined ? section.size : offset + size));
+    }
+    return found;
   }
 
   /** The ids of the sections that an iteration returns. */

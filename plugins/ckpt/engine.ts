@@ -1,4 +1,13 @@
-import { LATER, ReplicatedEngine, first, formatRingId, nodeOfOwner, runOfOwner } from 'chorale/sdk/engine';
+import {
+  LATER,
+  ReplicatedEngine,
+  first,
+  formatRingId,
+  nodeOfOwner,
+  runOfOwner,
+  turnsOf,
+  finishSteps,
+} from 'chorale/sdk/engine';
 import { SaError, SaErrorCode, attempt, invalid, isTime, keyBytes, printableName } from 'chorale/sdk/library';
 import type {
   Activation,
@@ -8,11 +17,14 @@ import type {
   OwnerId,
   PluginContext,
   SnapshotRecord,
+  Steps,
+  Turns,
 } from 'chorale/sdk/engine';
 import type { Nothing, Operation } from 'chorale/sdk/library';
 import { checkRetention } from './attributes.js';
 import { ElementError, idKey } from './checkpoint.js';
 import type { Checkpoint } from './checkpoint.js';
+import { concatInSteps } from './copy.js';
 import { LocalReads } from './local-reads.js';
 import { mergeSpaces } from './merge.js';
 import type { MergedSpace } from './merge.js';
@@ -31,21 +43,27 @@ import { RecordLoader, fromWire, recordsOf, toWire } from './records.js';
 import type { Section } from './section.js';
 import { CheckpointSpace } from './space.js';
 
+const DONE: proto.WriteReply = { error: SaErrorCode.OK, element: 0 };
+
 type Handler<Q, R> = (request: Q, context: OrderedContext) => R | typeof LATER;
+type LongHandler<Q, R> = (request: Q, context: OrderedContext) => Steps<R | typeof LATER>;
 
 /** The Checkpoint Service engine: applies client requests to the replicated checkpoints. */
 export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
+  readonly defersMessages = true;
+  private readonly turns: Turns;
   /** Not replicated: the reads and iterations of local clients. */
   private readonly reads = new LocalReads();
   /** Handlers for reassembled requests, by operation. */
-  private readonly long = new Map<number, (body: Uint8Array, context: OrderedContext) => Uint8Array>();
+  private readonly long = new Map<number, (body: Uint8Array, context: OrderedContext) => Steps<Uint8Array>>();
   private readonly loaders = new WeakMap<CheckpointSpace, RecordLoader>();
   /** The result of a merge that is still in progress. */
   private merged: MergedSpace | undefined;
 
   constructor(context: PluginContext) {
     super(context, { ...SERVICE, generation: STAMPS_IN_ORDER }, new CheckpointSpace());
-    this.state.timers = this.expiries;
+    this.turns = turnsOf(context);
+    this.adoptState();
     this.serveCheckpoints();
     this.serveSections();
     this.serveReads();
@@ -53,12 +71,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
       this.state.transfers.part(owner, transfer, data);
       return {};
     });
-    this.serve(Operations.whole, ({ transfer, operation }, to) => {
-      const body = this.state.transfers.take(to.owner, transfer);
-      const handle = this.long.get(operation);
-      if (body === undefined || handle === undefined) throw invalid('unknown transfer or operation');
-      return { reply: handle(body, to) };
-    });
+    this.serveInSteps(Operations.whole, (request, to) => this.whole(request, to));
   }
 
   get checkpoints(): CheckpointSpace['checkpoints'] {
@@ -100,8 +113,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   }
 
   protected override merge(branches: readonly Branch<CheckpointSpace>[]): CheckpointSpace {
-    Array.from(this.mergeInSteps(branches));
-    return this.merged!.space;
+    return finishSteps(this.mergeInSteps(branches));
   }
 
   protected override *mergeInSteps(branches: readonly Branch<CheckpointSpace>[]): Generator<void, CheckpointSpace> {
@@ -109,11 +121,15 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
-    this.state.timers = this.expiries;
-    this.state.ownersGone(isGone, this.generation >= STAMPS_IN_ORDER);
+    this.adoptState();
+    this.turns.inOrder(this.state.ownersGone(isGone, this.generation >= STAMPS_IN_ORDER));
   }
 
-  protected override activated({ merged, ringId }: Activation): void {
+  protected override activated(activation: Activation): void {
+    this.turns.inOrder(this.activate(activation));
+  }
+
+  private *activate({ merged, ringId }: Activation): Steps {
     this.state.ring = formatRingId(ringId);
     // A new ring may have abandoned a merge after its last step.
     const merge = merged ? this.merged : undefined;
@@ -121,7 +137,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     else for (const { checkpoint, sections } of merge?.united ?? []) checkpoint.unite(this.state.ring, sections);
     if (this.generation < ANY_TOTAL) this.state.forgetAnyTotal();
     // The partitions' timers may refer to content that the merge discarded.
-    if (merged) this.state.restartTimers(this.expiries, this.machine.epochNs());
+    if (merged) yield* this.state.restartTimers(this.expiries, this.machine.epochNs());
     for (const { owner, handle } of merge?.replaced ?? []) this.notify(owner, replaced, { handle });
     this.merged = undefined;
   }
@@ -132,6 +148,36 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
 
   protected override clientGone(owner: OwnerId): void {
     this.reads.clientGone(owner);
+  }
+
+  private adoptState(): void {
+    this.state.timers = this.expiries;
+    this.state.cleanUp = (steps) => this.turns.inOrder(steps);
+  }
+
+  private *whole({ transfer, operation }: proto.WholeRequest, to: OrderedContext): Steps<proto.WholeReply> {
+    const parts = this.state.transfers.take(to.owner, transfer);
+    const handle = this.long.get(operation);
+    if (parts === undefined || handle === undefined) throw invalid('unknown transfer or operation');
+    return { reply: yield* handle(yield* concatInSteps(parts), to) };
+  }
+
+  private *write({ handle, elements }: proto.WriteRequest, { owner, node, time }: OrderedContext): Steps {
+    const checkpoint = this.activeAt(owner, handle, OpenFlags.WRITE);
+    yield* checkpoint.write(elements, time);
+    checkpoint.history.changed(this.state.ring, node);
+  }
+
+  private *read({ handle, elements }: proto.ReadRequest, owner: OwnerId): Steps<proto.ReadReply | typeof LATER> {
+    // Only the reader's node performs the read.
+    if (!this.isLocal(owner)) return LATER;
+    try {
+      const found = yield* this.activeAt(owner, handle, OpenFlags.READ).read(elements);
+      if (!this.isLocal(owner)) return LATER;
+      return { ...DONE, sizes: found.map(({ length }) => length), ...(yield* this.reads.collect(owner, found)) };
+    } catch (thrown) {
+      return { ...failureOf(thrown), sizes: [], data: new Uint8Array(0), rest: 0 };
+    }
   }
 
   private serveCheckpoints(): void {
@@ -202,13 +248,10 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
       this.state.setExpiration(checkpoint, namedSection(checkpoint, id), expiration, time),
     );
     this.serve(Operations.expirationSet, expire);
-    const writeAll = this.changing<proto.WriteRequest>((checkpoint, { elements }, time) =>
-      checkpoint.write(elements, time),
-    );
-    const write: Handler<proto.WriteRequest, proto.WriteReply> = (request, to) =>
-      elementwise(() => writeAll(request, to));
-    this.serveLong(Operations.write, write);
-    this.serve(Operations.writeActive, write);
+    const write: LongHandler<proto.WriteRequest, proto.WriteReply> = (request, to) =>
+      elementwise(this.write(request, to));
+    this.serveVector(Operations.write, write);
+    this.serveInSteps(Operations.writeActive, write);
     const overwrite = this.changing<proto.OverwriteRequest>((checkpoint, { id, data }, time) =>
       checkpoint.overwrite(idKey(id), data, time),
     );
@@ -227,17 +270,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   }
 
   private serveReads(): void {
-    this.serveLong(Operations.read, ({ handle, elements }, { owner }) => {
-      // Only the reader's node performs the read.
-      if (!this.isLocal(owner)) return LATER;
-      const reply = { sizes: [] as number[], data: new Uint8Array(0), rest: 0 };
-      const failure = elementwise(() => {
-        const found = this.activeAt(owner, handle, OpenFlags.READ).read(elements);
-        reply.sizes = found.map(({ length }) => length);
-        Object.assign(reply, this.reads.collect(owner, found));
-      });
-      return { ...failure, ...reply };
-    });
+    this.serveVector(Operations.read, (request, { owner }) => this.read(request, owner));
     this.serveLocal(Operations.readRest, ({ rest, offset }, { owner }) => ({
       data: this.reads.rest(owner, rest, offset),
     }));
@@ -278,25 +311,43 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   /** Serves an operation whose request may also arrive in parts. */
   private serveLong<Q, R>(operation: Operation<Q, R>, handle: Handler<Q, R>): void {
     this.serve(operation, handle);
-    this.long.set(operation.id, (body, context) => {
-      const request = attempt(() => operation.request.decode(body));
+    this.serveReassembled(operation, function* (request, context) {
+      yield;
+      return handle(request, context);
+    });
+  }
+
+  /** The same for a handler with steps. */
+  private serveVector<Q, R>(operation: Operation<Q, R>, handle: LongHandler<Q, R>): void {
+    this.serveInSteps(operation, handle);
+    this.serveReassembled(operation, handle);
+  }
+
+  private serveReassembled<Q, R>(operation: Operation<Q, R>, handle: LongHandler<Q, R>): void {
+    this.long.set(operation.id, function* (body, context) {
+      // Nothing else uses the body, so a section may keep a view of it.
+      const request = attempt(() => operation.request.view!(body));
       // Each part was a valid message, so the error goes to the client only.
       if (request === undefined) throw invalid('the reassembled request is malformed');
-      const reply = handle(request, context);
+      const reply = yield* handle(request, context);
       return reply === LATER ? new Uint8Array(0) : operation.reply.encode(reply);
     });
   }
 }
 
 /** Runs a vector operation and reports the failing element, if any. */
-function elementwise(work: () => void): proto.WriteReply {
+function* elementwise(steps: Steps): Steps<proto.WriteReply> {
   try {
-    work();
-    return { error: SaErrorCode.OK, element: 0 };
+    yield* steps;
+    return DONE;
   } catch (thrown) {
-    if (!(thrown instanceof ElementError)) throw thrown;
-    return { error: SaErrorCode[thrown.error], element: thrown.element, cause: thrown.message };
+    return failureOf(thrown);
   }
+}
+
+function failureOf(thrown: unknown): proto.WriteReply {
+  if (!(thrown instanceof ElementError)) throw thrown;
+  return { error: SaErrorCode[thrown.error], element: thrown.element, cause: thrown.message };
 }
 
 function namedSection(checkpoint: Checkpoint, id: Uint8Array): Section {

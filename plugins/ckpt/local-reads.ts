@@ -1,5 +1,6 @@
-import { SaError, concat } from 'chorale/sdk/library';
-import type { OwnerId } from 'chorale/sdk/engine';
+import { SaError } from 'chorale/sdk/library';
+import type { OwnerId, Steps } from 'chorale/sdk/engine';
+import { concatInSteps, lengthOf } from './copy.js';
 import { PART_BYTES } from './operations.js';
 
 /** `ids`: the sections not yet returned, the next one last. */
@@ -25,14 +26,14 @@ export class LocalReads {
   private lastRest = 0;
 
   /** Concatenates the data for one reply. Data that does not fit is kept under the number `rest`. */
-  collect(owner: OwnerId, parts: readonly Uint8Array[]): { data: Uint8Array; rest: number } {
-    const length = parts.reduce((sum, part) => sum + part.length, 0);
+  *collect(owner: OwnerId, parts: readonly Uint8Array[]): Steps<{ data: Uint8Array; rest: number }> {
+    const length = lengthOf(parts);
     const { rests } = this.reader(owner);
     const waiting = rests.size && [...rests.values()].reduce((sum, { length }) => sum + length, 0);
     if (waiting + length > MAX_READ_BYTES) {
       throw new SaError('ERR_NO_RESOURCES', `a client can read at most ${MAX_READ_BYTES} bytes at a time`);
     }
-    const data = concat(parts);
+    const data = yield* concatInSteps(parts);
     if (length <= PART_BYTES) return { data, rest: 0 };
     const rest = (this.lastRest = (this.lastRest % 0xffff_fffe) + 1);
     rests.set(rest, data);

@@ -5,9 +5,6 @@ import type { Checkpoint, Open } from './checkpoint.js';
 import type { Section } from './section.js';
 import { CheckpointSpace } from './space.js';
 
-/** Checkpoints that one step of a merge handles: a few milliseconds. */
-const STEP_SIZE = 250;
-
 /** Sections created only in other partitions. They are added to the kept content once the new ring id is known. */
 export interface United {
   readonly checkpoint: Checkpoint;
@@ -51,7 +48,7 @@ export function* mergeSpaces(branches: readonly Branch<CheckpointSpace>[]): Gene
   const replaced: Open[] = [];
   const united: United[] = [];
   for (const { versions, best } of byName(yield* groupsOf(branches))) {
-    if (space.checkpoints.size % STEP_SIZE === 0) yield;
+    yield;
     const kept = best.checkpoint;
     const sections = sectionsCreatedElsewhere(kept, versions);
     if (sections.length > 0) united.push({ checkpoint: kept, sections });
@@ -93,7 +90,7 @@ function* groupsOf(branches: readonly Branch<CheckpointSpace>[]): Generator<void
   const ids = [...new Set(branches.flatMap(({ state }) => [...state.checkpoints.keys()]))].sort();
   const groups: Group[] = [];
   for (const id of ids) {
-    if (groups.length % STEP_SIZE === 0) yield;
+    yield;
     const versions = branches.flatMap(({ state, since = Infinity }, branch) => {
       const checkpoint = state.checkpoints.get(id)?.copy();
       return checkpoint ? [{ branch, since, checkpoint, isEmpty: checkpoint.history.last === undefined }] : [];

@@ -1,4 +1,4 @@
-import { openKey } from 'chorale/sdk/engine';
+import { openKey, finishSteps } from 'chorale/sdk/engine';
 import type { SnapshotRecord } from 'chorale/sdk/engine';
 import { keyBytes, nameKey } from 'chorale/sdk/library';
 import { Checkpoint, idKey } from './checkpoint.js';
@@ -128,7 +128,7 @@ export class RecordLoader {
       this.section!.overwrite(new Uint8Array(this.original.data));
       this.original = undefined;
     }
-    this.section?.write(offset, data);
+    if (this.section !== undefined) finishSteps(this.section.write(offset, data));
   }
 
   private begin({ id, expiration, lastUpdate, made }: SectionRecord, bytes: Uint8Array): void {

@@ -1,4 +1,6 @@
+import type { Steps } from 'chorale/sdk/engine';
 import type { SaTime } from 'chorale/sdk/library';
+import { copyInSteps } from './copy.js';
 
 const EMPTY = new Uint8Array(0);
 /** Maximum spare capacity that a section allocates for growth. */
@@ -31,15 +33,15 @@ export class Section {
   }
 
   /** Grows the section as needed, and fills gaps with zeros. */
-  write(offset: number, data: Uint8Array): void {
+  *write(offset: number, data: Uint8Array): Steps {
     if (data.length === 0) return;
     const end = offset + data.length;
     if (end > this.bytes.length) {
       const grown = new Uint8Array(Math.max(end, this.bytes.length + Math.min(this.bytes.length, MAX_SPARE_BYTES)));
-      grown.set(this.data);
+      yield* copyInSteps(this.data, grown, 0);
       this.bytes = grown;
     } else if (offset > this.size) this.bytes.fill(0, this.size, offset);
-    this.bytes.set(data, offset);
+    yield* copyInSteps(data, this.bytes, offset);
     this.size = Math.max(this.size, end);
   }
 }

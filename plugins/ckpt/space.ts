@@ -1,6 +1,6 @@
-import { openKey } from 'chorale/sdk/engine';
+import { openKey, finishSteps } from 'chorale/sdk/engine';
 import { SA_TIME_END, SaError, invalid, nameKey, toMilliseconds } from 'chorale/sdk/library';
-import type { Expiries, OwnerId } from 'chorale/sdk/engine';
+import type { Expiries, OwnerId, Steps } from 'chorale/sdk/engine';
 import type { SaTime } from 'chorale/sdk/library';
 import { checkAttributes, sameCheckpoint } from './attributes.js';
 import type { CreationAttributes } from './attributes.js';
@@ -31,6 +31,8 @@ export class CheckpointSpace {
   lastStamp = 0;
   /** A staged space runs no timers. */
   timers: Pick<Expiries, 'start' | 'stop'> | undefined;
+  /** Runs work that only has to end before the next operation. */
+  cleanUp: (steps: Steps) => void = finishSteps;
 
   private readonly room = (): number =>
     MAX_BYTES - [...this.checkpoints.values()].reduce((sum, { bytes }) => sum + bytes, 0);
@@ -113,16 +115,20 @@ export class CheckpointSpace {
   }
 
   /** Closes the handles of departed clients or nodes. `inOrder`: all members support STAMPS_IN_ORDER. */
-  ownersGone(isGone: (owner: OwnerId) => boolean, inOrder: boolean): void {
+  *ownersGone(isGone: (owner: OwnerId) => boolean, inOrder: boolean): Steps {
     const touched = new Set<Checkpoint>();
-    for (const [key, { open, checkpoint }] of [...this.opens]) {
+    for (const [key, { open, checkpoint }] of this.opens) {
       if (!isGone(open.owner)) continue;
       this.removeOpen(key);
       touched.add(checkpoint);
+      yield;
     }
     // Stamps are assigned in this order, and a node that joined later holds the handles in a different one.
     const closed = inOrder ? [...touched].sort((a, b) => (a.id < b.id ? -1 : 1)) : touched;
-    for (const checkpoint of closed) this.closed(checkpoint);
+    for (const checkpoint of closed) {
+      this.closed(checkpoint);
+      yield;
+    }
     for (const checkpoint of this.checkpoints.values()) {
       if (checkpoint.active !== undefined && isGone(checkpoint.active)) checkpoint.active = undefined;
     }
@@ -159,17 +165,21 @@ export class CheckpointSpace {
   }
 
   /** Replaces all timers. A running retention timer keeps its remaining time. */
-  restartTimers(timers: Expiries, now: SaTime): void {
+  *restartTimers(timers: Expiries, now: SaTime): Steps {
     const delays: [key: string, delayMs: number][] = [];
     for (const checkpoint of this.checkpoints.values()) {
       const { id, retentionDuration } = checkpoint;
       if (checkpoint.opens.size === 0) delays.push([id, timers.remaining(id) ?? toMilliseconds(retentionDuration)]);
       for (const { id, expiration } of checkpoint.sections.values()) {
         if (expiration !== SA_TIME_END) delays.push([sectionTimer(checkpoint, id), toMilliseconds(expiration - now)]);
+        yield;
       }
     }
     timers.clear();
-    for (const [key, delayMs] of delays) timers.start(key, delayMs, ++this.lastStamp);
+    for (const [key, delayMs] of delays) {
+      timers.start(key, delayMs, ++this.lastStamp);
+      yield;
+    }
   }
 
   private startTimer(key: string, delay: SaTime): void {
@@ -184,11 +194,16 @@ export class CheckpointSpace {
 
   private remove(checkpoint: Checkpoint): void {
     this.timers?.stop(checkpoint.id);
-    for (const section of checkpoint.sections.values()) {
-      if (section.expiration !== SA_TIME_END) this.timers?.stop(sectionTimer(checkpoint, section.id));
-    }
     this.checkpoints.delete(checkpoint.id);
     if (this.names.get(checkpoint.name) === checkpoint) this.names.delete(checkpoint.name);
+    this.cleanUp(this.stopSectionTimers(checkpoint));
+  }
+
+  private *stopSectionTimers(checkpoint: Checkpoint): Steps {
+    for (const section of checkpoint.sections.values()) {
+      if (section.expiration !== SA_TIME_END) this.timers?.stop(sectionTimer(checkpoint, section.id));
+      yield;
+    }
   }
 }
 

@@ -1,5 +1,6 @@
-import { SaError, concat } from 'chorale/sdk/library';
+import { SaError } from 'chorale/sdk/library';
 import type { OwnerId } from 'chorale/sdk/engine';
+import { lengthOf } from './copy.js';
 
 export interface Transfer {
   readonly owner: OwnerId;
@@ -10,7 +11,7 @@ export interface Transfer {
 /** Maximum bytes of incomplete requests per client; more is ERR_NO_RESOURCES. */
 const MAX_TRANSFER_BYTES = 256 * 1024 * 1024;
 
-/** Reassembles requests that are too large for one message. Each is applied in one step, so that no reader sees half of it. */
+/** Reassembles requests that are too large for one message. Each is applied as one operation, so that no reader sees half of it. */
 export class Transfers {
   private readonly transfers = new Map<string, Transfer>();
   private readonly bytes = new Map<OwnerId, number>();
@@ -29,17 +30,16 @@ export class Transfers {
     else known.parts.push(data);
   }
 
-  /** Removes and returns the reassembled request, or undefined if it is unknown. */
-  take(owner: OwnerId, transfer: number): Uint8Array | undefined {
+  /** Removes and returns the parts of a request, or undefined if it is unknown. */
+  take(owner: OwnerId, transfer: number): Uint8Array[] | undefined {
     const key = `${owner}/${transfer}`;
     const known = this.transfers.get(key);
     if (known === undefined) return undefined;
     this.transfers.delete(key);
-    const whole = concat(known.parts);
-    const left = this.bytes.get(owner)! - whole.length;
+    const left = this.bytes.get(owner)! - lengthOf(known.parts);
     if (left === 0) this.bytes.delete(owner);
     else this.bytes.set(owner, left);
-    return whole;
+    return known.parts;
   }
 
   values(): IterableIterator<Transfer> {

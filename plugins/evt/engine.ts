@@ -1,11 +1,12 @@
-import { ReplicatedEngine, nodeOfOwner } from 'chorale/sdk/engine';
+import { ReplicatedEngine, nodeOfOwner, turnsOf, finishSteps } from 'chorale/sdk/engine';
 import { SaError, fromMilliseconds, invalid, printableName } from 'chorale/sdk/library';
-import type { Activation, Branch, OwnerId, PluginContext } from 'chorale/sdk/engine';
+import type { Activation, Branch, OwnerId, PluginContext, Steps, Turns, OrderedContext } from 'chorale/sdk/engine';
+import type { Nothing } from 'chorale/sdk/library';
 import { EventSpace } from './event-space.js';
 import type { RetentionEffects } from './event-space.js';
 import { mergeSpaces } from './merge.js';
 import { ChannelOpenFlags, FilterType, Limits, Operations, SERVICE, delivery, lost } from './operations.js';
-import type { SubscribeRequest } from './messages.proto.js';
+import type { PublishReply, PublishRequest, SubscribeRequest } from './messages.proto.js';
 import { Subscribers } from './subscribers.js';
 
 /** An event's expiry is never rescheduled, so one stamp serves all. */
@@ -13,6 +14,8 @@ const STAMP = 1;
 
 /** The Event Service engine. Channels and retained events are replicated; each node delivers to its own clients. */
 export class EvtEngine extends ReplicatedEngine<EventSpace> {
+  readonly defersMessages = true;
+  private readonly turns: Turns;
   private readonly effects: RetentionEffects = {
     retained: (id, milliseconds) => this.expiries.start(String(id), milliseconds, STAMP),
     released: (id, channel) => {
@@ -30,50 +33,27 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
 
   constructor(context: PluginContext) {
     super(context, SERVICE, new EventSpace());
+    this.turns = turnsOf(context);
     this.state.effects = this.effects;
     this.serve(Operations.open, (request, { owner }) => {
       this.state.open(owner, request);
       return {};
     });
-    this.serve(Operations.close, ({ channel: handle }, { owner }) => {
-      this.subscribers.closed(owner, handle);
-      this.state.close(owner, handle);
-      return {};
+    this.serveInSteps(Operations.close, ({ channel }, { owner }) => this.close(owner, channel));
+    this.serveInSteps(Operations.unlink, ({ name }) => this.unlink(name));
+    this.serveInSteps(Operations.publish, (request, context) => {
+      if (request.retention !== 0n) throw invalid('an event with a retention time requires the retain operation');
+      return this.publish(request, context);
     });
-    this.serve(Operations.unlink, ({ name }) => {
-      this.state.unlink(name);
-      return {};
-    });
-    for (const operation of [Operations.publish, Operations.retain]) {
-      this.serve(operation, (request, { owner, time }) => {
-        if (operation === Operations.publish && request.retention !== 0n) {
-          throw invalid('an event with a retention time requires the retain operation');
-        }
-        const event = this.state.publish(owner, request, time);
-        this.subscribers.published(this.state.channelOf(owner, request.channel), event);
-        return { id: event.id, time };
-      });
-    }
-    this.serve(Operations.subscribe, (request, { owner }) => {
-      checkFilters(request);
-      const channel = this.state.opened(owner, request.channel, ChannelOpenFlags.SUBSCRIBER);
-      if (this.isLocal(owner) && !this.subscribers.subscribe(owner, channel, request)) {
-        throw new SaError('ERR_EXIST', 'a subscription with this number exists');
-      }
-      return {};
-    });
-    this.serve(Operations.unsubscribe, ({ subscription }, { owner }) => {
-      if (this.isLocal(owner) && !this.subscribers.unsubscribe(owner, subscription)) {
-        throw new SaError('ERR_NOT_EXIST', 'there is no such subscription');
-      }
-      return {};
-    });
+    this.serveInSteps(Operations.retain, (request, context) => this.publish(request, context));
+    this.serveInSteps(Operations.subscribe, (request, { owner }) => this.subscribe(owner, request));
+    this.serveInSteps(Operations.unsubscribe, ({ subscription }, { owner }) => this.unsubscribe(owner, subscription));
     this.serve(Operations.clear, ({ channel, event }, { owner }) => {
       this.state.clear(owner, channel, event);
       return {};
     });
     this.serveLocal(Operations.taken, (taken, { owner }) => {
-      this.subscribers.taken(owner, taken);
+      this.turns.inOrder(this.subscribers.taken(owner, taken));
       return {};
     });
   }
@@ -105,12 +85,16 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
   }
 
   protected override merge(branches: readonly Branch<EventSpace>[]): EventSpace {
+    return finishSteps(mergeSpaces(branches));
+  }
+
+  protected override mergeInSteps(branches: readonly Branch<EventSpace>[]): Steps<EventSpace> {
     return mergeSpaces(branches);
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
     this.state.effects = this.effects;
-    this.state.ownersGone(isGone);
+    this.turns.inOrder(this.state.ownersGone(isGone));
   }
 
   protected override clientGone(owner: OwnerId): void {
@@ -122,7 +106,40 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
   }
 
   protected override activated({ replaced }: Activation): void {
-    if (replaced) this.subscribers.rebuild((owner, handle) => this.state.find(owner, handle));
+    if (replaced) this.turns.inOrder(this.subscribers.rebuild((owner, handle) => this.state.find(owner, handle)));
+  }
+
+  private *close(owner: OwnerId, handle: number): Steps<Nothing> {
+    yield* this.subscribers.closed(owner, handle);
+    yield* this.state.close(owner, handle);
+    return {};
+  }
+
+  private *unlink(name: Uint8Array): Steps<Nothing> {
+    yield* this.state.unlink(name);
+    return {};
+  }
+
+  private *publish(request: PublishRequest, { owner, time }: OrderedContext): Steps<PublishReply> {
+    const event = this.state.publish(owner, request, time);
+    yield* this.subscribers.published(this.state.channelOf(owner, request.channel), event);
+    return { id: event.id, time };
+  }
+
+  private *subscribe(owner: OwnerId, request: SubscribeRequest): Steps<Nothing> {
+    checkFilters(request);
+    const channel = this.state.opened(owner, request.channel, ChannelOpenFlags.SUBSCRIBER);
+    if (this.isLocal(owner) && !(yield* this.subscribers.subscribe(owner, channel, request))) {
+      throw new SaError('ERR_EXIST', 'a subscription with this number exists');
+    }
+    return {};
+  }
+
+  private *unsubscribe(owner: OwnerId, subscription: number): Steps<Nothing> {
+    if (this.isLocal(owner) && !(yield* this.subscribers.unsubscribe(owner, subscription))) {
+      throw new SaError('ERR_NOT_EXIST', 'there is no such subscription');
+    }
+    return {};
   }
 }
 

@@ -1,6 +1,6 @@
 import { openKey, runOfOwner } from 'chorale/sdk/engine';
 import { SaError, invalid, nameKey, toMilliseconds } from 'chorale/sdk/library';
-import type { OwnerId } from 'chorale/sdk/engine';
+import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import { Channel, bytesOf } from './channel.js';
 import { EventIds } from './event-ids.js';
 import { PublishedEvent, StateRecord } from './messages.proto.js';
@@ -56,19 +56,19 @@ export class EventSpace {
   }
 
   /** Throws ERR_BAD_HANDLE. */
-  close(owner: OwnerId, handle: number): void {
+  *close(owner: OwnerId, handle: number): Steps {
     const channel = this.channelOf(owner, handle);
-    this.closeHandle(channel, openKey(owner, handle));
+    yield* this.closeHandle(channel, openKey(owner, handle));
   }
 
   /** Frees the name at once. Throws ERR_NOT_EXIST. */
-  unlink(name: Uint8Array): void {
+  *unlink(name: Uint8Array): Steps {
     const key = nameKey(name);
     const channel = this.names.get(key);
     if (channel === undefined) throw new SaError('ERR_NOT_EXIST', 'there is no such channel');
     this.names.delete(key);
     channel.unlinked = true;
-    this.settle(channel);
+    yield* this.settle(channel);
   }
 
   /**
@@ -127,11 +127,11 @@ export class EventSpace {
   }
 
   /** Closes all channel handles of these owners. */
-  ownersGone(isGone: (owner: OwnerId) => boolean): void {
+  *ownersGone(isGone: (owner: OwnerId) => boolean): Steps {
     for (const channel of [...this.channels]) {
-      for (const [key, { owner }] of [...channel.opens]) if (isGone(owner)) this.closeHandle(channel, key);
+      for (const [key, { owner }] of channel.opens) if (isGone(owner)) yield* this.closeHandle(channel, key);
       // A merge may have left an unlinked channel without handles.
-      this.settle(channel);
+      yield* this.settle(channel);
     }
   }
 
@@ -183,16 +183,20 @@ export class EventSpace {
     this.effects?.released(id, channel);
   }
 
-  private closeHandle(channel: Channel, key: string): void {
+  private *closeHandle(channel: Channel, key: string): Steps {
     channel.opens.delete(key);
     this.opens.delete(key);
-    this.settle(channel);
+    yield* this.settle(channel);
   }
 
   /** Deletes the channel if it is unlinked and closed. */
-  private settle(channel: Channel): void {
+  private *settle(channel: Channel): Steps {
+    yield;
     if (!channel.unused) return;
-    for (const id of [...channel.retained.keys()]) this.release(channel, id);
+    for (const id of channel.retained.keys()) {
+      this.release(channel, id);
+      yield;
+    }
     this.channels.delete(channel);
   }
 }

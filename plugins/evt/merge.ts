@@ -1,5 +1,5 @@
 import { speaksFor } from 'chorale/sdk/engine';
-import type { Branch } from 'chorale/sdk/engine';
+import type { Branch, Steps } from 'chorale/sdk/engine';
 import { Channel, sameRetained } from './channel.js';
 import { EventSpace } from './event-space.js';
 
@@ -19,9 +19,9 @@ interface Group {
  * - Open handles are combined; the branch of an owner's node is authoritative for that owner.
  * - Retained events are combined by id. An event that a branch once had and no longer has was cleared or expired, and is dropped.
  */
-export function mergeSpaces(branches: readonly Branch<EventSpace>[]): EventSpace {
+export function* mergeSpaces(branches: readonly Branch<EventSpace>[]): Steps<EventSpace> {
   const spaces = branches.map(({ state }) => state);
-  const groups = byName(byId(spaces).map((group) => ({ ...group, unlinked: isUnlinked(group, spaces) })));
+  const groups = byName((yield* byId(spaces)).map((group) => ({ ...group, unlinked: isUnlinked(group, spaces) })));
   const merged = new EventSpace();
   for (const space of spaces) for (const [prefix, last] of space.ids.last) merged.ids.observe(prefix, last);
   for (const { ids, versions, unlinked } of groups) {
@@ -32,7 +32,9 @@ export function mergeSpaces(branches: readonly Branch<EventSpace>[]): EventSpace
         if (speaksFor(branches[branch]!, open.owner, branches)) channel.opens.set(key, open);
       }
     }
+    yield;
     merged.add(channel);
+    yield;
   }
   return merged;
 }
@@ -61,9 +63,9 @@ function unite(versions: Group['versions'], spaces: readonly EventSpace[]): Chan
 }
 
 /** Groups the channels that share an id. */
-function byId(spaces: readonly EventSpace[]): Group[] {
+function* byId(spaces: readonly EventSpace[]): Steps<Group[]> {
   const groupOf = new Map<bigint, Group>();
-  spaces.forEach((space, branch) => {
+  for (const [branch, space] of spaces.entries()) {
     for (const channel of space.channels) {
       const known = new Set(channel.ids.flatMap((id) => groupOf.get(id) ?? []));
       const [first = { ids: new Set<bigint>(), versions: [], unlinked: false }, ...others] = known;
@@ -71,8 +73,9 @@ function byId(spaces: readonly EventSpace[]): Group[] {
       for (const id of channel.ids) first.ids.add(id);
       for (const other of others) absorb(first, other);
       for (const id of first.ids) groupOf.set(id, first);
+      yield;
     }
-  });
+  }
   return [...new Set(groupOf.values())];
 }
 

@@ -1,4 +1,4 @@
-import type { Clock, OwnerId } from 'chorale/sdk/engine';
+import type { Clock, OwnerId, Steps } from 'chorale/sdk/engine';
 import type { Taken } from './messages.proto.js';
 import { Limits, SA_EVT_LOWEST_PRIORITY } from './operations.js';
 import type { Selection } from './filter.js';
@@ -117,18 +117,22 @@ export class Subscriber {
   }
 
   /** Removes the matching subscriptions and their queued events. */
-  drop(isDropped: (subscription: Subscription) => boolean): void {
+  *drop(isDropped: (subscription: Subscription) => boolean): Steps {
     for (const [number, subscription] of this.subscriptions) {
       if (isDropped(subscription)) this.subscriptions.delete(number);
     }
     for (const lane of this.lanes) {
-      const dropped = lane.waiting.filter(({ subscription }) => isDropped(subscription));
-      if (dropped.length === 0) continue;
-      lane.waiting = lane.waiting.filter(({ subscription }) => !isDropped(subscription));
-      for (const one of dropped) {
-        this.forget(one);
-        one.undelivered?.();
+      const kept: Waiting[] = [];
+      let count = 0;
+      for (const one of lane.waiting) {
+        if (++count % WINDOW_EVENTS === 0) yield;
+        if (!isDropped(one.subscription)) kept.push(one);
+        else {
+          this.forget(one);
+          one.undelivered?.();
+        }
       }
+      lane.waiting = kept;
     }
   }
 

@@ -1,5 +1,5 @@
 import { openKey } from 'chorale/sdk/engine';
-import type { Clock, OwnerId } from 'chorale/sdk/engine';
+import type { Clock, OwnerId, Steps } from 'chorale/sdk/engine';
 import { sameRetained } from './channel.js';
 import type { Channel, Retained } from './channel.js';
 import { matches } from './filter.js';
@@ -7,6 +7,9 @@ import { PublishedEvent } from './messages.proto.js';
 import type { SubscribeRequest, Taken } from './messages.proto.js';
 import { Subscriber } from './subscriber.js';
 import type { Outlet, Subscription } from './subscriber.js';
+
+/** Most take less time than a pause, and the longest filters a fraction of a millisecond. */
+const MATCHES_PER_STEP = 8;
 
 /** A local client's channel handle that has subscriptions. */
 interface LocalOpen {
@@ -43,7 +46,7 @@ export class Subscribers {
   }
 
   /** Subscribes to future and retained events. Returns false if the subscription number is in use. */
-  subscribe(owner: OwnerId, channel: Channel, request: SubscribeRequest): boolean {
+  *subscribe(owner: OwnerId, channel: Channel, request: SubscribeRequest): Steps<boolean> {
     const { channel: handle, subscription: number } = request;
     const subscriber = this.subscribers.get(owner) ?? new Subscriber(owner, this.outlet, this.clock);
     if (subscriber.subscriptions.has(number)) return false;
@@ -64,28 +67,28 @@ export class Subscribers {
     this.opens.set(key, open);
     this.byOwner.set(owner, (this.byOwner.get(owner) ?? new Set<LocalOpen>()).add(open));
     this.place(open, channel);
-    this.catchUp(open);
+    yield* this.catchUp(open, channel.retained, open.isComplete ? [subscription] : undefined);
     return true;
   }
 
   /** Returns false if the subscription number is unknown. */
-  unsubscribe(owner: OwnerId, number: number): boolean {
+  *unsubscribe(owner: OwnerId, number: number): Steps<boolean> {
     const subscriber = this.subscribers.get(owner);
     if (subscriber?.subscriptions.has(number) !== true) return false;
     const subscription = subscriber.subscriptions.get(number)!;
     const open = this.opens.get(openKey(owner, subscription.channel))!;
     open.subscriptions.delete(subscription);
-    subscriber.drop((one) => one === subscription);
+    yield* subscriber.drop((one) => one === subscription);
     // Its queued retained events may match another subscription.
-    this.catchUp(open);
+    if (!open.isComplete) yield* this.catchUp(open);
     return true;
   }
 
-  closed(owner: OwnerId, handle: number): void {
+  *closed(owner: OwnerId, handle: number): Steps {
     const open = this.opens.get(openKey(owner, handle));
     if (open === undefined) return;
     this.forget(open);
-    open.subscriber.drop((subscription) => subscription.channel === handle);
+    yield* open.subscriber.drop((subscription) => subscription.channel === handle);
   }
 
   clientGone(owner: OwnerId): void {
@@ -94,23 +97,31 @@ export class Subscribers {
     this.byOwner.delete(owner);
   }
 
-  taken(owner: OwnerId, taken: Taken): void {
+  *taken(owner: OwnerId, taken: Taken): Steps {
     this.subscribers.get(owner)?.taken(taken);
+    const opens = new Set<LocalOpen>();
     for (const { channel, event } of taken.undelivered) {
       const open = this.opens.get(openKey(owner, channel));
       if (open === undefined) continue;
       dropped(open, event);
-      this.catchUp(open);
+      opens.add(open);
     }
+    for (const open of opens) yield* this.catchUp(open);
   }
 
   /** Delivers an event to every matching subscription. */
-  published(channel: Channel, event: PublishedEvent): void {
+  *published(channel: Channel, event: PublishedEvent): Steps {
     const opens = this.byChannel.get(channel);
     if (opens === undefined) return;
     let bytes: Uint8Array | undefined;
+    let count = 0;
     for (const open of opens) {
       for (const subscription of open.subscriptions) {
+        if (++count % MATCHES_PER_STEP === 0) {
+          // The event may be a view of the ring's memory.
+          if (count === MATCHES_PER_STEP) event = PublishedEvent.view((bytes ??= PublishedEvent.encode(event)));
+          yield;
+        }
         if (!matches(subscription, event.patterns)) continue;
         bytes ??= PublishedEvent.encode(event);
         if (event.retention > 0n) {
@@ -127,12 +138,13 @@ export class Subscribers {
   }
 
   /** Rebinds the handles after synchronization has replaced the channel objects, whose events may differ. */
-  rebuild(find: (owner: OwnerId, handle: number) => Channel | undefined): void {
+  *rebuild(find: (owner: OwnerId, handle: number) => Channel | undefined): Steps {
     this.byChannel.clear();
     const lost = [...this.opens.values()].filter(({ owner, channel }) => find(owner, channel) === undefined);
     const ended = new Set(lost.flatMap(({ subscriptions }) => [...subscriptions]));
     for (const open of lost) this.forget(open);
-    for (const subscriber of new Set(lost.map((open) => open.subscriber))) subscriber.drop((one) => ended.has(one));
+    for (const subscriber of new Set(lost.map((open) => open.subscriber)))
+      yield* subscriber.drop((one) => ended.has(one));
     const diffs = new Map<Channel, RetainedDiff>();
     for (const open of this.opens.values()) {
       const before = open.at;
@@ -141,7 +153,8 @@ export class Subscribers {
       let known = diffs.get(before);
       if (known?.channel !== channel) diffs.set(before, (known = diffRetained(before, channel)));
       for (const id of known.gone) open.had.delete(id);
-      this.catchUp(open, open.isComplete ? known.added : channel.retained);
+      yield* this.catchUp(open, open.isComplete ? known.added : channel.retained);
+      yield;
     }
   }
 
@@ -159,17 +172,24 @@ export class Subscribers {
   }
 
   /** Delivers, once each, the matching events of `retained` that the handle has not had. */
-  private catchUp(open: LocalOpen, retained: ReadonlyMap<bigint, Retained> = open.at.retained): void {
+  private *catchUp(
+    open: LocalOpen,
+    retained: ReadonlyMap<bigint, Retained> = open.at.retained,
+    subscriptions = [...open.subscriptions],
+  ): Steps {
     const { subscriber, had } = open;
-    const subscriptions = [...open.subscriptions];
     open.isComplete = true;
+    let count = 0;
     for (const [id, { event }] of retained) {
       if (had.has(id)) continue;
-      const subscription = subscriptions.find((one) => matches(one, event.patterns));
-      if (subscription === undefined) continue;
-      given(open, id);
-      const encode = (): Uint8Array => PublishedEvent.encode(event);
-      subscriber.deliverRetained(subscription, event.priority, encode, () => dropped(open, id));
+      for (const subscription of subscriptions) {
+        if (++count % MATCHES_PER_STEP === 0) yield;
+        if (!matches(subscription, event.patterns)) continue;
+        given(open, id);
+        const encode = (): Uint8Array => PublishedEvent.encode(event);
+        subscriber.deliverRetained(subscription, event.priority, encode, () => dropped(open, id));
+        break;
+      }
     }
   }
 }

@@ -1,6 +1,6 @@
-import { LATER, ReplicatedEngine, first, nodeOfOwner } from 'chorale/sdk/engine';
+import { LATER, ReplicatedEngine, first, nodeOfOwner, turnsOf, finishSteps } from 'chorale/sdk/engine';
 import { printableName } from 'chorale/sdk/library';
-import type { Activation, Branch, Client, OwnerId, PluginContext } from 'chorale/sdk/engine';
+import type { Activation, Branch, Client, OwnerId, PluginContext, Steps, Turns } from 'chorale/sdk/engine';
 import { LockSpace } from './lock-space.js';
 import type { LockEffects } from './lock-space.js';
 import { mergeSpaces } from './merge.js';
@@ -11,8 +11,12 @@ import { Resource } from './resource.js';
 import type { Lock } from './resource.js';
 import { WaiterNotices } from './waiter-notices.js';
 
+type Merge = MergedSpace & { readonly branchOf: ReadonlyMap<number, number> };
+
 /** The Lock Service engine: applies client requests to the replicated lock space. */
 export class LckEngine extends ReplicatedEngine<LockSpace> {
+  readonly defersMessages = true;
+  private readonly turns: Turns;
   private readonly effects: LockEffects = {
     decided: (request, status) => this.reply(request, Operations.lock, { status }),
     cancelled: (request, closed) => {
@@ -21,18 +25,20 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     },
     waiting: (held, requests) => this.waiterNotices.add(held, requests),
   };
-  private readonly waiterNotices = new WaiterNotices({
-    clock: this.clock,
-    isLocal: ({ owner }) => this.isLocal(owner),
-    isWaiting: (request) => this.state.isWaiting(request),
-    notify: ({ owner, lock, mode: held }, { signal, mode: requested }) =>
-      this.notify(owner, waiter, { signal, lock, held, requested }),
-  });
+  private readonly waiterNotices: WaiterNotices;
   /** While a merge is in progress: the stripped locks, and the branch of each node. */
-  private merged: (MergedSpace & { readonly branchOf: ReadonlyMap<number, number> }) | undefined;
+  private merged: Merge | undefined;
 
   constructor(context: PluginContext) {
     super(context, { ...SERVICE, generation: PATIENT_REQUESTS }, new LockSpace());
+    this.turns = turnsOf(context);
+    this.waiterNotices = new WaiterNotices({
+      turns: this.turns,
+      isLocal: ({ owner }) => this.isLocal(owner),
+      isWaiting: (request) => this.state.isWaiting(request),
+      notify: ({ owner, lock, mode: held }, { signal, mode: requested }) =>
+        this.notify(owner, waiter, { signal, lock, held, requested }),
+    });
     this.state.effects = this.effects;
     this.serve(Operations.open, (request, { owner }) => {
       this.state.open(owner, request);
@@ -97,8 +103,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   }
 
   protected override merge(branches: readonly Branch<LockSpace>[]): LockSpace {
-    Array.from(this.mergeInSteps(branches));
-    return this.merged!.space;
+    return finishSteps(this.mergeInSteps(branches));
   }
 
   protected override *mergeInSteps(branches: readonly Branch<LockSpace>[]): Generator<void, LockSpace> {
@@ -109,18 +114,25 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
     this.state.effects = this.effects;
-    this.state.ownersGone(isGone);
+    this.turns.inOrder(this.state.ownersGone(isGone));
   }
 
   protected override activated({ merged }: Activation): void {
     const { merged: merge } = this;
     this.merged = undefined;
-    if (!merged || merge === undefined) return;
-    for (const lock of merge.stripped) if (!lock.orphan) this.notify(lock.owner, stripped, { lock: lock.lock });
-    this.state.settleAll(this.generation >= PATIENT_REQUESTS);
+    if (merged && merge !== undefined) this.turns.inOrder(this.settleMerge(merge));
+  }
+
+  private *settleMerge(merge: Merge): Steps {
+    for (const lock of merge.stripped) {
+      if (!lock.orphan) this.notify(lock.owner, stripped, { lock: lock.lock });
+      yield;
+    }
+    yield* this.state.settleAll(this.generation >= PATIENT_REQUESTS);
     // A holder has not yet been notified of waiters from another partition.
     const sideOf = ({ owner }: Lock): number | undefined => merge.branchOf.get(nodeOfOwner(owner));
     for (const { granted, queue } of this.state.resources.values()) {
+      yield;
       if (queue.size === 0) continue;
       for (const side of new Set([...granted].map(sideOf))) {
         const held = [...granted].filter((lock) => sideOf(lock) === side);

@@ -1,6 +1,6 @@
 import { openKey } from 'chorale/sdk/engine';
 import { SaError, invalid, nameKey } from 'chorale/sdk/library';
-import type { OwnerId, ReplyTo } from 'chorale/sdk/engine';
+import type { OwnerId, ReplyTo, Steps } from 'chorale/sdk/engine';
 import { inCycles } from './cycles.js';
 import { closesCycle } from './deadlock.js';
 import type { LockRequest, OpenRequest } from './messages.proto.js';
@@ -32,7 +32,8 @@ export interface LockEffects {
 export class LockSpace {
   /** By `nameKey`. */
   readonly resources = new Map<string, Resource>();
-  private readonly opens = new Map<string, Resource>();
+  /** By owner and handle. */
+  private readonly opens = new Map<OwnerId, Map<number, Resource>>();
   private readonly locks = new Map<string, Place>();
   /** The locks and requests of each process, excluding orphans. */
   private readonly processes = new Map<string, Set<Place>>();
@@ -42,7 +43,7 @@ export class LockSpace {
   /** Throws ERR_NOT_EXIST if the resource does not exist and `create` is false. */
   open(owner: OwnerId, { resource: handle, name, create, process, opener }: OpenRequest): void {
     const key = nameKey(name);
-    if (this.opens.has(openKey(owner, handle)) || process.length > MAX_PROCESS_LENGTH) {
+    if (this.opens.get(owner)?.has(handle) || process.length > MAX_PROCESS_LENGTH) {
       throw invalid('the handle is open already');
     }
     const found = this.resources.get(key);
@@ -51,13 +52,13 @@ export class LockSpace {
     const resource = found ?? new Resource(key);
     this.resources.set(key, resource);
     resource.opens.set(openKey(owner, handle), { owner, resource: handle, process, ...(opener && { opener }) });
-    this.opens.set(openKey(owner, handle), resource);
+    this.addOpen(resource, owner, handle);
   }
 
   /** Releases the locks acquired through the handle. Throws ERR_BAD_HANDLE. */
   close(owner: OwnerId, handle: number): void {
     const resource = this.resourceOf(owner, handle);
-    this.removeOpen(resource, openKey(owner, handle));
+    this.removeOpen(resource, owner, handle);
     this.release(resource, (lock) => !lock.orphan && lock.owner === owner && lock.resource === handle);
     this.settle(resource);
   }
@@ -119,22 +120,25 @@ export class LockSpace {
     this.settle(resource);
   }
 
-  /** Closes all resource handles of these owners. */
-  ownersGone(isGone: (owner: OwnerId) => boolean): void {
+  /** Closes all resource handles of these owners. The resources are independent, so their order may differ between nodes. */
+  *ownersGone(isGone: (owner: OwnerId) => boolean): Steps {
     const isOfGone = (lock: Lock): boolean => !lock.orphan && isGone(lock.owner);
-    for (const resource of this.resources.values()) {
-      const before = resource.opens.size;
-      for (const [key, { owner }] of resource.opens) if (isGone(owner)) this.removeOpen(resource, key);
-      if (resource.opens.size === before) continue;
-      this.release(resource, isOfGone);
-      this.settle(resource);
+    for (const [owner, handles] of this.opens) {
+      if (!isGone(owner)) continue;
+      for (const resource of handles.values()) {
+        for (const open of resource.opens.values())
+          if (isGone(open.owner)) this.removeOpen(resource, open.owner, open.resource);
+        this.release(resource, isOfGone);
+        this.settle(resource);
+        yield;
+      }
     }
   }
 
   /** Adds a complete resource, as received during synchronization, without reporting any event. */
   add(resource: Resource): void {
     this.resources.set(resource.name, resource);
-    for (const key of resource.opens.keys()) this.opens.set(key, resource);
+    for (const open of resource.opens.values()) this.addOpen(resource, open.owner, open.resource);
     for (const lock of resource.granted) this.enter({ resource, lock });
     for (const lock of resource.queue) this.enter({ resource, lock });
   }
@@ -143,14 +147,18 @@ export class LockSpace {
    * After a merge, grants the grantable requests and fails deadlocked ones, newest first. Patient requests are failed only if a node
    * does not support them.
    */
-  settleAll(supportsPatient = true): void {
-    for (const resource of [...this.resources.values()]) this.settle(resource);
+  *settleAll(supportsPatient = true): Steps {
+    for (const resource of this.resources.values()) {
+      this.settle(resource);
+      yield;
+    }
     let suspects = inCycles(this.resources.values());
     let hasEnded = false;
     for (const resource of suspects.size === 0 ? [] : [...this.resources.values()]) {
       for (const request of [...resource.queue].reverse()) {
         if (!resource.queue.has(request) || (request.patient && supportsPatient)) continue;
         if (!suspects.has(request.process)) continue;
+        yield;
         if (!closesCycle({ resource, lock: request }, (process) => this.waitsOf(process))) {
           // Breaking a cycle creates no new ones.
           if (hasEnded) suspects = inCycles(this.resources.values());
@@ -166,14 +174,19 @@ export class LockSpace {
   }
 
   private resourceOf(owner: OwnerId, handle: number): Resource {
-    const resource = this.opens.get(openKey(owner, handle));
+    const resource = this.opens.get(owner)?.get(handle);
     if (resource === undefined) throw new SaError('ERR_BAD_HANDLE', 'the resource is not open');
     return resource;
   }
 
-  private removeOpen(resource: Resource, key: string): void {
-    resource.opens.delete(key);
-    this.opens.delete(key);
+  private addOpen(resource: Resource, owner: OwnerId, handle: number): void {
+    this.opens.set(owner, (this.opens.get(owner) ?? new Map<number, Resource>()).set(handle, resource));
+  }
+
+  private removeOpen(resource: Resource, owner: OwnerId, handle: number): void {
+    resource.opens.delete(openKey(owner, handle));
+    const handles = this.opens.get(owner);
+    if (handles?.delete(handle) === true && handles.size === 0) this.opens.delete(owner);
   }
 
   /** Cancels the requests of closed handles, and releases or orphans their locks. The caller must then call `settle`. */

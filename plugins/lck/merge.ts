@@ -4,9 +4,6 @@ import { LockSpace } from './lock-space.js';
 import { Resource, conflict, lockKey, mayBeOrphan } from './resource.js';
 import type { Lock } from './resource.js';
 
-/** Resources and locks merged per event loop iteration. */
-const STEP_SIZE = 1000;
-
 /** The merged lock space, and the locks that the merge stripped. */
 export interface MergedSpace {
   readonly space: LockSpace;
@@ -21,13 +18,6 @@ export interface MergedSpace {
  * kept once. It yields between its steps, and does not modify the branches.
  */
 export function* mergeSpaces(branches: readonly Branch<LockSpace>[]): Generator<void, MergedSpace> {
-  let work = 0;
-  const isPauseDue = ({ opens, granted, queue }: Resource): boolean => {
-    work += 1 + opens.size + granted.size + queue.size;
-    if (work < STEP_SIZE) return false;
-    work = 0;
-    return true;
-  };
   const stripped: Lock[] = [];
   const merged = new Map<string, Resource>();
   /** The keys of the locks and requests already merged into each resource. */
@@ -35,7 +25,7 @@ export function* mergeSpaces(branches: readonly Branch<LockSpace>[]): Generator<
   for (const branch of branches) {
     const counts = ({ owner }: { readonly owner: string }): boolean => speaksFor(branch, owner, branches);
     for (const from of branch.state.resources.values()) {
-      if (isPauseDue(from)) yield;
+      yield;
       const to = merged.get(from.name) ?? new Resource(from.name);
       merged.set(from.name, to);
       const keys = known.get(to) ?? new Set<string>();
@@ -66,7 +56,7 @@ export function* mergeSpaces(branches: readonly Branch<LockSpace>[]): Generator<
   }
   const space = new LockSpace();
   for (const resource of merged.values()) {
-    if (isPauseDue(resource)) yield;
+    yield;
     if (!resource.unused) space.add(resource);
   }
   return { space, stripped };

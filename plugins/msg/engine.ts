@@ -1,13 +1,22 @@
-import { LATER, ReplicatedEngine, nodeOfOwner } from 'chorale/sdk/engine';
+import { LATER, ReplicatedEngine, nodeOfOwner, turnsOf, oneStep } from 'chorale/sdk/engine';
 import { SaError, keyBytes, nameKey, printableName } from 'chorale/sdk/library';
-import type { Activation, Branch, Configuration, OrderedContext, OwnerId, PluginContext } from 'chorale/sdk/engine';
-import type { Operation } from 'chorale/sdk/library';
+import type {
+  Activation,
+  Branch,
+  Configuration,
+  OrderedContext,
+  OwnerId,
+  PluginContext,
+  Steps,
+  Turns,
+} from 'chorale/sdk/engine';
+import type { Nothing, Operation } from 'chorale/sdk/library';
 import { GroupTrackers } from './trackers.js';
 import { Group } from './group.js';
 import { mergeSpaces } from './merge.js';
 import type { LostHandle } from './merge.js';
 import { Record as StateRecord } from './messages.proto.js';
-import type { GroupRecord, MessageId } from './messages.proto.js';
+import type { GroupRecord, MessageId, OpenRequest } from './messages.proto.js';
 import {
   DELIVERS,
   KEEPS_TAKEN,
@@ -38,6 +47,8 @@ const SINCE = new Map<number, number>([
 
 /** The Message Service engine: applies client requests to the replicated queues and queue groups. */
 export class MsgEngine extends ReplicatedEngine<MsgSpace> {
+  readonly defersMessages = true;
+  private readonly turns: Turns;
   private readonly readers = new Readers({
     ready: (queue, waiter) => {
       // If the message cannot be delivered now, the client takes it itself.
@@ -68,24 +79,15 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
 
   constructor(context: PluginContext) {
     super(context, { ...SERVICE, generation: MARKS_RETURNED }, new MsgSpace());
+    this.turns = turnsOf(context);
     this.state.effects = this.effects;
-    this.serve(Operations.open, (request, to) => {
-      this.state.open(to, request);
-      // The client must have the handle before it is notified of messages.
-      this.reply(to, Operations.open, {});
-      if (this.isLocal(to.owner)) {
-        const queue = this.state.opened(to.owner, request.queue);
-        this.readers.opened(queue, (request.flags & OpenFlags.RECEIVE_CALLBACK) !== 0);
-        this.readers.offer(queue);
-      }
-      return LATER;
-    });
-    this.serveCommand(Operations.close, ({ queue }, to) => this.state.close(to, queue));
+    this.serveInSteps(Operations.open, (request, to) => this.open(request, to));
+    this.serveInSteps(Operations.close, ({ queue }, to) => this.flushAfter(this.state.close(to, queue)));
     this.serveCommand(Operations.retentionSet, ({ queue, retention }, { owner }) => {
       this.allow(undefined, Operations.retentionSet.id);
       this.state.setRetention(owner, queue, retention);
     });
-    this.serveCommand(Operations.unlink, ({ name }) => this.state.unlink(name));
+    this.serveInSteps(Operations.unlink, ({ name }) => this.flushAfter(this.state.unlink(name)));
     this.serveCommand(Operations.send, ({ destination, content }, to) => {
       this.state.send(to, destination, content!);
     });
@@ -237,10 +239,14 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
+    this.turns.inOrder(this.dropOwners(isGone, outOfReach));
+  }
+
+  private *dropOwners(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): Steps {
     this.state.effects = this.effects;
     if (!this.keepsTaken) this.state.forgetTaken();
-    this.state.ownersGone(isGone, outOfReach && this.keepsTaken, this.generation >= MARKS_RETURNED);
-    this.flush();
+    yield* this.state.ownersGone(isGone, outOfReach && this.keepsTaken, this.generation >= MARKS_RETURNED);
+    yield* this.flush();
     // The nodes' clocks differ, so the first member supplies the close time for all.
     const [first] = this.participants.keys();
     if (first === this.nodeId && this.state.lacksTime) this.command(Operations.closedNow, {});
@@ -251,8 +257,8 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   }
 
   protected override expired(key: string): void {
-    this.state.expire(key);
-    this.flush();
+    this.turns.inOrder(this.state.expire(key));
+    this.turns.inOrder(this.flush());
   }
 
   protected override activated({ replaced }: Activation): void {
@@ -263,7 +269,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     this.lost = [];
     this.survivors = undefined;
     if (replaced) this.replaced();
-    this.flush();
+    this.turns.inOrder(this.flush());
   }
 
   /** Rebuilds everything derived from the previous state. */
@@ -273,7 +279,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     this.expiries.clear();
     for (const [{ id, stamp }, milliseconds] of times) this.expiries.start(id, milliseconds, stamp);
     for (const queue of this.state.queues.values()) this.readers.offer(queue);
-    this.trackers.replaced(this.state.groups);
+    this.turns.inOrder(this.trackers.replaced(this.state.groups));
   }
 
   /** Dequeues the next message on behalf of a waiting call, which receives it in the reply. */
@@ -319,13 +325,33 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   ): void {
     this.serve(operation, (request, context) => {
       handle(request, context);
-      this.flush();
-      return {};
+      if (this.changed.size === 0) return {};
+      this.turns.inOrder(this.flush());
+      this.turns.inOrder(oneStep(() => this.reply(context, operation, {})));
+      return LATER;
     });
   }
 
-  private flush(): void {
-    for (const name of this.changed) this.trackers.changed(name, this.state.groups.get(name));
+  private *open(request: OpenRequest, to: OrderedContext): Steps<typeof LATER> {
+    yield* this.state.open(to, request);
+    // The client must have the handle before it is notified of messages.
+    this.reply(to, Operations.open, {});
+    if (this.isLocal(to.owner)) {
+      const queue = this.state.opened(to.owner, request.queue);
+      this.readers.opened(queue, (request.flags & OpenFlags.RECEIVE_CALLBACK) !== 0);
+      this.readers.offer(queue);
+    }
+    return LATER;
+  }
+
+  private *flushAfter(steps: Steps): Steps<Nothing> {
+    yield* steps;
+    yield* this.flush();
+    return {};
+  }
+
+  private *flush(): Steps {
+    for (const name of this.changed) yield* this.trackers.changed(name, this.state.groups.get(name));
     this.changed.clear();
   }
 }

@@ -155,10 +155,6 @@ export class Queue {
     this.doubt = { owner: this.owner, until: Math.max(...messages.map(({ sequence }) => sequence)) };
   }
 
-  empty(): void {
-    while (this.take() !== undefined);
-  }
-
   /** Whether the message was taken from this queue. If it is in `away`, the reader may not have received it. */
   hasConsumed({ owner, call, content }: Message): boolean {
     const last = this.consumed.get(markKey(owner, content.priority));

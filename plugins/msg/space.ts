@@ -1,6 +1,6 @@
 import { SaError, invalid, nameKey } from 'chorale/sdk/library';
 import type { SaTime } from 'chorale/sdk/library';
-import type { OrderedContext, OwnerId, ReplyTo } from 'chorale/sdk/engine';
+import type { OrderedContext, OwnerId, ReplyTo, Steps } from 'chorale/sdk/engine';
 import type { Message } from './area.js';
 import { Group, full } from './group.js';
 import type {
@@ -56,7 +56,7 @@ export class MsgSpace {
   constructor(public effects?: MsgEffects) {}
 
   /** Throws ERR_NOT_EXIST, ERR_EXIST, ERR_BUSY, ERR_NO_RESOURCES. */
-  open({ owner, sequence }: OrderedContext, { queue: handle, name, create, flags }: OpenRequest): void {
+  *open({ owner, sequence }: OrderedContext, { queue: handle, name, create, flags }: OpenRequest): Steps {
     const key = nameKey(name);
     if (this.handles.get(owner)?.has(handle) === true) throw invalid('the handle is open already');
     if (create !== undefined) checkAttributes(create);
@@ -75,15 +75,15 @@ export class MsgSpace {
       }
       if (queue.isOpen) throw new SaError('ERR_BUSY', 'the queue is already open');
     }
-    if ((flags & OpenFlags.EMPTY) !== 0) queue.empty();
+    if ((flags & OpenFlags.EMPTY) !== 0) while (queue.take() !== undefined) yield;
     Object.assign(queue, { owner, handle, closeTime: 0n });
     this.addHandle(queue);
     this.effects?.opened(queue);
   }
 
-  close({ owner, time }: OrderedContext, handle: number): void {
+  *close({ owner, time }: OrderedContext, handle: number): Steps {
     const queue = this.opened(owner, handle);
-    if (this.closeQueue(queue, time)) this.unname([queue]);
+    if (this.closeQueue(queue, time)) yield* this.unname([queue]);
   }
 
   /** Takes effect at the next close. */
@@ -93,10 +93,10 @@ export class MsgSpace {
     queue.attributes = { ...queue.attributes, retention };
   }
 
-  unlink(name: Uint8Array): void {
+  *unlink(name: Uint8Array): Steps {
     const queue = this.named(name);
     if (!queue.isOpen) this.drop(queue);
-    this.unname([queue]);
+    yield* this.unname([queue]);
     queue.unlinked = true;
   }
 
@@ -226,11 +226,11 @@ export class MsgSpace {
   }
 
   /** Deletes a queue whose retention time has expired. */
-  expire(id: string): void {
+  *expire(id: string): Steps {
     const queue = this.queues.get(id);
     if (queue === undefined || queue.isOpen) return;
     this.drop(queue);
-    this.unname([queue]);
+    yield* this.unname([queue]);
   }
 
   /** Whether a queue whose owner was lost has no close time yet. */
@@ -244,14 +244,16 @@ export class MsgSpace {
   }
 
   /** `doubted`: the owners may still be running in another partition. */
-  ownersGone(isGone: (owner: OwnerId) => boolean, doubted = false, marks = false): void {
+  *ownersGone(isGone: (owner: OwnerId) => boolean, doubted = false, marks = false): Steps {
     const orphaned = [...this.queues.values()].filter((queue) => queue.isOpen && isGone(queue.owner));
-    const removed = orphaned.filter((queue) => {
+    const removed: Queue[] = [];
+    for (const queue of orphaned) {
       if (doubted) queue.ownerUnreachable();
       else if (marks) queue.markTakenRedelivered();
-      return this.closeQueue(queue, 0n);
-    });
-    this.unname(removed);
+      if (this.closeQueue(queue, 0n)) removed.push(queue);
+      yield;
+    }
+    yield* this.unname(removed);
     for (const [id, { owner }] of this.requests) if (isGone(owner)) this.requests.delete(id);
   }
 
@@ -304,11 +306,14 @@ export class MsgSpace {
   }
 
   /** Frees the queues' names and removes them from all groups. */
-  private unname(queues: readonly Queue[]): void {
+  private *unname(queues: readonly Queue[]): Steps {
     const gone = new Set(queues.filter((queue) => this.names.get(queue.name) === queue).map(({ name }) => name));
     if (gone.size === 0) return;
     for (const name of gone) this.names.delete(name);
-    for (const group of this.groups.values()) if (group.remove(gone)) this.effects?.changed(group.name);
+    for (const group of this.groups.values()) {
+      if (group.remove(gone)) this.effects?.changed(group.name);
+      yield;
+    }
   }
 }
 

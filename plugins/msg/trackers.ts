@@ -1,5 +1,5 @@
 import { keyBytes } from 'chorale/sdk/library';
-import type { OwnerId } from 'chorale/sdk/engine';
+import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import type { Group } from './group.js';
 import type { GroupChanged } from './messages.proto.js';
 import { GroupChange } from './operations.js';
@@ -33,7 +33,7 @@ export class GroupTrackers {
   }
 
   /** Notifies the trackers of a group's changes. `group` is undefined if it was deleted, which ends tracking. */
-  changed(name: string, group: Group | undefined): void {
+  *changed(name: string, group: Group | undefined): Steps {
     const tracked = this.groups.get(name);
     if (tracked === undefined) return;
     const members = group?.members ?? new Set<string>();
@@ -48,12 +48,18 @@ export class GroupTrackers {
     ];
     tracked.shown = [...members];
     const change = { name: keyBytes(name), policy: group?.policy ?? 0, changes, deleted: group === undefined };
-    for (const owner of tracked.owners) this.notify(owner, change);
+    for (const owner of tracked.owners) {
+      this.notify(owner, change);
+      yield;
+    }
     if (group === undefined) this.groups.delete(name);
   }
 
   /** Called when a partition merge has replaced the groups. */
-  replaced(groups: ReadonlyMap<string, Group>): void {
-    for (const name of [...this.groups.keys()]) this.changed(name, groups.get(name));
+  *replaced(groups: ReadonlyMap<string, Group>): Steps {
+    for (const name of [...this.groups.keys()]) {
+      yield* this.changed(name, groups.get(name));
+      yield;
+    }
   }
 }

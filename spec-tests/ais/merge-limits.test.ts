@@ -1,5 +1,6 @@
 // @slow
 import { expect } from 'chai';
+import { finishSteps } from '../../core/base/turns.js';
 import { ownerId } from '../../core/replication/owner.js';
 import { Membership } from '../../core/services/cpg/membership.js';
 import { Checkpoint } from '../../plugins/ckpt/checkpoint.js';
@@ -43,7 +44,7 @@ describe('thousands of things of a service', () => {
     expectProportional(MAX_QUEUES, (size) => {
       const space = queuesInGroup(size, false);
       return () => {
-        space.ownersGone(() => true);
+        finishSteps(space.ownersGone(() => true));
         expect(space.groups.get('G')!.members.size).to.equal(0);
       };
     });

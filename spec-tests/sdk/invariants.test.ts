@@ -1,8 +1,10 @@
 import { expect } from 'chai';
 import { InvariantViolation, invariant } from '../../core/base/invariant.js';
 import { Guarantee } from '../../core/base/ring.js';
+import { finishSteps } from '../../core/base/turns.js';
 import type { PluginContext } from '../../core/host/plugin.js';
 import type { ServiceRing } from '../../core/host/service-engine.js';
+import { turnsOf } from '../../core/host/turns/scheduler.js';
 import { CatchUp } from '../../core/replication/catch-up.js';
 import { Expiries } from '../../core/replication/expiries.js';
 import { Chunk, Hello } from '../../core/replication/messages.proto.js';
@@ -52,7 +54,10 @@ describe('replication: a node with corrupt state stops', () => {
 
   it('when a skipped message would never be retransmitted', () => {
     const ring: Partial<ServiceRing> = { multicast: () => true, whenRoom: () => undefined };
-    const catchUp = new CatchUp(ring as ServiceRing, new ManualClock(), { step: () => false, resume: () => true });
+    const catchUp = new CatchUp(ring as ServiceRing, turnsOf({ clock: new ManualClock() }), {
+      step: () => false,
+      resume: () => true,
+    });
     catchUp.begin();
     catchUp.skip(0, EMPTY, Guarantee.AGREED);
     catchUp.frozen = false;
@@ -76,6 +81,6 @@ describe('replication: a node with corrupt state stops', () => {
     for (const key of ['a', 'b']) expiries.start(key, 10, 1);
     expect(() => clock.advance(10)).to.throw(RangeError);
     expiries.stop('a');
-    expect(() => expiries.merge([undefined])).not.to.throw();
+    expect(() => finishSteps(expiries.merge([undefined]))).not.to.throw();
   });
 });

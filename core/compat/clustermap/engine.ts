@@ -6,6 +6,7 @@ import type { Logger } from '../../base/logger.js';
 import { sameRing } from '../../base/ring.js';
 import type { Configuration, MessageReceiver, RingId } from '../../base/ring.js';
 import type { Store } from '../../base/store.js';
+import type { Turns } from '../../base/turns.js';
 import type { ServiceEngine, ServiceRing } from '../../host/service-engine.js';
 import { sameValue } from '../../protocol/cmap.js';
 import { bodyOf } from '../../protocol/packet.js';
@@ -13,6 +14,7 @@ import type { SyncParticipant } from '../../sync/participant.js';
 import type { Icmap } from '../../services/cmap/icmap.js';
 import type { KeyUpdate, SharedKeys } from '../../services/cmap/shared-keys.js';
 import type { DurableKeys } from '../../coordination/engine/map/cluster-keys.js';
+import { turnsOf } from '../../host/turns/scheduler.js';
 import { Bridge } from './bridge.js';
 import { ClientChanges, refusalOf, toMapUpdate } from './client-changes.js';
 import { Exchange } from './exchange.js';
@@ -31,6 +33,7 @@ const MAX_PENDING = 1000;
 export interface ClusterMapDependencies {
   readonly ring: ServiceRing;
   readonly clock: Clock;
+  readonly turns?: Turns | undefined;
   readonly store: Store;
   readonly logger: Logger;
   /** Identifies this instance of the engine. */
@@ -106,7 +109,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
       cmap.map,
       (key) => this.owns(key),
       (key) => (this.bridge === undefined ? this.map.entries.get(key)?.value : this.bridge.valueOf(key)),
-      clock,
+      turnsOf(dependencies),
       () => this.mark(),
     );
     this.stored = new StoredMap(store, clock, logger, clusterName, ring.nodeId);

@@ -23,14 +23,14 @@ export function clusterMapPlugin({ isDurable = false, ...options }: ClusterMapOp
   return corePlugin(CLUSTER_MAP_SERVICE_ID, 'clustermap', {
     requires: ['cmap', 'quorum', ...(isDurable ? [COORDINATION_SERVICE.name] : [])],
     ringExtensions: ['safeDelivery'],
-    create: ({ ring, clock, store, log, entropy, capability }) => {
+    create: ({ ring, clock, turns, store, log, entropy, capability }) => {
       const cmap = capability<CmapEngine>('cmap');
       const quorum = capability<QuorumEngine>('quorum');
       const run = 1 + entropy.below(2 ** 32 - 1);
       const durable = isDurable
         ? capability<SessionEngine>(COORDINATION_SERVICE.name).part(MapPart).clusterKeys
         : undefined;
-      return new ClusterMapEngine({ ...options, ring, clock, store, logger: log, run, cmap, quorum, durable });
+      return new ClusterMapEngine({ ...options, ring, clock, turns, store, logger: log, run, cmap, quorum, durable });
     },
   });
 }

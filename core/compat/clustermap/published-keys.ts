@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../base/clock.js';
+import type { TurnTask, Turns } from '../../base/turns.js';
 import { sameValue, ValueType } from '../../protocol/cmap.js';
 import type { CmapValue } from '../../protocol/cmap.js';
 import type { Icmap } from '../../services/cmap/icmap.js';
@@ -7,15 +7,14 @@ const STATE = 'runtime.cluster_map.';
 const CURRENT = `${STATE}current`;
 const REVISION = `${STATE}revision`;
 
-/** A larger map is published over several event loop turns, so that it does not delay the ring. */
-const KEYS_PER_TURN = 100;
-
 /** Publishes the cluster's keys in this node's cmap, where clients read and track them. */
 export class PublishedKeys {
   /** The keys still to be published. */
   private rest: string[] = [];
   private shown: Set<string> | undefined;
-  private readonly timer: Timer;
+  private readonly task: TurnTask;
+  /** `show` has returned with keys left. */
+  private isLate = false;
 
   /**
    * @param owns whether a key is shared; other keys with the prefix are left alone
@@ -25,12 +24,14 @@ export class PublishedKeys {
     private readonly icmap: Icmap,
     private readonly owns: (key: string) => boolean,
     private readonly valueOf: (key: string) => CmapValue | undefined,
-    clock: Clock,
+    turns: Turns,
     whole: () => void,
   ) {
-    this.timer = clock.timer(() => {
-      this.showMore();
-      if (this.isWhole) whole();
+    this.task = turns.task(() => {
+      const key = this.rest.pop();
+      if (key !== undefined) this.changed(key);
+      if (this.isWhole && this.isLate) whole();
+      return !this.isWhole;
     });
   }
 
@@ -39,12 +40,14 @@ export class PublishedKeys {
     return this.rest.length === 0;
   }
 
-  /** Publishes these keys and removes all others, in batches if there are many. Trackers are notified only of differences. */
+  /** Publishes these keys and removes all others, in steps if there are many. Trackers are notified only of differences. */
   show(keys: ReadonlySet<string>): void {
     // A previous engine may have left keys behind.
     this.shown ??= new Set([...this.icmap.keys('cluster.')].filter((key) => this.owns(key)));
     this.rest = [...keys, ...[...this.shown].filter((key) => !keys.has(key))].reverse();
-    this.showMore();
+    this.isLate = false;
+    this.task.run();
+    this.isLate = !this.isWhole;
   }
 
   /** Publishes the current value of one key. */
@@ -68,10 +71,5 @@ export class PublishedKeys {
       this.icmap.supply(REVISION, ValueType.U64, revision);
     }
     this.icmap.setNumber(CURRENT, ValueType.U8, Number(isCurrent));
-  }
-
-  private showMore(): void {
-    for (const key of this.rest.splice(-KEYS_PER_TURN).reverse()) this.changed(key);
-    if (!this.isWhole) this.timer.start(0);
   }
 }

@@ -1,3 +1,6 @@
+import { sortInSteps } from '../../base/sort-in-steps.js';
+import type { Steps } from '../../base/turns.js';
+
 /** The requests of clients, by session and by the client's number. */
 export class BySession<T> {
   private readonly sessions = new Map<string, Map<number, T>>();
@@ -7,8 +10,9 @@ export class BySession<T> {
   }
 
   /** Sorted by number, because a snapshot does not keep their order. */
-  of(session: string): T[] {
-    return [...(this.sessions.get(session) ?? [])].sort(([a], [b]) => a - b).map(([, item]) => item);
+  *of(session: string): Steps<T[]> {
+    const sorted = yield* sortInSteps(this.sessions.get(session) ?? [], (a, b) => a[0] - b[0]);
+    return sorted.map((entry) => entry[1]);
   }
 
   set(session: string, number: number, item: T): void {

@@ -12,7 +12,7 @@ export class DueTimers extends Expiries {
   private due: [key: string, stamp: number][] = [];
 
   constructor(
-    host: Pick<PartHost<unknown>, 'clock' | 'available'>,
+    host: Pick<PartHost<unknown>, 'clock' | 'available' | 'context' | 'hasQueuedCommands'>,
     announce: (due: readonly [key: string, stamp: number][]) => void,
     clock = host.clock,
   ) {
@@ -20,7 +20,13 @@ export class DueTimers extends Expiries {
       const due = this.due.splice(0);
       if (host.available) for (let at = 0; at < due.length; at += BATCH) announce(due.slice(at, at + BATCH));
     });
-    super({ clock, rank: () => 0, announce: (key, stamp) => this.due.push([key, stamp]) === 1 && flush.start(0) });
+    super({
+      clock,
+      turns: host.context.turns,
+      isQueued: () => host.hasQueuedCommands === true,
+      rank: () => 0,
+      announce: (key, stamp) => this.due.push([key, stamp]) === 1 && flush.start(0),
+    });
   }
 
   /** Also drops the deadlines that have passed and are not announced yet. */

@@ -1,3 +1,4 @@
+import type { Steps } from '../../base/turns.js';
 import { MAX_TOPICS, MAX_UNREAD_BYTES, TopicNotices, Topics } from '../protocol/topics.js';
 import type { TopicMessage } from '../protocol/topics.proto.js';
 import type { Connection, LocalPart, PartHost } from '../../replication/sessions/part.js';
@@ -25,7 +26,10 @@ export class TopicsPart implements LocalPart {
       this.unsubscribe(topic, connection);
       return {};
     });
-    host.serveBroadcast(Topics.publish, (message) => this.deliver(message));
+    host.serveBroadcast(Topics.publish, (message) => {
+      if ((this.subscribers.get(message.topic)?.size ?? 0) > 1) host.inSteps!(this.deliverInSteps(message));
+      else this.deliver(message);
+    });
   }
 
   /** Sends the topics that `rings.wide` names through the service for wide groups, or stops doing so. */
@@ -46,13 +50,23 @@ export class TopicsPart implements LocalPart {
   }
 
   private deliver(message: TopicMessage): void {
+    for (const connection of this.subscribers.get(message.topic) ?? []) this.deliverTo(connection, message);
+  }
+
+  private *deliverInSteps(message: TopicMessage): Steps {
+    // A client that subscribes again meanwhile must not get the message twice.
+    for (const connection of [...this.subscribers.get(message.topic)!]) {
+      if (this.topics.get(connection)?.has(message.topic) === true) this.deliverTo(connection, message);
+      yield;
+    }
+  }
+
+  private deliverTo(connection: Connection, message: TopicMessage): void {
     const { topic } = message;
-    for (const connection of this.subscribers.get(topic) ?? []) {
-      if (connection.backlog < MAX_UNREAD_BYTES) this.host.notify(connection, TopicNotices.message, message);
-      else {
-        this.unsubscribe(topic, connection);
-        this.host.notify(connection, TopicNotices.overflow, { topic });
-      }
+    if (connection.backlog < MAX_UNREAD_BYTES) this.host.notify(connection, TopicNotices.message, message);
+    else {
+      this.unsubscribe(topic, connection);
+      this.host.notify(connection, TopicNotices.overflow, { topic });
     }
   }
 

@@ -4,6 +4,10 @@ import type { Steps } from '../../base/turns.js';
 /** Generators that run one after the other, whenever their owner says. */
 export class StepSequence {
   private readonly waiting = new Fifo<Steps>();
+  /** Takes the place of the first when that has ended. */
+  private sequel: Steps | undefined;
+  /** Those that the first has started. */
+  private nested: Steps[] = [];
   private isRunning = false;
 
   /** @param advance see `Turns` */
@@ -18,8 +22,12 @@ export class StepSequence {
     this.waiting.push(steps);
   }
 
-  /** Begins at once unless another generator is ahead. */
+  /**
+   * Begins at once unless another generator is ahead. If a step is the caller, it follows that step's generator directly: the order
+   * must be the same whether or not that one has paused.
+   */
   start(steps: Steps): void {
+    if (this.isRunning) return void this.nested.push(steps);
     this.push(steps);
     if (this.length === 1) this.proceed();
   }
@@ -28,13 +36,17 @@ export class StepSequence {
   proceed(): boolean {
     const steps = this.waiting.at(0);
     if (steps === undefined) return false;
-    let hasEnded = true;
     this.isRunning = true;
     try {
-      hasEnded = this.advance(steps);
+      while (this.advance(this.sequel ?? steps) && this.waiting.at(0) === steps) {
+        if (this.nested.length === 0) return this.shift();
+        this.sequel = this.depthFirst();
+      }
+    } catch (error) {
+      this.shift();
+      throw error;
     } finally {
       this.isRunning = false;
-      if (hasEnded && this.waiting.at(0) === steps) this.waiting.shift();
     }
     return this.length > 0;
   }
@@ -46,5 +58,21 @@ export class StepSequence {
 
   clear(): void {
     this.waiting.clear();
+    this.shift();
+  }
+
+  private shift(): boolean {
+    this.waiting.shift();
+    this.sequel = undefined;
+    if (this.nested.length > 0) this.nested = [];
+    return this.length > 0;
+  }
+
+  private *depthFirst(): Steps {
+    for (const steps of this.nested.splice(0)) {
+      yield;
+      yield* steps;
+      yield* this.depthFirst();
+    }
   }
 }

@@ -71,7 +71,9 @@ export class DurableMode<S> implements ReplicationMode {
     // A member that is catching up can announce nothing.
     const rank = (): number =>
       [...engine.participants().keys()].filter((node) => node < context.nodeId && !this.replica.isBehind(node)).length;
-    this.timekeeper = new Timekeeper(context, { announce: engine.announce, rank }, () => this.replica);
+    const isQueued = (): boolean => this.replica.requests.proposals.expiries > 0;
+    const announcer = { announce: engine.announce, rank, isQueued, turns: context.turns };
+    this.timekeeper = new Timekeeper(context, announcer, () => this.replica);
     this.expiries = this.timekeeper.expiries;
     this.replica = new Replica(context, this.service(context, operations), limits);
     const onVolatile: MessageReceiver = (message, sender) => {

@@ -29,6 +29,8 @@ export class Proposals {
   private queue: Proposal[] = [];
   /** The size of the changes in the queue. */
   bytes = 0;
+  /** The expiries among them. */
+  expiries = 0;
   private lastNumber = 0;
   /** This many at the front of the queue may be in the log. */
   private sent = 0;
@@ -41,6 +43,11 @@ export class Proposals {
     private readonly service: Pick<DurableService<unknown>, 'run' | 'refuse' | 'operations'>,
   ) {}
 
+  /** The changes that no client waits for. */
+  get commands(): number {
+    return this.queue.length - (this.requested - this.answered);
+  }
+
   get isFull(): boolean {
     return this.queue.length >= MAX_PROPOSALS || this.bytes >= MAX_PROPOSED_BYTES;
   }
@@ -51,6 +58,7 @@ export class Proposals {
     const entry = entryOf(kind, this.ring.nodeId, this.service.run, number, parts);
     this.queue.push({ kind, number, entry, to });
     this.bytes += entry.length;
+    if (kind === EntryKind.EXPIRED) this.expiries++;
     if (to !== undefined) this.requested++;
     this.flush();
   }
@@ -110,8 +118,9 @@ export class Proposals {
     }
   }
 
-  private forget({ entry, to }: Proposal): void {
+  private forget({ kind, entry, to }: Proposal): void {
     this.bytes -= entry.length;
+    if (kind === EntryKind.EXPIRED) this.expiries--;
     if (to !== undefined) this.answered++;
     invariant(this.answered <= this.requested, 'a change is answered once', this.answered, this.requested);
   }

@@ -87,6 +87,8 @@ export interface PartHost<S> {
   readonly serviceClock?: Clock;
   /** @internal The timers of all parts. */
   readonly deadlines?: Expiries;
+  /** @internal Some of this node's own changes are not applied yet. */
+  readonly hasQueuedCommands?: boolean;
   readonly log: Logger;
   /** The part's replicated state. It is not available in the part's constructor, and a snapshot replaces the object. */
   readonly state: S;

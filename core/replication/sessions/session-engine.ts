@@ -381,6 +381,9 @@ export class SessionEngine extends DurableEngine<SessionState> {
       get revision() {
         return engine.state.counters.revision;
       },
+      get hasQueuedCommands() {
+        return engine[DURABLE]!.replica.requests.proposals.commands > 0;
+      },
       get available() {
         return engine.mayServe;
       },

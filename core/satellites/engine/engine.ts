@@ -10,7 +10,6 @@ import {
 } from '../protocol/satellites.proto.js';
 import type { SatelliteRecord } from '../protocol/satellites.proto.js';
 import { CsErrorCode } from '../../base/errors.js';
-import { first } from '../../base/first.js';
 import { MessageView } from '../../base/message-view.js';
 import type { Timer } from '../../base/clock.js';
 import type { ClientGate } from '../../host/client-hub.js';
@@ -18,6 +17,8 @@ import type { PluginContext } from '../../host/plugin.js';
 import type { Client } from '../../host/service-engine.js';
 import { sameRing } from '../../base/ring.js';
 import type { Configuration, RingId } from '../../base/ring.js';
+import type { TurnTask } from '../../base/turns.js';
+import { turnsOf } from '../../host/turns/scheduler.js';
 import { Question } from '../link/entries.js';
 import type { QuorumState } from '../link/entries.js';
 import { isNewer } from '../server/messages.js';
@@ -59,8 +60,6 @@ const RECORD = 100;
 const NS_IN_MS = 1_000_000n;
 /** Minimum interval between updates of the parents' load to the server. */
 const PARENTS_MS = 1000;
-/** Satellites published per turn of the event loop. */
-const PUBLISH_BATCH = 50;
 
 /** The capability under which the node provides the satellite server. */
 export const SATELLITE_LINKS = 'satellite links';
@@ -101,7 +100,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   private readonly shown = new Map<number, SatelliteRecord>();
   /** Satellites whose changes are not published yet. */
   private readonly unpublished = new Set<number>();
-  private readonly publishTimer: Timer;
+  private readonly publishing: TurnTask;
   private members: readonly number[] = [];
   private ringId: RingId = { representative: 0, seq: 0 };
   /** Members that have shared every ring with this node since the last completed synchronization. */
@@ -195,7 +194,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       tell: (order) => this.order(order),
     });
     this.parentsTimer = this.clock.timer(() => this.sendParents());
-    this.publishTimer = this.clock.timer(() => this.publishSome());
+    this.publishing = turnsOf(context).task(() => this.publishNext());
   }
 
   start(): void {
@@ -309,7 +308,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     }
     for (const nodeId of state.satellites.keys()) if (this.hasChanged(nodeId)) this.unpublished.add(nodeId);
     for (const nodeId of this.shown.keys()) if (!state.satellites.has(nodeId)) this.unpublished.add(nodeId);
-    this.publishTimer.start(0);
+    this.publishing.schedule();
     this.handover.activated(this.quorumState().quorate, haveJoined);
     this.correct();
     this.news.settled(ringId, this.members);
@@ -450,10 +449,11 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     this.port?.order(order);
   }
 
-  /** A ring change may affect thousands of satellites, so they are published in batches that do not delay the token. */
-  private publishSome(): void {
-    for (const nodeId of first(this.unpublished, PUBLISH_BATCH)) this.publish(nodeId);
-    if (this.unpublished.size > 0) this.publishTimer.start(1);
+  /** A ring change may affect thousands of satellites, so they are published in steps that do not delay the token. */
+  private publishNext(): boolean {
+    const [nodeId] = this.unpublished;
+    if (nodeId !== undefined) this.publish(nodeId);
+    return this.unpublished.size > 0;
   }
 
   private hasChanged(nodeId: number): boolean {

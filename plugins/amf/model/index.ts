@@ -1,3 +1,5 @@
+import { finishSteps } from 'chorale/sdk/engine';
+import type { Steps } from 'chorale/sdk/engine';
 import { RECOVERIES } from '../configuration/types.js';
 import type { ClusterConfiguration, Recovery as Reaction } from '../configuration/types.js';
 import { AssignmentState, HaState, Presence } from '../states.js';
@@ -148,6 +150,19 @@ export class AmfModel {
     for (const { name, state } of this.cluster.all()) Object.assign(state, states[name]);
   }
 
+  /** Takes over the states of another model's entities, by name. */
+  *inherit(before: AmfModel): Steps {
+    const states = new Map<string, object>();
+    for (const { name, state } of before.cluster.all()) {
+      states.set(name, state);
+      yield;
+    }
+    for (const { name, state } of this.cluster.all()) {
+      Object.assign(state, states.get(name));
+      yield;
+    }
+  }
+
   registered(component: Component, owner: string, proxy: string | undefined, namedWork = false): void {
     const { state } = component;
     this.touch(component);
@@ -256,6 +271,10 @@ export class AmfModel {
 
   /** Advances the model to a fixed point. Returns the applications that may have changed. */
   settle(): readonly Application[] {
+    return finishSteps(this.settleInSteps());
+  }
+
+  *settleInSteps(): Steps<readonly Application[]> {
     const { applications, proxied, nodes } = this.cluster;
     let concerned: readonly Application[] | undefined;
     for (let round = 0; round < MAX_ROUNDS; round++) {
@@ -270,7 +289,7 @@ export class AmfModel {
       const due = touched === 'all' ? applications : applications.filter((one) => touched.has(one));
       if (concerned === undefined || touched === 'all') concerned = due;
       if (touched !== 'all' && touched.size === 0) return concerned;
-      this.touched = this.advance(due);
+      this.touched = yield* this.advance(due);
       if (this.cluster.state.started && this.administration.advance()) this.touched = 'all';
     }
     throw new Error('the AMF model does not converge');
@@ -324,26 +343,32 @@ export class AmfModel {
   }
 
   /** One round. Each phase covers all due applications before the next begins, so that every release allocates the same ids. */
-  private advance(due: readonly Application[]): Set<Application> {
+  private *advance(due: readonly Application[]): Steps<Set<Application>> {
     const changed = new Set<Application>();
     const groups = due.flatMap((application) => application.groups);
     for (const { units, application } of groups) {
       for (const unit of units) if (this.recovery.repairUnit(unit)) changed.add(application);
+      yield;
     }
     for (const { units, application } of groups) {
       for (const unit of units) {
         if (unit.state.admitted && !unit.isInService) delete unit.state.admitted;
         if (this.lifeCycle.advance(unit)) changed.add(application);
+        yield;
       }
     }
     if (!this.cluster.state.started) return changed;
     for (const application of due) {
       for (const instance of application.instances) if (this.sponsor(instance)) changed.add(application);
+      yield;
     }
     for (const group of groups) {
       if (this.plan.advance(group)) changed.add(group.application);
       this.adjust(group);
-      for (const unit of group.units) if (unit.node.isUp && this.calls.advance(unit)) changed.add(group.application);
+      for (const unit of group.units) {
+        if (unit.node.isUp && this.calls.advance(unit)) changed.add(group.application);
+        yield;
+      }
     }
     return changed;
   }

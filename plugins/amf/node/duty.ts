@@ -1,5 +1,5 @@
 import type { RecordDisk } from 'chorale/sdk/agents';
-import { QuorumGate } from 'chorale/sdk/engine';
+import { QuorumGate, turnsOf } from 'chorale/sdk/engine';
 import type {
   Fencing,
   LeasedQuorum,
@@ -9,6 +9,8 @@ import type {
   Processes,
   ServiceEngine,
   Timer,
+  TurnTask,
+  Turns,
 } from 'chorale/sdk/engine';
 import type { Operation } from 'chorale/sdk/library';
 import type { NodeLeftovers } from '../leftovers.js';
@@ -29,8 +31,6 @@ import { Reports } from './reports.js';
 import type { Resources } from './resources.js';
 import { Supervisor } from './supervisor.js';
 
-/** Components with an order or a call that are handled in one turn of the event loop. */
-const MAX_BUSY_PER_TURN = 100;
 /** The services that SA-aware components call, and that make requests wait while they transfer their state. */
 const AIS_SERVICES = ['ckpt', 'clm', 'evt', 'lck', 'msg'];
 const POLL_MS = 10;
@@ -48,6 +48,8 @@ export interface DutyDependencies {
   /** This node has completed service synchronization. */
   isMember(): boolean;
   isSynchronizing(): boolean;
+  /** The model is between two fixed points. `update` follows. */
+  isSettling(): boolean;
   hasOlderMembers(): boolean;
   /** This node's leftovers as the cluster has recorded them. */
   leftovers(): NodeLeftovers | undefined;
@@ -76,7 +78,9 @@ export class NodeDuty {
   private cluster: Cluster | undefined;
   /** Components whose records may have changed since they were handled. */
   private readonly pending = new Set<Component>();
-  private readonly nextTurn: Timer;
+  private readonly turns: Turns;
+  private readonly handling: TurnTask;
+  private readonly pollTimer: Timer;
   /** Before its first announcement, the node has to stop what an earlier daemon has left. */
   private hasAnnounced = false;
   private hasProbed = false;
@@ -108,10 +112,12 @@ export class NodeDuty {
       due: ({ name }) => {
         const component = this.cluster!.components.get(name);
         if (component !== undefined) this.pending.add(component);
-        this.handlePending();
+        this.handling.run();
       },
     });
-    this.nextTurn = clock.timer(() => this.handlePending());
+    this.turns = turnsOf(context);
+    this.handling = this.turns.task(() => this.handlePending());
+    this.pollTimer = clock.timer(() => this.handling.run());
     this.leftoversTimer = clock.timer(() => {
       this.reportLeftovers();
       this.gate.check();
@@ -175,7 +181,8 @@ export class NodeDuty {
         for (const { components } of units) for (const one of components) this.pending.add(one);
     }
     if (!this.gate.isOpen) return;
-    if (!this.nextTurn.running) this.handlePending();
+    // The first step does not wait for a turn, since each might begin while the model settles again.
+    if (!this.pollTimer.running && this.handlePending()) this.handling.schedule();
     const { settings, nodeId } = this.context;
     if (!cluster.nodes.some(({ state }) => state.member === nodeId && state.reboots)) return;
     // Without this setting, a node that must reboot kills its components and starts over instead.
@@ -215,6 +222,11 @@ export class NodeDuty {
   private probe(): boolean {
     const { isLoaded, failure } = this.resources.records;
     if (!isLoaded && failure === undefined) return false;
+    // The model that names the components may not have reached `update` yet.
+    if (!this.hasProbed && !this.hasAnnounced && this.dependencies.isSettling()) {
+      this.leftoversChanged();
+      return false;
+    }
     if (this.hasProbed || this.hasAnnounced || this.cluster === undefined) return true;
     this.hasProbed = true;
     this.resources.suspect(this.ownComponents(this.cluster), this.dependencies.leftovers()?.assigned ?? []);
@@ -253,21 +265,25 @@ export class NodeDuty {
     return own.flatMap(({ units }) => units.flatMap(({ components }) => components));
   }
 
-  private handlePending(): void {
-    if (!this.gate.isOpen) return;
-    if (!this.isExclusive) return this.nextTurn.start(POLL_MS);
-    let busy = 0;
+  /** Returns true if the turn has ended first. */
+  private handlePending(): boolean {
+    if (!this.gate.isOpen || this.dependencies.isSettling()) return false;
+    if (!this.isExclusive) {
+      this.pollTimer.start(POLL_MS);
+      return false;
+    }
     for (const component of this.pending) {
       const { order, calls } = component.state;
       if (order?.kind === 'instantiate' && component.isAware && this.areCallsDelayed) {
-        this.nextTurn.start(POLL_MS);
+        this.pollTimer.start(POLL_MS);
         continue;
       }
-      if ((order !== undefined || calls.length > 0) && ++busy > MAX_BUSY_PER_TURN) return this.nextTurn.start(1);
       this.pending.delete(component);
       this.backoff.update(component);
       this.callbacks.update(component, this.supervisor.hasBegun(component));
       this.supervisor.update(component);
+      if ((order !== undefined || calls.length > 0) && this.turns.shouldYield()) return true;
     }
+    return false;
   }
 }

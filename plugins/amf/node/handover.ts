@@ -23,6 +23,7 @@ export interface HandoverDependencies {
   announce(departs: boolean): void;
   isServing(): boolean;
   isSynchronizing(): boolean;
+  isSettling(): boolean;
   /** The number of an SG's SIs that have to stay active without this node. */
   required(group: Group): number;
 }
@@ -104,6 +105,7 @@ export class Handover {
 
   private proceed(): void {
     const { duty } = this.dependencies;
+    if (this.dependencies.isSettling()) return this.timer.start(1);
     this.announce();
     this.step = undefined;
     // A private model cannot be undone, so it also runs to its end after `resume`.

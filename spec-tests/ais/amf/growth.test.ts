@@ -1,5 +1,6 @@
 // @slow
 import { expect } from 'chai';
+import { finishSteps } from '../../../core/base/turns.js';
 import { readConfiguration } from '../../../plugins/amf/configuration/index.js';
 import { planOf } from '../../../plugins/amf/reconfiguration.js';
 import { AmfState } from '../../../plugins/amf/replicated-state.js';
@@ -21,7 +22,7 @@ describe('AMF: large configurations', function () {
           state.model!.settle();
           state.next = readConfiguration(second, 'second');
           planOf(state.model!, state.next);
-          state.reconfigure(effects);
+          finishSteps(state.reconfigure(effects));
         };
       });
     });

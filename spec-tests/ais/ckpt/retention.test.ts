@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { finishSteps } from '../../../core/base/turns.js';
 import { OpenFlags } from '../../../plugins/ckpt/operations.js';
 import { CheckpointSpace } from '../../../plugins/ckpt/space.js';
 import { A1, CkptCluster, bytes } from './cluster.js';
@@ -31,7 +32,7 @@ describe('retention times of checkpoints that begin together', () => {
     const [a, b] = [open(1, 'A'), open(2, 'B')];
     open(3, 'A');
     space.close('o', 1);
-    space.ownersGone(() => true, false);
+    finishSteps(space.ownersGone(() => true, false));
     expect([...stamps]).to.deep.equal([
       [b, 1],
       [a, 2],

@@ -1,5 +1,7 @@
 // @slow
 import { expect } from 'chai';
+import { finishSteps } from '../../../core/base/turns.js';
+import { turnsOf } from '../../../core/host/turns/scheduler.js';
 import { ownerId } from '../../../core/replication/owner.js';
 import { LockSpace, MAX_LOCKS } from '../../../plugins/lck/lock-space.js';
 import { mergeSpaces } from '../../../plugins/lck/merge.js';
@@ -58,7 +60,7 @@ describe('LCK: thousands of locks of one resource', () => {
       expectProportional(MAX_LOCKS, (size) => {
         const space = fill(fill(new LockSpace(), 0, 1, { node: 2, mode }), 1, size - 1, { mode });
         return () => {
-          space.ownersGone((owner) => owner.startsWith('1.'));
+          finishSteps(space.ownersGone((owner) => owner.startsWith('1.')));
           expect(locksOf(space)).to.equal(1);
         };
       });
@@ -69,7 +71,7 @@ describe('LCK: thousands of locks of one resource', () => {
     expectProportional(MAX_LOCKS, (size) => {
       const space = fill(new LockSpace(), 0, size, { flags: LockFlags.ORPHAN });
       return () => {
-        space.ownersGone(() => true);
+        finishSteps(space.ownersGone(() => true));
         expect(locksOf(space)).to.equal(size);
       };
     });
@@ -89,7 +91,7 @@ describe('LCK: thousands of locks of one resource', () => {
     expectProportional(MAX_LOCKS, (size) => {
       const space = fill(new LockSpace(), 0, size, { mode: EX });
       return () => {
-        space.settleAll();
+        finishSteps(space.settleAll());
         expect(locksOf(space)).to.equal(size);
       };
     });
@@ -129,7 +131,7 @@ describe('LCK: notices of thousands of waiting requests', () => {
     const told: string[] = [];
     const given = new Set<Lock>();
     const notices = new WaiterNotices({
-      clock,
+      turns: turnsOf({ clock }),
       isLocal: ({ lock: number }) => number < 1000,
       isWaiting: (request) => !given.has(request),
       notify: (held, request) => told.push(`${held.lock} ${request.lock}`),
@@ -138,7 +140,7 @@ describe('LCK: notices of thousands of waiting requests', () => {
     const requests = Array.from({ length: 20 }, (_, number) => lock(2000 + number, EX));
     notices.add(held, requests);
     notices.add([held[0]!], [lock(3000, EX)]);
-    expect(told.length, 'in the first turn').to.be.within(1000, 6000);
+    expect(told.length, 'in the first turn').to.be.within(1, 1000);
     given.add(requests.at(-1)!);
     await clock.advance(10);
     expect(told).to.have.length(1000 * 19 + 1);

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { finishSteps } from '../../../core/base/turns.js';
 import { LockSpace } from '../../../plugins/lck/lock-space.js';
 import { LockMode, LockStatus } from '../../../plugins/lck/operations.js';
 
@@ -51,7 +52,7 @@ describe('patient requests for locks, as openais’s programs make them', () => 
     expect(all.lock('p', 'B', 2, EX)).to.equal(undefined);
     expect(all.lock('q', 'A', 2, EX)).to.equal(undefined);
     // As after a merge: others would end with DEADLOCK.
-    all.space.settleAll();
+    finishSteps(all.space.settleAll());
     expect(all.heard.filter((line) => line.includes('/'))).to.deep.equal([]);
     all.space.unlock('q', 1);
     expect(all.heard.at(-1)).to.equal(`p/2 ${LockStatus.GRANTED}`);
@@ -63,7 +64,7 @@ describe('patient requests for locks, as openais’s programs make them', () => 
     all.lock('q', 'B', 1, EX);
     all.lock('p', 'B', 2, EX);
     all.lock('q', 'A', 2, EX);
-    all.space.settleAll(false);
+    finishSteps(all.space.settleAll(false));
     expect(all.heard).to.include(`q/2 ${LockStatus.DEADLOCK}`);
   });
 

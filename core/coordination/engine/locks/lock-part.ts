@@ -1,5 +1,7 @@
+import { first } from '../../../base/first.js';
 import { invariant } from '../../../base/invariant.js';
 import type { RingContact } from '../../../base/ring.js';
+import type { Steps } from '../../../base/turns.js';
 import { ringExtension } from '../../../host/service-engine.js';
 import { LockNotices, LockOperations, MAX_CLAIMS, MAX_LEADER_VALUE_BYTES } from '../../protocol/locks.js';
 import { ClaimRecord } from '../../protocol/locks.proto.js';
@@ -9,6 +11,7 @@ import type {
   FoundHolder,
   Grant,
   LockEntry,
+  LockList,
   Party,
   Release,
   Renewal,
@@ -22,6 +25,8 @@ import { checkName } from '../names.js';
 import { stoppedAt } from './lease-times.js';
 import { LockTable, Loss } from './lock-table.js';
 import type { Claim } from './lock-table.js';
+
+const LIST_PART_CLAIMS = 256;
 
 const LOSS_OF: Record<DetachCause, number> = {
   exited: Loss.ACKNOWLEDGED,
@@ -48,7 +53,11 @@ export class LockPart implements Part<LockTable> {
     host.serveChange(LockOperations.acquire, (request, { session }) => this.acquire(request, session));
     host.serveChange(LockOperations.release, (request, { session }) => this.release(request, session));
     host.serveChange(LockOperations.setLease, ({ leaseMs }, { session }) => {
-      for (const claim of host.state.claims.of(session.id)) if (claim.loss === Loss.NONE) claim.leaseMs = leaseMs;
+      host.inSteps!(
+        this.eachClaim(session, (claim) => {
+          if (claim.loss === Loss.NONE) claim.leaseMs = leaseMs;
+        }),
+      );
       return {};
     });
     host.serveCommand(LockOperations.expire, ({ locks }) => {
@@ -57,10 +66,14 @@ export class LockPart implements Part<LockTable> {
         if (holder?.token === token && holder.loss !== Loss.NONE) this.remove(holder);
       }
     });
-    host.serveQuery(LockOperations.renew, () => this.renew());
+    // A holder must not lose its lease behind other clients' reads.
+    host.serveUrgentQuery!(LockOperations.renew, () => this.renew());
     host.serveRead(LockOperations.holder, ({ name }) => this.holderOf(name));
     host.serveQuery(LockOperations.nextHolder, (request, call) => this.watch(request, call));
-    host.serveRead(LockOperations.list, ({ prefix }) => ({ locks: this.list(prefix) }));
+    host.serveRead(LockOperations.list, ({ prefix }, call) => {
+      call.replyInSteps!(listOf(host.state.copy(), prefix));
+      return LATER;
+    });
   }
 
   stage(): LockTable {
@@ -77,15 +90,13 @@ export class LockPart implements Part<LockTable> {
 
   /** A client aborts its signals before it attaches again. */
   attached(session: Session): void {
-    for (const claim of this.host.state.claims.of(session.id)) this.lose(claim, Loss.ACKNOWLEDGED);
+    this.host.inSteps!(this.eachClaim(session, (claim) => this.lose(claim, Loss.ACKNOWLEDGED)));
   }
 
   detached(session: Session, cause: DetachCause): void {
-    const claims = this.host.state.claims.of(session.id);
-    const holders = claims.filter(({ token }) => token !== 0);
     // The waiters go first, so that none of them inherits a lock.
-    for (const claim of claims) if (claim.token === 0) this.remove(claim);
-    for (const claim of holders) this.lose(claim, LOSS_OF[cause]);
+    this.host.inSteps!(this.eachClaim(session, (claim) => claim.token === 0 && this.remove(claim)));
+    this.host.inSteps!(this.eachClaim(session, (claim) => this.lose(claim, LOSS_OF[cause])));
   }
 
   replaced(): void {
@@ -103,11 +114,18 @@ export class LockPart implements Part<LockTable> {
 
   dump(maxEntries: number): unknown {
     const { locks, size } = this.host.state;
-    const entries = [...locks].slice(0, maxEntries).map(([name, { holder, waiters }]) => {
+    const entries = first(locks, maxEntries).map(([name, { holder, waiters }]) => {
       const { node, pid, program, token } = partyOf(holder);
       return { name, node, pid, program, token, lost: holder.loss !== Loss.NONE, waiters: waiters.size };
     });
     return { held: locks.size, waiters: size - locks.size, entries };
+  }
+
+  private *eachClaim(session: Session, change: (claim: Claim) => void): Steps {
+    for (const claim of yield* this.host.state.claims.of(session.id)) {
+      change(claim);
+      yield;
+    }
   }
 
   private acquire({ name, id, wait, leaseMs, lockDelayMs, value }: Acquire, session: Session): Grant {
@@ -208,17 +226,20 @@ export class LockPart implements Part<LockTable> {
     }
     if (calls.size === 0) this.watchers.delete(name);
   }
+}
 
-  private list(prefix: string): LockEntry[] {
-    return [...this.host.state.locks]
-      .filter(([name]) => name.startsWith(prefix))
-      .map(([name, { holder, waiters }]) => ({
-        name,
-        holder: partyOf(holder),
-        lost: holder.loss !== Loss.NONE,
-        waiters: [...waiters].map(partyOf),
-      }));
+function* listOf(claims: Iterable<Claim>, prefix: string): Iterable<LockList | void> {
+  const locks: LockEntry[] = [];
+  let count = 0;
+  for (const claim of claims) {
+    const { name, loss } = claim;
+    if (locks.at(-1)?.name === name) locks.at(-1)!.waiters.push(partyOf(claim));
+    else if (name.startsWith(prefix))
+      locks.push({ name, holder: partyOf(claim), lost: loss !== Loss.NONE, waiters: [] });
+    // The last lock may get more waiters.
+    if (++count % LIST_PART_CLAIMS === 0) yield { locks: locks.splice(0, locks.length - 1) };
   }
+  yield { locks };
 }
 
 function partyOf({ node, satellite, pid, program, token, value }: Claim): Party {

@@ -14,7 +14,8 @@ export const Loss = {
 } as const;
 
 /** One request for a lock: the holder if it has a token, otherwise a waiter. */
-export type Claim = { -readonly [Field in keyof ClaimRecord]: ClaimRecord[Field] };
+export type Claim = Readonly<Omit<ClaimRecord, Changing>> & Record<Changing, number>;
+type Changing = 'token' | 'loss' | 'leaseMs';
 
 export interface Lock {
   holder: Claim;
@@ -57,10 +58,25 @@ export class LockTable {
     return (lock.holder = next);
   }
 
-  /** Copies of all claims, in an order from which `add` rebuilds the table. */
-  copy(): Claim[] {
-    return [...this.locks.values()].flatMap(({ holder, waiters }) =>
-      [holder, ...waiters].map((claim) => ({ ...claim })),
-    );
+  /** All claims as they are now, in an order from which `add` rebuilds the table. Only the fields that can change are copied at once. */
+  copy(): Iterable<Claim> {
+    const claims: Claim[] = [];
+    const fields = new Float64Array(3 * this.size);
+    const add = (claim: Claim): void => {
+      const at = 3 * (claims.push(claim) - 1);
+      fields[at] = claim.token;
+      fields[at + 1] = claim.loss;
+      fields[at + 2] = claim.leaseMs;
+    };
+    this.locks.forEach(({ holder, waiters }) => {
+      add(holder);
+      waiters.forEach(add);
+    });
+    return copiesOf(claims, fields);
   }
+}
+
+function* copiesOf(claims: readonly Claim[], fields: Float64Array): Iterable<Claim> {
+  let at = 0;
+  for (const claim of claims) yield { ...claim, token: fields[at++]!, loss: fields[at++]!, leaseMs: fields[at++]! };
 }

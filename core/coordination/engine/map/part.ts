@@ -1,4 +1,6 @@
 import { invariant } from '../../../base/invariant.js';
+import { sortInSteps } from '../../../base/sort-in-steps.js';
+import type { Steps } from '../../../base/turns.js';
 import type { CmapValue } from '../../../protocol/cmap.js';
 import { MapOperations } from '../../protocol/map.js';
 import { Action } from '../../protocol/map.proto.js';
@@ -45,9 +47,16 @@ export class MapPart implements Part<MapState> {
   }
 
   sessionEnded({ id }: Session): void {
+    this.host.inSteps!(this.removeKeysOf(id));
+  }
+
+  private *removeKeysOf(id: string): Steps {
     const keys = this.host.state.sessionKeys.get(id);
     // Sorted, because the order of the set depends on whether a snapshot has built it.
-    for (const key of [...(keys ?? [])].sort()) this.remove(key);
+    for (const key of yield* sortInSteps(keys ?? [], (a, b) => (a < b ? -1 : 1))) {
+      this.remove(key);
+      yield;
+    }
     invariant(!this.host.state.sessionKeys.has(id), 'no key outlives its session');
   }
 

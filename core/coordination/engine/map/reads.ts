@@ -1,4 +1,6 @@
-import type { Timer } from '../../../base/clock.js';
+import { Fifo } from '../../../base/fifo.js';
+import type { TurnTask } from '../../../base/turns.js';
+import { turnsOf } from '../../../host/turns/scheduler.js';
 import { MapOperations, quoted } from '../../protocol/map.js';
 import type { Page, Poll, Range } from '../../protocol/map.proto.js';
 import { ClusterError } from '../../../protocol/sessions.js';
@@ -29,10 +31,12 @@ export class MapReads {
   /** The polls that wait for a change, by key or prefix. */
   private readonly byKey = new Map<string, Set<Waiting>>();
   private readonly byPrefix = new Map<string, Set<Waiting>>();
+  /** The lengths of those prefixes, and perhaps of earlier ones. */
+  private readonly prefixLengths = new Set<number>();
   /** Polls to answer, each with the revision up to which it has missed nothing. */
-  private readonly due = new Map<Waiting, number>();
+  private readonly due = new Fifo<[Waiting, number]>();
   private replacedShare = 0;
-  private readonly timer: Timer;
+  private readonly answering: TurnTask;
 
   constructor(
     private readonly host: PartHost<MapState>,
@@ -48,19 +52,19 @@ export class MapReads {
     host.serveQuery(MapOperations.readStale, (range) => this.read(range));
     host.serveQuery(MapOperations.poll, (poll, call) => this.poll(poll, call));
     host.serveRead(MapOperations.pollCurrent, (poll, call) => this.poll(poll, call));
-    this.timer = host.clock.timer(() => this.answer());
+    this.answering = turnsOf(host.context).task(() => this.answerNext());
   }
 
   get watches(): number {
     return [...this.byKey.values(), ...this.byPrefix.values()].reduce((sum, { size }) => sum + size, 0);
   }
 
-  /** The polls are answered in a later turn, when the transaction and the rest of its batch have been applied. */
+  /** The polls are answered later, when the whole transaction has been applied. */
   changed(change: Entry): void {
     const { key, revision } = change;
     this.wake(this.byKey, key, revision - 1);
-    for (const prefix of this.byPrefix.keys())
-      if (key.startsWith(prefix)) this.wake(this.byPrefix, prefix, revision - 1);
+    for (const length of this.prefixLengths)
+      if (length <= key.length) this.wake(this.byPrefix, key.slice(0, length), revision - 1);
     this.replacedShare += Math.max(1 / MAX_HISTORY_CHANGES, sizeOf(change) / MAX_HISTORY_BYTES);
     if (this.replacedShare < REFRESH_SHARE) return;
     this.replacedShare = 0;
@@ -97,6 +101,7 @@ export class MapReads {
     const table = poll.prefix ? this.byPrefix : this.byKey;
     const polls = table.get(poll.key) ?? new Set();
     table.set(poll.key, polls.add(waiting));
+    if (poll.prefix) this.prefixLengths.add(poll.key.length);
     call.onCancel = (): void => {
       polls.delete(waiting);
       if (polls.size === 0 && table.get(poll.key) === polls) table.delete(poll.key);
@@ -135,25 +140,26 @@ export class MapReads {
 
   private wakeAll(complete: number): void {
     for (const table of [this.byKey, this.byPrefix]) for (const key of table.keys()) this.wake(table, key, complete);
+    this.prefixLengths.clear();
   }
 
   private wake(table: Map<string, Set<Waiting>>, key: string, complete: number): void {
     const polls = table.get(key);
     if (polls === undefined) return;
     table.delete(key);
-    for (const waiting of polls) this.due.set(waiting, Math.max(complete, waiting.poll.after));
-    if (!this.timer.running) this.timer.start(0);
+    for (const waiting of polls) this.due.push([waiting, Math.max(complete, waiting.poll.after)]);
+    this.answering.schedule();
   }
 
-  private answer(): void {
-    for (const [waiting, complete] of this.due) {
-      this.due.delete(waiting);
-      try {
-        waiting.call.reply(this.changesAfter(waiting.poll, complete));
-      } catch (error) {
-        if (!(error instanceof ClusterError)) throw error;
-        waiting.call.fail(error);
-      }
+  private answerNext(): boolean {
+    if (this.due.length === 0) return false;
+    const [waiting, complete] = this.due.shift()!;
+    try {
+      waiting.call.reply(this.changesAfter(waiting.poll, complete));
+    } catch (error) {
+      if (!(error instanceof ClusterError)) throw error;
+      waiting.call.fail(error);
     }
+    return this.due.length > 0;
   }
 }

@@ -1,4 +1,7 @@
+import { first } from '../../../base/first.js';
 import { invariant } from '../../../base/invariant.js';
+import { sortInSteps } from '../../../base/sort-in-steps.js';
+import type { Steps } from '../../../base/turns.js';
 import {
   MAX_BACKOFF_MS,
   MAX_ERROR_LENGTH,
@@ -12,20 +15,23 @@ import {
 import { JobRecord } from '../../protocol/queues.proto.js';
 import type {
   AddJob,
-  FailedEntry,
+  FailedList,
   JobCount,
   JobId,
   ListFailed,
   QueueEntry,
+  QueueList,
   SelectJobs,
   Take,
 } from '../../protocol/queues.proto.js';
 import { MAX_VALUE_BYTES, invalid, limitExceeded } from '../../protocol/values.js';
 import { concatenated, encodeEach } from '../../../replication/records.js';
+import { LATER } from '../../../replication/replicated-engine.js';
 import { FOOTPRINT } from '../../../replication/sessions/footprint.js';
 import type { Footprint } from '../../../replication/sessions/footprint.js';
 import type { ChangeContext, DetachCause, Part, PartHost, Session } from '../../../replication/sessions/part.js';
 import { DueTimers } from '../due-timers.js';
+import { firstWhere } from '../map/sorted-keys.js';
 import { checkName } from '../names.js';
 import { JobDelays } from './job-delays.js';
 import { JobState, JobTable, RECORD_BYTES } from './job-table.js';
@@ -35,6 +41,7 @@ const MIB = 1024 * 1024;
 /** A page of failed jobs ends at either limit. */
 const PAGE_JOBS = 5000;
 const PAGE_BYTES = MIB;
+const LIST_PART_QUEUES = 256;
 /** Notices are not paced, so many large jobs at once would overflow a client's backlog. The answers to its queries are. */
 const MAX_INLINE_BYTES = 4096;
 const BLANK = JobRecord.decode(new Uint8Array(0));
@@ -73,26 +80,34 @@ export class QueuePart implements Part<JobTable> {
       return {};
     });
     host.serveCommand(QueueOperations.due, ({ jobs }, { time }) => {
-      for (const { id, version } of jobs) {
-        const job = host.state.jobs.get(id);
-        if (job?.version !== version) continue;
-        if (job.state === JobState.DELAYED) this.move(job, { state: JobState.READY });
-        else this.fail(job, `the worker did not finish within ${job.ackTimeoutMs} ms`, time);
-      }
+      host.inSteps!(
+        each(jobs, ({ id, version }) => {
+          const job = host.state.jobs.get(id);
+          if (job?.version !== version) return;
+          if (job.state === JobState.DELAYED) this.move(job, { state: JobState.READY });
+          else this.fail(job, `the worker did not finish within ${job.ackTimeoutMs} ms`, time);
+        }),
+      );
     });
     host.serveChange(QueueOperations.retry, (request) =>
-      each(this.failed(request), (job) => this.move(job, { state: JobState.READY, attempts: 0 })),
+      this.changeOldest([this.failed(request)], (job) => this.move(job, { state: JobState.READY, attempts: 0 })),
     );
-    host.serveChange(QueueOperations.drop, (request) => each(this.failed(request), (job) => this.delete(job)));
-    host.serveChange(QueueOperations.clear, ({ queue }) => {
-      const ids = host.state.queues.get(queue)?.jobs.flatMap((some) => [...some]) ?? [];
-      return each(ids.sort(ascending), (id) => this.delete(host.state.jobs.get(id)!));
-    });
+    host.serveChange(QueueOperations.drop, (request) =>
+      this.changeOldest([this.failed(request)], (job) => this.delete(job)),
+    );
+    host.serveChange(QueueOperations.clear, ({ queue }) =>
+      this.changeOldest(host.state.queues.get(queue)?.jobs ?? [], (job) => this.delete(job)),
+    );
     host.serveQuery(QueueOperations.data, ({ id }) => ({ data: (host.state.jobs.get(id) ?? BLANK).data }));
-    host.serveRead(QueueOperations.list, ({ queue }) => ({
-      queues: (queue === undefined ? [...host.state.queues.keys()] : [queue]).map((name) => this.entry(name)),
-    }));
-    host.serveRead(QueueOperations.failed, (request) => ({ jobs: this.pageOfFailed(request) }));
+    host.serveRead(QueueOperations.list, ({ queue }, call) => {
+      if (queue !== undefined) return { queues: [this.entry(queue)] };
+      call.replyInSteps!(this.list());
+      return LATER;
+    });
+    host.serveRead(QueueOperations.failed, (request, call) => {
+      call.replyInSteps!(this.pageOfFailed(request));
+      return LATER;
+    });
   }
 
   stage(): JobTable {
@@ -114,9 +129,13 @@ export class QueuePart implements Part<JobTable> {
   detached(session: Session, cause: DetachCause): void {
     const what = cause === 'exited' ? 'exited' : 'lost its connection to the cluster';
     const error = `the worker (${session.program}, pid ${session.pid} on node ${session.satellite || session.node}) ${what}`;
+    this.host.inSteps!(this.dismissAll(session, error));
+  }
+
+  private *dismissAll(session: Session, error: string): Steps {
     // The idle workers go first, so that none of them gets a job of the others.
-    const workers = this.host.state.workers.of(session.id).sort((a, b) => a.job - b.job);
-    for (const worker of workers) this.dismiss(worker, error, undefined);
+    const workers = yield* sortInSteps(yield* this.host.state.workers.of(session.id), (a, b) => a.job - b.job);
+    yield* each(workers, (worker) => this.dismiss(worker, error, undefined));
   }
 
   expired(id: string): void {
@@ -131,7 +150,7 @@ export class QueuePart implements Part<JobTable> {
 
   dump(maxEntries: number): unknown {
     const { jobs, bytes, queues } = this.host.state;
-    return { jobs: jobs.size, bytes, entries: [...queues.keys()].slice(0, maxEntries).map((name) => this.entry(name)) };
+    return { jobs: jobs.size, bytes, entries: first(queues.keys(), maxEntries).map((name) => this.entry(name)) };
   }
 
   private add(request: AddJob, { time }: ChangeContext): JobId {
@@ -220,23 +239,46 @@ export class QueuePart implements Part<JobTable> {
     return state === JobState.ACTIVE ? this.ackTimeouts : this.delays;
   }
 
-  /** In the order of their ids. */
-  private failed({ queue, id }: SelectJobs): Job[] {
-    const { queues, jobs } = this.host.state;
-    const failed = queues.get(queue)?.in(JobState.FAILED) ?? new Set<number>();
-    const ids = id === undefined ? [...failed].sort(ascending) : [id].filter(() => failed.has(id));
-    return ids.map((one) => jobs.get(one)!);
+  private failed({ queue, id }: SelectJobs): ReadonlySet<number> {
+    const failed = this.host.state.queues.get(queue)?.in(JobState.FAILED) ?? new Set<number>();
+    return id === undefined ? failed : new Set(failed.has(id) ? [id] : []);
   }
 
-  private pageOfFailed({ queue, after: lastId }: ListFailed): FailedEntry[] {
-    const page: FailedEntry[] = [];
-    let bytes = 0;
-    for (const { id, attempts, error, data } of this.failed({ queue })) {
-      if (id <= lastId) continue;
-      bytes += data.length;
-      if (page.push({ id, attempts, error, data }) === PAGE_JOBS || bytes >= PAGE_BYTES) break;
+  /** Changes the jobs with the lowest ids, as many as one change may. */
+  private changeOldest(ids: readonly ReadonlySet<number>[], change: (job: Job) => void): JobCount {
+    const { host } = this;
+    const count = Math.min(
+      MAX_JOBS_PER_CHANGE,
+      ids.reduce((sum, { size }) => sum + size, 0),
+    );
+    function* all(): Iterable<number> {
+      for (const some of ids) yield* some;
     }
-    return page;
+    function* steps(): Steps {
+      const sorted = yield* sortInSteps(all(), ascending);
+      yield* each(sorted.slice(0, count), (id) => change(host.state.jobs.get(id)!));
+    }
+    host.inSteps!(steps());
+    return { count };
+  }
+
+  /** It omits a job that is retried or dropped meanwhile. */
+  private *pageOfFailed({ queue, after: lastId }: ListFailed): Iterable<FailedList | void> {
+    const ids = yield* sortInSteps([...this.failed({ queue })], ascending);
+    let [count, bytes] = [0, 0];
+    for (let at = firstWhere(ids.length, (index) => ids[index]! > lastId); at < ids.length; at++) {
+      const job = this.host.state.jobs.get(ids[at]!);
+      if (job?.state !== JobState.FAILED) continue;
+      yield { jobs: [job] };
+      bytes += job.data.length;
+      if (++count === PAGE_JOBS || bytes >= PAGE_BYTES) return;
+    }
+  }
+
+  private *list(): Iterable<QueueList> {
+    const names = [...this.host.state.queues.keys()];
+    for (let at = 0; at < names.length; at += LIST_PART_QUEUES)
+      yield { queues: names.slice(at, at + LIST_PART_QUEUES).map((name) => this.entry(name)) };
   }
 
   private entry(name: string): QueueEntry {
@@ -272,10 +314,11 @@ function shortened(text: string): string {
   return text.slice(0, MAX_ERROR_LENGTH).replace(/[\ud800-\udbff]$/, '');
 }
 
-function each<T>(items: readonly T[], change: (item: T) => void): JobCount {
-  const some = items.slice(0, MAX_JOBS_PER_CHANGE);
-  for (const item of some) change(item);
-  return { count: some.length };
+function* each<T>(items: readonly T[], change: (item: T) => void): Steps {
+  for (const item of items) {
+    change(item);
+    yield;
+  }
 }
 
 function ascending(a: number, b: number): number {
