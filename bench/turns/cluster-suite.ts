@@ -1,0 +1,57 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { CmanClient } from '../../plugins/cman/client.js';
+import { Operations as Fence } from '../../plugins/fence/operations.js';
+import { Operations as Manager } from '../../plugins/rgmanager/operations.js';
+import type { Caller } from './caller.js';
+import { MEMBERSHIP, atOnce, fill, ignored, range, row, times } from './row.js';
+import type { Scenario } from './row.js';
+
+const SERVICES = 1400;
+const names = range(SERVICES).map((i) => `s${i}`);
+
+/** cman, the fence service with an agent that switches nothing, and the resource manager with empty services. */
+export const clusterSuite: Scenario = {
+  name: 'cluster suite',
+  service: 'rgmanager',
+  clusterConf(directory) {
+    const agent = join(directory, 'agent');
+    writeFileSync(agent, '#!/bin/sh\ncat >/dev/null\n', { mode: 0o755 });
+    return `<fencedevices><fencedevice name="pdu" agent="${agent}"/></fencedevices><fence_daemon post_join_delay="0"/>
+      <rm>${names.map((name) => `<service name="${name}"/>`).join('')}</rm>`;
+  },
+  rows() {
+    let one: Caller;
+    return [
+      fill('introduce, report, fence.membership, fence.confirm, fence.begin, fence.result; 1400 services start', async (rig) => {
+        [one] = (await rig.callers(1)) as [Caller];
+        await one.call(Manager.request, { action: 'enable', service: 'service:s0' });
+      }),
+      row('request, saved, follow; 300 services are disabled', async () => {
+        await one.call(Manager.follow);
+        await atOnce((i) => one.call(Manager.request, { action: 'disable', service: `service:s${i}` }));
+      }),
+      row('status, history, explain; 30, 300 and 300', async () => {
+        await times(30, () => one.call(Manager.status));
+        await atOnce((i) => Promise.all([one.call(Manager.history), one.call(Manager.explain, { text: `service:s${i}` })]));
+      }),
+      row('preview; all services change', () => {
+        const services = names.map((name) => ({ name: 'service', attributes: { name, recovery: 'relocate' }, children: [] }));
+        const document = { name: 'cluster', attributes: {}, children: [{ name: 'rm', attributes: {}, children: services }] };
+        return one.call(Manager.preview, { text: JSON.stringify(document) });
+      }),
+      row('fence.status, fence.history, fence.follow, fence.fence, fence.acknowledge, fence.check, fence.ports, fence.unfence; 300 or 30', async (rig) => {
+        const [fence] = (await rig.callers(1, 'fence')) as [Caller];
+        await atOnce(() => Promise.all([fence.call(Fence.status), fence.call(Fence.history), fence.call(Fence.follow)]));
+        await atOnce(() => Promise.all([fence.call(Fence.fence, { node: 2 }), ignored(fence.call(Fence.acknowledge, { node: 2 }))]));
+        await times(30, () => Promise.allSettled([fence.call(Fence.check, { name: 'n2' }), fence.call(Fence.ports, { name: 'pdu' }), fence.call(Fence.unfence, { name: 'n1' })]));
+      }),
+      row('cman.0; 300 listeners ask and set votes', async (rig) => {
+        const all = await rig.open(CmanClient.open);
+        await atOnce((i) => all[i]!.listen(() => undefined));
+        await Promise.all(all.flatMap((cman) => [cman.nodes(), cman.cluster(), cman.extra(), cman.expectVotes(3)]));
+      }),
+      MEMBERSHIP,
+    ];
+  },
+};

@@ -1,0 +1,38 @@
+import { fileURLToPath } from 'node:url';
+import type { SessionClient } from '../../core/client/session/session-client.js';
+import { DefinedOperations as Defined, hashOf } from '../../core/coordination/protocol/defined.js';
+import { MAX_STEPS } from '../../core/coordination/protocol/map.js';
+import { decodeValue, encodeValue } from '../../core/coordination/protocol/values.js';
+import { call } from './coordination.js';
+import { MEMBERSHIP, atOnce, fill, row, times, until } from './row.js';
+import type { Scenario } from './row.js';
+
+const invocation = (name: string, ...args: unknown[]) => ({ name, args: args.map((one) => encodeValue(one)) });
+
+export const defined: Scenario = {
+  name: 'defined',
+  service: 'defined',
+  plugins: [fileURLToPath(new URL('./inventory-service.js', import.meta.url))],
+  rows() {
+    let one: SessionClient;
+    const count = invocation('count', 'k1');
+    return [
+      fill('change; 88,000 keys, which leaves room for the timers', async (rig) => {
+        [one] = (await rig.sessions(1, 'inventory')) as [SessionClient];
+        await times(88, (i) => call(one, Defined.change, invocation('fill', `k${i}/`, MAX_STEPS)));
+      }),
+      row('read; 300 over 11,000 keys', () => atOnce(() => call(one, Defined.read, count))),
+      row('wait; 300 watches over 11,000 keys', async () => {
+        const known = hashOf(await call(one, Defined.read, count));
+        const watches = atOnce(() => call(one, Defined.wait, { ...count, known }));
+        await call(one, Defined.read, count);
+        await Promise.all([watches, call(one, Defined.change, invocation('fill', 'k1x', 1))]);
+      }),
+      MEMBERSHIP,
+      row('10,000 timers expire', async () => {
+        await times(10, (i) => call(one, Defined.change, invocation('expireLater', `k${i}/`, MAX_STEPS)));
+        await until(async () => decodeValue(await call(one, Defined.read, invocation('count', 'k9/'))) === 0);
+      }),
+    ];
+  },
+};

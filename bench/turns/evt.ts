@@ -1,0 +1,61 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { FilterType, Limits, Operations as Evt } from '../../plugins/evt/operations.js';
+import type { Caller } from './caller.js';
+import { AT_ONCE, MEMBERSHIP, atOnce, bytes, fill, range, row, times } from './row.js';
+import type { Scenario } from './row.js';
+
+const HOUR_NS = 3600n * 10n ** 9n;
+const open = (client: Caller, channel: number) => client.call(Evt.open, { channel, name: bytes(`c${channel}`), flags: 7 });
+
+export const evt: Scenario = {
+  name: 'evt',
+  service: 'evt',
+  plugins: ['evt'],
+  rows() {
+    let one: Caller;
+    let all: Caller[];
+    let events: { id: bigint }[];
+    const retain = (channel: number, retention: () => bigint) =>
+      times(Limits.RETAINED, (i) =>
+        one.call(Evt.retain, { channel, retention: retention(), patterns: [bytes(`d${i % AT_ONCE}`)], data: new Uint8Array(100) }),
+      );
+    return [
+      fill('open, retain; 4096 channels, 4 with 10,000 events', async (rig) => {
+        [one, ...all] = (await rig.callers(1 + AT_ONCE)) as [Caller];
+        await times(Limits.CHANNELS, (i) => open(one, i));
+        for (const channel of [3, 2, 1, 0]) events = await retain(channel, () => HOUR_NS);
+      }),
+      row('subscribe, taken, unsubscribe; 300 filters of one handle', async () => {
+        await atOnce((i) => one.call(Evt.subscribe, { subscription: i, filters: [{ type: FilterType.EXACT, pattern: bytes(`d${i}`) }] }));
+        const priorities = [{ priority: 0, events: 128, bytes: 2 ** 20 }];
+        await atOnce((i) => one.call(Evt.taken, { priorities, undelivered: [{ channel: 0, event: events[i]!.id }] }));
+        await atOnce((i) => one.call(Evt.unsubscribe, { subscription: i }));
+      }),
+      row('subscribe; 300 clients get 10,000 events each', () =>
+        atOnce(async (i) => {
+          await open(all[i]!, 0);
+          await all[i]!.call(Evt.subscribe);
+        }),
+      ),
+      row('publish; the largest events and filters, to 300 clients', async () => {
+        const patterns = range(Limits.PATTERNS).map(() => new Uint8Array(Limits.PATTERN));
+        const filters = patterns.map((pattern) => ({ type: FilterType.EXACT, pattern }));
+        await atOnce((i) => open(all[i]!, 4));
+        await atOnce((i) => all[i]!.call(Evt.subscribe, { channel: 4, subscription: 1, filters }));
+        await one.call(Evt.publish, { channel: 4, priority: 1, patterns, data: new Uint8Array(Limits.DATA) });
+        await atOnce(() => one.call(Evt.publish, { priority: 2, data: new Uint8Array(Limits.DATA) }));
+      }),
+      row('clear; 300 events', () => atOnce((i) => one.call(Evt.clear, { event: events[i]!.id }))),
+      row('10,000 events expire together', async () => {
+        await retain(5, () => 10n ** 9n);
+        await delay(1000);
+      }),
+      MEMBERSHIP,
+      row('unlink, close; all channels with their events', async () => {
+        await times(Limits.CHANNELS, (i) => one.call(Evt.unlink, { name: bytes(`c${i}`) }));
+        await atOnce((i) => one.call(Evt.close, { channel: 3 + i }));
+      }),
+      row('all clients exit', async () => [one, ...all].forEach((client) => client.close())),
+    ];
+  },
+};

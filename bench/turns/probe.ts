@@ -1,0 +1,63 @@
+/** Preloaded into a daemon. When its parent asks, it waits until the daemon is quiet, and reports the longest turn since the last time. */
+import { openSync, readSync } from 'node:fs';
+import { PerformanceObserver, performance } from 'node:perf_hooks';
+import { setTimeout as delay } from 'node:timers/promises';
+import { isMainThread } from 'node:worker_threads';
+
+const QUIET_MS = 60;
+const QUIET_UTILIZATION = 0.5;
+
+interface Interval {
+  readonly from: number;
+  readonly to: number;
+}
+
+function watch(): void {
+  const file = openSync('/proc/thread-self/schedstat', 'r');
+  const text = Buffer.alloc(64);
+  const cpuMs = (): number => {
+    // Otherwise the kernel updates the figure only at its next tick.
+    process.cpuUsage();
+    return parseInt(text.toString('latin1', 0, readSync(file, text, 0, text.length, 0))) / 1e6;
+  };
+  const turns: (Interval & { readonly ms: number })[] = [];
+  const collections: Interval[] = [];
+  new PerformanceObserver((list) => {
+    for (const { startTime, duration } of list.getEntries()) collections.push({ from: startTime, to: startTime + duration });
+  }).observe({ entryTypes: ['gc'] });
+
+  // A timer runs once in every turn that is longer than its interval.
+  let [before, from] = [cpuMs(), performance.now()];
+  setInterval(() => {
+    const [used, to] = [cpuMs(), performance.now()];
+    if (used - before > 1) turns.push({ from, to, ms: used - before });
+    [before, from] = [used, to];
+  }, 2);
+
+  /** Collections are known only in elapsed time, which includes that of other processes. */
+  const collectingShare = ({ from, to }: Interval): number =>
+    collections.reduce((sum, one) => sum + Math.max(0, Math.min(to, one.to) - Math.max(from, one.from)), 0) / (to - from);
+
+  const report = async (): Promise<void> => {
+    for (let utilization = 1; utilization > QUIET_UTILIZATION; ) {
+      const start = performance.eventLoopUtilization();
+      await delay(QUIET_MS);
+      ({ utilization } = performance.eventLoopUtilization(start));
+    }
+    let longest = 1;
+    for (const turn of turns) if (turn.ms > longest) longest = Math.max(longest, turn.ms * (1 - collectingShare(turn)));
+    turns.length = collections.length = 0;
+    process.send!(longest);
+    before = cpuMs();
+  };
+  process.on('message', (message) => {
+ if (message === 'report') return void report();
+ // The start of the process holds up no ring.
+ turns.length = 0;
+ before = cpuMs();
+});
+  process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
+}
+
+// The daemon's threads and child processes inherit its options.
+if (isMainThread && process.argv[1]?.endsWith('choraled.js')) watch();

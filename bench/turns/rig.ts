@@ -1,0 +1,174 @@
+import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { connect } from '../../core/client/connect.js';
+import { sessionBindings } from '../../core/client/session/daemon-bindings.js';
+import { SessionClient } from '../../core/client/session/session-client.js';
+import { freePort } from '../../core/platform/free-port.js';
+import { addressOf, temporaryDirectory } from '../../core/platform/loopback-layout.js';
+import { Caller } from './caller.js';
+import { AT_ONCE, until } from './row.js';
+import type { Scenario } from './row.js';
+
+const CHORALED = fileURLToPath(new URL('../../core/cli/choraled.js', import.meta.url));
+const PROBE = new URL('./probe.js', import.meta.url).href;
+const NODES = [1, 2];
+/** Node 1 has quorum alone. */
+const votesOf = (node: number): number => (node === 1 ? 2 : 1);
+const TOKEN_MS = 2000;
+const PATIENCE_MS = 120_000;
+
+/** Daemons on 127.0.0.1 and 127.0.0.2 whose turns are measured, and clients of the first. It needs no root. */
+export class Rig {
+  private readonly daemons = new Map<number, ChildProcess>();
+  private readonly clients: { close(): unknown }[] = [];
+  /** That of node 1, since the last change of the ring that the rig has made. */
+  private output = '';
+  /** The longest turn of the daemons that have stopped. */
+  private longest = 0;
+
+  private constructor(
+    private readonly scenario: Scenario,
+    readonly directory: string,
+    private readonly port: number,
+  ) {}
+
+  static async create(scenario: Scenario): Promise<Rig> {
+    return new Rig(scenario, await temporaryDirectory('chorale-turns-'), await freePort(NODES.map(addressOf), 1));
+  }
+
+  /** For the client libraries. */
+  get options(): { readonly path: string; readonly timeoutMs: number } {
+    return { path: join(this.directory, 'choraled-n1.sock'), timeoutMs: PATIENCE_MS };
+  }
+
+  get log(): string {
+    return this.output.slice(-1000);
+  }
+
+  async start(node: number): Promise<void> {
+    const home = join(this.directory, `n${node}`);
+    const { clusterConf } = this.scenario;
+    const file = join(home, clusterConf ? 'cluster.conf' : 'corosync.conf');
+    mkdirSync(join(home, 'state'), { recursive: true });
+    writeFileSync(file, clusterConf ? this.clusterConf(home) : this.corosyncConf(home), { mode: 0o600 });
+    const daemon = spawn(process.execPath, ['--import', PROBE, CHORALED, '-f', '-c', file, '-i', `n${node}`], {
+      env: { ...process.env, CHORALE_RUN_DIR: this.directory },
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+    });
+    this.daemons.set(node, daemon);
+    let hasStarted = false;
+    daemon.stderr!.on('data', (chunk: Buffer) => {
+      if (node === 1) this.output += chunk.toString();
+      if (hasStarted || !chunk.includes('Completed service synchronization')) return;
+      hasStarted = true;
+      daemon.send('reset');
+    });
+    await this.formed(this.daemons.size);
+  }
+
+  async splitAndMerge(): Promise<void> {
+    this.daemons.get(2)!.kill('SIGSTOP');
+    await this.formed(1);
+    this.daemons.get(2)!.kill('SIGCONT');
+    await this.formed(2);
+  }
+
+  async stop(node: number): Promise<void> {
+    await this.kill(node);
+    await this.formed(this.daemons.size);
+  }
+
+  /** Waits until the daemons are quiet. Returns the milliseconds of the longest turn since the last call. */
+  async longestTurn(): Promise<number> {
+    const turns = [...this.daemons.values()].map(async (daemon) => {
+      daemon.send('report');
+      return (await once(daemon, 'message'))[0] as number;
+    });
+    const longest = Math.max(this.longest, ...(await Promise.all(turns)));
+    this.longest = 0;
+    return longest;
+  }
+
+  /** Opens clients, which are closed with the rig at the latest. */
+  async open<C extends { close(): unknown }>(open: (options: Rig['options']) => Promise<C>, count = AT_ONCE): Promise<C[]> {
+    const clients: C[] = [];
+    while (clients.length < count) {
+      clients.push(await open(this.options));
+      this.clients.push(clients.at(-1)!);
+    }
+    return clients;
+  }
+
+  callers(count = AT_ONCE, service = this.scenario.service): Promise<Caller[]> {
+    return this.open(async (options) => new Caller(await connect(service, options)), count);
+  }
+
+  sessions(count = AT_ONCE, service = 'coordination'): Promise<SessionClient[]> {
+    return this.open(async ({ path, timeoutMs }) => {
+      const client = new SessionClient(service, sessionBindings({ path }), { timeoutMs });
+      await client.open();
+      return client;
+    }, count);
+  }
+
+  async close(): Promise<void> {
+    await Promise.allSettled(this.clients.map((client) => client.close()));
+    for (const node of this.daemons.keys()) await this.kill(node);
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+
+  private async kill(node: number): Promise<void> {
+    const daemon = this.daemons.get(node)!;
+    this.daemons.delete(node);
+    if (daemon.kill('SIGKILL')) await once(daemon, 'close');
+  }
+
+  /** Also waits for the transfers of state. */
+  private async formed(size: number): Promise<void> {
+    this.output = '';
+    const synchronized = new RegExp(String.raw`Sync members\[${size}\][^]*Completed service synchronization`);
+    await until(async () => {
+      if (this.daemons.get(1)?.exitCode !== null) throw new Error(`the daemon has ended:\n${this.log}`);
+      const { output } = this;
+      return synchronized.test(output) && output.lastIndexOf('has transferred') >= output.lastIndexOf('in the background');
+    });
+    this.longest = await this.longestTurn();
+  }
+
+  private corosyncConf(home: string): string {
+    const section = (name: string, ...lines: string[]): string => `${name} {\n${lines.join('\n')}\n}\n`;
+    const nodes = NODES.map((id) =>
+      section('node', `name: n${id}`, `nodeid: ${id}`, `ring0_addr: ${addressOf(id)}`, `quorum_votes: ${votesOf(id)}`),
+    );
+    const link = section('interface', 'linknumber: 0', `mcastport: ${this.port}`);
+    return [
+      section('totem', 'version: 2', 'cluster_name: turns', 'transport: udpu', `token: ${TOKEN_MS}`, link),
+      section('nodelist', ...nodes),
+      section('quorum', 'provider: corosync_votequorum'),
+      section('logging', 'to_stderr: yes', 'to_syslog: no'),
+      section('system', `state_dir: ${home}/state`, 'sched_rr: no'),
+      ...(this.scenario.plugins ?? []).map((name) => section('service', `name: ${name}`)),
+    ].join('');
+  }
+
+  private clusterConf(home: string): string {
+    const nodes = NODES.map(
+      (id) => `<clusternode name="n${id}" ring0_addr="${addressOf(id)}" nodeid="${id}" votes="${votesOf(id)}">
+        <fence><method name="power"><device name="pdu" port="${id}"/></method></fence></clusternode>`,
+    );
+    return `<cluster name="turns" config_version="1">
+      <cman transport="udpu" port="${this.port}"/><totem token="${TOKEN_MS}"/>
+      <clusternodes>${nodes.join('')}</clusternodes>
+      <logging to_stderr="yes" to_syslog="no" to_logfile="no"/>
+      <service name="chorale/cman" run_dir="${home}"/>
+      <service name="chorale/fence" run_dir="${home}" socket_prefix="${home}/fenced"/>
+      <service name="chorale/rgmanager" run_dir="${home}"/>
+      <system state_dir="${home}/state" sched_rr="no"/>
+      ${this.scenario.clusterConf!(this.directory)}
+    </cluster>`;
+  }
+}

@@ -1,0 +1,12 @@
+import { amf } from './amf.js';
+import { ckpt } from './ckpt.js';
+import { clusterSuite } from './cluster-suite.js';
+import { locks, map, queues, topics } from './coordination.js';
+import { CORE_SERVICES } from './core-services.js';
+import { defined } from './defined.js';
+import { evt } from './evt.js';
+import { lck } from './lck.js';
+import { msg } from './msg.js';
+import type { Scenario } from './row.js';
+
+export const SCENARIOS: readonly Scenario[] = [map, locks, queues, topics, defined, lck, evt, msg, ckpt, amf, ...CORE_SERVICES, clusterSuite];

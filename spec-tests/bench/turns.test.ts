@@ -1,0 +1,55 @@
+import { existsSync, readdirSync } from 'node:fs';
+import { expect } from 'chai';
+import { selectRows } from '../../bench/turns/row.js';
+import { SCENARIOS } from '../../bench/turns/scenarios.js';
+import { UNMEASURED } from '../../bench/turns/unmeasured.js';
+import { DefinedOperations } from '../../core/coordination/protocol/defined.js';
+import { LockOperations } from '../../core/coordination/protocol/locks.js';
+import { MapOperations } from '../../core/coordination/protocol/map.js';
+import { QueueOperations } from '../../core/coordination/protocol/queues.js';
+import { Topics } from '../../core/coordination/protocol/topics.js';
+import { RequestId as Cmap } from '../../core/protocol/cmap.js';
+import { ControlRequest } from '../../core/protocol/control.js';
+import { RequestId as Cpg } from '../../core/protocol/cpg.js';
+import { RequestId as Evs } from '../../core/protocol/evs.js';
+import { Requests } from '../../core/protocol/sessions.js';
+import { RingsRequest } from '../../core/rings/protocol/rings.js';
+import { SatelliteRequest } from '../../core/satellites/protocol/satellites.js';
+import { SimulatedCluster } from '../../core/sim/cluster.js';
+
+const PLUGINS = new URL('../../plugins/', import.meta.url);
+
+/** By service: a table whose keys are its operations. */
+async function tables(): Promise<Record<string, object>> {
+  const found: Record<string, object> = {
+    ...{ map: MapOperations, locks: LockOperations, queues: QueueOperations, topics: Topics, members: { next: 0 } },
+    ...{ defined: DefinedOperations, sessions: Requests, cmap: Cmap, cpg: Cpg, evs: Evs, control: ControlRequest },
+    ...{ satellites: SatelliteRequest, rings: RingsRequest },
+  };
+  for (const name of readdirSync(PLUGINS).filter((one) => existsSync(new URL(`${one}/engine.ts`, PLUGINS)))) {
+    // cman has one request, which carries libcman's commands.
+    const exported = name === 'cman' ? { Operations: [0] } : await import(`../../plugins/${name}/operations.js`);
+    found[name] = { ...exported.Operations, ...exported.NodeOperations };
+  }
+  // The other requests have only numbers.
+  const cluster = new SimulatedCluster({ nodes: [1] });
+  cluster.start();
+  for (const { name, engine } of cluster.node(1).host.services) if (name !== 'coordination') found[name] ??= engine.requests ?? [];
+  cluster.close();
+  return found;
+}
+
+describe('the benchmark of turns', () => {
+  it('has a row for every operation of every service, or names why not', async () => {
+    const all = Object.entries(await tables()).flatMap(([service, table]) => Object.keys(table).map((name) => `${service}.${name}`));
+    const covered = SCENARIOS.flatMap(({ service, rows }) =>
+      rows().flatMap(({ covers }) => covers.map((name) => (name.includes('.') ? name : `${service}.${name}`))),
+    );
+    expect([...new Set(covered), ...Object.values(UNMEASURED).flat()].sort()).to.deep.equal(all.sort());
+  });
+
+  it('runs a selected row after those that prepare it, and no other', () => {
+    const titles = SCENARIOS.flatMap((scenario) => selectRows(scenario, ['^lck: 300 clients'])).map(({ title }) => title);
+    expect(titles).to.deep.equal(['open, lock; 100,000 locks of one client', '300 clients exit']);
+  });
+});
