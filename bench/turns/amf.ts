@@ -11,9 +11,15 @@ const RUNNING = 50;
 function source(seconds: number): { file: string; text: string } {
   const applications = range(MAX_COMPONENTS / 2).map((i) => [
     `a${i}`,
-    { nodes: i < RUNNING ? ['n1', 'n2'] : ['x1', 'x2'], components: { w: { command: `/bin/sleep ${i < RUNNING && i > 0 ? 900 : seconds}` } } },
+    {
+      nodes: i < RUNNING ? ['n1', 'n2'] : ['x1', 'x2'],
+      components: { w: { command: `/bin/sleep ${i < RUNNING && i > 0 ? 900 : seconds}` } },
+    },
   ]);
-  return { file: 'amf.json', text: JSON.stringify({ startupTimeout: 0, applications: Object.fromEntries(applications) }) };
+  return {
+    file: 'amf.json',
+    text: JSON.stringify({ startupTimeout: 0, applications: Object.fromEntries(applications) }),
+  };
 }
 
 export const amf: Scenario = {
@@ -66,7 +72,8 @@ export const amf: Scenario = {
       ),
       row('healthcheckStart, healthcheckConfirm, healthcheckAnswer, healthcheckStop; 300 of each, refused', () =>
         atOnce(async (i) => {
-          for (const operation of [Amf.healthcheckStart, Amf.healthcheckConfirm, Amf.healthcheckStop]) await ignored(one.call(operation, component(i)));
+          for (const operation of [Amf.healthcheckStart, Amf.healthcheckConfirm, Amf.healthcheckStop])
+            await ignored(one.call(operation, component(i)));
           await ignored(one.call(Amf.healthcheckAnswer));
         }),
       ),

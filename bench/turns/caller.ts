@@ -30,7 +30,9 @@ export class Caller {
   call<Q, R>(operation: Operation<Q, R>, request: Partial<NoInfer<Q>> = {}): Promise<R> {
     return new Promise((resolve, reject) => {
       const call = ++this.last;
-      this.waiting.set(call, (result) => (result instanceof Error ? reject(result) : resolve(operation.reply.decode(result))));
+      this.waiting.set(call, (result) =>
+        result instanceof Error ? reject(result) : resolve(operation.reply.decode(result)),
+      );
       this.sending = this.sending
         .then(() => this.connection.writable())
         .then(() => this.connection.send(this.writer.encode(operation, call, filled(operation.request, request))))

@@ -32,7 +32,9 @@ export const ckpt: Scenario = {
       times(SECTIONS, (i) => one.call(Ckpt.sectionCreate, { handle, id: id(i), expiration, data }));
     const vector = range(1000).map((i) => ({ id: id(i), offset: 0, data }));
     const sendWhole = async (operation: number, body: Uint8Array): Promise<unknown> => {
-      await times(Math.ceil(body.length / PART_BYTES), (i) => one.call(Ckpt.part, { data: body.subarray(i * PART_BYTES, (i + 1) * PART_BYTES) }));
+      await times(Math.ceil(body.length / PART_BYTES), (i) =>
+        one.call(Ckpt.part, { data: body.subarray(i * PART_BYTES, (i + 1) * PART_BYTES) }),
+      );
       return one.call(Ckpt.whole, { operation });
     };
     return [
@@ -52,13 +54,16 @@ export const ckpt: Scenario = {
         await atOnce((i) => one.call(i % 2 ? Ckpt.write : Ckpt.writeActive, { elements: vector }));
         await atOnce(() => one.call(Ckpt.read, { elements: vector }));
       }),
-      row('overwrite, overwriteActive, expirationSet, sectionDelete, synchronize, status, retentionSet; 300 of each', () =>
-        atOnce(async (i) => {
-          for (const operation of [Ckpt.overwrite, Ckpt.overwriteActive]) await one.call(operation, { id: id(i), data: new Uint8Array(PART_BYTES) });
-          await one.call(Ckpt.expirationSet, { id: id(i), expiration: SA_TIME_END });
-          await one.call(Ckpt.sectionDelete, { id: id(i) });
-          await Promise.all([one.call(Ckpt.synchronize), one.call(Ckpt.status), one.call(Ckpt.retentionSet)]);
-        }),
+      row(
+        'overwrite, overwriteActive, expirationSet, sectionDelete, synchronize, status, retentionSet; 300 of each',
+        () =>
+          atOnce(async (i) => {
+            for (const operation of [Ckpt.overwrite, Ckpt.overwriteActive])
+              await one.call(operation, { id: id(i), data: new Uint8Array(PART_BYTES) });
+            await one.call(Ckpt.expirationSet, { id: id(i), expiration: SA_TIME_END });
+            await one.call(Ckpt.sectionDelete, { id: id(i) });
+            await Promise.all([one.call(Ckpt.synchronize), one.call(Ckpt.status), one.call(Ckpt.retentionSet)]);
+          }),
       ),
       row('iterate, iterateNext, iterateEnd; 300 over all sections', () =>
         atOnce(async (iteration) => {
@@ -80,7 +85,9 @@ export const ckpt: Scenario = {
       }),
       MEMBERSHIP,
       row('unlink, close; 300, one with all sections', () =>
-        atOnce((handle) => Promise.all([one.call(Ckpt.unlink, { name: id(handle) }), one.call(Ckpt.close, { handle })])),
+        atOnce((handle) =>
+          Promise.all([one.call(Ckpt.unlink, { name: id(handle) }), one.call(Ckpt.close, { handle })]),
+        ),
       ),
       row('the client of all checkpoints exits', async () => one.close()),
     ];

@@ -23,29 +23,55 @@ export const clusterSuite: Scenario = {
   rows() {
     let one: Caller;
     return [
-      fill('introduce, report, fence.membership, fence.confirm, fence.begin, fence.result; 1400 services start', async (rig) => {
-        [one] = (await rig.callers(1)) as [Caller];
-        await one.call(Manager.request, { action: 'enable', service: 'service:s0' });
-      }),
+      fill(
+        'introduce, report, fence.membership, fence.confirm, fence.begin, fence.result; 1400 services start',
+        async (rig) => {
+          [one] = (await rig.callers(1)) as [Caller];
+          await one.call(Manager.request, { action: 'enable', service: 'service:s0' });
+        },
+      ),
       row('request, saved, follow; 300 services are disabled', async () => {
         await one.call(Manager.follow);
         await atOnce((i) => one.call(Manager.request, { action: 'disable', service: `service:s${i}` }));
       }),
       row('status, history, explain; 30, 300 and 300', async () => {
         await times(30, () => one.call(Manager.status));
-        await atOnce((i) => Promise.all([one.call(Manager.history), one.call(Manager.explain, { text: `service:s${i}` })]));
+        await atOnce((i) =>
+          Promise.all([one.call(Manager.history), one.call(Manager.explain, { text: `service:s${i}` })]),
+        );
       }),
       row('preview; all services change', () => {
-        const services = names.map((name) => ({ name: 'service', attributes: { name, recovery: 'relocate' }, children: [] }));
-        const document = { name: 'cluster', attributes: {}, children: [{ name: 'rm', attributes: {}, children: services }] };
+        const services = names.map((name) => ({
+          name: 'service',
+          attributes: { name, recovery: 'relocate' },
+          children: [],
+        }));
+        const document = {
+          name: 'cluster',
+          attributes: {},
+          children: [{ name: 'rm', attributes: {}, children: services }],
+        };
         return one.call(Manager.preview, { text: JSON.stringify(document) });
       }),
-      row('fence.status, fence.history, fence.follow, fence.fence, fence.acknowledge, fence.check, fence.ports, fence.unfence; 300 or 30', async (rig) => {
-        const [fence] = (await rig.callers(1, 'fence')) as [Caller];
-        await atOnce(() => Promise.all([fence.call(Fence.status), fence.call(Fence.history), fence.call(Fence.follow)]));
-        await atOnce(() => Promise.all([fence.call(Fence.fence, { node: 2 }), ignored(fence.call(Fence.acknowledge, { node: 2 }))]));
-        await times(30, () => Promise.allSettled([fence.call(Fence.check, { name: 'n2' }), fence.call(Fence.ports, { name: 'pdu' }), fence.call(Fence.unfence, { name: 'n1' })]));
-      }),
+      row(
+        'fence.status, fence.history, fence.follow, fence.fence, fence.acknowledge, fence.check, fence.ports, fence.unfence; 300 or 30',
+        async (rig) => {
+          const [fence] = (await rig.callers(1, 'fence')) as [Caller];
+          await atOnce(() =>
+            Promise.all([fence.call(Fence.status), fence.call(Fence.history), fence.call(Fence.follow)]),
+          );
+          await atOnce(() =>
+            Promise.all([fence.call(Fence.fence, { node: 2 }), ignored(fence.call(Fence.acknowledge, { node: 2 }))]),
+          );
+          await times(30, () =>
+            Promise.allSettled([
+              fence.call(Fence.check, { name: 'n2' }),
+              fence.call(Fence.ports, { name: 'pdu' }),
+              fence.call(Fence.unfence, { name: 'n1' }),
+            ]),
+          );
+        },
+      ),
       row('cman.0; 300 listeners ask and set votes', async (rig) => {
         const all = await rig.open(CmanClient.open);
         await atOnce((i) => all[i]!.listen(() => undefined));

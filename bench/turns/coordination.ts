@@ -15,7 +15,11 @@ import type { Scenario } from './row.js';
 const value = encodeValue('a short value');
 const large = encodeValue(new Uint8Array(MAX_VALUE_BYTES));
 
-export function call<Q, R>(client: SessionClient, operation: SessionOperation<Q, R>, request: Partial<NoInfer<Q>> = {}): Promise<R> {
+export function call<Q, R>(
+  client: SessionClient,
+  operation: SessionOperation<Q, R>,
+  request: Partial<NoInfer<Q>> = {},
+): Promise<R> {
   return client.call(operation, filled(operation.request, request));
 }
 
@@ -27,10 +31,17 @@ export const map: Scenario = {
     let all: SessionClient[];
     const prefix = { key: 'k', prefix: true };
     const write = (client: SessionClient, fields: Partial<Step>) =>
-      times(MAX_KEYS / MAX_STEPS, (i) => call(client, Keys.transact, { steps: range(MAX_STEPS).map((at) => filled(Step, { key: `k${at}/${i}`, value, ...fields })) }));
+      times(MAX_KEYS / MAX_STEPS, (i) =>
+        call(client, Keys.transact, {
+          steps: range(MAX_STEPS).map((at) => filled(Step, { key: `k${at}/${i}`, value, ...fields })),
+        }),
+      );
     const emptied = () => until(async () => (await call(all[0]!, Keys.read, prefix)).items.length === 0);
     return [
-      fill('sessions.hello; 300 clients', async (rig) => ([one, ...all] = (await rig.sessions(1 + AT_ONCE)) as [SessionClient])),
+      fill(
+        'sessions.hello; 300 clients',
+        async (rig) => ([one, ...all] = (await rig.sessions(1 + AT_ONCE)) as [SessionClient]),
+      ),
       row('cmapChange; 300 shared keys of cmap', async (rig) => {
         const clients = await rig.open(openCmap, 30);
         await call(one, Keys.read);
@@ -43,7 +54,9 @@ export const map: Scenario = {
         await call(one, Keys.transact, { steps: [filled(Step, { key: 'large', action: Action.DELETE })] });
       }),
       row('100,000 keys expire', () => write(one, { ttlMs: 2000 }).then(emptied)),
-      fill('transact, sessions.attach, sessions.changes; 100,000 keys of one session', () => write(one, { session: true })),
+      fill('transact, sessions.attach, sessions.changes; 100,000 keys of one session', () =>
+        write(one, { session: true }),
+      ),
       row('read, readStale, sessions.read, sessions.query; 300 full pages', () =>
         atOnce((i) => Promise.all([call(one, Keys.read, prefix), call(all[i]!, Keys.readStale, prefix)])),
       ),
@@ -53,9 +66,14 @@ export const map: Scenario = {
       }),
       row('poll, sessions.cancel; 4300 watches while all keys change', async () => {
         const { revision: after } = await call(one, Keys.read);
-        const watch = (i: number, key: string, timeoutMs?: number) => all[i]!.call(Keys.poll, { key, prefix: true, after, wait: true }, { timeoutMs });
+        const watch = (i: number, key: string, timeoutMs?: number) =>
+          all[i]!.call(Keys.poll, { key, prefix: true, after, wait: true }, { timeoutMs });
         await atOnce(() => ignored(watch(0, 'none', 100)));
-        await Promise.all([atOnce((i) => watch(i, 'k')), times(4000, (i) => watch(0, `k${i}/`)), write(one, { session: true })]);
+        await Promise.all([
+          atOnce((i) => watch(i, 'k')),
+          times(4000, (i) => watch(0, `k${i}/`)),
+          write(one, { session: true }),
+        ]);
       }),
       MEMBERSHIP,
       row('the session of 100,000 keys ends', () => one.close().then(emptied)),
@@ -72,16 +90,25 @@ export const locks: Scenario = {
     return [
       fill('acquire; 100,000 holders and waiters', async (rig) => {
         [one, ...all] = (await rig.sessions(1 + AT_ONCE)) as [SessionClient];
-        await times(MAX_CLAIMS - 2 * AT_ONCE, (id) => call(one, Locks.acquire, { name: `l${id}`, id, lockDelayMs: id % 2 }));
+        await times(MAX_CLAIMS - 2 * AT_ONCE, (id) =>
+          call(one, Locks.acquire, { name: `l${id}`, id, lockDelayMs: id % 2 }),
+        );
         await times(2 * AT_ONCE, (id) => call(all[id >> 1]!, Locks.acquire, { name: 'l0', id, wait: true }));
       }),
-      row('list; all locks 3 times, and 300 prefixes', () => times(3 + AT_ONCE, (i) => call(all[i % 3]!, Locks.list, { prefix: i < 3 ? '' : `l${i}0` }))),
+      row('list; all locks 3 times, and 300 prefixes', () =>
+        times(3 + AT_ONCE, (i) => call(all[i % 3]!, Locks.list, { prefix: i < 3 ? '' : `l${i}0` })),
+      ),
       row('holder, nextHolder, renew, setLease, release; 300 of each', async () => {
         await call(one, Locks.setLease, { leaseMs: 1000 });
         await atOnce(async (i) => {
           const { holder } = await call(all[i]!, Locks.holder, { name: `l${i}` });
           const next = call(all[i]!, Locks.nextHolder, { name: `l${i}`, token: holder!.token });
-          await Promise.all([next, call(all[i]!, Locks.renew), call(all[i]!, Locks.setLease), call(one, Locks.release, { id: i })]);
+          await Promise.all([
+            next,
+            call(all[i]!, Locks.renew),
+            call(all[i]!, Locks.setLease),
+            call(one, Locks.release, { id: i }),
+          ]);
         });
       }),
       MEMBERSHIP,
@@ -105,17 +132,29 @@ export const queues: Scenario = {
     return [
       fill('add, due; 250,000 jobs, 50,000 of them delayed', async (rig) => {
         [one, worker] = (await rig.sessions(2)) as [SessionClient, SessionClient];
-        jobs = await times(MAX_JOBS, (i) => call(one, Jobs.add, { queue, data: value, maxAttempts: 1, delayMs: i < 50_000 ? 1000 : 0 }));
+        jobs = await times(MAX_JOBS, (i) =>
+          call(one, Jobs.add, { queue, data: value, maxAttempts: 1, delayMs: i < 50_000 ? 1000 : 0 }),
+        );
         await until(async () => (await countsOf()).delayed === 0);
       }),
       fill('take, data, done, giveBack; 100,000 active jobs', async () => {
         await times(MAX_IDLE_WORKERS, (take) => call(worker, Jobs.take, { queue, take }));
-        await atOnce((i) => Promise.all([call(worker, Jobs.data, jobs[i]), call(worker, Jobs.done, jobs[i]), call(worker, Jobs.giveBack, { take: AT_ONCE + i })]));
+        await atOnce((i) =>
+          Promise.all([
+            call(worker, Jobs.data, jobs[i]),
+            call(worker, Jobs.done, jobs[i]),
+            call(worker, Jobs.giveBack, { take: AT_ONCE + i }),
+          ]),
+        );
       }),
       MEMBERSHIP,
       fill('their worker exits', () => worker.close().then(() => until(async () => (await countsOf()).active === 0))),
-      row('failed; 300 pages', () => atOnce((i) => call(one, Jobs.failed, { queue, after: jobs[i < 30 ? 0 : MAX_IDLE_WORKERS - i]!.id }))),
-      row('retry, drop, clear; 300 at once', () => atOnce((i) => call(one, [Jobs.retry, Jobs.drop, Jobs.clear][i % 3]!, { queue }))),
+      row('failed; 300 pages', () =>
+        atOnce((i) => call(one, Jobs.failed, { queue, after: jobs[i < 30 ? 0 : MAX_IDLE_WORKERS - i]!.id })),
+      ),
+      row('retry, drop, clear; 300 at once', () =>
+        atOnce((i) => call(one, [Jobs.retry, Jobs.drop, Jobs.clear][i % 3]!, { queue })),
+      ),
       row('list; 100,000 queues', async () => {
         await times(MAX_IDLE_WORKERS, (take) => call(one, Jobs.take, { queue: `q${take}`, take }));
         await times(3, () => call(one, Jobs.list));
@@ -134,9 +173,13 @@ export const topics: Scenario = {
       fill('subscribe, members.next; 10,000 topics, and 300 subscribers of one', async (rig) => {
         [one, ...all] = (await rig.sessions(1 + AT_ONCE)) as [SessionClient];
         await times(MAX_TOPICS, (i) => call(one, Topics.subscribe, { topic: `t${i}` }));
-        await atOnce((i) => Promise.all([call(all[i]!, Topics.subscribe, { topic: 't0' }), call(all[i]!, NEXT_MEMBERS)]));
+        await atOnce((i) =>
+          Promise.all([call(all[i]!, Topics.subscribe, { topic: 't0' }), call(all[i]!, NEXT_MEMBERS)]),
+        );
       }),
-      row('publish, sessions.broadcast; 300 to each', () => atOnce(() => call(one, Topics.publish, { topic: 't0', value }))),
+      row('publish, sessions.broadcast; 300 to each', () =>
+        atOnce(() => call(one, Topics.publish, { topic: 't0', value })),
+      ),
       row('publish, sessions.fragment; 1 MiB to each', () => call(one, Topics.publish, { topic: 't0', value: large })),
       row('unsubscribe; all clients exit', async () => {
         await atOnce((i) => call(one, Topics.unsubscribe, { topic: `t${i}` }));

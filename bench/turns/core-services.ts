@@ -45,7 +45,9 @@ const cpg: Scenario = {
         await atOnce((i) => all[i]!.join(`g${i}`));
       }),
       row('MULTICASTS; 300 floods', () => atOnce((i) => times(300, () => all[i]!.multicast('a short message')))),
-      row('MCAST, PARTIAL_MCAST; 300 of 256 KiB or 2 MiB', () => atOnce((i) => all[i]!.multicast(new Uint8Array(i % 10 ? 2 ** 18 : 2 ** 21)))),
+      row('MCAST, PARTIAL_MCAST; 300 of 256 KiB or 2 MiB', () =>
+        atOnce((i) => all[i]!.multicast(new Uint8Array(i % 10 ? 2 ** 18 : 2 ** 21))),
+      ),
       row('MEMBERSHIP, LOCAL_GET, ITERATION_INITIALIZE, ITERATION_NEXT, ITERATION_FINALIZE; 300 clients', () =>
         atOnce((i) => Promise.all([all[i]!.members(`g${i}`), all[i]!.localNode(), all[i]!.groups()])),
       ),
@@ -60,7 +62,8 @@ const others: Scenario = {
   service: 'control',
   plugins: ['clm'],
   rows: () => [
-    row('cmap.SET, cmap.GET, cmap.ADJUST, cmap.DELETE, cmap.TRACK_ADD, cmap.TRACK_DELETE; 300 trackers of 16 KiB',
+    row(
+      'cmap.SET, cmap.GET, cmap.ADJUST, cmap.DELETE, cmap.TRACK_ADD, cmap.TRACK_DELETE; 300 trackers of 16 KiB',
       clients(openCmap, async (cmap, i) => {
         const tracker = await cmap.onChange('bench.0', () => undefined);
         await cmap.set(`bench.${i}`, 'binary', new Uint8Array(16_384));
@@ -71,14 +74,19 @@ const others: Scenario = {
         await tracker.stop();
       }),
     ),
-    row('cmap.SET_MAP, cmap.ITERATOR_INIT, cmap.ITERATOR_NEXT, cmap.ITERATOR_FINALIZE; statistics of 300 clients',
-      clients((options) => openCmap({ ...options, map: 'stats' }), async (cmap) => {
-        const keys = cmap.keys('stats.ipcs.');
-        await keys.next();
-        await keys.return();
-      }),
+    row(
+      'cmap.SET_MAP, cmap.ITERATOR_INIT, cmap.ITERATOR_NEXT, cmap.ITERATOR_FINALIZE; statistics of 300 clients',
+      clients(
+        (options) => openCmap({ ...options, map: 'stats' }),
+        async (cmap) => {
+          const keys = cmap.keys('stats.ipcs.');
+          await keys.next();
+          await keys.return();
+        },
+      ),
     ),
-    row('evs.JOIN, evs.MCAST, evs.MEMBERSHIP_GET, evs.LEAVE; 300 members of 50 groups, 300 short messages and a long one',
+    row(
+      'evs.JOIN, evs.MCAST, evs.MEMBERSHIP_GET, evs.LEAVE; 300 members of 50 groups, 300 short messages and a long one',
       clients(openEvs, async (evs, i) => {
         const groups = range(GROUP_LIMIT).map(String);
         evs.listen(() => undefined);
@@ -89,44 +97,73 @@ const others: Scenario = {
       }),
     ),
     row('quorum.0, quorum.1, quorum.2, quorum.3, quorum.4; 300 clients ask and track', async (rig) => {
-      await clients(openQuorum, (one) => Promise.all([one.quorate(), one.trackStart().then(() => one.trackStop())]))(rig);
+      await clients(openQuorum, (one) => Promise.all([one.quorate(), one.trackStart().then(() => one.trackStop())]))(
+        rig,
+      );
       await sendBlank(rig, 'quorum', [3, 4]);
     }),
-    row('votequorum.0, votequorum.1, votequorum.2, votequorum.3, votequorum.4; 300 trackers set votes',
+    row(
+      'votequorum.0, votequorum.1, votequorum.2, votequorum.3, votequorum.4; 300 trackers set votes',
       clients(openVotequorum, async (one) => {
         await one.trackStart();
         await Promise.all([one.info(), one.setExpectedVotes(3), one.setVotes(1, 2)]);
         await one.trackStop();
       }),
     ),
-    row('votequorum.5, votequorum.6, votequorum.7, votequorum.8, votequorum.9; a device, and 300 polls', async (rig) => {
-      const [one] = await rig.open(openVotequorum, 1);
-      const [control] = await rig.open(ControlClient.connect, 1);
-      const [representative, seq] = (await control!.status()).ringId!.split('.').map((part) => parseInt(part, 16));
-      const device = await one!.registerQdevice('device');
-      await atOnce((i) => device.poll({ representative: representative!, seq: seq! }, i % 2 === 0));
-      await device.masterWins(false);
-      await device.rename('other');
-      await device.unregister();
-    }),
-    row('cfg.0, cfg.1, cfg.5, cfg.6, cfg.8, cfg.9, cfg.10, cfg.11; 300 clients ask, track and reopen the logs', async (rig) => {
-      await clients(openCfg, async (cfg) => {
-        await cfg.trackStart();
-        await Promise.all([cfg.ringStatus(), cfg.nodeAddresses(1), cfg.localNode(), cfg.nodeStatus(1), cfg.reopenLogs()]);
-        await cfg.trackStop();
-      })(rig);
-      await sendBlank(rig, 'cfg', [1]);
-    }),
-    row('cfg.7; 300 reloads', clients(openCfg, (cfg) => cfg.reload())),
+    row(
+      'votequorum.5, votequorum.6, votequorum.7, votequorum.8, votequorum.9; a device, and 300 polls',
+      async (rig) => {
+        const [one] = await rig.open(openVotequorum, 1);
+        const [control] = await rig.open(ControlClient.connect, 1);
+        const [representative, seq] = (await control!.status()).ringId!.split('.').map((part) => parseInt(part, 16));
+        const device = await one!.registerQdevice('device');
+        await atOnce((i) => device.poll({ representative: representative!, seq: seq! }, i % 2 === 0));
+        await device.masterWins(false);
+        await device.rename('other');
+        await device.unregister();
+      },
+    ),
+    row(
+      'cfg.0, cfg.1, cfg.5, cfg.6, cfg.8, cfg.9, cfg.10, cfg.11; 300 clients ask, track and reopen the logs',
+      async (rig) => {
+        await clients(openCfg, async (cfg) => {
+          await cfg.trackStart();
+          await Promise.all([
+            cfg.ringStatus(),
+            cfg.nodeAddresses(1),
+            cfg.localNode(),
+            cfg.nodeStatus(1),
+            cfg.reopenLogs(),
+          ]);
+          await cfg.trackStop();
+        })(rig);
+        await sendBlank(rig, 'cfg', [1]);
+      },
+    ),
+    row(
+      'cfg.7; 300 reloads',
+      clients(openCfg, (cfg) => cfg.reload()),
+    ),
     row('clm.track, clm.nodeGet, clm.trackStop; 300 clients', async (rig) => {
       const all = await rig.callers(undefined, 'clm');
-      await atOnce((i) => Promise.all([all[i]!.call(Clm.track, { changes: true }), all[i]!.call(Clm.nodeGet, { node: 1 }), all[i]!.call(Clm.trackStop)]));
+      await atOnce((i) =>
+        Promise.all([
+          all[i]!.call(Clm.track, { changes: true }),
+          all[i]!.call(Clm.nodeGet, { node: 1 }),
+          all[i]!.call(Clm.trackStop),
+        ]),
+      );
       for (const client of all) client.close();
     }),
-    row('STATUS, OVERVIEW, DUMP, LOG, LISTS, STATE_DIR, DURABLE_STATE; 300 clients',
+    row(
+      'STATUS, OVERVIEW, DUMP, LOG, LISTS, STATE_DIR, DURABLE_STATE; 300 clients',
       clients(ControlClient.connect, async (control) => {
         await Promise.all([control.status(), control.overview(), control.dump(), control.log()]);
-        await Promise.all([control.lists({ search: '', skip: 0, limit: 100 }), control.stateDirIdentity(), control.durableState()]);
+        await Promise.all([
+          control.lists({ search: '', skip: 0, limit: 100 }),
+          control.stateDirIdentity(),
+          control.durableState(),
+        ]);
       }),
     ),
     row('RELOAD, LOAD, RESTART, UNLOAD; one plugin', async (rig) => {

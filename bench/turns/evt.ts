@@ -5,7 +5,8 @@ import { AT_ONCE, MEMBERSHIP, atOnce, bytes, fill, range, row, times } from './r
 import type { Scenario } from './row.js';
 
 const HOUR_NS = 3600n * 10n ** 9n;
-const open = (client: Caller, channel: number) => client.call(Evt.open, { channel, name: bytes(`c${channel}`), flags: 7 });
+const open = (client: Caller, channel: number) =>
+  client.call(Evt.open, { channel, name: bytes(`c${channel}`), flags: 7 });
 
 export const evt: Scenario = {
   name: 'evt',
@@ -17,7 +18,12 @@ export const evt: Scenario = {
     let events: { id: bigint }[];
     const retain = (channel: number, retention: () => bigint) =>
       times(Limits.RETAINED, (i) =>
-        one.call(Evt.retain, { channel, retention: retention(), patterns: [bytes(`d${i % AT_ONCE}`)], data: new Uint8Array(100) }),
+        one.call(Evt.retain, {
+          channel,
+          retention: retention(),
+          patterns: [bytes(`d${i % AT_ONCE}`)],
+          data: new Uint8Array(100),
+        }),
       );
     return [
       fill('open, retain; 4096 channels, 4 with 10,000 events', async (rig) => {
@@ -26,7 +32,9 @@ export const evt: Scenario = {
         for (const channel of [3, 2, 1, 0]) events = await retain(channel, () => HOUR_NS);
       }),
       row('subscribe, taken, unsubscribe; 300 filters of one handle', async () => {
-        await atOnce((i) => one.call(Evt.subscribe, { subscription: i, filters: [{ type: FilterType.EXACT, pattern: bytes(`d${i}`) }] }));
+        await atOnce((i) =>
+          one.call(Evt.subscribe, { subscription: i, filters: [{ type: FilterType.EXACT, pattern: bytes(`d${i}`) }] }),
+        );
         const priorities = [{ priority: 0, events: 128, bytes: 2 ** 20 }];
         await atOnce((i) => one.call(Evt.taken, { priorities, undelivered: [{ channel: 0, event: events[i]!.id }] }));
         await atOnce((i) => one.call(Evt.unsubscribe, { subscription: i }));

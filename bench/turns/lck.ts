@@ -36,7 +36,8 @@ export const lck: Scenario = {
       row('lock; 300 checks for a deadlock with that client', () =>
         atOnce(async (i) => {
           await open(clientOf(i), LOCKS, `r${i}`, `q${i}`);
-          for (const lock of [LOCKS, LOCKS + 1]) void ignored(clientOf(i).call(Lck.lock, { resource: LOCKS, lock, mode: EX }));
+          for (const lock of [LOCKS, LOCKS + 1])
+            void ignored(clientOf(i).call(Lck.lock, { resource: LOCKS, lock, mode: EX }));
           await clientOf(i).call(Lck.purge, { resource: LOCKS });
         }),
       ),

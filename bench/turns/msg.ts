@@ -40,7 +40,11 @@ export const msg: Scenario = {
       row('wait, deliver, got, sendReceive, reply; 300 of 512 KiB', () =>
         atOnce(async (i) => {
           const answer = all[i]!.call(Msg.sendReceive, { destination: queue(1), content: large });
-          const { taken = await one.call(Msg.take, { queue: 1 }) } = await one.call(Msg.wait, { queue: 1, wait: i, takes: true });
+          const { taken = await one.call(Msg.take, { queue: 1 }) } = await one.call(Msg.wait, {
+            queue: 1,
+            wait: i,
+            takes: true,
+          });
           void ignored(one.call(Msg.got, { queue: 1, read: taken.message! }));
           await Promise.all([one.call(Msg.reply, { senderId: taken.message!.senderId, content }), answer]);
         }),
@@ -61,7 +65,9 @@ export const msg: Scenario = {
         await atOnce((i) => one.call(Msg.groupRemove, member(2 * MAX_MEMBERS + i)));
       }),
       MEMBERSHIP,
-      row('send; 300 broadcasts to 1024 queues', () => atOnce((i) => all[i]!.call(Msg.send, { destination: group(0), content }))),
+      row('send; 300 broadcasts to 1024 queues', () =>
+        atOnce((i) => all[i]!.call(Msg.send, { destination: group(0), content })),
+      ),
       row('close, unlink, groupDelete; 300 of each, and a full queue is emptied', async () => {
         await atOnce((i) => one.call(Msg.close, { queue: i }));
         await one.call(Msg.open, { name: queue(0), flags: OpenFlags.EMPTY });

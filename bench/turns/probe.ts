@@ -23,7 +23,8 @@ function watch(): void {
   const turns: (Interval & { readonly ms: number })[] = [];
   const collections: Interval[] = [];
   new PerformanceObserver((list) => {
-    for (const { startTime, duration } of list.getEntries()) collections.push({ from: startTime, to: startTime + duration });
+    for (const { startTime, duration } of list.getEntries())
+      collections.push({ from: startTime, to: startTime + duration });
   }).observe({ entryTypes: ['gc'] });
 
   // A timer runs once in every turn that is longer than its interval.
@@ -36,10 +37,11 @@ function watch(): void {
 
   /** Collections are known only in elapsed time, which includes that of other processes. */
   const collectingShare = ({ from, to }: Interval): number =>
-    collections.reduce((sum, one) => sum + Math.max(0, Math.min(to, one.to) - Math.max(from, one.from)), 0) / (to - from);
+    collections.reduce((sum, one) => sum + Math.max(0, Math.min(to, one.to) - Math.max(from, one.from)), 0) /
+    (to - from);
 
   const report = async (): Promise<void> => {
-    for (let utilization = 1; utilization > QUIET_UTILIZATION; ) {
+    for (let utilization = 1; utilization > QUIET_UTILIZATION;) {
       const start = performance.eventLoopUtilization();
       await delay(QUIET_MS);
       ({ utilization } = performance.eventLoopUtilization(start));
@@ -51,11 +53,11 @@ function watch(): void {
     before = cpuMs();
   };
   process.on('message', (message) => {
- if (message === 'report') return void report();
- // The start of the process holds up no ring.
- turns.length = 0;
- before = cpuMs();
-});
+    if (message === 'report') return void report();
+    // The start of the process holds up no ring.
+    turns.length = 0;
+    before = cpuMs();
+  });
   process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
 }
 

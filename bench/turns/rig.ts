@@ -94,7 +94,10 @@ export class Rig {
   }
 
   /** Opens clients, which are closed with the rig at the latest. */
-  async open<C extends { close(): unknown }>(open: (options: Rig['options']) => Promise<C>, count = AT_ONCE): Promise<C[]> {
+  async open<C extends { close(): unknown }>(
+    open: (options: Rig['options']) => Promise<C>,
+    count = AT_ONCE,
+  ): Promise<C[]> {
     const clients: C[] = [];
     while (clients.length < count) {
       clients.push(await open(this.options));
@@ -134,7 +137,9 @@ export class Rig {
     await until(async () => {
       if (this.daemons.get(1)?.exitCode !== null) throw new Error(`the daemon has ended:\n${this.log}`);
       const { output } = this;
-      return synchronized.test(output) && output.lastIndexOf('has transferred') >= output.lastIndexOf('in the background');
+      return (
+        synchronized.test(output) && output.lastIndexOf('has transferred') >= output.lastIndexOf('in the background')
+      );
     });
     this.longest = await this.longestTurn();
   }

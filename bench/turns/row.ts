@@ -41,9 +41,9 @@ export function known(knownCause: string, slow: Row): Row {
 
 /** The state goes to a second node, which is then cut off, returns, and stops. */
 export const MEMBERSHIP = row('a node joins, is lost, and merges', async (rig) => {
-await rig.start(2);
-await rig.splitAndMerge();
-await rig.stop(2);
+  await rig.start(2);
+  await rig.splitAndMerge();
+  await rig.stop(2);
 });
 
 export function selectRows(scenario: Scenario, patterns: readonly string[]): Row[] {

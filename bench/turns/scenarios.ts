@@ -9,4 +9,17 @@ import { lck } from './lck.js';
 import { msg } from './msg.js';
 import type { Scenario } from './row.js';
 
-export const SCENARIOS: readonly Scenario[] = [map, locks, queues, topics, defined, lck, evt, msg, ckpt, amf, ...CORE_SERVICES, clusterSuite];
+export const SCENARIOS: readonly Scenario[] = [
+  map,
+  locks,
+  queues,
+  topics,
+  defined,
+  lck,
+  evt,
+  msg,
+  ckpt,
+  amf,
+  ...CORE_SERVICES,
+  clusterSuite,
+];

@@ -10,6 +10,8 @@ import type { RepairOptions } from '../host/durability.js';
 import { LocalService } from '../host/local-service.js';
 import type { NodeStatus } from '../protocol/node-status.js';
 import type { Client } from '../host/service-engine.js';
+import { Inbox } from '../host/turns/inbox.js';
+import { operatorTurns } from '../monitoring/overview/operator-turns.js';
 import {
   DumpReply,
   LeaveRequest,
@@ -62,6 +64,7 @@ export interface ControlActions {
 
 /** The daemon's own service, for `chorale status` and the like. Only the socket's owner can connect to it. */
 export class ControlService extends LocalService {
+  readonly inbox = new Inbox(operatorTurns, () => undefined);
   private readonly connections = new WeakMap<Client, AbortController>();
 
   constructor(private readonly actions: ControlActions) {

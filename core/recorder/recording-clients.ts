@@ -19,7 +19,7 @@ export class RecordingClients implements ClientGate {
     const isOutside = recorder.outside.has(service);
     const digest = (): OutputDigest | undefined => (recorder.on && !isOutside ? recorder.digest : undefined);
     // The channel retries its requests synchronously.
-    const resume = (): void => recorder.out(() => channel.resume());
+    const resume = (): void => (isOutside ? channel.resume() : recorder.out(() => channel.resume()));
     const fields = [service, credentials.pid >>> 0, credentials.uid >>> 0, credentials.gid >>> 0];
     const open = (digesting: ClientChannel): ClientPort => gate.open(service, credentials, digesting);
     const port = recorder.input(Tag.OPEN, fields, () => openDigesting(open, number, digest, resume, channel));

@@ -34,14 +34,17 @@ async function tables(): Promise<Record<string, object>> {
   // The other requests have only numbers.
   const cluster = new SimulatedCluster({ nodes: [1] });
   cluster.start();
-  for (const { name, engine } of cluster.node(1).host.services) if (name !== 'coordination') found[name] ??= engine.requests ?? [];
+  for (const { name, engine } of cluster.node(1).host.services)
+    if (name !== 'coordination') found[name] ??= engine.requests ?? [];
   cluster.close();
   return found;
 }
 
 describe('the benchmark of turns', () => {
   it('has a row for every operation of every service, or names why not', async () => {
-    const all = Object.entries(await tables()).flatMap(([service, table]) => Object.keys(table).map((name) => `${service}.${name}`));
+    const all = Object.entries(await tables()).flatMap(([service, table]) =>
+      Object.keys(table).map((name) => `${service}.${name}`),
+    );
     const covered = SCENARIOS.flatMap(({ service, rows }) =>
       rows().flatMap(({ covers }) => covers.map((name) => (name.includes('.') ? name : `${service}.${name}`))),
     );
@@ -49,7 +52,9 @@ describe('the benchmark of turns', () => {
   });
 
   it('runs a selected row after those that prepare it, and no other', () => {
-    const titles = SCENARIOS.flatMap((scenario) => selectRows(scenario, ['^lck: 300 clients'])).map(({ title }) => title);
+    const titles = SCENARIOS.flatMap((scenario) => selectRows(scenario, ['^lck: 300 clients'])).map(
+      ({ title }) => title,
+    );
     expect(titles).to.deep.equal(['open, lock; 100,000 locks of one client', '300 clients exit']);
   });
 });

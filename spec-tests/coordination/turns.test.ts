@@ -17,7 +17,10 @@ describe('the coordination service, with few steps in a turn', () => {
   afterEach(() => cluster.close());
 
   it("answers another client, and renews a lease, before one client's many reads", async () => {
-    const [busy, other] = range(2).map(() => new SessionClient('coordination', cluster.program(1))) as [SessionClient, SessionClient];
+    const [busy, other] = range(2).map(() => new SessionClient('coordination', cluster.program(1))) as [
+      SessionClient,
+      SessionClient,
+    ];
     await cluster.settled(Promise.all([busy.open(), other.open()]));
     let answered = 0;
     const read = (client: SessionClient) => client.call(MapOperations.readStale, { key: '', prefix: true });
@@ -28,8 +31,14 @@ describe('the coordination service, with few steps in a turn', () => {
   });
 
   it('ends a session with the same revisions as a node that takes no pause', async () => {
-    const [leaving, heir] = await cluster.settled(Promise.all([connect(cluster.program(1)), connect(cluster.program(1))]));
-    await cluster.settled(Promise.all(range(40).flatMap((at) => [leaving.map.set(`k${at}`, at, { session: true }), leaving.lock(`l${at}`)])));
+    const [leaving, heir] = await cluster.settled(
+      Promise.all([connect(cluster.program(1)), connect(cluster.program(1))]),
+    );
+    await cluster.settled(
+      Promise.all(
+        range(40).flatMap((at) => [leaving.map.set(`k${at}`, at, { session: true }), leaving.lock(`l${at}`)]),
+      ),
+    );
     const inherited = Promise.all(range(40).map((at) => heir.lock(`l${at}`)));
     await cluster.run(100);
     await cluster.settled(Promise.all([leaving.close(), heir.map.set('k7', 'kept'), inherited]));

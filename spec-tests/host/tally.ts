@@ -11,7 +11,7 @@ const Count = jsonCodec<{ count: number }>();
 
 export const Tally = {
   /** Takes `count` steps. */
-  mix: ordered(0, Count, Nothing),
+  mix: ordered(0, Count, Nothing, { safe: true }),
   /** Starts `count` deadlines that pass together. */
   expire: ordered(1, Count, Nothing),
   look: local(2, Nothing, Nothing),
@@ -32,12 +32,17 @@ export class TallyEngine extends ReplicatedEngine<State> {
   readonly interruptions = new Set<string>();
   /** The most steps and requests between two expiries of a timer without delay. */
   longestTurn = 0;
+  /** Called from a timer that a long handler starts. */
+  midway: (() => void) | undefined;
   private inTurn = 0;
   private isMixing = false;
   private readonly turns: Turns;
   private readonly turnEnd = this.clock.timer(() => (this.inTurn = 0));
 
-  constructor(context: PluginContext, private readonly durable: boolean) {
+  constructor(
+    context: PluginContext,
+    private readonly durable: boolean,
+  ) {
     super(context, { id: 51, name: 'tally', durable }, { hash: 0, expired: 0 });
     this.defersMessages = !durable;
     this.turns = turnsOf(context);
@@ -93,11 +98,9 @@ export class TallyEngine extends ReplicatedEngine<State> {
     this.state.expired++;
   }
 
-  /** Called once, within the next long handler. */
-  midway: (() => void) | undefined;
-
   private *mix(count: number): Steps {
     this.isMixing = true;
+    if (this.midway !== undefined) this.clock.timer(this.midway).start(0);
     for (let at = 0; at < count; at++) {
       this.step(at);
       yield;
@@ -123,5 +126,11 @@ export class TallyEngine extends ReplicatedEngine<State> {
 
 export function tallyPlugin(durable: boolean): Plugin {
   const service = { id: 51, name: 'tally' };
-  return definePlugin({ name: 'tally', version: '1', sdk: 1, service, create: (context) => new TallyEngine(context, durable) });
+  return definePlugin({
+    name: 'tally',
+    version: '1',
+    sdk: 1,
+    service,
+    create: (context) => new TallyEngine(context, durable),
+  });
 }

@@ -49,7 +49,8 @@ class Loop implements Clock {
 describe('the turns of the event loop', () => {
   it('take short work at once, and share one budget among all services', () => {
     const loop = new Loop();
-    for (const letter of 'abcd') new ServiceTurns(loop.scheduler).task(loop.steps(letter, letter === 'a' ? 1 : 20)).run();
+    for (const letter of 'abcd')
+      new ServiceTurns(loop.scheduler).task(loop.steps(letter, letter === 'a' ? 1 : 20)).run();
     expect(loop.turns).to.deep.equal(['a' + 'b'.repeat(TURN_MS)]);
     expect(loop.run()).to.have.length(61);
     expect(Math.max(...loop.turns.map(({ length }) => length))).to.equal(TURN_MS + 1);
@@ -105,7 +106,10 @@ describe('the turns of the event loop', () => {
       const client = new Caller(cluster.node(1).connect('tally'));
       let answered = 0;
       for (let call = 0; call < 5; call++)
-        void client.call(Tally.mix, { count: 2000 }).then(() => client.call(Tally.look)).then(() => answered++);
+        void client
+          .call(Tally.mix, { count: 2000 })
+          .then(() => client.call(Tally.look))
+          .then(() => answered++);
       await cluster.until(() => answered === 5, 'the answers');
       cluster.close();
       const { node, outcome } = await replayed(cluster.file(1), plugins);
@@ -125,7 +129,12 @@ describe('the turns of the event loop', () => {
 describe('many deadlines that pass together', () => {
   function passed(count: number, rank: number) {
     const node = { clock: new FakeClock(), announced: [] as string[], isQueued: true };
-    const expiries = new Expiries({ clock: node.clock, rank: () => rank, announce: (key) => node.announced.push(key), isQueued: () => node.isQueued });
+    const expiries = new Expiries({
+      clock: node.clock,
+      rank: () => rank,
+      announce: (key) => node.announced.push(key),
+      isQueued: () => node.isQueued,
+    });
     for (let key = 0; key < count; key++) expiries.start(`${key}`, 0, 1);
     return Object.assign(node, { expiries });
   }

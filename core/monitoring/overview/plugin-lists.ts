@@ -1,13 +1,11 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { printable } from '../../base/printable.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import type { ListCell, PluginList } from '../../host/plugin-monitoring.js';
 import type { ListQuery, ListView, ShownCell } from '../../protocol/lists.js';
+import { operatorTurns } from './operator-turns.js';
 import { guarded, synchronous } from './plugin-views.js';
 
-/** A search yields to the ring after this time. */
-const SLICE_MS = 2;
-const ENTRIES_PER_CLOCK_READING = 256;
+const ENTRIES_PER_STEP = 256;
 const MAX_TEXT_LENGTH = 1024;
 const MAX_PROCESSES = 20;
 /** Characters of one list's rows, so that they fit into a response. */
@@ -27,17 +25,28 @@ export async function searchLists(services: readonly HostedService[], query: Lis
     for (const list of service.plugin.monitoring?.lists ?? []) {
       if ((query.service ?? service.name) !== service.name || (query.name ?? list.name) !== list.name) continue;
       const steps = searchInSteps(service, list, query);
-      while (service.running) {
+      await inTurns(() => {
         const began = performance.now();
-        const step = guarded(service, `list ${list.name}`, () => steps.next());
+        const step = service.running ? guarded(service, `list ${list.name}`, () => steps.next()) : undefined;
         costMs += performance.now() - began;
         if (step?.done === true) lists.push(step.value);
-        if (step?.done !== false) break;
-        await nextTurn();
-      }
+        return step?.done === false;
+      });
     }
   }
   return { lists, costMs };
+}
+
+function inTurns(step: () => boolean): Promise<void> {
+  return new Promise((resolve) => {
+    operatorTurns
+      .task(() => {
+        const hasMore = step();
+        if (!hasMore) resolve();
+        return hasMore;
+      })
+      .run();
+  });
 }
 
 function* searchInSteps(service: HostedService, list: PluginList, query: ListQuery): Generator<void, ListView> {
@@ -46,7 +55,7 @@ function* searchInSteps(service: HostedService, list: PluginList, query: ListQue
   const rows: ShownCell[][] = [];
   const size = Number(synchronous(list.size(service.engine)));
   const view = (more: boolean): ListView => ({ service: service.name, name, title, columns, size, rows, more });
-  let [toSkip, length, visited, sliceBegan] = [query.skip, 0, 0, performance.now()];
+  let [toSkip, length, visited] = [query.skip, 0, 0];
   for (const [entry, cells] of synchronous(list.entries(service.engine))) {
     const isListed = (wanted === '' || entry.toLowerCase().includes(wanted)) && toSkip-- <= 0;
     if (isListed && (rows.length >= query.limit || length >= MAX_PAGE_LENGTH)) return view(true);
@@ -55,10 +64,7 @@ function* searchInSteps(service: HostedService, list: PluginList, query: ListQue
       rows.push(row);
       length += JSON.stringify(row).length;
     }
-    if ((isListed || ++visited % ENTRIES_PER_CLOCK_READING === 0) && performance.now() - sliceBegan > SLICE_MS) {
-      yield;
-      sliceBegan = performance.now();
-    }
+    if (isListed || ++visited % ENTRIES_PER_STEP === 0) yield;
   }
   return view(false);
 }

@@ -40,6 +40,7 @@ export interface Mutation {
     | 'upgrade'
     | 'map'
     | 'token'
+    | 'turns'
     | 'durable'
     | 'mistakes'
     | 'authority'

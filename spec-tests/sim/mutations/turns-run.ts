@@ -28,7 +28,12 @@ class TurnsRun extends ClusterRun {
     this.random = new Random(seed, 'turns');
     this.isDurable = seed % 2 === 0;
     const plugins = [tallyPlugin(this.isDurable)];
-    this.cluster = new SimulatedCluster({ nodes: this.nodeIds, seed, plugins: () => plugins, stepsPerTurn: (node) => STEPS[node - 1]! });
+    this.cluster = new SimulatedCluster({
+      nodes: this.nodeIds,
+      seed,
+      plugins: () => plugins,
+      stepsPerTurn: (node) => STEPS[node - 1]!,
+    });
   }
 
   protected async go(): Promise<void> {
@@ -38,23 +43,42 @@ class TurnsRun extends ClusterRun {
     const clients = nodeIds.map((node) => new Caller(cluster.node(node).connect('tally')));
     const burst = (call: (client: Caller) => Promise<unknown>, count = 50): Promise<unknown> =>
       cluster.settled(Promise.all(clients.flatMap((client) => Array.from({ length: count }, () => call(client)))));
-    const mix = (client: Caller, count: number) => client.call(Tally.mix, { count }).then(() => client.call(Tally.look));
+    const mix = (client: Caller, count: number) =>
+      client.call(Tally.mix, { count }).then(() => client.call(Tally.look));
     await burst((client) => client.call(Tally.look));
     await burst((client) => mix(client, 0));
     await burst((client) => mix(client, random.below(100)), 5);
     // New work and waiting work each have their steps, and a handler's first ones are not counted.
     const { longestTurn } = this.engineOf(1);
-    if (longestTurn > 6 * STEPS[0]!) this.violate('turns: a turn is bounded', `node 1 took ${longestTurn} steps in one`);
+    if (longestTurn > 6 * STEPS[0]!)
+      this.violate('turns: a turn is bounded', `node 1 took ${longestTurn} steps in one`);
 
-    const long = mix(clients[0]!, 40_000);
-    await cluster.until(() => this.engineOf(1).isMixing, 'a long handler');
-    cluster.node(1).host.service('tally')!.checkpoint(() => undefined);
-    cluster.node(3).reform();
-    await cluster.settled(long);
-    await cluster.formed(...nodeIds);
+    // Steps take no virtual time, so only the engine can cause something between them.
+    this.engineOf(1).midway = () => {
+      cluster
+        .node(1)
+        .host.service('tally')!
+        .checkpoint(() => undefined);
+      void clients[0]!.call(Tally.look);
+    };
+    await cluster.settled(mix(clients[0]!, 200));
+    this.engineOf(1).midway = undefined;
+
+    // Safe messages that some node still lacks are delivered together with the next configuration.
+    for (let round = 0; round < 8; round++) {
+      const calls = clients.map((client) => mix(client, 200));
+      await cluster.run(0.15 * round);
+      cluster.node(3).reform();
+      await cluster.settled(Promise.all(calls));
+      await cluster.formed(...nodeIds);
+    }
 
     await cluster.settled(clients[0]!.call(Tally.expire, { count: DEADLINES }));
-    await cluster.until(() => nodeIds.every((node) => this.engineOf(node).dump().expired === DEADLINES), 'the expiries', 1500);
+    await cluster.until(
+      () => nodeIds.every((node) => this.engineOf(node).dump().expired === DEADLINES),
+      'the expiries',
+      1500,
+    );
     this.check();
   }
 
