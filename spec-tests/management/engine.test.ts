@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Outcome } from '../../core/management/engine/contract.js';
-import { JOIN_TIMEOUT_MS } from '../../core/management/engine/coordinator.js';
+import { JOIN_TIMEOUT_MS, STEP_TIMEOUT_MS } from '../../core/management/engine/coordinator.js';
 import type { Send } from '../../core/management/engine/coordinator.js';
 import { Step } from '../../core/management/engine/messages.proto.js';
 import { pluginViews } from '../../core/monitoring/overview/plugin-views.js';
@@ -81,6 +81,19 @@ describe('management: changes of a simulated cluster', () => {
     expect(await resultOf(cluster.push(1, 'a', true))).to.equal('applied');
     cluster.start(3);
     await cluster.sim.until(() => labelsAt(3) === 'a', 'the update');
+  });
+
+  it('waits for a member for as long as its validator runs', async () => {
+    await formed(3);
+    await cluster.sim.run(100);
+    cluster.host(3).trouble = 'hangs';
+    const pushed = cluster.push(1, 'a');
+    for (let waited = 0; waited < 2 * STEP_TIMEOUT_MS; waited += 3000) {
+      await cluster.sim.run(3000);
+      cluster.host(3).daemon!.checking();
+    }
+    cluster.host(3).trouble = undefined;
+    expect(await resultOf(pushed)).to.equal('applied');
   });
 
   for (const [trouble, reason] of [

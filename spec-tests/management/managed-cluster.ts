@@ -158,7 +158,7 @@ class Daemon implements ManagedConfig {
   private listener!: (event: ConfigEvent) => void;
   private timer!: Timer;
   private requests = 0;
-  /** What the last request has waited for. */
+  /** The last request's reason to wait. */
   waitsFor = '';
   private onTrial: File | undefined;
 
@@ -225,6 +225,11 @@ class Daemon implements ManagedConfig {
 
   progress(_id: number, text: string): void {
     this.waitsFor = text;
+  }
+
+  /** Reports a validator that is still running. */
+  checking(): void {
+    this.listener({ kind: 'checking' });
   }
 
   /** The commands that wait for an answer are interrupted. */

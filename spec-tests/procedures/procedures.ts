@@ -8,7 +8,7 @@ export interface Procedure {
   readonly beginsReleased?: boolean;
   /** Its commands need `system.manage_config`, and so votequorum. */
   readonly isManaged?: boolean;
-  /** How many hosts join, given the number at the beginning. */
+  /** The number of hosts that join, given the number at the beginning. */
   readonly newHosts?: (size: number) => number;
   run(operator: Operator): Promise<void>;
 }

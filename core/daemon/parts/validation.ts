@@ -1,6 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterConfig } from '../../config/model.js';
-import { Source, isWarning, textsOf } from '../../config/validation/faults.js';
+import { isWarning, textsOf } from '../../config/validation/faults.js';
 import type { Fault } from '../../config/validation/faults.js';
 import { quorumFaults } from '../../config/validation/quorum-faults.js';
 import { decodeFaults, validatorCommand } from '../../config/validation/validator-process.js';
@@ -11,8 +10,7 @@ import { helperPart } from './machine.js';
 import { definePart } from './part.js';
 import type { Composition, Part } from './part.js';
 
-const MAX_RUN_MS = 120_000;
-const STILL_RUNS = 'the check of the file still runs, because this host or an agent is slow: repeat the command';
+const MAX_RUN_MS = 60_000;
 
 export const validationPart = definePart('validation', (daemon) => new Validation(daemon));
 
@@ -20,7 +18,6 @@ export const validationPart = definePart('validation', (daemon) => new Validatio
 export class Validation implements Part {
   private hazards: readonly string[] = [];
   private runs = 0;
-  private readonly unclaimed = new Map<string | Candidate, Promise<Fault[]>>();
 
   constructor(private readonly daemon: Composition) {}
 
@@ -42,22 +39,8 @@ export class Validation implements Part {
     return basicFaults(config, { role: { isInNodelist: true, isLatencyCritical: true } });
   }
 
-  /** Runs the whole validator. A run that exceeds `limitMs` goes on, and the next call for the same text gets its result. */
-  async allFaults(candidate: Candidate, limitMs: number): Promise<Fault[]> {
-    // Each attempt at a change has a new version.
-    const key = candidate.text?.replace(/^\s*config_version\s*:.*$/m, '') ?? candidate;
-    const run = this.unclaimed.get(key) ?? this.run(candidate);
-    const forget = (): boolean => this.unclaimed.get(key) === run && this.unclaimed.delete(key);
-    this.unclaimed.set(key, run);
-    setTimeout(forget, MAX_RUN_MS).unref();
-    const faults = await Promise.race([run, sleep(limitMs, undefined, { ref: false })]);
-    if (faults === undefined) return [{ severity: 'hazard', source: Source.UNCHECKED, text: STILL_RUNS }];
-    forget();
-    return faults;
-  }
-
-  /** At ordinary priority. A validator that hangs is killed, with the agents that it has started. */
-  private run(candidate: Candidate): Promise<Fault[]> {
+  /** Runs the whole validator at ordinary priority. One that hangs is killed, with the agents that it has started. */
+  allFaults(candidate: Candidate): Promise<Fault[]> {
     const { helper } = this.daemon.get(helperPart);
     const mark = `${helper.mark}/ validator/${++this.runs}/`;
     const command = { ...validatorCommand(candidate), output: true };

@@ -14,7 +14,7 @@ import { readOwner } from '../../state/owner.js';
 /** The wait of a host that has a network, and has never been a node of the file. */
 export const DOUBT_MS = 60_000;
 
-/** How long a start waits for this error to pass: 0, `DOUBT_MS` or Infinity. */
+/** The time that a start waits for this error to pass: 0, `DOUBT_MS` or Infinity. */
 export function patienceFor(
   { problems, partial }: ConfigError,
   local: readonly LocalAddress[],

@@ -36,6 +36,12 @@ export function sequelOf(change: Change): Change | undefined {
   return change.kind === ChangeKind.DEMOTE ? { ...change, kind: ChangeKind.DELETE } : undefined;
 }
 
+/** Whether the change completes or undoes a join or a removal that has begun. */
+export function isSequel({ kind, nodeId, gone }: Change, running: ClusterConfig): boolean {
+  const isPending = summaryOf(running).nodes.some((node) => node.nodeId === nodeId && node.state !== NodeState.ACTIVE);
+  return isPending && gone.length === 0 && (kind === ChangeKind.PROMOTE || kind === ChangeKind.DELETE);
+}
+
 /**
  * Applies a change of one node to the text of the running configuration, and returns notes for the operator. Throws an Error with the
  * remedy.

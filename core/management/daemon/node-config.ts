@@ -25,7 +25,7 @@ import { keyIdOf, withSecret } from '../../daemon/encryption/secret.js';
 import type { ConfigWork } from './capability.js';
 import { ConfigFile } from './config-file.js';
 import type { HistoryStep } from './config-file.js';
-import { editNodelist, sequelOf, summaryOf } from './edits.js';
+import { editNodelist, isSequel, sequelOf, summaryOf } from './edits.js';
 import { changesCipher, dropsLink, risksAtStart, risksNow } from './risks.js';
 import type { Connectivity } from './risks.js';
 import { judgeEdit, judgePush } from './verdict.js';
@@ -36,6 +36,8 @@ const MAX_PROBLEM_LENGTH = 2000;
 const MAX_NOTES = 20;
 const POLL_MS = 50;
 const RETRY_MS = 1000;
+/** Well within the time that the coordinator waits for a member. */
+const CHECKING_MS = 3000;
 const NODE_SETTING_AT_START = /^nodelist\.node\(\d+\)\.(system|satellites|rings)\./;
 const NEW_FILE = 'the new file';
 /** Lets the answer to "chorale node remove" out before the sockets close. */
@@ -165,7 +167,7 @@ export class NodeConfig implements ConfigWork {
           throw new Error(`${file} cannot be replaced: ${messageOf(error)}; ${remedy}`);
         });
         const judge = change.kind === ChangeKind.REPLACE ? judgePush : judgeEdit;
-        const { config, summary, notApplied, verdict } = await this.check(text, judge);
+        const { config, summary, notApplied, verdict } = await this.check(text, judge, isSequel(change, this.stored));
         const notes =
           change.kind === ChangeKind.REPLACE
             ? [...this.acceptedRisks(change, text, config, verdict), ...notApplied, ...kept]
@@ -330,16 +332,18 @@ export class NodeConfig implements ConfigWork {
   }
 
   /** The file must suit a reload now, and a start later. */
-  private async check(text: ConfigText, judge = judgeEdit) {
+  private async check(text: ConfigText, judge = judgeEdit, wasValidated = false) {
     const { running, checkReload, validator } = this.dependencies;
     const { config: next } = await this.load(text);
     const { config, notApplied } = reloadConfig(running(), next, true);
     await checkReload(config);
+    const timer = setInterval(() => this.events!.emit({ kind: 'checking' }), CHECKING_MS).unref();
     const verdict = await judge(validator(), {
       stored: { config: this.stored, text: this.bytes?.toString() },
       next: { config: next, text: text.bytes.toString() },
       needsRestart: notApplied.length > 0,
-    });
+      wasValidated,
+    }).finally(() => clearInterval(timer));
     const { keySource, cryptoCipher, cryptoHash } = next.totem;
     const keyId = keySource && withSecret(keySource, cryptoCipher, ({ key }) => keyIdOf(cryptoCipher, cryptoHash, key));
     return { config: next, summary: { ...summaryOf(next), ...(keyId && { keyId }) }, notApplied, verdict };

@@ -2,12 +2,8 @@ import { Source, isSameFault, isWarning, textsOf } from '../../config/validation
 import type { Fault } from '../../config/validation/faults.js';
 import type { Candidate } from '../../config/validation/validator-process.js';
 import type { Validation } from '../../daemon/parts/validation.js';
-import { STEP_TIMEOUT_MS } from '../engine/coordinator.js';
 
-const PUSH_LIMIT_MS = 0.75 * STEP_TIMEOUT_MS;
-/** One step of a join or a removal checks two files. */
-const EDIT_LIMIT_MS = 0.25 * STEP_TIMEOUT_MS;
-const UNCHECKED_EDIT = 'the checks of the plugins have given no result in time: run "chorale doctor"';
+const UNCHECKED_EDIT = 'the checks of the plugins have given no result: run "chorale doctor"';
 
 export type Validator = Pick<Validation, 'basicFaults' | 'allFaults'>;
 
@@ -16,6 +12,8 @@ export interface Proposal {
   readonly next: Candidate;
   /** Some of its settings take effect only at a start. */
   readonly needsRestart: boolean;
+  /** The first step of a join or a removal has run the whole validator on this file. */
+  readonly wasValidated?: boolean;
 }
 
 export interface Verdict {
@@ -28,7 +26,7 @@ const isUnchecked = ({ source }: Fault): boolean => source === Source.UNCHECKED;
 
 /** Rejects if the daemon would not start with a pushed file. Any other fault that the file in use has too is only a note. */
 export async function judgePush(validator: Validator, proposal: Proposal): Promise<Verdict> {
-  const { faults, known } = await validate(validator, proposal, PUSH_LIMIT_MS);
+  const { faults, known } = await validate(validator, proposal);
   refuse(faults.filter(({ severity }) => severity === 'fatal'));
   const isNew = (fault: Fault): boolean => isUnchecked(fault) || !known.some((one) => isSameFault(one, fault));
   const risks = faults.filter((fault) => !isWarning(fault) && isNew(fault));
@@ -41,7 +39,7 @@ export async function judgePush(validator: Validator, proposal: Proposal): Promi
  * repair. Faults are compared by their source, because their texts name and count the nodes.
  */
 export async function judgeEdit(validator: Validator, proposal: Proposal): Promise<Verdict> {
-  const { faults, known } = await validate(validator, proposal, EDIT_LIMIT_MS);
+  const { faults, known } = await validate(validator, proposal);
   const basic = validator.basicFaults(proposal.next.config);
   const isCaused = (fault: Fault): boolean =>
     !known.some(({ source, severity }) => source === fault.source && severity === fault.severity);
@@ -52,13 +50,12 @@ export async function judgeEdit(validator: Validator, proposal: Proposal): Promi
 }
 
 /** The faults of the next file, and as many of those of the stored one as a comparison needs. */
-async function validate(validator: Validator, { stored, next, needsRestart }: Proposal, limitMs: number) {
-  const deadline = performance.now() + limitMs;
+async function validate(validator: Validator, { stored, next, needsRestart, wasValidated }: Proposal) {
   // Without plugins, a file that a reload applies in full has had its dry run in the check of that reload.
-  const isBasic = next.config.services.length === 0 && !needsRestart;
+  const isBasic = wasValidated || (next.config.services.length === 0 && !needsRestart);
   const faultsOf = async (candidate: Candidate): Promise<Fault[]> => {
     if (isBasic) return validator.basicFaults(candidate.config);
-    const all = await validator.allFaults(candidate, Math.max(1, deadline - performance.now()));
+    const all = await validator.allFaults(candidate);
     return all.some(isUnchecked) ? [...validator.basicFaults(candidate.config), ...all] : all;
   };
   const faults = await faultsOf(next);

@@ -42,6 +42,8 @@ export type Prepared = { readonly summary: Summary; readonly notes: readonly str
 export type ConfigEvent =
   /** The node runs this configuration, and has prepared no version above `promised`. The first event, and one after each reload. */
   | { readonly kind: 'running'; readonly summary: Summary; readonly promised: number; readonly alternate?: number }
+  /** The validator is still running for `prepare`. It has a time limit of its own. */
+  | { readonly kind: 'checking' }
   | { readonly kind: 'request'; readonly id: number; readonly request: Request }
   /** Nobody waits for the answer any more. */
   | { readonly kind: 'cancel'; readonly id: number };

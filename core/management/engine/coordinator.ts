@@ -95,6 +95,12 @@ export class Coordinator {
     if (proposal.isCommitted === (message.step !== Step.VOTE)) proposal.replies.set(sender, message);
   }
 
+  /** A member is still checking this node's proposal. */
+  extend(number: number): void {
+    const { proposal } = this;
+    if (proposal?.number === number && !proposal.isCommitted) proposal.deadline = this.clock.now() + STEP_TIMEOUT_MS;
+  }
+
   trialBegan(trial: Trial, deadline: number): void {
     if (this.proposal?.version !== trial.version) return;
     this.proposal.trial = trial;

@@ -220,10 +220,16 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
   private configEvent(event: ConfigEvent): void {
     if (event.kind === 'request') return this.requested(event.id, event.request);
     if (event.kind === 'cancel') return this.procedures.cancel(event.id);
+    if (event.kind === 'checking') return this.askForTime();
     this.forgetUnlisted(event.summary);
     this.own = { summary: event.summary, promised: Math.max(event.promised, this.own?.promised ?? 0) };
     this.alternate.version = event.alternate;
     this.sendState(Step.STATE);
+  }
+
+  private askForTime(): void {
+    const { open } = this;
+    if (open !== undefined) this.send(Step.CHECKING, { proposal: open.number, nodeId: open.sender });
   }
 
   private requested(id: number, request: Request): void {
@@ -262,6 +268,7 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
     if (step === Step.PROPOSE) this.proposed(view, message, sender);
     else if (step === Step.COMMIT && isOpen) this.committed(view, open, summary!);
     else if (step === Step.ABORT && isOpen) this.aborted(open);
+    else if (step === Step.CHECKING && isForThisNode) this.coordinator.extend(message.proposal);
     else if (step === Step.FETCH && isForThisNode) this.sendFile();
     else if (step === Step.FILE) this.catchUp.received(version, message.change!.text);
     else if (step === Step.RESIGN) this.resigned(view, sender);

@@ -256,11 +256,7 @@ export class RealOperator implements Operator {
 
   private async pushEdit(from: number, old: string, edited: string): Promise<void> {
     writeFileSync(this.lab.file('edited'), this.read(from, 'corosync.conf').replace(old, edited));
-    const push = (): Promise<string> => this.host(from).chorale(`config push ${this.lab.file('edited')}`);
-    // On a busy machine the command asks to be repeated.
-    await push().catch((error: Error) =>
-      /check of the file still runs/.test(error.message) ? push() : Promise.reject(error),
-    );
+    await this.host(from).chorale(`config push ${this.lab.file('edited')}`);
     for (const host of this.hosts) expect(this.read(host, 'corosync.conf')).to.include(edited);
   }
 

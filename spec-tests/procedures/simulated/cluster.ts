@@ -23,7 +23,7 @@ export interface Setting {
   readonly seed: number;
 }
 
-/** What the workloads add to a daemon. */
+/** The workloads' additions to a daemon. */
 export interface Equipment {
   readonly plugins: readonly Plugin[];
   readonly capabilities: Capabilities;

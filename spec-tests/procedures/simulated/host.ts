@@ -4,7 +4,7 @@ import { FILE, fakeHost } from '../../config/host.js';
 import type { Daemon } from './daemon.js';
 import type { Release } from './release.js';
 
-/** What outlasts a daemon, apart from its state directory. */
+/** The state that outlasts a daemon, apart from its state directory. */
 export class Host {
   daemon: Daemon | undefined;
   /** The text of corosync.conf. */

@@ -18,7 +18,7 @@ const SETTLE_MS = 5000;
 
 /** The daemon's `NodeConfig` without a file system. The edits, the parser and the reload are the product's. */
 export class ManagedFile implements ManagedConfig {
-  /** What the last request waits for. */
+  /** The last request's reason to wait. */
   waitsFor = '';
   private readonly prepared = new Map<number, { readonly text: string; readonly config: ClusterConfig }>();
   private readonly answers: ((outcome: Outcome) => void)[] = [];

@@ -8,7 +8,7 @@ import { Fn } from '../../../core/replication/engine-wire.js';
 import { Chunk } from '../../../core/replication/messages.proto.js';
 
 export const CATCH_UP_MS = 30_000;
-/** What a catch-up transfers in that time. */
+/** The amount that a catch-up transfers in that time. */
 export const BALLAST_BYTES = 256 * 1024;
 const RETRY_MS = 1000;
 
