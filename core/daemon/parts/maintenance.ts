@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Plugin } from '../../host/plugin.js';
 import type { MaintenanceReply, MaintenanceRequest } from '../../protocol/maintenance.js';
 import { maintenanceOf } from '../../services/maintenance/contract.js';
 import type { MaintenanceEngine } from '../../services/maintenance/engine.js';
 import { maintenancePlugin } from '../../services/maintenance/index.js';
+import { unlessDisplaced } from './displaceable.js';
 import { definePurePart } from './part.js';
-import type { Composition, Part } from './part.js';
+import type { Part } from './part.js';
 import { recorderPart } from './recorder.js';
 
 /** A waiting command gets a reply this often, so that it notices a daemon that hangs. */
@@ -20,7 +20,8 @@ interface RunningDrain {
 export const maintenancePart = definePurePart('maintenance', (daemon): Part => {
   const drains = new WeakMap<AbortSignal, RunningDrain>();
   const { command } = daemon.get(recorderPart);
-  const services = servicesOf(daemon);
+  const plugin = maintenancePlugin(() => daemon.node.host);
+  const services = unlessDisplaced(daemon, plugin, 'this node cannot be drained. Give it another id and name');
   let lastId = 0;
 
   const begin = (engine: MaintenanceEngine, nodeId: number, closed: AbortSignal): RunningDrain => {
@@ -59,18 +60,3 @@ export const maintenancePart = definePurePart('maintenance', (daemon): Part => {
   };
   return { services, control: { maintain } };
 });
-
-/** A plugin that was written before this service may have its name or id. */
-function servicesOf(daemon: Composition): Plugin[] {
-  const plugin = maintenancePlugin(() => daemon.node.host);
-  const { id, name } = plugin.service;
-  const others = daemon.configured.map(({ request }) => request.plugin.service);
-  const other = others.find((service) => service.id === id || service.name === name);
-  if (other === undefined) return [plugin];
-  daemon.log.log(
-    'warning',
-    `service ${other.name} (id ${other.id}) takes the place of service ${name} (id ${id}), so this node cannot be drained. ` +
-      'Give it another id and name',
-  );
-  return [];
-}

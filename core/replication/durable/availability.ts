@@ -46,6 +46,3 @@ export function foreignState(service: string, node: number): Availability {
   return unavailable('conflict', `${text} chorale accept-loss ${service}`);
 }
 
-export function nodeList(nodes: readonly number[]): string {
-  return `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}`;
-}

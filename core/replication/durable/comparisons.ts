@@ -1,4 +1,4 @@
-import { nodeList } from './availability.js';
+import { nodeList } from '../../base/node-list.js';
 import type { DigestReader } from './digest.js';
 import type { LocalCopy } from './local-copy.js';
 import type { Checkpoint, Comparison, Member } from './messages.proto.js';

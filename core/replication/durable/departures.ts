@@ -1,7 +1,8 @@
+import { nodeList } from '../../base/node-list.js';
 import { stays } from '../../host/departure.js';
 import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import { blocksOthers, needsDevice, trustsQuorum } from './authority.js';
-import { ELECTING, nodeList } from './availability.js';
+import { ELECTING } from './availability.js';
 import type { Availability } from './availability.js';
 import { elect } from './election.js';
 import { hasBegun } from './epoch-view.js';

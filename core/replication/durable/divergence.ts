@@ -1,7 +1,8 @@
+import { nodeList } from '../../base/node-list.js';
 import type { RepairOptions } from '../../host/durability.js';
 import type { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
-import { nodeList, unavailable } from './availability.js';
+import { unavailable } from './availability.js';
 import type { Availability } from './availability.js';
 import { Comparisons } from './comparisons.js';
 import { DigestReader } from './digest.js';

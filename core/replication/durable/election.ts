@@ -1,5 +1,6 @@
+import { nodeList } from '../../base/node-list.js';
 import { TieRule, TieVote, knowRule, missingTieVote, requiredVoters } from './authority.js';
-import { AWAITING_DEVICE, NO_QUORUM, nodeList, recovering, unavailable } from './availability.js';
+import { AWAITING_DEVICE, NO_QUORUM, recovering, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
 import { foundingDelay, isDamaged } from './founding.js';
 import type { History, LogPosition, Voters } from './messages.proto.js';

@@ -1,13 +1,13 @@
 import { u32At } from '../../base/bytes.js';
 import { messageOf } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
+import { nodeList } from '../../base/node-list.js';
 import type { EntryFailures } from '../../host/durability.js';
 import type { QuorumView } from '../../host/plugin.js';
 import { bodyOf } from '../../protocol/packet.js';
 import { OperationField, operationOf } from '../engine-wire.js';
 import { ownerId } from '../owner.js';
 import type { Position } from '../storage/durable-log.js';
-import { nodeList } from './availability.js';
 import type { Skip } from './messages.proto.js';
 import { ENTRY_HEADER_BYTES, EntryField, EntryKind, Fn, comparePositions, decodeReport } from './wire.js';
 import type { Report } from './wire.js';

@@ -1,5 +1,6 @@
+import { nodeList } from '../../base/node-list.js';
 import type { PeerState, PeerStates } from '../../base/peer-states.js';
-import { nodeList, recovering, unavailable } from './availability.js';
+import { recovering, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
 import type { LocalCopy } from './local-copy.js';
 import type { Report } from './messages.proto.js';

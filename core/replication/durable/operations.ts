@@ -1,4 +1,4 @@
-import { nodeList } from './availability.js';
+import { nodeList } from '../../base/node-list.js';
 import type { Code, Member } from './messages.proto.js';
 import type { EpochStart } from './wire.js';
 

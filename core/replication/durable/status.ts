@@ -1,5 +1,5 @@
+import { nodeList } from '../../base/node-list.js';
 import type { DurabilityStatus } from '../../host/durability.js';
-import { nodeList } from './availability.js';
 import type { Availability } from './availability.js';
 import type { Divergence } from './divergence.js';
 import type { Epoch } from './epoch.js';

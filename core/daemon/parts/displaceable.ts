@@ -1,0 +1,18 @@
+import type { Plugin } from '../../host/plugin.js';
+import type { Composition } from './part.js';
+
+/**
+ * A built-in service, unless a configured plugin has its name or id, as one that was written for an earlier release may.
+ * @param consequence ends the warning, with the remedy
+ */
+export function unlessDisplaced(daemon: Composition, plugin: Plugin, consequence: string): Plugin[] {
+  const { id, name } = plugin.service;
+  const others = daemon.configured.map(({ request }) => request.plugin.service);
+  const other = others.find((service) => service.id === id || service.name === name);
+  if (other === undefined) return [plugin];
+  daemon.log.log(
+    'warning',
+    `service ${other.name} (id ${other.id}) takes the place of service ${name} (id ${id}), so ${consequence}`,
+  );
+  return [];
+}
