@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import type { Verdict } from './search.js';
+import { mutations } from './table.js';
 
 const FILE = new URL('./known-seeds.json', import.meta.url);
 
@@ -8,8 +8,9 @@ export function knownSeeds(): Readonly<Record<string, number>> {
   return JSON.parse(readFileSync(FILE, 'utf8')) as Record<string, number>;
 }
 
-/** Records the seeds found by a search over all mutations. */
-export function recordSeeds(verdicts: readonly Verdict[]): void {
-  const seeds = Object.fromEntries(verdicts.map(({ mutation, caught }) => [mutation.id, caught?.seed]));
+/** Records the seed that has caught a mutation, and forgets mutations that are no longer in the table. */
+export function recordSeed(caught: string, seed: number): void {
+  const known = { ...knownSeeds(), [caught]: seed };
+  const seeds = Object.fromEntries(mutations.map(({ id }) => [id, known[id]]));
   writeFileSync(FILE, `${JSON.stringify(seeds, undefined, 2)}\n`);
 }

@@ -1,8 +1,9 @@
 import { Command, InvalidArgumentError } from 'commander';
-import { recordSeeds } from './known-seeds.js';
+import { recordSeed } from './known-seeds.js';
+import type { Mutation } from './mutation.js';
 import { searchAll } from './search.js';
 import type { Verdict } from './search.js';
-import { mutations } from './table.js';
+import { catalogs, mutations } from './table.js';
 
 /** The bound within which each mutation has to be found. */
 const MAX_SEEDS = 200;
@@ -18,18 +19,18 @@ interface Options {
 
 await new Command('mutations')
   .description('Proves the checker: runs the protocol with deliberate mistakes in it until the checker finds each.')
-  .argument('[id...]', 'only these mutations')
+  .argument('[id...]', 'only these mutations, or those of these catalogs')
   .option('--from <seed>', 'search from this seed on', wholeNumber, 1)
   .option('--most <seeds>', 'try at most so many seeds for each', wholeNumber, MAX_SEEDS)
   .option('--known', 'try the seed first that found it the last time')
-  .option('--record', 'if all are found, write down by which seeds, for --known and for the tests')
+  .option('--record', 'record the seeds that find them, for --known and for the tests')
   .option('--lanes <n>', 'processes at a time', wholeNumber, 2)
   .option('--verbose', 'tell the first violation of each')
   .action(run)
   .parseAsync();
 
 async function run(ids: readonly string[], options: Options): Promise<void> {
-  const unknown = ids.find((id) => !mutations.some((mutation) => mutation.id === id));
+  const unknown = ids.find((id) => mutationsNamed(id).length === 0);
   if (unknown !== undefined) {
     process.stderr.write(
       `There is no mutation ${unknown}; the table names ${mutations.map(({ id }) => id).join(', ')}.\n`,
@@ -37,12 +38,8 @@ async function run(ids: readonly string[], options: Options): Promise<void> {
     process.exitCode = 2;
     return;
   }
-  if (options.record && ids.length > 0) {
-    process.stderr.write('--record is for the whole table: name no mutation with it.\n');
-    process.exitCode = 2;
-    return;
-  }
-  const wanted = ids.length === 0 ? mutations : mutations.filter(({ id }) => ids.includes(id));
+  const named = ids.flatMap(mutationsNamed);
+  const wanted = ids.length === 0 ? mutations : [...new Set(named)];
   const began = performance.now();
   const width = Math.max(...wanted.map(({ id }) => id.length));
   const print = (cells: readonly [string, string, string, string]): void => {
@@ -58,11 +55,11 @@ async function run(ids: readonly string[], options: Options): Promise<void> {
     known: options.known ?? false,
     onVerdict: ({ mutation, caught, runs }: Verdict) => {
       print([mutation.id, caught?.properties[0] ?? 'SURVIVED', `${runs}`, `${caught?.seed ?? '-'}`]);
+      if (options.record && caught !== undefined) recordSeed(mutation.id, caught.seed);
       if (options.verbose && caught !== undefined) process.stdout.write(`    ${caught.text}\n`);
     },
   });
   const survivors = verdicts.filter(({ caught }) => caught === undefined);
-  if (options.record && survivors.length === 0) recordSeeds(verdicts);
   const seconds = ((performance.now() - began) / 1000).toFixed(0);
   process.stdout.write(
     `${verdicts.length - survivors.length} of ${verdicts.length} mutations caught within ${most} seeds each, in ${seconds} s\n`,
@@ -71,6 +68,10 @@ async function run(ids: readonly string[], options: Options): Promise<void> {
     process.stdout.write(`${mutation.id} survived: nothing noticed that this is broken: ${mutation.breaks}\n`);
   }
   if (survivors.length > 0) process.exitCode = 1;
+}
+
+function mutationsNamed(name: string): readonly Mutation[] {
+  return catalogs.get(name) ?? mutations.filter(({ id }) => id === name);
 }
 
 function wholeNumber(text: string): number {

@@ -108,7 +108,9 @@ export class Control {
     const key = options === undefined && change === undefined ? `${seed} ${fault ?? runs ?? ''}` : `${seed} ${id}`;
     let result = this.known.get(key);
     if (result === undefined) this.known.set(key, (result = this.worker.run({ id, seed })));
-    return (await result).properties;
+    const { properties, text } = await result;
+    if (properties.length > 0) console.error(`Seed ${seed} of ${id} fails without the mutation too: ${text}`);
+    return properties;
   }
 
   stop(): void {
