@@ -17,6 +17,7 @@ import { join } from 'node:path';
 import { createServer } from 'node:tls';
 import { expect } from 'chai';
 import { SponsorLink, endpointOf } from '../../core/management/cli/sponsor-link.js';
+import { STEP_TIMEOUT_MS } from '../../core/management/engine/coordinator.js';
 import { ControlClient } from '../../core/client/control-client.js';
 import { freePort } from '../../core/platform/free-port.js';
 import { temporaryDirectory } from '../../core/platform/loopback-layout.js';
@@ -24,6 +25,14 @@ import { formatToken, newToken, parseToken } from '../../core/management/protoco
 import { CHORALE, CHORALED, TestCluster, processesWith, run, start } from '../cli/processes.js';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
+
+/** Its check takes longer than the members have for a vote, and then fails. */
+const SLOW_PLUGIN = `const service = { id: 51, name: 'slow' };
+export default {
+  name: 'slow', version: '1', sdk: 1, service, hostCheck: new URL('./slow-check.mjs', import.meta.url),
+  create: () => ({ ...service, priority: 10, version: 0, messages: [] }),
+};`;
+const SLOW_CHECK = `export default () => new Promise((done) => setTimeout(done, ${STEP_TIMEOUT_MS}, { errors: ['late fault'] }));`;
 
 const addressOf = (id: number): string => `127.0.36.${id}`;
 const soon = (): AbortSignal => AbortSignal.timeout(60_000);
@@ -305,6 +314,13 @@ describe('management: init, join, node and config push on real daemons', () => {
   it("refuses a file that a plugin's own check rejects", async () => {
     const fencing = 'service {\nname: chorale/fence\n}\nfencing {\ndevice {\nname: d\nagent: fence_absent\n}\n}\n';
     expect(await failureOf(push(1, textOf(1) + fencing))).to.include('fence_absent is not installed');
+  });
+
+  it('waits for the result of a slow check', async () => {
+    const plugin = join(directory, 'slow.mjs');
+    writeFileSync(plugin, SLOW_PLUGIN);
+    writeFileSync(join(directory, 'slow-check.mjs'), SLOW_CHECK);
+    expect(await failureOf(push(1, `${textOf(1)}service {\nname: ${plugin}\n}\n`))).to.include('late fault');
   });
 
   it('takes a file that allows two quorums only with --force, and then warns of it', async () => {

@@ -45,4 +45,3 @@ export function foreignState(service: string, node: number): Availability {
   const text = `node ${node} has the state of another cluster or of a backup; to discard it, run there:`;
   return unavailable('conflict', `${text} chorale accept-loss ${service}`);
 }
-
