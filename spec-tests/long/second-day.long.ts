@@ -106,11 +106,12 @@ describe('a cluster in use, from the Debian package of release 9951e65b, by the 
   });
 
   it('is upgraded node by node, and shows how far it has come', async () => {
-    const [restart] = blocksOf('rolling-upgrade.md', 'Upgrading a node');
+    const [, first, further] = blocksOf('rolling-upgrade.md', 'Upgrading a node');
+    const [drain, restart] = further!.split('\n');
     for (const host of HOSTS) {
       await install(host, '/mnt');
-      await hosts.follow(host, restart!);
-      await hosts.untilShown(host, 'chorale status | grep "this node does not count" || echo counts', 'counts\n');
+      if (host > 1) await hosts.follow(1, drain!.replace('n2', `n${host}`));
+      await hosts.follow(host, host === 1 ? first! : restart!);
       await workloads.verify(HOSTS);
       const { nodes, waitingFeatures } = JSON.parse(await hosts.exec(1, 'chorale status --json')) as {
         nodes: { version: string }[];
