@@ -12,7 +12,7 @@ import { Lab, namespaceOf, needsLab } from '../interop/lab.js';
 import type { Daemon, Kind } from '../interop/lab.js';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
-import { releasedDaemon } from './releases.js';
+import { needsReleases, releasedDaemon } from './releases.js';
 
 const CHORALE = fileURLToPath(new URL('../../dist/core/cli/chorale.js', import.meta.url));
 const KNET = { nodes: 3, transport: 'knet', encryption: ['aes256', 'sha256'], token: 3000 } as const;
@@ -25,6 +25,7 @@ const isVerbose = process.env['DOCTOR_VERBOSE'] !== undefined;
 describe('chorale doctor on laboratory hosts', function () {
   this.timeout(300_000);
   needsLab(this);
+  needsReleases('4eb924b');
   let lab: Lab;
   afterEach(() => lab.close());
 

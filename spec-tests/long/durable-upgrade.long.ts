@@ -5,7 +5,7 @@ import { needsLab } from '../interop/lab.js';
 import { LoadedCluster } from './durable/loaded-cluster.js';
 import type { LoadedSettings } from './durable/loaded-cluster.js';
 import { now } from './faults/writing.js';
-import { releasedDaemon } from './releases.js';
+import { needsReleases, releasedDaemon } from './releases.js';
 
 const RULES: Record<string, LoadedSettings> = {
   'a plain majority of three': { nodes: 3 },
@@ -17,6 +17,7 @@ const RULES: Record<string, LoadedSettings> = {
 describe('a rolling upgrade from release 9951e65b under writes, with a lock and a queue', function () {
   this.timeout(1_200_000);
   needsLab(this);
+  needsReleases('9951e65b');
 
   let released: string;
   let cluster: LoadedCluster;

@@ -42,7 +42,7 @@ import { eventually } from '../support/wait.js';
 import { ManagedResource } from './managed-resource.js';
 import type { Policy } from './managed-resource.js';
 import { RELEASES } from '../released/releases.js';
-import { releasedDaemon } from './releases.js';
+import { needsReleases, releasedDaemon } from './releases.js';
 
 const CHORALE = fileURLToPath(new URL('../../dist/core/cli/chorale.js', import.meta.url));
 
@@ -79,6 +79,7 @@ const median = (values: readonly number[]): number => [...values].sort((a, b) =>
 describe('failure detection on laboratory hosts', function () {
   this.timeout(300_000);
   needsLab(this);
+  needsReleases(...RELEASES.map(({ commit }) => commit));
   const start = useClusters();
 
   const startIn = ({ engine, leases }: Mode, settings: Settings = PCS): Promise<WatchedCluster> =>

@@ -12,7 +12,7 @@ import type { ClusterSettings } from '../interop/lab-configuration.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import type { Daemon } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
-import { releasedDaemon } from './releases.js';
+import { needsReleases, releasedDaemon } from './releases.js';
 
 const KNET = { transport: 'knet', encryption: ['aes256', 'sha256'] } as const;
 const LEASES = 'host_timeout: 500';
@@ -22,6 +22,7 @@ const WRITE_PAUSE_MS = 20;
 describe('one faulty node among laboratory hosts', function () {
   this.timeout(300_000);
   needsLab(this);
+  needsReleases('9951e65b');
   let lab: Lab;
   /** The last node. */
   let sick: Daemon;

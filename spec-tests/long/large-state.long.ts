@@ -12,7 +12,7 @@ import type { Daemon } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
 import { LARGE_STATES } from './large-state/states.js';
 import { RELEASES } from '../released/releases.js';
-import { releasedDaemon } from './releases.js';
+import { needsReleases, releasedDaemon } from './releases.js';
 
 const PROBE = new URL('../../dist/spec-tests/long/turn-probe.js', import.meta.url);
 const HOST_TIMEOUT_MS = 400;
@@ -132,6 +132,7 @@ async function measure(lab: Lab, what: string, change: () => Promise<unknown>): 
 
 describe('membership changes with a large state, on encrypted knet', function () {
   needsLab(this);
+  needsReleases(...RELEASES.map(({ commit }) => commit));
   let lab: Lab;
   afterEach(() => lab.close());
 

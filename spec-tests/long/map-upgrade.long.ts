@@ -7,7 +7,7 @@ import type { CsError } from '../../core/base/errors.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import type { Daemon } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
-import { releasedDaemon } from './releases.js';
+import { needsReleases, releasedDaemon } from './releases.js';
 
 const COUNT = 'cluster.count';
 
@@ -100,6 +100,7 @@ class Writers {
 describe('the cluster map, from release 4eb924b to today', function () {
   this.timeout(600_000);
   needsLab(this);
+  needsReleases('4eb924b');
 
   let lab: Lab;
   let nodes: [Daemon, Daemon, Daemon];

@@ -8,7 +8,7 @@ import { all, PCS, reload, report, unnoticed, useClusters } from '../interop/fai
 import { addressOf } from '../interop/lab-configuration.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
-import { releasedDaemon } from './releases.js';
+import { needsReleases, releasedDaemon } from './releases.js';
 
 const LEASES = 'host_timeout: 500';
 const RELAY = { ...PCS, totem: [LEASES, 'relay: yes'], token: 'default', system: [] } as const;
@@ -52,6 +52,7 @@ const logged = (lab: Lab, host: number, pattern: RegExp): Promise<string> =>
 describe('the relay on laboratory hosts', function () {
   this.timeout(300_000);
   needsLab(this);
+  needsReleases('9951e65b');
   const start = useClusters();
   let current: Lab | undefined;
   afterEach(async () => {

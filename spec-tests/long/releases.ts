@@ -25,6 +25,14 @@ export function releasedDaemon(commit: string): string {
   return join(cache, 'dist/core/cli/choraled.js');
 }
 
+/** Builds these releases before the suite's tests, whose time limits do not cover the minutes that this takes. */
+export function needsReleases(...commits: string[]): void {
+  before('build the releases', function () {
+    this.timeout(0);
+    for (const commit of commits) releasedDaemon(commit);
+  });
+}
+
 /** The path of a release's Debian package, made by that release's own script, and kept like its daemon. */
 export function releasedPackage(commit: string): string {
   return builtOnce(`${cacheOf(commit)}.deb`, (directory) => buildPackage(commit, directory));

@@ -6,7 +6,7 @@ import { configurationText } from '../interop/lab-configuration.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import type { Client, Daemon } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
-import { releasedDaemon } from './releases.js';
+import { needsReleases, releasedDaemon } from './releases.js';
 import { PATIENCE_MS, connected, viewOf } from './ring-views.js';
 
 const SHARED = { transport: 'udpu', token: 5000 } as const;
@@ -16,6 +16,7 @@ const ORDERS = { 'gateways first, ring by ring': HOSTS, 'members first, the ring
 
 describe('a rolling upgrade of two rings from release 9951e65b, under traffic', function () {
   needsLab(this);
+  needsReleases('9951e65b');
   this.timeout(1_200_000);
   let lab: Lab;
   let sending: NodeJS.Timeout;
