@@ -24,8 +24,8 @@ export function configurationOf(hosts: readonly number[], quorum: readonly strin
     ),
     section('quorum', 'provider: corosync_votequorum', ...quorum),
     section('logging', 'to_stderr: yes', 'to_syslog: no', 'timestamp: off'),
-    // All hosts share this machine's CPUs.
-    section('system', 'manage_config: yes', 'busy_poll: 0', 'rehearsal: no'),
+    // All hosts share this machine's CPUs. Two busy real-time daemons would keep a third from renewing its lease.
+    section('system', 'manage_config: yes', 'busy_poll: 0', 'rehearsal: no', 'sched_rr: no', 'priority: -10'),
     ...services.map((name) => section('service', `name: ${name}`)),
     section('fencing', section('device', 'name: pdu', 'agent: /etc/corosync/fence'), ...hosts.map(fencingOf)),
     '',
