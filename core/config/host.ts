@@ -2,9 +2,12 @@ import { execFile } from 'node:child_process';
 import { promises as dns } from 'node:dns';
 import { statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { isIP } from 'node:net';
 import { homedir, hostname } from 'node:os';
 import { isAbsolute, join } from 'node:path';
+import { domainToASCII } from 'node:url';
 import { promisify } from 'node:util';
+import { blockingCall } from '../platform/blocking-calls.js';
 import { interfaceEntries } from '../platform/interfaces.js';
 import type { Environment, LocalAddress, NumericAddress } from './environment.js';
 
@@ -58,8 +61,9 @@ function resolveName(name: string): Promise<readonly NumericAddress[]> {
 
 async function addressesOf(name: string): Promise<readonly NumericAddress[]> {
   try {
-    const addresses = await dns.lookup(name, { all: true, verbatim: true });
-    return addresses.map(({ address, family }) => ({ address, family: family === 6 ? 6 : 4 }));
+    const ascii = /^[ -~]*$/.test(name) ? name : domainToASCII(name);
+    const addresses = isIP(name) === 0 ? (await blockingCall('getaddrinfo', ascii)).fields : [name];
+    return addresses.map((address) => ({ address, family: address.includes(':') ? 6 : 4 }));
   } catch {
     // The caller reports the name as unresolvable, whatever the reason.
     return [];

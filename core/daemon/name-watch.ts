@@ -80,7 +80,7 @@ export class NameWatch {
       if (this.problems.get(name) !== text) log.log('warning', text);
       this.problems.set(name, text);
     }
-    // Node.js runs only two lookups at a time, so one that hangs must leave turns to the others, and to the program's own.
+    // Only four lookups run at a time, so one that hangs must leave turns to the others.
     this.notBefore.set(name, 2 * clock.now() - from);
   }
 

@@ -16,7 +16,11 @@ export function answersOf(service: HostedService, nodeId: number, departure: Dep
     return [{ service: name, obstacle: `the service ${state} on node ${nodeId}` }];
   }
   try {
-    return [replicaAnswer(service, nodeId, departure), engine.checkDeparture ? engine.checkDeparture(departure) : {}]
+    return service
+      .watched('checkDeparture', () => [
+        replicaAnswer(service, nodeId, departure),
+        engine.checkDeparture ? engine.checkDeparture(departure) : {},
+      ])
       .map(validated)
       .filter(({ obstacle, catchingUp }) => obstacle !== undefined || catchingUp !== undefined)
       .map((answer) => ({ ...answer, service: name }));

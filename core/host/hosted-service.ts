@@ -7,6 +7,8 @@ import { MalformedMessage } from '../base/message-view.js';
 import type { MessageView } from '../base/message-view.js';
 import type { SyncParticipant } from '../sync/participant.js';
 import type { Configuration, RingId } from '../base/ring.js';
+import { watched } from './call-watch.js';
+import type { CallWatch } from './call-watch.js';
 import { RequestFailure } from './client-hub.js';
 import type { ClientService } from './client-hub.js';
 import { durabilityOf } from './durability.js';
@@ -15,7 +17,6 @@ import type { Plugin } from './plugin.js';
 import type { FunctionCounters, MessageTarget } from './router.js';
 import type { Client, RequestRoom, ServiceEngine } from './service-engine.js';
 import type { Inbox } from './turns/inbox.js';
-import type { WorkWatch } from './work-watch.js';
 
 const TRACE_LINES = 12;
 const NONE: ReadonlySet<number> = new Set();
@@ -57,12 +58,14 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   private readonly defersMessages: boolean;
   /** The engine has not been synchronized yet, even if the node was on an earlier ring. */
   private fresh = true;
-  /** True while the engine synchronizes. Its message handlers may be slow then, so they are timed. */
   private synchronizing = false;
+  /** For `watch`, by function number and by request id. */
+  private readonly messageSites: Int32Array;
+  private readonly requestSites: Int32Array;
 
   /**
    * @param closeResources releases the engine's timers and external resources when it ends
-   * @param watch times the engine's callbacks, except for ordinary messages and requests
+   * @param watch is told of every call of the engine
    * @param failed called once when the engine is isolated
    */
   constructor(
@@ -71,7 +74,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     private readonly nodeId: number,
     private readonly closeResources: () => void,
     private readonly log: Logger,
-    private readonly watch: WorkWatch,
+    private readonly watch: CallWatch,
     private readonly failed: (service: HostedService) => void,
   ) {
     this.id = engine.id;
@@ -81,6 +84,10 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.functions = engine.messages.length;
     this.counters = { rx: new Float64Array(this.functions), tx: new Float64Array(this.functions) };
     this.requests = [...(engine.requests ?? [])];
+    this.messageSites = Int32Array.from(this.messages, (_, fn) => watch.siteOf(this.id, `message handler ${fn}`));
+    this.requestSites = Int32Array.from(this.requests, (handler, id) =>
+      handler ? watch.siteOf(this.id, `request handler ${id}`) : 0,
+    );
     this.flowControlled = engine.flowControlled ?? NONE;
     this.unanswered = engine.unanswered ?? NONE;
     this.bulk = engine.bulk ?? NONE;
@@ -199,7 +206,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     if (this.state !== 'running') return this.observe(fn, message);
     try {
       if (this.inbox?.isBehind === true) this.inbox.defer(fn, message, sender);
-      else if (this.synchronizing) this.handleWatched(fn, message, sender);
+      else if (this.synchronizing) this.handleAtOnce(fn, message, sender);
       else if (this.defersMessages) this.handleInTurn(fn, message, sender);
       else this.handle(fn, message, sender);
     } catch (error) {
@@ -254,7 +261,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   /** The engine's state as plain data, or an error message. */
   dump(maxEntries?: number): unknown {
     try {
-      return this.engine.dump?.(maxEntries);
+      return this.watched('dump', () => this.engine.dump?.(maxEntries));
     } catch (error) {
       rethrowViolation(error);
       return `dump failed: ${messageOf(error)}`;
@@ -297,7 +304,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   clientConnected(client: Client): void {
     try {
-      this.engine.clientConnected?.(client);
+      this.watched('clientConnected', () => this.engine.clientConnected?.(client));
     } catch (error) {
       this.bug('clientConnected', error);
       throw new CsError('ERR_LIBRARY', `service ${this.name} failed to accept the connection; see the daemon's log`);
@@ -325,6 +332,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     if (handler === undefined) {
       throw new CsError('ERR_INVALID_PARAM', `service ${this.name} has no request ${id}; use its own client library`);
     }
+    const outer = this.watch.enter(this.requestSites[id]!);
     try {
       handler.call(this.engine, client, request);
     } catch (error) {
@@ -333,6 +341,8 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
       if (isMalformed(error)) throw new CsError('ERR_INVALID_PARAM', `malformed request: ${messageOf(error)}`);
       this.bug(`request handler ${id}`, error);
       throw new RequestFailure(`the handler of request ${id} of service ${this.name} failed; see the daemon's log`);
+    } finally {
+      this.watch.leave(outer);
     }
   }
 
@@ -340,10 +350,15 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   runCallback(what: string, callback: () => void): void {
     if (this.state === 'failed' || this.state === 'stopped') return;
     try {
-      callback();
+      this.watched(what, callback);
     } catch (error) {
       this.isolate(what, error);
     }
+  }
+
+  /** @internal Calls the plugin's code, so that the log names `hook` if it blocks the event loop. Exceptions pass. */
+  watched<T>(hook: string, call: () => T): T {
+    return watched(this.watch, this.id, hook, call);
   }
 
   /** @deprecated Use `runCallback`. */
@@ -356,7 +371,12 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   private handle(fn: number, message: MessageView, sender: number): void {
-    this.messages[fn]!.call(this.engine, message, sender);
+    const outer = this.watch.enter(this.messageSites[fn]!);
+    try {
+      this.messages[fn]!.call(this.engine, message, sender);
+    } finally {
+      this.watch.leave(outer);
+    }
   }
 
   private handleInTurn(fn: number, message: MessageView, sender: number): void {
@@ -370,9 +390,8 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     }
   }
 
-  /** Apart from `deliver`, which would allocate the closure's context for every message. */
-  private handleWatched(fn: number, message: MessageView, sender: number): void {
-    this.watch(`message handler ${fn}`, () => this.handle(fn, message, sender));
+  private handleAtOnce(fn: number, message: MessageView, sender: number): void {
+    this.handle(fn, message, sender);
     // Its steps must not see the members' lists of services change.
     this.finishMessages();
   }
@@ -380,7 +399,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   /** The result is undefined unless the engine runs and the callback returns. */
   private guarded<T>(what: string, callback: () => T): T | undefined {
     try {
-      return this.running ? this.watch(what, callback) : undefined;
+      return this.running ? this.watched(what, callback) : undefined;
     } catch (error) {
       return void this.isolate(what, error);
     }
@@ -404,7 +423,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   private lastCall(hook: 'stop' | 'isolated'): void {
     try {
-      this.engine[hook]?.();
+      this.watched(hook, () => this.engine[hook]?.());
     } catch (error) {
       this.bug(hook, error);
     }

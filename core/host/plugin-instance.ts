@@ -1,5 +1,7 @@
 import { toBytes } from '../base/bytes.js';
 import { Container } from './container.js';
+import { watched } from './call-watch.js';
+import type { CallWatch } from './call-watch.js';
 import type { CapabilityUser } from './capabilities.js';
 import { ClockScope } from './clock-scope.js';
 import { subsystemKey } from '../base/subsystems.js';
@@ -22,7 +24,6 @@ import type { ServiceHostDependencies } from './service-host.js';
 import { capability, tokens } from './tokens.js';
 import { Inbox } from './turns/inbox.js';
 import { ServiceTurns, TurnScheduler } from './turns/scheduler.js';
-import { workWatch } from './work-watch.js';
 
 export interface LoadRequest {
   readonly plugin: Plugin;
@@ -43,6 +44,7 @@ export interface PluginEnvironment extends ServiceHostDependencies {
   /** @internal */
   readonly scheduler: TurnScheduler;
   readonly rules: ClusterView['rules'];
+  readonly watch: CallWatch;
 }
 
 /** A plugin with its engine, in a node. */
@@ -116,9 +118,12 @@ export function createInstance(
       service: <T>(wanted: string) =>
         container.isBound(capability(wanted)) ? container.get(capability<T>(wanted)) : undefined,
     };
-    const engine = plugin.module === undefined ? plugin.create!(context) : inject(container, plugin.module, context);
+    node.watch.add(plugin);
+    const engine = watched(node.watch, id, 'create', () =>
+      plugin.module === undefined ? plugin.create!(context) : inject(container, plugin.module, context),
+    );
     checkEngine(plugin, engine, request.serviceVersion);
-    const service = new HostedService(plugin, engine, identity.nodeId, release, log, workWatch(plugin, node), failed);
+    const service = new HostedService(plugin, engine, identity.nodeId, release, log, node.watch, failed);
     service.inbox = inbox;
     gate.service = service;
     gate.tx = service.counters.tx;

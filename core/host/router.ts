@@ -52,7 +52,7 @@ export interface RingGate {
   /** Counts the messages sent by function number; its length is the number of functions. */
   readonly tx: Float64Array;
   /** Runs a callback of the service unless it has ended. */
-  run(callback: () => void): void;
+  run(callback: () => void, what?: string): void;
 }
 
 /**
@@ -211,7 +211,7 @@ class RoutedRing implements ServiceRing {
   }
 
   whenRoom(listener: () => void): void {
-    this.router.whenRoom(() => this.gate.run(listener));
+    this.router.whenRoom(() => this.gate.run(listener, 'whenRoom'));
   }
 
   canMulticast(length: number): boolean {

@@ -1,3 +1,4 @@
+import type { CallSampler } from '../base/call-sampler.js';
 import type { Clock, Timer } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
 import type { LoggerOf } from '../base/logger.js';
@@ -5,6 +6,7 @@ import type { Configuration, Ring } from '../base/ring.js';
 import type { Stopwatch } from '../base/stopwatch.js';
 import type { Store } from '../base/store.js';
 import { SyncEngine } from '../sync/sync-engine.js';
+import { callWatch } from './call-watch.js';
 import type { Capabilities } from './capabilities.js';
 import { ClientHub } from './client-hub.js';
 import { Container } from './container.js';
@@ -30,6 +32,8 @@ export interface ServiceHostDependencies {
   readonly stopwatch?: Stopwatch | undefined;
   /** @internal See `NodeOptions`. */
   readonly simulatedSteps?: number | undefined;
+  /** @internal */
+  readonly sampler?: CallSampler | undefined;
 }
 
 /**
@@ -74,7 +78,8 @@ export class ServiceHost {
     this.sync = new SyncEngine({ totem: ring, logger, clock, littleEndian, onComplete });
     const rules = (): QuorumRules => this.quorumRules(dependencies.nodes?.() ?? []);
     const scheduler = new TurnScheduler(clock, dependencies.simulatedSteps);
-    const node = { ...dependencies, container: new Container(), router: this.router, scheduler, rules };
+    const watch = callWatch(dependencies);
+    const node = { ...dependencies, container: new Container(), router: this.router, scheduler, rules, watch };
     this.plugins = new PluginHost(node, this.hub, this.sync, loggerOf('SERV'), () => this.reformWhenSettled());
     this.router.servicesOf = (nodeId) => this.sync.servicesOf(nodeId);
     this.reformTimer = clock.timer(() => ring.reform());
@@ -110,7 +115,7 @@ export class ServiceHost {
 
   private quorumRules(nodes: readonly number[]): QuorumRules {
     const provider = this.plugins.services.find(({ engine }) => engine.quorumRules !== undefined);
-    if (provider !== undefined) return provider.engine.quorumRules!();
+    if (provider !== undefined) return provider.watched('quorumRules', () => provider.engine.quorumRules!());
     return { votes: new Map(nodes.map((node) => [node, 1])), ownVotes: 1, expectedVotes: 0, disjoint: false };
   }
 

@@ -1,6 +1,7 @@
 import { close, constants, open, openSync, write } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import type { LineDestination } from '../platform/native-calls.js';
 import type { Sink } from './sink.js';
 
 const closeFile = promisify(close);
@@ -29,6 +30,10 @@ export class DescriptorSink implements Sink {
     return this.inTurn(() => this.writeAll(Buffer.from(`${this.torn ? '\n' : ''}${lines.join('\n')}\n`)));
   }
 
+  destination(prefix: string): LineDestination {
+    return { kind: 'descriptor', fd: this.descriptor, prefix };
+  }
+
   protected inTurn(action: () => Promise<void>): Promise<void> {
     const done = this.last.then(action);
     this.last = done.catch(() => undefined);
@@ -55,6 +60,11 @@ export class FileSink extends DescriptorSink {
   /** @throws the system's error if the file cannot be written */
   constructor(private readonly path: string) {
     super(openSync(path, APPEND));
+  }
+
+  /** By name, because a rotation closes the descriptor. */
+  override destination(prefix: string): LineDestination {
+    return { kind: 'file', path: this.path, prefix };
   }
 
   reopen(): Promise<void> {

@@ -48,6 +48,12 @@ export function formatLine(line: LogLine, style: LineStyle, timestamp: Timestamp
   return `${time}[${identity.pid}] ${identity.hostname} ${identity.program} ${severity} ${body}`;
 }
 
+/** The same for a native thread, which fills in the time: see `LineDestination`. */
+export function formatPrefix(line: LogLine, style: LineStyle, timestamp: Timestamp, identity: LogIdentity): string {
+  const time = style === 'syslog' ? '' : { off: '', on: '%b %d %T ', hires: '%b %d %T.{ms} ' }[timestamp];
+  return time + formatLine(line, style, 'off', identity).replaceAll('%', '%%');
+}
+
 /** `Nov 21 07:39:19`, with milliseconds if asked for; local time. */
 export function formatTime(timeMs: number, timestamp: Exclude<Timestamp, 'off'>): string {
   const date = new Date(timeMs);

@@ -61,7 +61,7 @@ export class LogTarget {
    * @param onFailure called once when writing begins to fail
    */
   constructor(
-    private readonly sink: Sink,
+    readonly sink: Sink,
     private readonly format: (line: LogLine) => string,
     private readonly onFailure: (error: Error) => void,
   ) {

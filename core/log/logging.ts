@@ -2,11 +2,12 @@ import { RATE_LIMIT_PERIOD_MS, RateLimit } from '../base/log-limits.js';
 import { subsystemKey } from '../base/subsystems.js';
 import { ConfigError } from '../config/errors.js';
 import { DescriptorSink, FileSink, tryFile } from './file-sink.js';
-import { formatLine, rankOf } from './line.js';
+import { formatLine, formatPrefix, rankOf } from './line.js';
 import { LogTarget } from './log-target.js';
 import { FACILITY_NAMES, SyslogSink } from './syslog-sink.js';
 import type { Logger, LoggerOf, Severity } from '../base/logger.js';
 import type { LoggingConfig, LogTargets } from '../config/model.js';
+import type { LineDestination } from '../platform/native-calls.js';
 import type { LineStyle, LogIdentity, LogLine } from './line.js';
 import type { RecentLines } from './recent-lines.js';
 import type { Sink } from './sink.js';
@@ -30,6 +31,8 @@ export interface Logging {
    * @throws ConfigError if a log file cannot be opened; the old configuration then stays in force
    */
   reconfigure(logging: LoggingConfig): void;
+  /** Where such a line goes at present, for a thread that cannot wait for the event loop. */
+  destinations?(subsystem: string, severity: Severity): LineDestination[];
   /** Reopens the log files after rotation. */
   reopen(): Promise<void>;
   /** Settles when every line logged so far is written or lost. */
@@ -74,6 +77,7 @@ function hostSinks(identity: LogIdentity): SinkFactory {
 /** One target of one subsystem: lines up to this rank go there. */
 interface Route {
   readonly target: LogTarget;
+  readonly style: LineStyle;
   readonly rank: number;
   readonly facility: number;
 }
@@ -131,6 +135,14 @@ class TargetedLogging implements Logging {
     for (const [key, target] of old) if (targets.get(key) !== target) this.retire(target);
   }
 
+  destinations(subsystem: string, severity: Severity): LineDestination[] {
+    const line = newLine(subsystem, rankOf(severity), '');
+    return this.routesOf(subsystem).flatMap(({ target, style, rank, facility }) => {
+      const prefix = formatPrefix({ ...line, facility }, style, this.logging.timestamp, this.identity);
+      return (line.rank <= rank && target.sink.destination?.(prefix)) || [];
+    });
+  }
+
   async reopen(): Promise<void> {
     const results = await Promise.allSettled([...this.targets.values()].map((target) => target.reopen()));
     for (const result of results) {
@@ -181,7 +193,7 @@ class TargetedLogging implements Logging {
   }
 
   private open(key: string): LogTarget {
-    const style: LineStyle = key === STDERR || key === SYSLOG ? key : 'file';
+    const style = styleOf(key);
     const format = (line: LogLine): string => formatLine(line, style, this.logging.timestamp, this.identity);
     return new LogTarget(this.sink(key), format, (error) => this.failed(key, error));
   }
@@ -226,9 +238,13 @@ class TargetedLogging implements Logging {
     const facility = FACILITY_NAMES.indexOf(settings.syslogFacility);
     return destinationsOf(settings).map((key) => {
       const priority = key === SYSLOG ? settings.syslogPriority : settings.logfilePriority;
-      return { target: this.targets.get(key)!, rank: effectiveRank(settings, priority), facility };
+      return { target: this.targets.get(key)!, style: styleOf(key), rank: effectiveRank(settings, priority), facility };
     });
   }
+}
+
+function styleOf(key: string): LineStyle {
+  return key === STDERR || key === SYSLOG ? key : 'file';
 }
 
 function newLine(subsystem: string, rank: number, text: string): LogLine {

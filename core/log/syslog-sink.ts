@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { loadNative } from '../platform/native.js';
+import type { LineDestination } from '../platform/native-calls.js';
 import { formatTime } from './line.js';
 import type { LogIdentity } from './line.js';
 import type { Sink } from './sink.js';
@@ -37,6 +38,10 @@ export class SyslogSink implements Sink {
     }
   }
 
+  destination(prefix: string): LineDestination {
+    return { kind: 'datagram', path: this.socket, prefix: this.messageOf(prefix, '%b %e %T') };
+  }
+
   /** Returns false if syslog's queue is full and the caller should retry. */
   private trySend(message: string, again: boolean): boolean {
     try {
@@ -53,11 +58,10 @@ export class SyslogSink implements Sink {
     }
   }
 
-  private messageOf(line: string): string {
+  /** Every syslog daemon accepts a day that is padded with a space. */
+  private messageOf(line: string, time = formatTime(Date.now(), 'on').replace(/^(\w+) 0/, '$1  ')): string {
     const { program, pid } = this.identity;
     const [, priority = '', text = line] = /^(<\d+>)([^]*)$/.exec(line) ?? [];
-    // Every syslog daemon accepts a day that is padded with a space.
-    const time = formatTime(Date.now(), 'on').replace(/^(\w+) 0/, '$1  ');
     return `${priority}${time} ${program}[${pid}]: ${text.slice(0, MAX_LINE)}`;
   }
 }

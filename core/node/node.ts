@@ -1,3 +1,4 @@
+import type { CallSampler } from '../base/call-sampler.js';
 import type { Clock } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
 import type { LeaseBinding } from '../base/leases.js';
@@ -63,8 +64,10 @@ export interface NodeBindings {
   readonly witness?: Witness | undefined;
   /** Without it, no ring that includes this node has leases. The node closes it. */
   readonly leases?: LeaseBinding | undefined;
-  /** Times the services, to log slow ones. It does not affect the node's behaviour. */
+  /** Times every call of a service, to log slow ones. It does not affect the node's behaviour. */
   readonly stopwatch?: Stopwatch;
+  /** @internal Replaces `stopwatch` at no cost per call, and also logs a service that never returns. */
+  readonly sampler?: CallSampler;
   /** @deprecated Never called: a node goes on without its disk. */
   readonly fatal?: (error: StartError) => void;
 }

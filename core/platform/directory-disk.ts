@@ -1,12 +1,12 @@
-import { close, constants, fdatasync, open } from 'node:fs';
-import { mkdir, open as openHandle, readdir, rename, rm, stat } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { constants } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { promisify } from 'node:util';
 import { messageOf } from '../base/errors.js';
 import type { DiskFile, DiskRequest, DiskResult, ServiceDisk } from '../base/service-disk.js';
-import { syncDirectory, using } from './durable-file.js';
+import { blockingCall } from './blocking-calls.js';
+import { syncDirectory } from './durable-file.js';
 import { checkMounted, deviceOf } from './file-disk.js';
+import { makeDirectory, open, readdir, remove, rename, stat, using } from './file-system.js';
+import type { OpenFile } from './file-system.js';
 import { freeSpace } from './free-space.js';
 import { startWriteThread, writeParts } from './write-thread.js';
 
@@ -23,8 +23,8 @@ const OK: DiskResult = {};
 type Write = Extract<DiskRequest, { op: 'write' }>;
 type Done = (result: DiskResult) => void;
 
-interface OpenFile {
-  readonly fd: number;
+interface WrittenFile {
+  readonly handle: OpenFile;
   readonly needsSync: boolean;
   openUntil: number;
   isBusy: boolean;
@@ -37,7 +37,7 @@ interface OpenFile {
 export class DirectoryDisk implements ServiceDisk {
   private readonly directory: string;
   private readonly device: number | undefined;
-  private readonly files = new Map<string, OpenFile>();
+  private readonly files = new Map<string, WrittenFile>();
   private running = 0;
   private readonly whenIdle: (() => void)[] = [];
 
@@ -76,7 +76,9 @@ export class DirectoryDisk implements ServiceDisk {
     if (request.op === 'list') return { files: await this.list(), ...(await spaceOf(this.directory)) };
     const path = this.path(request.name);
     if (request.op === 'read') {
-      return { bytes: await using(await openHandle(path, O_RDONLY | REGULAR), (file) => read(file, request)) };
+      return {
+        bytes: await using(await open(path, O_RDONLY | REGULAR), (file) => file.read(request.offset, request.length)),
+      };
     }
     await checkMounted(dirname(this.directory), this.device);
     await this.holdLock?.();
@@ -85,12 +87,12 @@ export class DirectoryDisk implements ServiceDisk {
       return new Promise((resolve) => this.write(request, resolve));
     }
     this.close(request.name);
-    if (request.op === 'remove') await rm(path, { force: true });
+    if (request.op === 'remove') await remove(path);
     else if (request.op === 'rename') {
       this.close(request.to);
       await rename(path, this.path(request.to));
     } else {
-      await using(await openHandle(path, O_WRONLY | REGULAR), async (file) => {
+      await using(await open(path, O_WRONLY | REGULAR), async (file) => {
         await file.truncate(request.length);
         await file.sync();
       });
@@ -107,7 +109,7 @@ export class DirectoryDisk implements ServiceDisk {
       if (error.code === 'ENOENT' && !(await readdir(parent)).includes(basename(this.directory))) return [];
       throw error;
     });
-    const ours = names.filter((name) => FILE_NAME.test(name)).sort();
+    const ours = names.filter((name) => FILE_NAME.test(name));
     return Promise.all(ours.map(async (name) => ({ name, size: (await stat(this.path(name))).size })));
   }
 
@@ -116,15 +118,13 @@ export class DirectoryDisk implements ServiceDisk {
     if (mayCreate) {
       // If the directory was deleted, it is about to exist again without the other files.
       for (const file of this.files.values()) file.openUntil = 0;
-      await mkdir(this.directory, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
-        if (error.code !== 'EEXIST') throw error;
-      });
+      await makeDirectory(this.directory);
       await syncDirectory(dirname(this.directory));
     }
-    const openWith = (flags: number): Promise<number> =>
-      promisify(open)(this.path(name), O_WRONLY | REGULAR | (mayCreate ? O_CREAT : 0) | flags, 0o600);
+    const openWith = (flags: number): Promise<OpenFile> =>
+      open(this.path(name), O_WRONLY | REGULAR | (mayCreate ? O_CREAT : 0) | flags);
     let needsSync = false;
-    const fd = await openWith(O_DSYNC).catch((error: NodeJS.ErrnoException) => {
+    const handle = await openWith(O_DSYNC).catch((error: NodeJS.ErrnoException) => {
       // Some containers and file systems refuse the flag.
       needsSync = error.code === 'EINVAL';
       if (!needsSync) throw error;
@@ -133,18 +133,18 @@ export class DirectoryDisk implements ServiceDisk {
     try {
       if (mayCreate) await syncDirectory(this.directory);
     } catch (error) {
-      close(fd, () => undefined);
+      handle.close().catch(() => undefined);
       throw error;
     }
     for (const [other, { isBusy }] of this.files) if (this.files.size >= OPEN_FILES && !isBusy) this.close(other);
     startWriteThread();
-    const file = { fd, needsSync, openUntil: performance.now() + REOPEN_MS, isBusy: true };
+    const file = { handle, needsSync, openUntil: performance.now() + REOPEN_MS, isBusy: true };
     this.files.set(name, file);
     this.closeLater(name, file);
   }
 
   /** An idle node keeps no file open, which would prevent unmounting the file system or making it read-only. */
-  private closeLater(name: string, file: OpenFile): void {
+  private closeLater(name: string, file: WrittenFile): void {
     setTimeout(() => {
       if (this.files.get(name) !== file) return;
       if (file.isBusy) this.closeLater(name, file);
@@ -164,18 +164,22 @@ export class DirectoryDisk implements ServiceDisk {
       this.close(name);
       done({ error: `${cause} (${this.path(name)})` });
     };
-    writeParts(file.fd, parts, length, offset, (error, written) => {
+    writeParts(file.handle, parts, length, offset, (error, written) => {
       if (error !== undefined) finish(error);
       else if (written < length) finish(`only ${written} of ${length} bytes were written; the disk may be full`);
-      else if (file.needsSync) fdatasync(file.fd, (failure) => finish(failure?.message));
-      else finish(undefined);
+      else if (!file.needsSync) finish(undefined);
+      else
+        void file.handle
+          .datasync()
+          .catch(messageOf)
+          .then((cause) => process.nextTick(finish, cause));
     });
   }
 
   private close(name: string): void {
     const file = this.files.get(name);
     this.files.delete(name);
-    if (file !== undefined) close(file.fd, () => undefined);
+    file?.handle.close().catch(() => undefined);
   }
 
   private path(name: string): string {
@@ -183,17 +187,6 @@ export class DirectoryDisk implements ServiceDisk {
       throw new Error(`${JSON.stringify(name)} is not a valid file name: use a-z, 0-9, - and .`);
     return join(this.directory, name);
   }
-}
-
-async function read(file: FileHandle, { offset, length }: { offset: number; length: number }): Promise<Uint8Array> {
-  const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
-  let filled = 0;
-  while (filled < length) {
-    const { bytesRead } = await file.read(bytes, filled, length - filled, offset + filled);
-    if (bytesRead === 0) return bytes.slice(0, filled);
-    filled += bytesRead;
-  }
-  return bytes;
 }
 
 /** The directory may not exist yet, and some file systems report no size. */
@@ -206,6 +199,6 @@ async function spaceOf(directory: string): Promise<{ freeBytes?: number }> {
 
 /** Equal for two paths of one directory, also across mount namespaces. */
 export async function identityOf(directory: string): Promise<string> {
-  const { dev, ino } = await stat(directory, { bigint: true });
+  const [dev, ino] = (await blockingCall('stat', directory)).fields;
   return `${dev}:${ino}`;
 }

@@ -1,6 +1,6 @@
-import { open, rename, rm } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { constants } from 'node:fs';
 import { dirname } from 'node:path';
+import { NEW_FILE, open, remove, rename, using } from './file-system.js';
 
 export interface FileAttributes {
   /** The umask does not apply. Default: 0600 less the umask, which also works where a file system has no modes. */
@@ -15,7 +15,7 @@ export async function replaceFile(
   bytes: Uint8Array,
   { temporary = `${path}.new`, ...attributes }: FileAttributes & { readonly temporary?: string } = {},
 ): Promise<void> {
-  await rm(temporary, { force: true });
+  await remove(temporary);
   await writeNew(temporary, bytes, attributes);
   await removingOnFailure(temporary, rename(temporary, path));
   await syncDirectory(dirname(path));
@@ -28,20 +28,12 @@ export async function createFile(path: string, bytes: Uint8Array, attributes: Fi
 }
 
 export async function syncDirectory(directory: string): Promise<void> {
-  await using(await open(directory, 'r'), (handle) => handle.sync());
-}
-
-export async function using<T>(file: FileHandle, use: (file: FileHandle) => Promise<T>): Promise<T> {
-  try {
-    return await use(file);
-  } finally {
-    await file.close();
-  }
+  await using(await open(directory, constants.O_RDONLY), (handle) => handle.sync());
 }
 
 async function writeNew(path: string, bytes: Uint8Array, { mode, owner }: FileAttributes): Promise<void> {
-  const written = using(await open(path, 'wx', 0o600), async (file) => {
-    await file.writeFile(bytes);
+  const written = using(await open(path, NEW_FILE), async (file) => {
+    await file.write([bytes], 0);
     if (owner !== undefined && process.getuid?.() === 0) await file.chown(owner.uid, owner.gid);
     if (mode !== undefined) await file.chmod(mode);
     await file.sync();
@@ -54,7 +46,7 @@ async function removingOnFailure(path: string, work: Promise<void>): Promise<voi
     await work;
   } catch (error) {
     // The first error names the cause.
-    await rm(path, { force: true }).catch(() => undefined);
+    await remove(path).catch(() => undefined);
     throw error;
   }
 }

@@ -1,11 +1,11 @@
 import { constants, closeSync, fstatSync, lstatSync, openSync, readFileSync, statSync } from 'node:fs';
-import { open, stat } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import type { Disk } from '../base/disk.js';
 import { messageOf } from '../base/errors.js';
 import { SECTOR_BYTES } from '../base/service-disk.js';
-import { replaceFile, using } from './durable-file.js';
+import { replaceFile } from './durable-file.js';
+import { open, stat, using } from './file-system.js';
+import type { OpenFile } from './file-system.js';
 
 const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
 /** Errors that mean there is not a regular file of that name: nothing, a symbolic link, or a pipe without a reader. */
@@ -13,7 +13,7 @@ const NO_FILE: ReadonlySet<string | undefined> = new Set(['ENOENT', 'ELOOP', 'EN
 
 /**
  * The state directory of a running node: one file per key, readable only by its owner, with Corosync's format and names (`ringid_1`).
- * The thread pool writes it, so that a hanging disk does not stall the ring.
+ * Other threads write it, so that a hanging disk does not stall the ring.
  *
  * A short value overwrites an old one of the same length in place, as in Corosync, which also works on a full disk. Any other value is
  * written to a new file that is renamed over the old one.
@@ -84,7 +84,7 @@ export async function checkMounted(directory: string, device: number | undefined
 /** Returns false if there is no file that can be overwritten atomically. */
 async function overwrite(path: string, bytes: Uint8Array): Promise<boolean> {
   if (bytes.length > SECTOR_BYTES) return false;
-  let file: FileHandle;
+  let file: OpenFile;
   try {
     file = await open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK);
   } catch (error) {
@@ -93,8 +93,8 @@ async function overwrite(path: string, bytes: Uint8Array): Promise<boolean> {
   }
   return using(file, async () => {
     const stats = await file.stat();
-    if (!stats.isFile() || stats.size !== bytes.length) return false;
-    await file.write(bytes, 0, bytes.length, 0);
+    if (!stats.isFile || stats.size !== bytes.length) return false;
+    await file.write([bytes], 0);
     await file.datasync();
     return true;
   });

@@ -1,6 +1,5 @@
-import { readFile } from 'node:fs/promises';
-import { getSystemErrorName } from 'node:util';
-import { loadNative } from './native.js';
+import { blockingCall } from './blocking-calls.js';
+import { readText } from './file-system.js';
 
 type FileSystemStats = Readonly<Record<'type' | 'frsize' | 'blocks' | 'bfree' | 'bavail', number>>;
 
@@ -12,9 +11,11 @@ const EXT_OWN_BLOCKS = 4096;
 
 /** The bytes that this process can still write in a directory; undefined if the file system reports no size. */
 export async function freeSpace(directory: string): Promise<{ bytes: number | undefined; hasInodes: boolean }> {
-  const stats = await loadNative().statFileSystem(directory);
-  if (stats.errno !== 0) throw new Error(`${getSystemErrorName(stats.errno)}: statfs '${directory}'`);
-  return { bytes: usableBytes(stats, await isRootOfHost()), hasInodes: stats.files === 0 || stats.ffree > 0 };
+  // The statfs of Node.js lacks frsize, the unit of the block counts.
+  const { fields } = await blockingCall('statfs', directory);
+  const [type = 0, frsize = 0, blocks = 0, bfree = 0, bavail = 0, files = 0, ffree = 0] = fields.map(Number);
+  const bytes = usableBytes({ type, frsize, blocks, bfree, bavail }, await isRootOfHost());
+  return { bytes, hasInodes: files === 0 || ffree > 0 };
 }
 
 export function usableBytes(
@@ -29,7 +30,7 @@ export function usableBytes(
 /** The root of a user namespace is an ordinary user to the file system. A kernel without such namespaces has no map. */
 async function isRootOfHost(): Promise<boolean> {
   if (process.geteuid!() !== 0) return false;
-  return readFile('/proc/self/uid_map', 'latin1').then(
+  return readText('/proc/self/uid_map').then(
     (map) => /^\s*0\s+0\s/m.test(map),
     (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
   );

@@ -18,7 +18,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { promisify } from 'node:util';
 import { attempt } from '../base/errors.js';
-import { using } from './durable-file.js';
+import { using } from './file-system.js';
 
 const MAX_LINKS = 40;
 /** Sticky, and writable by all. */

@@ -239,10 +239,6 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   interfaceOf(address: string): NativeInterface | null;
   /** An entry for each interface, and one for each of its addresses. */
   interfaceEntries(): { name: string; isUp: boolean; hasCarrier: boolean; address?: string; netmask?: string }[];
-  /** The fields of statfs(2), or a negative `errno`. */
-  statFileSystem(
-    path: string,
-  ): Promise<Record<'errno' | 'type' | 'frsize' | 'blocks' | 'bfree' | 'bavail' | 'files' | 'ffree', number>>;
   /** Priorities that `setRoundRobin` takes. */
   roundRobinRange(): { min: number; max: number };
   /** SCHED_RR for every thread of the process. Throws EPERM where that is not allowed. */

@@ -1,10 +1,9 @@
 import { createHash } from 'node:crypto';
-import { constants } from 'node:fs';
-import { mkdir, readFile, readdir, rename, rm, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { attempt, messageOf } from '../base/errors.js';
 import type { RecordDisk, RecordRequest, RecordResult, StoredRecord } from '../base/record-disk.js';
 import { checkMounted, deviceOf } from './file-disk.js';
+import { NEW_FILE, makeDirectory, open, readText, readdir, remove, rename, using } from './file-system.js';
 
 const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 const SUFFIX = '.json';
@@ -43,14 +42,14 @@ export class RecordDirectory implements RecordDisk {
   }
 
   private async run(request: RecordRequest, file: string): Promise<RecordResult> {
-    this.bootId ||= (await readFile(this.bootIdFile, 'utf8')).trim();
+    this.bootId ||= (await readText(this.bootIdFile)).trim();
     if (this.bootId === '') throw new Error(`${this.bootIdFile} is empty`);
     await checkMounted(dirname(this.root), this.device);
     const directory = join(this.root, this.bootId);
     if (request.op === 'load') return this.load(directory);
     const path = join(directory, file);
-    if (request.op === 'check') await replace(path, '{}').then(() => unlink(path));
-    else if (request.json === undefined) await rm(path, { force: true, recursive: true });
+    if (request.op === 'check') await replace(path, '{}').then(() => remove(path));
+    else if (request.json === undefined) await remove(path, { recursive: true });
     else await replace(path, `{"name":${JSON.stringify(request.name)},"value":${request.json}}\n`);
     return {};
   }
@@ -64,7 +63,7 @@ export class RecordDirectory implements RecordDisk {
       const old = join(this.root, boot);
       const files = await recordsIn(old).catch(() => []);
       // Records that stay would be reported again, after the resource may have run in this boot.
-      await rm(old, { recursive: true }).then(
+      await remove(old, { recursive: true }).then(
         () => expired.push(...files.flatMap((file) => nameOf(file) ?? [])),
         () => undefined,
       );
@@ -86,8 +85,7 @@ function nameOf(file: string): string | undefined {
 async function read(directory: string, file: string): Promise<StoredRecord> {
   const path = join(directory, file);
   try {
-    // A pipe must not block a thread.
-    const text = await readFile(path, { encoding: 'utf8', flag: constants.O_RDONLY | constants.O_NONBLOCK });
+    const text = await readText(path);
     // The parser's message could quote a password.
     const { name, value } = attempt(() => JSON.parse(text) as Partial<StoredRecord> | null) ?? {};
     if (typeof name !== 'string' || fileOf(name) !== file || value === undefined) throw new Error('it is damaged');
@@ -101,10 +99,11 @@ async function read(directory: string, file: string): Promise<StoredRecord> {
 
 async function replace(path: string, text: string): Promise<void> {
   const fresh = `${path}.new`;
-  const write = (): Promise<void> => writeFile(fresh, text, { flag: 'wx', mode: 0o600 });
+  const write = async (): Promise<void> =>
+    using(await open(fresh, NEW_FILE), (file) => file.write([Buffer.from(text)], 0));
   await write().catch(async () => {
-    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    await rm(fresh, { force: true });
+    await makeDirectory(dirname(path), { recursive: true });
+    await remove(fresh);
     await write();
   });
   await rename(fresh, path);

@@ -1,10 +1,10 @@
-import { writev } from 'node:fs';
-import { getSystemErrorMap } from 'node:util';
-import { attempt } from '../base/errors.js';
+import { attempt, messageOf } from '../base/errors.js';
+import { systemError } from './blocking-calls.js';
+import type { OpenFile } from './file-system.js';
 import { loadNative } from './native.js';
 import type { NativeFileWriter } from './native.js';
 
-/** A longer write takes so long that the handover to the thread pool does not matter. */
+/** A longer write takes so long that the handover to the node's pool of threads does not matter. */
 const BUFFER_BYTES = 64 * 1024;
 
 /** `error` is the text of a failure. */
@@ -18,23 +18,27 @@ function written(result: number): void {
   const done = pending!;
   pending = undefined;
   if (result >= 0) done(undefined, result);
-  else done(`${getSystemErrorMap().get(result)?.join(': ') ?? `error ${-result}`}, write`, 0);
+  else done(systemError(result, 'write').message, 0);
 }
 
 /** Writes `length` bytes, the sum of the parts. A short write goes to a thread of its own if that is free, and any other to the pool. */
 export function writeParts(
-  fd: number,
+  file: OpenFile,
   parts: readonly Uint8Array[],
   length: number,
   offset: number,
   done: Written,
 ): void {
   if (length > BUFFER_BYTES || thread === undefined || pending !== undefined) {
-    return writev(fd, parts, offset, (error, bytes) => done(error?.message, bytes));
+    // Outside the promise chain, an exception of `done` is not a rejection.
+    return void file.write(parts, offset).then(
+      () => process.nextTick(done, undefined, length),
+      (error: unknown) => process.nextTick(done, messageOf(error), 0),
+    );
   }
   for (let i = 0, at = 0; i < parts.length; at += parts[i++]!.length) thread.buffer.set(parts[i]!, at);
   pending = done;
-  thread.native.write(fd, length, offset);
+  thread.native.write(file.fd, length, offset);
 }
 
 export function startWriteThread(): void {

@@ -25,4 +25,6 @@ export interface EmbeddedSettings {
   /** For `chorale dev`: the node serves other programs like a daemon with this control socket. */
   readonly socketPath?: string;
   readonly logLevel: Severity;
+  /** A pipe to the program, for log lines that cannot wait for the node's thread. */
+  readonly logFd?: number;
 }

@@ -40,7 +40,10 @@ let logging: Logging | undefined;
 
 async function start(): Promise<Daemon> {
   const { config, warnings } = await embeddedConfig(settings);
-  const sink: Sink = { write: async (lines) => post({ kind: 'log', lines }) };
+  const sink: Sink = {
+    write: async (lines) => post({ kind: 'log', lines }),
+    destination: (prefix) => ({ kind: 'descriptor', fd: settings.logFd!, prefix }),
+  };
   const recent = new RecentLines();
   const identity = { program: 'chorale', hostname: hostname(), pid: process.pid };
   logging = createLogging(

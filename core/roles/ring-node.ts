@@ -15,6 +15,7 @@ import { votequorumPlugin } from '../services/votequorum/index.js';
 import { wdPlugin } from '../services/wd/index.js';
 import { ZeroCopyFiles } from '../daemon/machine/zero-copy-files.js';
 import { openNodeTransport } from '../daemon/node-transport.js';
+import { callSamplerPart } from '../daemon/parts/call-sampler.js';
 import { controlPart, httpPart, ipcPart } from '../daemon/parts/clients.js';
 import { hostNamesPart } from '../daemon/parts/host-names.js';
 import { capabilitiesPart, helperPart, loggingPart, machinePart, portsPart } from '../daemon/parts/machine.js';
@@ -78,7 +79,7 @@ export const ringNode: Role = {
       validationPart,
       peerStatesPart,
     ],
-    ...[controlPart, ipcPart, nodePart, hostNamesPart, encryptionNoticePart, httpPart],
+    ...[callSamplerPart, controlPart, ipcPart, nodePart, hostNamesPart, encryptionNoticePart, httpPart],
   ],
   openTransport: openNodeTransport,
   isLatencyCritical: true,

@@ -1,6 +1,7 @@
 import type { ClusterConfig } from '../config/model.js';
 import { satellitePart, sectionOf } from '../satellites/daemon/satellite-part.js';
 import { openAloneTransport } from '../daemon/node-transport.js';
+import { callSamplerPart } from '../daemon/parts/call-sampler.js';
 import { controlPart, httpPart, ipcPart } from '../daemon/parts/clients.js';
 import { capabilitiesPart, helperPart, loggingPart, machinePart, portsPart } from '../daemon/parts/machine.js';
 import { networkPart, peersPart } from '../daemon/parts/network.js';
@@ -17,7 +18,7 @@ export const satellite: Role = {
   parts: [
     ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, reloadPart, peersPart],
     ...[effectsPart, portsPart, satellitePart, cmapPart, helperPart, capabilitiesPart],
-    ...[controlPart, ipcPart, nodePart, httpPart],
+    ...[callSamplerPart, controlPart, ipcPart, nodePart, httpPart],
   ],
   openTransport: openAloneTransport,
   isLatencyCritical: false,

@@ -1,18 +1,16 @@
 import { constants } from 'node:fs';
-import { open, stat } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../base/errors.js';
 import { checkMounted } from '../platform/file-disk.js';
+import { open, stat } from '../platform/file-system.js';
+import type { OpenFile } from '../platform/file-system.js';
 import { loadNative } from '../platform/native.js';
 
 const { O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_RDWR } = constants;
 /** A probe holds a lock for a moment, and so does a process that is exiting. */
 const ATTEMPTS = 5;
 const RETRY_MS = 50;
-/** Node.js closes a FileHandle when its thread ends, however that happens. The garbage collector must not do it sooner. */
-const handles = new Set<FileHandle>();
 
 export class StateDirectoryInUse extends Error {
   override readonly name = 'StateDirectoryInUse';
@@ -27,7 +25,7 @@ class LockFile {
   /** The reason why the file system cannot lock. */
   unsupported: string | undefined;
   private device: number | undefined;
-  private held: { readonly handle: FileHandle; readonly dev: number; readonly ino: number } | undefined;
+  private held: { readonly handle: OpenFile; readonly dev: number; readonly ino: number } | undefined;
 
   constructor(
     private readonly path: string,
@@ -50,15 +48,15 @@ class LockFile {
     const { uid, gid, dev } = await stat(dirname(this.path));
     this.device ??= dev;
     await this.release();
-    const handle = await open(this.path, flags | O_NOFOLLOW | O_NONBLOCK, 0o600).catch(
-      (error: NodeJS.ErrnoException) => {
-        if (error.code === 'EACCES')
-          error.message += ' (run as the owner of this file and its directory, or use "chown -R")';
-        throw error;
-      },
-    );
-    const file = await handle.stat();
-    handles.add(handle);
+    const handle = await open(this.path, flags | O_NOFOLLOW | O_NONBLOCK).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'EACCES')
+        error.message += ' (run as the owner of this file and its directory, or use "chown -R")';
+      throw error;
+    });
+    const file = await handle.stat().catch(async (error: unknown) => {
+      await handle.close();
+      throw error;
+    });
     this.held = { handle, dev: file.dev, ino: file.ino };
     // Root must not lock out a node that runs as the owner of the directory.
     const mayBeNew = (flags & O_CREAT) !== 0 && file.size === 0 && file.nlink === 1;
@@ -78,9 +76,7 @@ class LockFile {
   async release(): Promise<void> {
     const { held } = this;
     this.held = undefined;
-    if (held === undefined) return;
-    handles.delete(held.handle);
-    await held.handle.close();
+    await held?.handle.close();
   }
 }
 

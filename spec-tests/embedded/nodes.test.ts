@@ -10,6 +10,8 @@ import type { EmbeddedCluster, StartNodeOptions } from 'chorale';
 import { openCfg } from 'chorale/cfg';
 import { openCpg } from 'chorale/cpg';
 import { reservePort } from '../../core/platform/free-port.js';
+import { requestMessage } from '../../core/protocol/client-message.js';
+import { BLOCKING_HOOKS, release, writeBlockingPlugin } from '../host/blocking-plugin.js';
 import { eventually } from '../support/wait.js';
 
 const CHECKOUT = new URL('../../', import.meta.url);
@@ -46,6 +48,45 @@ describe('embedded nodes', () => {
 
   const failureOf = (options: StartNodeOptions): Promise<string> =>
     start(options).then(String, ({ code, message }) => `${code}: ${message}`);
+
+  it('tell their program which service blocks their thread', async () => {
+    const cluster = await start({ services: [writeBlockingPlugin(directory)], totem: { token: 1000 } });
+    try {
+      (await cluster.node.connect('stuck')).send(requestMessage(0, new Uint8Array(0)));
+      await eventually('the line', () =>
+        log.some((line) => /^error .* stuck has been blocking .* request handler 0/.test(line)),
+      );
+    } finally {
+      for (const hook of BLOCKING_HOOKS) release(directory, hook);
+    }
+  });
+
+  it("form a ring and write while their program occupies libuv's thread pool", async () => {
+    const port = await reservePort();
+    const options = { nodes: { a: 'localhost', b: nodes.b }, port, totem, key: false };
+    const { stdout } = await runProgram(`
+      import { execFileSync } from 'node:child_process';
+      import { open, openSync } from 'node:fs';
+      import { setTimeout as sleep } from 'node:timers/promises';
+      import { startNode } from 'chorale';
+      import { thisHost } from './dist/core/config/host.js';
+      const pipe = process.env.TMPDIR + '/pipe';
+      execFileSync('mkfifo', [pipe]);
+      const start = (name) => startNode({ ...${JSON.stringify(options)}, name, stateDir: pipe + name });
+      const [a, b] = await Promise.all([start('a'), start('b')]);
+      for (let i = 0; i < (process.env.UV_THREADPOOL_SIZE ?? 4); i++) open(pipe, () => undefined);
+      try {
+        await a.map.set('short', 1);
+        // The log file is opened again after a second.
+        await sleep(1100);
+        await b.map.set('long', new Uint8Array(1_000_000));
+        console.log(await thisHost().resolve('localhost'));
+        await Promise.all([a.close(), b.close()]);
+      } finally {
+        openSync(pipe, 'r+');
+      }`);
+    expect(stdout).to.include('127.0.0.1');
+  });
 
   it('run a cluster of one that changes nothing in the process, and leaves nothing behind', async () => {
     const { stdout, stderr } = await runProgram(`

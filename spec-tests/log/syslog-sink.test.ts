@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect } from 'chai';
+import { HOOK_BITS, SamplerCell } from '../../core/base/call-sampler.js';
+import { nativeCalls } from '../../core/platform/blocking-calls.js';
 import { SyslogSink } from '../../core/log/syslog-sink.js';
 import { createLogging } from '../../core/log/logging.js';
 import { IDENTITY, logging, MemorySinks } from './sinks.js';
@@ -96,6 +98,22 @@ describe('the system log', () => {
       new RegExp(`^<171>${time} choraled\\[${process.pid}\\]: \\[CPG   \\] long x{3000} <1>$`),
     );
     expect(messages).to.have.length(2);
+  });
+
+  it('gets the same form from the thread that names a blocking service', async () => {
+    const syslog = await FakeSyslog.start(path);
+    const sinks = Object.assign(new MemorySinks(), { syslog: () => new SyslogSink(IDENTITY, path) });
+    const log = createLogging(logging({ toSyslog: true }, { MAIN: { syslogFacility: 'local5' } }), IDENTITY, sinks);
+    const sampler = new (nativeCalls().CallSampler)();
+    sampler.setDestinations(log.destinations!('MAIN', 'error'));
+    sampler.setText(1 << HOOK_BITS, 'blocked');
+    new Int32Array(sampler.cells)[SamplerCell.SITE] = 1 << HOOK_BITS;
+    sampler.arm(10);
+    const [message] = await syslog.count(1);
+    sampler.close();
+    await Promise.all([log.close(), syslog.stop()]);
+    expect(message).to.match(/^<171>\w{3} [ \d]\d [\d:]{8} choraled\[\d+]: \[MAIN {2}] blocked$/);
+    expect(log.destinations!('MAIN', 'debug')).to.deep.equal([]);
   });
 
   it('gets the lines that come after it was restarted', async () => {

@@ -1,10 +1,19 @@
-import fs, { existsSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
-import { tmpdir } from 'node:os';
+import {
+  constants,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { constants as system, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import type { DiskRequest, DiskResult, ServiceDisk } from '../../core/base/service-disk.js';
+import { nativeCalls } from '../../core/platform/blocking-calls.js';
 import { DirectoryDisk } from '../../core/platform/directory-disk.js';
 import { NodeClock } from '../../core/platform/node-clock.js';
 import { Random } from '../../core/sim/random.js';
@@ -65,31 +74,30 @@ describe("a service's disk", () => {
   });
 
   it('syncs each write, with fdatasync where O_DSYNC is refused', async () => {
-    const { open, fdatasync } = fs;
+    const { blockingCalls } = nativeCalls();
+    const { open, fdatasync } = blockingCalls;
     const calls: string[] = [];
-    const refusingOpen = (
-      path: string,
-      flags: number,
-      mode: number,
-      done: (error: Error | null, fd: number) => void,
-    ): void => {
-      if ((flags & fs.constants.O_DSYNC) === 0) return open(path, flags, mode, done);
+    blockingCalls.open = (done, path, flags, mode) => {
+      if ((flags & constants.O_DSYNC) === 0) return open(done, path, flags, mode);
       calls.push('O_DSYNC');
-      done(Object.assign(new Error('EINVAL'), { code: 'EINVAL' }), 0);
+      done(-system.errno.EINVAL, '');
     };
-    const noteSync = (fd: number, done: fs.NoParamCallback): void => {
+    blockingCalls.fdatasync = (done, fd) => {
       calls.push('fdatasync');
-      fdatasync(fd, done);
+      fdatasync(done, fd);
     };
-    Object.assign(fs, { open: refusingOpen, fdatasync: noteSync });
-    syncBuiltinESMExports();
     try {
       for (const offset of [0, 1]) expect(await submit(real, write('a', offset, 'x'))).to.deep.equal({});
     } finally {
-      Object.assign(fs, { open, fdatasync });
-      syncBuiltinESMExports();
+      Object.assign(blockingCalls, { open, fdatasync });
     }
     expect(calls).to.deep.equal(['O_DSYNC', 'fdatasync', 'fdatasync']);
+  });
+
+  it('writes more parts than one system call takes', async () => {
+    const texts = Array.from({ length: 5000 }, (_, i) => (i % 7 === 0 ? '' : String(i).padEnd(20)));
+    expect(await submit(real, write('a', 0, ...texts))).to.deep.equal({});
+    expect(readFileSync(join(directory, 'a'), 'utf8')).to.equal(texts.join(''));
   });
 
   it('notices that an open file was deleted: within a second, or when it creates another', async () => {

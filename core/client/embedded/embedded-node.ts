@@ -12,6 +12,7 @@ import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
 import type { LibraryBindings } from '../ais/library.js';
 import { blockThread } from '../session/daemon-bindings.js';
+import { openLogPipe } from './log-pipe.js';
 import { settingsOf } from './options.js';
 import type { EmbeddedOptions } from './options.js';
 import { connectToThread, nodeHasStopped } from './port-wire.js';
@@ -86,11 +87,21 @@ export class EmbeddedNode implements LibraryBindings {
     const settings = settingsOf(options);
     const file = threadFile();
     const { log = (line: string) => void process.stderr.write(`chorale ${settings.self.name}: ${line}\n`) } = options;
-    const stateDir = await createStateDirectory(settings.stateDir);
+    const pipe = openLogPipe(log);
+    const stateDir = await createStateDirectory(settings.stateDir).catch((error: unknown) => {
+      pipe.close();
+      throw error;
+    });
     const cleanUp = async (): Promise<void> => {
+      pipe.close();
       if (settings.stateDir === undefined) await rm(stateDir, { recursive: true, force: true }).catch(() => undefined);
     };
-    const node = new EmbeddedNode(file, { ...settings, stateDir, ...(socketPath && { socketPath }) }, log, cleanUp);
+    const node = new EmbeddedNode(
+      file,
+      { ...settings, stateDir, logFd: pipe.fd, ...(socketPath && { socketPath }) },
+      log,
+      cleanUp,
+    );
     await node.#started;
     return node;
   }

@@ -1,9 +1,11 @@
 import { closeSync } from 'node:fs';
-import { Worker, isMainThread } from 'node:worker_threads';
+import { isMainThread } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { messageOf } from '../../base/errors.js';
 import type { LeaseBinding } from '../../base/leases.js';
 import type { Logger } from '../../base/logger.js';
 import { nodeClock } from '../../platform/node-clock.js';
+import { startThread } from '../../platform/start-thread.js';
 import { Cell } from '../../totem/failure/lease-table.js';
 import type { LeaseNetwork } from './lease-sockets.js';
 import { SharedTable } from './shared-table.js';
@@ -62,7 +64,7 @@ export class LeaseThread implements LeaseBinding {
   private start(): void {
     try {
       const workerData = { nodeId: this.nodeId, fd: this.cells.fd };
-      this.worker = new Worker(MAIN, { workerData, resourceLimits: MEMORY, name: 'leases' });
+      this.worker = startThread(MAIN, { workerData, resourceLimits: MEMORY, name: 'leases' });
       this.worker.on('message', (message: string | number) =>
         typeof message === 'string' ? this.log.log('warning', message) : this.suspect?.(message),
       );

@@ -5,7 +5,6 @@ import { FileDisk } from '../../platform/file-disk.js';
 import { loadNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
-import { processStopwatch } from '../../platform/stopwatch.js';
 import { EventPorts } from '../capabilities/event-ports.js';
 import { daemonCapabilities, replayedCapabilities } from '../capabilities/index.js';
 import { localRecordDisks } from '../capabilities/record-disks.js';
@@ -45,7 +44,7 @@ export const machinePart = definePart('machine', (daemon): Part => {
   const written = new WriteBehindStore(disk, nodeClock, daemon.log);
   const store = new MachineStore(written, new LocalMachine(), daemon.get(networkPart).links, file);
   return {
-    bindings: { store, clock: nodeClock, entropy: new NodeEntropy(), stopwatch: processStopwatch },
+    bindings: { store, clock: nodeClock, entropy: new NodeEntropy() },
     status: { storeFailure: () => written.failure },
     stop: () => written.flush(LAST_WRITES_MS).then(() => written.close()),
   };

@@ -67,7 +67,13 @@ class Management {
         isUp: (nodeId, link) => daemon.get(networkPart).links?.statistics(nodeId, link)?.isUp === true,
         pathMtu: (nodeId, link) => daemon.get(networkPart).links?.statistics(nodeId, link)?.pathMtu ?? 0,
       }),
-      nodeReferences: () => daemon.node.host.services.flatMap(({ plugin }) => plugin.nodeReferences ?? []),
+      nodeReferences: () =>
+        daemon.node.host.services.flatMap((service) => {
+          const hook = service.plugin.nodeReferences;
+          return hook
+            ? [(...args: Parameters<typeof hook>) => service.watched('nodeReferences', () => hook(...args))]
+            : [];
+        }),
       shutdown: (reason) => daemon.get(dependencies.shutdown)(0, reason),
     });
     const text = async () => (await this.config.textInUse()).bytes;

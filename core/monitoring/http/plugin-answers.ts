@@ -84,7 +84,8 @@ export async function operate(node: ChoraleNode, { service, request, from }: Ope
     return connection;
   };
   try {
-    await operations[operation]!(request, { connect, clock: nodeClock, entropy: new NodeEntropy() });
+    const context = { connect, clock: nodeClock, entropy: new NodeEntropy() };
+    await node.host.service(service)!.watched(`operation ${operation}`, () => operations[operation]!(request, context));
   } finally {
     for (const connection of connections) connection.close();
   }

@@ -15,7 +15,7 @@ const failures = new WeakMap<HostedService, Map<string, string>>();
 /** Runs a monitoring hook. If it throws, the result is undefined, and the status has a warning until the hook succeeds. */
 export function guarded<T>(service: HostedService, hook: string, call: () => T): T | undefined {
   try {
-    const result = call();
+    const result = service.watched(hook, call);
     failures.get(service)?.delete(hook);
     return result;
   } catch (error) {

@@ -36,6 +36,15 @@ void MakeFifo(Napi::Env env, const std::string& path) {
   if (mkfifo(path.c_str(), 0600) != 0) throw SystemError(env, errno, "mkfifo", path);
 }
 
+Napi::Value OpenPipe(Napi::Env env) {
+  int ends[2];
+  if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0) throw SystemError(env, errno, "pipe2", "between threads");
+  Napi::Object result = Napi::Object::New(env);
+  result.Set("readFd", ends[0]);
+  result.Set("writeFd", ends[1]);
+  return result;
+}
+
 bool LockFile(int fd) {
   struct flock lock {};
   lock.l_type = F_WRLCK;
@@ -68,6 +77,7 @@ Napi::Value ConfigureWatchdog(Napi::Env env, int fd, int seconds) {
 static const Exports kExports([](Napi::Object exports) {
   Export<BindAbstract>(exports, "bindAbstract");
   Export<MakeFifo>(exports, "makeFifo");
+  Export<OpenPipe>(exports, "openPipe");
   Export<LockFile>(exports, "lockFile");
   Export<Flock>(exports, "flock");
   Export<ConfigureWatchdog>(exports, "configureWatchdog");

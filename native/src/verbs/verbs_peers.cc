@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "../job_pool.h"
 #include "verbs_endpoints.h"
 
 namespace chorale {
@@ -47,19 +48,22 @@ bool IsSamePath(const VerbsAddress& a, const VerbsAddress& b) {
 }  // namespace
 
 /** Resolves a node's address handle on a worker thread, because that can take seconds. */
-class VerbsEndpoints::Search : public Napi::AsyncWorker {
+class VerbsEndpoints::Search : public JobPool::Job {
  public:
   Search(VerbsEndpoints* owner, uint32_t number, const VerbsAddress& place)
-      : Napi::AsyncWorker(owner->Env()),
-        owner_(owner),
+      : owner_(owner),
         self_(Napi::Persistent(owner->Value())),
         device_(owner->queues_->sharedDevice()),
         number_(number),
         place_(place),
         attributes_(device_->AddressOf(place.gid, place.lid)) {}
 
-  void Execute() override { address_ = device_->library().makeAddress(device_->domain(), &attributes_); }
-  void OnOK() override { owner_->Found(number_, device_, place_, address_); }
+  ~Search() override {
+    if (address_ != nullptr) device_->library().freeAddress(address_);
+  }
+
+  void Run() override { address_ = device_->library().makeAddress(device_->domain(), &attributes_); }
+  void Finish() override { owner_->Found(number_, device_, place_, std::exchange(address_, nullptr)); }
 
  private:
   VerbsEndpoints* const owner_;
@@ -108,7 +112,12 @@ void VerbsEndpoints::Resolve(VerbsPeer* peer) {
   peer->refreshAt = uv_now(loop_) + kHandleLifetime;
   // The reply to a cipher's challenge is sent from the event loop, which has no scope open.
   const Napi::HandleScope scope(Env());
-  (new Search(this, peer->number, peer->place))->Queue();
+  try {
+    JobPool::Of(Env(), JobPool::kRoutes).Queue(std::make_unique<Search>(this, peer->number, peer->place));
+  } catch (const Napi::Error&) {
+    // The process has reached its limit of threads.
+    peer->isResolving = false;
+  }
 }
 
 void VerbsEndpoints::Found(uint32_t number, const std::shared_ptr<VerbsDevice>& device, const VerbsAddress& place,

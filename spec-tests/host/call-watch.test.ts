@@ -1,6 +1,8 @@
 import { expect } from 'chai';
+import { pluginViews } from '../../core/monitoring/overview/plugin-views.js';
 import { ChoraleNode } from '../../core/node/node.js';
 import type { NodeBindings } from '../../core/node/node.js';
+import { requestMessage } from '../../core/protocol/client-message.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { TestCluster } from './cluster.js';
 import { notingPlugin } from './plugins.js';
@@ -46,6 +48,37 @@ describe('a service that keeps its node from everything else', () => {
       expect(line).to.match(/times out after 1000 ms.* Increase totem\.token.* author of plugin noting-heavy 1\.0\.0$/);
     });
   }
+
+  it('is named for every kind of hook', async () => {
+    const slow = (): object => ((cluster.passed += 300), {});
+    const hooks = ['start', 'stop', 'dump', 'checkDeparture', 'clientConnected', 'clientDisconnected'];
+    const { plugin, engines } = notingPlugin('heavy', 51, { monitoring: { status: slow } }, (engine) => {
+      slow();
+      Object.assign(engine, { messages: [slow], requests: [slow] }, ...hooks.map((hook) => ({ [hook]: slow })));
+    });
+    const cluster = new SlowCluster([1], () => [{ plugin }], { parameters });
+    const node = cluster.start(1);
+    await cluster.formed(1);
+    engines[0]!.say('after synchronization');
+    engines[0]!.context.clock.timer(slow).start(1);
+    engines[0]!.context.ring.whenRoom(slow);
+    node.connect('heavy').send(requestMessage(0, new Uint8Array(0)));
+    await cluster.clock.advance(500);
+    node.dump();
+    pluginViews(node.host.services);
+    node.host.checkDeparture({ kind: 'stop', nodes: [] });
+    node.host.unload('heavy');
+    const named = cluster.logs.flatMap((line) => /blocked the event loop for 300 ms in (.*?) \(/.exec(line)?.[1] ?? []);
+    expect(named).to.have.members([
+      ...hooks,
+      'create',
+      'status',
+      'timer',
+      'whenRoom',
+      'message handler 0',
+      'request handler 0',
+    ]);
+  });
 
   it('is not named for less than a quarter of the token\u2019s timeout', async () => {
     expect(await lines('syncActivate', 200)).to.deep.equal([]);
