@@ -28,6 +28,9 @@ export const SERVICE_IDS = {
   satellites: 50,
 } as const;
 
+/** Services from this id on are told apart by their names. Corosync implements those below, and knows no names. */
+export const FIRST_NAMED_SERVICE_ID = 8;
+
 /** The ids that Chorale will never use: they are for third-party plugins. */
 export const USER_SERVICE_IDS = { first: 51, last: 63 } as const;
 

@@ -4,7 +4,7 @@ import { nodeClock } from '../platform/node-clock.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import { connectLibqb } from './libqb/connect.js';
 import { socketName } from '../protocol/libqb/names.js';
-import { instancePath } from '../protocol/socket-path.js';
+import { defaultDaemonPath } from './default-daemon.js';
 
 export interface ConnectOptions {
   /** The daemon's socket path, from `socketPath`; overrides `instance`. Default: the standard socket, which may be Corosync's. */
@@ -26,14 +26,15 @@ const RETRY_MS = 50;
 
 /**
  * Connects to a service of the daemon on this host, over libqb's shared memory or sockets as the daemon is configured. Rejects with a
- * CsError: CS_ERR_LIBRARY if no daemon is listening, CS_ERR_ACCESS if this user may not connect, CS_ERR_TRY_AGAIN if the node has not
+ * CsError: CS_ERR_LIBRARY if no daemon is listening, CS_ERR_ACCESS if this user may not connect or the socket is a stranger's,
+ * CS_ERR_TRY_AGAIN if the node has not
  * joined a ring within `timeoutMs`, CS_ERR_NOT_SUPPORTED if it does not have the service, CS_ERR_TIMEOUT if it does not respond,
  * CS_ERR_INVALID_PARAM for an unknown option.
  */
 export async function connect(service: string, options: ConnectOptions = {}): Promise<ServiceConnection> {
   if (options.connect !== undefined) return connectThrough(options.connect, service, options);
   checkOptions(options);
-  const { instance, path = instancePath(instance), timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+  const { instance, path = defaultDaemonPath(instance), timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   const name = socketName(service, { path });
   const open = () => connectLibqb(service, { name, timeoutMs, daemon: path });
   return connectThrough(open, service, options);

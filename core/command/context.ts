@@ -2,9 +2,9 @@ import { userInfo } from 'node:os';
 import { CsError, CsErrorCode } from '../base/errors.js';
 import type { ConnectOptions } from '../client/connect.js';
 import { ControlClient } from '../client/control-client.js';
+import { defaultDaemonPath } from '../client/default-daemon.js';
 import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync.js';
 import { SaError } from '../protocol/ais/error.js';
-import { instancePath } from '../protocol/socket-path.js';
 import { CommandExit } from './exit-codes.js';
 
 /** Selects the daemon that a command connects to. */
@@ -42,7 +42,7 @@ const DEFAULT_TIMEOUT_S = 10;
 const UNREACHABLE: readonly number[] = [CsErrorCode.ERR_LIBRARY, CsErrorCode.ERR_ACCESS, CsErrorCode.ERR_TIMEOUT];
 
 export function socketOf(choice: DaemonChoice): string {
-  return choice.socket ?? instancePath(choice.instance);
+  return choice.socket ?? defaultDaemonPath(choice.instance);
 }
 
 /** Connects to the daemon, does `work`, and disconnects. Rejects with a CommandError. */

@@ -95,7 +95,11 @@ export class NodePlugins {
     const request = { plugin, ...(section && { serviceVersion: section.version }) };
     this.command('load', { specifier: place }, () => host.load([request]));
     this.plugins = [...this.plugins, { service: name, place, ...(section && { section }) }];
-    return `service ${name} (id ${id}) loaded: ${describePlugin(plugin)} ${await this.outcome(name)}`;
+    const text = `service ${name} (id ${id}) loaded: ${describePlugin(plugin)} ${await this.outcome(name)}`;
+    const service = host.service(name);
+    const [conflict] = service?.naming.conflicts ?? [];
+    if (conflict !== undefined) throw new Error(service!.running ? `the plugin is loaded, but ${conflict}` : text);
+    return text;
   }
 
   async unload(service: string): Promise<string> {

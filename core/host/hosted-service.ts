@@ -43,6 +43,11 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   onSkipped: (() => void) | undefined;
   /** @internal */
   inbox: Inbox | undefined;
+  /** @internal From the last ring: the conflicts of its id or name, and the members whose name for the id is unknown. */
+  naming: { readonly conflicts: readonly string[]; readonly unchecked: readonly number[] } = {
+    conflicts: [],
+    unchecked: [],
+  };
   readonly counters: FunctionCounters;
   readonly id: number;
   readonly name: string;
@@ -59,6 +64,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   /** The engine has not been synchronized yet, even if the node was on an earlier ring. */
   private fresh = true;
   private synchronizing = false;
+  private refusalRemedy: string | undefined;
   /** For `watch`, by function number and by request id. */
   private readonly messageSites: Int32Array;
   private readonly requestSites: Int32Array;
@@ -114,7 +120,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   /** The remedy for `failure`, if a restart alone would not help. */
   get remedy(): string | undefined {
-    return this.state === 'failed' ? this.durability?.failures?.remedy : undefined;
+    return this.state === 'failed' ? (this.refusalRemedy ?? this.durability?.failures?.remedy) : undefined;
   }
 
   get hasClients(): boolean {
@@ -361,6 +367,18 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     return watched(this.watch, this.id, hook, call);
   }
 
+  /** @internal Isolates an engine that must not run with the members of this ring. */
+  refuse(reason: string, remedy: string): void {
+    this.state = 'failed';
+    this.failure = `the comparison of names: ${reason}`;
+    this.refusalRemedy = `${remedy}; then run: chorale plugin restart ${this.name}`;
+    this.log.log(
+      'error',
+      `service ${this.name} stops on node ${this.nodeId}, because ${reason}: ${this.refusalRemedy}`,
+    );
+    this.endIsolated();
+  }
+
   /** @deprecated Use `runCallback`. */
   fenced(what: string, callback: () => void): void {
     this.runCallback(what, callback);
@@ -416,6 +434,10 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
         'messages, its clients are disconnected, and the other nodes release their resources. ' +
         (this.remedy === undefined ? `Restart it: chorale plugin restart ${this.name}` : `To go on, ${this.remedy}`),
     );
+    this.endIsolated();
+  }
+
+  private endIsolated(): void {
     this.closeResources();
     this.lastCall('isolated');
     this.failed(this);

@@ -350,7 +350,8 @@ export class PluginHost {
     withdraw(this.node.container, instance);
     this.loaded.delete(service.name);
     for (const listener of this.changeListeners) listener();
-    if (!isAwaited) return;
+    // The other members warn of a conflict until the next ring.
+    if (!isAwaited && service.naming.conflicts.length === 0) return;
     this.hasUnannouncedFailure = true;
     this.reformNeeded();
   }

@@ -79,7 +79,7 @@ export function createInstance(
   const release = (): void => ends.splice(0).forEach((end) => end());
   const container = new Container({ parent: node.container });
   const machine = new StoredPluginMachine(identity, store, clock);
-  const ring = node.router.ringOf(id, gate);
+  const ring = node.router.ringOf(id, gate, name);
   try {
     const user: CapabilityUser = {
       service: name,
@@ -220,6 +220,7 @@ function clusterOf({ container: node, rules, capabilities }: PluginEnvironment, 
   return {
     rules,
     peerStates: capabilities?.['peerStates']?.(user) as ClusterView['peerStates'],
+    label: capabilities?.['clusterLabel']?.(user) as ClusterView['label'],
     followQuorum: (listener) => {
       let current: (() => void) | undefined = listener;
       user.onEnd(() => (current = undefined));

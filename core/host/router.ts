@@ -7,11 +7,14 @@ import type { Logger } from '../base/logger.js';
 import type { MessageView } from '../base/message-view.js';
 import { Guarantee } from '../base/ring.js';
 import type { GroupAppender, GroupProxy, Position, Ring, RingGroup } from '../base/ring.js';
+import { FIRST_NAMED_SERVICE_ID } from '../base/service-table.js';
 import { SERVICE_ID_LIMIT, ringExtension } from './service-engine.js';
 import type { ServiceRing, ServiceRingExtensions } from './service-engine.js';
 
 /** The offset of the size field in the message header. */
 const SIZE_AT = 8;
+/** The offset of the sending service's tag, in what is padding for Corosync. Releases up to 0.4.0 write 0 there. */
+const TAG_AT = 4;
 
 /** The ring's group that carries the services' messages. */
 export const SERVICE_GROUP = 'a';
@@ -58,10 +61,14 @@ export interface RingGate {
 /**
  * Routes messages between the ring and the services. A message id is `service id << 16 | function`. An invalid message is counted and
  * dropped, and has no other effect.
+ *
+ * Each message has a tag of its service's name. The names that members announce would not do: a queued message can outlast both its
+ * ring and its engine.
  */
 export class Router {
   readonly counters: RouterCounters = { unknownService: 0, unknownFunction: 0, badHeader: 0, malformed: 0 };
   private readonly routes = new Array<MessageTarget | undefined>(SERVICE_ID_LIMIT).fill(undefined);
+  private readonly tags = new Int32Array(SERVICE_ID_LIMIT);
   /** The services are being synchronized; the host sets it. */
   synchronizing = false;
   /** The services of each member; the host sets it. */
@@ -83,15 +90,16 @@ export class Router {
 
   attach(target: MessageTarget): void {
     this.routes[target.id] = target;
+    this.tags[target.id] = tagOf(target.id, target.name);
   }
 
   detach(id: number): void {
     this.routes[id] = undefined;
   }
 
-  /** Creates the sending interface of service `id`. */
-  ringOf(id: number, gate: RingGate): ServiceRing {
-    return new RoutedRing(this, this.group, id, gate, this.littleEndian);
+  /** Creates the sending interface of service `id`. Without a name, any service with that id takes its messages. */
+  ringOf(id: number, gate: RingGate, name?: string): ServiceRing {
+    return new RoutedRing(this, this.group, id, gate, this.littleEndian, tagOf(id, name));
   }
 
   /** Whether a service message of `length` bytes, excluding its header, would be accepted now. */
@@ -128,6 +136,11 @@ export class Router {
     const service = id >>> 16;
     const target = service < SERVICE_ID_LIMIT ? this.routes[service] : undefined;
     if (target === undefined) {
+      this.counters.unknownService++;
+      return;
+    }
+    const tag = service < FIRST_NAMED_SERVICE_ID ? 0 : message.i32(TAG_AT);
+    if (tag !== 0 && tag !== this.tags[service]) {
       this.counters.unknownService++;
       return;
     }
@@ -170,6 +183,14 @@ export class Router {
   }
 }
 
+/** The FNV-1a hash of the name, or 0 for none. It is part of the protocol. */
+function tagOf(id: number, name: string | undefined): number {
+  if (id < FIRST_NAMED_SERVICE_ID || name === undefined) return 0;
+  let hash = 0x811c_9dc5;
+  for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x0100_0193);
+  return hash || 1;
+}
+
 const nothing = new Uint8Array(0);
 
 /** One service's sending side. The header and the list of parts are made once and reused for every message. */
@@ -188,7 +209,9 @@ class RoutedRing implements ServiceRing {
     private readonly service: number,
     private readonly gate: RingGate,
     private readonly littleEndian: boolean,
+    tag: number,
   ) {
+    this.view.setInt32(TAG_AT, tag, littleEndian);
     const { safeDelivery, membershipHints, proxySend, orderPosition, appendInPlace, contact } = router.ring.extensions;
     this.proxy = proxySend?.group(SERVICE_GROUP);
     this.appender = appendInPlace?.group(SERVICE_GROUP);

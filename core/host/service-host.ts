@@ -15,6 +15,7 @@ import { PluginHost } from './plugin-host.js';
 import type { NodeIdentity } from './plugin-machine.js';
 import { Router } from './router.js';
 import { TurnScheduler } from './turns/scheduler.js';
+import { ServiceNames } from './service-names.js';
 
 export interface ServiceHostDependencies {
   /** Not started yet. Its owner starts it, and then the host. */
@@ -75,7 +76,8 @@ export class ServiceHost {
       if (this.reformWanted) this.reformWhenSettled();
     };
     const logger = loggerOf('SYNC');
-    this.sync = new SyncEngine({ totem: ring, logger, clock, littleEndian, onComplete });
+    const names = new ServiceNames(ring.nodeId, () => this.plugins.services, loggerOf('SERV'));
+    this.sync = new SyncEngine({ totem: ring, logger, clock, littleEndian, names, onComplete });
     const rules = (): QuorumRules => this.quorumRules(dependencies.nodes?.() ?? []);
     const scheduler = new TurnScheduler(clock, dependencies.simulatedSteps);
     const watch = callWatch(dependencies);

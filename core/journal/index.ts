@@ -3,7 +3,7 @@ import { SEVERITIES } from '../base/logger.js';
 import type { Severity } from '../base/logger.js';
 import { messageOf } from '../base/errors.js';
 import { subsystemKey } from '../base/subsystems.js';
-import { instancePath } from '../protocol/socket-path.js';
+import { defaultDaemonPath } from '../client/default-daemon.js';
 import { daemonLog } from './daemon-log.js';
 import { LogError } from './entry.js';
 import type { LogEntry, PlacedEntry } from './entry.js';
@@ -42,7 +42,7 @@ export interface ReadLogOptions {
  * LogError, or with a CsError if a daemon does not answer.
  */
 export async function* readLog(logs: readonly string[] = [], options: ReadLogOptions = {}): AsyncGenerator<LogEntry> {
-  const sources = logs.length > 0 ? logs : [instancePath()];
+  const sources = logs.length > 0 ? logs : [defaultDaemonPath()];
   if (options.follow !== undefined && sources.length > 1) {
     throw new LogError('only one log can be followed: leave the others out');
   }

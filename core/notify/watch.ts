@@ -11,6 +11,8 @@ import type { ConnectOptions } from '../client/connect.js';
 import { ControlClient } from '../client/control-client.js';
 import { openQuorum } from '../client/quorum/index.js';
 import type { QuorumNodes } from '../client/quorum/index.js';
+import { ClusterPin } from '../client/session/cluster-pin.js';
+import { checkCluster } from './cluster-check.js';
 import type { ClusterEvent, Warn } from './events.js';
 import { ServiceEvents } from './service-events.js';
 
@@ -46,6 +48,7 @@ type Own<E> = E extends ClusterEvent ? Omit<E, 'timeMs' | 'localId' | 'localName
 export class ClusterWatch {
   private localId = 0;
   private readonly localName = hostname();
+  private readonly pin = new ClusterPin(true);
   private quorate = false;
   private ring: Pick<QuorumNodes, 'ringId' | 'members'> | undefined;
   /** The event being reported; the next one waits for it. */
@@ -87,7 +90,9 @@ export class ClusterWatch {
     };
     const polling = new AbortController();
     try {
-      this.localId = await (await opened(openCfg(daemon))).localNode();
+      const cfg = await opened(openCfg(daemon));
+      await checkCluster(daemon, this.pin);
+      this.localId = await cfg.localNode();
       const map = await opened(openCmap(daemon));
       const stats = await opened(openCmap({ ...daemon, map: 'stats' }));
       const quorum = await opened(openQuorum(daemon));

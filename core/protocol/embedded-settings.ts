@@ -19,6 +19,8 @@ export interface EmbeddedSettings {
   readonly key?: Uint8Array;
   /** An absolute path. */
   readonly stateDir: string;
+  /** The directory is deleted when the node stops. */
+  readonly isTemporary?: boolean;
   readonly totem: Readonly<Record<string, string>>;
   readonly services: readonly string[];
   readonly instance?: string;

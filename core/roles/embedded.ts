@@ -2,6 +2,7 @@ import type { ClusterConfig } from '../config/model.js';
 import { expectedVotesPart } from '../daemon/embedded/expected-votes.js';
 import { openAloneTransport } from '../daemon/node-transport.js';
 import { ipcPart } from '../daemon/parts/clients.js';
+import { clusterLabel, clusterLabelPart } from '../daemon/parts/cluster-label.js';
 import { failureDetectorPart } from '../daemon/parts/network.js';
 import { definePart } from '../daemon/parts/part.js';
 import type { PartDefinition } from '../daemon/parts/part.js';
@@ -13,11 +14,17 @@ import type { Role } from '../daemon/parts/role.js';
 /** The zero-copy files of C clients belong to the host's daemon, which also removes the stale ones. */
 const servicesPart = definePart(ringServicesPart, (daemon) => ringServices(daemon));
 
+/** A node that gets a new directory at each start stays the same for its clients, like one whose disk was replaced. */
+const temporaryLabelPart = definePart(clusterLabelPart, (daemon) => clusterLabel(daemon, ''));
+
 /**
  * A ring node on a thread of a program. It has sockets for other programs only on request. The only node needs no
  * transport, but if it has an address it listens there, so that nodes that are added find it.
  */
-export function embeddedNode({ nodes, system }: ClusterConfig, { hasAddress, socketPath }: EmbeddedSettings): Role {
+export function embeddedNode(
+  { nodes, system }: ClusterConfig,
+  { hasAddress, socketPath, isTemporary }: EmbeddedSettings,
+): Role {
   const isAlone = nodes.length === 1;
   const omitted: PartDefinition[] = [
     ...((system.instance ?? socketPath) === undefined ? [ipcPart] : []),
@@ -28,7 +35,8 @@ export function embeddedNode({ nodes, system }: ClusterConfig, { hasAddress, soc
     ...ringNode,
     parts: [...ringNode.parts, expectedVotesPart]
       .filter((part) => !omitted.includes(part))
-      .map((part) => (part === ringServicesPart ? servicesPart : part)),
+      .map((part) => (part === ringServicesPart ? servicesPart : part))
+      .map((part) => (part === clusterLabelPart && isTemporary ? temporaryLabelPart : part)),
     ...(isAlone && { openTransport: openAloneTransport }),
     isLatencyCritical: false,
   };

@@ -17,6 +17,7 @@ import { ZeroCopyFiles } from '../daemon/machine/zero-copy-files.js';
 import { openNodeTransport } from '../daemon/node-transport.js';
 import { callSamplerPart } from '../daemon/parts/call-sampler.js';
 import { controlPart, httpPart, ipcPart } from '../daemon/parts/clients.js';
+import { clusterLabelPart } from '../daemon/parts/cluster-label.js';
 import { hostNamesPart } from '../daemon/parts/host-names.js';
 import { capabilitiesPart, helperPart, loggingPart, machinePart, portsPart } from '../daemon/parts/machine.js';
 import { maintenancePart } from '../daemon/parts/maintenance.js';
@@ -32,6 +33,7 @@ import { ringsPart } from '../rings/daemon/part.js';
 import { satelliteServerPart } from '../satellites/daemon/server-part.js';
 import { cmapPart } from '../daemon/parts/cmap.js';
 import { effectsPart, nodePart } from '../daemon/parts/services.js';
+import { storedServicesPart } from '../daemon/parts/stored-services.js';
 import { validationPart } from '../daemon/parts/validation.js';
 import type { Role } from '../daemon/parts/role.js';
 
@@ -78,6 +80,8 @@ export const ringNode: Role = {
       capabilitiesPart,
       validationPart,
       peerStatesPart,
+      clusterLabelPart,
+      storedServicesPart,
     ],
     ...[callSamplerPart, controlPart, ipcPart, nodePart, hostNamesPart, encryptionNoticePart, httpPart],
   ],

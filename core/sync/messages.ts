@@ -15,18 +15,43 @@ export const SERVICE_IDS = 64;
 const RING_ID_AT = 16;
 const COUNT_AT = 32;
 const LIST_AT = 40;
+/** Marks the names after the ids, where Corosync and releases up to 0.4.0 neither write nor read anything. */
+const NAMES_MARK = 0x4e41_4d45;
+
+/** A member's services. */
+export interface ServiceList {
+  /** Of those that synchronize. */
+  readonly ids: ReadonlySet<number>;
+  /** By id. Undefined for a member that announces none. */
+  readonly names: ReadonlyMap<number, string> | undefined;
+}
 
 /** A barrier announces that the sender has sent its state for the current service. */
 export function encodeBarrier(ringId: RingId, littleEndian: boolean): Uint8Array {
   return encodeHeader(SyncMessage.BARRIER, BARRIER_BYTES, ringId, littleEndian);
 }
 
-/** A service build lists the sender's participating services: ids 0 to 63, ascending. */
-export function encodeServiceBuild(ringId: RingId, ids: readonly number[], littleEndian: boolean): Uint8Array {
-  const message = encodeHeader(SyncMessage.SERVICE_BUILD, SERVICE_BUILD_BYTES, ringId, littleEndian);
+/**
+ * A service build lists the sender's participating services: ids 0 to 63, ascending. The names follow as `u32 mark, u32 length` and
+ * a line `ID NAME` for each. The message grows only if they do not fit.
+ */
+export function encodeServiceBuild(
+  ringId: RingId,
+  ids: readonly number[],
+  littleEndian: boolean,
+  names?: ServiceList['names'],
+): Uint8Array {
+  const text = new TextEncoder().encode([...(names ?? [])].map(([id, name]) => `${id} ${name}\n`).join(''));
+  const namesAt = LIST_AT + 4 * ids.length;
+  const size = Math.max(SERVICE_BUILD_BYTES, names === undefined ? 0 : namesAt + 8 + text.length);
+  const message = encodeHeader(SyncMessage.SERVICE_BUILD, size, ringId, littleEndian);
   const view = new DataView(message.buffer);
   view.setInt32(COUNT_AT, ids.length, littleEndian);
   ids.forEach((id, i) => view.setInt32(LIST_AT + 4 * i, id, littleEndian));
+  if (names === undefined) return message;
+  view.setUint32(namesAt, NAMES_MARK, littleEndian);
+  view.setUint32(namesAt + 4, text.length, littleEndian);
+  message.set(text, namesAt + 8);
   return message;
 }
 
@@ -47,6 +72,15 @@ export function decodeServiceIds(message: MessageView): Set<number> | undefined 
     ids.add(id);
   }
   return ids;
+}
+
+/** The names in a service build with valid ids. */
+export function decodeServiceNames(message: MessageView): ServiceList['names'] {
+  const namesAt = LIST_AT + 4 * message.u32(COUNT_AT);
+  const length = message.u32(namesAt + 4);
+  if (message.u32(namesAt) !== NAMES_MARK || namesAt + 8 + length > message.length) return undefined;
+  const lines = new TextDecoder().decode(message.copy(namesAt + 8, length)).matchAll(/^(\d\d?) ([!-~]{1,64})$/gm);
+  return new Map(Array.from(lines, ([, id, name]) => [Number(id), name!]));
 }
 
 function encodeHeader(id: number, size: number, ringId: RingId, littleEndian: boolean): Uint8Array {

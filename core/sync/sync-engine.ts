@@ -10,10 +10,12 @@ import {
   SERVICE_IDS,
   SyncMessage,
   decodeServiceIds,
+  decodeServiceNames,
   encodeBarrier,
   encodeServiceBuild,
   isForRing,
 } from './messages.js';
+import type { ServiceList } from './messages.js';
 import type { SyncParticipant } from './participant.js';
 
 /** The time after which a phase is logged as slow, and the interval between such lines. */
@@ -27,6 +29,14 @@ export interface SyncOptions {
   readonly clock?: Clock;
   /** The byte order in which this node writes. The default is true. */
   readonly littleEndian?: boolean;
+  /** Without it, the node knows services only by their ids, as Corosync does. */
+  readonly names?: {
+    announce(): ReadonlyMap<number, string>;
+    /** The result of `servicesOf` for a member with this list. */
+    shared(list: ServiceList): ReadonlySet<number>;
+    /** Called with the lists of all members, before the first service sends its state. */
+    compare(lists: ReadonlyMap<number, ServiceList>): void;
+  };
   /** Every service is synchronized. Called before the ring returns to ordinary messages. */
   readonly onComplete: (members: readonly number[], ringId: RingId) => void;
 }
@@ -78,7 +88,7 @@ export class SyncEngine {
   /** Members whose service list or barrier has not arrived yet in this phase. */
   private awaited = new Set<number>();
   /** The service list of each member of this ring. */
-  private readonly services = new Map<number, ReadonlySet<number>>();
+  private readonly services = new Map<number, ServiceList>();
   /** Incremented at each phase change, so that an `afterToken` listener of an interrupted phase can detect that it is stale. */
   private step = 0;
   private completed = false;
@@ -99,7 +109,7 @@ export class SyncEngine {
 
   /** Ids of the services that a member synchronizes. Undefined for a non-member, or before its list has arrived. */
   servicesOf(nodeId: number): ReadonlySet<number> | undefined {
-    return this.services.get(nodeId);
+    return this.services.get(nodeId)?.ids;
   }
 
   /** Adds a loaded service, which takes part from the next synchronization on. */
@@ -166,7 +176,7 @@ export class SyncEngine {
       .sort((a, b) => a.id - b.id);
     this.enter('build');
     const ids = this.phases.map((phase) => phase.id);
-    this.send(encodeServiceBuild(ringId, ids, this.littleEndian));
+    this.send(encodeServiceBuild(ringId, ids, this.littleEndian, this.options.names?.announce()));
     const stayed = this.transitional.filter((node) => members.includes(node));
     for (const phase of [...this.phases]) phase.participant?.syncInit(stayed, members, ringId);
   }
@@ -244,12 +254,15 @@ export class SyncEngine {
     const ids = decodeServiceIds(message);
     if (ids === undefined) return this.malformed(sender, 'its service list is invalid');
     if (!this.awaited.delete(sender)) return this.violation(sender, 'it sent its service list before');
-    this.services.set(sender, ids);
+    const names = decodeServiceNames(message);
+    this.services.set(sender, { ids: this.options.names?.shared({ ids, names }) ?? ids, names });
     for (const id of ids) {
       if (!this.phases.some((phase) => phase.id === id)) this.phases.push({ id, participant: undefined });
     }
     this.phases.sort((a, b) => a.id - b.id);
-    if (this.awaited.size === 0) this.startPhase();
+    if (this.awaited.size > 0) return;
+    this.options.names?.compare(this.services);
+    this.startPhase();
   }
 
   private receiveBarrier(sender: number): void {

@@ -14,6 +14,7 @@
 #include <memory>
 #include <new>
 
+#include "../src/daemon_user.h"
 #include "channel.h"
 #include "chorale-direct.h"
 
@@ -42,6 +43,18 @@ void Check(cs_error_t result, const char* what) {
                        : result == CS_ERR_TRY_AGAIN ? "the node has not joined a ring yet: try again"
                                                     : "see the daemon's log";
   throw Failure{std::string(what) + ": " + cs_strerror(result) + ": " + advice};
+}
+
+/** Corosync's libraries connect to whoever has the socket's name. */
+void CheckDaemonUser(cpg_handle_t cpg) {
+  int fd = -1;
+  cpg_fd_get(cpg, &fd);
+  uid_t user = peer_user(fd);
+  // With "qb_ipc_type: socket" that is a datagram socket.
+  if (user == UNKNOWN_USER) user = user_of_cpg();
+  if (may_run_daemon(user)) return;
+  const std::string uid = std::to_string(user);
+  throw Failure{"the node on this host belongs to user " + uid + ": start the host's daemon, or set CHORALE_DAEMON_UID=" + uid};
 }
 
 /** In milliseconds. */
@@ -104,6 +117,7 @@ struct chorale_direct {
   }
 
   void Open(const char* name, const chorale_direct_options& options) {
+    CheckDaemonUser(cpg);
     unsigned node = 0;
     Check(cpg_local_get(cpg, &node), "the node's id");
     self = {node, static_cast<uint32_t>(getpid())};

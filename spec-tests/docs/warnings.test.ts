@@ -11,6 +11,7 @@ const ROWS = [...PAGE.matchAll(/^\| `(.*?)` \|/gm)].map(([, row]) => row!);
 /** The files with warning texts; the last has those that the ring reports. */
 const SOURCES = [
   'core/protocol/node-warnings.ts',
+  'core/host/name-warnings.ts',
   'core/management/engine/index.ts',
   'core/rings/backbone/view.ts',
   'core/rings/wide/status.ts',

@@ -6,12 +6,13 @@ import { attempt, messageOf } from '../../base/errors.js';
 import type { CommandFamily, CommandIo } from '../../command/command-io.js';
 import { failed } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
+import { runsOwnDaemon } from '../../client/default-daemon.js';
 import { EmbeddedNode } from '../../client/embedded/embedded-node.js';
 import { answers } from '../../client/libqb/connect.js';
 import { importPlugin } from '../../host/import-plugin.js';
 import { locatePlugin } from '../../host/locate-plugin.js';
-import { socketName } from '../../protocol/libqb/names.js';
-import { instancePath } from '../../protocol/socket-path.js';
+import { developmentPath, socketName } from '../../protocol/libqb/names.js';
+import { instancePath, prepareDirectory } from '../../protocol/socket-path.js';
 import { restartService } from './plugin.js';
 
 /** Polling also notices a file that an editor replaces, or that a container shares with its host. */
@@ -24,7 +25,7 @@ export const devFamily: CommandFamily = (program, { io, daemon }) => {
     .summary('run a node for development, and reload its services')
     .description(
       'Runs a cluster of one node until Ctrl-C, without root, a configuration or a network. The programs and commands of this user ' +
-        'find it. A service is reloaded, and keeps its durable state, when its file or a file that it imports changes.',
+        'find it, and those of other users do not. A service is reloaded, and keeps its durable state, when its file or a file that it imports changes.',
     )
     .argument('[file...]', 'the services to load: files, packages or bundled plugins such as chorale/lck')
     .option('--state-dir <directory>', 'keep the state there, instead of in a temporary directory')
@@ -37,11 +38,7 @@ async function develop(
   choice: DaemonChoice,
   io: CommandIo,
 ): Promise<void> {
-  const { instance, socket: path = instancePath(instance) } = choice;
-  if (answers(path) || answers(socketName('cpg', { path }))) {
-    const remedy = 'stop it, or set CHORALE_RUN_DIR to a directory of your own, for this command and for your programs';
-    throw failed(`another node already serves the programs of this host: ${remedy}`);
-  }
+  const path = ownPath(choice, io);
   const directory = process.cwd();
   const places = [...new Set(files.map((file) => locatePlugin(file, { directory })))];
   const services = [];
@@ -63,7 +60,7 @@ async function develop(
       const sources = sourcesOf(service.place);
       if (isDeepStrictEqual(sources, service.sources)) continue;
       service.sources = sources;
-      await restartService(choice, service.name, true).then(io.out, (error: unknown) =>
+      await restartService({ ...choice, socket: path }, service.name, true).then(io.out, (error: unknown) =>
         io.err(`service ${service.name} keeps its previous code: ${messageOf(error)}`),
       );
     }
@@ -71,6 +68,27 @@ async function develop(
   await node.stop();
   const cause = await node.ended;
   if (cause !== undefined) throw cause;
+}
+
+/** The node's control socket. Throws if this user's programs would not find it there. */
+function ownPath({ instance, socket: daemon = instancePath(instance) }: DaemonChoice, io: CommandIo): string {
+  const path = developmentPath(daemon);
+  if (answers(path) || runsOwnDaemon(daemon)) {
+    const remedy = 'stop it, or set CHORALE_RUN_DIR to a directory of your own, for this command and for your programs';
+    throw failed(`another node already serves the programs of this user: ${remedy}`);
+  }
+  if (path === daemon) return path;
+  try {
+    // Both levels are checked, because they may be in /tmp.
+    for (const entry of [dirname(path), path]) prepareDirectory(entry);
+  } catch (error) {
+    throw failed(messageOf(error));
+  }
+  if (answers(socketName('cpg', { path: daemon })))
+    io.err(
+      'This host also runs a daemon. The programs that this user starts from now on use the development node instead.',
+    );
+  return path;
 }
 
 /** The texts of a module and of all that it imports by relative paths. A bundled plugin has none. */

@@ -98,7 +98,13 @@ export class EmbeddedNode implements LibraryBindings {
     };
     const node = new EmbeddedNode(
       file,
-      { ...settings, stateDir, logFd: pipe.fd, ...(socketPath && { socketPath }) },
+      {
+        ...settings,
+        stateDir,
+        isTemporary: settings.stateDir === undefined,
+        logFd: pipe.fd,
+        ...(socketPath && { socketPath }),
+      },
       log,
       cleanUp,
     );

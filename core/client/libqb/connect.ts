@@ -4,6 +4,8 @@ import { CsError, CsErrorCode, messageOf } from '../../base/errors.js';
 import type { CsErrorName } from '../../base/errors.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../../protocol/client-message.js';
+import { hasHostNames } from '../../protocol/libqb/names.js';
+import { foreignDaemon, mayRunDaemon } from './daemon-user.js';
 import { clientPoller, isHungUp } from './poller.js';
 import type { ClientPoller } from './poller.js';
 import { ShmWire } from './shm-wire.js';
@@ -26,6 +28,11 @@ export interface LibqbConnectOptions {
   readonly background?: boolean;
 }
 
+/** The daemons with the host's names that have answered this process. */
+const reached = new Set<string>();
+
+export const hasReached = (daemon: string): boolean => reached.has(daemon);
+
 /** Connects to a service of Corosync or Chorale on this host by libqb's protocol. Rejects with a CsError; see `connect`. */
 export async function connectLibqb(
   service: string,
@@ -43,6 +50,11 @@ export async function connectLibqb(
   }
   let timer: NodeJS.Timeout | undefined;
   try {
+    // Any other socket is a file in a directory that the user has chosen.
+    if (hasHostNames(daemon)) {
+      const uid = userOf(poller, socket);
+      if (!mayRunDaemon(uid)) throw foreignDaemon(name, uid);
+    }
     const { answer, serverPid } = await new Promise<Answer>((resolve, reject) => {
       const late = `the daemon at ${name} did not answer within ${timeoutMs} ms; see its log`;
       timer = setTimeout(() => reject(new CsError('ERR_TIMEOUT', late)), timeoutMs);
@@ -53,6 +65,7 @@ export async function connectLibqb(
     const connection = new ClientConnection(service);
     const Wire = offer.type === ConnectionType.SHM ? ShmWire : SocketWire;
     connection.attach(new Wire(connection, { poller, socket, offer, serverPid }));
+    if (hasHostNames(daemon)) reached.add(daemon);
     return connection;
   } catch (error) {
     poller.close(socket);
@@ -65,15 +78,29 @@ export async function connectLibqb(
 
 /** Whether a server listens on the socket. */
 export function answers(name: string): boolean {
+  return userAt(name) !== undefined;
+}
+
+/** The user of the server that listens on the socket, if one does. */
+export function userAt(name: string): number | undefined {
   const poller = clientPoller();
   try {
-    poller.native.closeSocket(poller.native.connect(name));
-    return true;
+    const socket = poller.native.connect(name);
+    const uid = userOf(poller, socket);
+    poller.native.closeSocket(socket);
+    return uid;
   } catch {
-    return false;
+    return undefined;
   } finally {
     poller.closeIfIdle();
   }
+}
+
+/** -1 if the kernel does not tell. */
+function userOf({ native }: ClientPoller, socket: number): number {
+  native.peerCredentials(socket);
+  const [known, , uid] = native.credentials;
+  return known === 1 ? uid! >>> 0 : -1;
 }
 
 type Answer = { readonly answer: Uint8Array; readonly serverPid: number };

@@ -8,6 +8,8 @@ import { causeOf, connectError } from './errors.js';
 
 const FIRST_DELAY_MS = 10;
 const MAX_DELAY_MS = 250;
+/** Each attempt sets up a whole connection to a node that the client then rejects. */
+const REJECTED_DELAY_MS = 1000;
 /** A daemon that is opening or closing its sockets seems to lack a service for a moment. */
 const MAX_REFUSALS = 6;
 
@@ -57,6 +59,13 @@ export class Connector {
   established(): void {
     this.delayMs = FIRST_DELAY_MS;
     this.opening?.resolve();
+  }
+
+  /** The present channel leads to the wrong node. */
+  reject(reason: string): void {
+    this.channel?.close();
+    this.delayMs = REJECTED_DELAY_MS;
+    this.lost(new ClusterError('UNAVAILABLE', reason));
   }
 
   close(): void {

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
 import { socketName } from '../../protocol/libqb/names.js';
-import { instancePath } from '../../protocol/socket-path.js';
+import { defaultDaemonPath } from '../default-daemon.js';
 import { connectLibqb } from '../libqb/connect.js';
 import type { SessionBindings } from './bindings.js';
 
@@ -50,11 +50,14 @@ export function sessionBindings(
   daemon: { readonly instance?: string | undefined; readonly path?: string | undefined } = {},
 ): SessionBindings {
   const anchor = setInterval(() => undefined, MAX_DELAY_MS).unref();
+  let chosen = daemon.path;
   return {
     connect: async (service) => {
-      const path = daemon.path ?? instancePath(daemon.instance);
+      const path = chosen ?? defaultDaemonPath(daemon.instance);
       const name = socketName(service, { path });
-      return connectLibqb(service, { name, daemon: path, timeoutMs: HANDSHAKE_MS, background: true });
+      const connection = await connectLibqb(service, { name, daemon: path, timeoutMs: HANDSHAKE_MS, background: true });
+      chosen = path;
+      return connection;
     },
     clock: backgroundClock,
     entropy: new NodeEntropy(),

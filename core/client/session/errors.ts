@@ -1,5 +1,6 @@
 import { CsError, CsErrorCode, messageOf } from '../../base/errors.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
+import { isForeignDaemon } from '../libqb/daemon-user.js';
 
 const CODES = new Map<number, string>([
   [CsErrorCode.ERR_ACCESS, 'ACCESS_DENIED'],
@@ -17,7 +18,8 @@ export function causeOf(thrown: unknown): string {
 
 export function connectError(thrown: unknown): ClusterError {
   if (thrown instanceof ClusterError) return thrown;
-  const code = thrown instanceof CsError ? CODES.get(thrown.code) : undefined;
+  // The host's daemon is not running then, and a patient client waits for it.
+  const code = thrown instanceof CsError && !isForeignDaemon(thrown) ? CODES.get(thrown.code) : undefined;
   return new ClusterError(code ?? 'UNAVAILABLE', causeOf(thrown), { cause: thrown });
 }
 

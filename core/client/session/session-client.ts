@@ -21,6 +21,7 @@ import { PendingCall } from './call.js';
 import type { CallOptions } from './call.js';
 import { ChangeQueue } from './change-queue.js';
 import type { Channel } from './channel.js';
+import { ClusterPin } from './cluster-pin.js';
 import { Connector } from './connector.js';
 import { causeOf, closedError, connectError, serviceError } from './errors.js';
 import { PendingCalls } from './pending-calls.js';
@@ -71,6 +72,9 @@ export class SessionClient {
   private readonly listeners = new Map<SessionEvent, Set<(reason: string) => void>>();
   private readonly notices = new Map<number, (body: Uint8Array) => void>();
   readonly #others = new Map<string, SessionClient>();
+  /** The client that this one was derived from, by `clientOf`. They share the pin. */
+  #parent: SessionClient | undefined;
+  #pin: ClusterPin;
   private lastNumber = 0;
   private waits = 0;
   private isFlushDue = false;
@@ -84,6 +88,8 @@ export class SessionClient {
   ) {
     const clock = (this.clock = bindings.clock);
     this.id = [0, 1, 2].map(() => bindings.entropy.below(2 ** 32).toString(16)).join('-');
+    // Only the bindings of real nodes keep a process alive.
+    this.#pin = new ClusterPin(bindings.keepAlive !== undefined);
     this.pending = new PendingCalls(clock, this.timeoutMs, (call, afterMs) => this.timedOut(call, afterMs));
     this.connector = new Connector(service, bindings, {
       entries: (entries) => this.onEntries(entries),
@@ -100,7 +106,7 @@ export class SessionClient {
       this.isAvailable = false;
       void this.close();
     });
-    this.onNotice(Notices.state, (state) => this.onState(state));
+    this.onNotice(Notices.state, (state) => this.#admits(state) && this.onState(state));
     this.onNotice(Notices.attached, (attached) => this.onAttached(attached));
     this.onNotice(Notices.detached, ({ attachment }) => {
       if (attachment === this.attachment) this.detach('the cluster has counted this client as lost');
@@ -141,6 +147,8 @@ export class SessionClient {
     const keepAlive = (wanted: boolean): void => (wanted ? void (release = this.keepAlive()) : release?.());
     const bindings = { connect: () => this.#connectTo(service), clock, entropy, afterMicrotasks, onKill, keepAlive };
     const client = new SessionClient(service, bindings as SessionBindings, this.options);
+    client.#parent = this;
+    client.#pin = this.#pin;
     this.#others.set(service, client);
     // Neither a satellite nor the daemon of another user can say that it lacks a service, but this client knows that the node runs.
     const errorOf = (thrown: unknown): ClusterError =>
@@ -357,6 +365,15 @@ export class SessionClient {
       else if (this.isAvailable) this.trouble = '';
     }
     this.flushSoon();
+  }
+
+  /** No call is sent on a connection before this has passed. While a connection lasts, its node is the same. */
+  #admits(state: NodeState): boolean {
+    if (this.connector.channel === undefined) return false;
+    const objection = this.isConnected || this.#parent?.isConnected ? undefined : this.#pin.objection(state);
+    if (objection === undefined) this.#pin.follow(state);
+    else this.connector.reject(objection);
+    return objection === undefined;
   }
 
   private onState({ available, reason, resend, nodeId, satellite, unsupported }: NodeState): void {

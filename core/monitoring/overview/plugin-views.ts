@@ -1,4 +1,5 @@
 import { messageOf } from '../../base/errors.js';
+import { nodeList } from '../../base/node-list.js';
 import { printable } from '../../base/printable.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import type { PluginView } from '../../protocol/control.proto.js';
@@ -66,10 +67,14 @@ function viewOf(service: HostedService): PluginView {
   const failed = [...(failures.get(service) ?? [])].map(([hook, error]) =>
     line(`a monitoring hook of service ${service.name} failed (${hook}): ${error}; report this to the plugin's author`),
   );
+  const { conflicts = [], unchecked = [] } = service.running ? service.naming : {};
+  // A ring of several releases is healthy, so this is no warning.
+  const assumed =
+    unchecked.length > 0 ? [{ name: 'name not compared', value: `${nodeList(unchecked)} (earlier release)` }] : [];
   return {
     service: service.name,
-    fields: section?.fields ?? [],
-    warnings: [...(section?.warnings ?? []), ...failed],
+    fields: [...(section?.fields ?? []), ...assumed],
+    warnings: [...conflicts.map(line), ...(section?.warnings ?? []), ...failed],
     commands: Object.entries(commands).map(([name, url]) => ({ name, value: String(url) })),
     ...(section?.events && { notifications: { events: section.events } }),
   };

@@ -7,7 +7,7 @@ const FORCE_FILESYSTEM = '/etc/libqb/force-filesystem-sockets';
 /** Debian's SOCKETDIR. */
 const SOCKET_DIRECTORY = '/tmp';
 /** The run directory of the default daemon, which clients find by its services' names. */
-const DEFAULT_RUN_DIRECTORY = '/run/chorale';
+export const DEFAULT_RUN_DIRECTORY = '/run/chorale';
 
 /** The settings that determine the names of a daemon's sockets. */
 export interface SocketNaming {
@@ -31,9 +31,20 @@ export function socketName(service: string, naming: SocketNaming = {}): string {
   if (service === 'control') return path;
   const directory = dirname(path);
   const runName = basename(path, '.sock');
-  if (directory !== DEFAULT_RUN_DIRECTORY && directory !== ownRunDirectory())
-    return join(directory, `${runName}.${service}`);
+  if (!hasHostNames(path)) return join(directory, `${runName}.${service}`);
   const instance = runName.replace(/^choraled-?/, '');
   const name = instance === '' ? service : `${instance}.${service}`;
   return forceFilesystem ? join(SOCKET_DIRECTORY, name) : `@${name}`;
+}
+
+/** Whether the services of the daemon with this path have names that all users of the host share. */
+export function hasHostNames(path: string): boolean {
+  return [DEFAULT_RUN_DIRECTORY, ownRunDirectory()].includes(dirname(path));
+}
+
+/** The path of a development node that stands in for the daemon with this one. It leaves the host's names to the daemon. */
+export function developmentPath(path: string): string {
+  if (!hasHostNames(path)) return path;
+  // Root's run directory belongs to the daemon's unit, which removes it or gives it to another user.
+  return join(ownRunDirectory() + (process.getuid?.() === 0 ? '-dev' : '/dev'), basename(path));
 }

@@ -16,6 +16,7 @@ import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
 import { bodyOf } from '../../protocol/packet.js';
+import type { ClusterIdentity } from '../../protocol/sessions.proto.js';
 import { DeadlineImport } from '../deadlines/deadline-import.js';
 import type { LogLimits } from '../storage/durable-log.js';
 import { TieRule, blocksOthers, dependsOn, isUnsucceeded, needsDevice, trustsQuorum } from './authority.js';
@@ -197,6 +198,14 @@ export class Replica<S> implements Durability {
   /** Why this node's state may not be used, if it has diverged. */
   get divergenceText(): string | undefined {
     return this.divergence.refusal?.text;
+  }
+
+  /** @internal */
+  get identity(): ClusterIdentity | undefined {
+    const { machine, metadata, isLoading } = this.copy;
+    const label = this.cluster.label?.();
+    const history = isLoading || metadata.restored ? undefined : machine.start?.history;
+    return label && { ...label, histories: history ? [history.id, ...history.replaces] : [], origin: machine.origin };
   }
 
   get logged(): number {

@@ -136,6 +136,11 @@ export class StateMachine<S> implements CurrentEntry {
     return this.header.used;
   }
 
+  /** The id of the state's first history; 0 before that. */
+  get origin(): number {
+    return this.header.origin ?? this.start?.history.id ?? 0;
+  }
+
   /** The hash of all replies so far. */
   get replies(): number {
     return this.header.replies;
@@ -344,6 +349,7 @@ export class StateMachine<S> implements CurrentEntry {
   private begin(start: EpochStart): void {
     const { header, replaced } = this;
     header.absent = absentNodes(start, this.nodes);
+    if (start.first && this.start !== undefined) header.origin = this.origin;
     this.start = start;
     this.service.operations.epochBegan(this.nodes, start.generation);
     this.replaced = false;

@@ -326,7 +326,9 @@ export class SessionEngine extends DurableEngine<SessionState> {
   private sendState(end: ClientEnd, resend = false, available = this.mayServe): void {
     const { text, reason } = this.availability;
     const obstacle = available ? this[SESSIONS].delegate?.obstacle : undefined;
+    const cluster = this[DURABLE]!.replica.identity;
     end.notify(Notices.state, {
+      ...(cluster && { cluster }),
       ...{ available, resend, nodeId: this.nodeId, satellite: end.satellite },
       reason: available || text !== '' ? text : 'the node has fallen behind, and has caught up from a snapshot',
       unsupported: reason === 'too-few-members',

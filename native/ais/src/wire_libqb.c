@@ -85,12 +85,18 @@ static SaAisErrorT refusal(int error) {
 }
 
 /* Connects with a timeout, so that a hung daemon does not block the program. Returns an errno. */
-static int connect_service(const char *service, size_t max_message, qb_ipcc_connection_t **connection) {
+static int connect_service(const char *daemon, const char *service, size_t max_message, qb_ipcc_connection_t **connection) {
     char name[MAX_DAEMON_NAME];
-    if (!daemon_service_name(service, name)) return ENAMETOOLONG;
+    if (!daemon_service_name(daemon, service, name)) return ENAMETOOLONG;
     int descriptor = -1;
     *connection = qb_ipcc_connect_async(name, max_message, &descriptor);
     if (*connection == NULL) return errno;
+    if (!daemon_is_trusted(daemon, descriptor)) {
+        shutdown(descriptor, SHUT_RDWR);
+        if (qb_ipcc_connect_continue(*connection) == 0) qb_ipcc_disconnect(*connection);
+        /* The host's daemon is not running. */
+        return ECONNREFUSED;
+    }
     int64_t deadline = wire_now(WIRE_MONOTONIC) + CONNECT_MS * INT64_C(1000000);
     struct pollfd answer = {.fd = descriptor, .events = POLLIN};
     int ready;
@@ -105,19 +111,22 @@ static int connect_service(const char *service, size_t max_message, qb_ipcc_conn
 }
 
 SaAisErrorT wire_connect(const char *service, size_t max_message, struct wire **made) {
+    char daemon[MAX_DAEMON_NAME];
+    if (!daemon_path(daemon)) return refusal(ENAMETOOLONG);
     struct wire *wire = malloc(sizeof *wire);
     if (wire == NULL) return SA_AIS_ERR_NO_MEMORY;
     qb_ipcc_connection_t *connection;
-    int error = connect_service(service, max_message, &connection);
-    if (refusal(error) == SA_AIS_ERR_TRY_AGAIN && error != EAGAIN && daemon_is_listening()) {
+    int error = connect_service(daemon, service, max_message, &connection);
+    if (refusal(error) == SA_AIS_ERR_TRY_AGAIN && error != EAGAIN && daemon_is_listening(daemon)) {
         /* The daemon may have started between the two. */
-        error = connect_service(service, max_message, &connection);
+        error = connect_service(daemon, service, max_message, &connection);
         if (error == ECONNREFUSED || error == ENOENT) error = ENOSYS;
     }
     if (error != 0) {
         free(wire);
         return refusal(error);
     }
+    daemon_reached(daemon);
     *wire = (struct wire){.connection = connection, .alarms = {-1, -1}, .owner = getpid()};
     wire->woken = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (wire->woken < 0 || qb_ipcc_fd_get(connection, &wire->descriptor) < 0) {

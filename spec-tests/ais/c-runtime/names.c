@@ -5,6 +5,7 @@
 
 int main(void) {
     char name[MAX_DAEMON_NAME];
-    puts(daemon_service_name("lck", name) ? name : "none");
+    char path[MAX_DAEMON_NAME];
+    puts(daemon_path(path) && daemon_service_name(path, "lck", name) ? name : "none");
     return 0;
 }

@@ -43,6 +43,8 @@ export interface Mutation {
     | 'turns'
     | 'durable'
     | 'mistakes'
+    | 'names'
+    | 'pin'
     | 'authority'
     | 'liveness'
     | 'flapping'

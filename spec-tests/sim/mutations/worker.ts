@@ -54,6 +54,8 @@ const SCENARIOS: Record<
   token: async (seed) => (await import('./token-run.js')).runToken(seed),
   turns: async (seed) => (await import('./turns-run.js')).runTurns(seed),
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),
+  names: async (seed) => (await import('./names-run.js')).runNames(seed),
+  pin: async (seed) => (await import('./pin-run.js')).runPin(seed),
   mistakes: async (seed) => (await import('./mistakes-run.js')).runMistakes(seed),
   authority: async (seed) => (await import('./authority-run.js')).runAuthority(seed),
   liveness: async (seed) => (await import('./authority-run.js')).runAuthority(seed, true),

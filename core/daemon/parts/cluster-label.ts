@@ -1,0 +1,36 @@
+import { createHash } from 'node:crypto';
+import type { ClusterConfig } from '../../config/model.js';
+import type { ClusterLabel } from '../../host/durability.js';
+import { definePurePart } from './part.js';
+import type { Composition, Part } from './part.js';
+import { effectsPart } from './services.js';
+
+/** The directives that say which nodes meet where. They count as written, because the address of a host name may change. */
+const MEMBERSHIP =
+  /^nodelist\.node\.\d+\.(nodeid|ring\d_addr)$|^totem\.interface\..*(mcastport|mcastaddr|bindnetaddr)$/;
+
+/** The capability `clusterLabel`, by which a client recognizes a node that has lost its state. */
+export const clusterLabelPart = definePurePart('cluster label', (daemon) =>
+  clusterLabel(daemon, daemon.config.system.stateDir),
+);
+
+export function clusterLabel(daemon: Composition, stateDir: string): Part {
+  const { keys } = daemon.get(effectsPart).effects;
+  let last: { config: ClusterConfig; key: string | undefined; label: ClusterLabel } | undefined;
+  const current = (): ClusterLabel => {
+    const [{ config }, key] = [daemon, keys?.wanted];
+    if (last?.config === config && last.key === key) return last.label;
+    const name = config.totem.clusterName;
+    const members = config.entries
+      .filter(({ path }) => MEMBERSHIP.test(path))
+      .map(({ path, value }) => `${path}=${String(value)}`);
+    const text = JSON.stringify([name, key, stateDir, members.sort()]);
+    last = {
+      config,
+      key,
+      label: { name, configuration: createHash('sha256').update(text).digest('hex').slice(0, 16) },
+    };
+    return last.label;
+  };
+  return { capabilities: { clusterLabel: () => current } };
+}

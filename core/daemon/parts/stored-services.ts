@@ -1,0 +1,83 @@
+import { join } from 'node:path';
+import { attempt } from '../../base/errors.js';
+import { diskDirectoryOf } from '../../base/service-disk.js';
+import { SERVICE_IDS, USER_SERVICE_IDS } from '../../base/service-table.js';
+import type { HostedService } from '../../host/hosted-service.js';
+import { leftStateWarning } from '../../host/name-warnings.js';
+import { readdir } from '../../platform/file-system.js';
+import { machinePart } from './machine.js';
+import { definePart } from './part.js';
+import type { Part } from './part.js';
+
+/** The interval at which a warning is checked against the directory. */
+const RECHECK_MS = 1000;
+
+/**
+ * Warns of a durable state that another service has left behind under the id of a loaded one. States are stored by name, so none
+ * passes to another service, and one that was renamed without its files starts empty.
+ */
+export const storedServicesPart = definePart('stored services', (daemon): Part => {
+  const [{ stateDir }, { nodeId }] = [daemon.config.system, daemon.config.localNode];
+  const store = daemon.get(machinePart).bindings!.store!;
+  const [key, suffix] = [`service_ids_${nodeId}`, diskDirectoryOf('', nodeId)];
+  // The record serves only this warning, so a damaged one is replaced.
+  const ids = new Map<string, unknown>(
+    attempt(() => Object.entries(JSON.parse(new TextDecoder().decode(store.load(key))) as object)),
+  );
+  let stored: string[] = [];
+  let timer: NodeJS.Timeout | undefined;
+  let isStopped = false;
+
+  const durable = (): HostedService[] =>
+    daemon.node.host.services.filter(({ id, durability }) => durability !== undefined && id >= USER_SERVICE_IDS.first);
+
+  /** A backup and an earlier release record no id. Such a state is named while the service has none of its own. */
+  const predecessorsOf = ({ id, durability }: HostedService): string[] =>
+    stored
+      .filter((name) => daemon.node.host.service(name) === undefined && !Object.hasOwn(SERVICE_IDS, name))
+      .filter((name) => (ids.has(name) ? ids.get(name) === id : !durability!.status.isUsed));
+
+  const warningsOf = (service: HostedService): string[] =>
+    predecessorsOf(service).map((name) =>
+      leftStateWarning(service, name, ids.has(name), join(stateDir, name + suffix)),
+    );
+
+  const check = async (): Promise<void> => {
+    const services = durable();
+    if (services.length === 0) return;
+    if (services.some(({ id, name }) => ids.get(name) !== id)) {
+      for (const { id, name } of services) ids.set(name, id);
+      store.save(key, Buffer.from(`${JSON.stringify(Object.fromEntries(ids))}\n`));
+    }
+    const names = await readdir(stateDir).catch(() => undefined);
+    stored = names?.flatMap((name) => (name.endsWith(suffix) ? name.slice(0, -suffix.length) : [])) ?? stored;
+    if (names === undefined || durable().some((service) => predecessorsOf(service).length > 0)) checkIn(RECHECK_MS);
+  };
+
+  const checkIn = (ms: number): void => {
+    clearTimeout(timer);
+    if (!isStopped) timer = setTimeout(() => void check(), ms).unref();
+  };
+
+  return {
+    start: () => {
+      daemon.node.host.onServicesChanged(() => checkIn(0));
+      checkIn(0);
+    },
+    extendOverview: (overview) => {
+      const plugins = [...overview.plugins];
+      for (const service of durable()) {
+        const warnings = warningsOf(service);
+        if (warnings.length === 0) continue;
+        const at = plugins.findIndex((view) => view.service === service.name);
+        if (at < 0) plugins.push({ service: service.name, fields: [], commands: [], warnings });
+        else plugins[at] = { ...plugins[at]!, warnings: [...warnings, ...plugins[at]!.warnings] };
+      }
+      return { ...overview, plugins };
+    },
+    stop: () => {
+      isStopped = true;
+      clearTimeout(timer);
+    },
+  };
+});

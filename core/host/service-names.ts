@@ -1,0 +1,100 @@
+import type { Logger } from '../base/logger.js';
+import { nodeList } from '../base/node-list.js';
+import { FIRST_NAMED_SERVICE_ID, SERVICE_IDS } from '../base/service-table.js';
+import type { ServiceList } from '../sync/messages.js';
+import type { HostedService } from './hosted-service.js';
+import { SHARED_ID_REMEDY, otherIdWarning, sharedIdWarning } from './name-warnings.js';
+import { FIRST_OWN_SERVICE_ID } from './service-engine.js';
+
+/**
+ * Compares the names that the members of a ring have for each service id. Two services with one id are strangers: for each, the
+ * nodes of the other lack the service, and the router drops their messages.
+ */
+export class ServiceNames {
+  private own: ReadonlyMap<number, string> = new Map();
+
+  constructor(
+    private readonly nodeId: number,
+    private readonly services: () => readonly HostedService[],
+    private readonly log: Logger,
+  ) {}
+
+  /** This node's names for a new ring, by id. They include the services that do not synchronize. */
+  announce(): ReadonlyMap<number, string> {
+    return (this.own = new Map(this.named.map(({ id, name }) => [id, name])));
+  }
+
+  /** The ids that a member synchronizes, without those under which it runs another service than this node. */
+  shared({ ids, names }: ServiceList): ReadonlySet<number> {
+    const isOther = (id: number): boolean =>
+      this.own.has(id) && names?.has(id) === true && names.get(id) !== this.own.get(id);
+    return new Set([...ids].filter((id) => !isOther(id)));
+  }
+
+  /** The lists of all members have arrived, and no service has synchronized yet. */
+  compare(lists: ReadonlyMap<number, ServiceList>): void {
+    const members = [...lists].sort(([a], [b]) => a - b);
+    for (const service of this.named) {
+      const { id, name, naming: before } = service;
+      const sameId = differences(members, (otherId, other) => otherId === id && other !== name && `service ${other}`);
+      const sameName = differences(members, (otherId, other) => otherId !== id && other === name && `id ${otherId}`);
+      const unchecked = isBuiltIn(service)
+        ? []
+        : members.flatMap(([node, list]) => (mayRunUnnamed(list, service) ? node : []));
+      const conflicts = [
+        ...(sameId ? [sharedIdWarning(service, this.nodeId, sameId)] : []),
+        ...(sameName ? [otherIdWarning(service, this.nodeId, sameName)] : []),
+      ];
+      service.naming = { conflicts, unchecked };
+      for (const text of conflicts) if (!before.conflicts.includes(text)) this.log.log('warning', text);
+      const strangers = unchecked.filter((node) => !before.unchecked.includes(node));
+      if (strangers.length === 0) continue;
+      const earlier = `the earlier release on ${nodeList(strangers)}`;
+      // That release would take the messages of both. A service that already runs with it goes on.
+      if (sameId)
+        service.refuse(
+          `its id ${id} is also that of ${sameId}, and ${earlier} cannot tell them apart`,
+          SHARED_ID_REMEDY,
+        );
+      else
+        this.log.log(
+          'notice',
+          `Node ${this.nodeId} assumes that id ${id} is service ${name} for ${earlier}, which announces no names`,
+        );
+    }
+  }
+
+  private get named(): HostedService[] {
+    return this.services().filter(({ id, running }) => running && id >= FIRST_NAMED_SERVICE_ID);
+  }
+}
+
+/** As in "service a on node 1 and service b on nodes 2, 3"; empty if `describe` finds no difference. */
+function differences(
+  members: readonly [number, ServiceList][],
+  describe: (id: number, name: string) => string | false,
+): string {
+  const nodes = new Map<string, number[]>();
+  for (const [node, { names = [] }] of members) {
+    for (const [id, name] of names) {
+      const text = describe(id, name);
+      if (text !== false) nodes.set(text, [...(nodes.get(text) ?? []), node]);
+    }
+  }
+  return [...nodes].map(([text, list]) => `${text} on ${nodeList(list)}`).join(' and ');
+}
+
+/** A list omits the services that do not synchronize. One without any of Chorale's ids is Corosync's. */
+function mayRunUnnamed({ ids, names }: ServiceList, { id, synchronizes }: HostedService): boolean {
+  return names === undefined && (synchronizes ? ids.has(id) : [...ids].some((other) => other >= FIRST_OWN_SERVICE_ID));
+}
+
+/** The service has the id that is reserved for it, so it never gives way to another. */
+function isBuiltIn({ id, name }: HostedService): boolean {
+  const reserved: Readonly<Record<string, number>> = {
+    ...SERVICE_IDS,
+    wide: SERVICE_IDS.wideGroups,
+    backbone: SERVICE_IDS.wideGroups,
+  };
+  return reserved[name] === id;
+}
