@@ -36,10 +36,11 @@ export function sequelOf(change: Change): Change | undefined {
   return change.kind === ChangeKind.DEMOTE ? { ...change, kind: ChangeKind.DELETE } : undefined;
 }
 
-/** Whether the change completes or undoes a join or a removal that has begun. */
-export function isSequel({ kind, nodeId, gone }: Change, running: ClusterConfig): boolean {
-  const isPending = summaryOf(running).nodes.some((node) => node.nodeId === nodeId && node.state !== NodeState.ACTIVE);
-  return isPending && gone.length === 0 && (kind === ChangeKind.PROMOTE || kind === ChangeKind.DELETE);
+/** Whether the change is one of the two steps of a join or a removal. */
+export function isStep(change: Change, running: ClusterConfig): boolean {
+  if (change.kind === ChangeKind.REPLACE || change.gone.length > 0) return false;
+  const listed = summaryOf(running).nodes.find(({ nodeId }) => nodeId === change.nodeId);
+  return sequelOf(change) !== undefined || listed?.state !== NodeState.ACTIVE;
 }
 
 /**

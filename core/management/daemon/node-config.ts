@@ -25,7 +25,7 @@ import { keyIdOf, withSecret } from '../../daemon/encryption/secret.js';
 import type { ConfigWork } from './capability.js';
 import { ConfigFile } from './config-file.js';
 import type { HistoryStep } from './config-file.js';
-import { editNodelist, isSequel, sequelOf, summaryOf } from './edits.js';
+import { editNodelist, isStep, sequelOf, summaryOf } from './edits.js';
 import { changesCipher, dropsLink, risksAtStart, risksNow } from './risks.js';
 import type { Connectivity } from './risks.js';
 import { judgeEdit, judgePush } from './verdict.js';
@@ -167,7 +167,7 @@ export class NodeConfig implements ConfigWork {
           throw new Error(`${file} cannot be replaced: ${messageOf(error)}; ${remedy}`);
         });
         const judge = change.kind === ChangeKind.REPLACE ? judgePush : judgeEdit;
-        const { config, summary, notApplied, verdict } = await this.check(text, judge, isSequel(change, this.stored));
+        const { config, summary, notApplied, verdict } = await this.check(text, judge, isStep(change, this.stored));
         const notes =
           change.kind === ChangeKind.REPLACE
             ? [...this.acceptedRisks(change, text, config, verdict), ...notApplied, ...kept]
@@ -177,7 +177,7 @@ export class NodeConfig implements ConfigWork {
           bytes: text.bytes,
           history: await this.historyStep(version, change, text),
         });
-        return { summary, notes: [...notes, ...verdict.notes].slice(0, MAX_NOTES) };
+        return { summary, notes: [...new Set([...notes, ...verdict.notes])].slice(0, MAX_NOTES) };
       } catch (error) {
         await this.file.discard(version).catch(() => undefined);
         // Without the warnings, which differ between nodes and would repeat the error for each.
@@ -312,8 +312,7 @@ export class NodeConfig implements ConfigWork {
     if (sequel === undefined) return [];
     const text = new ConfigText(bytes, config.file);
     const notes = editNodelist(text, sequel, config, this.dependencies.nodeReferences());
-    await this.check(text);
-    return notes;
+    return [...notes, ...(await this.check(text)).verdict.notes];
   }
 
   private async withOwnSettings(pushed: Buffer): Promise<{ text: ConfigText; kept: string[] }> {
@@ -332,7 +331,7 @@ export class NodeConfig implements ConfigWork {
   }
 
   /** The file must suit a reload now, and a start later. */
-  private async check(text: ConfigText, judge = judgeEdit, wasValidated = false) {
+  private async check(text: ConfigText, judge = judgeEdit, skipsPlugins = false) {
     const { running, checkReload, validator } = this.dependencies;
     const { config: next } = await this.load(text);
     const { config, notApplied } = reloadConfig(running(), next, true);
@@ -342,7 +341,7 @@ export class NodeConfig implements ConfigWork {
       stored: { config: this.stored, text: this.bytes?.toString() },
       next: { config: next, text: text.bytes.toString() },
       needsRestart: notApplied.length > 0,
-      wasValidated,
+      skipsPlugins,
     }).finally(() => clearInterval(timer));
     const { keySource, cryptoCipher, cryptoHash } = next.totem;
     const keyId = keySource && withSecret(keySource, cryptoCipher, ({ key }) => keyIdOf(cryptoCipher, cryptoHash, key));

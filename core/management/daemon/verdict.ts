@@ -12,8 +12,8 @@ export interface Proposal {
   readonly next: Candidate;
   /** Some of its settings take effect only at a start. */
   readonly needsRestart: boolean;
-  /** The first step of a join or a removal has run the whole validator on this file. */
-  readonly wasValidated?: boolean;
+  /** A step of a join or a removal, whose final file gets the whole validator before the first step. */
+  readonly skipsPlugins?: boolean;
 }
 
 export interface Verdict {
@@ -50,9 +50,9 @@ export async function judgeEdit(validator: Validator, proposal: Proposal): Promi
 }
 
 /** The faults of the next file, and as many of those of the stored one as a comparison needs. */
-async function validate(validator: Validator, { stored, next, needsRestart, wasValidated }: Proposal) {
+async function validate(validator: Validator, { stored, next, needsRestart, skipsPlugins }: Proposal) {
   // Without plugins, a file that a reload applies in full has had its dry run in the check of that reload.
-  const isBasic = wasValidated || (next.config.services.length === 0 && !needsRestart);
+  const isBasic = skipsPlugins || (next.config.services.length === 0 && !needsRestart);
   const faultsOf = async (candidate: Candidate): Promise<Fault[]> => {
     if (isBasic) return validator.basicFaults(candidate.config);
     const all = await validator.allFaults(candidate);
