@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../base/clock.js';
 import { Heap } from '../base/heap.js';
 import { invariant } from '../base/invariant.js';
-import type { Steps, TurnTask, Turns } from '../base/turns.js';
+import type { Steps, TurnQueue, TurnTask, Turns } from '../base/turns.js';
 import { turnsOf } from '../host/turns/scheduler.js';
 import { DeadlineRecord } from './messages.proto.js';
 import { encodeEach } from './records.js';
@@ -66,6 +66,9 @@ export class Expiries {
   private readonly heap = new Heap<Deadline>(({ at }) => at);
   private readonly timer: Timer;
   private readonly checking: TurnTask;
+  private readonly rechecking: TurnQueue;
+  /** The keys whose deadlines have passed, and are left to a node of a lower rank. */
+  private deferred = new Set<string>();
   /** The keys that this node has announced, until their deadlines end. */
   private readonly announced = new Set<string>();
   private announcedAt = -Infinity;
@@ -74,6 +77,7 @@ export class Expiries {
 
   constructor(private readonly options: ExpiriesOptions) {
     this.checking = turnsOf(options).task(() => this.checkNext());
+    this.rechecking = turnsOf(options).queue();
     this.timer = options.clock.timer(() => this.checking.run());
   }
 
@@ -115,6 +119,7 @@ export class Expiries {
   clear(): void {
     this.deadlines.clear();
     this.announced.clear();
+    this.deferred.clear();
     this.heap.replace([]);
     this.timer.stop();
   }
@@ -126,6 +131,14 @@ export class Expiries {
     if (!this.announced.has(key) && now - this.deadlines.get(key)!.due > SAME_MS) this.backlogSeenAt = now;
     this.stop(key);
     return true;
+  }
+
+  /** @internal The node that should have announced the passed deadlines may have left. */
+  participantsChanged(): void {
+    const { deferred } = this;
+    if (deferred.size === 0) return;
+    this.deferred = new Set();
+    this.rechecking.add(this.recheck(deferred));
   }
 
   /** @internal The deadlines as records for state transfer. */
@@ -184,6 +197,15 @@ export class Expiries {
     this.heap.push(deadline);
   }
 
+  private *recheck(keys: Iterable<string>): Steps {
+    for (const key of keys) {
+      const deadline = this.deadlines.get(key);
+      if (deadline !== undefined) this.add({ ...deadline, at: deadline.due });
+      yield;
+    }
+    this.arm();
+  }
+
   /** Returns false if no deadline needs a check now. */
   private checkNext(): boolean {
     const { options, announced } = this;
@@ -213,13 +235,15 @@ export class Expiries {
     const isMine = mineAt <= now;
     // The deadline stays until its announcement is delivered. This node's rank may change meanwhile.
     this.add({ ...deadline, at: Math.min(isMine ? Infinity : mineAt, now + RANK_DELAY_MS) });
-    if (!isMine || (announced.has(key) && options.isQueued?.() === true)) return;
+    if (!isMine) return void this.deferred.add(key);
+    if (announced.has(key) && options.isQueued?.() === true) return;
     announced.add(key);
     this.announcedAt = now;
     options.announce(key, stamp);
   }
 
   private ended(key: string): void {
+    this.deferred.delete(key);
     if (this.announced.delete(key) && this.announced.size === MAX_ANNOUNCED - 1) this.checking.schedule();
   }
 

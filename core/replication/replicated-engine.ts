@@ -430,7 +430,10 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       snapshot: (state) => this.snapshot(state),
       merge: (branches) => this.merge(branches),
       mergeInSteps: (branches) => this.mergeInSteps?.(branches),
-      activate: (activation) => this.#admit(activation),
+      activate: (activation) => {
+        this.#admit(activation);
+        this.expiries.participantsChanged();
+      },
       onOperation: (message, sender, sequence) => this.#execute(message, sender, sequence),
       onGone: (gone, sender) => this.gone(gone, sender),
       onExpired: ({ key, stamp }, sequence) => {

@@ -12,6 +12,19 @@ describe('deadlines', () => {
     });
   }
 
+  scenario('are on time if they pass while the node that announces them leaves', async ({ two, cluster, sleep }) => {
+    await two.map.set('key', 1, { ttlMs: 3000 });
+    const due = cluster.now + 3000;
+    await sleep(2990);
+    cluster.pause(1);
+    await sleep(20);
+    const left = cluster.leave(1);
+    cluster.resume(1);
+    await left;
+    for await (const { value } of two.map.watch('key')) if (value === undefined) break;
+    expect(cluster.now - due).to.be.below(500);
+  });
+
   for (const cause of ['disks', 'node']) {
     scenario(
       `count short stalls of the ${cause}, which expire no refreshed key`,
