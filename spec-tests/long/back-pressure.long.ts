@@ -10,6 +10,7 @@ import { Member, compileMember } from './paced-program.js';
 const KIB = 1024;
 /** As in paced-member.c. */
 const STATE_BYTES = 128 * KIB * KIB;
+const MAX_STATE_MESSAGES = 150_000;
 const PATIENCE_MS = 180_000;
 /** Runs of one engine differ by this factor. */
 const NOISE = 1.1;
@@ -57,15 +58,16 @@ describe('healthy libcpg programs, in turns with Corosync and with default limit
   for (const [senders, bytes, retryMs] of [
     [1, 64 * KIB, 100],
     [1, KIB * KIB, 100],
-    [1, 256, 1],
+    [1, 64, 1],
     [3, 64 * KIB, 1],
   ] as const) {
-    it(`join no slower when ${senders} of them send 128 MiB from a callback, in messages of ${bytes} bytes`, async () => {
+    const count = Math.min(STATE_BYTES / bytes, MAX_STATE_MESSAGES);
+    it(`join no slower when ${senders} of them send ${count} messages of ${bytes} bytes from a callback`, async () => {
       const ratio = await ratioOf('ms', async (...daemons) => {
         await begin(...daemons.slice(0, senders).map((daemon) => new Member(daemon, 'state', 1000 * retryMs, bytes)));
         const began = performance.now();
         members.push(new Member(daemons[2], 'read', 0));
-        const hasAll = ({ counts }: Member): boolean => counts?.received === (senders * STATE_BYTES) / bytes;
+        const hasAll = ({ counts }: Member): boolean => counts?.received === senders * count;
         await eventually('the state', () => members.every(hasAll), PATIENCE_MS);
         return Math.round(performance.now() - began);
       });

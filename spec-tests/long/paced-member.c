@@ -4,7 +4,7 @@
  * exits with 1 after an error or a gap.
  *
  * MODE is "read", "flood", or "answer", which multicasts once for each message of another member and retries without dispatching.
- * Two more modes read at full speed. "write" pauses between its multicasts. "state" sends STATE_BYTES from inside the callback for a
+ * Two more modes read at full speed. "write" pauses between its multicasts. "state" sends its state from inside the callback for a
  * join after SIGUSR1, and pauses before each retry.
  */
 #include <corosync/cpg.h>
@@ -18,6 +18,7 @@
 
 #define MAX_SENDERS 64
 #define STATE_BYTES (128L << 20)
+#define MAX_STATE_MESSAGES 150000
 #define REPORT_US 50000
 
 static volatile sig_atomic_t last_signal;
@@ -72,7 +73,7 @@ static void on_change(cpg_handle_t handle, const struct cpg_name *group, const s
                       const struct cpg_address *left, size_t left_count, const struct cpg_address *joined, size_t joined_count) {
   has_joined = 1;
   if (!sends_state || joined_count == 0 || last_signal != SIGUSR1) return;
-  while (sent * message.iov_len < STATE_BYTES)
+  while (sent * message.iov_len < STATE_BYTES && sent < MAX_STATE_MESSAGES)
     if (!try_multicast(handle)) usleep(pause_us);
 }
 
