@@ -377,7 +377,7 @@ export class ClientSession implements Client, ClientPort {
     if (!this.service.isUnanswered(id)) this.hub.queue.extensions.membershipHints?.checkLease();
     if (this.service.isFlowControlled(id) && !this.ringAccepts(id, length)) {
       this.delayed++;
-      if (this.service.isKept(id)) return this.keep();
+      if (this.service.isKept(id) || this.waitsInLine(id)) return this.keep();
       this.answer(CsErrorCode.ERR_TRY_AGAIN);
       return true;
     }
@@ -434,6 +434,11 @@ export class ClientSession implements Client, ClientPort {
     this.invalid++;
     this.end(new CsError('ERR_INVALID_PARAM', 'received a request with an invalid header; use the client library'));
     return true;
+  }
+
+  /** A client that had to retry a bulk request would never find room beside those that wait for it. */
+  private waitsInLine(id: number): boolean {
+    return this.service.isBulk?.(id) === true && !(this.service.requestRoom ?? this.hub.room).synchronizing;
   }
 
   private ringAccepts(id: number, length: number): boolean {

@@ -42,7 +42,7 @@ export interface ServiceEngine {
   /** The queue that flow-controlled requests wait for. Default: this node's ring. */
   readonly requestRoom?: RequestRoom;
   /**
-   * Ids of `unanswered` requests with which clients may saturate the ring. They are held as soon as enough is queued for the next
+   * Ids of flow-controlled requests with which clients may saturate the ring. They are held as soon as enough is queued for the next
    * token visits, so that other messages do not wait behind a full queue.
    */
   readonly bulk?: ReadonlySet<number>;

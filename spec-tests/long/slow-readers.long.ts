@@ -127,15 +127,20 @@ describe('slow readers under a flood', function () {
     });
   }
 
-  it('keep no sender waiting for a second, whatever the length of its messages @alone', async () => {
-    const [one, two, three] = await ring('chorale', false, SMALL_MACHINE);
-    const flooders = [16, 8000, 1_000_000, MIB].map((bytes) => new Member(one, 'flood', 0, bytes));
-    const senders = [...flooders, new Member(one, 'write', 100_000), new Member(three, 'write', 500_000, MIB)];
-    await begin(...senders, new Member(two, 'read', 2000));
-    await heldAt(one);
-    await finish(6000, 400e6);
-    for (const { counts } of senders) expect(counts!.longestMs).to.be.below(1000);
-  });
+  for (const where of ['ring node', 'satellite']) {
+    it(`keep no sender on a ${where} waiting for a second, whatever the length of its messages @alone`, async () => {
+      const [first, two, three] = await ring('chorale', false, [`ipc_queue_limit: ${128 * MIB}`]);
+      const one = where === 'satellite' ? lab.satellite(4).start() : first;
+      if (one !== first) await eventually('the parent', () => parentOf(one) > 0, PATIENCE_MS);
+      const flooders = [200, 8000, 1_000_000, MIB].map((bytes) => new Member(one, 'flood', 0, bytes));
+      const senders = [...flooders, new Member(one, 'write', 100_000), new Member(three, 'write', 500_000, MIB)];
+      await begin(...senders, new Member(two, 'read', 2000));
+      await heldAt(one);
+      await finish(4000, 400e6);
+      const waits = senders.map(({ counts }) => counts!.longestMs);
+      expect(Math.max(...waits), `the longest of ${waits.join(', ')} ms`).to.be.below(1000);
+    });
+  }
 
   it('are named and then disconnected if even a slowed sender is too fast', async () => {
     const [one, two] = await ring();

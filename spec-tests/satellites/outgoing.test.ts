@@ -15,4 +15,17 @@ describe('satellites: what is sent to groups', () => {
     outgoing.cameBack(8, 1);
     expect(outgoing.isSettled).to.equal(true);
   });
+
+  it('gives room to its senders in turns, whatever the length of their messages', () => {
+    const outgoing = new Outgoing(new VirtualClock(new Scheduler(), 1));
+    const sent: number[] = [];
+    const flood = (bytes: number): void => {
+      while (outgoing.send(0, [new Uint8Array(bytes)], false)) sent.push(bytes);
+      outgoing.whenRoom(() => flood(bytes));
+    };
+    for (const bytes of [10, 20, 1_000_000]) flood(bytes);
+    sent.length = 0;
+    for (const number of [1, 2, 3]) outgoing.cameBack(0, number);
+    expect(sent).to.deep.equal([10, 20, 1_000_000]);
+  });
 });

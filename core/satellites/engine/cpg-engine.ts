@@ -29,16 +29,13 @@ import { subjectOf } from './proxy-queue.js';
 /** Queries the parent. The answer is a cs_error and data. */
 export type AskParent = (question: number, body: Uint8Array, done: (error: number, data: Uint8Array) => void) => void;
 
-/** Upper bound of the bytes that a ring message adds to the client's request. */
-const HEAD_BYTES = 256;
-
 /** The ring as a satellite's CPG engine sees it: multicasts go through the parent. */
 function linkRing(nodeId: number, outgoing: Outgoing): ServiceRing {
   return {
     nodeId,
     synchronizing: false,
     multicast: (fn, parts, guarantee) => outgoing.send(fn, parts, guarantee === Guarantee.SAFE),
-    canMulticast: (length) => outgoing.hasRoom(length + HEAD_BYTES),
+    canMulticast: () => outgoing.hasRoom,
     whenRoom: (listener) => outgoing.whenRoom(listener),
   };
 }

@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../../base/clock.js';
 import { EntryType, EntryWriter, FRAME_BYTES } from '../link/entries.js';
 import { isAfter } from '../../relay/place.js';
 
-/** Limits of unconfirmed messages, beyond which programs wait. A single message may be larger. */
+/** Limits of unconfirmed messages, beyond which programs wait. The last may have any length, or short ones would keep it out. */
 const MAX_MESSAGES = 64;
 const MAX_BYTES = 256 << 10;
 
@@ -43,15 +43,14 @@ export class Outgoing {
     return this.messages.length === 0 || !this.wasGiven;
   }
 
-  hasRoom(length: number): boolean {
-    const { messages, bytes } = this;
-    return messages.length === 0 || (messages.length < MAX_MESSAGES && bytes + length <= MAX_BYTES);
+  get hasRoom(): boolean {
+    return this.messages.length < MAX_MESSAGES && this.bytes < MAX_BYTES;
   }
 
   /** Queues a copy of a message, without its ring header. Returns false if too many messages are unconfirmed. */
   send(fn: number, parts: readonly Uint8Array[], isSafe: boolean): boolean {
+    if (!this.hasRoom) return false;
     const body = concat(parts);
-    if (!this.hasRoom(body.length)) return false;
     this.last = (this.last + 1) >>> 0;
     this.messages.push({ number: this.last, fn, isSafe, body });
     this.bytes += body.length;
@@ -59,7 +58,7 @@ export class Outgoing {
     return true;
   }
 
-  /** Calls the listener once, when a message has left the queue. */
+  /** Calls the listener once, when a message has left the queue and earlier listeners have left room. */
   whenRoom(listener: () => void): void {
     this.waiting.push(listener);
   }
@@ -118,7 +117,8 @@ export class Outgoing {
   }
 
   private roomMade(): void {
-    for (const listener of this.waiting.splice(0)) listener();
+    // A listener that takes all the room and wants more goes to the end of the line.
+    for (let left = this.waiting.length; left > 0 && this.hasRoom; left--) this.waiting.shift()?.();
   }
 
   private give(): void {

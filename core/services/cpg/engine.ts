@@ -66,7 +66,11 @@ export class CpgEngine implements ServiceEngine {
     RequestId.MULTICASTS,
   ]);
   readonly unanswered: ReadonlySet<number> = new Set([RequestId.MCAST, RequestId.MULTICASTS]);
-  readonly bulk = this.unanswered;
+  readonly bulk: ReadonlySet<number> = new Set([
+    ...this.unanswered,
+    RequestId.PARTIAL_MCAST,
+    RequestId.ZERO_COPY_EXECUTE,
+  ]);
   readonly readOnce: ReadonlySet<number> = new Set([RequestId.MCAST, RequestId.PARTIAL_MCAST]);
   readonly merging: RequestMerging = {
     requestId: RequestId.MCAST,

@@ -238,6 +238,7 @@ export class CpgRequests {
     if (typeof message === 'number') return message;
     if (connection.listsInFlight > 0) throw LATER;
     if (connection.quota?.admits(1) === false) return ERR_TRY_AGAIN;
+    if (connection.group!.isWide && !this.hasWideRoom(connection)) throw connection.postponeWide(this.wide.full);
     if (!this.multicastData(connection, message.data, ringGuarantee(message.guarantee))) return ERR_TRY_AGAIN;
     connection.quota?.charge(Size.REQUEST_MCAST + message.data.length);
     return OK;
@@ -259,9 +260,8 @@ export class CpgRequests {
     if (!connection.mayMulticast || !group) return ERR_NOT_EXIST;
     const guarantee = ringGuarantee(request.u32(24));
     if (group.isWide) {
-      // libcpg would give up the message before a slow line has carried the previous fragment.
-      if (type !== FragmentType.FIRST && !this.hasWideRoom(connection)) throw connection.postponeWide(this.wide.full);
-      if (!this.multicastWide(connection, data, guarantee, fragment)) return ERR_TRY_AGAIN;
+      // A retry would find no room beside a flood, and libcpg would give up before a slow line has carried the previous fragment.
+      if (!this.multicastWide(connection, data, guarantee, fragment)) throw connection.postponeWide(this.wide.full);
     } else {
       const head = partialHead(group.field, connection.pid, this.membership.nodeId, connection.client.id, fragment);
       if (this.ring.synchronizing || !this.ring.multicast(RingFn.PARTIAL_MCAST, [head, data], guarantee))
