@@ -26,7 +26,7 @@ const RETRY_MS = 50;
 
 /**
  * Connects to a service of the daemon on this host, over libqb's shared memory or sockets as the daemon is configured. Rejects with a
- * CsError: CS_ERR_LIBRARY if no daemon is listening, CS_ERR_ACCESS if this user may not connect or the socket is a stranger's,
+ * CsError: CS_ERR_LIBRARY if no daemon is listening, CS_ERR_ACCESS if this user may not connect or does not trust the daemon's user,
  * CS_ERR_TRY_AGAIN if the node has not
  * joined a ring within `timeoutMs`, CS_ERR_NOT_SUPPORTED if it does not have the service, CS_ERR_TIMEOUT if it does not respond,
  * CS_ERR_INVALID_PARAM for an unknown option.

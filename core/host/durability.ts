@@ -55,12 +55,6 @@ export interface AuthorityLease {
   readonly isSupported: boolean;
 }
 
-/** The cluster according to this node's configuration: see `ClusterIdentity` in sessions.proto. */
-export interface ClusterLabel {
-  readonly name: string;
-  readonly configuration: string;
-}
-
 /** The cluster as a durable engine sees it. */
 export interface ClusterView {
   /** The quorum provider's rules. Without a provider, every node of the cluster has one vote. */
@@ -69,8 +63,8 @@ export interface ClusterView {
   followQuorum(listener: () => void): void;
   /** Missing on a node without a network. */
   readonly peerStates?: PeerStates | undefined;
-  /** @internal Missing on a node without a configuration. */
-  readonly label?: (() => ClusterLabel) | undefined;
+  /** @internal See `ClusterIdentity` in sessions.proto. Missing on a node without a configuration. */
+  readonly label?: (() => { readonly name: string; readonly configuration: string }) | undefined;
 }
 
 export interface DurabilityStatus {

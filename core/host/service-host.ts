@@ -33,7 +33,7 @@ export interface ServiceHostDependencies {
   readonly stopwatch?: Stopwatch | undefined;
   /** @internal See `NodeOptions`. */
   readonly simulatedSteps?: number | undefined;
-  /** @internal */
+  /** Replaces `stopwatch` at no cost per call, and also logs a service that never returns. A node passes it on from its bindings. */
   readonly sampler?: CallSampler | undefined;
 }
 

@@ -7,7 +7,7 @@ import { SHARED_ID_REMEDY, otherIdWarning, sharedIdWarning } from './name-warnin
 import { FIRST_OWN_SERVICE_ID } from './service-engine.js';
 
 /**
- * Compares the names that the members of a ring have for each service id. Two services with one id are strangers: for each, the
+ * Compares the names that the members of a ring have for each service id. Two services with one id stay apart: for each, the
  * nodes of the other lack the service, and the router drops their messages.
  */
 export class ServiceNames {
@@ -47,9 +47,9 @@ export class ServiceNames {
       ];
       service.naming = { conflicts, unchecked };
       for (const text of conflicts) if (!before.conflicts.includes(text)) this.log.log('warning', text);
-      const strangers = unchecked.filter((node) => !before.unchecked.includes(node));
-      if (strangers.length === 0) continue;
-      const earlier = `the earlier release on ${nodeList(strangers)}`;
+      const added = unchecked.filter((node) => !before.unchecked.includes(node));
+      if (added.length === 0) continue;
+      const earlier = `the earlier release on ${nodeList(added)}`;
       // That release would take the messages of both. A service that already runs with it goes on.
       if (sameId)
         service.refuse(

@@ -1,4 +1,3 @@
-import type { CallSampler } from '../base/call-sampler.js';
 import type { Clock } from '../base/clock.js';
 import type { Entropy } from '../base/entropy.js';
 import type { LeaseBinding } from '../base/leases.js';
@@ -66,8 +65,6 @@ export interface NodeBindings {
   readonly leases?: LeaseBinding | undefined;
   /** Times every call of a service, to log slow ones. It does not affect the node's behaviour. */
   readonly stopwatch?: Stopwatch;
-  /** @internal Replaces `stopwatch` at no cost per call, and also logs a service that never returns. */
-  readonly sampler?: CallSampler;
   /** @deprecated Never called: a node goes on without its disk. */
   readonly fatal?: (error: StartError) => void;
 }

@@ -41,6 +41,8 @@ describe('the addon under sanitizers', () => {
       '--fgrep=return the memory that an ended worker thread has freed',
       'spec-tests/net/*.test.ts',
       'spec-tests/knet/runs.test.ts',
+      'spec-tests/log/syslog-sink.test.ts',
+      'spec-tests/storage/{directory-disk,own-threads}.test.ts',
       'spec-tests/ipc/libqb/*.test.ts',
     ];
     const { status, text } = run(process.execPath, ['node_modules/mocha/bin/mocha.js', ...words], env);

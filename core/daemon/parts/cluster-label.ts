@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { ClusterConfig } from '../../config/model.js';
-import type { ClusterLabel } from '../../host/durability.js';
+import type { ClusterIdentity } from '../../protocol/sessions.proto.js';
 import { definePurePart } from './part.js';
 import type { Composition, Part } from './part.js';
 import { effectsPart } from './services.js';
+
+type ClusterLabel = Pick<ClusterIdentity, 'name' | 'configuration'>;
 
 /** The directives that say which nodes meet where. They count as written, because the address of a host name may change. */
 const MEMBERSHIP =

@@ -1,5 +1,6 @@
 import { loadEncryption } from '../../config/load.js';
 import type { Answers } from '../../net/failure-detector/liveness-connections.js';
+import { AloneTransport } from '../../net/alone-transport.js';
 import { TcpFailureDetector } from '../../net/failure-detector/tcp-failure-detector.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import type { CfgEngine, KeyId } from '../../services/cfg/index.js';
@@ -96,6 +97,8 @@ export const peersPart = definePart('peers', (daemon) => {
   });
   const leaseNetwork = () => ({
     ...failureDetectorOptionsOf(daemon.config, unlisted.discovered),
+    // A node without a network, as for development, must leave the ring's port to the host's daemon.
+    ...(bindings.transport instanceof AloneTransport && { links: [] }),
     keys: keys.leaseKeys,
     routes: links?.relay.routes,
   });

@@ -5,6 +5,7 @@ import type { Capabilities } from '../../host/capabilities.js';
 import { Container } from '../../host/container.js';
 import type { ServiceIdentifier } from '../../host/container.js';
 import type { Plugin } from '../../host/plugin.js';
+import type { ServiceHostDependencies } from '../../host/service-host.js';
 import type { OverviewMetric } from '../../monitoring/http/metrics/overview-metric.js';
 import type { OverviewDependencies } from '../../monitoring/overview/node-overview.js';
 import type { ChoraleNode, NodeBindings } from '../../node/node.js';
@@ -17,7 +18,7 @@ import type { ImportedServices } from '../node-plugins.js';
 /** One feature of a daemon. It has only the members that it needs; they are called in the order of the role's list. */
 export interface Part<Prepared = unknown> {
   /** The bindings that the node is built from. A later part's binding replaces an earlier one's. */
-  readonly bindings?: Partial<NodeBindings>;
+  readonly bindings?: Partial<NodeBindings> & Pick<ServiceHostDependencies, 'sampler'>;
   readonly services?: readonly Plugin[];
   readonly capabilities?: Capabilities;
   /** The part's sources for `chorale status` and the metrics. */

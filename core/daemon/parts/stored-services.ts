@@ -19,7 +19,8 @@ const RECHECK_MS = 1000;
 export const storedServicesPart = definePart('stored services', (daemon): Part => {
   const [{ stateDir }, { nodeId }] = [daemon.config.system, daemon.config.localNode];
   const store = daemon.get(machinePart).bindings!.store!;
-  const [key, suffix] = [`service_ids_${nodeId}`, diskDirectoryOf('', nodeId)];
+  const key = `service_ids_${nodeId}`;
+  const suffix = diskDirectoryOf('', nodeId);
   // The record serves only this warning, so a damaged one is replaced.
   const ids = new Map<string, unknown>(
     attempt(() => Object.entries(JSON.parse(new TextDecoder().decode(store.load(key))) as object)),

@@ -16,7 +16,6 @@ import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
 import { bodyOf } from '../../protocol/packet.js';
-import type { ClusterIdentity } from '../../protocol/sessions.proto.js';
 import { DeadlineImport } from '../deadlines/deadline-import.js';
 import type { LogLimits } from '../storage/durable-log.js';
 import { TieRule, blocksOthers, dependsOn, isUnsucceeded, needsDevice, trustsQuorum } from './authority.js';
@@ -200,8 +199,8 @@ export class Replica<S> implements Durability {
     return this.divergence.refusal?.text;
   }
 
-  /** @internal */
-  get identity(): ClusterIdentity | undefined {
+  /** @internal The `ClusterIdentity` of sessions.proto, whose type is not public. */
+  get identity(): { name: string; configuration: string; histories: number[]; origin: number } | undefined {
     const { machine, metadata, isLoading } = this.copy;
     const label = this.cluster.label?.();
     const history = isLoading || metadata.restored ? undefined : machine.start?.history;
