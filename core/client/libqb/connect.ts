@@ -48,13 +48,15 @@ export async function connectLibqb(
     const withoutService = refused.code === CsErrorCode.ERR_LIBRARY && daemon !== name && answers(daemon);
     throw withoutService ? missingService(service) : refused;
   }
+  const uid = userOf(poller, socket);
+  // Any other socket is a file in a directory that the user has chosen.
+  if (hasHostNames(daemon) && !mayRunDaemon(uid)) {
+    poller.native.closeSocket(socket);
+    poller.closeIfIdle();
+    throw foreignDaemon(name, uid);
+  }
   let timer: NodeJS.Timeout | undefined;
   try {
-    // Any other socket is a file in a directory that the user has chosen.
-    if (hasHostNames(daemon)) {
-      const uid = userOf(poller, socket);
-      if (!mayRunDaemon(uid)) throw foreignDaemon(name, uid);
-    }
     const { answer, serverPid } = await new Promise<Answer>((resolve, reject) => {
       const late = `the daemon at ${name} did not answer within ${timeoutMs} ms; see its log`;
       timer = setTimeout(() => reject(new CsError('ERR_TIMEOUT', late)), timeoutMs);
