@@ -14,11 +14,12 @@ async function measure(rig: Rig, title: string, row: Row): Promise<boolean> {
   const began = performance.now();
   const timeout = new Promise<never>((_, reject) => setTimeout(reject, ROW_TIMEOUT_MS, new Error('timeout')).unref());
   try {
-    const ms = await Promise.race([row.run(rig).then(() => rig.longestTurn()), timeout]);
+    const { ms, stacks } = await Promise.race([row.run(rig).then(() => rig.longestTurn()), timeout]);
     const seconds = (performance.now() - began) / 1000;
     const note = ms <= LIMIT_MS ? '' : `  (${row.knownCause ?? 'OVER THE LIMIT'})`;
     if (ms > LIMIT_MS && row.knownCause === undefined) process.exitCode = 1;
     console.log(`${ms.toFixed(0).padStart(5)} ms ${seconds.toFixed(1).padStart(6)} s  ${title}${note}`);
+    if (ms > LIMIT_MS) for (const stack of stacks) console.log(`${''.padEnd(21)}${stack}`);
     return true;
   } catch (error) {
     process.exitCode = 1;
@@ -46,7 +47,9 @@ const command = new Command('turns')
   .description(`Measure the CPU time of the longest turn, without garbage collection. The limit is ${LIMIT_MS} ms.`)
   .argument('[patterns...]', 'regular expressions for "SCENARIO: ROW"; the rows that prepare a match run too')
   .option('--list', 'only print the rows')
+  .option('--profile', 'print the most frequent stacks of a turn above the limit')
   .parse();
+if (command.opts()['profile']) process.env['CHORALE_TURNS_PROFILE'] = 'yes';
 
 for (const scenario of SCENARIOS) {
   const rows = selectRows(scenario, command.args);

@@ -2,7 +2,7 @@ import { MAX_COMPONENTS } from '../../plugins/amf/configuration/limits.js';
 import { Operations as Amf } from '../../plugins/amf/operations.js';
 import { AdminOperation } from '../../plugins/amf/states.js';
 import type { Caller } from './caller.js';
-import { MEMBERSHIP, atOnce, fill, ignored, range, row, times } from './row.js';
+import { MEMBERSHIP, STATUS, atOnce, fill, ignored, range, row, times } from './row.js';
 import type { Scenario } from './row.js';
 
 /** The others are on absent nodes, so that the machine need not run thousands of processes. */
@@ -77,6 +77,7 @@ export const amf: Scenario = {
           await ignored(one.call(Amf.healthcheckAnswer));
         }),
       ),
+      STATUS,
       MEMBERSHIP,
     ];
   },

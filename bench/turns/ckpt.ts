@@ -2,7 +2,7 @@ import { SA_TIME_END } from '../../core/sdk/index.js';
 import { Operations as Ckpt, CreationFlags, PART_BYTES, SectionsChosen } from '../../plugins/ckpt/operations.js';
 import { MAX_CHECKPOINTS } from '../../plugins/ckpt/space.js';
 import type { Caller } from './caller.js';
-import { MEMBERSHIP, atOnce, bytes, fill, range, row, times, until } from './row.js';
+import { MEMBERSHIP, STATUS, atOnce, bytes, fill, range, row, times, until } from './row.js';
 import type { Scenario } from './row.js';
 
 const SECTIONS = 100_000;
@@ -83,6 +83,7 @@ export const ckpt: Scenario = {
         const elements = range(90_000).map((i) => ({ id: id(1000 + i), offset: 0, data }));
         return sendWhole(Ckpt.write.id, Ckpt.write.request.encode({ handle: 0, elements }));
       }),
+      STATUS,
       MEMBERSHIP,
       row('unlink, close; 300, one with all sections', () =>
         atOnce((handle) =>

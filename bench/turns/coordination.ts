@@ -9,7 +9,7 @@ import { MAX_TOPICS, Topics } from '../../core/coordination/protocol/topics.js';
 import { MAX_VALUE_BYTES, encodeValue } from '../../core/coordination/protocol/values.js';
 import type { SessionOperation } from '../../core/protocol/sessions.js';
 import { filled } from './caller.js';
-import { AT_ONCE, MEMBERSHIP, atOnce, fill, ignored, range, row, times, until } from './row.js';
+import { AT_ONCE, MEMBERSHIP, STATUS, atOnce, fill, ignored, range, row, times, until } from './row.js';
 import type { Scenario } from './row.js';
 
 const value = encodeValue('a short value');
@@ -48,8 +48,8 @@ export const map: Scenario = {
         await atOnce((i) => clients[i % 30]!.set(`cluster.k${i}`, 'u32', i));
         await atOnce((i) => clients[i % 30]!.delete(`cluster.k${i}`));
       }),
-      row('transact, read, sessions.received; 300 values of 1 MiB', async () => {
-        await atOnce((i) => call(all[i]!, Keys.transact, { steps: [filled(Step, { key: 'large', value: large })] }));
+      row('transact, read, sessions.received; 1 MiB is written 30 times, and read 300 times', async () => {
+        await times(30, (i) => call(all[i]!, Keys.transact, { steps: [filled(Step, { key: 'large', value: large })] }));
         await atOnce((i) => call(all[i]!, Keys.read, { key: 'large' }));
         await call(one, Keys.transact, { steps: [filled(Step, { key: 'large', action: Action.DELETE })] });
       }),
@@ -75,6 +75,7 @@ export const map: Scenario = {
           write(one, { session: true }),
         ]);
       }),
+      STATUS,
       MEMBERSHIP,
       row('the session of 100,000 keys ends', () => one.close().then(emptied)),
     ];
@@ -111,6 +112,7 @@ export const locks: Scenario = {
           ]);
         });
       }),
+      STATUS,
       MEMBERSHIP,
       row('expire; the holder of all locks exits', async () => {
         await one.close();
@@ -147,10 +149,11 @@ export const queues: Scenario = {
           ]),
         );
       }),
+      STATUS,
       MEMBERSHIP,
       fill('their worker exits', () => worker.close().then(() => until(async () => (await countsOf()).active === 0))),
-      row('failed; 300 pages', () =>
-        atOnce((i) => call(one, Jobs.failed, { queue, after: jobs[i < 30 ? 0 : MAX_IDLE_WORKERS - i]!.id })),
+      row('failed; 30 full pages', () =>
+        times(30, (i) => call(one, Jobs.failed, { queue, after: jobs[1000 * i]!.id })),
       ),
       row('retry, drop, clear; 300 at once', () =>
         atOnce((i) => call(one, [Jobs.retry, Jobs.drop, Jobs.clear][i % 3]!, { queue })),

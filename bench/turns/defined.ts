@@ -4,7 +4,7 @@ import { DefinedOperations as Defined, hashOf } from '../../core/coordination/pr
 import { MAX_STEPS } from '../../core/coordination/protocol/map.js';
 import { decodeValue, encodeValue } from '../../core/coordination/protocol/values.js';
 import { call } from './coordination.js';
-import { MEMBERSHIP, atOnce, fill, row, times, until } from './row.js';
+import { MEMBERSHIP, STATUS, atOnce, fill, row, times, until } from './row.js';
 import type { Scenario } from './row.js';
 
 const invocation = (name: string, ...args: unknown[]) => ({ name, args: args.map((one) => encodeValue(one)) });
@@ -28,6 +28,7 @@ export const defined: Scenario = {
         await call(one, Defined.read, count);
         await Promise.all([watches, call(one, Defined.change, invocation('fill', 'k1x', 1))]);
       }),
+      STATUS,
       MEMBERSHIP,
       row('10,000 timers expire', async () => {
         await times(10, (i) => call(one, Defined.change, invocation('expireLater', `k${i}/`, MAX_STEPS)));

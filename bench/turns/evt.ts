@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { FilterType, Limits, Operations as Evt } from '../../plugins/evt/operations.js';
 import type { Caller } from './caller.js';
-import { AT_ONCE, MEMBERSHIP, atOnce, bytes, fill, range, row, times } from './row.js';
+import { AT_ONCE, MEMBERSHIP, STATUS, atOnce, bytes, fill, range, row, times } from './row.js';
 import type { Scenario } from './row.js';
 
 const HOUR_NS = 3600n * 10n ** 9n;
@@ -58,6 +58,7 @@ export const evt: Scenario = {
         await retain(5, () => 10n ** 9n);
         await delay(1000);
       }),
+      STATUS,
       MEMBERSHIP,
       row('unlink, close; all channels with their events', async () => {
         await times(Limits.CHANNELS, (i) => one.call(Evt.unlink, { name: bytes(`c${i}`) }));

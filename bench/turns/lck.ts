@@ -1,7 +1,7 @@
 import { MAX_LOCKS } from '../../plugins/lck/lock-space.js';
 import { LockFlags, LockMode, Operations as Lck } from '../../plugins/lck/operations.js';
 import type { Caller } from './caller.js';
-import { AT_ONCE, MEMBERSHIP, atOnce, bytes, fill, ignored, range, row, times } from './row.js';
+import { AT_ONCE, MEMBERSHIP, STATUS, atOnce, bytes, fill, ignored, range, row, times } from './row.js';
 import type { Scenario } from './row.js';
 
 const LOCKS = 100_000;
@@ -41,6 +41,7 @@ export const lck: Scenario = {
           await clientOf(i).call(Lck.purge, { resource: LOCKS });
         }),
       ),
+      STATUS,
       MEMBERSHIP,
       row('300 clients exit', async () => all.forEach((client) => client.close())),
       row('the holder of 100,000 locks exits', async () => owner.close()),

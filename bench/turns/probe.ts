@@ -3,6 +3,7 @@ import { openSync, readSync } from 'node:fs';
 import { PerformanceObserver, performance } from 'node:perf_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isMainThread } from 'node:worker_threads';
+import { startProfile } from './profile.js';
 
 const QUIET_MS = 60;
 const QUIET_UTILIZATION = 0.5;
@@ -12,7 +13,13 @@ interface Interval {
   readonly to: number;
 }
 
-function watch(): void {
+export interface LongestTurn {
+  readonly ms: number;
+  readonly stacks: readonly string[];
+}
+
+async function watch(): Promise<void> {
+  const stacksOf = process.env['CHORALE_TURNS_PROFILE'] === undefined ? undefined : await startProfile();
   const file = openSync('/proc/thread-self/schedstat', 'r');
   const text = Buffer.alloc(64);
   const cpuMs = (): number => {
@@ -46,10 +53,14 @@ function watch(): void {
       await delay(QUIET_MS);
       ({ utilization } = performance.eventLoopUtilization(start));
     }
-    let longest = 1;
-    for (const turn of turns) if (turn.ms > longest) longest = Math.max(longest, turn.ms * (1 - collectingShare(turn)));
+    let longest = { from: 0, to: 0, ms: 1 };
+    for (const turn of turns) {
+      const ms = turn.ms > longest.ms ? turn.ms * (1 - collectingShare(turn)) : 0;
+      if (ms > longest.ms) longest = { ...turn, ms };
+    }
+    const stacks = (await stacksOf?.(longest.from, longest.to)) ?? [];
     turns.length = collections.length = 0;
-    process.send!(longest);
+    process.send!({ ms: longest.ms, stacks } satisfies LongestTurn);
     before = cpuMs();
   };
   process.on('message', (message) => {
@@ -62,4 +73,4 @@ function watch(): void {
 }
 
 // The daemon's threads and child processes inherit its options.
-if (isMainThread && process.argv[1]?.endsWith('choraled.js')) watch();
+if (isMainThread && process.argv[1]?.endsWith('choraled.js')) await watch();

@@ -7,9 +7,11 @@ import { fileURLToPath } from 'node:url';
 import { connect } from '../../core/client/connect.js';
 import { sessionBindings } from '../../core/client/session/daemon-bindings.js';
 import { SessionClient } from '../../core/client/session/session-client.js';
+import { removeLeftovers } from '../../core/ipc/directories.js';
 import { freePort } from '../../core/platform/free-port.js';
 import { addressOf, temporaryDirectory } from '../../core/platform/loopback-layout.js';
 import { Caller } from './caller.js';
+import type { LongestTurn } from './probe.js';
 import { AT_ONCE, until } from './row.js';
 import type { Scenario } from './row.js';
 
@@ -18,6 +20,7 @@ const PROBE = new URL('./probe.js', import.meta.url).href;
 const NODES = [1, 2];
 /** Node 1 has quorum alone. */
 const votesOf = (node: number): number => (node === 1 ? 2 : 1);
+const NO_TURN: LongestTurn = { ms: 0, stacks: [] };
 const TOKEN_MS = 2000;
 const PATIENCE_MS = 120_000;
 
@@ -27,8 +30,8 @@ export class Rig {
   private readonly clients: { close(): unknown }[] = [];
   /** That of node 1, since the last change of the ring that the rig has made. */
   private output = '';
-  /** The longest turn of the daemons that have stopped. */
-  private longest = 0;
+  /** The longest turn of the row so far. */
+  private longest = NO_TURN;
 
   private constructor(
     private readonly scenario: Scenario,
@@ -82,14 +85,14 @@ export class Rig {
     await this.formed(this.daemons.size);
   }
 
-  /** Waits until the daemons are quiet. Returns the milliseconds of the longest turn since the last call. */
-  async longestTurn(): Promise<number> {
+  /** Waits until the daemons are quiet. Returns the longest turn since the last call. */
+  async longestTurn(): Promise<LongestTurn> {
     const turns = [...this.daemons.values()].map(async (daemon) => {
       daemon.send('report');
-      return (await once(daemon, 'message'))[0] as number;
+      return (await once(daemon, 'message'))[0] as LongestTurn;
     });
-    const longest = Math.max(this.longest, ...(await Promise.all(turns)));
-    this.longest = 0;
+    const longest = (await Promise.all(turns)).reduce((a, b) => (a.ms > b.ms ? a : b), this.longest);
+    this.longest = NO_TURN;
     return longest;
   }
 
@@ -119,8 +122,9 @@ export class Rig {
   }
 
   async close(): Promise<void> {
-    await Promise.allSettled(this.clients.map((client) => client.close()));
     for (const node of this.daemons.keys()) await this.kill(node);
+    await Promise.allSettled(this.clients.map((client) => client.close()));
+    removeLeftovers();
     rmSync(this.directory, { recursive: true, force: true });
   }
 

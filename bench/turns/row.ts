@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { ControlClient } from '../../core/client/control-client.js';
 import type { Rig } from './rig.js';
 
 /** The number of calls, or of clients, that a row has at once. */
@@ -76,3 +77,9 @@ export async function until(holds: () => Promise<boolean>): Promise<void> {
 export function ignored(call: Promise<unknown>): Promise<unknown> {
   return call.catch(() => undefined);
 }
+
+export const STATUS = row('an operator asks for the status, and searches the lists', async (rig) => {
+  const [control] = await rig.open(ControlClient.connect, 1);
+  await control!.overview();
+  await control!.lists({ search: 'none', skip: 0, limit: 100 });
+});

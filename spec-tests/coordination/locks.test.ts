@@ -248,8 +248,8 @@ describe('locks and elections', () => {
     const locks = part(LockPart);
     const stage = new LockTable();
     for (const record of locks.snapshot(locks.host.state)) locks.load(stage, record);
-    expect([...stage.copy()]).to.deep.equal([...locks.host.state.copy()]);
-    expect([...stage.copy()].map(({ node }) => node)).to.deep.equal([1, 2, 1, 2]);
+    expect([...stage.view()]).to.deep.equal([...locks.host.state.view()]);
+    expect([...stage.view()].map(({ node }) => node)).to.deep.equal([1, 2, 1, 2]);
   });
 
   for (const seed of seeds(48)) {

@@ -55,6 +55,7 @@ export class LockPart implements Part<LockTable> {
     host.serveChange(LockOperations.setLease, ({ leaseMs }, { session }) => {
       host.inSteps!(
         this.eachClaim(session, (claim) => {
+host.state.changing(claim);
           if (claim.loss === Loss.NONE) claim.leaseMs = leaseMs;
         }),
       );
@@ -71,7 +72,7 @@ export class LockPart implements Part<LockTable> {
     host.serveRead(LockOperations.holder, ({ name }) => this.holderOf(name));
     host.serveQuery(LockOperations.nextHolder, (request, call) => this.watch(request, call));
     host.serveRead(LockOperations.list, ({ prefix }, call) => {
-      call.replyInSteps!(listOf(host.state.copy(), prefix));
+      call.replyInSteps!(listOf(host.state.view(), prefix));
       return LATER;
     });
   }
@@ -81,7 +82,7 @@ export class LockPart implements Part<LockTable> {
   }
 
   snapshot(state: LockTable): Iterable<Uint8Array> {
-    return encodeEach(state.copy(), ClaimRecord.encode);
+    return encodeEach(state.view(), ClaimRecord.encode);
   }
 
   load(stage: LockTable, record: Uint8Array): void {
@@ -163,6 +164,7 @@ export class LockPart implements Part<LockTable> {
   private lose(claim: Claim, loss: number): void {
     if (loss <= claim.loss) return;
     if (loss === Loss.ACKNOWLEDGED && claim.lockDelayMs === 0) return this.remove(claim);
+    this.host.state.changing(claim);
     claim.loss = loss;
     this.noteLoss(claim);
     this.answerWatchers(claim.name);
@@ -184,6 +186,7 @@ export class LockPart implements Part<LockTable> {
     if (this.lostAt.delete(claim)) this.timers.stop(claim.name);
     const next = host.state.remove(claim);
     if (next !== undefined) {
+      host.state.changing(next);
       next.token = host.nextRevision();
       invariant(next.token > claim.token, 'fencing tokens rise', next.token, claim.token);
       invariant(host.session(next.session)?.isAttached === true, 'a lock goes to an attached session', next.token);
@@ -229,17 +232,16 @@ export class LockPart implements Part<LockTable> {
 }
 
 function* listOf(claims: Iterable<Claim>, prefix: string): Iterable<LockList | void> {
-  const locks: LockEntry[] = [];
+  const byName = new Map<string, LockEntry>();
   let count = 0;
   for (const claim of claims) {
-    const { name, loss } = claim;
-    if (locks.at(-1)?.name === name) locks.at(-1)!.waiters.push(partyOf(claim));
-    else if (name.startsWith(prefix))
-      locks.push({ name, holder: partyOf(claim), lost: loss !== Loss.NONE, waiters: [] });
-    // The last lock may get more waiters.
-    if (++count % LIST_PART_CLAIMS === 0) yield { locks: locks.splice(0, locks.length - 1) };
+    const { name, loss, token } = claim;
+    if (token === 0) byName.get(name)?.waiters.push(partyOf(claim));
+    else if (name.startsWith(prefix)) byName.set(name, { name, holder: partyOf(claim), lost: loss !== Loss.NONE, waiters: [] });
+    if (++count % LIST_PART_CLAIMS === 0) yield;
   }
-  yield { locks };
+  const locks = [...byName.values()];
+  for (let at = 0; at < locks.length; at += LIST_PART_CLAIMS) yield { locks: locks.slice(at, at + LIST_PART_CLAIMS) };
 }
 
 function partyOf({ node, satellite, pid, program, token, value }: Claim): Party {

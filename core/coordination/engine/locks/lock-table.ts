@@ -14,8 +14,7 @@ export const Loss = {
 } as const;
 
 /** One request for a lock: the holder if it has a token, otherwise a waiter. */
-export type Claim = Readonly<Omit<ClaimRecord, Changing>> & Record<Changing, number>;
-type Changing = 'token' | 'loss' | 'leaseMs';
+export type Claim = { -readonly [Field in keyof ClaimRecord]: ClaimRecord[Field] };
 
 export interface Lock {
   holder: Claim;
@@ -23,12 +22,25 @@ export interface Lock {
   readonly waiters: Set<Claim>;
 }
 
+/** The claims that have changed between one view of the table and the next, as they were before. */
+interface Undo {
+  readonly before: WeakMap<Claim, Claim>;
+  isUsed?: true;
+  next?: Undo;
+}
+
 /** The replicated state of all locks. A lock exists only while it has a holder. */
 export class LockTable {
   readonly locks = new Map<string, Lock>();
   readonly claims = new BySession<Claim>();
+  /** In order of arrival, so a holder precedes its waiters. */
+  private readonly all = new Set<Claim>();
+  private undo: Undo = { before: new WeakMap() };
+
   /** The number of claims. */
-  size = 0;
+  get size(): number {
+ return this.all.size;
+}
 
   /** The claim becomes the holder of a free lock, or else the last waiter. */
   add(claim: Claim): void {
@@ -36,14 +48,14 @@ export class LockTable {
     if (lock === undefined) this.locks.set(claim.name, { holder: claim, waiters: new Set() });
     else lock.waiters.add(claim);
     this.claims.set(claim.session, claim.id, claim);
-    this.size++;
+    this.all.add(claim);
   }
 
   /** Returns the waiter that has become the holder, if there is one. */
   remove(claim: Claim): Claim | undefined {
     invariant(this.claims.get(claim.session, claim.id) === claim, 'a claim is removed once', claim.id);
     this.claims.delete(claim.session, claim.id);
-    this.size--;
+    this.all.delete(claim);
     const lock = this.locks.get(claim.name)!;
     if (lock.waiters.delete(claim)) return undefined;
     invariant(lock.holder === claim, 'only its holder passes a lock on', claim.token, lock.holder.token);
@@ -58,25 +70,23 @@ export class LockTable {
     return (lock.holder = next);
   }
 
-  /** All claims as they are now, in an order from which `add` rebuilds the table. Only the fields that can change are copied at once. */
-  copy(): Iterable<Claim> {
-    const claims: Claim[] = [];
-    const fields = new Float64Array(3 * this.size);
-    const add = (claim: Claim): void => {
-      const at = 3 * (claims.push(claim) - 1);
-      fields[at] = claim.token;
-      fields[at + 1] = claim.loss;
-      fields[at + 2] = claim.leaseMs;
-    };
-    this.locks.forEach(({ holder, waiters }) => {
-      add(holder);
-      waiters.forEach(add);
-    });
-    return copiesOf(claims, fields);
+  /** Call it before a field of a claim changes. */
+  changing(claim: Claim): void {
+    this.undo.isUsed = true;
+    if (!this.undo.before.has(claim)) this.undo.before.set(claim, { ...claim });
+  }
+
+  /** All claims as they are now, in an order from which `add` rebuilds the table. Each is valid until the table changes again. */
+  view(): Iterable<Readonly<Claim>> {
+    if (this.undo.isUsed) this.undo = this.undo.next = { before: new WeakMap() };
+    return asBefore([...this.all], this.undo);
   }
 }
 
-function* copiesOf(claims: readonly Claim[], fields: Float64Array): Iterable<Claim> {
-  let at = 0;
-  for (const claim of claims) yield { ...claim, token: fields[at++]!, loss: fields[at++]!, leaseMs: fields[at++]! };
+function* asBefore(claims: readonly Claim[], first: Undo): Iterable<Claim> {
+  for (const claim of claims) {
+    let undo: Undo | undefined = first;
+    while (undo !== undefined && !undo.before.has(claim)) undo = undo.next;
+    yield undo?.before.get(claim) ?? claim;
+  }
 }
