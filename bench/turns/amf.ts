@@ -25,7 +25,7 @@ function source(seconds: number): { file: string; text: string } {
 export const amf: Scenario = {
   name: 'amf',
   service: 'amf',
-  plugins: ['amf'],
+  plugins: ['chorale/amf'],
   rows() {
     let one: Caller;
     let components: string[];

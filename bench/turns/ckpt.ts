@@ -22,7 +22,7 @@ const after = (ms: number): bigint => BigInt(Math.round(Date.now() + ms)) * 1_00
 export const ckpt: Scenario = {
   name: 'ckpt',
   service: 'ckpt',
-  plugins: ['ckpt'],
+  plugins: ['chorale/ckpt'],
   rows() {
     let one: Caller;
     let fillMs = 0;

@@ -41,16 +41,8 @@ export const clusterSuite: Scenario = {
         );
       }),
       row('preview; all services change', () => {
-        const services = names.map((name) => ({
-          name: 'service',
-          attributes: { name, recovery: 'relocate' },
-          children: [],
-        }));
-        const document = {
-          name: 'cluster',
-          attributes: {},
-          children: [{ name: 'rm', attributes: {}, children: services }],
-        };
+        const services = names.map((name) => ['service', { name, recovery: 'relocate' }, []]);
+        const document = ['cluster', {}, [['rm', {}, services]]];
         return one.call(Manager.preview, { text: JSON.stringify(document) });
       }),
       row(

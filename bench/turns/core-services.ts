@@ -60,7 +60,7 @@ const cpg: Scenario = {
 const others: Scenario = {
   name: 'core',
   service: 'control',
-  plugins: ['clm'],
+  plugins: ['chorale/clm'],
   rows: () => [
     row(
       'cmap.SET, cmap.GET, cmap.ADJUST, cmap.DELETE, cmap.TRACK_ADD, cmap.TRACK_DELETE; 300 trackers of 16 KiB',

@@ -11,7 +11,7 @@ const open = (client: Caller, channel: number) =>
 export const evt: Scenario = {
   name: 'evt',
   service: 'evt',
-  plugins: ['evt'],
+  plugins: ['chorale/evt'],
   rows() {
     let one: Caller;
     let all: Caller[];

@@ -13,7 +13,7 @@ const open = (client: Caller, resource: number, name: string, process: string) =
 export const lck: Scenario = {
   name: 'lck',
   service: 'lck',
-  plugins: ['lck'],
+  plugins: ['chorale/lck'],
   rows() {
     let owner: Caller;
     let all: Caller[];

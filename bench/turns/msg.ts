@@ -15,7 +15,7 @@ const group = (index: number): Uint8Array => bytes(`g${index}`);
 export const msg: Scenario = {
   name: 'msg',
   service: 'msg',
-  plugins: ['msg'],
+  plugins: ['chorale/msg'],
   rows() {
     let one: Caller;
     let all: Caller[];

@@ -71,6 +71,7 @@ export class Rig {
       daemon.send('reset');
     });
     await this.formed(this.daemons.size);
+    this.longest = await this.longestTurn();
   }
 
   async splitAndMerge(): Promise<void> {
@@ -78,6 +79,7 @@ export class Rig {
     await this.formed(1);
     this.daemons.get(2)!.kill('SIGCONT');
     await this.formed(2);
+    this.longest = await this.longestTurn();
   }
 
   async stop(node: number): Promise<void> {
@@ -145,7 +147,6 @@ export class Rig {
         synchronized.test(output) && output.lastIndexOf('has transferred') >= output.lastIndexOf('in the background')
       );
     });
-    this.longest = await this.longestTurn();
   }
 
   private corosyncConf(home: string): string {

@@ -399,7 +399,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   private handleInTurn(fn: number, message: MessageView, sender: number): void {
     const inbox = this.inbox!;
-    if (inbox.budget.isSpent()) return inbox.defer(fn, message, sender);
+    if (inbox.isTurnOver()) return inbox.defer(fn, message, sender);
     inbox.budget.enter();
     try {
       this.handle(fn, message, sender);

@@ -13,6 +13,7 @@ import { checkEngine } from './engine-check.js';
 import { PluginError } from './errors.js';
 import { messageOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
+import type { MessageView } from '../base/message-view.js';
 import type { Store } from '../base/store.js';
 import { HostedService } from './hosted-service.js';
 import type { Plugin, PluginContext, PluginSettings, QuorumView } from './plugin.js';
@@ -71,10 +72,11 @@ export function createInstance(
   const log = node.loggerOf(subsystemKey(name));
   const clock = new ClockScope(node.clock, (callback) => gate.run(callback));
   const turns = new ServiceTurns(node.scheduler, (work) => gate.run(work, 'a step of long work'));
-  const inbox = new Inbox(turns, (fn, message, sender) => {
+  const handleDeferred = (fn: number, message: MessageView, sender: number): void => {
     const error = gate.service!.handleDeferred(fn, message, sender);
     if (error !== undefined) node.router.malformed(gate.service!, fn, sender, error);
-  });
+  };
+  const inbox = new Inbox(turns, handleDeferred, node.router);
   const ends = [() => clock.close(), () => turns.close(), () => inbox.clear()];
   const release = (): void => ends.splice(0).forEach((end) => end());
   const container = new Container({ parent: node.container });

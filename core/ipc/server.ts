@@ -6,6 +6,7 @@ import type { ClientGate, ClientPort, Credentials } from '../host/client-hub.js'
 import { RateLimit } from '../base/log-limits.js';
 import { BacklogPool } from '../host/queues/client-backlog.js';
 import type { BacklogLimits } from '../host/queues/client-backlog.js';
+import { TurnBudget } from '../host/turns/budget.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../protocol/client-message.js';
 import { loadNative } from '../platform/native.js';
 import { ACCEPT_NONE, ACCEPT_REJECTED, IPC_READY, READY_FIELDS } from '../platform/native-ipc.js';
@@ -109,6 +110,8 @@ export class LibqbServer implements ConnectionHost {
   private readonly backlogs: Backlogs<Connection>;
   private readonly ready = new Set<Connection>();
   private readonly recent: RecentClients;
+  /** For one pass over the ready clients. The node does not time multicasts, nor the reading of a request. */
+  private readonly budget = new TurnBudget(performance, () => undefined);
   private roundIsDue = false;
   private recheck: NodeJS.Timeout | undefined;
   private readonly descriptorLimit = descriptorLimit();
@@ -253,7 +256,8 @@ export class LibqbServer implements ConnectionHost {
       const socket = ready[i * READY_FIELDS]!;
       const what = ready[i * READY_FIELDS + 1]!;
       const connection = this.bySocket.get(socket);
-      if (connection !== undefined) this.handleReady(connection, socket, what);
+      const mustWait = this.isOver(i);
+      if (connection !== undefined) this.handleReady(connection, socket, what, mustWait);
       else if (this.listening.has(socket)) this.accept(socket);
       else this.handshakes.read(socket);
       const gone = connection === undefined && (what & IPC_READY.HUNG_UP) !== 0;
@@ -262,11 +266,18 @@ export class LibqbServer implements ConnectionHost {
     this.updateLevel();
   }
 
-  private handleReady(connection: Connection, socket: number, what: number): void {
+  private handleReady(connection: Connection, socket: number, what: number, mustWait: boolean): void {
     if ((what & IPC_READY.HUNG_UP) !== 0 && socket === connection.socket) connection.hungUp();
     if ((what & IPC_READY.WRITABLE) !== 0) connection.flush();
     this.recent.note(connection);
-    this.serve(connection);
+    if (mustWait) this.due(connection);
+    else this.serve(connection);
+  }
+
+  /** Whether a pass has no time for another client. It is timed from the second on, so a single client costs no reading of the clock. */
+  private isOver(served: number): boolean {
+    if (served === 1) this.budget.restart();
+    return served > 1 && this.budget.isSpent();
   }
 
   /** Serves a round, and schedules another if requests remain. A disconnected client is removed once it has none or cannot be served. */
@@ -292,9 +303,13 @@ export class LibqbServer implements ConnectionHost {
   private readonly round = (): void => {
     this.roundIsDue = false;
     // A connection that is added again waits for the next round.
-    let left = this.ready.size;
+    const { size } = this.ready;
+    let served = 0;
     for (const connection of this.ready) {
-      if (left-- === 0) break;
+      if (served === size || this.isOver(served++)) {
+        this.due(connection);
+        break;
+      }
       this.ready.delete(connection);
       if (connection.open) this.serve(connection);
     }

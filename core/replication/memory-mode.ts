@@ -228,7 +228,7 @@ export class MemoryMode<S> implements ReplicationMode {
 
   private activate(): void {
     // Other engines may rely on the order in which the services are activated.
-    if (this.engine.defersMessages()) this.turns.inOrder(this.adoptTransfer());
+    if (this.mayCatchUp && this.engine.defersMessages()) this.turns.inOrder(this.adoptTransfer());
     else finishSteps(this.adoptTransfer());
     this.isActivating = this.isTransferring = true;
     this.turns.inOrder(oneStep(() => (this.isActivating = this.isTransferring = false)));

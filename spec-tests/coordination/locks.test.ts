@@ -239,6 +239,22 @@ describe('locks and elections', () => {
     LEASES,
   );
 
+  scenario('keeps a snapshot as it was, while locks pass on and holders are lost', async (run) => {
+    const { cluster, one, two, part, sleep } = run;
+    const held = await one.lock('a');
+    const next = two.lock('a', { lockDelayMs: 60_000 });
+    const locks = part(LockPart);
+    const snapshots: [unread: Iterable<Uint8Array>, read: Uint8Array[]][] = [];
+    for (const change of [() => held.release().then(() => next), () => cluster.crash(2)]) {
+      await sleep(300);
+      snapshots.push([locks.snapshot(locks.host.state), [...locks.snapshot(locks.host.state)]]);
+      await change();
+    }
+    await sleep(15_000);
+    expect(locks.dump(1)).to.nested.include({ 'entries[0].lost': true });
+    for (const [unread, read] of snapshots) expect([...unread]).to.deep.equal(read);
+  });
+
   scenario('restores holders and the order of waiters from a snapshot', async ({ one, two, part, sleep }) => {
     await one.lock('a', { value: 'v' });
     for (const client of [two, one, two]) {

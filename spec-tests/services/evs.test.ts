@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import { SimulatedCluster, SimulatedCluster } from '../../core/sim/cluster.js';
 import { EvsClient } from '../../core/client/evs/client.js';
 import type { EvsConfiguration, EvsEvent } from '../../core/client/evs/client.js';
 import { EvsEngine } from '../../core/services/evs/engine.js';
-import { evsPlugin } from '../../core/services/evs/index.js';
+import { evsPlugin, evsPlugin } from '../../core/services/evs/index.js';
 import { EVS_SERVICE_ID } from '../../core/protocol/evs.js';
 import { Packet, request } from '../../core/protocol/packet.js';
 import { EngineConnection } from '../support/engine-connection.js';
@@ -55,6 +55,27 @@ class Bench {
 }
 
 describe('EVS', () => {
+  it('gives many clients each message once and in order, over several turns', async () => {
+    const cluster = new SimulatedCluster({ nodes: [1], plugins: () => [evsPlugin()], stepsPerTurn: () => 3 });
+    cluster.start();
+    await cluster.formed(1);
+    const { clock } = cluster.program(1);
+    const clients = Array.from({ length: 12 }, () => new EvsClient(cluster.node(1).connect('evs'), { clock }));
+    const got = clients.map(() => '');
+    clients.forEach((client, at) =>
+      client.listen((event) => void (event.kind === 'message' && (got[at] += `${Buffer.from(event.data)}`))),
+    );
+    await cluster.settled(
+      Promise.all(clients.map((client, at) => (at % 2 ? client.join('b') : client.join('a', 'b')))),
+    );
+    await cluster.settled(
+      Promise.all([['a', 'b'], ['a'], ['b']].map((groups, at) => clients[0]!.mcastGroups(groups, `${at}`))),
+    );
+    await cluster.run(100);
+    cluster.close();
+    expect(got).to.deep.equal(clients.map((_, at) => (at % 2 ? '02' : '012')));
+  });
+
   it('gives a message once to each client in any of its groups, and to no other', async () => {
     const bench = new Bench();
     const [a, b, c] = [bench.connect(1), bench.connect(2), bench.connect(3)];

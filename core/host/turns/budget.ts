@@ -45,8 +45,20 @@ export class TurnBudget {
     return true;
   }
 
+  /** A single step has taken longer than the whole budget. */
+  get isOverdrawn(): boolean {
+    return this.usedMs > 2 * TURN_MS;
+  }
+
   reset(): void {
     this.usedMs = this.steps = 0;
+  }
+
+  /** For a budget that times a single loop: only the time from now on counts. */
+  restart(): void {
+    this.reset();
+    this.depth = 0;
+    this.enter();
   }
 
   private exceeds(share: number): boolean {

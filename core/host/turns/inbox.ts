@@ -38,6 +38,7 @@ export class Inbox {
   constructor(
     turns: ServiceTurns,
     private readonly handle: (fn: number, message: MessageView, sender: number) => void,
+    private readonly ring: { readonly synchronizing: boolean } = { synchronizing: false },
   ) {
     this.budget = turns.budget;
     this.unfinished = new StepSequence(turns.advance);
@@ -48,6 +49,11 @@ export class Inbox {
   /** The engine has not finished every message that the ring has delivered. */
   get isBehind(): boolean {
     return this.unfinished.length > 0 || this.messages.length > 0;
+  }
+
+  /** Whether a new message should wait. None does for that reason during synchronization, which its handler may ask about. */
+  isTurnOver(): boolean {
+    return !this.ring.synchronizing && this.budget.isSpent();
   }
 
   /** Keeps a copy of the message. */

@@ -11,6 +11,7 @@ export class TurnScheduler {
   private readonly waiting = new Set<ServiceTurns>();
   private timer: Timer | undefined;
   private isInTurn = false;
+  private hasSkipped = false;
 
   constructor(
     private readonly clock: Clock,
@@ -31,7 +32,10 @@ export class TurnScheduler {
 
   private turn(): void {
     const { budget, waiting } = this;
+    // Two long steps should not share a turn, but waiting work gets at least every second one.
+    this.hasSkipped = budget.isOverdrawn && !this.hasSkipped;
     budget.reset();
+    if (this.hasSkipped) return this.requestTurn();
     this.isInTurn = true;
     try {
       for (const service of waiting) {

@@ -5,6 +5,7 @@ import type { Logger } from '../../base/logger.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/service-engine.js';
 import type { Configuration, MessageReceiver, RingId } from '../../base/ring.js';
+import type { Steps, Turns } from '../../base/turns.js';
 import { Refusals, requestHandlers, ringHandlers } from '../handlers.js';
 import { event, response } from '../../protocol/packet.js';
 import {
@@ -26,6 +27,7 @@ import {
 export interface EvsDependencies {
   readonly ring: ServiceRing;
   readonly logger: Logger;
+  readonly turns?: Turns | undefined;
 }
 
 interface EvsConnection {
@@ -41,6 +43,9 @@ interface Group {
   readonly key: Uint8Array;
   connections: EvsConnection[];
 }
+
+/** With more clients, a message is copied and delivered in steps. */
+const FEW_CLIENTS = 8;
 
 const nowhere: RingId = { representative: 0, seq: 0 };
 
@@ -59,6 +64,7 @@ export class EvsEngine implements ServiceEngine {
   readonly unanswered: ReadonlySet<number> = new Set([RequestId.MCAST]);
   readonly bulk = this.unanswered;
   private readonly ring: ServiceRing;
+  private readonly turns: Turns | undefined;
   readonly refusals: Refusals;
   private readonly connections = new Map<Client, EvsConnection>();
   private readonly groups: Group[] = [];
@@ -69,7 +75,8 @@ export class EvsEngine implements ServiceEngine {
   private readonly head = event(ResponseId.DELIVER_EVENT, GroupsAt.DELIVER_EVENT);
   private readonly parts: [Uint8Array, Uint8Array] = [this.head.bytes, new Uint8Array(0)];
 
-  constructor({ ring, logger }: EvsDependencies) {
+  constructor({ ring, logger, turns }: EvsDependencies) {
+    this.turns = turns;
     this.ring = ring;
     this.refusals = new Refusals(logger);
     this.messages = ringHandlers(this.refusals, [
@@ -167,18 +174,30 @@ export class EvsEngine implements ServiceEngine {
       .u32(32, count)
       .u32(36, length);
     this.parts[1] = message.subarray(GroupsAt.RING_MCAST, rest);
+    if (this.turns !== undefined && this.connections.size > FEW_CLIENTS)
+      return this.turns.inOrder(this.deliverInSteps(count));
     for (let i = 0; i < count; i++) this.deliver(message, GroupsAt.RING_MCAST + GROUP_BYTES * i);
+  }
+
+  private *deliverInSteps(groups: number): Steps {
+    const payload = (this.parts[1] = new Uint8Array(this.parts[1]));
+    for (let at = 0; at < GROUP_BYTES * groups; at += GROUP_BYTES)
+      for (const connection of this.find(payload.subarray(at, at + GROUP_BYTES))?.connections ?? [])
+        if (this.deliverOnce(connection)) yield;
+  }
+
+  private deliverOnce(connection: EvsConnection): boolean {
+    if (connection.lastDelivered === this.delivered) return false;
+    connection.lastDelivered = this.delivered;
+    connection.client.event(this.parts);
+    return true;
   }
 
   /** Delivers to the members of the group at offset `at`, unless they already got the message through another group. */
   private deliver(message: MessageView, at: number): void {
     for (const group of this.groups) {
       if (!sameBytes(group.key, message.bytes, message.offset + at, GROUP_BYTES)) continue;
-      for (const connection of group.connections) {
-        if (connection.lastDelivered === this.delivered) continue;
-        connection.lastDelivered = this.delivered;
-        connection.client.event(this.parts);
-      }
+      for (const connection of group.connections) this.deliverOnce(connection);
       return;
     }
   }

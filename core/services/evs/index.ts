@@ -6,6 +6,6 @@ import { EVS_SERVICE_ID } from '../../protocol/evs.js';
 export function evsPlugin(): Plugin {
   return corePlugin(EVS_SERVICE_ID, 'evs', {
     ringExtensions: ['safeDelivery'],
-    create: ({ ring, log }) => new EvsEngine({ ring, logger: log }),
+    create: ({ ring, log, turns }) => new EvsEngine({ ring, logger: log, turns }),
   });
 }

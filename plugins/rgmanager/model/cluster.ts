@@ -14,6 +14,8 @@ export class Cluster {
   timeMs = 0;
   /** Counts changes, so that the scheduler sees when it is done. */
   changes = 0;
+  /** Every message looks up each flag of each service, and a new string would have to be hashed each time. */
+  private readonly flagKeys = new WeakMap<ServiceRecord['policy'], Partial<Record<Flag, string>>>();
 
   constructor(
     readonly state: ManagerState,
@@ -64,7 +66,9 @@ export class Cluster {
   }
 
   flag({ policy }: ServiceRecord, flag: Flag): number {
-    return this.state.flags[`${flag} ${policy.name}`]?.[0] ?? 0;
+    let keys = this.flagKeys.get(policy);
+    if (keys === undefined) this.flagKeys.set(policy, (keys = {}));
+    return this.state.flags[(keys[flag] ??= `${flag} ${policy.name}`)]?.[0] ?? 0;
   }
 
   has(record: ServiceRecord, flag: Flag): boolean {

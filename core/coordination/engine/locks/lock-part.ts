@@ -55,7 +55,7 @@ export class LockPart implements Part<LockTable> {
     host.serveChange(LockOperations.setLease, ({ leaseMs }, { session }) => {
       host.inSteps!(
         this.eachClaim(session, (claim) => {
-host.state.changing(claim);
+          host.state.changing(claim);
           if (claim.loss === Loss.NONE) claim.leaseMs = leaseMs;
         }),
       );
@@ -237,7 +237,8 @@ function* listOf(claims: Iterable<Claim>, prefix: string): Iterable<LockList | v
   for (const claim of claims) {
     const { name, loss, token } = claim;
     if (token === 0) byName.get(name)?.waiters.push(partyOf(claim));
-    else if (name.startsWith(prefix)) byName.set(name, { name, holder: partyOf(claim), lost: loss !== Loss.NONE, waiters: [] });
+    else if (name.startsWith(prefix))
+      byName.set(name, { name, holder: partyOf(claim), lost: loss !== Loss.NONE, waiters: [] });
     if (++count % LIST_PART_CLAIMS === 0) yield;
   }
   const locks = [...byName.values()];

@@ -39,8 +39,8 @@ export class LockTable {
 
   /** The number of claims. */
   get size(): number {
- return this.all.size;
-}
+    return this.all.size;
+  }
 
   /** The claim becomes the holder of a free lock, or else the last waiter. */
   add(claim: Claim): void {

@@ -24,7 +24,7 @@ export const turnMutations: readonly Mutation[] = [
     'messages-at-once',
     'messages take turns',
     'host/hosted-service.ts',
-    'if (inbox.budget.isSpent())',
+    'if (inbox.isTurnOver())',
     'if (false)',
   ),
   mutation('steps-at-once', 'a handler pauses', 'host/turns/scheduler.ts', 'if (budget.isSpent()) return false;', ';'),
