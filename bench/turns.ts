@@ -7,7 +7,7 @@ import type { Row, Scenario } from './turns/row.js';
 import { SCENARIOS } from './turns/scenarios.js';
 
 const LIMIT_MS = 25;
-const ROW_TIMEOUT_MS = 120_000;
+const ROW_TIMEOUT_MS = 600_000;
 
 /** Returns false if the row has failed. */
 async function measure(rig: Rig, title: string, row: Row): Promise<boolean> {

@@ -39,10 +39,12 @@ export const evt: Scenario = {
         await atOnce((i) => one.call(Evt.taken, { priorities, undelivered: [{ channel: 0, event: events[i]!.id }] }));
         await atOnce((i) => one.call(Evt.unsubscribe, { subscription: i }));
       }),
-      row('subscribe; 300 clients get 10,000 events each', () =>
+      row('subscribe; 300 clients, of which 30 get all 10,000 events', () =>
         atOnce(async (i) => {
           await open(all[i]!, 0);
-          await all[i]!.call(Evt.subscribe);
+          await all[i]!.call(Evt.subscribe, {
+            filters: i < 30 ? [] : [{ type: FilterType.EXACT, pattern: bytes('d0') }],
+          });
         }),
       ),
       row('publish; the largest events and filters, to 300 clients', async () => {
@@ -51,7 +53,9 @@ export const evt: Scenario = {
         await atOnce((i) => open(all[i]!, 4));
         await atOnce((i) => all[i]!.call(Evt.subscribe, { channel: 4, subscription: 1, filters }));
         await one.call(Evt.publish, { channel: 4, priority: 1, patterns, data: new Uint8Array(Limits.DATA) });
-        await atOnce(() => one.call(Evt.publish, { priority: 2, data: new Uint8Array(Limits.DATA) }));
+        await atOnce(() =>
+          one.call(Evt.publish, { patterns: [bytes('d0')], priority: 2, data: new Uint8Array(Limits.DATA) }),
+        );
       }),
       row('clear; 300 events', () => atOnce((i) => one.call(Evt.clear, { event: events[i]!.id }))),
       row('10,000 events expire together', async () => {

@@ -21,7 +21,7 @@ const NODES = [1, 2];
 /** Node 1 has quorum alone. */
 const votesOf = (node: number): number => (node === 1 ? 2 : 1);
 const NO_TURN: LongestTurn = { ms: 0, stacks: [] };
-const TOKEN_MS = 2000;
+const TOKEN_MS = 5000;
 const PATIENCE_MS = 120_000;
 
 /** Daemons on 127.0.0.1 and 127.0.0.2 whose turns are measured, and clients of the first. It needs no root. */

@@ -64,7 +64,7 @@ export interface ControlActions {
 
 /** The daemon's own service, for `chorale status` and the like. Only the socket's owner can connect to it. */
 export class ControlService extends LocalService {
-  readonly inbox = new Inbox(operatorTurns, () => undefined);
+  readonly requestTurns = new Inbox(operatorTurns, () => undefined);
   private readonly connections = new WeakMap<Client, AbortController>();
 
   constructor(private readonly actions: ControlActions) {

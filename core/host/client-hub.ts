@@ -8,13 +8,21 @@ import { MERGED_AT } from '../protocol/list.js';
 import type { EventList, RequestMerging, SharedEvent } from '../protocol/list.js';
 import { RequestPostponed } from './service-engine.js';
 import type { Client, RequestRoom } from './service-engine.js';
-import type { Inbox } from './turns/inbox.js';
 
 /** A service's message may be this much longer than the request that causes it. */
 const MESSAGE_OVERHEAD_BYTES = 256;
 
 /** Up to this length a request is copied byte by byte: that is cheaper than a view for TypedArray.set. */
 const SHORT_BYTES = 256;
+
+/** Makes the clients of a service take turns. */
+export interface RequestTurns {
+  /** The time between these two calls counts towards the turn. */
+  readonly budget: { enter(): void; leave(): void };
+  admitsRequest(): boolean;
+  /** Calls `resume` once, when a request that was not admitted has its turn. */
+  whenRoom(resume: () => void): void;
+}
 
 /** A service as its clients see it: a service engine, or a part of the daemon that needs no ring. */
 export interface ClientService {
@@ -37,8 +45,8 @@ export interface ClientService {
   readonly merging?: RequestMerging | undefined;
   /** The queue that flow-controlled requests wait for. Default: this node's ring. */
   readonly requestRoom?: RequestRoom | undefined;
-  /** @internal With it, clients take turns. */
-  readonly inbox?: Inbox | undefined;
+  /** @internal */
+  readonly requestTurns?: RequestTurns | undefined;
   /** Throws a CsError to refuse the client. */
   clientConnected(client: Client): void;
   clientDisconnected(client: Client): void;
@@ -370,9 +378,9 @@ export class ClientSession implements Client, ClientPort {
     }
     if (request.i32(8) !== length) return this.malformed();
     // The send queue bounds bulk requests, and a flood cannot afford the clock.
-    const inbox = this.service.isBulk?.(id) === true ? undefined : this.service.inbox;
-    this.awaitsTurn = inbox?.admitsRequest() === false;
-    if (this.awaitsTurn) return this.keep(inbox);
+    const turns = this.service.isBulk?.(id) === true ? undefined : this.service.requestTurns;
+    this.awaitsTurn = turns?.admitsRequest() === false;
+    if (this.awaitsTurn) return this.keep(turns);
     // After a stall the response must not come from a stale membership. A multicast is only queued, and needs no check.
     if (!this.service.isUnanswered(id)) this.hub.queue.extensions.membershipHints?.checkLease();
     if (this.service.isFlowControlled(id) && !this.ringAccepts(id, length)) {
@@ -382,7 +390,7 @@ export class ClientSession implements Client, ClientPort {
       return true;
     }
     this.handled++;
-    inbox?.budget.enter();
+    turns?.budget.enter();
     try {
       const merged = id === this.service.merging?.listId && length >= MERGED_AT + 4 ? request.u32(MERGED_AT) : 0;
       this.service.request(id, this, request);
@@ -395,7 +403,7 @@ export class ClientSession implements Client, ClientPort {
       else if (refusal.code === CsErrorCode.ERR_TRY_AGAIN && this.service.isFlowControlled(id)) return this.keep();
       if (refusal instanceof RequestFailure) this.end(refusal);
     } finally {
-      inbox?.budget.leave();
+      turns?.budget.leave();
     }
     return true;
   }

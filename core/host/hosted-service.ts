@@ -10,7 +10,7 @@ import type { Configuration, RingId } from '../base/ring.js';
 import { watched } from './call-watch.js';
 import type { CallWatch } from './call-watch.js';
 import { RequestFailure } from './client-hub.js';
-import type { ClientService } from './client-hub.js';
+import type { ClientService, RequestTurns } from './client-hub.js';
 import { durabilityOf } from './durability.js';
 import type { Durability } from './durability.js';
 import type { Plugin } from './plugin.js';
@@ -41,8 +41,6 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   failure: string | undefined;
   /** Called when another node skips the log entry that has isolated this engine. */
   onSkipped: (() => void) | undefined;
-  /** @internal */
-  inbox: Inbox | undefined;
   /** @internal From the last ring: the conflicts of its id or name, and the members whose name for the id is unknown. */
   naming: { readonly conflicts: readonly string[]; readonly unchecked: readonly number[] } = {
     conflicts: [],
@@ -82,6 +80,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     private readonly log: Logger,
     private readonly watch: CallWatch,
     private readonly failed: (service: HostedService) => void,
+    private readonly inbox: Inbox,
   ) {
     this.id = engine.id;
     this.name = engine.name;
@@ -211,7 +210,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   deliver(fn: number, message: MessageView, sender: number): void {
     if (this.state !== 'running') return this.observe(fn, message);
     try {
-      if (this.inbox?.isBehind === true) this.inbox.defer(fn, message, sender);
+      if (this.inbox.isBehind) this.inbox.defer(fn, message, sender);
       else if (this.synchronizing) this.handleAtOnce(fn, message, sender);
       else if (this.defersMessages) this.handleInTurn(fn, message, sender);
       else this.handle(fn, message, sender);
@@ -234,7 +233,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   /** @internal A message must be handled in the configuration in which the ring has delivered it. */
   finishMessages(): void {
-    if (this.inbox?.isBehind === true) this.guarded('its waiting messages', () => this.inbox!.finish());
+    if (this.inbox.isBehind) this.guarded('its waiting messages', () => this.inbox.finish());
   }
 
   /** A waiting service starts with the next regular configuration, and sees all members as having joined. */
@@ -272,6 +271,11 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
       rethrowViolation(error);
       return `dump failed: ${messageOf(error)}`;
     }
+  }
+
+  /** @internal */
+  get requestTurns(): RequestTurns {
+    return this.inbox;
   }
 
   get requestRoom(): RequestRoom | undefined {
@@ -398,7 +402,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   private handleInTurn(fn: number, message: MessageView, sender: number): void {
-    const inbox = this.inbox!;
+    const { inbox } = this;
     if (inbox.isTurnOver()) return inbox.defer(fn, message, sender);
     inbox.budget.enter();
     try {

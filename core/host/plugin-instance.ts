@@ -125,8 +125,7 @@ export function createInstance(
       plugin.module === undefined ? plugin.create!(context) : inject(container, plugin.module, context),
     );
     checkEngine(plugin, engine, request.serviceVersion);
-    const service = new HostedService(plugin, engine, identity.nodeId, release, log, node.watch, failed);
-    service.inbox = inbox;
+    const service = new HostedService(plugin, engine, identity.nodeId, release, log, node.watch, failed, inbox);
     gate.service = service;
     gate.tx = service.counters.tx;
     return { request, service, capabilities: capabilitiesOf(container, plugin, engine) };

@@ -26,6 +26,6 @@ export interface NodeOptions {
   /** The sequence numbers after which a new ring starts, to simulate wrap-around. They must be the same on all nodes. */
   readonly firstSeq?: number;
   readonly firstTokenSeq?: number;
-  /** @internal The steps of long work in one turn of a simulated node, whose clock stands still meanwhile. */
+  /** @internal The steps of long work in one turn of a simulated node, whose clock does not advance meanwhile. */
   readonly simulatedSteps?: number | undefined;
 }

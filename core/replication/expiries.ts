@@ -2,6 +2,7 @@ import type { Clock, Timer } from '../base/clock.js';
 import { Heap } from '../base/heap.js';
 import { invariant } from '../base/invariant.js';
 import type { Steps, TurnQueue, TurnTask, Turns } from '../base/turns.js';
+import { finishSteps } from '../base/turns.js';
 import { turnsOf } from '../host/turns/scheduler.js';
 import { DeadlineRecord } from './messages.proto.js';
 import { encodeEach } from './records.js';
@@ -169,7 +170,12 @@ export class Expiries {
    * @internal Replaces the deadlines with those of several branches; the first branch with a key wins. An undefined branch stands for
    * this node's deadlines. Deadlines that the branches share, usually nearly all, stay in place.
    */
-  *merge(branches: readonly (readonly Deadline[] | undefined)[]): Steps {
+  merge(branches: readonly (readonly Deadline[] | undefined)[]): void {
+    finishSteps(this.mergeInSteps(branches));
+  }
+
+  /** @internal */
+  *mergeInSteps(branches: readonly (readonly Deadline[] | undefined)[]): Steps {
     const own = branches.indexOf(undefined);
     if (own < 0) this.clear();
     for (const list of branches.slice(own + 1)) {

@@ -259,7 +259,7 @@ export class MemoryMode<S> implements ReplicationMode {
     engine.assign({ generation });
     if (replaced) {
       const state = merged ? (result.merged ?? engine.merge(branches)) : branches[0]!.state;
-      yield* this.expiries.merge(result.deadlines);
+      yield* this.expiries.mergeInSteps(result.deadlines);
       engine.assign({ state });
     }
     this.sequence = result.sequence + 1;

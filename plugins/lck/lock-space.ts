@@ -37,6 +37,8 @@ export class LockSpace {
   private readonly locks = new Map<string, Place>();
   /** The locks and requests of each process, excluding orphans. */
   private readonly processes = new Map<string, Set<Place>>();
+  /** The pending requests among them. */
+  private readonly waits = new Map<string, Set<Place>>();
 
   constructor(public effects?: LockEffects) {}
 
@@ -221,6 +223,7 @@ export class LockSpace {
       resource.queue.delete(next);
       resource.granted.add(next);
       granted.push(next);
+      unindex(this.waits, this.locks.get(lockKey(next))!);
     }
     for (const lock of granted) this.effects?.decided(lock, LockStatus.GRANTED);
     // New holders are notified of the requests that are already queued.
@@ -244,24 +247,22 @@ export class LockSpace {
   }
 
   /** The pending requests of the process. */
-  private *waitsOf(process: string): Iterable<Place> {
-    for (const place of this.processes.get(process) ?? []) if (place.resource.queue.has(place.lock)) yield place;
+  private waitsOf(process: string): Iterable<Place> {
+    return this.waits.get(process) ?? [];
   }
 
   private enter(place: Place): void {
     const { lock } = place;
     this.locks.set(lockKey(lock), place);
     if (lock.orphan) return;
-    const places = this.processes.get(lock.process) ?? new Set<Place>();
-    this.processes.set(lock.process, places.add(place));
+    index(this.processes, place);
+    if (place.resource.queue.has(lock)) index(this.waits, place);
   }
 
   /** Removes the lock from its process's index. */
   private leave(place: Place): void {
-    const { process } = place.lock;
-    const places = this.processes.get(process);
-    places?.delete(place);
-    if (places?.size === 0) this.processes.delete(process);
+    unindex(this.processes, place);
+    unindex(this.waits, place);
   }
 
   /** Removes a granted lock or a pending request. */
@@ -272,4 +273,14 @@ export class LockSpace {
     resource.granted.delete(lock);
     resource.queue.delete(lock);
   }
+}
+
+function index(byProcess: Map<string, Set<Place>>, place: Place): void {
+  const { process } = place.lock;
+  byProcess.set(process, (byProcess.get(process) ?? new Set<Place>()).add(place));
+}
+
+function unindex(byProcess: Map<string, Set<Place>>, place: Place): void {
+  const places = byProcess.get(place.lock.process);
+  if (places?.delete(place) === true && places.size === 0) byProcess.delete(place.lock.process);
 }

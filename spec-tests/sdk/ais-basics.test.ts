@@ -19,7 +19,6 @@ import {
   toDate,
   toMilliseconds,
 } from 'chorale/sdk';
-import { finishSteps } from '../../core/base/turns.js';
 import { Random } from '../../core/sim/random.js';
 import { Scheduler } from '../../core/sim/scheduler.js';
 import { VirtualClock } from '../../core/sim/virtual-clock.js';
@@ -185,7 +184,7 @@ describe('expiries', () => {
         expiries.start(key, delayMs, stamp);
       }
       const read = (times: (typeof branches)[number]) => [...branch(times).records()].map((one) => expiries.read(one));
-      finishSteps(expiries.merge(branches.map((times, i) => (i === own ? undefined : read(times)))));
+      expiries.merge(branches.map((times, i) => (i === own ? undefined : read(times))));
       for (let ms = 0; ms < 10_000; ms += 100) {
         pass(100);
         for (const line of announced) expiries.take(line.split(' ')[1]!, Number(line.split(' ')[2]));

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { InvariantViolation, invariant } from '../../core/base/invariant.js';
 import { Guarantee } from '../../core/base/ring.js';
-import { finishSteps } from '../../core/base/turns.js';
 import type { PluginContext } from '../../core/host/plugin.js';
 import type { ServiceRing } from '../../core/host/service-engine.js';
 import { turnsOf } from '../../core/host/turns/scheduler.js';
@@ -81,6 +80,6 @@ describe('replication: a node with corrupt state stops', () => {
     for (const key of ['a', 'b']) expiries.start(key, 10, 1);
     expect(() => clock.advance(10)).to.throw(RangeError);
     expiries.stop('a');
-    expect(() => finishSteps(expiries.merge([undefined]))).not.to.throw();
+    expect(() => expiries.merge([undefined])).not.to.throw();
   });
 });

@@ -2,7 +2,7 @@ import type { Clock } from '../../base/clock.js';
 
 /** The time for the work that arrives in one turn, and again for the work that has waited. */
 export const TURN_MS = 4;
-/** A simulated clock stands still during a turn, which then ends after this many steps. */
+/** A simulated clock does not advance during a turn, which then ends after this many steps. */
 export const SIMULATED_STEPS = 512;
 /** Less work than this share is carried into the next turn, which spares a lightly loaded node a timer in each. */
 const CARRIED_SHARE = 1 / 4;

@@ -1,6 +1,7 @@
 import { Fifo } from '../../base/fifo.js';
 import { MessageView } from '../../base/message-view.js';
 import type { Steps, TurnTask } from '../../base/turns.js';
+import type { RequestTurns } from '../client-hub.js';
 import type { TurnBudget } from './budget.js';
 import type { ServiceTurns } from './scheduler.js';
 import { StepSequence } from './step-sequence.js';
@@ -23,7 +24,7 @@ interface WaitingClient {
 }
 
 /** The messages and clients that wait for a service's turn, in the order of their arrival. */
-export class Inbox {
+export class Inbox implements RequestTurns {
   readonly budget: TurnBudget;
   /** The rest of the last message's handler. */
   private readonly unfinished: StepSequence;
@@ -71,7 +72,6 @@ export class Inbox {
     return this.unfinished.length === 0 && (this.admitted++ === 0 || !this.budget.isSpent());
   }
 
-  /** Calls `resume` once, when a request that was not admitted has its turn. */
   whenRoom(resume: () => void): void {
     this.clients.push({ after: this.handled + this.messages.length, resume });
     this.task.schedule();

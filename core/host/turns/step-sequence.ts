@@ -6,7 +6,7 @@ export class StepSequence {
   private readonly waiting = new Fifo<Steps>();
   /** Takes the place of the first when that has ended. */
   private sequel: Steps | undefined;
-  /** Those that the first has started. */
+  /** The generators that the first has started. */
   private nested: Steps[] = [];
   private isRunning = false;
 

@@ -1,8 +1,10 @@
 import type { Logger } from '../../base/logger.js';
 import type { Guarantee, MessageReceiver, RingId } from '../../base/ring.js';
+import type { Turns } from '../../base/turns.js';
 import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { ServiceRing } from '../../host/service-engine.js';
+import { turnsOf } from '../../host/turns/scheduler.js';
 import { SaError } from '../../protocol/ais/error.js';
 import type { Codec } from '../../protocol/operations.js';
 import { bodyOf } from '../../protocol/packet.js';
@@ -43,6 +45,7 @@ function participantsOf(start: EpochStart | undefined): Map<number, Participant>
 export class DurableMode<S> implements ReplicationMode {
   readonly replica: Replica<S>;
   readonly ring: ServiceRing;
+  readonly turns: Turns;
   readonly expiries: Expiries;
   readonly messages: readonly MessageReceiver[];
   readonly postponesRequests = false;
@@ -65,6 +68,7 @@ export class DurableMode<S> implements ReplicationMode {
     limits: Partial<LogLimits> = {},
   ) {
     this.ring = context.ring;
+    this.turns = turnsOf(context);
     this.log = context.log;
     const operations = (this.operations = new Operations(engine.name, engine.generation));
     this.outbox = new Outbox(this.ring, true);
@@ -72,7 +76,7 @@ export class DurableMode<S> implements ReplicationMode {
     const rank = (): number =>
       [...engine.participants().keys()].filter((node) => node < context.nodeId && !this.replica.isBehind(node)).length;
     const isQueued = (): boolean => this.replica.requests.proposals.expiries > 0;
-    const announcer = { announce: engine.announce, rank, isQueued, turns: context.turns };
+    const announcer = { announce: engine.announce, rank, isQueued, turns: this.turns };
     this.timekeeper = new Timekeeper(context, announcer, () => this.replica);
     this.expiries = this.timekeeper.expiries;
     this.replica = new Replica(context, this.service(context, operations), limits);

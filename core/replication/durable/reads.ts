@@ -61,17 +61,18 @@ export class Reads {
     this.request();
   }
 
-  /** Runs the next read, unless it has something left to wait for. Returns true if it has run. */
-  runNext(applied: number): boolean {
-    if (this.passed === 0) return false;
-    const { read, after, index } = this.waiting[0]!;
-    invariant(index < Infinity, 'a read runs only after its barrier', this.passed, this.covered);
-    if (applied < index || this.proposals.answered < after) return false;
-    this.waiting.shift();
-    this.passed--;
-    this.covered--;
-    read.run();
-    return true;
+  /** Runs the reads that have nothing left to wait for, until `pauses` returns true. */
+  proceed(applied: number, pauses?: () => boolean): void {
+    while (this.passed > 0) {
+      const { read, after, index } = this.waiting[0]!;
+      invariant(index < Infinity, 'a read runs only after its barrier', this.passed, this.covered);
+      if (applied < index || this.proposals.answered < after) return;
+      this.waiting.shift();
+      this.passed--;
+      this.covered--;
+      read.run();
+      if (this.passed > 0 && pauses?.() === true) return;
+    }
   }
 
   failAll(): void {

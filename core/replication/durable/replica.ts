@@ -588,9 +588,11 @@ export class Replica<S> implements Durability {
     if (this.runRead()) this.reading.run();
   }
 
-  /** `progressed` follows the entry that is half applied. */
+  /** Returns true if another may be ready. `progressed` follows an entry that is half applied. */
   private runRead(): boolean {
-    return !this.copy.machine.isMidEntry && this.requests.reads.runNext(this.applied);
+    let hasMore = false;
+    if (!this.copy.machine.isMidEntry) this.requests.reads.proceed(this.applied, () => (hasMore = true));
+    return hasMore;
   }
 
   private setServing(epoch: Epoch<S> | undefined): void {

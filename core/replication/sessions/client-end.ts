@@ -48,7 +48,7 @@ export class ClientEnd implements Connection {
   readonly satellite: number;
   /** Reads and queries that may run, but wait for their turn or for the client to read its output. Queries go first. */
   readonly waiting: Readonly<Record<'query' | 'read', Call[]>> = { query: [], read: [] };
-  /** Those of them that the caller has given up. They still run, because a query may have an effect, but do not stay open. */
+  /** Waiting calls that the caller has given up. They still run, because a query may have an effect, but do not stay open. */
   readonly cancelled = new Set<Call>();
   /** The rest of a long read, for which the others wait. */
   unfinished: Steps | undefined;

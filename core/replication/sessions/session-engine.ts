@@ -1,9 +1,8 @@
 import type { Configuration } from '../../base/ring.js';
-import type { Steps, Turns } from '../../base/turns.js';
+import type { Steps } from '../../base/turns.js';
 import { durabilityOf } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Client } from '../../host/service-engine.js';
-import { turnsOf } from '../../host/turns/scheduler.js';
 import { SaError } from '../../protocol/ais/error.js';
 import { Nothing, ordered } from '../../protocol/operations.js';
 import type { Operation } from '../../protocol/operations.js';
@@ -55,14 +54,6 @@ interface Delegate {
   takeChanges(end: ClientEnd, batch: Uint8Array, attachment: number): boolean;
 }
 
-interface Internals {
-  readonly ends: ClientEnds;
-  readonly table: SessionTable;
-  delegate: Delegate | undefined;
-  sendState(end: ClientEnd, resend: boolean): void;
-  sendForwarded(): void;
-}
-
 interface Forwarded {
   readonly end: ClientEnd;
   readonly operation: Operation<unknown, unknown>;
@@ -78,7 +69,13 @@ interface Forwarded {
  */
 export class SessionEngine extends DurableEngine<SessionState> {
   private readonly parts = new Parts();
-  private readonly ends: ClientEnds;
+  readonly #turns = this[DURABLE]!.turns;
+  private readonly ends = new ClientEnds(
+    this.parts,
+    this.log,
+    (owner) => this.state.sessions.byOwner.get(owner),
+    this.#turns,
+  );
   private readonly table = new SessionTable(this.effects());
   private readonly pieces = new BroadcastPieces();
   /** Changes wait here for the log and not in the client's connection, where they would delay its queries. */
@@ -86,23 +83,18 @@ export class SessionEngine extends DurableEngine<SessionState> {
   private isWaitingForRoom = false;
   readonly #calls = new LoggedCalls(this[DURABLE]!, this.parts, this.nodeId);
   readonly #admission: Admission<SessionState>;
-  readonly #turns: Turns;
-  readonly #broadcasts: BroadcastDelivery;
+  readonly #broadcasts = new BroadcastDelivery(this.parts, this.ends, this.#turns);
   /** @internal */
-  readonly [SESSIONS]: Internals;
+  readonly [SESSIONS] = {
+    ends: this.ends,
+    table: this.table,
+    sendState: (end: ClientEnd, resend: boolean): void => this.sendState(end, resend),
+    sendForwarded: (): void => this.sendForwarded(),
+    delegate: undefined as Delegate | undefined,
+  };
 
   constructor(context: PluginContext, identity: Omit<EngineIdentity, 'durable'>, factories: readonly PartFactory[]) {
     super(context, identity, emptyState([]));
-    this.#turns = turnsOf(context);
-    this.ends = new ClientEnds(this.parts, this.log, (owner) => this.state.sessions.byOwner.get(owner), this.#turns);
-    this.#broadcasts = new BroadcastDelivery(this.parts, this.ends, this.#turns);
-    this[SESSIONS] = {
-      ends: this.ends,
-      table: this.table,
-      sendState: (end, resend) => this.sendState(end, resend),
-      sendForwarded: () => this.sendForwarded(),
-      delegate: undefined,
-    };
     factories.forEach((create, at) => this.parts.add(create(this.hostOf(context, at) as PartHost<never>)));
     this.state = this.stage();
     const mode = this[DURABLE]!;
