@@ -18,8 +18,6 @@ export class AisCluster {
       nodes,
       plugins: of,
       seed,
-      // The results must not depend on where long work pauses.
-      stepsPerTurn: (nodeId) => [Infinity, 5, 23][nodeId % 3]!,
       ...(capabilities && { capabilities }),
       ...(coreServices && { coreServices }),
     });

@@ -28,7 +28,7 @@ export async function runScenario(
   body: (run: Scenario) => Promise<void>,
   parameters = DEFAULT_RING_PARAMETERS,
 ): Promise<void> {
-  const cluster = new SimulatedCluster({ nodes: [1, 2, 3], parameters, stepsPerTurn: (nodeId) => 4 ** nodeId });
+  const cluster = new SimulatedCluster({ nodes: [1, 2, 3], parameters });
   const run = async (): Promise<void> => {
     const client: Scenario['client'] = (node, options) => connect(cluster.program(node), options);
     const [one, two] = [await client(1), await client(2)];
