@@ -16,6 +16,7 @@ const LIBRARIES = [
 const ENTRIES = 'dist/core/daemon/loader/entries.js';
 const BUNDLE = 'dist/core/daemon/bundle';
 const BENCHMARK = 'dist/bench/ring';
+const SERVICE_THREAD = 'dist/core/coordination/daemon/threads';
 /** These create their own nodes, which share no class or state with the daemon's. */
 const OTHER_NODES = ['dist/core/node/node.js', 'dist/core/sim/testing.js', 'dist/core/journal/index.js'];
 
@@ -39,6 +40,7 @@ rmSync(BUNDLE, { recursive: true, force: true });
 await bundleDaemon(shared);
 await bundleCommands();
 await bundleBenchmarkNode(shared);
+await bundleServiceThread();
 await import('./dist/core/daemon/loader/write-cache.js');
 
 async function bundleLibraries() {
@@ -126,6 +128,34 @@ async function bundleCommands() {
   await bundleScript({ commands: 'dist/core/cli/main.js' }, setup, {
     ignoreAnnotations: false,
     external: ['ldapts', 'saxes'],
+  });
+}
+
+/** A defined service's thread with the SDK, because its calls wait while a thread starts. */
+async function bundleServiceThread() {
+  const setup = ({ onResolve, onLoad }) => {
+    // A handler may test an error against the class that it imports from "chorale".
+    onResolve({ filter: /\/cluster-error\.js$/ }, ({ path, resolveDir }) => ({
+      path: relative(SERVICE_THREAD, resolve(resolveDir, path)),
+      external: true,
+    }));
+    onLoad({ filter: /\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8')
+        .replace(REQUIRE, '')
+        .replaceAll('import.meta.url', `new URL('${relative(SERVICE_THREAD, path)}', import.meta.url).href`)
+        .replaceAll(
+          'import.meta.dirname',
+          `require('node:path').join(import.meta.dirname, '${relative(SERVICE_THREAD, dirname(path))}')`,
+        ),
+    }));
+  };
+  await build({
+    ...common,
+    ignoreAnnotations: true,
+    stdin: { contents: "export * from '../../../sdk/index.js'; import './main.js';", resolveDir: SERVICE_THREAD },
+    outfile: `${SERVICE_THREAD}/main.bundle.js`,
+    banner: { js: REQUIRE },
+    plugins: [{ name: 'service thread', setup }],
   });
 }
 

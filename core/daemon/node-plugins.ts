@@ -6,8 +6,9 @@ import { DEFINITION } from '../protocol/sessions.js';
 import type { RepairOptions, Upgrade } from '../host/durability.js';
 import { ExitCode, StartError } from '../host/errors.js';
 import { attempt, messageOf } from '../base/errors.js';
-import { importPlugin } from '../host/import-plugin.js';
+import type { PluginImporter } from '../host/import-plugin.js';
 import { locatePlugin } from '../host/locate-plugin.js';
+import type { Plugin } from '../host/plugin.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { describePlugin } from '../host/plugin-instance.js';
 import { CORE_SERVICE_NAMES } from '../base/core-services.js';
@@ -44,6 +45,7 @@ export function sameService(a: ServiceConfig, b: ServiceConfig): boolean {
 
 /** Imports the plugins of the given `service` sections. Rejects with a StartError. */
 export async function importServices(
+  importPlugin: PluginImporter,
   config: ClusterConfig,
   services: readonly ServiceConfig[],
   fresh = false,
@@ -53,7 +55,7 @@ export async function importServices(
   for (const section of services) {
     try {
       const place = locatePlugin(section.specifier, { directory });
-      const plugin = await importPlugin(place, { directory, fresh });
+      const plugin = await importPlugin(place, { directory, fresh, settings: section.settings });
       imported.push({
         plugin: { service: plugin.service.name, place, section },
         request: { plugin, serviceVersion: section.version, ...(section.settings && { settings: section.settings }) },
@@ -63,6 +65,15 @@ export async function importServices(
     }
   }
   return imported;
+}
+
+/** Reads a plugin from disk, with the settings of the section that names it, if there is one. */
+export function importAgain({ config, importPlugin }: Composition, place: string): Promise<Plugin> {
+  const directory = dirname(config.file);
+  const section = config.services.find(
+    ({ specifier }) => attempt(() => locatePlugin(specifier, { directory })) === place,
+  );
+  return importPlugin(place, { directory, fresh: true, settings: section?.settings });
 }
 
 /** The plugins of a running daemon, both configured and loaded by an operator. */
@@ -80,7 +91,7 @@ export class NodePlugins {
   async load(named: string, typedIn: string | undefined): Promise<string> {
     const { directory } = this;
     const place = locatePlugin(named, { directory, ...(typedIn === undefined ? {} : { typedIn }) });
-    const plugin = await importPlugin(place, { directory, fresh: true });
+    const plugin = await importAgain(this.daemon, place);
     const { id, name } = plugin.service;
     const { host } = this.daemon.node;
     if (host.service(name) !== undefined) {
@@ -134,7 +145,7 @@ export class NodePlugins {
       if (host.service(service) === undefined) host.restart(service);
       throw new Error(`service ${service} is built in: restart the daemon to update it`);
     }
-    const plugin = await importPlugin(place, { directory: this.directory, fresh: true });
+    const plugin = await importAgain(this.daemon, place);
     if (plugin.service.name !== service) {
       throw new Error(`${place} has service ${plugin.service.name} now: unload ${service}, then load it`);
     }
@@ -193,7 +204,7 @@ export class NodePlugins {
       if (loaded !== undefined && this.versionOf(loaded) === section.version) adopted.push({ ...loaded, section });
       else wanted.push(section);
     }
-    const added = await importServices(next, wanted, true);
+    const added = await importServices(this.daemon.importPlugin, next, wanted, true);
     for (const { plugin } of added) {
       const other = this.plugins.find((one) => one.section === undefined && one.service === plugin.service);
       if (other !== undefined) gone.push(other);
@@ -278,10 +289,11 @@ export class NodePlugins {
       if (failure !== undefined) return `failed in ${failure}${remedy === undefined ? '' : `; ${remedy}`}`;
       const { state = 'serving', text, diverged, warnings } = durability?.status ?? {};
       const isLate = performance.now() > (durability === undefined ? deadline : Math.max(deadline, recoversBy));
-      const { isMigrating, problem } = this.upgradeOf(name) ?? {};
+      const { isMigrating, problem, warning } = this.upgradeOf(name) ?? {};
       if (problem !== undefined) return `does not serve: ${problem}`;
       if (isMigrating && !isLate) continue;
       if (isMigrating) return 'does not serve yet: the state is being migrated';
+      if (warning !== undefined && !diverged) return `serves, but ${warning}`;
       if (ready && state === 'serving') return diverged ? `serves, but ${warnings!.join('; ')}` : 'serves';
       if (ready && state === 'unavailable' && (isLate || !awaitsPeers)) {
         const pending = awaitsPeers ? undefined : durability?.failures?.remedy;

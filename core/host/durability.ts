@@ -161,4 +161,6 @@ export interface Upgrade {
   readonly isOutdated: boolean;
   /** Why this version cannot serve without the operator's help. */
   readonly problem: string | undefined;
+  /** A shortcoming with which this version serves nevertheless. */
+  readonly warning?: string | undefined;
 }

@@ -8,7 +8,7 @@ import { importFresh, importOnce } from './import-module.js';
 import { locatePlugin } from './locate-plugin.js';
 import type { PluginSearchPaths } from './locate-plugin.js';
 import { checkManifest } from './plugin.js';
-import type { Plugin } from './plugin.js';
+import type { Plugin, PluginSettings } from './plugin.js';
 import { FIRST_OWN_SERVICE_ID } from './service-engine.js';
 import { syntaxErrorLocation } from './syntax-error-location.js';
 
@@ -18,7 +18,11 @@ export interface ImportOptions extends PluginSearchPaths {
    * memory.
    */
   readonly fresh?: boolean;
+  /** The keys of the plugin's `service` section. */
+  readonly settings?: PluginSettings | undefined;
 }
+
+export type PluginImporter = typeof importPlugin;
 
 /** Imports a plugin by the name given in the configuration or on the command line (see `locatePlugin`). Rejects with a PluginError. */
 export async function importPlugin(named: string, options: ImportOptions): Promise<Plugin> {
@@ -31,10 +35,7 @@ export async function importPlugin(named: string, options: ImportOptions): Promi
   } catch (error) {
     throw await importError(where, error);
   }
-  const found = namespace['default'];
-  // A CommonJS file's default export is its module.exports, which may hold the plugin as its own `default`.
-  const nested = (found as { default?: unknown } | undefined | null)?.default;
-  const manifest = nested ?? found;
+  const manifest = defaultExport(namespace);
   if (manifest === undefined) {
     const names = Object.keys(namespace).join(', ') || 'nothing';
     throw new PluginError(
@@ -53,7 +54,13 @@ export async function importPlugin(named: string, options: ImportOptions): Promi
   return manifest;
 }
 
-async function importError(where: string, error: unknown): Promise<PluginError> {
+export function defaultExport(namespace: Record<string, unknown>): unknown {
+  const found = namespace['default'];
+  // A CommonJS file's default export is its module.exports, which may hold the plugin as its own `default`.
+  return (found as { default?: unknown } | undefined | null)?.default ?? found;
+}
+
+export async function importError(where: string, error: unknown): Promise<PluginError> {
   const code = (error as NodeJS.ErrnoException | null)?.code;
   if (!isAbsolute(where) && code === 'ERR_PACKAGE_PATH_NOT_EXPORTED') {
     return new PluginError('PLUGIN_NOT_FOUND', `Chorale has no service "${where}". Correct its name.`, {

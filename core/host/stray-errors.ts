@@ -12,12 +12,14 @@ const OWN_CODE = ['../', '../../plugins/']
   .flatMap((url) => [url.href, fileURLToPath(url)]);
 
 /**
- * Passes the thread's uncaught errors to `fatal`, except those of work that a defined service has left running, such as a `fetch`.
+ * Passes the thread's uncaught errors to `fatal`, except those of work that a defined service without a worker thread has left running, such as a `fetch`.
  * That work cannot write to the state, and the client's retry would end one node after another.
  */
 export function onUncaughtError(host: PluginHost, log: Logger, fatal: (error: unknown) => void): void {
   const handle = (error: unknown, isRejection: boolean): void => {
-    const names = host.services.filter(({ plugin }) => DEFINITION in plugin).map(({ name }) => name);
+    const names = host.services
+      .filter(({ plugin }) => DEFINITION in plugin && !('open' in Object(plugin[DEFINITION])))
+      .map(({ name }) => name);
     const stack = error instanceof Error ? String(error.stack) : messageOf(error);
     if (names.length === 0 || mayBeOwn(stack, isRejection)) return fatal(error);
     const origin = `probably from asynchronous work of service ${names.join(' or ')}; move that work to the caller`;

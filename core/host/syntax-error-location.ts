@@ -37,7 +37,7 @@ function checkSyntax(file: string): Promise<string> {
 }
 
 /** The entry file and its relative imports, breadth first. */
-function ownFiles(entry: string): Set<string> {
+export function ownFiles(entry: string): Set<string> {
   const files = new Set([entry]);
   for (const file of files) {
     if (files.size >= MAX_FILES) break;

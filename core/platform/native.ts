@@ -253,6 +253,11 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
    */
   lockMemory(): void;
   /**
+   * For a worker thread, once. When its heap is full, `flag[0]` changes from 0 to 1, and the thread waits until its parent has terminated
+   * it and changed the flag. Node.js alone would abort the process if the last allocation was large. Returns false if V8 lacks the hook.
+   */
+  guardHeap(flag: Uint8Array): boolean;
+  /**
    * Returns free memory of the C heap and the program's file-backed pages to the system. Pages that are used again are faulted back
    * in. Memory locked by `lockMemory` is not released. From then on, the C heap returns free memory promptly.
    */

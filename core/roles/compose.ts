@@ -2,6 +2,7 @@ import { statSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { messageOf } from '../base/errors.js';
 import type { ClusterConfig } from '../config/model.js';
+import { importContained } from '../coordination/daemon/threads/import.js';
 import { ExitCode, StartError } from '../host/errors.js';
 import type { ChoraleNode, NodeBindings } from '../node/node.js';
 import { socketPath } from '../protocol/socket-path.js';
@@ -47,7 +48,7 @@ export interface Daemon {
 export async function createDaemonNode(options: DaemonOptions): Promise<Daemon> {
   const { config } = options;
   checkStateDirectory(config.system.stateDir);
-  const daemon = new RunningDaemon(options, await importServices(config, config.services));
+  const daemon = new RunningDaemon(options, await importServices(importContained, config, config.services));
   await daemon.assemble(daemon.role.openTransport);
   await daemon.start();
   return daemon;
@@ -77,7 +78,7 @@ export async function tryDaemonNode(options: DaemonOptions, portsAreFree: boolea
     keys = readKeys(config, loggerOf('KNET'));
   });
   await attempt(async () => {
-    const daemon = new RunningDaemon(options, await importServices(config, config.services));
+    const daemon = new RunningDaemon(options, await importServices(importContained, config, config.services));
     daemon.bind(recorderPart, NO_RECORDER);
     await daemon.assemble(() => openAloneTransport(config, small, loggerOf, keys));
     const services = daemon.node.hub.serviceNames;
@@ -101,7 +102,7 @@ class RunningDaemon extends Composition implements Daemon {
   private end!: (end: DaemonEnd) => void;
 
   constructor(options: DaemonOptions, configured: ImportedServices) {
-    super(options.config, options.logging.loggerOf, configured);
+    super(options.config, options.logging.loggerOf, configured, importContained);
     this.role = options.role ?? roleOf(options.config);
     this.socketPath = options.socketPath ?? socketPath(this.config.system.runName);
     this.ended = new Promise((resolve) => (this.end = resolve));

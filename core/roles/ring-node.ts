@@ -1,5 +1,6 @@
 import { clusterMapServices } from '../compat/daemon/services.js';
 import { coordinationServices } from '../coordination/daemon/services.js';
+import { serviceThreadsPart } from '../coordination/daemon/threads/part.js';
 import { loadNative } from '../platform/native.js';
 import { packageVersion } from '../platform/version.js';
 import { cfgPlugin } from '../services/cfg/index.js';
@@ -78,6 +79,7 @@ export const ringNode: Role = {
       keyRotationPart,
       helperPart,
       capabilitiesPart,
+      serviceThreadsPart,
       validationPart,
       peerStatesPart,
       clusterLabelPart,

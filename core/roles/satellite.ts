@@ -1,4 +1,5 @@
 import type { ClusterConfig } from '../config/model.js';
+import { serviceThreadsPart } from '../coordination/daemon/threads/part.js';
 import { satellitePart, sectionOf } from '../satellites/daemon/satellite-part.js';
 import { openAloneTransport } from '../daemon/node-transport.js';
 import { callSamplerPart } from '../daemon/parts/call-sampler.js';
@@ -17,7 +18,7 @@ export const isSatellite = (config: ClusterConfig): boolean => config.satellite 
 export const satellite: Role = {
   parts: [
     ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, reloadPart, peersPart],
-    ...[effectsPart, portsPart, satellitePart, cmapPart, helperPart, capabilitiesPart],
+    ...[effectsPart, portsPart, satellitePart, cmapPart, helperPart, capabilitiesPart, serviceThreadsPart],
     ...[callSamplerPart, controlPart, ipcPart, nodePart, httpPart],
   ],
   openTransport: openAloneTransport,

@@ -15,6 +15,7 @@ import type { Candidate } from '../config/validation/validator-process.js';
 import { claimantOf } from '../daemon/claimant.js';
 import { LocalMachine } from '../daemon/machine/local-machine.js';
 import { MachineStore, StoredFiles } from '../daemon/machine/machine-store.js';
+import { importContained } from '../coordination/daemon/threads/import.js';
 import { importServices } from '../daemon/node-plugins.js';
 import { basicFaults, fatal, lacksAddon } from '../daemon/process/basic-faults.js';
 import { DaemonExit } from '../daemon/process/exit-codes.js';
@@ -79,7 +80,7 @@ async function pluginFaults(candidate: Candidate): Promise<Fault[]> {
   const keys = (prefix: string): string[] => [...values.keys()].filter((key) => key.startsWith(prefix));
   const faults: Fault[] = [];
   // A plugin that cannot be imported is reported by the dry run as a start error.
-  for (const { request } of await importServices(config, config.services).catch(() => [])) {
+  for (const { request } of await importServices(importContained, config, config.services).catch(() => [])) {
     const { plugin, settings = {} } = request;
     const source = `service ${plugin.service.name}`;
     const report = (severity: Fault['severity'], lines: readonly string[] = []): void => {

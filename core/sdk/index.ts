@@ -22,8 +22,10 @@ export type { Service } from '../coordination/defined/define.js';
 export type {
   ServiceContext,
   ServiceDefinition,
+  ServiceLimits,
   ServiceReadContext,
   ServiceStore,
+  ServiceTimer,
 } from '../coordination/protocol/definition.js';
 
 // Embedding a node

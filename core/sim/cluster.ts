@@ -18,6 +18,8 @@ import { SimulatedProgram } from './program.js';
 import { Random } from './random.js';
 import { Scheduler } from './scheduler.js';
 import { ServiceChecks } from './service-checks.js';
+import { withHandlerFaults } from './service-threads.js';
+import type { HandlerFaults } from './service-threads.js';
 import type { SimDisk } from './sim-disk.js';
 import { SimNode } from './sim-node.js';
 import { turn } from './turn.js';
@@ -38,6 +40,8 @@ export interface SimulatedClusterOptions {
   readonly coreServices?: boolean;
   /** Whether a run ends when a handler of a defined service is not deterministic, or its replicas differ. Default: true. */
   readonly checkServices?: boolean;
+  /** Makes the handlers of defined services slow, or ends their threads. Without it they take no time. */
+  readonly handlerFaults?: HandlerFaults;
   /** The same seed gives the same run; 1 if not given. */
   readonly seed?: number;
   /** Missing: Corosync's defaults for three nodes. With `hostTimeoutMs` the ring has leases, and notices a killed node at once. */
@@ -102,7 +106,7 @@ export class SimulatedCluster {
     this.connections = new Map(options.nodes.map((nodeId) => [nodeId, []]));
     const checks = new ServiceChecks((problem) => this.observer.problem('services', problem));
     const pluginsOf = (nodeId: number): readonly Plugin[] => {
-      const given = options.plugins?.(nodeId) ?? [];
+      const given = (options.plugins?.(nodeId) ?? []).map((plugin) => withHandlerFaults(plugin, options.handlerFaults));
       const own = options.checkServices === false ? given : given.map((plugin) => checks.watched(plugin));
       const wanted =
         options.coreServices ??

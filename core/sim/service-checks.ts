@@ -1,6 +1,7 @@
 import { inspect, isDeepStrictEqual } from 'node:util';
 import type { DefinedEngine } from '../coordination/defined/engine.js';
-import { DefinedState, TIMER_PREFIX } from '../coordination/defined/state.js';
+import { DefinedState } from '../coordination/defined/state.js';
+import { TIMER_PREFIX } from '../coordination/defined/timers.js';
 import { Transaction, errorText } from '../coordination/defined/transaction.js';
 import { decodeOptional, hashOf, own } from '../coordination/protocol/defined.js';
 import type { Plugin } from '../host/plugin.js';
@@ -38,9 +39,11 @@ export class ServiceChecks {
     const { kind, invocation } = first.input;
     const expected = outcomeOf(first);
     for (const { code, context } of this.engines.values()) {
-      if (code.name !== engine.name || code.version !== engine.code.version) continue;
+      if ('open' in code || code.name !== engine.name || code.version !== engine.code.version) continue;
       if (kind !== 'migrate' && own<unknown>(code[kind], invocation.name) === undefined) continue;
-      const found = outcomeOf(later(() => new Transaction(code, first.input, engine.context)));
+      const found = outcomeOf(
+        later(() => new Transaction(code, first.input, { entropy: engine.context.entropy, warn: () => undefined })),
+      );
       if (isDeepStrictEqual(found, expected)) continue;
       return this.report(
         `${first.name}(${invocation.args.map(decodeOptional).map(shown).join(', ')}) is not deterministic: node ${engine.context.nodeId} got ${shown(expected)}, ` +

@@ -2,12 +2,21 @@
 // @minutes 2
 import { expect } from 'chai';
 import { runDefined } from '../sim/mutations/defined-run.js';
+import { runHandlers } from '../sim/mutations/handlers-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('a defined service under faults and a rolling upgrade', () => {
   for (const seed of seeds(48)) {
     it(`keeps its promises with seed ${seed}`, async () => {
       expect((await runDefined(seed)).violations).to.deep.equal([]);
+    });
+  }
+});
+
+describe('a defined service whose handlers are slow, hang and exit', () => {
+  for (const seed of seeds(48)) {
+    it(`keeps its promises with seed ${seed}`, async () => {
+      expect((await runHandlers(seed)).violations).to.deep.equal([]);
     });
   }
 });

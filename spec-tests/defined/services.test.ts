@@ -57,6 +57,8 @@ describe('defineService', () => {
     const mistakes: [object, RegExp][] = [
       [{ changes: { take: async () => 1 } }, /changes.take is async, but a handler must be synchronous/],
       [{ change: {} }, /no field "change"/],
+      [{ limits: { timeout: 1 } }, /no limit "timeout"/],
+      [{ limits: { heapMb: 1 } }, /heapMb is the number 1; give a whole number from 32/],
       [{ id: 43 }, /51 to 63/],
       [{ name: 'Quota' }, /name is "Quota"/],
       [{ version: '2' }, /version is "2"/],
@@ -157,6 +159,73 @@ describe('defineService', () => {
       state.list().map(({ key, value }) => [key, value - Number(began) >= 2000, caller.name]),
     );
     expect(fired).to.deep.equal([['kept', true, 'tester']]);
+  });
+
+  it('counts and lists keys and timers, and takes a negative delay as now', async () => {
+    const run = await scripted();
+    await run(({ state, timers }) => {
+      for (const key of ['a', 'b/1', 'b/2']) state.set(key, 1);
+      timers.start('b/late', -6, 'set', 'b/3');
+      timers.start('b/t', 9000, 'set', 'x');
+    });
+    await simulated.run(100);
+    const found = await run(({ state, timers }) => {
+      state.delete('b/2');
+      return [state.count(), state.count('b/'), state.keys('', { after: 'a', limit: 5 }), timers.list('b/')];
+    });
+    const timer = { key: 'b/t', handler: 'set', args: ['x'], delayMs: 9000, attempts: 0, failed: false };
+    expect(found).to.deep.equal([3, 2, ['b/1', 'b/3'], [timer]]);
+  });
+
+  it('warns of a timer whose handler an upgrade lacks, and keeps it until a migration moves it', async () => {
+    const expire = ({ state }: Pick<ServiceContext, 'state'>, key: string) => state.set(key, 1);
+    const reads = { keys: ({ state }: { state: Pick<ServiceStore, 'keys'> }) => state.keys() };
+    const client = await served({
+      changes: { lease: ({ timers }, key: string) => timers.start(key, 5000, 'expire', key) },
+      timers: { expire },
+      reads,
+    });
+    await done(Promise.all([client.lease('a'), client.lease('b')]));
+    const renamed = { ...NAMED, version: 2, timers: { reclaim: expire }, reads };
+    const { host } = simulated.node(1);
+    const warnings = () =>
+      host.service('test')!.plugin.monitoring!.status!(host.service('test')!.engine).warnings!.join();
+    host.restart('test', defineService(renamed));
+    await simulated.run(1000);
+    expect(warnings()).to.include('version 2 lacks the handler test.expire of 2 timers');
+    expect(await done(cluster.failedTimers('test').drop(['a'])), 'a pending timer').to.equal(0);
+    await simulated.run(25_000);
+    expect(warnings()).to.include('2 timers failed');
+    expect(await done(cluster.failedTimers('test').drop(['b', 'c']))).to.equal(1);
+    const migrate: ServiceDefinition['migrate'] = ({ timers }) => {
+      for (const { key, delayMs, args } of timers.list()) timers.start(key, delayMs, 'reclaim', ...args);
+    };
+    host.restart('test', defineService({ ...renamed, version: 3, migrate }));
+    await simulated.run(1000);
+    expect([await done(client.keys()), warnings()]).to.deep.equal([['a'], '']);
+  });
+
+  it('applies a migration of many pieces at one revision, also in a replay', async () => {
+    let plugin: Plugin = counter(1);
+    await start(() => plugin, [1, 2], false);
+    await done(cluster.service(counter(1)).add());
+    const large = (plugin = defineService({
+      ...{ name: 'counter', id: 55, version: 2 },
+      migrate({ state, timers }) {
+        timers.start('t', 0, 'fire');
+        for (let key = 0; key < 5000; key++) state.set(`k${key}`, 'x'.repeat(key % 1000 === 0 ? 300_000 : 1));
+      },
+      timers: { fire: ({ state }) => state.set('k', 1) },
+      reads: { size: ({ state }) => state.count('k') },
+    }));
+    await simulated.run(100);
+    for (const node of [1, 2]) simulated.node(node).host.restart('counter', large);
+    const state = () => (simulated.node(2).host.service('counter')!.engine as DefinedEngine).current;
+    await simulated.until(() => state().keys.size > 10, 'the migration');
+    expect([state().header.version, state().keys.size > 5000]).to.deep.equal([2, true]);
+    await simulated.run(1000);
+    restart(1);
+    expect(await done(cluster.service(large).size())).to.equal(5001);
   });
 
   it('validates and transforms arguments once, and keeps the order of calls', async () => {

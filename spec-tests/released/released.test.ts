@@ -56,6 +56,9 @@ const WIDER: Readonly<Record<string, string>> = {
 const HOST_CHECK =
   "(configuration: Pick<ConfigurationView, 'get' | 'keys'>) => Promise<{ readonly errors: readonly string[];";
 
+const SERVICE_TIMERS =
+  '{ start(key: string, delayMs: number, handler: string, ...args: unknown[]): void; stop(key: string): boolean;';
+
 /** Types of properties that were replaced by one that promises more. */
 const NARROWER: Readonly<Record<string, string>> = {
   '?RingTuning & { readonly agreed: boolean; }':
@@ -63,6 +66,7 @@ const NARROWER: Readonly<Record<string, string>> = {
   '{ readonly version: number; readonly isLocal: boolean; }':
     '{ readonly version: number; readonly isLocal: boolean; readonly notes?: readonly string[]; }',
   [`${HOST_CHECK} readonly warnings: readonly string[]; }>`]: `${HOST_CHECK} readonly hazards?: readonly string[]; readonly warnings: readonly string[]; }>`,
+  [`${SERVICE_TIMERS} }`]: `${SERVICE_TIMERS} list(prefix?: string, options?: { after?: string; limit?: number; }): ServiceTimer[]; }`,
   RingTuning: 'Required<RingTuning>',
   'TuningLimits | undefined': 'Required<TuningLimits> | undefined',
   '{ readonly isSated: boolean; }': 'SendQueue',

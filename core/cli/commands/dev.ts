@@ -9,7 +9,7 @@ import type { DaemonChoice } from '../../command/context.js';
 import { runsOwnDaemon } from '../../client/default-daemon.js';
 import { EmbeddedNode } from '../../client/embedded/embedded-node.js';
 import { answers } from '../../client/libqb/connect.js';
-import { importPlugin } from '../../host/import-plugin.js';
+import { importContained } from '../../coordination/daemon/threads/import.js';
 import { locatePlugin } from '../../host/locate-plugin.js';
 import { developmentPath, socketName } from '../../protocol/libqb/names.js';
 import { instancePath, prepareDirectory } from '../../protocol/socket-path.js';
@@ -44,7 +44,7 @@ async function develop(
   const services = [];
   for (const place of places) {
     const sources = sourcesOf(place);
-    services.push({ place, sources, name: (await importPlugin(place, { directory })).service.name });
+    services.push({ place, sources, name: (await importContained(place, { directory })).service.name });
   }
   const interrupted = io.untilInterrupted();
   const node = await EmbeddedNode.start({ ...options, services: places, log: io.err }, path);

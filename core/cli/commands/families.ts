@@ -58,6 +58,7 @@ const FAMILIES: readonly Family[] = [
   family(SERVICES, 'map', async () => (await import('../../coordination/cli/map.js')).mapFamily),
   family(SERVICES, 'lock', async () => (await import('../../coordination/cli/lock.js')).lockFamily),
   family(SERVICES, 'queue', async () => (await import('../../coordination/cli/queue.js')).queueFamily),
+  family(SERVICES, 'service', async () => (await import('../../coordination/cli/service.js')).serviceFamily),
   ...BUNDLED_COMMANDS.map(([command, plugin]) => family(SERVICES, command, () => bundledFamily(plugin, command))),
   family(TOOLS, 'keygen', async () => (await import('./keygen.js')).keygenFamily),
   family(TOOLS, 'notify', async () => (await import('./notify.js')).notifyFamily),

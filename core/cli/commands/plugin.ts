@@ -26,7 +26,8 @@ export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
       .description('load a plugin into the running node')
       .argument('<plugin>', 'a file, a directory or a package name'),
   ).action(async (name: string, json: JsonOption) => {
-    done(io, json, await withControl(daemon(), (control) => control.load(name, process.cwd())));
+    const choice = { ...daemon(), timeout: daemon().timeout ?? RESTART_TIMEOUT_S };
+    done(io, json, await withControl(choice, (control) => control.load(name, process.cwd())));
   });
   withJson(
     plugin

@@ -3,6 +3,7 @@
 import { EventEmitter } from 'node:events';
 import type { Value } from '../protocol/values.js';
 import type { SessionClient } from '../../client/session/session-client.js';
+import { FailedTimers } from './failed-timers.js';
 import { Locks } from './locks.js';
 import type { Election, Lock, LockOptions, LockStatus, Work, WorkArguments } from './locks.js';
 import { DurableMap } from './map.js';
@@ -94,6 +95,12 @@ export class Cluster extends Emitter implements AsyncDisposable {
   /** The client of a service from `defineService` that the nodes have loaded. `options` apply to each of its calls and watches. */
   service<Changes, Reads>(service: Defined<Changes, Reads>, options?: WaitOptions): ServiceClient<Changes, Reads> {
     return this.#services.clientOf(service, options) as ServiceClient<Changes, Reads>;
+  }
+
+  /** The timers of the defined service of this name that have no attempt left. */
+  failedTimers(service: string): FailedTimers {
+    checkName('the name of a service', service);
+    return new FailedTimers(this.#link.clientOf(service));
   }
 
   /** A topic needs no creation. `T` is the type of its messages, which nothing checks. */

@@ -30,3 +30,4 @@ export type { AddOptions, FailedJob, Queue, QueueStats, RetryOptions, TakeOption
 export type { Job } from './workers.js';
 export type { JsonValue, Value } from '../protocol/values.js';
 export type { ServiceClient } from './services.js';
+export type { FailedTimer, FailedTimers } from './failed-timers.js';

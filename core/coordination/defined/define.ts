@@ -1,51 +1,24 @@
 import { USER_SERVICE_IDS, USER_SERVICE_IDS_TEXT } from '../../base/service-table.js';
 import { PluginError } from '../../host/errors.js';
-import { SERVICE_NAME, definePlugin, describe, isRecord } from '../../host/plugin.js';
+import { SERVICE_NAME, describe, isRecord } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
-import type { StatusSection } from '../../host/plugin-monitoring.js';
-import { DEFINITION } from '../../protocol/sessions.js';
 import { own } from '../protocol/defined.js';
 import type { Defined, ServiceDefinition } from '../protocol/definition.js';
-import { DefinedEngine } from './engine.js';
+import { pluginOf } from './plugin.js';
+import { DEFAULT_LIMITS, checkLimit } from './thread.js';
 import { SYNCHRONOUS } from './transaction.js';
-import { nodesText } from './versions.js';
 
 /** A plugin from which `cluster.service` derives the client. */
 export interface Service<Changes = unknown, Reads = unknown> extends Plugin, Defined<Changes, Reads> {}
 
-const FIELDS = ['name', 'id', 'changes', 'reads', 'timers', 'validate', 'version', 'migrate'];
+const FIELDS = ['name', 'id', 'changes', 'reads', 'timers', 'validate', 'version', 'migrate', 'limits'];
 
 /** Creates a durable, replicated service from its handlers. Export it as the default of its module. Throws a PluginError. */
 export function defineService<Changes, Reads>(
   definition: ServiceDefinition<Changes, Reads>,
 ): NoInfer<Service<Changes, Reads>> {
   check(definition);
-  const { id, name, version = 1 } = definition;
-  const code = { ...definition, version };
-  const plugin = definePlugin({
-    name,
-    version: String(version),
-    sdk: 1,
-    service: { id, name },
-    create: (context) => new DefinedEngine(context, code),
-    monitoring: { status: statusOf },
-  });
-  return Object.freeze({ ...plugin, [DEFINITION]: code });
-}
-
-function statusOf({ current, upgrade, installed }: DefinedEngine): StatusSection {
-  const { version, voters } = current.header;
-  const newest = Math.max(version, ...voters.map((voter) => voter.version));
-  const behind = nodesText(voters.filter((voter) => voter.version < newest));
-  const outdated = `this node runs version ${installed.version}, and the state has version ${version}: upgrade it`;
-  return {
-    fields: {
-      version,
-      keys: current.keys.size,
-      ...(behind !== '' && { upgrade: `version ${newest} is missing on ${behind}` }),
-    },
-    warnings: upgrade.problem !== undefined ? [upgrade.problem] : upgrade.isOutdated ? [outdated] : [],
-  };
+  return pluginOf({ ...definition, version: definition.version ?? 1 });
 }
 
 function check(definition: ServiceDefinition): void {
@@ -59,6 +32,12 @@ function check(definition: ServiceDefinition): void {
   if (!Number.isInteger(version) || version < 1 || version >= 2 ** 32) bad('version', version, 'a whole number from 1');
   if (migrate !== undefined) checkHandler('migrate', migrate);
   if (migrate !== undefined && definition.version === undefined) refuse('migrate would never run: add "version: 2"');
+  for (const [limit, value] of entriesOf('limits', definition.limits)) {
+    if (!Object.hasOwn(DEFAULT_LIMITS, limit))
+      refuse(`there is no limit "${limit}"; the limits are ${Object.keys(DEFAULT_LIMITS).join(', ')}`);
+    const wanted = checkLimit(limit, value);
+    if (wanted !== undefined) bad(`limits.${limit}`, value, wanted);
+  }
   for (const kind of ['changes', 'reads', 'timers'] as const) {
     for (const [operation, handler] of entriesOf(kind, definition[kind])) {
       checkHandler(`${kind}.${operation}`, handler);

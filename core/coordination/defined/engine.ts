@@ -1,7 +1,9 @@
 import { concat } from '../../base/bytes.js';
+import type { Steps } from '../../base/turns.js';
 import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import type { Upgrade } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
+import { turnsOf } from '../../host/turns/scheduler.js';
 import { Nothing, ordered } from '../../protocol/operations.js';
 import { DEFINITION, Notices } from '../../protocol/sessions.js';
 import { ChangeBatch } from '../../protocol/sessions.proto.js';
@@ -15,22 +17,31 @@ import { SESSIONS, SessionEngine } from '../../replication/sessions/session-engi
 import { lastNumber } from '../../replication/sessions/table.js';
 import type { SessionEntry } from '../../replication/sessions/table.js';
 import { Entry } from '../engine/map/entry.js';
+import { DefinedOperations, NO_BYTES } from '../protocol/defined.js';
 import { Effects, Invocation, NodeCode, Piece, Submission } from '../protocol/defined.proto.js';
+import type { Write } from '../protocol/defined.proto.js';
 import type { Defined } from '../protocol/definition.js';
 import { Executor } from './executor.js';
+import { Incidents } from './incidents.js';
+import { Interpreter } from './interpreter.js';
+import type { InterpreterHost } from './interpreter.js';
+import { missingHandlers } from './monitoring.js';
 import { Reads } from './reads.js';
-import { DefinedState, TIMER_PREFIX } from './state.js';
+import { StagedEffects } from './staged-effects.js';
+import { DefinedState } from './state.js';
 import { Submissions } from './submissions.js';
-import { Transaction } from './transaction.js';
-import type { Input } from './transaction.js';
+import { SERVICE_THREADS, inlineThread } from './thread.js';
+import type { Code, OpenThread, Thread, ThreadListener } from './thread.js';
+import { TIMER_PREFIX, hasFailed } from './timers.js';
+import type { Transaction } from './transaction.js';
 import { canRun, checkRemainingCode, obstacleOf } from './versions.js';
 
 const SUBMIT = ordered(32, Submission, Nothing);
 const PIECE = ordered(33, Piece, Nothing);
 /** The time does not go back with a change of executor, unless a clock was wrong by more than this. */
 const MAX_SKEW_MS = 60_000;
-
-type Code = Defined[typeof DEFINITION];
+/** The failures of timers get at most one line in the log in this time. */
+const TIMER_LOG_MS = 500;
 
 class StatePart implements Part<DefinedState> {
   readonly id = 1;
@@ -51,12 +62,16 @@ export class DefinedEngine extends SessionEngine {
   obstacle: string | undefined;
   /** For the simulator's checks. */
   observer: { ran(transaction: Transaction): void; applied(revision: number): void } | undefined;
+  readonly incidents: Incidents;
   private readonly host = this.part(StatePart).host;
   private readonly replica = this[DURABLE]!.replica;
   private readonly reads: Reads = new Reads(this.host, this);
   private readonly submissions: Submissions = new Submissions(this.nodeId, this.clock, this);
   private readonly executor: Executor;
   private readonly earlier: readonly Code[];
+  private staged: StagedEffects | undefined;
+  private timerLoggedAt = -Infinity;
+  private loggedWarning: string | undefined;
 
   constructor(
     readonly context: PluginContext,
@@ -65,11 +80,17 @@ export class DefinedEngine extends SessionEngine {
   ) {
     super(context, { id: installed.id, name: installed.name, logLimits }, [(host) => new StatePart(host)]);
     this.executor = new Executor(this);
+    this.incidents = new Incidents(this.name, context, (incident) =>
+      this.command(SUBMIT, { executor: 0, owner: '', tag: 0, batch: NO_BYTES, incident }),
+    );
+    this.host.serveRead(DefinedOperations.failedTimers, ({ after }) => ({ timers: this.current.failedTimers(after) }));
     this.earlier = (context.replaced ?? [])
       .flatMap((plugin: Partial<Defined>) => plugin[DEFINITION] ?? [])
-      .filter(({ version }) => version < installed.version);
+      // Only a plugin with threads of its own has the capability to open them.
+      .filter((code) => code.version < installed.version && ('open' in installed || !('open' in code)));
     this[SESSIONS].delegate = this;
-    this.serveVolatile(SUBMIT, (submission) => {
+    this.serveVolatile(SUBMIT, (submission, _to, node) => {
+      if (submission.incident !== undefined && node !== this.nodeId) this.incidents.add(submission.incident, node);
       if (submission.executor === this.nodeId && this.availability.state !== 'unavailable')
         this.executor.take(submission);
       return LATER;
@@ -111,7 +132,13 @@ export class DefinedEngine extends SessionEngine {
   get upgrade(): Upgrade {
     const { version, failure } = this.current.header;
     const problem = failure === '' ? this.obstacle : obstacleOf(this.name, this.current);
-    return { isMigrating: this.isMigrating, isOutdated: this.installed.version < version, problem };
+    const isOutdated = this.installed.version < version;
+    return {
+      isMigrating: this.isMigrating,
+      isOutdated,
+      problem,
+      warning: isOutdated ? undefined : missingHandlers(this),
+    };
   }
 
   /** The size up to which the disks let the state grow. */
@@ -140,11 +167,25 @@ export class DefinedEngine extends SessionEngine {
     return now < last && last - now < MAX_SKEW_MS ? last : now;
   }
 
-  transact(input: Input): Transaction {
-    const transaction = new Transaction(this.code, input, this.context);
-    this.observer?.ran(transaction);
-    return transaction;
+  /** For handlers that run on the node's own thread. */
+  get inlineHost(): InterpreterHost {
+    return {
+      entropy: this.context.entropy,
+      now: () => this.clock.now(),
+      warn: (text) => this.log.log('warning', text),
+      enter: (_task, _input, run) => {
+        const transaction = run();
+        this.observer?.ran(transaction);
+        return transaction;
+      },
+    };
   }
+
+  /** The simulator replaces it with a thread that fails. */
+  openThread = (code: Code, listener: ThreadListener): Thread =>
+    'open' in code
+      ? this.context.capability<OpenThread>(SERVICE_THREADS)(code, listener)
+      : inlineThread(new Interpreter(code, this.inlineHost), this.clock, listener);
 
   propose(piece: Piece): void {
     this.command(PIECE, piece);
@@ -192,20 +233,31 @@ export class DefinedEngine extends SessionEngine {
   }
 
   protected override stateReplaced(): void {
+    this.staged = undefined;
     this.executor.reset();
     super.stateReplaced();
+    this.reads.reset();
     this.restart();
   }
 
   protected override availabilityChanged(): void {
     super.availabilityChanged();
     if (this.availability.state === 'unavailable') this.executor.dropSubmissions();
+    if (this.availability.state === 'serving') this.prepareCode();
     this.proceed();
   }
 
   protected override expired(key: string): void {
     super.expired(key);
     this.proceed();
+  }
+
+  private prepareCode(): void {
+    this.executor.prepare();
+    const { warning, isMigrating } = this.upgrade;
+    if (isMigrating || warning === this.loggedWarning) return;
+    this.loggedWarning = warning;
+    if (warning !== undefined) this.log.log('warning', `Service ${this.name} on node ${this.nodeId}: ${warning}`);
   }
 
   /** A member that has stopped serving has the run 0. */
@@ -233,10 +285,11 @@ export class DefinedEngine extends SessionEngine {
     const { header } = this.current;
     let isApplied = piece.base === header.head;
     if (isApplied) {
-      if (piece.first) header.pieces = [];
+      if (piece.first) this.dropPieces();
       header.pieces.push(piece.bytes);
-      if (piece.last)
-        isApplied = this.applyEffects(Effects.view(concat(header.pieces.splice(0))), piece.owner, ordering);
+      if (!piece.last && piece.bytes.length > 0 && this.isMigrating) this.staged ??= new StagedEffects(this.current);
+      this.staged?.advance(header.pieces);
+      if (piece.last) isApplied = this.applyEffects(piece, ordering);
     }
     if (isApplied) header.head = piece.id;
     this.executor.settled(piece.id, isApplied);
@@ -245,9 +298,17 @@ export class DefinedEngine extends SessionEngine {
     this.proceed();
   }
 
+  private dropPieces(): void {
+    this.current.header.pieces = [];
+    this.staged = undefined;
+  }
+
   /** Returns false if the session or the agreed version has changed since the handlers ran. */
-  private applyEffects(effects: Effects, owner: string, ordering: OrderedContext): boolean {
-    const { header, keys, due, agreedVersion } = this.current;
+  private applyEffects({ id, owner }: Piece, ordering: OrderedContext): boolean {
+    const { current, staged } = this;
+    const { header, agreedVersion } = current;
+    const effects = Effects.view(staged?.rest ?? concat(header.pieces));
+    this.dropPieces();
     const { results, version, failure } = effects;
     if (version > agreedVersion || (failure && version === agreedVersion)) return false;
     if (effects.batch !== undefined) {
@@ -257,25 +318,58 @@ export class DefinedEngine extends SessionEngine {
       if (Math.max(0, batch.first + batch.calls.length - 1 - lastNumber(session)) !== results.length) return false;
       this[SESSIONS].table.changes(batch, owner, ordering, results.values());
     }
-    for (const { key, value } of effects.writes) {
-      keys.put(new Entry(key, value, 0));
-      this.reads.written(key);
-      if (!key.startsWith(TIMER_PREFIX)) continue;
-      due.delete(key);
-      if (value.length === 0) this.host.stopTimer(key);
-      else this.host.startTimer(key, Invocation.view(value).delayMs);
+    if (staged !== undefined) {
+      current.takeKeysOf(staged.state);
+      for (const { key } of staged.timers) current.due.delete(key);
+      this.executor.reset();
+      this.reads.reset();
     }
+    for (const write of effects.writes) {
+      const { key, value } = write;
+      current.put(new Entry(key, value, 0));
+      this.reads.written(key);
+      if (key.startsWith(TIMER_PREFIX)) this.timerWritten(write);
+    }
+    this.executor.committed(id, effects.writes);
     this.host.nextRevision();
     header.time = effects.time;
     if (failure !== undefined) this.migrated(version, failure);
+    if (staged !== undefined) turnsOf(this.context).inOrder(this.timersWritten(staged.timers));
     return true;
+  }
+
+  private *timersWritten(writes: readonly Write[]): Steps {
+    for (const write of writes) yield this.timerWritten(write);
+  }
+
+  private timerWritten({ key, value }: Write): void {
+    this.current.due.delete(key);
+    this.executor.timerWritten(key);
+    if (value.length === 0) return this.host.stopTimer(key);
+    const timer = Invocation.view(value);
+    this.host.startTimer(key, timer.delayMs);
+    if (timer.attempts !== undefined && !this.replica.isReplaying) this.logFailure(timer);
+  }
+
+  private logFailure(timer: Invocation): void {
+    const now = this.clock.now();
+    if (now - this.timerLoggedAt < TIMER_LOG_MS) return;
+    this.timerLoggedAt = now;
+    const next = hasFailed(timer)
+      ? `is kept; see "chorale service failed ${this.name}"`
+      : `runs again in ${timer.delayMs} ms`;
+    this.log.log(
+      'warning',
+      `A timer of ${this.name}.${timer.name} has failed in attempt ${timer.attempts!}, and ${next}: ${timer.error!}`,
+    );
   }
 
   private migrated(version: number, failure: string): void {
     Object.assign(this.current.header, { version, failure });
-    this.reads.wakeAll();
+    this.reads.reset();
     this.restart();
     if (this.replica.isReplaying) return;
+    this.prepareCode();
     if (failure === '') this.log.log('notice', `Service ${this.name} has migrated to version ${version}`);
     else this.log.log('error', obstacleOf(this.name, this.current));
   }

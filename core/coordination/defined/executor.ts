@@ -1,219 +1,281 @@
 import type { Timer } from '../../base/clock.js';
-import { ClusterError, FRAGMENT_BYTES, SessionChange } from '../../protocol/sessions.js';
 import { ChangeBatch } from '../../protocol/sessions.proto.js';
-import type { Call } from '../../protocol/sessions.proto.js';
-import { DISKS_NEARLY_FULL } from '../../replication/sessions/admission.js';
-import { DONE, unknownOperation } from '../../replication/sessions/client-end.js';
-import { applyCall, lastNumber } from '../../replication/sessions/table.js';
-import { Entry } from '../engine/map/entry.js';
-import { DefinedOperations, NO_BYTES, invocationOf, own } from '../protocol/defined.js';
-import { Effects, Invocation } from '../protocol/defined.proto.js';
-import type { CallResult, Submission } from '../protocol/defined.proto.js';
-import type { ServiceCaller } from '../protocol/definition.js';
+import { lastNumber } from '../../replication/sessions/table.js';
+import { NO_BYTES, invocationOf } from '../protocol/defined.js';
+import { Invocation } from '../protocol/defined.proto.js';
+import type { Submission } from '../protocol/defined.proto.js';
+import { decodeValue } from '../protocol/values.js';
+import { BatchPlan } from './batch-plan.js';
+import type { Progress } from './batch-plan.js';
+import { Draft } from './draft.js';
 import type { DefinedEngine } from './engine.js';
-import { Layer } from './state.js';
-import type { DefinedState } from './state.js';
-import { errorText } from './transaction.js';
-import type { Input, Transaction } from './transaction.js';
-import { checkAgreed } from './versions.js';
+import { JOB_COST, costOf, encodeWrites } from './interpreter.js';
+import { GroupKind } from './jobs.proto.js';
+import type { Group, Task } from './jobs.proto.js';
+import { Runner } from './runner.js';
+import type { JobEnd } from './runner.js';
+import { afterFailure } from './timers.js';
+import { KEY_COST } from './transaction.js';
 
-/** The work of one turn of the event loop; see `Transaction.cost`. */
-const TURN_COST = 1024 * 1024;
-/** Slow handlers end a turn after this time, so that a batch of them does not hold the token. */
-const TURN_MS = 20;
-const SKIP: Call = { operation: SessionChange.SKIP, body: NO_BYTES, number: 0 };
+/** Two of these are well within the time after which a node passes over an executor. */
+const HEARTBEAT_MS = 200;
+/** More than the calls of one job. */
+const MAX_VERDICTS = 10_000;
+/** The pieces of a migration that are proposed at a time. */
+const MIGRATION_WINDOW = 4;
 
-interface Progress {
-  next: number;
-  fragments: Uint8Array[];
-}
-
-/** The state as it will be when the pieces that this node has proposed are applied. */
-interface Draft extends Pick<DefinedState['header'], 'head' | 'time' | 'version' | 'failure'> {
-  readonly keys: Layer;
-  /** By the owner of a session. */
-  readonly sessions: Map<string, Progress>;
-  /** By the id of a piece: the function that drops what the state has from then on. */
-  readonly proposed: Map<number, (() => void) | undefined>;
-}
-
-/** Runs handlers ahead of the log, and proposes their effects. README.md explains why any node may do that at any time. */
+/** Has a thread run handlers ahead of the log, and proposes their effects. README.md explains why any node may do that at any time. */
 export class Executor {
-  private readonly inbox: Submission[] = [];
+  private readonly runner: Runner;
+  /** A submission stays here while the thread runs it. */
+  private readonly inbox = new Set<Submission>();
   private draft: Draft | undefined;
-  /** The writes of the next effects. */
-  private writes = new Map<string, Entry>();
-  private cost = 0;
-  private began = 0;
+  /** The job that the thread has. Its end waits here while this node cannot propose. */
+  private job: { readonly finish: (end: JobEnd) => void; end?: JobEnd } | undefined;
+  /** Why calls, timers and the migration have to fail without running again: each has cost a thread. */
+  private readonly callVerdicts = new Map<string, string>();
+  private readonly timerVerdicts = new Map<string, string>();
+  private migrationVerdict: string | undefined;
+  /** Timers and clients alternate. */
+  private isTimersTurn = true;
+  /** The submissions and the head of the log at the last beat, and the last heartbeat. */
+  private seen: readonly Submission[] = [];
+  private seenHead = 0;
+  private lastHeartbeat = 0;
   private readonly timer: Timer;
+  private readonly heartbeat: Timer;
 
   constructor(private readonly host: DefinedEngine) {
     this.timer = host.context.clock.timer(() => this.work());
+    this.heartbeat = host.context.clock.timer(() => this.beat());
+    this.runner = new Runner(host, (end) => {
+      this.job!.end = end;
+      this.work();
+    });
   }
 
+  /** The submissions of one turn go to the thread together. */
   take(submission: Submission): void {
-    this.inbox.push(submission);
-    if (!this.timer.running) this.work();
+    this.inbox.add(submission);
+    this.wake();
   }
 
   /** Looks for work in a later turn. */
   wake(): void {
-    if ((this.inbox.length > 0 || this.host.hasDueWork) && !this.timer.running) this.timer.start(0);
+    const hasWork = this.job ? this.job.end !== undefined : this.inbox.size > 0 || this.host.hasDueWork;
+    if (hasWork && !this.timer.running) this.timer.start(0);
+  }
+
+  /** Every member keeps a thread ready, so that it can take over at once. */
+  prepare(): void {
+    if (this.job === undefined) this.runner.open();
+  }
+
+  /** The writes of a piece of any node are in the state. */
+  committed(id: number, writes: readonly { readonly key: string }[]): void {
+    const isInThread = this.runner.commit(this.draft?.proposed.get(id)?.serial ?? 0);
+    if (!isInThread) for (const { key } of writes) this.runner.written(key);
+  }
+
+  timerWritten(key: string): void {
+    this.draft?.timers.delete(key);
+    this.timerVerdicts.delete(key);
   }
 
   /** A piece of any node has been applied, or was void. */
   settled(id: number, isApplied: boolean): void {
-    const proposed = this.draft?.proposed;
-    const isOwn = proposed?.has(id) === true;
-    if (isOwn && isApplied && proposed.size > 1) {
-      proposed.get(id)?.();
-      proposed.delete(id);
-    } else if (isOwn || isApplied) this.draft = undefined;
+    const isOwn = this.draft?.proposed.has(id) === true;
+    if (isOwn && isApplied) this.draft!.applied(id);
+    else if (isOwn || isApplied) this.dropDraft();
   }
 
-  /** Only a snapshot ends the draft. Proposals outlast a change of the ring, and a long migration may well cause one. */
+  /** A snapshot or a migration has replaced the keys. A change of the ring does not end the draft, because proposals outlast it. */
   reset(): void {
-    this.draft = undefined;
+    this.dropDraft();
+    this.runner.dropCopy();
+    this.timerVerdicts.clear();
   }
 
   dropSubmissions(): void {
-    this.inbox.length = 0;
+    this.inbox.clear();
+  }
+
+  private dropDraft(): void {
+    this.draft = undefined;
+    this.runner.dropDraft();
   }
 
   private work(): void {
-    const { host, inbox } = this;
-    if (!host.mayExecute) return;
-    const { keys, header, agreedVersion, due } = host.current;
-    const draft = (this.draft ??= { ...header, keys: new Layer(keys), sessions: new Map(), proposed: new Map() });
+    const { host, inbox, job, runner } = this;
+    if (!host.mayExecute || runner.isBusy) return;
+    this.job = undefined;
+    job?.finish(job.end!);
+    if (inbox.size === 0 && !(host.hasDueWork && host.isInCharge)) return;
+    if (host.code.version !== host.current.agreedVersion) return this.refuseAll();
+    runner.open();
+    const draft = (this.draft ??= new Draft(host));
+    // A new thread gets the writes of the last one when they are committed.
+    if (draft.dependsOnGroupsBefore(runner.firstSerial) || draft.proposed.has(draft.migration)) return;
+    // The thread, or the need for it, has ended in the middle of a migration's pieces.
+    if (!runner.hasCopy || !host.isMigrating) draft.isOpen = false;
     draft.time = host.timeAfter(draft.time);
-    this.cost = 0;
-    this.began = host.context.clock.now();
-    const isAgreed = host.code.version === agreedVersion;
-    if (isAgreed && draft.version < agreedVersion && draft.failure === '' && (host.isInCharge || inbox.length > 0))
-      this.migrate(draft);
-    const canRun = isAgreed && draft.version === agreedVersion;
-    if (canRun && due.size > 0 && host.isInCharge) this.runTimers(draft);
-    while (inbox.length > 0 && this.cost < TURN_COST) {
-      const submission = inbox.shift()!;
-      if (canRun && this.execute(submission, draft)) continue;
-      // A void piece makes the client's node submit again.
-      host.propose({ ...submission, base: 0, id: 0, first: true, last: true, bytes: NO_BYTES });
-    }
-    if (draft.proposed.size === 0) this.draft = undefined;
-    if (this.cost >= TURN_COST) this.timer.start(0);
+    if (host.isMigrating) return this.migrate(draft);
+    this.failTimers(draft);
+    if (this.isTimersTurn || inbox.size === 0) this.runTimers(draft);
+    if (this.job === undefined) this.runChanges(draft);
+  }
+
+  private start(draft: Draft, groups: Group[], finish: (end: JobEnd) => void): void {
+    this.job = { finish };
+    this.runner.run(groups, draft.time);
+    if (!this.heartbeat.running) this.heartbeat.start(HEARTBEAT_MS);
   }
 
   private migrate(draft: Draft): void {
-    const result = this.run(draft, 'migrate', invocationOf('migrate', [draft.version]));
-    if (result instanceof ClusterError) draft.failure = errorText(result);
-    else draft.version = this.host.code.version;
-    this.propose(draft, { failure: draft.failure });
+    const [from, to] = [this.host.current.header.version, this.host.code.version];
+    const end = (writes: Uint8Array, failure: string): void => {
+      draft.propose(writes, { version: failure === '' ? to : from, failure });
+      draft.migration = draft.head;
+    };
+    if (this.migrationVerdict !== undefined) return end(NO_BYTES, this.migrationVerdict);
+    if (draft.proposed.size >= MIGRATION_WINDOW) return;
+    const kind = draft.isOpen ? GroupKind.MIGRATED : GroupKind.MIGRATION;
+    const tasks = [{ operation: 0, request: Invocation.encode(invocationOf('migrate', [from])) }];
+    this.start(draft, [{ kind, serial: 0, tasks }], ({ groups: [done], blamed }) => {
+      this.migrationVerdict = blamed && `the error that ${blamed.text}`;
+      if (done === undefined || draft !== this.draft) return;
+      if (done.hasMore) draft.proposePart(done.writes);
+      else end(done.writes, done.results.map(({ body }) => decodeValue(body)).join());
+    });
+  }
+
+  /** This comes before any job of a new thread or draft, so no uncommitted write has moved these timers. */
+  private failTimers(draft: Draft): void {
+    if (this.timerVerdicts.size === 0) return;
+    const { current, code } = this.host;
+    const verdicts = [...this.timerVerdicts].filter(([key]) => !draft.timers.has(key));
+    const writes = verdicts.map(([key, text]) => afterFailure(current.keys.get(key)!, text, code));
+    for (const { key } of writes) draft.timers.add(key);
+    if (writes.length > 0) draft.propose(encodeWrites(writes), { version: code.version });
   }
 
   private runTimers(draft: Draft): void {
-    for (const key of this.host.current.due) {
-      // Clients get the other half of the turn.
-      if (this.cost >= TURN_COST / 2) break;
-      // The timer has run, or was moved or stopped.
-      if (draft.keys.entries.has(key)) continue;
-      const invocation = Invocation.view(draft.keys.get(key)!.value);
-      this.write(draft, new Entry(key, NO_BYTES, 0));
-      const result = this.run(draft, 'timers', invocation);
-      if (!(result instanceof ClusterError)) continue;
-      this.host.context.log.log(
-        'warning',
-        `The timer ${this.host.code.name}.${invocation.name} has failed, and is not repeated: ${errorText(result)}`,
-      );
+    const { host } = this;
+    const { due, keys, header } = host.current;
+    if (due.size === 0 || !host.isInCharge) return;
+    const timers = [];
+    let cost = 0;
+    for (const key of due) {
+      if (cost >= JOB_COST / 2) break;
+      if (draft.timers.has(key)) continue;
+      timers.push(keys.get(key)!);
+      cost += costOf(timers.at(-1)!);
     }
-    if (this.writes.size > 0) this.propose(draft, {});
-  }
-
-  /** Returns false if the changes do not continue a session. */
-  private execute(submission: Submission, draft: Draft): boolean {
-    const { owner, tag } = submission;
-    const batch = ChangeBatch.view(submission.batch);
-    const session = this.host.sessionOf(owner);
-    if (session?.attachment !== batch.attachment) return false;
-    const before = draft.sessions.get(owner) ?? { next: lastNumber(session) + 1, fragments: session.fragments };
-    if (batch.first > before.next) return false;
-    const progress = { next: before.next, fragments: [...before.fragments] };
-    const caller = Object.freeze({
-      nodeId: session.satellite || session.node,
-      pid: session.pid,
-      name: session.program,
-      session: session.id,
-    });
-    const handle = (operation: number, request: Uint8Array): Uint8Array => {
-      if (operation !== DefinedOperations.change.id) throw unknownOperation(operation);
-      const { code, current } = this.host;
-      const invocation = Invocation.view(request);
-      checkAgreed(code.name, invocation.name, current.header.voters, draft.version);
-      const result = this.run(draft, own(code.reads, invocation.name) ? 'reads' : 'changes', invocation, caller);
-      if (result instanceof ClusterError) throw result;
-      return result;
-    };
-    const calls: Call[] = [];
-    const results: CallResult[] = [];
-    for (const call of batch.calls) {
-      if (this.cost >= TURN_COST) break;
-      const isNew = batch.first + calls.length === progress.next;
-      const isEnd = call.operation === SessionChange.END;
-      calls.push(isNew && (isEnd || call.operation === SessionChange.FRAGMENT) ? call : SKIP);
-      if (!isNew) continue;
-      results.push(isEnd ? DONE : applyCall(call, progress, handle, undefined));
-      progress.next++;
-    }
-    draft.sessions.set(owner, progress);
-    const rest = { ...batch, first: batch.first + calls.length, calls: batch.calls.slice(calls.length) };
-    if (rest.calls.length > 0) this.inbox.unshift({ ...submission, batch: ChangeBatch.encode(rest) });
-    this.propose(
-      draft,
-      { batch: ChangeBatch.encode({ ...batch, calls }), results },
-      owner,
-      rest.calls.length > 0 ? 0 : tag,
+    if (timers.length === 0) return;
+    const given = new Map(
+      timers.map((timer) => [{ operation: 0, request: timer.value, key: timer.key } as Task, timer]),
     );
-    return true;
+    const group = { kind: GroupKind.TIMERS, serial: 0, tasks: [...given.keys()] };
+    const isUnchanged = (task: Task): boolean => host.current.keys.get(task.key!) === given.get(task);
+    const { version } = header;
+    this.start(draft, [group], ({ groups: [done], blamed }) => {
+      this.isTimersTurn = done === undefined && blamed === undefined;
+      for (const task of blamed?.tasks ?? []) if (isUnchanged(task)) this.timerVerdicts.set(task.key!, blamed!.text);
+      if (done === undefined || draft !== this.draft) return;
+      for (const task of group.tasks.slice(0, done.results.length)) if (isUnchanged(task)) draft.timers.add(task.key!);
+      if (done.writes.length > 0) draft.propose(done.writes, { version }, { serial: group.serial });
+    });
   }
 
-  private run(
-    draft: Draft,
-    kind: Input['kind'],
-    invocation: Invocation,
-    caller?: ServiceCaller,
-  ): Transaction['result'] {
-    const { keys, time: now } = draft;
-    const { result, writes, cost } = this.host.transact({ kind, invocation, keys, now, caller, drawn: [] });
-    this.cost = Math.max(this.cost + cost, ((this.host.context.clock.now() - this.began) / TURN_MS) * TURN_COST);
-    // No client could repeat a timer.
-    if (kind !== 'timers' && writes.storedBytes > keys.storedBytes && writes.storedBytes > this.host.quota)
-      return DISKS_NEARLY_FULL;
-    for (const entry of writes.entries.values()) this.write(draft, entry);
-    return result;
-  }
-
-  private write(draft: Draft, entry: Entry): void {
-    draft.keys.put(entry);
-    this.writes.set(entry.key, entry);
-  }
-
-  private propose(draft: Draft, more: Partial<Effects>, owner = '', tag = 0): void {
-    const { keys, sessions, time, version } = draft;
-    const { entropy } = this.host.context;
-    const writes = [...this.writes.values()];
-    this.writes = new Map();
-    const progress = sessions.get(owner);
-    const release = (): void => {
-      for (const entry of writes) if (keys.entries.get(entry.key) === entry) keys.forget(entry.key);
-      if (sessions.get(owner) === progress) sessions.delete(owner);
+  private runChanges(draft: Draft): void {
+    const plans = this.plan(draft);
+    const { version } = this.host.code;
+    const finish = ({ groups, blamed }: JobEnd): void => {
+      this.isTimersTurn = groups.length > 0;
+      if (blamed !== undefined) this.blame(plans, blamed);
+      if (draft !== this.draft) return this.host.isInCharge ? undefined : this.refuseAll();
+      groups.forEach((done, at) => {
+        const plan = plans[at]!;
+        const { batch, results, rest } = plan.complete(done.results);
+        const { owner, tag } = plan.submission;
+        const origin = { owner, tag: rest ? 0 : tag, serial: plan.group.serial, progress: plan.progress };
+        draft.propose(done.writes, { version, batch, results }, origin);
+        if (this.inbox.delete(plan.submission) && at === groups.length - 1) this.moveToEnd(owner, rest);
+      });
     };
-    const encoded = Effects.encode({ writes, time, version, results: [], ...more });
-    for (let at = 0; at < encoded.length; at += FRAGMENT_BYTES) {
-      const base = draft.head;
-      const id = (draft.head = 2 + entropy.below(2 ** 26) * 2 ** 26 + entropy.below(2 ** 26));
-      const last = at + FRAGMENT_BYTES >= encoded.length;
-      draft.proposed.set(id, last ? release : undefined);
-      const bytes = encoded.subarray(at, at + FRAGMENT_BYTES);
-      this.host.propose({ base, id, first: at === 0, last, owner, tag: last ? tag : 0, bytes });
+    const groups = plans.map(({ group }) => group);
+    if (groups.some(({ tasks }) => tasks.length > 0)) this.start(draft, groups, finish);
+    else finish({ groups: groups.map(() => ({ results: [], writes: NO_BYTES, hasMore: false })) });
+  }
+
+  private plan(draft: Draft): BatchPlan[] {
+    const plans: BatchPlan[] = [];
+    const planned = new Map<string, Progress>();
+    let cost = 0;
+    for (const submission of this.inbox) {
+      const { owner } = submission;
+      const batch = ChangeBatch.view(submission.batch);
+      const session = this.host.sessionOf(owner);
+      const before =
+        planned.get(owner) ??
+        draft.sessions.get(owner) ??
+        (session && { next: lastNumber(session) + 1, fragments: session.fragments });
+      if (session?.attachment !== batch.attachment || batch.first > before!.next) {
+        this.refuse(submission);
+        continue;
+      }
+      const plan = new BatchPlan(submission, batch, session, before!, this.callVerdicts);
+      plans.push(plan);
+      planned.set(owner, plan.progress);
+      cost += submission.batch.length + KEY_COST * (4 + batch.calls.length);
+      if (cost >= JOB_COST || plan.hasVerdict) break;
     }
+    return plans;
+  }
+
+  private blame(plans: readonly BatchPlan[], { tasks, text }: NonNullable<JobEnd['blamed']>): void {
+    const verdicts = this.callVerdicts;
+    for (const plan of plans)
+      plan.group.tasks.forEach((task, at) => tasks.has(task) && verdicts.set(plan.idOf(at), text));
+    for (const id of verdicts.keys()) if (verdicts.size > MAX_VERDICTS) verdicts.delete(id);
+  }
+
+  /** The client whose call has ended a job lets the others go first. */
+  private moveToEnd(owner: string, rest: Submission | undefined): void {
+    const { inbox } = this;
+    const later = [...inbox].filter((submission) => submission.owner === owner);
+    for (const submission of rest ? [rest, ...later] : later) {
+      inbox.delete(submission);
+      inbox.add(submission);
+    }
+  }
+
+  /** Tells the nodes that wait for a busy thread that this executor has not stalled, because they would repeat its work. */
+  private beat(): void {
+    const { host, inbox } = this;
+    const owners = new Set(this.seen.filter((one) => inbox.has(one)).map(({ owner }) => owner));
+    const { head } = host.current.header;
+    const isQuiet = head === this.seenHead;
+    this.seen = [...inbox];
+    this.seenHead = head;
+    if (this.job === undefined) return;
+    this.heartbeat.start(HEARTBEAT_MS);
+    if (!host.mayExecute || this.draft?.proposed.has(this.lastHeartbeat)) return;
+    if (this.draft === undefined && !host.isInCharge) return this.refuseAll();
+    if (owners.size === 0 && isQuiet && host.hasDueWork) owners.add('');
+    for (const owner of owners) {
+      (this.draft ??= new Draft(host)).proposeHeartbeat(owner);
+      this.lastHeartbeat = this.draft.head;
+    }
+  }
+
+  private refuseAll(): void {
+    for (const submission of this.inbox) this.refuse(submission);
+  }
+
+  /** A void piece makes the client's node submit again. */
+  private refuse(submission: Submission): void {
+    this.inbox.delete(submission);
+    this.host.propose({ ...submission, base: 0, id: 0, first: true, last: true, bytes: NO_BYTES });
   }
 }

@@ -1,80 +1,158 @@
-import { ClusterError } from '../../protocol/sessions.js';
-import type { Nothing } from '../../protocol/sessions.js';
+import type { Timer } from '../../base/clock.js';
+import { Fifo } from '../../base/fifo.js';
+import { ClusterError, FRAGMENT_BYTES } from '../../protocol/sessions.js';
 import { LATER } from '../../replication/replicated-engine.js';
-import type { Connection, OpenCall, PartHost } from '../../replication/sessions/part.js';
-import { DefinedOperations, NOT_HERE, hashOf, own } from '../protocol/defined.js';
-import type { Invocation } from '../protocol/defined.proto.js';
+import type { ClientEnd } from '../../replication/sessions/client-end.js';
+import type { OpenCall, PartHost } from '../../replication/sessions/part.js';
+import { SESSIONS } from '../../replication/sessions/session-engine.js';
+import { DefinedOperations, HANDLER_FAILED, NOT_HERE, own } from '../protocol/defined.js';
+import { Invocation } from '../protocol/defined.proto.js';
 import type { DefinedEngine } from './engine.js';
-import type { Transaction } from './transaction.js';
+import { JOB_COST } from './interpreter.js';
+import { GroupKind } from './jobs.proto.js';
+import type { Dependencies, Group, Task, TaskResult } from './jobs.proto.js';
+import { Runner } from './runner.js';
+import type { JobEnd } from './runner.js';
+import { KEY_COST } from './transaction.js';
+import { Watches } from './watches.js';
 
-/** The interval of a watch whose read uses the time, or runs on another node. */
-const POLL_MS = 250;
+/** The reads of one client in a job. */
+const TURN_READS = 64;
+/** The interval at which a client that is behind with its output is looked at again. */
+const RETRY_MS = 10;
+/** The most comparisons of one watch's prefixes with the keys that were written while its read ran. */
+const MAX_COMPARISONS = 2000;
+/** A watch whose read runs on another node can only poll. */
+const ELSEWHERE: Dependencies = { keys: [], prefixes: [], usesTime: true };
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-type Wake = () => void;
-type Index = Map<string, Set<Wake>>;
+interface Read extends Task {
+  readonly name: string;
+  readonly isWatch: boolean;
+  readonly call: OpenCall<object>;
+  isOver: boolean;
+}
 
-/** Answers the reads of this node's clients, and tells a watch when a key that its read has used is written. */
+/** Answers the reads of this node's clients. They have a thread of their own, so that reads and changes do not wait for each other. */
 export class Reads {
-  private readonly watches = new Set<Wake>();
-  private readonly byKey: Index = new Map();
-  private readonly byPrefix: Index = new Map();
+  private readonly runner: Runner;
+  private readonly watches: Watches;
+  /** In the order in which the clients get their turns. A read stays here while the thread has it. */
+  private readonly queues = new Map<ClientEnd, Fifo<Read>>();
+  private running: Read[] = [];
+  private readonly timer: Timer;
 
   constructor(
     part: PartHost<unknown>,
     private readonly host: DefinedEngine,
   ) {
-    part.serveRead(DefinedOperations.read, (invocation, { connection }) => {
-      const result = this.run(invocation, connection)?.result ?? new ClusterError(NOT_HERE, '');
-      if (result instanceof ClusterError) throw result;
-      return result;
-    });
-    part.serveQuery(DefinedOperations.wait, (invocation, call) => {
-      const read = this.run(invocation, call.connection);
-      if (read && (read.result instanceof ClusterError || hashOf(read.result) !== invocation.known)) return {};
-      this.wait(call, read);
-      return LATER;
-    });
+    this.watches = new Watches(part.clock);
+    this.timer = part.clock.timer(() => host[SESSIONS].ends.batched(() => this.work()));
+    this.runner = new Runner(host, (end) => host[SESSIONS].ends.batched(() => this.ended(end)));
+    part.serveRead(DefinedOperations.read, (invocation, call) => this.add(invocation, call, false));
+    part.serveQuery(DefinedOperations.wait, (invocation, call) => this.add(invocation, call, true));
   }
 
   written(key: string): void {
-    if (this.watches.size === 0) return;
-    this.byKey.get(key)?.forEach((wake) => wake());
-    for (const [prefix, watches] of this.byPrefix) if (key.startsWith(prefix)) watches.forEach((wake) => wake());
+    this.runner.written(key);
+    this.watches.written(key);
   }
 
-  wakeAll(): void {
-    this.watches.forEach((wake) => wake());
+  /** A snapshot or a migration has replaced the keys. */
+  reset(): void {
+    this.runner.dropCopy();
+    this.watches.wakeAll();
   }
 
-  private run(invocation: Invocation, { satellite, pid }: Connection): Transaction | undefined {
-    const { host } = this;
-    const { keys, header } = host.current;
-    if (host.code.version !== header.version || own(host.code.reads, invocation.name) === undefined) return undefined;
-    const caller = { nodeId: satellite || host.context.nodeId, pid };
-    return host.transact({ kind: 'reads', invocation, keys, now: host.timeAfter(header.time), caller, drawn: [] });
+  private add(invocation: Invocation, call: OpenCall<object>, isWatch: boolean): typeof LATER {
+    const end = call.connection as ClientEnd;
+    const request = Invocation.encode(invocation);
+    const read = { operation: 0, request, name: invocation.name, isWatch, call, isOver: false };
+    call.onCancel = () => (read.isOver = true);
+    if (!this.queues.has(end)) this.queues.set(end, new Fifo());
+    this.queues.get(end)!.push(read);
+    this.host[SESSIONS].ends.charge(end, KEY_COST + request.length);
+    if (!this.runner.isBusy) this.timer.start(0);
+    return LATER;
   }
 
-  private wait(call: OpenCall<Nothing>, read: Transaction | undefined): void {
-    const wake = (): void => {
-      call.onCancel!();
-      call.reply({});
-    };
-    const timer = this.host.context.clock.timer(wake);
-    if (read?.usesTime ?? true) timer.start(POLL_MS);
-    const removals = [indexed(this.byKey, wake, read?.readKeys), indexed(this.byPrefix, wake, read?.readPrefixes)];
-    this.watches.add(wake);
-    call.onCancel = () => {
-      timer.stop();
-      this.watches.delete(wake);
-      for (const remove of removals) remove();
-    };
+  private work(): void {
+    const { host, queues, runner } = this;
+    if (runner.isBusy) return;
+    this.running = host[SESSIONS].ends.isPaused ? [] : this.choose();
+    if (this.running.length === 0) return queues.size > 0 ? this.timer.start(RETRY_MS) : undefined;
+    const groups = this.running.map((read): Group => {
+      const { satellite, pid } = read.call.connection;
+      const caller = { nodeId: satellite || host.context.nodeId, pid };
+      return { kind: read.isWatch ? GroupKind.WATCHES : GroupKind.READS, serial: 0, caller, tasks: [read] };
+    });
+    runner.run(groups, host.timeAfter(host.current.header.time));
   }
-}
 
-/** Returns the function that undoes it. */
-function indexed(index: Index, wake: Wake, keys: readonly string[] = []): () => void {
-  for (const key of keys) index.set(key, (index.get(key) ?? new Set<Wake>()).add(wake));
-  return () => {
-    for (const key of keys) if (index.get(key)?.delete(wake) && index.get(key)!.size === 0) index.delete(key);
-  };
+  private choose(): Read[] {
+    const chosen: Read[] = [];
+    let cost = 0;
+    for (const [end, queue] of this.queues) {
+      while (queue.length > 0 && !this.needsThread(queue.at(0)!))
+        this.host[SESSIONS].ends.charge(end, -KEY_COST - queue.shift()!.request.length);
+      if (queue.length === 0) this.queues.delete(end);
+      // Large replies must not pile up.
+      if (end.backlog >= FRAGMENT_BYTES) continue;
+      for (let at = 0; at < Math.min(queue.length, TURN_READS); at++) {
+        const read = queue.at(at)!;
+        if (this.needsThread(read)) chosen.push(read);
+        cost += 4 * KEY_COST + read.request.length;
+        if (cost >= JOB_COST) return chosen;
+      }
+    }
+    return chosen;
+  }
+
+  /** Deals with a read for which this node lacks the code. */
+  private needsThread(read: Read): boolean {
+    const { code, current } = this.host;
+    if (read.isOver) return false;
+    if (code.version === current.header.version && own(code.reads, read.name) !== undefined) return true;
+    read.isOver = true;
+    if (read.isWatch) this.watches.add(read.call, ELSEWHERE);
+    else read.call.fail(new ClusterError(NOT_HERE, ''));
+    return false;
+  }
+
+  private ended({ groups, blamed }: JobEnd): void {
+    const { queues } = this;
+    const isPaused = this.host[SESSIONS].ends.isPaused;
+    const served = new Set<ClientEnd>();
+    this.running.forEach((read, at) => {
+      const result = isPaused ? undefined : groups[at]?.results[0];
+      if (blamed?.tasks.has(read)) read.call.fail(new ClusterError(HANDLER_FAILED, blamed.text));
+      else if (result === undefined) return;
+      else if (!read.isOver) this.answer(read, result);
+      read.isOver = true;
+      served.add(read.call.connection as ClientEnd);
+    });
+    for (const end of served) {
+      const queue = queues.get(end)!;
+      queues.delete(end);
+      queues.set(end, queue);
+    }
+    this.running = [];
+    // The replies leave first, because they count as backlog until then.
+    this.timer.start(0);
+  }
+
+  private answer({ call, isWatch }: Read, { error, body, unchanged }: TaskResult): void {
+    if (error !== '') call.fail(new ClusterError(error, decoder.decode(body)));
+    else if (!isWatch) call.reply(body);
+    else if (unchanged === undefined || this.wasWrittenMeanwhile(unchanged)) call.reply({});
+    else this.watches.add(call, unchanged);
+  }
+
+  /** The answer may be yes without need, which costs the client one more read. */
+  private wasWrittenMeanwhile({ keys, prefixes }: Dependencies): boolean {
+    const { hasCopy, stale } = this.runner;
+    if (!hasCopy || stale.size * prefixes.length > MAX_COMPARISONS) return true;
+    for (const prefix of prefixes) for (const key of stale) if (key.startsWith(prefix)) return true;
+    return keys.some((key) => stale.has(key));
+  }
 }

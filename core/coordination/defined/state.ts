@@ -3,9 +3,9 @@ import { Entry, storedSize } from '../engine/map/entry.js';
 import { SortedKeys } from '../engine/map/sorted-keys.js';
 import { Header, Write } from '../protocol/defined.proto.js';
 import { valueSize } from '../protocol/map.js';
+import { TIMER_PREFIX, TimerIndex } from './timers.js';
 
-/** Timers are stored under keys that begin with this, so that they are part of each transaction. */
-export const TIMER_PREFIX = '\0';
+const PAGE_BYTES = 128 * 1024;
 
 /** Keys and values, or changes on top of another layer. An empty entry hides the key below. */
 export class Layer {
@@ -42,6 +42,10 @@ export class Layer {
     if (this.entries.set(key, entry).size > size) this.sorted?.add(key);
   }
 
+  clone(): Layer {
+    return Object.assign(new Layer(), this, { entries: new Map(this.entries), sorted: this.sorted?.clone() });
+  }
+
   /** Drops this layer's entry, and leaves the sizes alone. */
   forget(key: string): void {
     if (this.entries.delete(key)) this.sorted?.delete(key);
@@ -65,7 +69,8 @@ export class Layer {
 
 /** The replicated state of a defined service. */
 export class DefinedState {
-  readonly keys = new Layer();
+  keys = new Layer();
+  timers = new TimerIndex();
   header: Omit<Header, 'due'> = { head: 1, time: 0, version: 0, failure: '', voters: [], pieces: [] };
   due = new Set<string>();
   private hasHeader = false;
@@ -82,6 +87,38 @@ export class DefinedState {
       : Math.max(version, Math.min(...nodes.map((code) => code.version)));
   }
 
+  put(entry: Entry): void {
+    if (entry.key.startsWith(TIMER_PREFIX)) {
+      const old = this.keys.get(entry.key);
+      if (old !== undefined) this.timers.count(old, -1);
+      if (entry.length > 0) this.timers.count(entry, 1);
+    }
+    this.keys.put(entry);
+  }
+
+  /** A state that has only a copy of these keys. */
+  withCopiedKeys(): DefinedState {
+    return Object.assign(new DefinedState(), { keys: this.keys.clone(), timers: this.timers.clone() });
+  }
+
+  takeKeysOf({ keys, timers }: DefinedState): void {
+    this.keys = keys;
+    this.timers = timers;
+  }
+
+  /** One page of them. */
+  failedTimers(after: string): Write[] {
+    const page = [];
+    let bytes = 0;
+    for (const key of this.timers.failed.from(`${TIMER_PREFIX}${after}\0`)) {
+      const { value } = this.keys.get(key)!;
+      page.push({ key: key.slice(1), value });
+      bytes += storedSize(key, value.length);
+      if (bytes >= PAGE_BYTES) break;
+    }
+    return page;
+  }
+
   snapshot(): Iterable<Uint8Array> {
     const header = Header.encode({ ...this.header, due: [...this.due] });
     return concatenated([header], encodeEach([...this.keys.entries.values()], Write.encode));
@@ -90,7 +127,7 @@ export class DefinedState {
   load(record: Uint8Array): void {
     if (this.hasHeader) {
       const { key, value } = Write.view(record);
-      return this.keys.put(new Entry(key, value, 0));
+      return this.put(new Entry(key, value, 0));
     }
     const { due, ...header } = Header.decode(record);
     this.header = header;

@@ -51,13 +51,15 @@ export class Submissions {
     return this.lastTag;
   }
 
-  settled({ owner, tag }: Piece, executor: number, isApplied: boolean): void {
+  settled({ owner, tag, last }: Piece, executor: number, isApplied: boolean): void {
     const submission = this.open.get(tag);
     const isOwn = submission?.end.owner === owner;
     if (!isApplied) return isOwn ? this.repeat() : undefined;
     this.preferred = executor;
     this.stallMs = STALL_MS;
     if (tag !== 0) this.ownBatches = isOwn ? this.ownBatches + 1 : 0;
+    // A takeover would repeat the work of a busy executor.
+    if (!last) this.ownBatches = 0;
     // The progress of other submissions must not hide one that is lost.
     const [oldest] = this.open.values();
     if (oldest === undefined || oldest.end.owner === owner) this.timer.stop();

@@ -1,6 +1,5 @@
 import type { Entropy } from '../../base/entropy.js';
 import { attempt } from '../../base/errors.js';
-import type { Logger } from '../../base/logger.js';
 import { describe } from '../../host/plugin.js';
 import { ClusterError, MAX_CHANGE_BYTES } from '../../protocol/sessions.js';
 import { Entry } from '../engine/map/entry.js';
@@ -16,15 +15,22 @@ import {
 } from '../protocol/defined.js';
 import type { Thrown } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
-import type { ServiceCaller, ServiceContext, ServiceDefinition, ServiceStore } from '../protocol/definition.js';
+import type {
+  ServiceCaller,
+  ServiceContext,
+  ServiceDefinition,
+  ServiceStore,
+  ServiceTimer,
+} from '../protocol/definition.js';
 import { MAX_KEYS, MAX_STEPS, MAX_TOTAL_BYTES, checkSizes } from '../protocol/map.js';
 import { decodeValue, encodeValue, invalid, isWellFormed, limitExceeded } from '../protocol/values.js';
-import { Layer, TIMER_PREFIX } from './state.js';
+import { Layer } from './state.js';
+import { TIMER_PREFIX, hasFailed } from './timers.js';
 
 export const SYNCHRONOUS =
   'a handler must be synchronous, because it is one transaction: do the waiting in the caller, and pass the result as an argument';
 /** The work of touching a key, as bytes of a value. */
-const KEY_COST = 256;
+export const KEY_COST = 256;
 const MAX_MESSAGE_LENGTH = 4096;
 
 /** Everything that a handler may depend on. */
@@ -38,6 +44,13 @@ export interface Input {
   readonly drawn: number[];
 }
 
+export interface TransactionHost {
+  readonly entropy: Entropy;
+  warn(text: string): void;
+}
+
+type Range = Parameters<ServiceStore['list']>[1];
+
 /** One run of a handler. Its writes stay in a layer of their own. */
 export class Transaction {
   readonly writes: Layer;
@@ -47,7 +60,6 @@ export class Transaction {
   readonly readKeys: string[] = [];
   readonly readPrefixes: string[] = [];
   usesTime = false;
-  cost = KEY_COST;
   private writtenBytes = 0;
   private draws = 0;
   private isOver = false;
@@ -55,12 +67,11 @@ export class Transaction {
   constructor(
     private readonly code: ServiceDefinition,
     readonly input: Input,
-    private readonly node: { readonly entropy: Entropy; readonly log: Logger },
+    private readonly node: TransactionHost,
   ) {
     this.writes = new Layer(input.keys);
     try {
       this.result = this.run();
-      this.cost += this.result.length;
     } catch (thrown) {
       this.writes = new Layer(input.keys);
       this.result = attempt(() => errorOf(thrown)) ?? errorOf('the handler has thrown a value that cannot be read');
@@ -107,10 +118,13 @@ export class Transaction {
     const { kind, now, caller, drawn } = this.input;
     const state: ServiceStore = {
       get: (key) => {
+        checkedKey(key);
         if (kind === 'reads') this.readKeys.push(key);
-        return this.read(checkedKey(key)) as never;
+        return this.read(key) as never;
       },
-      list: (prefix = '', { after = '', limit = Infinity } = {}) => this.list(prefix, after, limit) as never,
+      list: (prefix, range) => this.keys(prefix, range).map((key) => ({ key, value: this.read(key) as never })),
+      keys: (prefix, range) => this.keys(prefix, range),
+      count: (prefix) => this.keys(prefix).length,
       set: (key, value) => this.write(checkedKey(key), encodeValue(value, `the value of "${key}"`)),
       delete: (key) => this.delete(checkedKey(key)),
     };
@@ -130,26 +144,34 @@ export class Transaction {
       timers: {
         start: (key, delayMs, handler, ...args) => this.startTimer(checkedKey(key), delayMs, handler, args),
         stop: (key) => this.delete(TIMER_PREFIX + checkedKey(key)),
+        list: (prefix, range) => this.keys(prefix, range, TIMER_PREFIX).map((key) => this.timer(key)),
       },
     };
   }
 
   private read(key: string): unknown {
     const entry = this.writes.get(key);
-    this.cost += KEY_COST + (entry?.length ?? 0);
     return entry && decodeValue(entry.value);
   }
 
-  private list(prefix: string, after: string, limit: number): unknown[] {
-    this.readPrefixes.push(prefix === '' ? '' : checkedKey(prefix));
+  /** @param space `TIMER_PREFIX` for the timers, which come before all other keys */
+  private keys(prefix = '', { after = '', limit = Infinity }: Range = {}, space = ''): string[] {
+    if (prefix !== '') checkedKey(prefix);
+    if (this.input.kind === 'reads') this.readPrefixes.push(prefix);
+    const [wanted, skipped] = [space + prefix, space + after];
     const found = [];
-    // The timers come before all other keys.
-    for (const key of this.writes.keysFrom(after > prefix ? checkedKey(after) : prefix || '\x01')) {
-      if (!key.startsWith(prefix) || found.length >= limit) break;
-      const value = key === after ? undefined : this.read(key);
-      if (value !== undefined) found.push({ key, value });
+    for (const key of this.writes.keysFrom(space + (after > prefix ? checkedKey(after) : prefix || '\x01'))) {
+      if (!key.startsWith(wanted) || found.length >= limit) break;
+      if (key !== skipped && this.writes.get(key) !== undefined) found.push(key);
     }
     return found;
+  }
+
+  private timer(key: string): ServiceTimer {
+    const timer = Invocation.view(this.writes.get(key)!.value);
+    const { name: handler, args, attempts = 0 } = timer;
+    const delayMs = attempts > 0 ? 0 : timer.delayMs;
+    return { key: key.slice(1), handler, args: args.map(decodeOptional), delayMs, attempts, failed: hasFailed(timer) };
   }
 
   private delete(key: string): boolean {
@@ -160,17 +182,19 @@ export class Transaction {
 
   private startTimer(key: string, delayMs: number, handler: string, args: unknown[]): void {
     const bad = (text: string): ClusterError => invalid(`timers.start(key, delayMs, handler, ...args): ${text}`);
-    if (typeof delayMs !== 'number' || !(delayMs >= 0 && delayMs <= Number.MAX_SAFE_INTEGER))
-      throw bad(`delayMs is ${describe(delayMs)}; give a number of milliseconds, 0 or more`);
+    if (typeof delayMs !== 'number' || !(delayMs <= Number.MAX_SAFE_INTEGER))
+      throw bad(`delayMs is ${describe(delayMs)}; give a number of milliseconds`);
     if (typeof handler !== 'string' || own(this.code.timers, handler) === undefined)
       throw bad(`handler is ${describe(handler)}; give the name of one of the service's "timers"`);
-    this.write(TIMER_PREFIX + key, Invocation.encode({ ...invocationOf(handler, args), delayMs: Math.ceil(delayMs) }));
+    this.write(
+      TIMER_PREFIX + key,
+      Invocation.encode({ ...invocationOf(handler, args), delayMs: Math.max(0, Math.ceil(delayMs)) }),
+    );
   }
 
   private write(key: string, value: Uint8Array): void {
     // An exception in the author's own callback would end the daemon.
-    if (this.isOver)
-      return this.node.log.log('warning', `A write after the end of ${this.name} is ignored: ${SYNCHRONOUS}`);
+    if (this.isOver) return this.node.warn(`A write after the end of ${this.name} is ignored: ${SYNCHRONOUS}`);
     const { kind } = this.input;
     if (kind === 'reads') throw invalid(`${this.name} is a read, and cannot write: move it to "changes"`);
     const { entries } = this.writes;
@@ -178,7 +202,6 @@ export class Transaction {
     if (kind !== 'migrate' && (bytes > MAX_CHANGE_BYTES || (entries.size >= MAX_STEPS && !entries.has(key))))
       throw limitExceeded(`${this.name} may write ${MAX_STEPS} keys and 4 MiB in one call: split it`);
     this.writtenBytes = bytes;
-    this.cost += KEY_COST + value.length;
     this.writes.put(new Entry(key, value, 0));
   }
 }

@@ -1,5 +1,5 @@
 import { Nothing, Raw, change, query, read } from '../../protocol/sessions.js';
-import { Invocation } from './defined.proto.js';
+import { Invocation, TimerCursor, TimerPage, TimerRepair } from './defined.proto.js';
 import type { ServiceDefinition, StandardSchema, Validation } from './definition.js';
 import { decodeValue, encodeValue, invalid } from './values.js';
 
@@ -8,12 +8,17 @@ export const DefinedOperations = {
   read: read(9, Invocation, Raw),
   /** Answered when the read's result may differ from the known one. */
   wait: query(10, Invocation, Nothing),
+  failedTimers: read(11, TimerCursor, TimerPage),
+  /** The reply is a value: whether the timer had failed. */
+  repairTimer: change(12, TimerRepair, Raw),
 } as const;
 
 /** The error of a read whose node lacks the code for the state. The client then sends it as a change, which reaches the executor. */
 export const NOT_HERE = 'NOT_HERE';
 /** The error of a handler that has thrown. Its message is the JSON of a `Thrown`. */
 export const THROWN = 'THROWN';
+/** The error of a call whose handler has timed out, has exited or has filled its heap. */
+export const HANDLER_FAILED = 'HANDLER_FAILED';
 
 export interface Thrown {
   readonly name: string;

@@ -6,6 +6,10 @@ export interface ReadonlyServiceStore {
   get<T = any>(key: string): NoInfer<T> | undefined;
   /** The keys that begin with the prefix, in order. */
   list<T = any>(prefix?: string, options?: { after?: string; limit?: number }): { key: string; value: T }[];
+  /** Like `list`, but decodes no value. */
+  keys(prefix?: string, options?: { after?: string; limit?: number }): string[];
+  /** The number of keys that begin with the prefix. It decodes no value. */
+  count(prefix?: string): number;
 }
 
 /** A service's keys, with the values and limits of the map. */
@@ -35,11 +39,38 @@ export interface ServiceContext extends ServiceReadContext {
   /** Like `Math.random`, from the node's entropy, which a simulation seeds. */
   readonly random: () => number;
   readonly timers: {
-    /** Sets or moves the timer `key`, which calls a handler of the service's `timers` once. */
+    /** Sets or moves the timer `key`, which calls a handler of the service's `timers` once. A negative delay means now. */
     start(key: string, delayMs: number, handler: string, ...args: unknown[]): void;
     /** Returns whether the timer existed. */
     stop(key: string): boolean;
+    /** The timers whose keys begin with the prefix, in order, including failed ones. */
+    list(prefix?: string, options?: { after?: string; limit?: number }): ServiceTimer[];
   };
+}
+
+export interface ServiceTimer {
+  readonly key: string;
+  readonly handler: string;
+  readonly args: any[];
+  /** The whole delay with which it was started; 0 once an attempt has failed. */
+  readonly delayMs: number;
+  /** The attempts that have failed. */
+  readonly attempts: number;
+  /** It has no attempt left. */
+  readonly failed: boolean;
+}
+
+export interface ServiceLimits {
+  /** The longest run of a handler with its validators. Default: 10,000. */
+  readonly timeoutMs?: number;
+  /** The longest run of `migrate`. Default: 120,000. */
+  readonly migrateTimeoutMs?: number;
+  /** The JavaScript heap of each of the service's threads, in MiB. Default: 512. */
+  readonly heapMb?: number;
+  /** A timer is set aside as failed after this many attempts. Default: 5. */
+  readonly timerAttempts?: number;
+  /** The delay before a timer's second attempt. It doubles with each further one, up to an hour. Default: 1000. */
+  readonly timerBackoffMs?: number;
 }
 
 export type Handlers<Context> = Readonly<Record<string, (context: Context, ...args: any[]) => unknown>>;
@@ -69,6 +100,7 @@ export interface ServiceDefinition<Changes = unknown, Reads = unknown> {
   readonly version?: number;
   /** Converts the state of the version `from`, in one transaction. */
   readonly migrate?: (context: Omit<ServiceContext, 'caller'>, from: number) => void;
+  readonly limits?: ServiceLimits;
 }
 
 export interface Defined<Changes = unknown, Reads = unknown> {

@@ -4,6 +4,7 @@ import type { ClusterConfig } from '../../config/model.js';
 import type { Capabilities } from '../../host/capabilities.js';
 import { Container } from '../../host/container.js';
 import type { ServiceIdentifier } from '../../host/container.js';
+import { importPlugin as importHere } from '../../host/import-plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { ServiceHostDependencies } from '../../host/service-host.js';
 import type { OverviewMetric } from '../../monitoring/http/metrics/overview-metric.js';
@@ -101,6 +102,7 @@ export class Composition {
     public config: ClusterConfig,
     readonly loggerOf: LoggerOf,
     readonly configured: ImportedServices,
+    readonly importPlugin = importHere,
   ) {
     this.log = loggerOf('MAIN');
   }

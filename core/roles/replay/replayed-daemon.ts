@@ -1,9 +1,8 @@
-import { dirname } from 'node:path';
 import { CsErrorCode, messageOf } from '../../base/errors.js';
 import type { LoggerOf } from '../../base/logger.js';
 import { withAddress } from '../../config/host-names.js';
 import type { ClusterConfig, ServiceConfig } from '../../config/model.js';
-import { importPlugin } from '../../host/import-plugin.js';
+import { importContained } from '../../coordination/daemon/threads/import.js';
 import type { Plugin } from '../../host/plugin.js';
 import { RecordingError } from '../../recorder/recording.js';
 import type { Recording } from '../../recorder/recording.js';
@@ -16,7 +15,7 @@ import type { Configuration } from '../../base/ring.js';
 import { repairState, skipEntry } from '../../daemon/durable-repair.js';
 import { currentIndices } from '../../daemon/durable-state.js';
 import type { DaemonCommands, DaemonComposition } from '../../daemon/flight-recorder.js';
-import { importServices, sameService } from '../../daemon/node-plugins.js';
+import { importAgain, importServices, sameService } from '../../daemon/node-plugins.js';
 import type { ImportedServices } from '../../daemon/node-plugins.js';
 import { portsPart } from '../../daemon/parts/machine.js';
 import { maintenancePart } from '../../daemon/parts/maintenance.js';
@@ -77,7 +76,7 @@ export class ReplayedDaemon {
   private async begin(): Promise<void> {
     const { replay, options, config } = this;
     this.configured = await this.importServices(config.services);
-    const daemon = (this.daemon = new Composition(config, options.loggerOf(this), this.configured));
+    const daemon = (this.daemon = new Composition(config, options.loggerOf(this), this.configured, importContained));
     daemon.bind(recorderPart, { ...NO_RECORDER, isRecording: true, clock: replay.clock });
     const { asksPeers, hasMaintenance } = this.recording.header.composition as DaemonComposition;
     if (!asksPeers) daemon.bind(peerStatesPart, {});
@@ -161,12 +160,12 @@ export class ReplayedDaemon {
   /** Imports a plugin that was loaded at run time; rejects with a RecordingError. */
   private async import(specifier: string): Promise<Plugin> {
     this.refusePlugins([{ name: specifier }]);
-    return importPlugin(specifier, { directory: dirname(this.config.file), fresh: true }).catch(cannotCompose);
+    return importAgain(this.daemon, specifier).catch(cannotCompose);
   }
 
   private async importServices(services: readonly ServiceConfig[]): Promise<ImportedServices> {
     this.refusePlugins(services);
-    return importServices(this.config, services).catch(cannotCompose);
+    return importServices(importContained, this.config, services).catch(cannotCompose);
   }
 
   private refusePlugins(services: readonly Pick<ServiceConfig, 'name'>[]): void {

@@ -5,6 +5,7 @@ import { SimulatedCluster } from 'chorale/testing';
 import { DefinedEngine } from '../../../core/coordination/defined/engine.js';
 import { DEFINITION, FRAGMENT_BYTES } from '../../../core/protocol/sessions.js';
 import { Random } from '../../../core/sim/random.js';
+import type { HandlerFaults } from '../../../core/sim/service-threads.js';
 import { counter } from '../../defined/counter.js';
 import { ClusterRun } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
@@ -31,7 +32,22 @@ class DefinedRun extends ClusterRun {
     super();
     this.random = new Random(seed, 'defined');
     this.nodeIds = [1, 2, 3, 4, 5].slice(0, [5, 3, 3, 2, 3, 1, 3][seed % 7]);
-    this.cluster = new SimulatedCluster({ nodes: this.nodeIds, seed, plugins: (node) => [this.pluginOf(node)] });
+    const threads = new Random(seed, 'threads');
+    const deaths = new Map<number, number>();
+    const handlerFaults: HandlerFaults = ({ nodeId }) => {
+      if (!threads.chance(0.03)) return threads.pick([0, 0, 1, 8]);
+      // A third death might make calls fail.
+      if (threads.chance(0.7) || deaths.get(nodeId) === 2) return threads.pick([30, 600]);
+      deaths.set(nodeId, (deaths.get(nodeId) ?? 0) + 1);
+      return 'stray';
+    };
+    const plugins = (node: number): Plugin[] => [this.pluginOf(node)];
+    this.cluster = new SimulatedCluster({
+      nodes: this.nodeIds,
+      seed,
+      plugins,
+      ...(seed % 3 !== 0 && { handlerFaults }),
+    });
   }
 
   private pluginOf(node: number): Plugin {

@@ -51,6 +51,7 @@ export interface Mutation {
     | 'diagnosis'
     | 'sessions'
     | 'defined'
+    | 'handlers'
     | 'locks'
     | 'programs'
     | 'procedures'

@@ -30,6 +30,12 @@ export class SortedKeys {
     }
   }
 
+  clone(): SortedKeys {
+    const copy = new SortedKeys();
+    for (const run of this.runs) copy.runs.push(run.slice());
+    return copy;
+  }
+
   /** The index of the run in which the key belongs. */
   private runOf(key: string): number {
     const { runs } = this;

@@ -2,6 +2,7 @@ import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('defined', 'core/coordination/defined', 'defined', ['defined: once and in order']);
+const ofHandlers = mutationsOf('defined', 'core/coordination/defined', 'handlers');
 
 /** Bugs in defined services. */
 export const definedMutations: readonly Mutation[] = [
@@ -31,7 +32,7 @@ export const definedMutations: readonly Mutation[] = [
     'reads-with-new-code',
     'a handler sees only the state of its version',
     'reads.ts',
-    'host.code.version !== header.version || ',
+    'code.version === current.header.version && ',
     '',
     ['defined: a read sees', 'defined: a watch follows'],
   ),
@@ -46,4 +47,63 @@ export const definedMutations: readonly Mutation[] = [
   mutation('does-not-wake-watches', 'a watch gets the latest result', 'engine.ts', 'this.reads.written(key);', '', [
     'defined: a watch follows',
   ]),
+  ofHandlers(
+    'sends-no-heartbeats',
+    'a busy executor has not stalled',
+    'draft.ts',
+    'this.add(NO_BYTES, false, { owner });',
+    '',
+    ['handlers: no node repeats'],
+  ),
+  ofHandlers(
+    'forgets-verdicts',
+    'the failure of a call is committed',
+    'executor.ts',
+    'if (blamed !== undefined) this.blame(plans, blamed);',
+    '',
+    ['handlers: no node repeats'],
+  ),
+  ofHandlers('blames-the-whole-job', 'a mistake fails one call', 'runner.ts', 'culprit ? [culprit] : tasks', 'tasks', [
+    'handlers: other calls',
+  ]),
+  ofHandlers(
+    'runs-without-lost-writes',
+    'a new thread waits for the writes of the last',
+    'executor.ts',
+    'draft.dependsOnGroupsBefore(runner.firstSerial) || ',
+    '',
+    ['handlers: other calls'],
+  ),
+  ofHandlers(
+    'drops-failed-timers',
+    'a timer that throws is kept',
+    'interpreter.ts',
+    'this.write(afterFailure(timer, errorText(result), this.code));',
+    'void 0;',
+    ['handlers: a failed timer'],
+  ),
+  ofHandlers(
+    'retries-at-once',
+    'a timer is retried with a backoff',
+    'timers.ts',
+    'timerBackoffMs * 2 ** (attempts - 1)',
+    '0',
+    ['handlers: a failed timer'],
+  ),
+  ofHandlers(
+    'misses-writes-during-a-read',
+    'a watch gets the latest result',
+    'reads.ts',
+    ' || this.wasWrittenMeanwhile(unchanged)',
+    '',
+    ['handlers: a watch follows'],
+  ),
+  ofHandlers(
+    'keeps-incidents-to-itself',
+    'every status names the handler',
+    'incidents.ts',
+    'this.multicast(incident);',
+    '',
+    ['handlers: the status'],
+  ),
 ];

@@ -1,0 +1,84 @@
+import { readFileSync } from 'node:fs';
+import { isAbsolute } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { attempt } from '../../../base/errors.js';
+import { PluginError } from '../../../host/errors.js';
+import { importError, importPlugin } from '../../../host/import-plugin.js';
+import type { ImportOptions } from '../../../host/import-plugin.js';
+import { locatePlugin } from '../../../host/locate-plugin.js';
+import type { Plugin, PluginSettings } from '../../../host/plugin.js';
+import { ownFiles } from '../../../host/syntax-error-location.js';
+import { DEFINITION } from '../../../protocol/sessions.js';
+import { checkLimit, limitsOf } from '../../defined/thread.js';
+import type { ThreadListener } from '../../defined/thread.js';
+import type { ServiceLimits } from '../../protocol/definition.js';
+import { ServiceWorker } from './service-worker.js';
+import type { WorkerEvent } from './service-worker.js';
+import { ThreadedModule } from './threaded-module.js';
+
+/** The keys of a `service` section that override a definition's limits. */
+const SETTINGS = { handler_timeout: 'timeoutMs', migrate_timeout: 'migrateTimeoutMs', heap_limit: 'heapMb' } as const;
+/** The time for a module's import, unless handlers have more. */
+const IMPORT_MS = 30_000;
+/** The errors of a module that may work on the node's own thread: it calls `process.chdir`, or needs an old addon or a loader. */
+const NEEDS_OWN_THREAD = /^ERR_(WORKER_UNSUPPORTED_OPERATION|DLOPEN_FAILED|UNKNOWN_FILE_EXTENSION)$/;
+
+/** As `importPlugin`, but the module of a defined service is imported only by worker threads. */
+export async function importContained(named: string, options: ImportOptions): Promise<Plugin> {
+  const place = locatePlugin(named, options);
+  if (!isAbsolute(place) || options.settings?.['worker_thread'] === 'no') return importPlugin(place, options);
+  if (!looksLikeEngine(place)) return (await importInThread(place, options)) ?? importPlugin(place, options);
+  const plugin = await importPlugin(place, options);
+  return (DEFINITION in plugin ? await importInThread(place, options) : undefined) ?? plugin;
+}
+
+/** Only an import shows what a module exports. This guess saves other plugins a thread, and a second run of their modules. */
+function looksLikeEngine(file: string): boolean {
+  const text = attempt(() => Array.from(ownFiles(file), (one) => readFileSync(one, 'utf8')).join('\n')) ?? '';
+  return !text.includes('defineService') && /\bdefinePlugin\b|\bsdk"?\s*:/.test(text);
+}
+
+/** Undefined if the plugin has to run on the node's own thread. */
+async function importInThread(place: string, { settings = {} }: ImportOptions): Promise<Plugin | undefined> {
+  const { pluginOf } = await import('../../defined/plugin.js');
+  const { overrides, problem } = readSettings(settings);
+  const limitsWith = (own: ServiceLimits = {}) => {
+    const limits = limitsOf({ limits: { ...own, ...overrides } });
+    return { ...limits, importMs: Math.max(IMPORT_MS, limits.timeoutMs) };
+  };
+  const url = pathToFileURL(place).href;
+  const events: WorkerEvent[] = [];
+  const worker = new ServiceWorker({ url, sources: undefined }, limitsWith(), () => undefined);
+  const result = await new Promise<WorkerEvent>((resolve) => {
+    worker.listener = (event) => {
+      events.push(event);
+      if (event.kind !== 'stray') resolve(event);
+    };
+  });
+  if (result.kind !== 'imported' || problem !== undefined) worker.close();
+  if (result.kind === 'died') throw await importError(place, new Error(`it ${result.cause}`));
+  if (result.kind === 'threw' && !NEEDS_OWN_THREAD.test(result.code))
+    throw await importError(
+      place,
+      Object.assign(result.name === 'SyntaxError' ? new SyntaxError() : new Error(), result),
+    );
+  if (result.kind !== 'imported') return undefined;
+  if (problem !== undefined) throw new PluginError('PLUGIN_IMPORT_FAILED', `${place}: ${problem}.`);
+  const module = new ThreadedModule({ url, sources: result.sources }, limitsWith(result.outline.limits));
+  module.keep(worker, events);
+  return pluginOf({ ...result.outline, open: (listener: ThreadListener) => module.open(listener) });
+}
+
+/** A problem counts only for a defined service, because another plugin may use these keys in its own way. */
+function readSettings(settings: PluginSettings): { overrides: ServiceLimits; problem: string | undefined } {
+  const overrides: Record<string, number> = {};
+  const { worker_thread: hasThread = 'yes' } = settings;
+  let problem = hasThread === 'yes' ? undefined : `service.worker_thread is "${hasThread}"; give yes or no`;
+  for (const [key, limit] of Object.entries(SETTINGS)) {
+    if (settings[key] === undefined) continue;
+    const wanted = checkLimit(limit, Number(settings[key]));
+    if (wanted === undefined) overrides[limit] = Number(settings[key]);
+    else problem = `service.${key} is "${settings[key]}"; give ${wanted}`;
+  }
+  return { overrides, problem };
+}

@@ -1,0 +1,95 @@
+// The thread that runs a defined service's code.
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { parentPort, workerData } from 'node:worker_threads';
+import { attempt, messageOf } from '../../../base/errors.js';
+import { defaultExport } from '../../../host/import-plugin.js';
+import { loadNative } from '../../../platform/native.js';
+import { NodeEntropy } from '../../../platform/node-entropy.js';
+import { DEFINITION } from '../../../protocol/sessions.js';
+import { Interpreter } from '../../defined/interpreter.js';
+import { ONLY_DEFINITION } from '../../defined/plugin.js';
+import { NO_TASK } from '../../defined/thread.js';
+import type { Definition, Outline } from '../../defined/thread.js';
+import { Field, IDLE_STEP_MS, Phase, postBytes } from './messages.js';
+import type { FromThread, ImportResult, ThreadData } from './messages.js';
+import { importPinned } from './pinned-import.js';
+
+/** Stray errors and warnings: this many at once, and then one for each idle step. */
+const MAX_REPORTS = 10;
+const MAX_STACK_LENGTH = 4096;
+
+const { url, sources, progress } = workerData as ThreadData;
+const port = parentPort!;
+/** The handler that has started the running code. */
+const origin = new AsyncLocalStorage<string>();
+let reports = 0;
+
+function step(phase: number, task = NO_TASK): void {
+  Atomics.add(progress, Field.STEP, 1);
+  Atomics.store(progress, Field.PHASE, phase);
+  Atomics.store(progress, Field.TASK, task);
+}
+
+function report(message: FromThread): void {
+  if (reports >= MAX_REPORTS) return;
+  reports++;
+  port.postMessage(message);
+}
+
+function onStrayError(error: unknown): void {
+  const stack = attempt(() => String(Object(error).stack ?? messageOf(error))) ?? 'a value that cannot be read';
+  report({ kind: 'stray', origin: origin.getStore() ?? '', stack: stack.slice(0, MAX_STACK_LENGTH) });
+}
+
+function serve(code: Definition): void {
+  const interpreter = new Interpreter(code, {
+    entropy: new NodeEntropy(),
+    now: () => performance.now(),
+    warn: (text) => report({ kind: 'warning', text }),
+    enter(task, { kind, invocation }, run) {
+      step(kind === 'migrate' ? Phase.MIGRATING : Phase.SERVING, task);
+      return origin.run(invocation.name, run);
+    },
+  });
+  port.on('message', (job: ArrayBuffer) => {
+    try {
+      step(Phase.SERVING);
+      const outcome = interpreter.run(new Uint8Array(job));
+      step(Phase.SERVING);
+      postBytes(port, outcome);
+    } catch (error) {
+      // The copy of the keys cannot be trusted now, so this error has to end the thread.
+      process.removeAllListeners('uncaughtException');
+      throw error;
+    }
+  });
+  step(Phase.SERVING);
+}
+
+function outlineOf({ name, id, version, limits = {}, changes, reads, timers }: Definition): Outline {
+  const names = (handlers = {}) => Object.fromEntries(Object.keys(handlers).map((handler) => [handler, true]));
+  return { name, id, version, limits, changes: names(changes), reads: names(reads), timers: names(timers) };
+}
+
+async function load(): Promise<ImportResult> {
+  const imported = await importPinned(url, sources, () => step(Phase.IMPORTING));
+  const plugin = Object(defaultExport(imported.namespace));
+  if (!Object.hasOwn(plugin, ONLY_DEFINITION)) return { kind: 'other' };
+  serve(plugin[DEFINITION]);
+  return { kind: 'imported', outline: outlineOf(plugin[DEFINITION]), sources: imported.sources };
+}
+
+function failureOf(error: unknown): ImportResult {
+  const { name, stack, code } = Object(error);
+  return { kind: 'threw', name: String(name), message: messageOf(error), stack: String(stack), code: String(code) };
+}
+
+attempt(() => loadNative().guardHeap(new Uint8Array(progress.buffer, 4 * Field.HEAP, 1)));
+process.on('uncaughtException', onStrayError).on('unhandledRejection', onStrayError);
+setInterval(() => {
+  reports = Math.max(0, reports - 1);
+  if (progress[Field.PHASE] === Phase.SERVING && progress[Field.TASK] === NO_TASK) step(Phase.SERVING);
+}, IDLE_STEP_MS);
+void load()
+  .catch(failureOf)
+  .then((result) => port.postMessage(result));

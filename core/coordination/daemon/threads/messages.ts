@@ -1,0 +1,47 @@
+import type { Outline, ThreadEvent } from '../../defined/thread.js';
+
+/** The fields of the memory in which a thread shows what it does. It stays readable when the thread hangs or has died. */
+export const Field = {
+  /** Changes whenever the thread makes progress. */
+  STEP: 0,
+  TASK: 1,
+  PHASE: 2,
+  HEAP: 3,
+} as const;
+
+/** See `guardHeap` of the addon. */
+export const Heap = { FULL: 1, TERMINATED: 2 } as const;
+
+/** `STARTING` is Chorale's own code, and `SERVING` includes the time between jobs. */
+export const Phase = { STARTING: 0, IMPORTING: 1, SERVING: 2, MIGRATING: 3 } as const;
+
+/** An idle thread makes a step at this interval. */
+export const IDLE_STEP_MS = 1000;
+
+export interface ThreadData {
+  readonly url: string;
+  /** The serialized `Sources` of the first import, in shared memory. */
+  readonly sources: Uint8Array | undefined;
+  readonly progress: Int32Array;
+}
+
+export type ImportResult =
+  | { readonly kind: 'imported'; readonly outline: Outline; readonly sources: Uint8Array }
+  /** The default export is not a plain result of `defineService`. */
+  | { readonly kind: 'other' }
+  | {
+      readonly kind: 'threw';
+      readonly name: string;
+      readonly message: string;
+      readonly stack: string;
+      readonly code: string;
+    };
+
+/** A buffer is an encoded `Outcome`. */
+export type FromThread = ArrayBuffer | ImportResult | Extract<ThreadEvent, { kind: 'stray' | 'warning' }>;
+
+/** Posts only these bytes, and not the pool of which they may be a part. */
+export function postBytes(port: { postMessage(value: unknown, moved: ArrayBuffer[]): void }, bytes: Uint8Array): void {
+  const { buffer } = new Uint8Array(bytes);
+  port.postMessage(buffer, [buffer]);
+}

@@ -1,0 +1,30 @@
+import { portsPart } from '../../../daemon/parts/machine.js';
+import { definePart } from '../../../daemon/parts/part.js';
+import type { Composition, Part } from '../../../daemon/parts/part.js';
+import type { CapabilityUser } from '../../../host/capabilities.js';
+import { SERVICE_THREADS } from '../../defined/thread.js';
+import type { OpenThread } from '../../defined/thread.js';
+
+/** Lets defined services open their threads. A replay runs no handler, because the recording has the threads' events. */
+export const serviceThreadsPart = definePart(
+  'service threads',
+  (daemon) => partOf(daemon, (code, listener) => code.open(listener)),
+  (daemon) => partOf(daemon, () => ({ send: () => undefined, close: () => undefined })),
+);
+
+function partOf(daemon: Composition, open: OpenThread): Part {
+  const { ports } = daemon.get(portsPart);
+  const capability =
+    (user: CapabilityUser): OpenThread =>
+    (code, listener) => {
+      const port = ports.open(user, 'an event of its thread', listener);
+      const thread = open(code, (event) => port.emit(event));
+      const close = (): void => {
+        port.close();
+        thread.close();
+      };
+      user.onEnd(close);
+      return { send: (job) => thread.send(job), close };
+    };
+  return { capabilities: { [SERVICE_THREADS]: capability } };
+}

@@ -1,0 +1,57 @@
+// Module hooks that remember what they find. Before Node.js 22.15 they run on a thread of their own, and return promises.
+import type { LoadFnOutput, ResolveFnOutput, ResolveHookContext } from 'node:module';
+import type { MessagePort } from 'node:worker_threads';
+
+/** The answers of the module loaders, by question. */
+export type Sources = Map<string, unknown>;
+
+export interface HookData {
+  readonly sources: Sources;
+  /** The URL of Chorale's own code, which is not remembered. */
+  readonly ownCode: string;
+  /** It is also what imports the service. */
+  readonly sdk: string;
+  /** Gets each new entry, if the hooks have only a copy of `sources`. */
+  readonly port?: MessagePort;
+}
+
+type Next<Context, Output> = (name: string, context: Context) => Output | Promise<Output>;
+
+const CHORALE = /^chorale(\/|$)/;
+
+let data: HookData;
+
+export function initialize(given: HookData): void {
+  data = given;
+}
+
+export function resolve(
+  specifier: string,
+  context: ResolveHookContext,
+  next: Next<ResolveHookContext, ResolveFnOutput>,
+) {
+  // Another copy of Chorale beside the service may be of a release without threads.
+  if (specifier === 'chorale/sdk') return { url: data.sdk, format: 'module', shortCircuit: true };
+  if (CHORALE.test(specifier)) return next(specifier, { ...context, parentURL: data.sdk });
+  if (context.parentURL !== data.sdk && context.parentURL?.startsWith(data.ownCode)) return next(specifier, context);
+  return remembered(`resolve ${specifier} ${context.parentURL} ${[...context.conditions]}`, () =>
+    next(specifier, context),
+  );
+}
+
+export function load(url: string, context: object, next: Next<object, LoadFnOutput>) {
+  if (!url.startsWith('file:') || url.startsWith(data.ownCode)) return next(url, context);
+  return remembered(`load ${url}`, () => next(url, context));
+}
+
+function remembered<T extends object>(question: string, ask: () => T | Promise<T>): T | Promise<T> {
+  // Node.js may move a source's buffer to another thread.
+  if (data.sources.has(question)) return { ...(structuredClone(data.sources.get(question)) as T), shortCircuit: true };
+  const keep = (answer: T): T => {
+    if (data.port === undefined) data.sources.set(question, structuredClone(answer));
+    else data.port.postMessage([question, answer]);
+    return answer;
+  };
+  const answer = ask();
+  return answer instanceof Promise ? answer.then(keep) : keep(answer);
+}

@@ -1,0 +1,20 @@
+// The entry of a service's thread. It is CommonJS, because the loader of ES modules keeps the `readFileSync` that it first finds.
+const fs = process.getBuiltinModule('fs');
+const read = fs.readFileSync;
+const MAIN = './main.bundle.js';
+
+/** While `sources` is set, it remembers the texts that are read, which include all CommonJS modules. */
+function readPinned(...args: Parameters<typeof read>): unknown {
+  const [path, encoding] = args;
+  const { sources } = readPinned;
+  if (sources === undefined || typeof path === 'number' || (encoding !== 'utf8' && encoding !== 'utf-8'))
+    return read(...args);
+  if (!sources.has(`read ${path}`)) sources.set(`read ${path}`, read(path, encoding));
+  return sources.get(`read ${path}`);
+}
+readPinned.sources = undefined as Map<string, unknown> | undefined;
+
+Object.assign(fs, { readFileSync: readPinned });
+// An import would wait for libuv's thread pool, which the program of an embedded node may have filled.
+if (process.features.require_module) module.require(MAIN);
+else void import(MAIN);

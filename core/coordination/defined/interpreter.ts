@@ -1,0 +1,207 @@
+import { Fifo } from '../../base/fifo.js';
+import { ClusterError } from '../../protocol/sessions.js';
+import { DISKS_NEARLY_FULL } from '../../replication/sessions/admission.js';
+import { DONE, failureOf, unknownOperation } from '../../replication/sessions/client-end.js';
+import { Entry } from '../engine/map/entry.js';
+import { DefinedOperations, NO_BYTES, THROWN, hashOf, own } from '../protocol/defined.js';
+import { Effects, Invocation, NodeCode, TimerRepair } from '../protocol/defined.proto.js';
+import { encodeValue } from '../protocol/values.js';
+import { GroupKind, Job, Outcome } from './jobs.proto.js';
+import type { Caller, Group, GroupResult, Task, TaskResult } from './jobs.proto.js';
+import { Layer } from './state.js';
+import type { Definition } from './thread.js';
+import { TIMER_PREFIX, afterFailure, hasFailed } from './timers.js';
+import { KEY_COST, Transaction, errorText } from './transaction.js';
+import type { Input, TransactionHost } from './transaction.js';
+import { checkAgreed } from './versions.js';
+
+/** The size of a job or an outcome, with `KEY_COST` for each item. The engine handles one in a turn of its event loop. */
+export const JOB_COST = 512 * 1024;
+/** Slow handlers end a job after this time, so that their results and other clients do not wait for all of them. */
+const JOB_MS = 20;
+/** A watch that has used more keys and prefixes depends on their common prefix. */
+const MAX_DEPENDENCIES = 1000;
+
+export interface InterpreterHost extends TransactionHost {
+  now(): number;
+  /** Calls `run`, which runs the author's code for this task of the job. */
+  enter(task: number, input: Input, run: () => Transaction): Transaction;
+}
+
+/** The thread's side of a defined service: it runs jobs on a copy of the keys. */
+export class Interpreter {
+  private committed = new Layer();
+  /** The keys as they will be when the pending writes are committed. */
+  private draft = new Layer(this.committed);
+  private readonly pending = new Fifo<{ readonly serial: number; readonly writes: readonly Entry[] }>();
+  private voters: NodeCode[] = [];
+  /** The writes of a migration that the engine has yet to fetch. */
+  private migrated: Iterator<Entry, undefined> | undefined;
+  private job!: Job;
+  /** The writes of the present group. */
+  private writes = new Map<string, Entry>();
+  private task = 0;
+  private cost = 0;
+  private endsAt = 0;
+
+  constructor(
+    private readonly code: Definition,
+    private readonly host: InterpreterHost,
+  ) {}
+
+  /** Takes an encoded `Job`, and returns the encoded `Outcome`. */
+  run(encoded: Uint8Array): Uint8Array {
+    const job = (this.job = Job.view(encoded));
+    this.update(job);
+    this.task = this.cost = 0;
+    this.endsAt = this.host.now() + JOB_MS;
+    const groups: GroupResult[] = [];
+    for (const group of job.groups) if (this.cost < JOB_COST) groups.push(this.runGroup(group));
+    return Outcome.encode({ groups });
+  }
+
+  private update({ clears, committed, dropsDraft, updates, voters }: Job): void {
+    const { pending, draft } = this;
+    while (pending.length > 0 && pending.at(0)!.serial <= committed) {
+      for (const entry of pending.shift()!.writes) {
+        this.committed.put(entry);
+        if (draft.entries.get(entry.key) === entry) draft.forget(entry.key);
+      }
+    }
+    if (clears) this.committed = new Layer();
+    if (clears || dropsDraft) pending.clear();
+    for (const { key, value } of updates) this.committed.put(new Entry(key, value, 0));
+    if (pending.length === 0) this.draft = new Layer(this.committed);
+    if (voters.length > 0) this.voters = voters.map((voter) => NodeCode.decode(voter));
+  }
+
+  private runGroup({ kind, serial, caller, tasks }: Group): GroupResult {
+    if (kind === GroupKind.MIGRATED) return this.nextMigrated();
+    this.migrated = undefined;
+    if (kind === GroupKind.MIGRATION) return this.migrate(Invocation.view(tasks[0]!.request));
+    Object.freeze(caller);
+    const results: TaskResult[] = [];
+    for (const task of tasks) {
+      if (this.cost >= JOB_COST) break;
+      const result = this.runTask(kind, task, caller!);
+      results.push(result);
+      this.task++;
+      this.cost += this.host.now() < this.endsAt ? KEY_COST + result.body.length : JOB_COST;
+    }
+    if (this.writes.size === 0) return { results, writes: NO_BYTES, hasMore: false };
+    const writes = [...this.writes.values()];
+    this.writes = new Map();
+    this.pending.push({ serial, writes });
+    return { results, writes: encodeWrites(writes), hasMore: false };
+  }
+
+  private runTask(kind: GroupKind, { operation, request, key }: Task, caller: Caller): TaskResult {
+    try {
+      if (kind === GroupKind.TIMERS) return this.runTimer(key!);
+      if (kind === GroupKind.WATCHES) return this.watch(Invocation.view(request), caller);
+      if (kind === GroupKind.READS) return resultOf(this.transact('reads', Invocation.view(request), caller));
+      if (operation === DefinedOperations.change.id) return this.change(Invocation.view(request), caller);
+      if (operation === DefinedOperations.repairTimer.id) return this.repair(TimerRepair.view(request));
+      throw unknownOperation(operation);
+    } catch (thrown) {
+      return failureOf(thrown);
+    }
+  }
+
+  private change(invocation: Invocation, caller: Caller): TaskResult {
+    const { name, version, reads } = this.code;
+    checkAgreed(name, invocation.name, this.voters, version);
+    const transaction = this.transact(own(reads, invocation.name) ? 'reads' : 'changes', invocation, caller);
+    if (this.exceedsQuota(transaction)) throw DISKS_NEARLY_FULL;
+    for (const entry of transaction.writes.entries.values()) this.write(entry);
+    return resultOf(transaction);
+  }
+
+  private watch(invocation: Invocation, caller: Caller): TaskResult {
+    const { result, readKeys, readPrefixes, usesTime } = this.transact('reads', invocation, caller);
+    if (result instanceof ClusterError || hashOf(result) !== invocation.known) return DONE;
+    const all = [...readKeys, ...readPrefixes];
+    if (all.length > MAX_DEPENDENCIES)
+      return { ...DONE, unchanged: { keys: [], prefixes: [all.reduce(commonPrefix)], usesTime } };
+    for (const key of all) this.cost += KEY_COST + key.length;
+    return { ...DONE, unchanged: { keys: readKeys, prefixes: readPrefixes, usesTime } };
+  }
+
+  /** The quota does not apply, because a timer may be what frees the space. */
+  private runTimer(key: string): TaskResult {
+    // The timer has run, or was moved or stopped.
+    if (this.draft.entries.has(key)) return DONE;
+    const timer = this.draft.get(key)!;
+    this.write(new Entry(key, NO_BYTES, 0));
+    const { result, writes } = this.transact('timers', Invocation.view(timer.value));
+    if (result instanceof ClusterError) this.write(afterFailure(timer, errorText(result), this.code));
+    for (const entry of writes.entries.values()) this.write(entry);
+    return DONE;
+  }
+
+  private repair({ key, drops }: TimerRepair): TaskResult {
+    const entry = this.draft.get(TIMER_PREFIX + key);
+    const timer = entry && Invocation.view(entry.value);
+    const isFailed = timer !== undefined && hasFailed(timer);
+    if (isFailed) {
+      const again = { name: timer.name, args: timer.args, validated: [], delayMs: 0, known: 0 };
+      this.write(new Entry(TIMER_PREFIX + key, drops ? NO_BYTES : Invocation.encode(again), 0));
+    }
+    return { error: '', body: encodeValue(isFailed) };
+  }
+
+  private migrate(invocation: Invocation): GroupResult {
+    const transaction = this.transact('migrate', invocation);
+    const result = this.exceedsQuota(transaction) ? DISKS_NEARLY_FULL : transaction.result;
+    if (result instanceof ClusterError)
+      return { results: [{ error: THROWN, body: encodeValue(errorText(result)) }], writes: NO_BYTES, hasMore: false };
+    this.migrated = transaction.writes.entries.values();
+    return this.nextMigrated();
+  }
+
+  private nextMigrated(): GroupResult {
+    const writes: Entry[] = [];
+    while (this.cost < JOB_COST && this.migrated !== undefined) {
+      const entry = this.migrated.next().value;
+      if (entry === undefined) this.migrated = undefined;
+      else {
+        writes.push(entry);
+        this.cost += costOf(entry);
+      }
+    }
+    return { results: [], writes: encodeWrites(writes), hasMore: this.migrated !== undefined };
+  }
+
+  private transact(kind: Input['kind'], invocation: Invocation, caller?: Caller): Transaction {
+    const input = { kind, invocation, keys: this.draft, now: this.job.now, caller, drawn: [] };
+    return this.host.enter(this.task, input, () => new Transaction(this.code, input, this.host));
+  }
+
+  private exceedsQuota({ writes: { storedBytes } }: Transaction): boolean {
+    return storedBytes > this.draft.storedBytes && storedBytes > (this.job.quota ?? Infinity);
+  }
+
+  private write(entry: Entry): void {
+    this.draft.put(entry);
+    this.writes.set(entry.key, entry);
+    this.cost += costOf(entry);
+  }
+}
+
+export function costOf({ key, length }: Entry): number {
+  return KEY_COST + key.length + length;
+}
+
+/** Protobuf merges messages that follow each other, so the engine appends the other fields without decoding these. */
+export function encodeWrites(writes: Entry[]): Uint8Array {
+  return Effects.encode({ writes, time: 0, version: 0, results: [] });
+}
+
+function resultOf({ result }: Transaction): TaskResult {
+  return result instanceof ClusterError ? failureOf(result) : { error: '', body: result };
+}
+
+function commonPrefix(prefix: string, key: string): string {
+  while (!key.startsWith(prefix)) prefix = prefix.replace(/.$/su, '');
+  return prefix;
+}

@@ -1,0 +1,24 @@
+import { definePlugin } from '../../host/plugin.js';
+import type { Plugin } from '../../host/plugin.js';
+import { DEFINITION } from '../../protocol/sessions.js';
+import { DefinedEngine } from './engine.js';
+import { monitoringOf } from './monitoring.js';
+import { SERVICE_THREADS } from './thread.js';
+import type { Code } from './thread.js';
+
+/** Marks a plugin that is nothing but its definition. A copy lacks the mark, since it may have functions for the node's thread. */
+export const ONLY_DEFINITION = Symbol.for('chorale.only-definition');
+
+export function pluginOf<C extends Code>(code: C): Plugin & { readonly [DEFINITION]: C } {
+  const { id, name, version } = code;
+  const manifest = definePlugin({
+    name,
+    version: String(version),
+    sdk: 1,
+    service: { id, name },
+    ...('open' in code && { requires: [SERVICE_THREADS] }),
+    create: (context) => new DefinedEngine(context, code),
+    monitoring: monitoringOf(name),
+  });
+  return Object.freeze(Object.defineProperty({ ...manifest, [DEFINITION]: code }, ONLY_DEFINITION, { value: true }));
+}

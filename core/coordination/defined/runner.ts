@@ -1,0 +1,184 @@
+import { attempt } from '../../base/errors.js';
+import { Entry } from '../engine/map/entry.js';
+import { NO_BYTES } from '../protocol/defined.js';
+import { Invocation, NodeCode } from '../protocol/defined.proto.js';
+import type { DefinedEngine } from './engine.js';
+import { JOB_COST, costOf } from './interpreter.js';
+import { GroupKind, Job, Outcome } from './jobs.proto.js';
+import type { Group, Task } from './jobs.proto.js';
+import { NO_TASK, SLOW_MS } from './thread.js';
+import type { Code, Thread, ThreadEvent } from './thread.js';
+
+/** After this many deaths outside of handlers, with no task done in between, the tasks that wait for the thread fail. */
+const MAX_DEATHS = 3;
+/** A new copy is cheaper than this many updates beyond the number of keys. */
+const MAX_SURPLUS_UPDATES = 10_000;
+
+/** The end of a job. A task without a result that is not blamed has to be given again. */
+export interface JobEnd extends Outcome {
+  /** The tasks that have to fail, because the thread has died, and the reason. */
+  readonly blamed?: { readonly tasks: ReadonlySet<Task>; readonly text: string };
+}
+
+/** The engine's end of one thread. It updates the thread's copy of the keys when there is work, so an idle thread costs little. */
+export class Runner {
+  /** The keys that were written since the thread was last updated. */
+  readonly stale = new Set<string>();
+  /** Whether the thread has or is getting a copy, to which `stale` refers. */
+  hasCopy = false;
+  /** The thread knows nothing of the groups before this one. */
+  firstSerial = 1;
+  private lastSerial = 0;
+  private committed = 0;
+  private dropsDraft = false;
+  /** The rest of a new copy. */
+  private uncopied: Iterator<Entry, undefined> | undefined;
+  private voters: readonly NodeCode[] | undefined;
+  private code: Code | undefined;
+  private thread: Thread | undefined;
+  private groups: readonly Group[] | undefined;
+  /** The last task that has returned, which may have left work running. */
+  private previous: Task | undefined;
+  private deaths = 0;
+
+  constructor(
+    private readonly host: DefinedEngine,
+    private readonly ended: (end: JobEnd) => void,
+  ) {}
+
+  get isBusy(): boolean {
+    return this.groups !== undefined;
+  }
+
+  /** Opens a thread with the code that serves now. */
+  open(): void {
+    const { code } = this.host;
+    if (code === this.code || this.isBusy) return;
+    this.thread?.close();
+    this.dropCopy();
+    this.code = code;
+    this.deaths = 0;
+    this.thread = this.host.openThread(code, (event) => this.onEvent(event));
+  }
+
+  /** Numbers the groups. If the copy is far behind, the job only updates a part of it, and ends without results. */
+  run(groups: Group[], now: number): void {
+    this.open();
+    const { committed, dropsDraft } = this;
+    const { current, quota } = this.host;
+    const clears = !this.hasCopy;
+    if (clears) this.uncopied = current.keys.entries.values();
+    const updates = this.takeUpdates();
+    const isCurrent = this.uncopied === undefined && this.stale.size === 0;
+    const { voters } = current.header;
+    for (const group of groups) group.serial = ++this.lastSerial;
+    const job: Job = { clears, committed, dropsDraft, updates, now, voters: [], groups: isCurrent ? groups : [] };
+    if (clears || voters !== this.voters) job.voters = voters.map((voter) => NodeCode.encode(voter));
+    if (quota < Number.MAX_SAFE_INTEGER) job.quota = Math.max(0, Math.floor(quota));
+    this.voters = voters;
+    this.hasCopy = true;
+    this.dropsDraft = false;
+    this.groups = groups;
+    this.thread!.send(Job.encode(job));
+  }
+
+  /** A group's writes are committed. Returns whether the thread has them. */
+  commit(serial: number): boolean {
+    if (serial < this.firstSerial) return false;
+    this.committed = serial;
+    return true;
+  }
+
+  /** The writes of all other groups so far are void. */
+  dropDraft(): void {
+    this.dropsDraft = true;
+  }
+
+  written(key: string): void {
+    if (this.hasCopy && this.stale.add(key).size > this.host.current.keys.size + MAX_SURPLUS_UPDATES) this.dropCopy();
+  }
+
+  dropCopy(): void {
+    this.hasCopy = false;
+    this.uncopied = undefined;
+    this.stale.clear();
+    this.firstSerial = this.lastSerial + 1;
+  }
+
+  private takeUpdates(): Entry[] {
+    const updates: Entry[] = [];
+    let cost = 0;
+    while (this.uncopied !== undefined && cost < JOB_COST) {
+      const entry = this.uncopied.next().value;
+      if (entry === undefined) this.uncopied = undefined;
+      else {
+        updates.push(entry);
+        cost += costOf(entry);
+      }
+    }
+    for (const key of this.stale) {
+      // More than one job can write, so that a copy gains on the executor.
+      if (cost >= 2 * JOB_COST) break;
+      const entry = this.host.current.keys.get(key) ?? new Entry(key, NO_BYTES, 0);
+      updates.push(entry);
+      cost += costOf(entry);
+      this.stale.delete(key);
+    }
+    return updates;
+  }
+
+  private onEvent(event: ThreadEvent): void {
+    const { incidents, context } = this.host;
+    switch (event.kind) {
+      case 'done':
+        return this.done(Outcome.view(event.outcome));
+      case 'died':
+        return this.died(event.task, event.cause);
+      case 'slow':
+        return this.slow(event.task);
+      case 'stray':
+        return incidents.stray(event.origin, event.stack);
+      case 'warning':
+        return context.log.log('warning', event.text);
+    }
+  }
+
+  private done(outcome: Outcome): void {
+    const last = outcome.groups.length - 1;
+    if (last >= 0) {
+      if (!outcome.groups[last]!.hasMore) this.deaths = 0;
+      this.previous = this.groups![last]!.tasks[outcome.groups[last]!.results.length - 1];
+    }
+    this.groups = undefined;
+    this.ended(outcome);
+  }
+
+  private slow(task: number): void {
+    const { name, incidents, context } = this.host;
+    if (this.groups![0]!.kind === GroupKind.MIGRATION)
+      return context.log.log('notice', `Service ${name} is still migrating its state on node ${context.nodeId}`);
+    const handler = this.nameOf(this.tasks[task]!);
+    incidents.report(handler, `${handler} has run for more than ${SLOW_MS} ms, while other calls had to wait`);
+  }
+
+  private died(task: number, cause: string): void {
+    const { tasks, isBusy, previous } = this;
+    const culprit = task === NO_TASK ? undefined : tasks[task];
+    const subject = culprit ? this.nameOf(culprit) : `code of service ${this.host.name} outside its handlers`;
+    const text = `${subject}${!culprit && previous ? `, after ${this.nameOf(previous)},` : ''} ${cause}`;
+    this.host.incidents.report(subject, text);
+    this.dropCopy();
+    this.groups = this.previous = undefined;
+    if (!isBusy) return;
+    if (culprit === undefined && ++this.deaths < MAX_DEATHS) return this.ended({ groups: [] });
+    this.ended({ groups: [], blamed: { tasks: new Set(culprit ? [culprit] : tasks), text } });
+  }
+
+  private get tasks(): Task[] {
+    return this.groups?.flatMap(({ tasks }) => tasks) ?? [];
+  }
+
+  private nameOf({ request }: Task): string {
+    return `${this.host.name}.${attempt(() => Invocation.view(request).name.slice(0, 100)) ?? '?'}`;
+  }
+}

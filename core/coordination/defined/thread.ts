@@ -1,0 +1,84 @@
+import type { Clock } from '../../base/clock.js';
+import type { DEFINITION } from '../../protocol/sessions.js';
+import type { Defined, ServiceLimits } from '../protocol/definition.js';
+import type { Interpreter } from './interpreter.js';
+
+export type Definition = Defined[typeof DEFINITION];
+type Names = Readonly<Record<string, unknown>>;
+
+/** A definition as an engine knows it. Its functions may exist only on another thread. */
+export interface Outline extends Pick<Definition, 'name' | 'id' | 'version' | 'limits'> {
+  readonly changes?: Names;
+  readonly reads?: Names;
+  readonly timers?: Names;
+}
+
+/** A definition that worker threads import. */
+export interface ThreadedCode extends Outline {
+  /** The thread starts again for the next job after its death, with the same code. */
+  open(listener: ThreadListener): Thread;
+}
+
+export type Code = Definition | ThreadedCode;
+
+/** The capability through which an engine opens a thread, so that its events are recorded, and it ends with the engine. */
+export const SERVICE_THREADS = 'serviceThreads';
+export type OpenThread = (code: ThreadedCode, listener: ThreadListener) => Thread;
+
+/** Runs one encoded `Job` at a time. No event comes from within a method. */
+export interface Thread {
+  send(job: Uint8Array): void;
+  close(): void;
+}
+
+/** `task` counts through all groups of the job. */
+export type ThreadEvent =
+  | { readonly kind: 'done'; readonly outcome: Uint8Array }
+  | { readonly kind: 'slow'; readonly task: number }
+  | { readonly kind: 'died'; readonly task: number; readonly cause: string }
+  | { readonly kind: 'stray'; readonly origin: string; readonly stack: string }
+  | { readonly kind: 'warning'; readonly text: string };
+
+export type ThreadListener = (event: ThreadEvent) => void;
+
+/** The `task` of a thread that was not in a handler. */
+export const NO_TASK = -1;
+/** A handler is reported while it runs, after this time. */
+export const SLOW_MS = 1000;
+
+export const DEFAULT_LIMITS: Required<ServiceLimits> = {
+  timeoutMs: 10_000,
+  migrateTimeoutMs: 120_000,
+  heapMb: 512,
+  timerAttempts: 5,
+  timerBackoffMs: 1000,
+};
+
+export function limitsOf({ limits }: Pick<Outline, 'limits'>): Required<ServiceLimits> {
+  return { ...DEFAULT_LIMITS, ...limits };
+}
+
+/** Returns what to give instead, if the value is invalid. */
+export function checkLimit(limit: string, value: unknown): string | undefined {
+  // A thread needs about half of this before it has any key.
+  const least = limit === 'heapMb' ? 32 : 1;
+  const isValid = typeof value === 'number' && Number.isInteger(value) && value >= least && value < 2 ** 31;
+  return isValid ? undefined : `a whole number from ${least} to ${2 ** 31 - 1}`;
+}
+
+export function timeoutCause(limitMs: number, isMigration: boolean): string {
+  return `has not returned within ${limitMs} ms: correct it, or raise limits.${isMigration ? 'migrateTimeoutMs' : 'timeoutMs'}`;
+}
+
+/** Runs each job in a turn of the node's own thread, for a definition that no other thread can import. */
+export function inlineThread(interpreter: Interpreter, clock: Clock, listener: ThreadListener): Thread {
+  let next: Uint8Array;
+  const timer = clock.timer(() => listener({ kind: 'done', outcome: interpreter.run(next) }));
+  return {
+    send(job) {
+      next = job;
+      timer.start(0);
+    },
+    close: () => timer.stop(),
+  };
+}

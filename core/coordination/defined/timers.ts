@@ -1,0 +1,53 @@
+import { Entry } from '../engine/map/entry.js';
+import { SortedKeys } from '../engine/map/sorted-keys.js';
+import { Invocation } from '../protocol/defined.proto.js';
+import { limitsOf } from './thread.js';
+import type { Outline } from './thread.js';
+
+/** Timers are stored under keys that begin with this, so that they are part of each transaction. */
+export const TIMER_PREFIX = '\0';
+/** A failed timer is one that is due in a century, so that a node of release 0.4.0 keeps it like any other. */
+const FAILED_MS = 100 * 365 * 86_400_000;
+const MAX_BACKOFF_MS = 3_600_000;
+const MAX_ERROR_LENGTH = 300;
+
+export function hasFailed({ attempts, delayMs }: Invocation): boolean {
+  return attempts !== undefined && delayMs === FAILED_MS;
+}
+
+/** The timer after an attempt that has failed. */
+export function afterFailure({ key, value }: Entry, text: string, code: Outline): Entry {
+  const { timerAttempts, timerBackoffMs } = limitsOf(code);
+  const timer = Invocation.view(value);
+  const attempts = (timer.attempts ?? 0) + 1;
+  const delayMs = attempts < timerAttempts ? Math.min(timerBackoffMs * 2 ** (attempts - 1), MAX_BACKOFF_MS) : FAILED_MS;
+  const error = text.slice(0, MAX_ERROR_LENGTH).replace(/\p{Surrogate}/gu, '\ufffd');
+  return new Entry(key, Invocation.encode({ ...timer, attempts, delayMs, error }), 0);
+}
+
+/** A summary of the timers, for the status. It is derived from the keys. */
+export class TimerIndex {
+  /** The number of timers of each handler. */
+  readonly handlers = new Map<string, number>();
+  readonly retried = new Set<string>();
+  readonly failed = new SortedKeys();
+  failedCount = 0;
+  size = 0;
+
+  count({ key, value }: Entry, by: 1 | -1): void {
+    const timer = Invocation.view(value);
+    const count = (this.handlers.get(timer.name) ?? 0) + by;
+    if (count > 0) this.handlers.set(timer.name, count);
+    else this.handlers.delete(timer.name);
+    this.size += by;
+    if (timer.attempts === undefined) return;
+    if (hasFailed(timer)) this.failedCount += by;
+    (hasFailed(timer) ? this.failed : this.retried)[by > 0 ? 'add' : 'delete'](key);
+  }
+
+  clone(): TimerIndex {
+    const { handlers, retried, failed } = this;
+    const own = { handlers: new Map(handlers), retried: new Set(retried), failed: failed.clone() };
+    return Object.assign(new TimerIndex(), this, own);
+  }
+}

@@ -1,0 +1,49 @@
+#include <dlfcn.h>
+#include <unistd.h>
+
+#include <cstddef>
+#include <cstdint>
+
+#include "../binding.h"
+
+namespace chorale {
+
+namespace {
+
+/** Above V8's largest object. Node.js grants 16 MiB, so that a growing array or Map aborts the process. */
+constexpr size_t kHeadroomBytes = size_t{2} << 30;
+constexpr int kMaxWaitMs = 5000;
+constexpr uint8_t kFull = 1;
+
+thread_local uint8_t* flag = nullptr;
+
+size_t OnFullHeap(void*, size_t limit, size_t) {
+  uint8_t clear = 0;
+  if (flag != nullptr && __atomic_compare_exchange_n(flag, &clear, kFull, false, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST)) {
+    // Only Node.js can end a thread safely, so this one waits for its parent to do that.
+    for (int ms = 0; ms < kMaxWaitMs && __atomic_load_n(flag, __ATOMIC_SEQ_CST) == kFull; ms++) usleep(1000);
+  }
+  return limit + kHeadroomBytes;
+}
+
+/** `guardHeap(flag)`. Node-API has no such hook. V8's functions are looked up, so that one addon loads in every Node.js. */
+bool GuardHeap(Napi::Env env, Napi::Uint8Array memory) {
+  using Current = void* (*)();
+  using AddCallback = void (*)(void*, decltype(&OnFullHeap), void*);
+  const auto current = reinterpret_cast<Current>(dlsym(RTLD_DEFAULT, "_ZN2v87Isolate10GetCurrentEv"));
+  const auto add = reinterpret_cast<AddCallback>(dlsym(RTLD_DEFAULT, "_ZN2v87Isolate24AddNearHeapLimitCallbackEPFmPvmmES1_"));
+  if (current == nullptr || add == nullptr || flag != nullptr || memory.ElementLength() == 0) return false;
+  flag = memory.Data();
+  env.AddCleanupHook([kept = new Napi::Reference<Napi::Uint8Array>(Napi::Persistent(memory))] {
+    flag = nullptr;
+    delete kept;
+  });
+  add(current(), OnFullHeap, nullptr);
+  return true;
+}
+
+}  // namespace
+
+static const Exports kExports([](Napi::Object exports) { Export<GuardHeap>(exports, "guardHeap"); });
+
+}  // namespace chorale
