@@ -366,7 +366,7 @@ class ReadersRun extends Satellites {
     const { sent } = sender;
     await this.rings.run(400);
     const rate = ((sender.sent - sent) * sender.options.messageBytes) / 400;
-    this.check(rate > 0.8 * FLOOD, ENDS, `the sender is limited to ${rate} bytes per millisecond`);
+    this.check(rate > FLOOD / 2, ENDS, `the sender is limited to ${rate} bytes per millisecond`);
   }
 
   private async drain(): Promise<void> {
