@@ -10,7 +10,7 @@ const MIB = 1024 * 1024;
 const WANTED_BYTES = 256 * MIB;
 const MIN_BYTES = 16 * MIB;
 const MAX_BYTES = 4096 * MIB;
-/** What the node needs apart from backlogs. */
+/** The memory that the node needs apart from backlogs. */
 const RESERVED_BYTES = 128 * MIB;
 
 const pools = new WeakMap<ChoraleNode, BacklogPool>();

@@ -2,7 +2,7 @@
 const BEHIND_BYTES = 64 * 1024;
 /** The time that such a client gets to catch up. */
 const CATCH_UP_MS = 250;
-/** What a throttled client may still send, at first and for each interval in which it reads nothing: a fraction of its limit, up to a size. */
+/** The bytes that a throttled client may still send, at first and for each interval in which it reads nothing: a fraction of its limit, up to a size. */
 const ALLOWANCE = 1 / 512;
 const MAX_ALLOWANCE_BYTES = 128 * 1024;
 const INTERVAL_MS = 100;

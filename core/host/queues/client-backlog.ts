@@ -28,7 +28,7 @@ export class BacklogPool {
   readonly logs: SharedLogs;
   /** The backlogs that are not empty. */
   readonly backlogs = new Set<ClientBacklog>();
-  /** Those whose readers are given up: see `ReaderMonitor`. */
+  /** The backlogs whose readers are given up: see `ReaderMonitor`. */
   readonly givenUp = new Set<ClientBacklog>();
   readonly queueBytes: number;
   readonly allQueuesBytes: number;

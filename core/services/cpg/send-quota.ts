@@ -8,7 +8,7 @@ export const QUOTA_PERIOD_MS = 600;
  */
 export const QUOTA_BYTES = 1.25 * 1024 * 1024;
 
-/** What one connection may still multicast in this period, while its group is held. */
+/** The bytes that one connection may still multicast in this period, while its group is held. */
 export class SendQuota {
   /** Throwing this makes a request wait for `renew`. */
   readonly postponed = new RequestPostponed(this);
