@@ -4,7 +4,7 @@ import { CmanClient } from '../../plugins/cman/client.js';
 import { Operations as Fence } from '../../plugins/fence/operations.js';
 import { Operations as Manager } from '../../plugins/rgmanager/operations.js';
 import type { Caller } from './caller.js';
-import { MEMBERSHIP, STATUS, atOnce, fill, ignored, range, row, times } from './row.js';
+import { MEMBERSHIP, STATUS, atOnce, fill, ignored, known, range, row, times } from './row.js';
 import type { Scenario } from './row.js';
 
 const SERVICES = 1400;
@@ -69,8 +69,8 @@ export const clusterSuite: Scenario = {
         await atOnce((i) => all[i]!.listen(() => undefined));
         await Promise.all(all.flatMap((cman) => [cman.nodes(), cman.cluster(), cman.extra(), cman.expectVotes(3)]));
       }),
-      STATUS,
-      MEMBERSHIP,
+      known('the status of all services is built in one step', STATUS),
+      known('the resource manager transfers and plans all services in one step', MEMBERSHIP),
     ];
   },
 };

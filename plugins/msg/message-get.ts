@@ -147,11 +147,19 @@ export class MessageGets {
       // A message in flight for a call that has timed out goes to this call.
       if (isPoll || this.asked.size < this.getters.size) this.ask(getter, isPoll, capacity);
       const answer = await this.answered(getter);
-      if (answer === 'none') throw noMessage();
+      if (answer === 'none' && this.kept.length <= this.coming) {
+        // The last message may be on its way to a call that has taken another one meanwhile.
+        if (!isPoll || !this.hasAbandonedRequests) throw noMessage();
+        await Promise.race(this.asked);
+      }
       if (typeof answer !== 'object') continue;
       if ('error' in answer) throw answer.error;
       throw tooSmall(buffer, answer.needed);
     }
+  }
+
+  private get hasAbandonedRequests(): boolean {
+    return this.asked.size > [...this.getters].filter(({ wait }) => wait !== 0).length;
   }
 
   /** Requests a message, which is appended to `kept`. */

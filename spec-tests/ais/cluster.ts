@@ -12,12 +12,14 @@ export class AisCluster {
     seed: number,
     capabilities: ((nodeId: number) => Capabilities) | undefined,
     coreServices: boolean,
+    stepsPerTurn: (() => number) | undefined,
   ) {
     const of = typeof plugins === 'function' ? plugins : () => plugins;
     this.cluster = new SimulatedCluster({
       nodes,
       plugins: of,
       seed,
+      ...(stepsPerTurn && { stepsPerTurn }),
       ...(capabilities && { capabilities }),
       ...(coreServices && { coreServices }),
     });
@@ -32,9 +34,11 @@ export class AisCluster {
       seed = 1,
       capabilities,
       coreServices = false,
+      stepsPerTurn,
     }: {
       readonly start?: readonly number[];
       readonly seed?: number;
+      readonly stepsPerTurn?: () => number;
       /** With them, a crash also ends the connections of the node's programs. */
       readonly coreServices?: boolean;
       /** Asked for when the nodes start. */
@@ -47,6 +51,7 @@ export class AisCluster {
       seed,
       capabilities && ((nodeId) => capabilities(nodeId, made)),
       coreServices,
+      stepsPerTurn,
     );
     made.cluster.start(...start);
     await made.cluster.formed(...start);

@@ -150,7 +150,7 @@ export class MsgCluster {
 
   static async of(
     nodes: readonly number[] = [1],
-    options: { start?: readonly number[]; seed?: number; coreServices?: boolean } = {},
+    options: Parameters<typeof AisCluster.of>[2] = {},
   ): Promise<MsgCluster> {
     return new MsgCluster(await AisCluster.of(nodes, [msgPlugin], options));
   }

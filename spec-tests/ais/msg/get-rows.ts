@@ -6,8 +6,11 @@ import type { MsgProcess } from './cluster.js';
 import type { MsgQueue } from '../../../plugins/msg/index.js';
 import type { ConformanceTable } from '../rows.js';
 
-async function withQueue(flags = 0): Promise<{ all: MsgCluster; a: MsgProcess; queue: MsgQueue }> {
-  const all = await MsgCluster.of();
+async function withQueue(
+  flags = 0,
+  options: { stepsPerTurn?: () => number } = {},
+): Promise<{ all: MsgCluster; a: MsgProcess; queue: MsgQueue }> {
+  const all = await MsgCluster.of([1], options);
   const a = await all.process();
   return { all, a, queue: await a.open('Q', {}, flags) };
 }
@@ -158,18 +161,22 @@ export function getRows(table: ConformanceTable): void {
     await all.ais.quiet();
     expect(calls.map(({ outcome }) => outcome)).to.deep.equal(['LIBRARY', 'LIBRARY']);
   });
-  table.row('MSG-GET-23', 'many messages, one get a callback', async () => {
-    const { all, a, queue } = await withQueue(RECEIVE_CALLBACK);
-    let got = 0;
-    for (let i = 0; i < 200; i++) {
-      a.msg.messageSendAsync(1n, 'Q', text('x'), 0);
-      if (i % 100 === 0) await all.ais.quiet(20);
-    }
-    await all.ais.quiet(500);
-    expect(a.received.length, 'no more are under way than a reader may have before it').to.equal(64);
-    a.onReceived = () => void queue.messageGet(0n).then(() => got++);
-    for (let i = 0; i < 64; i++) a.onReceived(queue);
-    await all.ais.quiet(2000);
-    expect(got).to.equal(200);
-  });
+  table.row('MSG-GET-23', 'many messages, one get a callback', () => pollInCallbacks({}));
+  it('gives every poll a message, also when the daemon answers them in different turns', () =>
+    pollInCallbacks({ stepsPerTurn: () => 5 }));
+}
+
+async function pollInCallbacks(options: { stepsPerTurn?: () => number }): Promise<void> {
+  const { all, a, queue } = await withQueue(RECEIVE_CALLBACK, options);
+  let got = 0;
+  for (let i = 0; i < 200; i++) {
+    a.msg.messageSendAsync(1n, 'Q', text('x'), 0);
+    if (i % 100 === 0) await all.ais.quiet(20);
+  }
+  await all.ais.quiet(500);
+  expect(a.received.length, 'no more are under way than a reader may have before it').to.equal(64);
+  a.onReceived = () => void queue.messageGet(0n).then(() => got++);
+  for (let i = 0; i < 64; i++) a.onReceived(queue);
+  await all.ais.quiet(2000);
+  expect(got).to.equal(200);
 }
