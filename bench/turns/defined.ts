@@ -28,6 +28,12 @@ export const defined: Scenario = {
         await call(one, Defined.read, count);
         await Promise.all([watches, call(one, Defined.change, invocation('fill', 'k1x', 1))]);
       }),
+      row('failedTimers, repairTimer; 300 of each, while none has failed', () =>
+        atOnce(async (i) => {
+          await call(one, Defined.failedTimers, { after: '' });
+          await call(one, Defined.repairTimer, { key: `k${i}`, drops: true });
+        }),
+      ),
       STATUS,
       MEMBERSHIP,
       row('10,000 timers expire', async () => {

@@ -51,7 +51,7 @@ export class AmfState {
     const { configuration, leaving, renewed } = yield* new Reconfiguration(this.model, this.next).step();
     const isOther = !(yield* isSameInSteps(configuration, this.configuration));
     if (isOther) {
-      const model = new AmfModel(configuration, effects);
+      const model = yield* AmfModel.build(configuration, effects);
       yield* model.inherit(this.model);
       this.configuration = configuration;
       this.model = model;

@@ -1,3 +1,4 @@
+import type { Steps } from 'chorale/sdk/engine';
 import type {
   ClusterConfiguration,
   ComponentConfiguration,
@@ -48,38 +49,56 @@ export class Cluster implements Administered {
   readonly nodes: readonly AmfNode[];
   /** By their names in the configuration. */
   readonly nodesByName: ReadonlyMap<string, AmfNode>;
-  readonly applications: readonly Application[];
+  readonly applications: Application[] = [];
   readonly components = new Map<string, Component>();
   readonly instances = new Map<string, Instance>();
   /** The SI of each CSI, by CSI name. */
   readonly works = new Map<string, Instance>();
   /** The entities that can be locked: all but components. */
-  readonly administered: readonly Exclude<Entity, Component>[];
+  readonly administered: Exclude<Entity, Component>[] = [];
   /** The applications with proxied components. */
   readonly proxiedApplications = new Set<Application>();
-  readonly proxied: readonly Component[];
-  readonly groups: readonly Group[];
-  readonly units: readonly Unit[];
+  readonly proxied: Component[] = [];
+  readonly groups: Group[] = [];
+  readonly units: Unit[] = [];
 
-  constructor(
+  private constructor(
     readonly configuration: ClusterConfiguration,
     private readonly effects: Effects,
   ) {
     this.name = `safAmfCluster=${configuration.name}`;
     this.nodes = configuration.nodes.map((node) => new AmfNode(this, node));
     this.nodesByName = new Map(this.nodes.map((node) => [node.configuration.name, node]));
-    this.applications = configuration.applications.map((one) => new Application(this, one));
-    this.groups = this.applications.flatMap(({ groups }) => groups);
-    this.units = this.groups.flatMap(({ units }) => units);
-    for (const unit of this.units) for (const one of unit.components) this.components.set(one.name, one);
-    this.proxied = [...this.components.values()].filter(({ isProxied }) => isProxied);
-    for (const { unit } of this.proxied) this.proxiedApplications.add(unit.group.application);
-    for (const instance of this.applications.flatMap(({ instances }) => instances)) {
+  }
+
+  static *build(configuration: ClusterConfiguration, effects: Effects): Steps<Cluster> {
+    const cluster = new Cluster(configuration, effects);
+    for (const one of configuration.applications) {
+      cluster.add(new Application(cluster, one));
+      yield;
+    }
+    const { nodes, applications, instances, groups, units } = cluster;
+    for (const one of [cluster, ...nodes, ...applications, ...instances.values(), ...groups, ...units])
+      cluster.administered.push(one);
+    return cluster;
+  }
+
+  private add(application: Application): void {
+    this.applications.push(application);
+    for (const group of application.groups) this.groups.push(group);
+    for (const unit of application.groups.flatMap(({ units }) => units)) {
+      this.units.push(unit);
+      for (const one of unit.components) {
+        this.components.set(one.name, one);
+        if (!one.isProxied) continue;
+        this.proxied.push(one);
+        this.proxiedApplications.add(application);
+      }
+    }
+    for (const instance of application.instances) {
       this.instances.set(instance.name, instance);
       for (const { name } of instance.works) this.works.set(name, instance);
     }
-    const { nodes, applications, groups, units } = this;
-    this.administered = [this, ...nodes, ...applications, ...this.instances.values(), ...groups, ...units];
   }
 
   hasEarlierRules(): boolean {

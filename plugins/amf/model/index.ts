@@ -26,7 +26,6 @@ const COUNTER_TIMERS = ['node', 'unit', 'restarts'];
  * event it settles: the next actions are written to the components' records, and their nodes carry them out.
  */
 export class AmfModel {
-  readonly cluster: Cluster;
   readonly administration: Administration;
   private readonly lifeCycle: LifeCycle;
   private readonly calls: Calls;
@@ -38,14 +37,18 @@ export class AmfModel {
   constructor(
     configuration: ClusterConfiguration,
     private readonly effects: Effects,
+    readonly cluster = finishSteps(Cluster.build(configuration, effects)),
   ) {
-    this.cluster = new Cluster(configuration, effects);
     this.lifeCycle = new LifeCycle(effects);
     this.calls = new Calls(effects);
     this.plan = new GroupPlan(effects);
     this.recovery = new Recovery(this.cluster, effects, this.lifeCycle);
     const isStable = this.isStable.bind(this);
     this.administration = new Administration(this.cluster, this.lifeCycle, this.recovery, isStable, effects);
+  }
+
+  static *build(configuration: ClusterConfiguration, effects: Effects): Steps<AmfModel> {
+    return new AmfModel(configuration, effects, yield* Cluster.build(configuration, effects));
   }
 
   /** Starts the startup timeout. */
