@@ -55,7 +55,6 @@ export function finishSteps<T>(steps: Steps<T>): T {
 }
 
 /** Short work that has to keep its place among longer work. */
-// eslint-disable-next-line require-yield -- the only step is the last
 export function* oneStep(work: () => void): Steps {
   work();
 }

@@ -151,6 +151,7 @@ export class MessageGets {
         // The last message may be on its way to a call that has taken another one meanwhile.
         if (!isPoll || !this.hasAbandonedRequests) throw noMessage();
         await Promise.race(this.asked);
+        getter.isAwake = false;
       }
       if (typeof answer !== 'object') continue;
       if ('error' in answer) throw answer.error;

@@ -16,7 +16,7 @@ import type { Call, OutputEntry } from '../../protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';
 import type { ClientEnds } from './client-ends.js';
 import type { Result } from './messages.proto.js';
-import type { Connection, OpenCall, Session } from './part.js';
+import type { Connection, OpenCall, Session, ReplyParts } from './part.js';
 
 const encoder = new TextEncoder();
 const events = new EventWriter();
@@ -186,11 +186,11 @@ class PendingCall<R> implements OpenCall<R> {
     if (connection.isPending(this)) connection.callResult(this.number, { error: '', body: this.codec.encode(reply) });
   }
 
-  replyInSteps(parts: Iterable<R | void>): void {
+  replyInSteps(parts: ReplyParts<R>): void {
     this.connection.unfinished = this.join(parts);
   }
 
-  private *join(parts: Iterable<R | void>): Steps {
+  private *join(parts: ReplyParts<R>): Steps {
     const { connection } = this;
     const encoded: Uint8Array[] = [];
     for (const part of parts) {

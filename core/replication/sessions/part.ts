@@ -67,7 +67,7 @@ export interface OpenCall<R> {
   onCancel: (() => void) | undefined;
   reply(reply: R): void;
   /** @internal For the handler itself. It takes one part in each step, and joins them as Protobuf joins repeated fields. */
-  replyInSteps?(parts: Iterable<R | void>): void;
+  replyInSteps?(parts: ReplyParts<R>): void;
   fail(error: ClusterError): void;
 }
 
@@ -179,3 +179,7 @@ export interface Part<S> extends LocalPart {
 
 /** Creates a part. The state's type is the part's own business. */
 export type PartFactory = (host: PartHost<never>) => Part<unknown> | LocalPart;
+
+/** @internal Each step yields a part of a reply, or nothing. */
+// eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- `yield*` of `Steps` yields void
+export type ReplyParts<R> = Iterable<R | void>;

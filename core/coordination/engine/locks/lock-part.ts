@@ -18,7 +18,7 @@ import type {
 } from '../../protocol/locks.proto.js';
 import { encodeEach } from '../../../replication/records.js';
 import { LATER } from '../../../replication/replicated-engine.js';
-import type { DetachCause, OpenCall, Part, PartHost, Session } from '../../../replication/sessions/part.js';
+import type { DetachCause, OpenCall, Part, PartHost, Session, ReplyParts } from '../../../replication/sessions/part.js';
 import { invalid, limitExceeded } from '../../protocol/values.js';
 import { DueTimers } from '../due-timers.js';
 import { checkName } from '../names.js';
@@ -231,7 +231,7 @@ export class LockPart implements Part<LockTable> {
   }
 }
 
-function* listOf(claims: Iterable<Claim>, prefix: string): Iterable<LockList | void> {
+function* listOf(claims: Iterable<Claim>, prefix: string): ReplyParts<LockList> {
   const byName = new Map<string, LockEntry>();
   let count = 0;
   for (const claim of claims) {

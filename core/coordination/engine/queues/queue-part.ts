@@ -29,7 +29,14 @@ import { concatenated, encodeEach } from '../../../replication/records.js';
 import { LATER } from '../../../replication/replicated-engine.js';
 import { FOOTPRINT } from '../../../replication/sessions/footprint.js';
 import type { Footprint } from '../../../replication/sessions/footprint.js';
-import type { ChangeContext, DetachCause, Part, PartHost, Session } from '../../../replication/sessions/part.js';
+import type {
+  ChangeContext,
+  DetachCause,
+  Part,
+  PartHost,
+  Session,
+  ReplyParts,
+} from '../../../replication/sessions/part.js';
 import { DueTimers } from '../due-timers.js';
 import { firstWhere } from '../map/sorted-keys.js';
 import { checkName } from '../names.js';
@@ -263,7 +270,7 @@ export class QueuePart implements Part<JobTable> {
   }
 
   /** It omits a job that is retried or dropped meanwhile. */
-  private *pageOfFailed({ queue, after: lastId }: ListFailed): Iterable<FailedList | void> {
+  private *pageOfFailed({ queue, after: lastId }: ListFailed): ReplyParts<FailedList> {
     const ids = yield* sortInSteps([...this.failed({ queue })], ascending);
     let [count, bytes] = [0, 0];
     for (let at = firstWhere(ids.length, (index) => ids[index]! > lastId); at < ids.length; at++) {
