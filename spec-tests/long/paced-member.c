@@ -1,6 +1,6 @@
 /*
  * paced-member GROUP PAUSE_US BYTES MODE: a libcpg member that pauses after each message. It sends from SIGUSR1 until SIGUSR2, after
- * which it reads at full speed. It prints "SENT RECEIVED REFUSED LONGEST_SEND_MS" from its join on, and
+ * which it reads at full speed. It prints "SENT RECEIVED REFUSED MAX_SEND_MS" from its join on, and
  * exits with 1 after an error or a gap.
  *
  * MODE is "read", "flood", or "answer", which multicasts once for each message of another member and retries without dispatching.
