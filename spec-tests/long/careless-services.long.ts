@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { connect } from 'chorale';
-import type { Cluster, Lock } from 'chorale';
+import type { Cluster } from 'chorale';
 import { CHORALE, run } from '../cli/processes.js';
 import careless from '../defined/careless.js';
 import type { Mistake } from '../defined/careless.js';
@@ -58,20 +58,19 @@ async function close(): Promise<void> {
 describe("the mistakes of a defined service's author @alone", function () {
   needsLab(this);
   let member: Client;
-  let locks: Lock[];
   before(async () => {
     // libcpg finds only a daemon with the default run directory.
     await start('handler_timeout: 7000', (daemons) =>
       Object.defineProperty(daemons[2], 'runName', { value: 'chorale' }),
     );
     member = await lab.daemons[2]!.client('ping', 'corosync');
-    locks = await Promise.all(clients.map((client) => client.lock(`of ${client.nodeId}`)));
   });
   after(close);
 
   /** `work` costs no lock and no call, delays no CPG message, and forms no ring unless it restarts a plugin. */
   async function unnoticed(work: () => Promise<unknown>, restartsPlugin = false): Promise<void> {
     const [ring, changes, first] = [await lab.oneRing(), member.changes().length, await service(1).add()];
+    const locks = await Promise.all(clients.map((client) => client.lock(`${client.nodeId} ${first}`)));
     const values: number[] = [];
     let [isWorking, slowestMs] = [true, 0];
     const repeat = async (step: () => Promise<unknown>): Promise<void> => {
