@@ -29,6 +29,8 @@ export class Drain {
   private isAsking = false;
   private hasEnded = false;
   private catchUps = new CatchUpWatch();
+  /** The members when the workloads began to move. */
+  private successors: readonly number[] = [];
 
   constructor(
     private readonly node: number,
@@ -41,11 +43,11 @@ export class Drain {
 
   /** Takes the next step. A request for a node that is drained already is checked again: a member may have failed since. */
   proceed(isRemoval: boolean): void {
-    const { queries, workloads, answered } = this.dependencies;
+    const { queries, workloads } = this.dependencies;
     if (this.isAsking) return;
     if (this.phase === DrainPhase.MOVING && workloads !== undefined) {
       const { problem, moving } = workloads;
-      if (problem !== undefined) return answered(isRemoval, problem);
+      if (problem !== undefined) return this.moveFailed(problem, isRemoval);
       if (moving !== '') return this.enter(this.phase, moving);
     }
     this.isAsking = true;
@@ -58,6 +60,14 @@ export class Drain {
   end(): void {
     this.hasEnded = true;
     this.dependencies.workloads?.resume();
+  }
+
+  /** If a member has left meanwhile, the workloads return to this node, and the drain begins again. */
+  private moveFailed(problem: string, isRemoval: boolean): void {
+    const { members, workloads, answered } = this.dependencies;
+    if (this.successors.every((node) => members.all.includes(node))) return answered(isRemoval, problem);
+    workloads!.resume();
+    this.enter(DrainPhase.WAITING, problem);
   }
 
   private onAnswers(answers: readonly ServiceAnswer[], isRemoval: boolean): void {
@@ -86,6 +96,7 @@ export class Drain {
     if (wait !== '') return this.enter(DrainPhase.WAITING, wait);
     if (this.phase === DrainPhase.CLAIMING && claims.length > 0) return;
     this.enter(this.phase === DrainPhase.WAITING ? DrainPhase.CLAIMING : DrainPhase.MOVING, '');
+    this.successors = [...this.dependencies.members.all];
     if (this.phase === DrainPhase.MOVING) this.dependencies.workloads?.drain();
     this.proceed(isRemoval);
   }
