@@ -42,6 +42,7 @@ import type { Standing } from './standing.js';
 import type { CurrentEntry } from './state-machine.js';
 import { needsOperator, statusOf } from './status.js';
 import { Transfers } from './transfers.js';
+import { sameVoters } from './voters.js';
 import {
   COMPARISON,
   ELECTION_VERSION,
@@ -237,7 +238,7 @@ export class Replica<S> implements Durability {
 
   get isSettled(): boolean {
     const voters = this.epoch?.plan.start.voters;
-    return this.isServing && voters !== undefined && areConfigured(voters, this.standing());
+    return this.isServing && !this.hasNewNodelist && voters !== undefined && areConfigured(voters, this.standing());
   }
 
   get status(): DurabilityStatus {
@@ -260,6 +261,7 @@ export class Replica<S> implements Durability {
     const { ringMembers } = this.rounds;
     const members = ringMembers.length > 0 ? ringMembers : [this.context.nodeId];
     const answer = this.departures.check(departure, members, this.isUsed || this.copy.machine.isUsed);
+    if (answer.isPermanent && this.hasNewNodelist) return { ...answer, obstacle: ELECTING.text, isPermanent: false };
     const importing = this.requests.availability.state === 'serving' && this.deadlineImport.obstacleTo(departure);
     if (importing && answer.obstacle === undefined) return { ...answer, obstacle: importing };
     return answer.catchingUp === undefined ? answer : { ...answer, progress: this.progress.steps };
@@ -352,6 +354,11 @@ export class Replica<S> implements Durability {
   syncActivate(): void {
     this.copy.isRingForming = false;
     this.decide();
+  }
+
+  /** The nodelist has changed since this node's report, so a new round is due. */
+  private get hasNewNodelist(): boolean {
+    return this.reported !== undefined && !sameVoters(this.reported.configured, this.standing().configured);
   }
 
   private get isTwoNode(): boolean {
