@@ -53,6 +53,8 @@ export interface AuthorityLease {
   readonly exclusiveAt: number;
   /** False if the cluster has never had an epoch, because too few of its nodes run the service. */
   readonly isSupported: boolean;
+  /** @internal The last round's rule relies on leases. This node's own may differ until its quorum device has registered. */
+  readonly isInUse?: boolean;
 }
 
 /** The cluster as a durable engine sees it. */

@@ -31,6 +31,7 @@ interface Backing {
  */
 export class EpochLease implements AuthorityLease {
   isSupported = true;
+  isInUse = false;
   /** Of the last committed epoch, and of later ones that others may know to be committed. */
   private backings: Backing[] = [];
   /** The lease as it was when its renewal ended. */
@@ -104,6 +105,7 @@ export class EpochLease implements AuthorityLease {
    */
   decided(plan: Plan | undefined, lastEpoch: number, isNeeded: boolean): void {
     if (this.tieVote === 'offered') this.tieVote = plan === undefined || isNeeded ? 'held' : 'given up';
+    this.isInUse = plan?.start.voters.unanimous === true && plan.start.voters.tieRule === TieRule.device;
     if (plan === undefined) return;
     const backing = this.backingOf(plan);
     const { votes } = this.cluster.rules();

@@ -38,7 +38,7 @@ export class LeasedQuorum implements QuorumView {
 
   /** Whether work may start: the leases of all absent nodes have ended, at least `delayMs` ago. */
   isExclusive(delayMs = 0): boolean {
-    const { lease } = this;
+    const lease = this.lease ?? this.expectedLease;
     return lease === undefined || this.context.clock.now() >= lease.exclusiveAt + delayMs;
   }
 
@@ -53,6 +53,12 @@ export class LeasedQuorum implements QuorumView {
 
   private get durability(): Durability | undefined {
     return durabilityOf(this.context.service?.<object>('coordination') ?? {});
+  }
+
+  /** Work that began without it would end as soon as this node's quorum device registers. */
+  private get expectedLease(): AuthorityLease | undefined {
+    const lease = this.durability?.lease;
+    return lease?.isInUse === true && !this.hasFencing() ? lease : undefined;
   }
 
   private get lease(): AuthorityLease | undefined {
