@@ -21,5 +21,11 @@ describe('a slice of the simulated procedures', () => {
     cellOf('stop two nodes at once', 3, 'lms'),
     cellOf('a node returns while another stops', 3, 'lms', FENCING),
     cellOf('stop all in turn, and start all but the last', 4, 'auto_tie_breaker'),
+    // A node returns, and its quorum disk registers while it is still catching up.
+    cellOf('stop two nodes in turn', 4, 'a quorum disk', { seed: 3559312 }),
+    // The removal comes before the services have noticed the new node's vote.
+    cellOf('move to new hosts', 1, 'auto_tie_breaker', { seed: 3559312 }),
+    // The successor dies during the handover.
+    cellOf('drain of all nodes at once, with a fault', 2, 'two_node', { seed: 3559312, ...FENCING }),
   ]);
 });

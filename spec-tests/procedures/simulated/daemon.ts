@@ -9,7 +9,6 @@ import type { Durability } from '../../../core/host/durability.js';
 import type { Plugin } from '../../../core/host/plugin.js';
 import type { ServiceEngine } from '../../../core/host/service-engine.js';
 import { MANAGED_CONFIG } from '../../../core/management/engine/contract.js';
-import { pluginViews } from '../../../core/monitoring/overview/plugin-views.js';
 import type { ChoraleNode } from '../../../core/node/node.js';
 import { packageVersion } from '../../../core/platform/version.js';
 import type { LocalCopy } from '../../../core/replication/durable/local-copy.js';
@@ -102,7 +101,7 @@ export class Daemon {
   get warnings(): string[] {
     const { services } = this.node.host;
     const stopped = services.filter(({ running }) => !running).map(({ name }) => `service ${name} does not run`);
-    return [...stopped, ...pluginViews(services).flatMap(({ warnings }) => warnings)];
+    return [...stopped, ...this.release.pluginViews(services).flatMap(({ warnings }) => warnings)];
   }
 
   async lacksDeviceVote(): Promise<boolean> {

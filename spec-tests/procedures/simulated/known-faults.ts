@@ -3,11 +3,11 @@ import { Property } from './properties.js';
 import { RULES } from './rules.js';
 import { runCell } from './run.js';
 import type { Cell } from './run.js';
-import { SCENARIOS } from './scenarios.js';
+import { DRAINS_WITH_A_FAULT, SCENARIOS } from './scenarios.js';
 
 export function cellOf(scenario: string, size: number, rule: string, options: Partial<Cell> = {}): Cell {
   return {
-    scenario: SCENARIOS.find(({ name }) => name === scenario)!,
+    scenario: [...SCENARIOS, DRAINS_WITH_A_FAULT].find(({ name }) => name === scenario)!,
     rule: RULES.find(({ name }) => name === rule)!,
     ...{ size, slow: 'map', hasFencing: false, seed: 1 },
     ...options,

@@ -8,6 +8,7 @@ import type * as define from '../../../core/coordination/defined/define.js';
 import type * as coordination from '../../../core/coordination/engine/index.js';
 import type * as edits from '../../../core/management/daemon/edits.js';
 import type * as management from '../../../core/management/engine/index.js';
+import type * as views from '../../../core/monitoring/overview/plugin-views.js';
 import type * as cfg from '../../../core/services/cfg/index.js';
 import type * as cmap from '../../../core/services/cmap/index.js';
 import type * as quorum from '../../../core/services/quorum/index.js';
@@ -23,6 +24,7 @@ type Modules = typeof configText &
   typeof coordination &
   typeof edits &
   typeof management &
+  typeof views &
   typeof cfg &
   typeof cmap &
   typeof quorum &
@@ -33,6 +35,7 @@ type Modules = typeof configText &
 const MODULES = [
   ...['config/config-text', 'config/entries', 'config/load', 'config/reload', 'sim/sim-node'],
   ...['coordination/defined/define', 'coordination/engine/index', 'management/daemon/edits', 'management/engine/index'],
+  'monitoring/overview/plugin-views',
   ...['cfg', 'cmap', 'quorum', 'tuning', 'votequorum'].map((service) => `services/${service}/index`),
 ];
 const PLUGINS = ['amf', 'ckpt', 'cman', 'fence', 'msg'] as const;
