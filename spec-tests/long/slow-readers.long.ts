@@ -129,9 +129,14 @@ describe('slow readers under a flood', function () {
 
   for (const where of ['ring node', 'satellite']) {
     it(`keep no sender on a ${where} waiting for a second, whatever the length of its messages @alone`, async () => {
-      const [first, two, three] = await ring('chorale', false, [`ipc_queue_limit: ${128 * MIB}`]);
-      const one = where === 'satellite' ? lab.satellite(4).start() : first;
-      if (one !== first) await eventually('the parent', () => parentOf(one) > 0, PATIENCE_MS);
+      const limit = `ipc_queue_limit: ${128 * MIB}`;
+      const [first, two, three] = await ring('chorale', false, [limit]);
+      const one = where === 'satellite' ? lab.satellite(4) : first;
+      if (one !== first) {
+        appendFileSync(one.configuration!, `system {\n  ${limit}\n}\n`);
+        one.start();
+        await eventually('the parent', () => parentOf(one) > 0, PATIENCE_MS);
+      }
       const flooders = [200, 8000, 1_000_000, MIB].map((bytes) => new Member(one, 'flood', 0, bytes));
       const senders = [...flooders, new Member(one, 'write', 100_000), new Member(three, 'write', 500_000, MIB)];
       await begin(...senders, new Member(two, 'read', 2000));
