@@ -213,7 +213,7 @@ describe('an engine with replicated state', () => {
     await all.start(1, 2);
     const { register } = await all.program(2);
     await all.settled(register.put('short', '', { ttl: 1000 }));
-    await all.settled(register.put('long', '', { ttl: 9000 }));
+    await all.settled(register.put('long', '', { ttl: 11_000 }));
     await all.settled(register.put('moved', '', { ttl: 1000 }));
     await all.settled(register.put('moved', '', { ttl: 20_000 }));
     expect(all.keys(1, 2)).to.deep.equal(['long', 'moved', 'short']);
@@ -225,7 +225,7 @@ describe('an engine with replicated state', () => {
     all.cluster.crash(2);
     await all.cluster.formed(3);
     expect(all.keys(3), 'the newcomer knows the times').to.deep.equal(['long', 'moved']);
-    await all.cluster.run(9000);
+    await all.cluster.run(2000);
     expect(all.keys(3)).to.deep.equal(['moved']);
     await all.cluster.run(15_000);
     expect(all.keys(3)).to.deep.equal([]);

@@ -93,7 +93,7 @@ describe('MSG when nodes join and partitions meet', () => {
     await a.open('Q', ROOM);
     for (let i = 0; i < 40; i++) expect(await a.send('Q', bytes(200_000))).to.equal('OK');
     for (let i = 0; i < 500; i++) a.msg.messageSendAsync(1n, 'Q', text(`${i}`, 0), 0);
-    await all.ais.settled((await a.open('short', { retentionTime: ms(8000) })).close());
+    await all.ais.settled((await a.open('short', { retentionTime: ms(10_000) })).close());
     cluster.start(2);
     await cluster.formed(1, 2);
     await all.ais.quiet(500);

@@ -34,7 +34,7 @@ export class Member {
   readonly pid: number;
   private readonly port: ClientPort;
   private held: Uint8Array | undefined;
-  private answer = 0;
+  private onAnswer: (code: number) => void = () => undefined;
 
   /** `all` has the members by pid; this one is added. */
   constructor(
@@ -48,7 +48,7 @@ export class Member {
       'cpg',
       { pid: this.pid, uid: 0, gid: 0 },
       {
-        respond: (parts) => (this.answer = MessageView.over(concat(parts)).i32(16)),
+        respond: (parts) => this.onAnswer(MessageView.over(concat(parts)).i32(16)),
         event: (parts) => this.told(concat(parts)),
         resume: () => this.submit(this.held!),
         end: () => (this.isAlive = false),
@@ -87,12 +87,11 @@ export class Member {
   /** Does nothing while the node is busy. */
   leave(): void {
     if (!this.isAlive || this.held !== undefined) return;
-    this.submit(request(RequestId.LEAVE, 160).bytes);
-    if (this.answer === CsErrorCode.OK) this.isAlive = false;
+    this.ask(request(RequestId.LEAVE, 160).bytes, (code) => (this.isAlive &&= code !== CsErrorCode.OK));
   }
 
   exit(): void {
-    if (this.held !== undefined) this.sent.pop();
+    if (this.held !== undefined && MessageView.over(this.held).u32(0) === RequestId.MCAST) this.sent.pop();
     this.held = undefined;
     this.isAlive = false;
     this.port.close();
@@ -100,15 +99,21 @@ export class Member {
 
   /** Repeats the join if the node was busy. */
   join(): boolean {
-    if (this.joinError === CsErrorCode.ERR_TRY_AGAIN) {
-      this.submit(
+    if (this.joinError === CsErrorCode.ERR_TRY_AGAIN && this.held === undefined) {
+      this.ask(
         request(RequestId.JOIN, 168)
           .put(16, nameField(new TextEncoder().encode(this.group)))
           .u32(152, this.pid).bytes,
+        (code) => (this.joinError = code),
       );
-      this.joinError = this.answer;
     }
     return this.joinError === CsErrorCode.OK;
+  }
+
+  /** The answer comes in a later turn if the node has used up this one. */
+  private ask(bytes: Uint8Array, onAnswer: (code: number) => void): void {
+    this.onAnswer = onAnswer;
+    this.submit(bytes);
   }
 
   private submit(bytes: Uint8Array): void {

@@ -248,6 +248,7 @@ describe('wide groups', function () {
     create({ rings: { a: [1] }, candidates: [] });
     await rings.connected();
     const members = Array.from({ length: MAX_NODE_PROCESSES + 1 }, (_, at) => new Member(rings, all, 1, `news${at}`));
+    await rings.until(() => members.every(({ joinError }) => joinError !== CsErrorCode.ERR_TRY_AGAIN), 'the answers');
     expect(members.slice(-2).map(({ joinError }) => joinError)).to.deep.equal([
       CsErrorCode.OK,
       CsErrorCode.ERR_TOO_MANY_GROUPS,
