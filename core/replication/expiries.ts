@@ -70,7 +70,7 @@ export class Expiries {
   private readonly rechecking: TurnQueue;
   /** The keys whose deadlines have passed, and are left to a node of a lower rank. */
   private deferred = new Set<string>();
-  /** The keys that this node has announced, until their deadlines end. */
+  /** The keys whose announcements by this node may be on their way, oldest first. */
   private readonly announced = new Set<string>();
   private announcedAt = -Infinity;
   /** When another node last announced a deadline late. It is working through many, and has not failed. */
@@ -129,15 +129,18 @@ export class Expiries {
   take(key: string, stamp: number): boolean {
     if (this.deadlines.get(key)?.stamp !== stamp) return false;
     const now = this.options.clock.now();
-    if (!this.announced.has(key) && now - this.deadlines.get(key)!.due > SAME_MS) this.backlogSeenAt = now;
+    if (this.announced.has(key)) this.forgetAnnouncedBefore(key);
+    else if (now - this.deadlines.get(key)!.due > SAME_MS) this.backlogSeenAt = now;
     this.stop(key);
     return true;
   }
 
-  /** @internal The node that should have announced the passed deadlines may have left. */
+  /** @internal The node that should have announced the passed deadlines may have left, and the change may have dropped announcements. */
   participantsChanged(): void {
-    const { deferred } = this;
+    const { deferred, announced } = this;
+    for (const key of announced) deferred.add(key);
     if (deferred.size === 0) return;
+    announced.clear();
     this.deferred = new Set();
     this.rechecking.add(this.recheck(deferred));
   }
@@ -242,10 +245,22 @@ export class Expiries {
     // The deadline stays until its announcement is delivered. This node's rank may change meanwhile.
     this.add({ ...deadline, at: Math.min(isMine ? Infinity : mineAt, now + RANK_DELAY_MS) });
     if (!isMine) return void this.deferred.add(key);
-    if (announced.has(key) && options.isQueued?.() === true) return;
+    if (announced.has(key)) {
+      if (options.isQueued?.() === true) return;
+      // All were dropped. The others must not take this one in the queue for their own.
+      announced.clear();
+    }
     announced.add(key);
     this.announcedAt = now;
     options.announce(key, stamp);
+  }
+
+  /** Announcements arrive in order, so the earlier ones were dropped. */
+  private forgetAnnouncedBefore(key: string): void {
+    for (const earlier of this.announced) {
+      if (earlier === key) return;
+      this.ended(earlier);
+    }
   }
 
   private ended(key: string): void {

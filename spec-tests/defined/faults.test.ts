@@ -6,7 +6,8 @@ import { runHandlers } from '../sim/mutations/handlers-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('a defined service under faults and a rolling upgrade', () => {
-  for (const seed of seeds(48)) {
+  // With the first seed, a new epoch drops the announcements of several timers.
+  for (const seed of [5_694_104, ...seeds(48)]) {
     it(`keeps its promises with seed ${seed}`, async () => {
       expect((await runDefined(seed)).violations).to.deep.equal([]);
     });

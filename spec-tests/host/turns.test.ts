@@ -132,7 +132,10 @@ describe('many deadlines that pass together', () => {
     const expiries = new Expiries({
       clock: node.clock,
       rank: () => rank,
-      announce: (key) => node.announced.push(key),
+      announce: (key) => {
+        node.announced.push(key);
+        node.isQueued = true;
+      },
       isQueued: () => node.isQueued,
     });
     for (let key = 0; key < count; key++) expiries.start(`${key}`, 0, 1);
@@ -153,6 +156,24 @@ describe('many deadlines that pass together', () => {
       }
       expect([node.expiries.size, node.announced.length]).to.deep.equal([0, count]);
     });
+
+  it('are announced again if later ones have arrived, though the queue is never empty', () => {
+    const { clock, expiries, announced } = passed(3, 0);
+    clock.advance(0);
+    const [first, second] = announced.splice(0);
+    expiries.take(second!, 1);
+    clock.advance(2000);
+    expect(announced).to.deep.equal([first]);
+  });
+
+  it('are announced again at once in a new membership', () => {
+    const { clock, expiries, announced } = passed(3, 0);
+    clock.advance(0);
+    const dropped = announced.splice(0);
+    expiries.participantsChanged();
+    clock.advance(0);
+    expect(announced).to.have.members(dropped).and.length(3);
+  });
 
   it('are left to the first node while it makes progress', () => {
     const { clock, expiries, announced } = passed(30, 1);
