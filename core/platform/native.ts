@@ -241,7 +241,7 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   interfaceEntries(): { name: string; isUp: boolean; hasCarrier: boolean; address?: string; netmask?: string }[];
   /** Priorities that `setRoundRobin` takes. */
   roundRobinRange(): { min: number; max: number };
-  /** SCHED_RR for this thread and those that it starts, and one level less for the others. Throws EPERM where that is not allowed. */
+  /** SCHED_RR for every thread of the process. Throws EPERM where that is not allowed. */
   setRoundRobin(priority: number): void;
   /** Whether processes that this thread starts have ordinary priority, or its own. */
   setChildrenOrdinary(ordinary: boolean): void;

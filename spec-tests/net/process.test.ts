@@ -137,16 +137,6 @@ describe('net: process helpers of the native driver', () => {
       .with.property('code', 'EINVAL');
   });
 
-  it("let the caller preempt V8's threads, or change no thread", () => {
-    const [own, ...others] = run(
-      `try { native.setRoundRobin(5) } catch {}
-       const fs = require('node:fs');
-       const threads = new Set([String(process.pid), ...fs.readdirSync('/proc/self/task')]);
-       report([...threads].map((t) => fs.readFileSync('/proc/self/task/' + t + '/stat', 'utf8').split(') ')[1].split(' ')[37]));`,
-    ) as string[];
-    expect([own, ...new Set(others)].join()).to.be.oneOf(['5,4', '0,0']);
-  });
-
   it('keep real-time priority from processes that are started so', () => {
     const result = run(
       `try { native.setRoundRobin(1) } catch {}

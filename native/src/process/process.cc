@@ -12,7 +12,6 @@
 
 #include <cerrno>
 #include <chrono>
-#include <algorithm>
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
@@ -47,21 +46,13 @@ Napi::Value RoundRobinRange(Napi::Env env) {
   return range;
 }
 
-/**
- * V8's threads collect the garbage of all workers, and at the caller's priority each could keep it waiting for a time slice of 100 ms.
- * They stay real-time, because the caller sometimes waits for them.
- */
+/** V8's threads must not get less than the caller, whose event loop spins while it waits for their part of a collection. */
 void SetRoundRobin(Napi::Env env, int priority) {
-  const auto set = [env](pid_t thread, int level) {
-    sched_param parameters{};
-    parameters.sched_priority = level;
+  sched_param parameters{};
+  parameters.sched_priority = priority;
+  for (const pid_t thread : Threads(env))
     if (sched_setscheduler(thread, SCHED_RR, &parameters) != 0 && errno != ESRCH)
-      throw SystemError(env, errno, "sched_setscheduler", "SCHED_RR " + std::to_string(level));
-  };
-  // First, so that a refusal changes no thread.
-  set(0, priority);
-  for (const pid_t thread : Threads(env)) set(thread, std::max(priority - 1, sched_get_priority_min(SCHED_RR)));
-  set(0, priority);
+      throw SystemError(env, errno, "sched_setscheduler", "SCHED_RR " + std::to_string(parameters.sched_priority));
 }
 
 void SetChildrenOrdinary(bool ordinary) {
