@@ -262,6 +262,8 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
    * in. Memory locked by `lockMemory` is not released. From then on, the C heap returns free memory promptly.
    */
   releaseMemory(): void;
+  /** Returns the free pages inside the C heap to the system, in the background. */
+  trimHeap(): void;
   /** See `Cpus`. */
   areAllCpusBusy(): boolean;
   sleep(ms: number): void;

@@ -29,6 +29,8 @@ const logged = (text: string): number =>
     .map(({ output }) => output.text)
     .join()
     .split(text).length - 1;
+const residentMb = ({ pid }: Daemon): number =>
+  Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024;
 const install = (expression: string): void =>
   writeFileSync(lab.file('careless.mjs'), SOURCE.replace('default careless()', `default ${expression}`));
 const shown = (node: number, text: RegExp) =>
@@ -119,6 +121,7 @@ describe("the mistakes of a defined service's author @alone", function () {
         await rejects(service(2).change(mistake), { ...FAILS, message });
         await shown(3, message);
         expect(deaths() - before).to.equal(1);
+        await eventually('the return of the memory', () => lab.daemons.every((one) => residentMb(one) < 300));
       }));
   }
 

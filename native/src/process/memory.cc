@@ -1,4 +1,5 @@
 #include <link.h>
+#include <pthread.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -87,6 +88,18 @@ void ReleaseMemory() {
 #endif
 }
 
+/** `trimHeap()`: returns the free pages inside the C heap to the system. That takes long for gigabytes, so a new thread does it. */
+void TrimHeap() {
+#ifdef __GLIBC__
+  const auto trim = [](void*) -> void* {
+    malloc_trim(0);
+    return nullptr;
+  };
+  pthread_t thread;
+  if (pthread_create(&thread, nullptr, trim, nullptr) == 0) pthread_detach(thread);
+#endif
+}
+
 int AddSegments(dl_phdr_info* object, size_t, void* ranges) {
   for (int i = 0; i < object->dlpi_phnum; i++) {
     const auto& segment = object->dlpi_phdr[i];
@@ -127,6 +140,7 @@ void LockMemory(Napi::Env env) {
 
 static const Exports kExports([](Napi::Object exports) {
   Export<ReleaseMemory>(exports, "releaseMemory");
+  Export<TrimHeap>(exports, "trimHeap");
   Export<LockMemory>(exports, "lockMemory");
 });
 

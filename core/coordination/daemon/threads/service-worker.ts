@@ -87,6 +87,8 @@ export class ServiceWorker {
         error?.code === 'ERR_WORKER_OUT_OF_MEMORY' ? this.fullHeap : `has ended its thread with ${messageOf(error)}`;
     });
     worker.on('exit', (code) => this.die(failure ?? `has called process.exit(${code}): throw an error instead`));
+    // The C heap would keep the memory of the thread's buffers. The trim holds locks of that heap, and so keeps this priority.
+    worker.on('exit', () => loadNative().trimHeap());
     return worker;
   }
 
