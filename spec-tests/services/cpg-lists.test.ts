@@ -70,7 +70,7 @@ describe('CPG lists of messages', () => {
   });
 
   it('are described to the transport as the requests lay them out', () => {
-    const { requestId, listId, keyAt, lengthAt, dataAt } = nodeOn([1]).engine.merging;
+    const { requestId, listId, keyAt, lengthAt, dataAt } = nodeOn([1]).engine.merging!;
     const single = MessageView.over(multicastRequest(new Uint8Array(11), 3));
     const list = MessageView.over(multicastsRequest([], 3));
     expect([single.u32(0), single.u32(keyAt), single.u32(lengthAt)]).to.deep.equal([requestId, list.u32(16), 11]);

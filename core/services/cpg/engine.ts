@@ -45,6 +45,14 @@ export interface CpgDependencies {
   readonly isRemote?: boolean;
 }
 
+const MERGING: RequestMerging = {
+  requestId: RequestId.MCAST,
+  listId: RequestId.MULTICASTS,
+  keyAt: 24,
+  lengthAt: 32,
+  dataAt: Size.REQUEST_MCAST,
+};
+
 /**
  * Closed process groups (service 2): processes anywhere in the cluster join groups by name, multicast to them in agreed order, and see
  * membership changes at the same point in that order. The ring and client protocols are byte-compatible with Corosync's.
@@ -72,13 +80,8 @@ export class CpgEngine implements ServiceEngine {
     RequestId.ZERO_COPY_EXECUTE,
   ]);
   readonly readOnce: ReadonlySet<number> = new Set([RequestId.MCAST, RequestId.PARTIAL_MCAST]);
-  readonly merging: RequestMerging = {
-    requestId: RequestId.MCAST,
-    listId: RequestId.MULTICASTS,
-    keyAt: 24,
-    lengthAt: 32,
-    dataAt: Size.REQUEST_MCAST,
-  };
+  /** A satellite sends a list one by one, and its client would be refused until the last. */
+  readonly merging?: RequestMerging;
   readonly sync?: SyncParticipant;
   readonly requestRoom?: ServiceRing;
   readonly holds: Holds;
@@ -115,7 +118,10 @@ export class CpgEngine implements ServiceEngine {
     });
     this.synchronization = new CpgSynchronization(this.membership, ring, logger, () => this.outside);
     if (isRemote === true) this.requestRoom = ring;
-    else this.sync = this.synchronization;
+    else {
+      this.sync = this.synchronization;
+      this.merging = MERGING;
+    }
     this.outbox = new Outbox(ring, true);
     this.refusals = new Refusals(logger);
     this.unknownSenders = new Refusals(logger);
