@@ -14,7 +14,7 @@ describe("V8's memory for a daemon's new objects", function () {
     return (JSON.parse(execFileSync(process.execPath, node, { encoding: 'utf8', env })) as { bytes: number }).bytes;
   };
 
-  it('grows to 4 MiB, and no further while a daemon starts', () => {
+  it('grows to 4 MiB, and no further while a daemon starts or after it has started a thread', () => {
     expect(bytes()).to.equal(4 * 1024 * 1024);
   });
 

@@ -24,6 +24,9 @@ const BUILT_IN = [
 export function setV8Flags(): void {
   for (const name of BUILT_IN) process.getBuiltinModule(name);
   growNewSpace();
+  fixNewSpace();
+  // V8 resets that flag whenever it creates a heap. A worker may start a thread for its module hooks before its first message.
+  process.on('worker', (worker) => worker.once('online', fixNewSpace).once('message', fixNewSpace));
   // V8 discards a class's optimized code two collections after its last instance, so the connection code would be recompiled for each
   // client that connects alone.
   setFlagsFromString('--retain-maps-for-n-gc=1000000');
@@ -36,6 +39,9 @@ export function setV8Flags(): void {
 function growNewSpace(): void {
   const kept: number[][] = [];
   while (newSpace() < NEW_SPACE && kept.length < LISTS) kept.push(new Array<number>(LIST_LENGTH).fill(0));
+}
+
+function fixNewSpace(): void {
   setFlagsFromString('--semi-space-growth-factor=1');
 }
 
