@@ -1,6 +1,7 @@
 import type { Timer } from '../../base/clock.js';
 import { ChangeBatch } from '../../protocol/sessions.proto.js';
 import { lastNumber } from '../../replication/sessions/table.js';
+import type { Entry } from '../engine/map/entry.js';
 import { NO_BYTES, invocationOf } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import type { Submission } from '../protocol/defined.proto.js';
@@ -36,6 +37,8 @@ export class Executor {
   private readonly callVerdicts = new Map<string, string>();
   private readonly timerVerdicts = new Map<string, string>();
   private migrationVerdict: string | undefined;
+  /** The handlers whose last timer has cost a thread. Their timers run last, since each may take the whole time limit. */
+  private readonly suspects = new Set<string>();
   /** Timers and clients alternate. */
   private isTimersTurn = true;
   /** The submissions and the head of the log at the last beat, and the last heartbeat. */
@@ -159,10 +162,9 @@ export class Executor {
     if (writes.length > 0) draft.propose(encodeWrites(writes), { version: code.version });
   }
 
-  private runTimers(draft: Draft): void {
-    const { host } = this;
-    const { due, keys, header } = host.current;
-    if (due.size === 0 || !host.isInCharge) return;
+  private nextTimers(draft: Draft): Entry[] {
+    const { host, suspects } = this;
+    const { due, keys } = host.current;
     const timers = [];
     let cost = 0;
     for (const key of due) {
@@ -171,6 +173,16 @@ export class Executor {
       timers.push(keys.get(key)!);
       cost += costOf(timers.at(-1)!);
     }
+    if (suspects.size === 0) return timers;
+    const others = timers.filter(({ value }) => !suspects.has(Invocation.view(value).name));
+    return others.length > 0 ? others : timers.slice(0, 1);
+  }
+
+  private runTimers(draft: Draft): void {
+    const { host, suspects } = this;
+    const { due, header } = host.current;
+    if (due.size === 0 || !host.isInCharge) return;
+    const timers = this.nextTimers(draft);
     if (timers.length === 0) return;
     const given = new Map(
       timers.map((timer) => [{ operation: 0, request: timer.value, key: timer.key } as Task, timer]),
@@ -180,6 +192,8 @@ export class Executor {
     const { version } = header;
     this.start(draft, [group], ({ groups: [done], blamed }) => {
       this.isTimersTurn = done === undefined && blamed === undefined;
+      if (done !== undefined && suspects.size > 0) suspects.delete(Invocation.view(timers[0]!.value).name);
+      for (const { request } of blamed?.tasks ?? []) suspects.add(Invocation.view(request).name);
       for (const task of blamed?.tasks ?? []) if (isUnchanged(task)) this.timerVerdicts.set(task.key!, blamed!.text);
       if (done === undefined || draft !== this.draft) return;
       for (const task of group.tasks.slice(0, done.results.length)) if (isUnchanged(task)) draft.timers.add(task.key!);

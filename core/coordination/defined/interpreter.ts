@@ -10,7 +10,7 @@ import { GroupKind, Job, Outcome } from './jobs.proto.js';
 import type { Caller, Group, GroupResult, Task, TaskResult } from './jobs.proto.js';
 import { Layer } from './state.js';
 import type { Definition } from './thread.js';
-import { TIMER_PREFIX, afterFailure, hasFailed } from './timers.js';
+import { TIMER_PREFIX, afterFailure } from './timers.js';
 import { KEY_COST, Transaction, errorText } from './transaction.js';
 import type { Input, TransactionHost } from './transaction.js';
 import { checkAgreed } from './versions.js';
@@ -142,7 +142,8 @@ export class Interpreter {
   private repair({ key, drops }: TimerRepair): TaskResult {
     const entry = this.draft.get(TIMER_PREFIX + key);
     const timer = entry && Invocation.view(entry.value);
-    const isFailed = timer !== undefined && hasFailed(timer);
+    // An operator need not wait for the remaining attempts.
+    const isFailed = timer?.attempts !== undefined;
     if (isFailed) {
       const again = { name: timer.name, args: timer.args, validated: [], delayMs: 0, known: 0 };
       this.write(new Entry(TIMER_PREFIX + key, drops ? NO_BYTES : Invocation.encode(again), 0));
