@@ -28,6 +28,7 @@ const MISTAKES = {
   objects: () => hoard(() => Array.from({ length: 100 }, () => ({}))),
   array: () => hoard(Math.random),
   buffers: () => hoard(() => Buffer.alloc(2 ** 20, 1)),
+  fatal: () => '0'.repeat(2e8).split(''),
   throw: () => descend(20),
 };
 export type Mistake = keyof typeof MISTAKES;

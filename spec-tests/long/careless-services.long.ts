@@ -11,11 +11,13 @@ import careless from '../defined/careless.js';
 import type { Mistake } from '../defined/careless.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import type { Client, Daemon } from '../interop/lab.js';
+import { spawnSync } from '../support/commands.js';
 import { range } from '../support/effort.js';
 import { eventually } from '../support/wait.js';
 import { releasedDaemon } from './releases.js';
 
-const SOURCE = readFileSync(new URL('../../dist/spec-tests/defined/careless.js', import.meta.url), 'utf8');
+const BUILT = new URL('../../dist/spec-tests/defined/careless.js', import.meta.url);
+const SOURCE = readFileSync(BUILT, 'utf8');
 const HOST_TIMEOUT_MS = 500;
 const FAILS = { code: 'HANDLER_FAILED' };
 
@@ -200,6 +202,35 @@ describe("the mistakes of a defined service's author @alone", function () {
     await succeeds('node', 'drain', '1');
     expect(await lab.daemons[0]!.stop()).to.equal(0);
     await service(2).add();
+  });
+});
+
+describe("a fatal error of V8 in a service's handler @alone", function () {
+  needsLab(this);
+
+  it('fails one call, and the daemons go on and can be stopped', async () => {
+    try {
+      await start('', () => undefined);
+      await rejects(service(2).change('fatal'), { ...FAILS, message: /careless.change has caused a fatal error/ });
+      expect(await service(2).add()).to.equal(2);
+      expect(logged('has caused a fatal error')).to.equal(1);
+      await lab.oneRing();
+      await lab.daemons[0]!.stop();
+      expect(await service(2).add()).to.equal(3);
+    } finally {
+      await close();
+    }
+  });
+
+  it("does not keep an embedded node's close() waiting", () => {
+    const program = `import { startNode } from 'chorale'; import careless from '${BUILT}';
+      const cluster = await startNode({ services: [new URL('${BUILT}')] });
+      console.log(await cluster.service(careless).change('fatal').catch(({ code }) => code));
+      await cluster.close();
+      process.stdout.write('closed', () => process.kill(process.pid));`;
+    const options = { encoding: 'utf8', timeout: 120_000 } as const;
+    const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program], options);
+    expect(stdout, stderr).to.equal('HANDLER_FAILED\nclosed');
   });
 });
 

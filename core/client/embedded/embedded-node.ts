@@ -17,6 +17,9 @@ import { settingsOf } from './options.js';
 import type { EmbeddedOptions } from './options.js';
 import { connectToThread, nodeHasStopped } from './port-wire.js';
 
+/** A thread that is blocked in the kernel cannot be ended. */
+const THREAD_END_MS = 15_000;
+
 /** A CommonJS bundle has no URL. */
 const isSource = import.meta.url?.endsWith('/embedded-node.ts');
 
@@ -40,6 +43,8 @@ export class EmbeddedNode implements LibraryBindings {
   readonly ended: Promise<Error | undefined>;
   readonly #thread: Worker;
   readonly #started: Promise<unknown>;
+  /** Resolves if the thread outlasts its node for too long. */
+  readonly #overdue: Promise<void>;
   #isRunning = true;
 
   private constructor(
@@ -78,6 +83,18 @@ export class EmbeddedNode implements LibraryBindings {
         else if (message.reason !== undefined) stopped(message.reason);
       });
       void this.ended.then(reject);
+    });
+    this.#overdue = new Promise((resolve) => {
+      const giveUp = (): void => {
+        const cause = 'a handler or a disk still blocks its thread, which keeps this program from exiting';
+        log(`warning [MAIN  ] node "${this.name}" has stopped, but ${cause}`);
+        resolve();
+      };
+      thread.on('message', ({ kind }: FromNode) => {
+        if (kind !== 'ended') return;
+        const timer = setTimeout(giveUp, THREAD_END_MS);
+        thread.once('exit', () => clearTimeout(timer));
+      });
     });
     this.#thread = thread;
   }
@@ -120,7 +137,7 @@ export class EmbeddedNode implements LibraryBindings {
   /** Leaves the ring gracefully. `close()` of the client calls this. */
   async stop(): Promise<void> {
     this.#thread.postMessage({ kind: 'leave' } satisfies ToNode);
-    await this.ended;
+    await Promise.race([this.ended, this.#overdue]);
   }
 }
 

@@ -1,4 +1,5 @@
 #include <dlfcn.h>
+#include <signal.h>
 #include <unistd.h>
 
 #include <cstddef>
@@ -14,6 +15,7 @@ namespace {
 constexpr size_t kHeadroomBytes = size_t{2} << 30;
 constexpr int kMaxWaitMs = 5000;
 constexpr uint8_t kFull = 1;
+constexpr uint8_t kFatal = 3;
 
 thread_local uint8_t* flag = nullptr;
 
@@ -24,6 +26,29 @@ size_t OnFullHeap(void*, size_t limit, size_t) {
     for (int ms = 0; ms < kMaxWaitMs && __atomic_load_n(flag, __ATOMIC_SEQ_CST) == kFull; ms++) usleep(1000);
   }
   return limit + kHeadroomBytes;
+}
+
+struct sigaction previousTrap;
+
+/**
+ * V8 traps after a fatal error, such as an array that is too long. That would end the daemon, and then each node that repeats the call.
+ * The thread cannot be unwound, so it stays here.
+ */
+void OnTrap(int number) {
+  if (flag == nullptr) {
+    sigaction(number, &previousTrap, nullptr);
+    raise(number);
+    return;
+  }
+  __atomic_store_n(flag, kFatal, __ATOMIC_SEQ_CST);
+  for (;;) pause();
+}
+
+bool CatchTraps() {
+  struct sigaction action {};
+  action.sa_handler = OnTrap;
+  sigfillset(&action.sa_mask);
+  return sigaction(SIGTRAP, &action, &previousTrap) == 0;
 }
 
 /** `guardHeap(flag)`. Node-API has no such hook. V8's functions are looked up, so that one addon loads in every Node.js. */
@@ -39,7 +64,8 @@ bool GuardHeap(Napi::Env env, Napi::Uint8Array memory) {
     delete kept;
   });
   add(current(), OnFullHeap, nullptr);
-  return true;
+  static const bool catchesTraps = CatchTraps();
+  return catchesTraps;
 }
 
 }  // namespace

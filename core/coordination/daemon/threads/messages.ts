@@ -10,7 +10,7 @@ export const Field = {
 } as const;
 
 /** See `guardHeap` of the addon. */
-export const Heap = { FULL: 1, TERMINATED: 2 } as const;
+export const Heap = { FULL: 1, TERMINATED: 2, FATAL: 3 } as const;
 
 /** `STARTING` is Chorale's own code, and `SERVING` includes the time between jobs. */
 export const Phase = { STARTING: 0, IMPORTING: 1, SERVING: 2, MIGRATING: 3 } as const;

@@ -16,6 +16,8 @@ const CHECK_MS = 50;
 const START_MS = 60_000;
 /** The heap limit does not cover buffers. So the process may grow only by twice that limit, plus this, during one step of a thread. */
 const GROWTH_MB = 512;
+const FATAL =
+  'has caused a fatal error of V8, such as an array that is too long: correct it, and restart the node to free its memory';
 
 export type WorkerEvent = ThreadEvent | ImportResult;
 
@@ -121,6 +123,7 @@ export class ServiceWorker {
     this.stepMs = step === this.step ? before + passedMs : 0;
     this.step = step;
     this.checkAfter(this.hasJob || phase !== Phase.SERVING ? CHECK_MS : IDLE_STEP_MS);
+    if (progress[Field.HEAP] === Heap.FATAL) return this.die(FATAL);
     if (progress[Field.HEAP] === Heap.FULL || this.hasGrownTooMuch()) return this.die(this.fullHeap);
     const limitMs = this.limitOf(phase, task);
     if (this.stepMs >= limitMs) {
