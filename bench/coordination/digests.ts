@@ -15,10 +15,11 @@ export async function digestPercent(): Promise<number> {
   const { prototype } = DigestReader;
   const step = prototype['step'];
   let busyMs = 0;
-  prototype['step'] = function (this: DigestReader<unknown>): void {
+  prototype['step'] = function (this: DigestReader<unknown>): boolean {
     const began = performance.now();
-    step.call(this);
+    const hasMore = step.call(this);
     busyMs += performance.now() - began;
+    return hasMore;
   };
   const cluster = new SimulatedCluster({ nodes: [1] });
   try {

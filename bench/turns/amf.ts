@@ -1,16 +1,17 @@
+import { spawn } from 'node:child_process';
+import { setTimeout as delay } from 'node:timers/promises';
 import { MAX_COMPONENTS } from '../../plugins/amf/configuration/limits.js';
 import { Operations as Amf } from '../../plugins/amf/operations.js';
 import { AdminOperation } from '../../plugins/amf/states.js';
 import type { Caller } from './caller.js';
-import { MEMBERSHIP, STATUS, atOnce, fill, ignored, known, range, row, times } from './row.js';
+import { DUMP, MEMBERSHIP, STATUS, atOnce, drainAndLeave, fill, ignored, range, row, times } from './row.js';
 import type { Scenario } from './row.js';
 
 /** The others are on absent nodes, so that the machine need not run thousands of processes. */
 const RUNNING = 50;
-const PLAN = 'the list of changes is made in one step';
 
-function source(seconds: number, count = MAX_COMPONENTS): { file: string; text: string } {
-  const applications = range(count / 2).map((i) => [
+function source(seconds: number): { file: string; text: string } {
+  const applications = range(MAX_COMPONENTS / 2).map((i) => [
     `a${i}`,
     {
       nodes: i < RUNNING ? ['n1', 'n2'] : ['x1', 'x2'],
@@ -38,14 +39,8 @@ export const amf: Scenario = {
         await one.call(Amf.configure, source(900));
         components = range(MAX_COMPONENTS / 2).map((i) => `safComp=w,safSu=n1,safSg=a${i},safApp=a${i}`);
       }),
-      known(
-        PLAN,
-        row('preview; all components change', () => one.call(Amf.preview, source(901))),
-      ),
-      known(
-        PLAN,
-        row('configure; all components change', () => one.call(Amf.configure, source(901))),
-      ),
+      row('preview; all components change', () => one.call(Amf.preview, source(901))),
+      row('configure; all components change', () => one.call(Amf.configure, source(901))),
       row('administer, progress; 30 locks', () =>
         times(30, async (i) => {
           const request = { operation: AdminOperation.LOCK, name: `safApp=a${RUNNING - 10 + i}` };
@@ -53,6 +48,12 @@ export const amf: Scenario = {
           await one.call(Amf.progress, request);
         }),
       ),
+      row('failed; a process that 40 components monitor exits', async () => {
+        const child = spawn('/bin/sleep', ['60']);
+        await times(RUNNING - 10, (i) => one.call(Amf.pmStart, { ...component(i), pid: child.pid!, errors: 3 }));
+        child.kill();
+        await delay(2000);
+      }),
       row('errorReport, errorClear, pmStart, pmStop; 300 of each', () =>
         atOnce(async (i) => {
           const monitor = { ...component(i % RUNNING), pid: process.pid, errors: 1, qualifier: 1 };
@@ -84,11 +85,10 @@ export const amf: Scenario = {
         }),
       ),
       STATUS,
+      DUMP,
       MEMBERSHIP,
-      row('tree; 30 of 1000 components, because that of 5000 does not fit into a reply', async () => {
-        await one.call(Amf.configure, source(901, 1000));
-        await times(30, () => one.call(Amf.tree));
-      }),
+      row('departing, control.MAINTAIN, control.LEAVE; a node is drained, resumes, and leaves', drainAndLeave),
+      row('tree; 30 of all components', () => times(30, () => one.call(Amf.tree))),
     ];
   },
 };

@@ -1,5 +1,5 @@
 import { CsErrorCode } from '../../core/base/errors.js';
-import { RequestWriter, decodeEvent } from '../../core/protocol/operations.js';
+import { EventReader, RequestWriter } from '../../core/protocol/operations.js';
 import type { Codec, Operation } from '../../core/protocol/operations.js';
 import type { ServiceConnection } from '../../core/protocol/service-connection.js';
 
@@ -17,8 +17,10 @@ export class Caller {
   private sending: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly connection: ServiceConnection) {
+    const events = new EventReader();
     connection.onEvent((message) => {
-      const event = decodeEvent(message);
+      const event = events.read(message);
+      if (event === undefined) return;
       if (event.kind === 'notice') return this.onNotice?.(event.id, event.body);
       const { call, error, body } = event;
       this.waiting.get(call)?.(error === CsErrorCode.OK ? body : new Error(Buffer.from(body).toString()));

@@ -2,7 +2,7 @@ import { SA_TIME_END } from '../../core/sdk/index.js';
 import { Operations as Ckpt, CreationFlags, PART_BYTES, SectionsChosen } from '../../plugins/ckpt/operations.js';
 import { MAX_CHECKPOINTS } from '../../plugins/ckpt/space.js';
 import type { Caller } from './caller.js';
-import { MEMBERSHIP, STATUS, atOnce, bytes, fill, range, row, times, until } from './row.js';
+import { DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, range, row, times, until } from './row.js';
 import type { Scenario } from './row.js';
 
 const SECTIONS = 100_000;
@@ -84,6 +84,7 @@ export const ckpt: Scenario = {
         return sendWhole(Ckpt.write.id, Ckpt.write.request.encode({ handle: 0, elements }));
       }),
       STATUS,
+      DUMP,
       MEMBERSHIP,
       row('unlink, close; 300, one with all sections', () =>
         atOnce((handle) =>

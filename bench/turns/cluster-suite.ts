@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { CmanClient } from '../../plugins/cman/client.js';
 import { Operations as Fence } from '../../plugins/fence/operations.js';
 import { Operations as Manager } from '../../plugins/rgmanager/operations.js';
+import type { RequestResult } from '../../plugins/rgmanager/types.js';
 import type { Caller } from './caller.js';
-import { MEMBERSHIP, STATUS, atOnce, fill, ignored, known, range, row, times } from './row.js';
+import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, fill, ignored, range, row, times, until } from './row.js';
 import type { Scenario } from './row.js';
 
 const SERVICES = 1400;
@@ -24,7 +25,7 @@ export const clusterSuite: Scenario = {
     let one: Caller;
     return [
       fill(
-        'introduce, report, fence.membership, fence.confirm, fence.begin, fence.result; 1400 services start',
+        'introduce, report, settled, fence.membership, fence.confirm, fence.begin, fence.result; 1400 services start',
         async (rig) => {
           [one] = (await rig.callers(1)) as [Caller];
           await one.call(Manager.request, { action: 'enable', service: 'service:s0' });
@@ -46,7 +47,7 @@ export const clusterSuite: Scenario = {
         return one.call(Manager.preview, { text: JSON.stringify(document) });
       }),
       row(
-        'fence.status, fence.history, fence.follow, fence.fence, fence.acknowledge, fence.check, fence.ports, fence.unfence; 300 or 30',
+        'fence.status, fence.history, fence.follow, fence.fence, fence.acknowledge, fence.check, fence.ports, fence.unfence, fence.readmit; 300 or 30',
         async (rig) => {
           const [fence] = (await rig.callers(1, 'fence')) as [Caller];
           await atOnce(() =>
@@ -69,8 +70,22 @@ export const clusterSuite: Scenario = {
         await atOnce((i) => all[i]!.listen(() => undefined));
         await Promise.all(all.flatMap((cman) => [cman.nodes(), cman.cluster(), cman.extra(), cman.expectVotes(3)]));
       }),
-      known('the status of all services is built in one step', STATUS),
-      known('the resource manager transfers and plans all services in one step', MEMBERSHIP),
+      STATUS,
+      DUMP,
+      row('release; a node joins, takes a service, and is lost', async (rig) => {
+        await rig.start(2);
+        await until(async () => {
+          const { json } = await one.call(Manager.request, {
+            action: 'relocate',
+            service: `service:s${AT_ONCE}`,
+            node: 2,
+          });
+          return (JSON.parse(json) as RequestResult).owner === 2;
+        });
+        await rig.keepLongestTurn();
+        await rig.stop(2);
+      }),
+      MEMBERSHIP,
     ];
   },
 };

@@ -9,7 +9,7 @@ import { MAX_TOPICS, Topics } from '../../core/coordination/protocol/topics.js';
 import { MAX_VALUE_BYTES, encodeValue } from '../../core/coordination/protocol/values.js';
 import type { SessionOperation } from '../../core/protocol/sessions.js';
 import { filled } from './caller.js';
-import { AT_ONCE, MEMBERSHIP, STATUS, atOnce, fill, ignored, range, row, times, until } from './row.js';
+import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, fill, ignored, range, row, times, until } from './row.js';
 import type { Scenario } from './row.js';
 
 const value = encodeValue('a short value');
@@ -71,11 +71,12 @@ export const map: Scenario = {
         await atOnce(() => ignored(watch(0, 'none', 100)));
         await Promise.all([
           atOnce((i) => watch(i, 'k')),
-          times(4000, (i) => watch(0, `k${i}/`)),
+          times(4000, (i) => watch(0, `k${i % MAX_STEPS}/`)),
           write(one, { session: true }),
         ]);
       }),
       STATUS,
+      DUMP,
       MEMBERSHIP,
       row('the session of 100,000 keys ends', () => one.close().then(emptied)),
     ];
@@ -113,6 +114,7 @@ export const locks: Scenario = {
         });
       }),
       STATUS,
+      DUMP,
       MEMBERSHIP,
       row('expire; the holder of all locks exits', async () => {
         await one.close();
@@ -150,6 +152,7 @@ export const queues: Scenario = {
         );
       }),
       STATUS,
+      DUMP,
       MEMBERSHIP,
       fill('their worker exits', () => worker.close().then(() => until(async () => (await countsOf()).active === 0))),
       row('failed; 30 full pages', () =>
@@ -182,6 +185,9 @@ export const topics: Scenario = {
       }),
       row('publish, sessions.broadcast; 300 to each', () =>
         atOnce(() => call(one, Topics.publish, { topic: 't0', value })),
+      ),
+      row('publish; the same, while the ring changes', (rig) =>
+        rig.reformDuring(() => atOnce(() => call(one, Topics.publish, { topic: 't0', value }))),
       ),
       row('publish, sessions.fragment; 1 MiB to each', () => call(one, Topics.publish, { topic: 't0', value: large })),
       row('unsubscribe; all clients exit', async () => {

@@ -1,3 +1,5 @@
+import { rejects } from 'node:assert/strict';
+import { CsErrorCode } from '../../core/base/errors.js';
 import { openCfg } from '../../core/client/cfg/index.js';
 import { openCmap } from '../../core/client/cmap/index.js';
 import { connect } from '../../core/client/connect.js';
@@ -10,9 +12,10 @@ import { openVotequorum } from '../../core/client/votequorum/index.js';
 import { requestMessage } from '../../core/protocol/client-message.js';
 import { DATA_LIMIT, GROUP_LIMIT } from '../../core/protocol/evs.js';
 import { Operations as Clm } from '../../plugins/clm/operations.js';
-import { MEMBERSHIP, atOnce, fill, range, row, times } from './row.js';
+import { AT_ONCE, MEMBERSHIP, atOnce, fill, ignored, range, row, times } from './row.js';
 import type { Row, Scenario } from './row.js';
 import type { Rig } from './rig.js';
+import { sendZeroCopy } from './zero-copy.js';
 
 /** Each of 300 clients does the work, and then all close. */
 function clients<C extends { close(): unknown }>(
@@ -53,6 +56,7 @@ const cpg: Scenario = {
       ),
       MEMBERSHIP,
       row('LEAVE, FINALIZE; 300 clients', () => atOnce((i) => all[i]!.leave().then(() => all[i]!.close()))),
+      row('ZERO_COPY_ALLOCATE, ZERO_COPY_EXECUTE, ZERO_COPY_FREE; 300 of 64 KiB or 1 MiB', sendZeroCopy),
     ];
   },
 };
@@ -60,7 +64,6 @@ const cpg: Scenario = {
 const others: Scenario = {
   name: 'core',
   service: 'control',
-  plugins: ['chorale/clm'],
   rows: () => [
     row(
       'cmap.SET, cmap.GET, cmap.ADJUST, cmap.DELETE, cmap.TRACK_ADD, cmap.TRACK_DELETE; 300 trackers of 16 KiB',
@@ -144,6 +147,18 @@ const others: Scenario = {
       'cfg.7; 300 reloads',
       clients(openCfg, (cfg) => cfg.reload()),
     ),
+    row('cfg.3, cfg.4; 300 clients refuse a shutdown', async (rig) => {
+      const [one, ...all] = await rig.open(openCfg, 1 + AT_ONCE);
+      for (const cfg of all) cfg.listen(() => void ignored(cfg.replyToShutdown(false)));
+      await atOnce((i) => all[i]!.trackStart());
+      await rejects(one!.tryShutdown(), { code: CsErrorCode.ERR_BUSY });
+      for (const cfg of all) cfg.close();
+    }),
+    row('cfg.2; a node is killed', async (rig) => {
+      await rig.start(2);
+      const [cfg] = await rig.open(openCfg, 1);
+      await rig.stop(2, () => cfg!.killNode(2, 'a benchmark'));
+    }),
     row('clm.track, clm.nodeGet, clm.trackStop; 300 clients', async (rig) => {
       const all = await rig.callers(undefined, 'clm');
       await atOnce((i) =>
@@ -167,7 +182,7 @@ const others: Scenario = {
       }),
     ),
     row('RELOAD, LOAD, RESTART, UNLOAD; one plugin', async (rig) => {
-      const [control] = (await rig.open(ControlClient.connect, 1)) as [ControlClient];
+      const control = await rig.control();
       await control.reload();
       await control.load('chorale/lck');
       await control.restart('lck');

@@ -4,7 +4,7 @@ import { DefinedOperations as Defined, hashOf } from '../../core/coordination/pr
 import { MAX_STEPS } from '../../core/coordination/protocol/map.js';
 import { decodeValue, encodeValue } from '../../core/coordination/protocol/values.js';
 import { call } from './coordination.js';
-import { MEMBERSHIP, STATUS, atOnce, fill, row, times, until } from './row.js';
+import { DUMP, MEMBERSHIP, STATUS, atOnce, fill, row, times, until } from './row.js';
 import type { Scenario } from './row.js';
 
 const invocation = (name: string, ...args: unknown[]) => ({ name, args: args.map((one) => encodeValue(one)) });
@@ -35,6 +35,7 @@ export const defined: Scenario = {
         }),
       ),
       STATUS,
+      DUMP,
       MEMBERSHIP,
       row('10,000 timers expire', async () => {
         await times(10, (i) => call(one, Defined.change, invocation('expireLater', `k${i}/`, MAX_STEPS)));

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { FilterType, Limits, Operations as Evt } from '../../plugins/evt/operations.js';
 import type { Caller } from './caller.js';
-import { AT_ONCE, MEMBERSHIP, STATUS, atOnce, bytes, fill, range, row, times } from './row.js';
+import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, range, row, times } from './row.js';
 import type { Scenario } from './row.js';
 
 const HOUR_NS = 3600n * 10n ** 9n;
@@ -47,6 +47,17 @@ export const evt: Scenario = {
           });
         }),
       ),
+      row('subscribe; 300 more, while the ring changes', (rig) =>
+        rig.reformDuring(() =>
+          atOnce((i) =>
+            one.call(Evt.subscribe, {
+              channel: 1,
+              subscription: AT_ONCE + i,
+              filters: [{ type: FilterType.EXACT, pattern: bytes('none') }],
+            }),
+          ),
+        ),
+      ),
       row('publish; the largest events and filters, to 300 clients', async () => {
         const patterns = range(Limits.PATTERNS).map(() => new Uint8Array(Limits.PATTERN));
         const filters = patterns.map((pattern) => ({ type: FilterType.EXACT, pattern }));
@@ -63,6 +74,7 @@ export const evt: Scenario = {
         await delay(1000);
       }),
       STATUS,
+      DUMP,
       MEMBERSHIP,
       row('unlink, close; all channels with their events', async () => {
         await times(Limits.CHANNELS, (i) => one.call(Evt.unlink, { name: bytes(`c${i}`) }));

@@ -1,7 +1,8 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { MAX_LOCKS } from '../../plugins/lck/lock-space.js';
 import { LockFlags, LockMode, Operations as Lck } from '../../plugins/lck/operations.js';
 import type { Caller } from './caller.js';
-import { AT_ONCE, MEMBERSHIP, STATUS, atOnce, bytes, fill, ignored, range, row, times } from './row.js';
+import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, ignored, range, row, times } from './row.js';
 import type { Scenario } from './row.js';
 
 const LOCKS = 100_000;
@@ -42,9 +43,15 @@ export const lck: Scenario = {
         }),
       ),
       STATUS,
+      DUMP,
       MEMBERSHIP,
       row('300 clients exit', async () => all.forEach((client) => client.close())),
-      row('the holder of 100,000 locks exits', async () => owner.close()),
+      row('the holder of 100,000 locks exits, while the ring changes', (rig) =>
+        rig.reformDuring(async () => {
+          owner.close();
+          await delay(500);
+        }),
+      ),
     ];
   },
 };

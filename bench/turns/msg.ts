@@ -4,7 +4,7 @@ import { MAX_MESSAGES } from '../../plugins/msg/queue.js';
 import { MAX_MEMBERS, MAX_QUEUES } from '../../plugins/msg/space.js';
 import { filled } from './caller.js';
 import type { Caller } from './caller.js';
-import { AT_ONCE, MEMBERSHIP, STATUS, atOnce, bytes, fill, ignored, range, row, times } from './row.js';
+import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, ignored, range, row, times } from './row.js';
 import type { Scenario } from './row.js';
 
 const GROUPS = 1024;
@@ -65,6 +65,7 @@ export const msg: Scenario = {
         await atOnce((i) => one.call(Msg.groupRemove, member(2 * MAX_MEMBERS + i)));
       }),
       STATUS,
+      DUMP,
       MEMBERSHIP,
       row('send; 300 broadcasts to 1024 queues', () =>
         atOnce((i) => all[i]!.call(Msg.send, { destination: group(0), content })),

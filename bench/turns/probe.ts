@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { isMainThread } from 'node:worker_threads';
 import { startProfile } from './profile.js';
 
-const QUIET_MS = 60;
+const QUIET_MS = 300;
 const QUIET_UTILIZATION = 0.5;
 
 interface Interval {
@@ -22,11 +22,17 @@ async function watch(): Promise<void> {
   const stacksOf = process.env['CHORALE_TURNS_PROFILE'] === undefined ? undefined : await startProfile();
   const file = openSync('/proc/thread-self/schedstat', 'r');
   const text = Buffer.alloc(64);
-  const cpuMs = (): number => {
+  const schedulerMs = (): number[] => {
     // Otherwise the kernel updates the figure only at its next tick.
     process.cpuUsage();
-    return parseInt(text.toString('latin1', 0, readSync(file, text, 0, text.length, 0))) / 1e6;
+    return text
+      .toString('latin1', 0, readSync(file, text, 0, text.length, 0))
+      .split(' ', 2)
+      .map((ns) => Number(ns) / 1e6);
   };
+  const cpuMs = (): number => schedulerMs()[0]!;
+  /** Running or runnable. The event loop's own figure stays high for seconds after the last message. */
+  const busyMs = (): number => schedulerMs().reduce((a, b) => a + b);
   const turns: (Interval & { readonly ms: number })[] = [];
   const collections: Interval[] = [];
   new PerformanceObserver((list) => {
@@ -49,9 +55,9 @@ async function watch(): Promise<void> {
 
   const report = async (): Promise<void> => {
     for (let utilization = 1; utilization > QUIET_UTILIZATION;) {
-      const start = performance.eventLoopUtilization();
+      const [busy, start] = [busyMs(), performance.now()] as const;
       await delay(QUIET_MS);
-      ({ utilization } = performance.eventLoopUtilization(start));
+      utilization = (busyMs() - busy) / (performance.now() - start);
     }
     let longest = { from: 0, to: 0, ms: 1 };
     for (const turn of turns) {

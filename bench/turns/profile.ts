@@ -2,8 +2,8 @@ import { Session } from 'node:inspector/promises';
 import { performance } from 'node:perf_hooks';
 
 const INTERVAL_US = 4000;
-const SHOWN_STACKS = 3;
-const SHOWN_FRAMES = 6;
+const SHOWN_STACKS = 4;
+const SHOWN_FRAMES = 9;
 
 /** Samples this thread. The result names the most frequent stacks between two readings of `performance.now()`, and starts again. */
 export async function startProfile(): Promise<(from: number, to: number) => Promise<string[]>> {

@@ -3,8 +3,10 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { connect } from '../../core/client/connect.js';
+import { ControlClient } from '../../core/client/control-client.js';
 import { sessionBindings } from '../../core/client/session/daemon-bindings.js';
 import { SessionClient } from '../../core/client/session/session-client.js';
 import { removeLeftovers } from '../../core/ipc/directories.js';
@@ -12,7 +14,7 @@ import { freePort } from '../../core/platform/free-port.js';
 import { addressOf, temporaryDirectory } from '../../core/platform/loopback-layout.js';
 import { Caller } from './caller.js';
 import type { LongestTurn } from './probe.js';
-import { AT_ONCE, until } from './row.js';
+import { AT_ONCE, section, until } from './row.js';
 import type { Scenario } from './row.js';
 
 const CHORALED = fileURLToPath(new URL('../../core/cli/choraled.js', import.meta.url));
@@ -40,12 +42,20 @@ export class Rig {
   ) {}
 
   static async create(scenario: Scenario): Promise<Rig> {
-    return new Rig(scenario, await temporaryDirectory('chorale-turns-'), await freePort(NODES.map(addressOf), 1));
+    return new Rig(scenario, await temporaryDirectory('chorale-turns-'), await freePort(NODES.map(addressOf), 4));
   }
 
   /** For the client libraries. */
   get options(): { readonly path: string; readonly timeoutMs: number } {
-    return { path: join(this.directory, 'choraled-n1.sock'), timeoutMs: PATIENCE_MS };
+    return this.optionsOf(1);
+  }
+
+  optionsOf(node: number): Rig['options'] {
+    return { path: join(this.directory, `choraled-n${node}.sock`), timeoutMs: PATIENCE_MS };
+  }
+
+  async control(node = 1): Promise<ControlClient> {
+    return (await this.open(() => ControlClient.connect(this.optionsOf(node)), 1))[0]!;
   }
 
   get log(): string {
@@ -71,7 +81,7 @@ export class Rig {
       daemon.send('reset');
     });
     await this.formed(this.daemons.size);
-    this.longest = await this.longestTurn();
+    await this.keepLongestTurn();
   }
 
   async splitAndMerge(): Promise<void> {
@@ -79,12 +89,22 @@ export class Rig {
     await this.formed(1);
     this.daemons.get(2)!.kill('SIGCONT');
     await this.formed(2);
-    this.longest = await this.longestTurn();
+    await this.keepLongestTurn();
   }
 
-  async stop(node: number): Promise<void> {
-    await this.kill(node);
-    await this.formed(this.daemons.size);
+  /** Forms new rings of the same members, until the work has ended. */
+  async reformDuring(work: () => Promise<unknown>): Promise<void> {
+    const control = await this.control();
+    const ended = work().then(() => true);
+    do await Promise.all([this.formed(this.daemons.size), control.restart('clm')]);
+    while (!(await Promise.race([ended, delay(0, false)])));
+  }
+
+  /** `end` makes the daemon exit by itself. */
+  async stop(node: number, end?: () => Promise<unknown>): Promise<void> {
+    const formed = this.formed(this.daemons.size - 1);
+    if (end !== undefined) await Promise.all([end(), formed]);
+    await Promise.all([this.kill(node), formed]);
   }
 
   /** Waits until the daemons are quiet. Returns the longest turn since the last call. */
@@ -96,6 +116,11 @@ export class Rig {
     const longest = (await Promise.all(turns)).reduce((a, b) => (a.ms > b.ms ? a : b), this.longest);
     this.longest = NO_TURN;
     return longest;
+  }
+
+  /** The figures of a daemon end with it. */
+  async keepLongestTurn(): Promise<void> {
+    this.longest = await this.longestTurn();
   }
 
   /** Opens clients, which are closed with the rig at the latest. */
@@ -150,18 +175,24 @@ export class Rig {
   }
 
   private corosyncConf(home: string): string {
-    const section = (name: string, ...lines: string[]): string => `${name} {\n${lines.join('\n')}\n}\n`;
-    const nodes = NODES.map((id) =>
+    const {
+      totem = ['transport: udpu'],
+      system = [],
+      sections = [],
+      nodeIds = NODES,
+    } = this.scenario.corosyncConf?.(home, this.port) ?? {};
+    const nodes = nodeIds.map((id) =>
       section('node', `name: n${id}`, `nodeid: ${id}`, `ring0_addr: ${addressOf(id)}`, `quorum_votes: ${votesOf(id)}`),
     );
     const link = section('interface', 'linknumber: 0', `mcastport: ${this.port}`);
     return [
-      section('totem', 'version: 2', 'cluster_name: turns', 'transport: udpu', `token: ${TOKEN_MS}`, link),
+      section('totem', 'version: 2', 'cluster_name: turns', ...totem, `token: ${TOKEN_MS}`, link),
       section('nodelist', ...nodes),
       section('quorum', 'provider: corosync_votequorum'),
       section('logging', 'to_stderr: yes', 'to_syslog: no'),
-      section('system', `state_dir: ${home}/state`, 'sched_rr: no'),
-      ...(this.scenario.plugins ?? []).map((name) => section('service', `name: ${name}`)),
+      section('system', `state_dir: ${home}/state`, 'sched_rr: no', ...system),
+      ...sections,
+      ...['chorale/clm', ...(this.scenario.plugins ?? [])].map((name) => section('service', `name: ${name}`)),
     ].join('');
   }
 

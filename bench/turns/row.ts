@@ -1,5 +1,4 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { ControlClient } from '../../core/client/control-client.js';
 import type { Rig } from './rig.js';
 
 /** The number of calls, or of clients, that a row has at once. */
@@ -11,8 +10,6 @@ export interface Row {
   readonly covers: readonly string[];
   /** Later rows need its effects. */
   readonly prepares?: boolean;
-  /** Why it is above the limit. */
-  readonly knownCause?: string;
   run(rig: Rig): Promise<unknown>;
 }
 
@@ -24,8 +21,15 @@ export interface Scenario {
   readonly plugins?: readonly string[];
   /** Elements for a cluster.conf, which then replaces corosync.conf. */
   readonly clusterConf?: (directory: string) => string;
+  /** Changes to corosync.conf. `port` is that of the ring. */
+  readonly corosyncConf?: (
+    home: string,
+    port: number,
+  ) => Partial<Record<'totem' | 'system' | 'sections', string[]> & { nodeIds: number[] }>;
   rows(): Row[];
 }
+
+export const section = (name: string, ...lines: string[]): string => `${name} {\n${lines.join('\n')}\n}\n`;
 
 /** The title begins with the names of the operations and a semicolon, unless it has none. */
 export function row(title: string, run: Row['run']): Row {
@@ -36,10 +40,6 @@ export function fill(title: string, run: Row['run']): Row {
   return { ...row(title, run), prepares: true };
 }
 
-export function known(knownCause: string, slow: Row): Row {
-  return { ...slow, knownCause };
-}
-
 /** The state goes to a second node, which is then cut off, returns, and stops. */
 export const MEMBERSHIP = row('a node joins, is lost, and merges', async (rig) => {
   await rig.start(2);
@@ -47,10 +47,21 @@ export const MEMBERSHIP = row('a node joins, is lost, and merges', async (rig) =
   await rig.stop(2);
 });
 
+export async function drainAndLeave(rig: Rig): Promise<void> {
+  await rig.start(2);
+  const control = await rig.control(2);
+  for (const kind of ['drain', 'resume'] as const)
+    await until(async () => (await control.maintain({ kind, nodeId: 2 })).waiting === undefined);
+  await rig.keepLongestTurn();
+  await rig.stop(2, () => control.leave());
+}
+
+/** A pattern is a regular expression for "SCENARIO: ROW", or a row's whole title. */
 export function selectRows(scenario: Scenario, patterns: readonly string[]): Row[] {
   const rows = scenario.rows();
   const matches = ({ title }: Row): boolean =>
-    patterns.length === 0 || patterns.some((pattern) => new RegExp(pattern).test(`${scenario.name}: ${title}`));
+    patterns.length === 0 ||
+    patterns.some((pattern) => pattern === title || new RegExp(pattern).test(`${scenario.name}: ${title}`));
   return rows.slice(0, rows.findLastIndex(matches) + 1).filter((one) => one.prepares === true || matches(one));
 }
 
@@ -79,7 +90,9 @@ export function ignored(call: Promise<unknown>): Promise<unknown> {
 }
 
 export const STATUS = row('an operator asks for the status, and searches the lists', async (rig) => {
-  const [control] = await rig.open(ControlClient.connect, 1);
-  await control!.overview();
-  await control!.lists({ search: 'none', skip: 0, limit: 100 });
+  const control = await rig.control();
+  await control.overview();
+  await control.lists({ search: 'none', skip: 0, limit: 100 });
 });
+
+export const DUMP = row('control.DUMP, control.PART; the whole state', async (rig) => (await rig.control()).dump());

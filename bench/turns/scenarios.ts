@@ -6,6 +6,7 @@ import { CORE_SERVICES } from './core-services.js';
 import { defined } from './defined.js';
 import { evt } from './evt.js';
 import { lck } from './lck.js';
+import { managed } from './managed.js';
 import { msg } from './msg.js';
 import type { Scenario } from './row.js';
 
@@ -21,5 +22,6 @@ export const SCENARIOS: readonly Scenario[] = [
   ckpt,
   amf,
   ...CORE_SERVICES,
+  managed,
   clusterSuite,
 ];

@@ -14,6 +14,7 @@ import {
   LoadRequest,
   LogReply,
   LogRequest,
+  LongResponse,
   OverviewReply,
   AcceptLossRequest,
   DurableStateRequest,
@@ -63,7 +64,7 @@ export class ControlClient {
     return JSON.parse(DumpReply.decode(await this.ask(ControlRequest.DUMP)).json);
   }
 
-  /** A page of the services' lists. With a limit above 0, name one list, or the response may be too long. */
+  /** A page of the services' lists. */
   async lists(query: ListQuery): Promise<ListView[]> {
     return JSON.parse(await this.command(ControlRequest.LISTS, ListsRequest.encode(query))) as ListView[];
   }
@@ -144,16 +145,27 @@ export class ControlClient {
   }
 
   private async ask(id: number, body?: Uint8Array): Promise<Uint8Array> {
-    return responseBody(await this.connection.request(requestMessage(id, body)), 'the daemon refuses');
+    const response = await this.connection.request(requestMessage(id, body));
+    const rest = response.subarray(RESPONSE_HEADER_BYTES);
+    const error = rest.length === 0 ? undefined : MessageView.over(response).i32(16);
+    if (error === CsErrorCode.ERR_FAILED_OPERATION)
+      throw new CsError('ERR_FAILED_OPERATION', TextReply.decode(rest).text);
+    if (error === CsErrorCode.ERR_TOO_BIG) return this.fetch(LongResponse.decode(rest));
+    return responseBody(response, 'the daemon refuses');
+  }
+
+  private async fetch(long: LongResponse): Promise<Uint8Array> {
+    const whole = new Uint8Array(long.length);
+    for (let at = 0; at < whole.length;) {
+      const part = await this.ask(ControlRequest.PART, LongResponse.encode(long));
+      whole.set(part, at);
+      at += part.length;
+    }
+    return whole;
   }
 
   private async command(id: number, body?: Uint8Array): Promise<string> {
-    const response = await this.connection.request(requestMessage(id, body));
-    if (MessageView.over(response).i32(16) === CsErrorCode.ERR_FAILED_OPERATION) {
-      const { text } = TextReply.decode(response.subarray(RESPONSE_HEADER_BYTES));
-      throw new CsError('ERR_FAILED_OPERATION', text);
-    }
-    return TextReply.decode(responseBody(response, 'the daemon refuses')).text;
+    return TextReply.decode(await this.ask(id, body)).text;
   }
 }
 

@@ -1,3 +1,5 @@
+import { jsonInSteps } from '../base/json-in-steps.js';
+import type { Steps } from '../base/turns.js';
 import { jsonReplacer } from '../base/plain-json.js';
 import { bodyOf } from '../protocol/packet.js';
 import { CONTROL_SERVICE, ControlRequest } from '../protocol/control.js';
@@ -19,6 +21,7 @@ import {
   LoadRequest,
   LogReply,
   LogRequest,
+  LongResponse,
   OverviewReply,
   AcceptLossRequest,
   DurableStateRequest,
@@ -32,6 +35,7 @@ import type { ListQuery, ListView } from '../protocol/lists.js';
 import type { MaintenanceReply, MaintenanceRequest } from '../protocol/maintenance.js';
 import type { ManageRequest, RotationReply, RotationRequest } from '../protocol/management.js';
 import type { LogPage, Overview } from '../protocol/overview.js';
+import { LongResponses } from './long-responses.js';
 
 /** Operator commands. The asynchronous ones resolve to a message for the operator, or reject with the reason. */
 export interface ControlActions {
@@ -66,6 +70,8 @@ export interface ControlActions {
 export class ControlService extends LocalService {
   readonly requestTurns = new Inbox(operatorTurns, () => undefined);
   private readonly connections = new WeakMap<Client, AbortController>();
+  private readonly responses = new LongResponses();
+  private readonly dumps = operatorTurns.queue();
 
   constructor(private readonly actions: ControlActions) {
     super(CONTROL_SERVICE);
@@ -76,11 +82,11 @@ export class ControlService extends LocalService {
   override readonly request = (id: number, client: Client, request: MessageView): void => {
     switch (id) {
       case ControlRequest.STATUS:
-        return client.respond([responseMessage(id, StatusReply.encode(statusReply(this.actions.status())))]);
+        return this.responses.send(client, id, StatusReply.encode(statusReply(this.actions.status())));
       case ControlRequest.DUMP:
-        return client.respond([
-          responseMessage(id, DumpReply.encode({ json: JSON.stringify(this.actions.dump(), jsonReplacer) })),
-        ]);
+        return this.dumps.add(this.dump(client));
+      case ControlRequest.PART:
+        return this.responses.sendPart(client, decode(LongResponse, request));
       case ControlRequest.RELOAD:
         return this.answer(client, id, this.actions.reload());
       case ControlRequest.LOAD: {
@@ -107,7 +113,7 @@ export class ControlService extends LocalService {
       }
       case ControlRequest.OVERVIEW: {
         const { status, ...rest } = this.actions.overview();
-        return client.respond([responseMessage(id, OverviewReply.encode({ ...rest, status: statusReply(status) }))]);
+        return this.responses.send(client, id, OverviewReply.encode({ ...rest, status: statusReply(status) }));
       }
       case ControlRequest.LOG:
         return client.respond([
@@ -139,6 +145,17 @@ export class ControlService extends LocalService {
     }
   };
 
+  private *dump(client: Client): Steps {
+    try {
+      const state = this.actions.dump();
+      yield;
+      const json = yield* jsonInSteps(state, jsonReplacer);
+      this.responses.send(client, ControlRequest.DUMP, DumpReply.encode({ json }));
+    } catch (error) {
+      fail(client, ControlRequest.DUMP, error);
+    }
+  }
+
   private async manage(json: string, client: Client): Promise<string> {
     return JSON.stringify(await this.actions.manage(JSON.parse(json) as ManageRequest, this.closed(client)));
   }
@@ -160,14 +177,16 @@ export class ControlService extends LocalService {
 
   private answer(client: Client, id: number, work: Promise<string>): void {
     work.then(
-      (text) => client.respond([responseMessage(id, TextReply.encode({ text }))]),
-      (error: unknown) => {
-        rethrowViolation(error);
-        const body = TextReply.encode({ text: messageOf(error) });
-        client.respond([responseMessage(id, body, CsErrorCode.ERR_FAILED_OPERATION)]);
-      },
+      (text) => this.responses.send(client, id, TextReply.encode({ text })),
+      (error: unknown) => fail(client, id, error),
     );
   }
+}
+
+function fail(client: Client, id: number, error: unknown): void {
+  rethrowViolation(error);
+  const body = TextReply.encode({ text: messageOf(error) });
+  client.respond([responseMessage(id, body, CsErrorCode.ERR_FAILED_OPERATION)]);
 }
 
 function decode<T>(codec: { decode(bytes: Uint8Array): T }, request: MessageView): T {

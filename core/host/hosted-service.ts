@@ -211,8 +211,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     if (this.state !== 'running') return this.observe(fn, message);
     try {
       if (this.inbox.isBehind) this.inbox.defer(fn, message, sender);
-      else if (this.synchronizing) this.handleAtOnce(fn, message, sender);
-      else if (this.defersMessages) this.handleInTurn(fn, message, sender);
+      else if (this.defersMessages && !this.synchronizing) this.handleInTurn(fn, message, sender);
       else this.handle(fn, message, sender);
     } catch (error) {
       if (isMalformed(error)) throw error;
@@ -231,9 +230,9 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     return undefined;
   }
 
-  /** @internal A message must be handled in the configuration in which the ring has delivered it. */
-  finishMessages(): void {
-    if (this.inbox.isBehind) this.guarded('its waiting messages', () => this.inbox.finish());
+  /** @internal Its `syncInit` may still wait behind messages of an earlier ring. */
+  get delaysSynchronization(): boolean {
+    return this.running && this.synchronizes && this.inbox.isBehind;
   }
 
   /** A waiting service starts with the next regular configuration, and sees all members as having joined. */
@@ -242,7 +241,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
       this.start();
       configuration = { ...configuration, joined: configuration.members };
     }
-    this.guarded('configurationChanged', () => {
+    this.afterMessages('configurationChanged', () => {
       this.durability?.configurationChanged(configuration);
       this.engine.configurationChanged?.(configuration);
     });
@@ -287,14 +286,13 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
-    this.finishMessages();
     this.synchronizing = true;
     const came = this.fresh ? transitional.filter((nodeId) => nodeId === this.nodeId) : transitional;
-    this.guarded('syncInit', () => this.engine.sync!.syncInit(came, members, ringId));
+    this.afterMessages('syncInit', () => this.engine.sync!.syncInit(came, members, ringId));
   }
 
   syncProcess(): boolean {
-    this.finishMessages();
+    if (this.running && this.inbox.isBehind) return false;
     return this.guarded('syncProcess', () => this.engine.sync!.syncProcess()) || !this.running;
   }
 
@@ -308,7 +306,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   syncAbort(): void {
-    this.guarded('syncAbort', () => this.engine.sync!.syncAbort());
+    this.afterMessages('syncAbort', () => this.engine.sync!.syncAbort());
     this.synchronizing = false;
   }
 
@@ -403,7 +401,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   private handleInTurn(fn: number, message: MessageView, sender: number): void {
     const { inbox } = this;
-    if (inbox.isTurnOver()) return inbox.defer(fn, message, sender);
+    if (inbox.budget.isSpent()) return inbox.defer(fn, message, sender);
     inbox.budget.enter();
     try {
       this.handle(fn, message, sender);
@@ -412,10 +410,16 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     }
   }
 
-  private handleAtOnce(fn: number, message: MessageView, sender: number): void {
-    this.handle(fn, message, sender);
-    // Its steps must not see the members' lists of services change.
-    this.finishMessages();
+  /** A message must be handled in the configuration in which the ring has delivered it. */
+  private afterMessages(what: string, callback: () => void): void {
+    // A lease must not outlast its configuration. The long work of such an engine waits in its log.
+    if (this.durability !== undefined) this.finishMessages();
+    if (this.running && this.inbox.isBehind) this.inbox.append(() => this.guarded(what, callback));
+    else this.guarded(what, callback);
+  }
+
+  private finishMessages(): void {
+    if (this.inbox.isBehind) this.guarded('its waiting messages', () => this.inbox.finish());
   }
 
   /** The result is undefined unless the engine runs and the callback returns. */

@@ -76,7 +76,7 @@ export function createInstance(
     const error = gate.service!.handleDeferred(fn, message, sender);
     if (error !== undefined) node.router.malformed(gate.service!, fn, sender, error);
   };
-  const inbox = new Inbox(turns, handleDeferred, node.router);
+  const inbox = (gate.inbox = new Inbox(turns, handleDeferred, () => node.router.currentView()));
   const ends = [() => clock.close(), () => turns.close(), () => inbox.clear()];
   const release = (): void => ends.splice(0).forEach((end) => end());
   const container = new Container({ parent: node.container });
@@ -147,7 +147,12 @@ export function createInstance(
  */
 class ServiceGate implements RingGate {
   service: HostedService | undefined;
+  inbox: Inbox | undefined;
   tx: Float64Array = new Float64Array(0);
+
+  get view(): Inbox['view'] {
+    return this.inbox?.view;
+  }
 
   get open(): boolean {
     return this.service?.state === 'running';

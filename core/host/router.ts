@@ -10,6 +10,7 @@ import type { GroupAppender, GroupProxy, Position, Ring, RingGroup } from '../ba
 import { FIRST_NAMED_SERVICE_ID } from '../base/service-table.js';
 import { SERVICE_ID_LIMIT, ringExtension } from './service-engine.js';
 import type { ServiceRing, ServiceRingExtensions } from './service-engine.js';
+import type { RingView } from './turns/inbox.js';
 
 /** The offset of the size field in the message header. */
 const SIZE_AT = 8;
@@ -54,6 +55,8 @@ export interface RingGate {
   readonly open: boolean;
   /** Counts the messages sent by function number; its length is the number of functions. */
   readonly tx: Float64Array;
+  /** @internal Set while the service is behind the ring. */
+  readonly view?: RingView | undefined;
   /** Runs a callback of the service unless it has ended. */
   run(callback: () => void, what?: string): void;
 }
@@ -73,6 +76,8 @@ export class Router {
   synchronizing = false;
   /** The services of each member; the host sets it. */
   servicesOf: NonNullable<ServiceRing['servicesOf']> = () => undefined;
+  /** @internal The same as a map that never changes. */
+  serviceLists: () => ReadonlyMap<number, { readonly ids: ReadonlySet<number> }> = () => new Map();
   private readonly limit = new RateLimit(1);
   private readonly group: RingGroup;
   private keepsListening = false;
@@ -86,6 +91,12 @@ export class Router {
     private readonly littleEndian = true,
   ) {
     this.group = ring.join(SERVICE_GROUP, (message, sender) => this.receive(message, sender));
+  }
+
+  /** @internal */
+  currentView(): RingView {
+    const lists = this.serviceLists();
+    return { synchronizing: this.synchronizing, servicesOf: (nodeId) => lists.get(nodeId)?.ids };
   }
 
   attach(target: MessageTarget): void {
@@ -233,6 +244,10 @@ class RoutedRing implements ServiceRing {
     return this.router.synchronizing;
   }
 
+  get synchronizingAtDelivery(): boolean {
+    return (this.gate.view ?? this.router).synchronizing;
+  }
+
   whenRoom(listener: () => void): void {
     this.router.whenRoom(() => this.gate.run(listener, 'whenRoom'));
   }
@@ -246,7 +261,7 @@ class RoutedRing implements ServiceRing {
   }
 
   servicesOf(nodeId: number): ReadonlySet<number> | undefined {
-    return this.router.servicesOf(nodeId);
+    return (this.gate.view ?? this.router).servicesOf(nodeId);
   }
 
   withdraw(): void {

@@ -197,6 +197,8 @@ export interface ServiceRing {
    * from before the configuration, so only synchronization itself should send.
    */
   readonly synchronizing: boolean;
+  /** For a handler that may have waited for its turn: the value when the ring delivered the message, which all members share. */
+  readonly synchronizingAtDelivery?: boolean;
   /** Calls `listener` once, after the next token has passed. Use it to retry when `multicast` returns false. */
   whenRoom(listener: () => void): void;
   /** The extensions that the ring has. For one that the manifest requires, use `ringExtension`. */

@@ -60,7 +60,6 @@ export class ServiceHost {
 
     // Before the synchronization engine, which begins its work at the same event.
     ring.onConfiguration((configuration) => {
-      for (const service of this.plugins.services) service.finishMessages();
       this.router.synchronizing = true;
       this.plugins.configurationChanged(configuration);
       for (const listener of this.configurationListeners) listener(configuration);
@@ -77,13 +76,15 @@ export class ServiceHost {
     };
     const logger = loggerOf('SYNC');
     const names = new ServiceNames(ring.nodeId, () => this.plugins.services, loggerOf('SERV'));
-    this.sync = new SyncEngine({ totem: ring, logger, clock, littleEndian, names, onComplete });
+    const isReady = (): boolean => !this.plugins.services.some((service) => service.delaysSynchronization);
+    this.sync = new SyncEngine({ totem: ring, logger, clock, littleEndian, names, isReady, onComplete });
     const rules = (): QuorumRules => this.quorumRules(dependencies.nodes?.() ?? []);
     const scheduler = new TurnScheduler(clock, dependencies.simulatedSteps);
     const watch = callWatch(dependencies);
     const node = { ...dependencies, container: new Container(), router: this.router, scheduler, rules, watch };
     this.plugins = new PluginHost(node, this.hub, this.sync, loggerOf('SERV'), () => this.reformWhenSettled());
     this.router.servicesOf = (nodeId) => this.sync.servicesOf(nodeId);
+    this.router.serviceLists = () => this.sync.serviceLists;
     this.reformTimer = clock.timer(() => ring.reform());
   }
 

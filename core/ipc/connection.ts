@@ -1,5 +1,7 @@
 import { FAR_BEHIND_BYTES, ReaderState } from '../base/reader-state.js';
-import { REQUEST_HEADER_BYTES } from '../protocol/client-message.js';
+import { CsErrorCode } from '../base/errors.js';
+import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, responseMessage } from '../protocol/client-message.js';
+import { lengthOf } from '../protocol/operations.js';
 import type { ChannelLoad, ClientChannel, ClientPort, Credentials } from '../host/client-hub.js';
 import { ClientBacklog } from '../host/queues/client-backlog.js';
 import type { BacklogPool } from '../host/queues/client-backlog.js';
@@ -151,6 +153,10 @@ export class Connection implements ClientChannel {
     return this.port?.awaitsTurn === true;
   }
 
+  private get maxMessage(): number {
+    return this.carrier?.offer.maxMessage ?? MAX_CLIENT_MESSAGE_BYTES;
+  }
+
   private get blocked(): boolean {
     return this.cut || this.flowControl !== FlowControl.OPEN || (this.held >= 0 && !this.resumed);
   }
@@ -158,6 +164,7 @@ export class Connection implements ClientChannel {
   respond(parts: readonly Uint8Array[]): void {
     if (this.cut || !this.open) return;
     this.counts.responses++;
+    if (lengthOf(parts) > this.maxMessage) parts = [responseMessage(0, undefined, CsErrorCode.ERR_TOO_BIG)];
     if (this.carrier !== undefined && this.backlog.responses.length === 0 && this.carrier.respond(parts)) return;
     this.backlog.queueResponse(parts);
   }
@@ -166,6 +173,9 @@ export class Connection implements ClientChannel {
     if (this.cut || !this.open) return;
     this.counts.events++;
     this.backlog.event(this.carrier, parts, joined, shared);
+    // It would stay at the head of the queue for ever.
+    if (this.backlog.events.length > 0 && lengthOf(parts) > this.maxMessage)
+      this.host.drop(this, `an event of ${lengthOf(parts)} bytes exceeds the ${this.maxMessage} that it accepts`);
   }
 
   eventList(list: EventList): void {

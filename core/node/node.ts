@@ -32,6 +32,9 @@ import { RateMeter } from './rate-meter.js';
 import { ServiceHost } from '../host/service-host.js';
 import { Totem } from '../totem/totem.js';
 
+/** A dump takes one turn of the event loop, which all of 100,000 locks would hold for longer than a lease. */
+const MAX_DUMPED_ENTRIES = 10_000;
+
 /** The maximum wait for the services' last messages when the node leaves. */
 const LEAVE_TIMEOUT_MS = 500;
 /** Rotations whose messages a node may hold at once: they are released when the token's aru has covered them in two. */
@@ -349,7 +352,7 @@ export class ChoraleNode {
     return { ring: statistics, packing: this.packing.counters, transport: transport.counters, available, waiting };
   }
 
-  /** Everything, as plain data: for a state dump and for tests. */
+  /** Everything, as plain data: for a state dump and for tests. A service may shorten its lists to `maxEntries`. */
   dump(): Record<string, unknown> {
     return {
       status: this.status,
@@ -359,7 +362,10 @@ export class ChoraleNode {
       router: { ...this.services.router.counters },
       sync: this.services.sync.dump(),
       clients: this.hub.clientCount(),
-      services: Object.fromEntries(this.host.services.map((service) => [service.name, service.dump()])),
+      maxEntries: MAX_DUMPED_ENTRIES,
+      services: Object.fromEntries(
+        this.host.services.map((service) => [service.name, service.dump(MAX_DUMPED_ENTRIES)]),
+      ),
     };
   }
 

@@ -37,6 +37,7 @@ export function responseBody(message: Uint8Array, what: string): Uint8Array {
 const ADVICE = new Map<number, string>([
   [CsErrorCode.ERR_TRY_AGAIN, 'the node is busy with a membership change or with other messages; try again'],
   [CsErrorCode.ERR_INVALID_PARAM, 'the service did not understand the request; client and daemon have to match'],
+  [CsErrorCode.ERR_TOO_BIG, 'the request or its response is longer than the connection allows; ask for less'],
   [CsErrorCode.ERR_LIBRARY, "the service has failed; see the daemon's log"],
 ]);
 

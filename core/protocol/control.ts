@@ -41,6 +41,8 @@ export const ControlRequest = {
   DURABLE_STATE: 10,
   /** TextReply: `DurableState.identity`, also without quorum. */
   STATE_DIR: 11,
+  /** LongResponse; the next bytes of that response. */
+  PART: 31,
 } as const;
 
 /** Where a node keeps its durable state, and how far the log of each service must reach to have all acknowledged changes. */

@@ -1,6 +1,6 @@
-import { allocate, u32At } from '../base/bytes.js';
+import { allocate, concat, u32At } from '../base/bytes.js';
 import { CsErrorCode } from '../base/errors.js';
-import { REQUEST_HEADER_BYTES, RESPONSE_HEADER_BYTES } from './client-message.js';
+import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, RESPONSE_HEADER_BYTES } from './client-message.js';
 import { MalformedMessage } from '../base/message-view.js';
 
 /*
@@ -9,6 +9,9 @@ import { MalformedMessage } from '../base/message-view.js';
  * may have any number outstanding;
  * - a completion, event 0: header {id 0, error}, u32 call, u32 zero, the body or, for an error, its cause as text;
  * - a notice, event 1 and up: header {id = the notice's}, the body.
+ *
+ * A reply that exceeds one message is sent as consecutive notices `REPLY_PART`, and then a completion with an error. A library that
+ * ignores those notices reports that error.
  *
  * Completions and notices arrive in the order in which the engine produced them.
  */
@@ -104,6 +107,13 @@ export function notice<B>(id: number, body: Codec<B>): Notice<B> {
 const COMPLETION = 0;
 const CALL_BYTES = 8;
 
+/** The longest body of a completion. */
+export const MAX_REPLY_BYTES = MAX_CLIENT_MESSAGE_BYTES - RESPONSE_HEADER_BYTES - CALL_BYTES;
+export const REPLY_PART = notice<Uint8Array>(2 ** 31 - 1, {
+  encode: (bytes) => bytes,
+  decode: (bytes) => bytes.slice(),
+});
+
 /** Requests up to this length are encoded without allocation. */
 const SHORT_REQUEST_BYTES = 4096;
 const REQUEST_HEAD_BYTES = REQUEST_HEADER_BYTES + CALL_BYTES;
@@ -166,7 +176,7 @@ export class EventWriter {
   }
 }
 
-function lengthOf(parts: readonly Uint8Array[], head: number): number {
+export function lengthOf(parts: readonly Uint8Array[], head = 0): number {
   let length = head;
   for (const part of parts) length += part.length;
   return length;
@@ -176,6 +186,19 @@ function lengthOf(parts: readonly Uint8Array[], head: number): number {
 export type EngineMessage =
   | { readonly kind: 'completion'; readonly call: number; readonly error: number; readonly body: Uint8Array }
   | { readonly kind: 'notice'; readonly id: number; readonly body: Uint8Array };
+
+/** Decodes the events of one connection, and joins the parts of long replies. */
+export class EventReader {
+  private readonly parts: Uint8Array[] = [];
+
+  /** As `decodeEvent`. Returns undefined for a part. */
+  read(message: Uint8Array): EngineMessage | undefined {
+    const event = decodeEvent(message);
+    if (event.kind === 'notice')
+      return event.id === REPLY_PART.id ? void this.parts.push(new Uint8Array(event.body)) : event;
+    return this.parts.length === 0 ? event : { ...event, error: CsErrorCode.OK, body: concat(this.parts.splice(0)) };
+  }
+}
 
 /** The body is in place. Throws MalformedMessage. */
 export function decodeEvent(message: Uint8Array): EngineMessage {

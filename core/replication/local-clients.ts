@@ -1,7 +1,7 @@
 import type { Client } from '../host/service-engine.js';
 import { SaErrorCode } from '../protocol/ais/error.js';
 import type { SaErrorName } from '../protocol/ais/error.js';
-import { EventWriter, partsOf } from '../protocol/operations.js';
+import { EventWriter, MAX_REPLY_BYTES, REPLY_PART, lengthOf, partsOf } from '../protocol/operations.js';
 import type { Codec, Notice } from '../protocol/operations.js';
 import type { Refusal, ReplyTo } from './engine-types.js';
 import { ownerId } from './owner.js';
@@ -9,6 +9,9 @@ import type { OwnerId } from './owner.js';
 
 /** The call number of an operation that no client waits for. No client's call counter gets this high, and no reply is sent. */
 export const NO_CALL = 2 ** 32 - 1;
+
+/** Several fit into a connection at once. */
+const PART_BYTES = 256 * 1024;
 
 const encoder = new TextEncoder();
 
@@ -38,8 +41,17 @@ export class LocalClients {
     return owner;
   }
 
-  reply<R>({ owner, call }: ReplyTo, codec: Codec<R>, reply: R): void {
-    if (call !== NO_CALL) this.byOwner.get(owner)?.event(this.events.completion(call, partsOf(codec, reply)));
+  reply<R>(to: ReplyTo, codec: Codec<R>, reply: R): void {
+    const client = to.call === NO_CALL ? undefined : this.byOwner.get(to.owner);
+    if (client === undefined) return;
+    const body = partsOf(codec, reply);
+    const length = lengthOf(body);
+    if (length <= MAX_REPLY_BYTES) return client.event(this.events.completion(to.call, body));
+    for (const part of body)
+      for (let at = 0; at < part.length; at += PART_BYTES)
+        client.event(this.events.notice(REPLY_PART, part.subarray(at, at + PART_BYTES)));
+    const cause = `the call has succeeded, but its reply of ${length} bytes is too long for this library; upgrade it`;
+    this.refuse(to, 'ERR_NO_RESOURCES', cause);
   }
 
   fail({ owner, call }: ReplyTo, { code, cause }: Refusal): void {

@@ -213,7 +213,7 @@ export class MemoryMode<S> implements ReplicationMode {
     const { ring, clock, log } = this.context;
     this.transfer.chunk(message, sender);
     // After a transitional configuration, the next ring's transfer takes over.
-    if (!this.catchUp.frozen || ring.synchronizing) return;
+    if (!this.catchUp.frozen || (ring.synchronizingAtDelivery ?? ring.synchronizing)) return;
     const now = clock.now();
     const { bytes, isCaughtUp } = this.transfer;
     if (isCaughtUp || now - this.progressLogged >= PROGRESS_INTERVAL_MS) {

@@ -59,7 +59,7 @@ export interface EnginePort<S> extends Pick<ExpiriesOptions, 'rank' | 'announce'
   /** Undefined if the service does not say. */
   hasStateToKeep(): boolean | undefined;
   load(stage: S, record: Uint8Array): void;
-  snapshot(state: S): Iterable<SnapshotRecord<S>>;
+  snapshot(state: S, generation?: number): Iterable<SnapshotRecord<S>>;
   merge(branches: readonly Branch<S>[]): S;
   /** Undefined if the service merges in a single call. */
   mergeInSteps(branches: readonly Branch<S>[]): Iterator<void, S> | undefined;

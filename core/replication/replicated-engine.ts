@@ -134,6 +134,9 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
    */
   protected abstract snapshot(state: S): Iterable<SnapshotRecord<S>>;
 
+  /** For a transfer in memory: records that only members of this generation can load, or undefined for those of `snapshot`. */
+  protected snapshotOfGeneration?(state: S, generation: number): Iterable<SnapshotRecord<S>> | undefined;
+
   /** Adds a record of a snapshot to a stage. */
   protected abstract load(stage: S, record: Uint8Array): void;
 
@@ -427,7 +430,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       stage: () => this.stage(),
       hasStateToKeep: () => this.hasStateToKeep?.(),
       load: (stage, record) => this.load(stage, record),
-      snapshot: (state) => this.snapshot(state),
+      snapshot: (state, shared = 0) => this.snapshotOfGeneration?.(state, shared) ?? this.snapshot(state),
       merge: (branches) => this.merge(branches),
       mergeInSteps: (branches) => this.mergeInSteps?.(branches),
       activate: (activation) => {

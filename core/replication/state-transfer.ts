@@ -169,8 +169,7 @@ export class StateTransfer<S> {
     if (!this.helloSent) this.sendHello();
     if (!this.hellos.has(this.context.nodeId)) return false;
     if (!this.hasToSend) return true;
-    const lacksService = (node: number): boolean => this.context.ring.servicesOf?.(node)?.has(this.engine.id) === false;
-    const allKnown = this.members.every((node) => this.hellos.has(node) || lacksService(node));
+    const { allKnown } = this;
     if (allKnown && [...this.hellos.values()].every(({ lineage }) => lineage === this.lineage)) {
       return this.send({ ...NO_CONTENT, last: true });
     }
@@ -378,7 +377,14 @@ export class StateTransfer<S> {
 
   /** The records are read incrementally, and the state does not change meanwhile. */
   private snapshot(): Iterable<SnapshotRecord<S>> {
-    return this.engine.snapshot(this.engine.state());
+    const generation = this.allKnown ? Math.min(...[...this.hellos.values()].map((hello) => hello.generation)) : 0;
+    return this.engine.snapshot(this.engine.state(), generation);
+  }
+
+  /** Every member that has the service has sent its hello. */
+  private get allKnown(): boolean {
+    const lacksService = (node: number): boolean => this.context.ring.servicesOf?.(node)?.has(this.engine.id) === false;
+    return this.members.every((node) => this.hellos.has(node) || lacksService(node));
   }
 
   private chunksWith(records: Iterable<SnapshotRecord<S>>): Generator<ChunkContent, void> {

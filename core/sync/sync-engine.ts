@@ -37,6 +37,8 @@ export interface SyncOptions {
     /** Called with the lists of all members, before the first service sends its state. */
     compare(lists: ReadonlyMap<number, ServiceList>): void;
   };
+  /** While this is false the node keeps its service list back, so that no member begins with the first service. */
+  readonly isReady?: () => boolean;
   /** Every service is synchronized. Called before the ring returns to ordinary messages. */
   readonly onComplete: (members: readonly number[], ringId: RingId) => void;
 }
@@ -88,7 +90,7 @@ export class SyncEngine {
   /** Members whose service list or barrier has not arrived yet in this phase. */
   private awaited = new Set<number>();
   /** The service list of each member of this ring. */
-  private readonly services = new Map<number, ServiceList>();
+  private services: ReadonlyMap<number, ServiceList> = new Map();
   /** Incremented at each phase change, so that an `afterToken` listener of an interrupted phase can detect that it is stale. */
   private step = 0;
   private completed = false;
@@ -110,6 +112,11 @@ export class SyncEngine {
   /** Ids of the services that a member synchronizes. Undefined for a non-member, or before its list has arrived. */
   servicesOf(nodeId: number): ReadonlySet<number> | undefined {
     return this.services.get(nodeId)?.ids;
+  }
+
+  /** @internal The lists so far. Later ones do not change the result. */
+  get serviceLists(): ReadonlyMap<number, ServiceList> {
+    return this.services;
   }
 
   /** Adds a loaded service, which takes part from the next synchronization on. */
@@ -169,7 +176,7 @@ export class SyncEngine {
   private begin({ ringId, members }: Configuration): void {
     this.ringId = ringId;
     this.members = members;
-    this.services.clear();
+    this.services = new Map();
     this.current = 0;
     this.phases = [...this.participants.values()]
       .map((participant) => ({ id: participant.id, participant }))
@@ -193,6 +200,7 @@ export class SyncEngine {
   /** Multicasts now or, while the queue is full, after one of the next tokens; then calls `sent`. */
   private send(message: Uint8Array, sent?: () => void): void {
     const attempt = (): boolean => {
+      if (this.state === 'build' && this.options.isReady?.() === false) return false;
       const taken = this.group.multicast([message], Guarantee.AGREED);
       if (taken) sent?.();
       return taken;
@@ -255,7 +263,10 @@ export class SyncEngine {
     if (ids === undefined) return this.malformed(sender, 'its service list is invalid');
     if (!this.awaited.delete(sender)) return this.violation(sender, 'it sent its service list before');
     const names = decodeServiceNames(message);
-    this.services.set(sender, { ids: this.options.names?.shared({ ids, names }) ?? ids, names });
+    this.services = new Map(this.services).set(sender, {
+      ids: this.options.names?.shared({ ids, names }) ?? ids,
+      names,
+    });
     for (const id of ids) {
       if (!this.phases.some((phase) => phase.id === id)) this.phases.push({ id, participant: undefined });
     }

@@ -9,6 +9,8 @@ import {
   assertPrivileged,
   turnsOf,
   oneStep,
+  finishSteps,
+  jsonInSteps,
 } from 'chorale/sdk/engine';
 import { SERVICE_IDS, SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation, SaErrorName } from 'chorale/sdk/library';
@@ -24,6 +26,7 @@ import type {
   OrderedContext,
   OwnerId,
   PluginContext,
+  ReplyTo,
   Severity,
   Workers,
   Steps,
@@ -51,6 +54,7 @@ import { Operations, SERVICE, callback, change, protectionGroup } from './operat
 import { ProtectionGroups } from './protection-groups.js';
 import { Readiness } from './readiness.js';
 import { AmfState } from './replicated-state.js';
+import { recordsOf } from './state-records.js';
 import { Callback } from './messages.proto.js';
 
 /** Operations that change which programs run. */
@@ -58,7 +62,7 @@ const COMMANDS: readonly number[] = [Operations.configure.id, Operations.adminis
 /**
  * 1: configurations are parsed on a worker thread before they are used, and the rules that ask `hasOlderMembers` apply.
  * 2: SGs wait for leftovers, and the rules that ask `hasEarlierRules` apply.
- * 3: departing nodes hand their work over, and the rules that ask `ordersStops` apply.
+ * 3: departing nodes hand their work over, and the rules that ask `ordersStops` apply. The state is sent in short records.
  */
 const GENERATION = 3;
 const READINESS_MS = 100;
@@ -132,10 +136,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   }
 
   dump(): unknown {
-    const { model } = this.state;
-    return model === undefined
-      ? {}
-      : treeOf(model.cluster, (instance) => model.assignmentOf(instance), this.awaitingFence, this.failedLeftovers);
+    return finishSteps(this.tree());
   }
 
   /** For the daemon's status and metrics. */
@@ -233,8 +234,14 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     return [encoder.encode(JSON.stringify(state))];
   }
 
+  protected override snapshotOfGeneration(state: AmfState, generation: number): Iterable<Uint8Array> | undefined {
+    return generation < 3 ? undefined : recordsOf(state);
+  }
+
   protected override load(stage: AmfState, record: Uint8Array): void {
-    stage.load(decoder.decode(record), this.effectsOf(stage));
+    const whole = stage.records.add(record);
+    // The activation waits for the last step.
+    if (whole !== undefined) this.turns.inOrder(stage.load(whole, this.effectsOf(stage)));
   }
 
   /** The quorate partition's state wins. Nodes of the other partitions have killed their components, and join as new. */
@@ -363,7 +370,10 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       this.loader.preview(source, to);
       return LATER;
     });
-    this.serveLocal(Operations.tree, () => ({ json: JSON.stringify(this.dump()) }));
+    this.serveLocal(Operations.tree, (_nothing, to) => {
+      this.turns.inOrder(this.sendTree(to));
+      return LATER;
+    });
     this.serveLocal(Operations.progress, ({ operation, name }) => ({
       done: this.model.administration.isDone(operation as AdminOperation, name),
     }));
@@ -371,6 +381,16 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       this.followers.add(owner);
       return {};
     });
+  }
+
+  private *tree(): Steps<object> {
+    const { model } = this.state;
+    if (model === undefined) return {};
+    return yield* treeOf(model.cluster, (one) => model.assignmentOf(one), this.awaitingFence, this.failedLeftovers);
+  }
+
+  private *sendTree(to: ReplyTo): Steps {
+    this.reply(to, Operations.tree, { json: yield* jsonInSteps(yield* this.tree()) });
   }
 
   /** Serves an operation that changes the model. The client gets its reply before any resulting callback is sent. */
@@ -484,6 +504,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     return new Loader({
       workers: this.context.capability<Workers>('workers'),
       log: this.log,
+      queue: this.turns.queue(),
       state: () => this.state,
       members: () => [...this.participants.keys()],
       hasOlderMembers: () => this.generation === 0,

@@ -1,5 +1,5 @@
-import { isFromNode } from 'chorale/sdk/engine';
-import type { Logger, OrderedContext, OwnerId, ReplyTo, Workers } from 'chorale/sdk/engine';
+import { finishSteps, isFromNode } from 'chorale/sdk/engine';
+import type { Logger, OrderedContext, OwnerId, ReplyTo, Steps, TurnQueue, Workers } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import { usesAgents } from './configuration/agents.js';
 import parseTask from './configuration/parse-task.js';
@@ -24,6 +24,7 @@ export interface Proposal extends ConfigurationText {
 interface Dependencies {
   readonly workers: Workers;
   readonly log: Logger;
+  readonly queue: TurnQueue;
   state(): AmfState;
   members(): readonly number[];
   hasOlderMembers(): boolean;
@@ -34,7 +35,7 @@ interface Dependencies {
   /** Multicasts the result of this node's check. */
   announce(checked: Checked): void;
   /** Called on this node, before a configuration is decided. */
-  prepare(configuration: ClusterConfiguration): void;
+  prepare(configuration: ClusterConfiguration): Steps;
   /** Called on all members at the same point of the message order. */
   configure(configuration: ClusterConfiguration): void;
   answer(to: ReplyTo, plan: string[] | SaError): void;
@@ -61,11 +62,13 @@ export class Loader {
   constructor(private readonly dependencies: Dependencies) {}
 
   preview(source: ConfigurationText, to: ReplyTo): void {
-    if (this.running >= MAX_PENDING)
+    if (this.running + this.dependencies.queue.length >= MAX_PENDING)
       throw new SaError('ERR_TRY_AGAIN', 'other configurations are being checked; try again');
-    this.parse(source, (result) =>
-      this.dependencies.answer(to, result instanceof SaError ? result : this.planFor(result)),
-    );
+    this.parse(source, (result) => this.dependencies.queue.add(this.answerPreview(result, to)));
+  }
+
+  private *answerPreview(result: ClusterConfiguration | SaError, to: ReplyTo): Steps {
+    this.dependencies.answer(to, result instanceof SaError ? result : yield* this.planFor(result));
   }
 
   delivered(source: ConfigurationText, context: OrderedContext): void {
@@ -75,6 +78,7 @@ export class Loader {
     else {
       this.propose({ ...source, id: context.sequence, ...(client && { client }), checkedBy: [] });
       if (client !== undefined && this.dependencies.isLocal(client.owner)) this.loading.push({ ...client });
+      this.check();
     }
   }
 
@@ -87,7 +91,9 @@ export class Loader {
       else this.dependencies.answer(client, result);
     } else if (client !== undefined || this.dependencies.state().configuration === undefined) {
       const lines =
-        client !== undefined && this.dependencies.isLocal(client.owner) ? (plan ?? this.planFor(result)) : [];
+        client !== undefined && this.dependencies.isLocal(client.owner)
+          ? (plan ?? finishSteps(this.planFor(result)))
+          : [];
       this.dependencies.configure(result);
       if (client !== undefined) this.dependencies.answer(client, lines);
     }
@@ -131,9 +137,9 @@ export class Loader {
     this.dependencies.log.log('error', `${problem}. AMF runs no applications; correct this, then: chorale amf load`);
   }
 
-  private planFor(configuration: ClusterConfiguration): string[] {
+  private *planFor(configuration: ClusterConfiguration): Steps<string[]> {
     const { model } = this.dependencies.state();
-    return model === undefined ? ['AMF begins'] : planOf(model, configuration);
+    return model === undefined ? ['AMF begins'] : yield* planOf(model, configuration);
   }
 
   /** Parses on this node alone. */
@@ -170,7 +176,6 @@ export class Loader {
       throw new SaError('ERR_TRY_AGAIN', 'other configurations are being loaded; try again');
     }
     proposals.push(proposal);
-    this.check();
   }
 
   /** A member's result has been delivered. */
@@ -189,8 +194,7 @@ export class Loader {
     const [first] = this.dependencies.state().proposals;
     const parsing = this.current?.isDone ? undefined : this.current?.proposal;
     if (parsing === undefined || parsing.id !== first?.id || parsing.text !== first.text) this.current = undefined;
-    // A pause in every synchronization could keep the ring from settling.
-    this.check({ prepares: false });
+    this.check();
   }
 
   /** Also called when a member has stopped its service, and will not answer. */
@@ -214,23 +218,26 @@ export class Loader {
     this.check();
   }
 
-  private check({ prepares } = { prepares: true }): void {
+  private check(): void {
     const [proposal] = this.dependencies.state().proposals;
     if (proposal === undefined || this.current !== undefined) return;
     const current: Loader['current'] = (this.current = { proposal });
-    this.parse(proposal, (result) => {
-      if (this.current !== current) return;
-      current.isDone = true;
-      const error = result instanceof SaError ? result : undefined;
-      if (!(result instanceof SaError)) {
-        current.configuration = result;
-        // The event loop turn that applies the configuration is long enough without these.
-        if (prepares) this.dependencies.prepare(result);
-        for (const call of this.loading) if (isSameCall(call, proposal.client)) call.plan = this.planFor(result);
-      }
-      const isTemporary = error?.spec === 'SA_AIS_ERR_NO_RESOURCES';
-      this.dependencies.announce({ id: proposal.id, problem: error?.advice ?? '', isTemporary });
-    });
+    this.parse(proposal, (result) => this.dependencies.queue.add(this.finishCheck(current, result)));
+  }
+
+  private *finishCheck(current: NonNullable<Loader['current']>, result: ClusterConfiguration | SaError): Steps {
+    const { id, client } = current.proposal;
+    if (this.current === current && !(result instanceof SaError)) {
+      current.configuration = result;
+      // The handler that applies the configuration would do these in one step.
+      yield* this.dependencies.prepare(result);
+      for (const call of this.loading) if (isSameCall(call, client)) call.plan = yield* this.planFor(result);
+    }
+    if (this.current !== current) return;
+    current.isDone = true;
+    const error = result instanceof SaError ? result : undefined;
+    const isTemporary = error?.spec === 'SA_AIS_ERR_NO_RESOURCES';
+    this.dependencies.announce({ id, problem: error?.advice ?? '', isTemporary });
   }
 }
 

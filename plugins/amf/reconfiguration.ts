@@ -138,13 +138,14 @@ export class Reconfiguration {
 }
 
 /** Describes the effects of a new configuration for the operator. */
-export function planOf(model: AmfModel, next: ClusterConfiguration): string[] {
+export function* planOf(model: AmfModel, next: ClusterConfiguration): Steps<string[]> {
   const { configuration } = model.cluster;
   const lines: string[] = [];
-  const [units, instances] = entitiesOf(configuration);
-  const [after, later] = entitiesOf(next);
+  const [units, instances] = yield* entitiesOf(configuration);
+  const [after, later] = yield* entitiesOf(next);
   const ending = new Set<string>();
   for (const [name, unit] of after) {
+    yield;
     const known = units.get(name);
     if (known === undefined) lines.push(`${name} is new`);
     else if (!canKeepRunning(known, unit)) {
@@ -158,26 +159,30 @@ export function planOf(model: AmfModel, next: ClusterConfiguration): string[] {
     ending.add(name);
   }
   for (const [name, instance] of later) {
+    yield;
     const known = instances.get(name);
     if (known === undefined) lines.push(`${name} is new`);
     else if (!isSameJson(known.work, instance.work)) lines.push(`${name} is briefly unassigned, then reassigned`);
   }
   for (const name of instances.keys()) if (!later.has(name)) lines.push(`${name} ends`);
-  const moving = [...model.cluster.instances.values()].filter(
-    (one) => later.has(one.name) && one.holders(HaState.ACTIVE).some((unit) => ending.has(unit.name)),
+  const moving = yield* flatMapInSteps([...model.cluster.instances.values()], (one) =>
+    later.has(one.name) && one.holders(HaState.ACTIVE).some((unit) => ending.has(unit.name)) ? [one] : [],
   );
   if (moving.length > 0) lines.push(`${moving.length} instance${moving.length === 1 ? '' : 's'} will move`);
   if (lines.length > 0) return lines;
-  if (isSameJson(configuration, next)) return ['nothing changes'];
+  if (yield* isSameInSteps(configuration, next)) return ['nothing changes'];
   return ['settings change; nothing is restarted, and no SI moves'];
 }
 
 /** The SUs and the SIs, by distinguished name. */
-function entitiesOf({ applications }: ClusterConfiguration) {
+function* entitiesOf({
+  applications,
+}: ClusterConfiguration): Steps<readonly [Map<string, UnitConfiguration>, Map<string, InstanceConfiguration>]> {
   const [sus, sis] = [new Map<string, UnitConfiguration>(), new Map<string, InstanceConfiguration>()];
   for (const { name, groups, instances } of applications) {
     for (const sg of groups) for (const su of sg.units) sus.set(`safSu=${su.name},safSg=${sg.name},safApp=${name}`, su);
     for (const si of instances) sis.set(`safSi=${si.name},safApp=${name}`, si);
+    yield;
   }
   return [sus, sis] as const;
 }

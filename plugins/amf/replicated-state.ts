@@ -5,6 +5,7 @@ import type { Proposal } from './loader.js';
 import type { Effects } from './model/effects.js';
 import { AmfModel } from './model/index.js';
 import { Reconfiguration, isSameInSteps } from './reconfiguration.js';
+import { RecordReader } from './state-records.js';
 
 /** A node that may run components. */
 export interface Serving {
@@ -30,11 +31,13 @@ export class AmfState {
   departing = new Map<number, number>();
   /** The last id given to an order, call or timer. */
   lastId = 0;
+  /** Only in a stage. */
+  readonly records = new RecordReader();
   private prepared: AmfModel | undefined;
 
   /** Builds the model of a first configuration ahead of `configure`. Changes nothing that is replicated. */
-  prepare(configuration: ClusterConfiguration, effects: Effects): void {
-    if (this.model === undefined) this.prepared = new AmfModel(configuration, effects);
+  *prepare(configuration: ClusterConfiguration, effects: Effects): Steps {
+    if (this.model === undefined) this.prepared = yield* AmfModel.build(configuration, effects);
   }
 
   /** Sets the first configuration. */
@@ -73,7 +76,11 @@ export class AmfState {
   }
 
   toJSON() {
-    const { configuration, next, proposals, serving, lastId, model } = this;
+    return { ...this.withoutStates(), states: this.model?.states };
+  }
+
+  withoutStates() {
+    const { configuration, next, proposals, serving, lastId } = this;
     const leftovers = this.leftovers.nodes.size > 0 ? [...this.leftovers.nodes] : undefined;
     const departing = this.departing.size > 0 ? [...this.departing] : undefined;
     return {
@@ -84,13 +91,11 @@ export class AmfState {
       leftovers,
       departing,
       lastId,
-      states: model?.states,
     };
   }
 
   /** Loads the output of another node's `toJSON`. */
-  load(text: string, effects: Effects): void {
-    const loaded = JSON.parse(text) as ReturnType<AmfState['toJSON']>;
+  *load(loaded: ReturnType<AmfState['toJSON']>, effects: Effects): Steps {
     const { configuration, next, proposals = [], serving, leftovers, lastId, states } = loaded;
     this.serving = new Map(serving);
     this.leftovers = new Leftovers(leftovers);
@@ -99,7 +104,9 @@ export class AmfState {
     this.next = next;
     this.proposals = proposals;
     if (configuration === undefined) return;
+    yield;
+    yield* this.prepare(configuration, effects);
     this.configure(configuration, effects);
-    this.model!.restore(states ?? {});
+    yield* this.model!.restore(states ?? {});
   }
 }

@@ -28,6 +28,7 @@ export class ElementError extends Error {
   }
 }
 
+const SECTIONS_PER_STEP = 1024;
 const NO_SECTION = 'there is no section with this id';
 
 export const DEFAULT_ID = '';
@@ -202,14 +203,20 @@ export class Checkpoint {
   }
 
   /** The ids of the sections that an iteration returns. */
-  chosen(chosen: SectionsChosen, time: SaTime): string[] {
+  *chosen(chosen: SectionsChosen, time: SaTime): Steps<string[]> {
     const isChosen = ({ expiration }: Section): boolean => {
       if (chosen === SectionsChosen.FOREVER) return expiration === SA_TIME_END;
       if (chosen === SectionsChosen.LEQ_EXPIRATION_TIME) return expiration <= time;
       if (chosen === SectionsChosen.GEQ_EXPIRATION_TIME) return expiration >= time;
       return chosen === SectionsChosen.ANY;
     };
-    return [...this.sections.values()].filter(isChosen).map(({ id }) => id);
+    const ids: string[] = [];
+    let count = 0;
+    for (const section of this.sections.values()) {
+      if (isChosen(section)) ids.push(section.id);
+      if (++count % SECTIONS_PER_STEP === 0) yield;
+    }
+    return ids;
   }
 
   /** A summary for state dumps and tests. */

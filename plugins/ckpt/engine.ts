@@ -26,6 +26,8 @@ import { ElementError, idKey } from './checkpoint.js';
 import type { Checkpoint } from './checkpoint.js';
 import { concatInSteps } from './copy.js';
 import { LocalReads } from './local-reads.js';
+import { viewInSteps } from './long-vector.js';
+import type { Vector } from './long-vector.js';
 import { mergeSpaces } from './merge.js';
 import type { MergedSpace } from './merge.js';
 import type * as proto from './messages.proto.js';
@@ -180,6 +182,16 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     }
   }
 
+  private *iterate({ handle, iteration, chosen, time }: proto.IterateRequest, owner: OwnerId): Steps<Nothing> {
+    const checkpoint = this.activeAt(owner, handle);
+    if (!Object.values<number>(SectionsChosen).includes(chosen))
+      throw invalid(`${chosen} is not a SectionsChosen value`);
+    if (!this.isLocal(owner)) return {};
+    const ids = yield* checkpoint.chosen(chosen as SectionsChosen, time);
+    if (this.isLocal(owner)) this.reads.iterate(owner, iteration, handle, ids);
+    return {};
+  }
+
   private serveCheckpoints(): void {
     this.serve(Operations.open, ({ handle, name, flags, attributes }, { owner }) => {
       const open = { owner, handle, flags };
@@ -274,16 +286,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     this.serveLocal(Operations.readRest, ({ rest, offset }, { owner }) => ({
       data: this.reads.rest(owner, rest, offset),
     }));
-    this.serve(Operations.iterate, ({ handle, iteration, chosen, time }, { owner }) => {
-      const checkpoint = this.activeAt(owner, handle);
-      if (!Object.values<number>(SectionsChosen).includes(chosen)) {
-        throw invalid(`${chosen} is not a SectionsChosen value`);
-      }
-      if (this.isLocal(owner)) {
-        this.reads.iterate(owner, iteration, handle, checkpoint.chosen(chosen as SectionsChosen, time));
-      }
-      return {};
-    });
+    this.serveInSteps(Operations.iterate, (request, { owner }) => this.iterate(request, owner));
     this.serveLocal(Operations.iterateNext, ({ iteration }, { owner }) => {
       const { handle, ids } = this.reads.iteration(owner, iteration);
       const { sections } = this.activeAt(owner, handle);
@@ -311,28 +314,33 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   /** Serves an operation whose request may also arrive in parts. */
   private serveLong<Q, R>(operation: Operation<Q, R>, handle: Handler<Q, R>): void {
     this.serve(operation, handle);
-    this.serveReassembled(operation, function* (request, context) {
+    this.serveReassembled(operation, function* (body, context) {
       yield;
-      return handle(request, context);
+      return handle(wellFormed(attempt(() => operation.request.view!(body))), context);
     });
   }
 
   /** The same for a handler with steps. */
-  private serveVector<Q, R>(operation: Operation<Q, R>, handle: LongHandler<Q, R>): void {
+  private serveVector<Q extends Vector, R>(operation: Operation<Q, R>, handle: LongHandler<Q, R>): void {
     this.serveInSteps(operation, handle);
-    this.serveReassembled(operation, handle);
+    this.serveReassembled(operation, function* (body, context) {
+      return yield* handle(wellFormed(yield* viewInSteps(operation.request, body)), context);
+    });
   }
 
-  private serveReassembled<Q, R>(operation: Operation<Q, R>, handle: LongHandler<Q, R>): void {
+  /** Nothing else uses the body, so a section may keep a view of it. */
+  private serveReassembled<Q, R>(operation: Operation<Q, R>, handle: LongHandler<Uint8Array, R>): void {
     this.long.set(operation.id, function* (body, context) {
-      // Nothing else uses the body, so a section may keep a view of it.
-      const request = attempt(() => operation.request.view!(body));
-      // Each part was a valid message, so the error goes to the client only.
-      if (request === undefined) throw invalid('the reassembled request is malformed');
-      const reply = yield* handle(request, context);
+      const reply = yield* handle(body, context);
       return reply === LATER ? new Uint8Array(0) : operation.reply.encode(reply);
     });
   }
+}
+
+/** Each part was a valid message, so the error goes to the client only. */
+function wellFormed<Q>(request: Q | undefined): Q {
+  if (request === undefined) throw invalid('the reassembled request is malformed');
+  return request;
 }
 
 /** Runs a vector operation and reports the failing element, if any. */

@@ -1,3 +1,4 @@
+import type { Steps } from 'chorale/sdk/engine';
 import type { Content, MessageRecord } from './messages.proto.js';
 
 /** A queued message. Immutable. */
@@ -44,9 +45,11 @@ export class Area {
   /** Inserts messages in order, skipping duplicates. Returns false if all were duplicates. */
   insert(messages: readonly Message[]): boolean {
     const ids = new Set(messages.map(idOf));
-    for (const one of this) ids.delete(idOf(one));
+    const calls = new Set(messages.map(({ call }) => call));
+    const present = this.toArray();
+    for (const one of present) if (calls.has(one.call)) ids.delete(idOf(one));
     if (ids.size === 0) return false;
-    this.replace([...this, ...messages.filter((message) => ids.delete(idOf(message)))].sort(bySequence));
+    this.replace(present.concat(messages.filter((message) => ids.delete(idOf(message)))).sort(bySequence));
     return true;
   }
 
@@ -56,18 +59,23 @@ export class Area {
     this.used = messages.reduce((sum, { content }) => sum + content.data.length, 0);
   }
 
+  toArray(): Message[] {
+    return this.messages.slice(this.head);
+  }
+
   *[Symbol.iterator](): Iterator<Message> {
     for (let at = this.head; at < this.messages.length; at++) yield this.messages[at]!;
   }
 }
 
 /** Splits areas into their common messages and each one's remainder, which is usually small: they were equal before the split. */
-export function compareAreas(areas: readonly Area[]): { alike: Message[]; others: readonly Message[][] } {
-  const [first, ...rest] = areas.map((area) => [...area]);
+export function* compareAreas(areas: readonly Area[]): Steps<{ alike: Message[]; others: readonly Message[][] }> {
+  const [first, ...rest] = areas.map((area) => area.toArray());
   const alike: Message[] = [];
   const others: Message[][] = areas.map(() => []);
   const places = rest.map(() => 0);
   for (const message of first!) {
+    yield;
     let isEverywhere = true;
     rest.forEach((messages, i) => {
       // All areas are sorted by sequence number.

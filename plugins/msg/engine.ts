@@ -1,4 +1,4 @@
-import { LATER, ReplicatedEngine, nodeOfOwner, turnsOf, oneStep } from 'chorale/sdk/engine';
+import { LATER, ReplicatedEngine, first, nodeOfOwner, turnsOf, oneStep } from 'chorale/sdk/engine';
 import { SaError, keyBytes, nameKey, printableName } from 'chorale/sdk/library';
 import type {
   Activation,
@@ -38,6 +38,9 @@ import type { MsgEffects } from './space.js';
 
 /** A reader's confirmations are piggybacked on its next `deliver`, or sent separately after one to two times this delay. */
 const CONFIRMATION_DELAY_MS = 10;
+
+/** The most messages in a dump, and the most members of groups. */
+const MAX_DUMPED = 10_000;
 
 /** The service generation required by operations that older nodes lack. */
 const SINCE = new Map<number, number>([
@@ -167,6 +170,8 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   /** Lists each queue by name, with its owner (`NODE.RUN.CONNECTION`) and its messages by priority as `OWNER/CALL`, and the groups. */
   dump(): unknown {
     const { queues, groups, requests } = this.state;
+    const someMessages = sharing(MAX_DUMPED);
+    const someMembers = sharing(MAX_DUMPED);
     return {
       queues: Object.fromEntries(
         [...queues.values()].map(({ id, name, owner, unlinked, areas, closeTime, taken }) => [
@@ -174,7 +179,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
           {
             owner,
             closeTime: String(closeTime),
-            messages: areas.map((area) => [...area].map((message) => `${message.owner}/${message.call}`)),
+            messages: areas.map((area) => someMessages(area).map((message) => `${message.owner}/${message.call}`)),
             ...(taken.length > 0 && { taken: taken.map(({ message }) => `${message.owner}/${message.call}`) }),
           },
         ]),
@@ -182,7 +187,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
       groups: Object.fromEntries(
         [...groups.values()].map(({ name, policy, members, cursor }) => [
           printableName(name),
-          { policy, members: [...members].map(printableName), cursor },
+          { policy, members: someMembers(members).map(printableName), cursor },
         ]),
       ),
       requests: [...requests.keys()].map(String),
@@ -231,11 +236,17 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     if (request !== undefined) stage.requests.set(request.senderId, request);
   }
 
+  /** `mergeInSteps` would not do: this merge changes the states that it is given, and depends on the generation. */
   protected override merge(branches: readonly Branch<MsgSpace>[]): MsgSpace {
+    this.turns.inOrder(this.adoptMerged(branches));
+    return this.state;
+  }
+
+  private *adoptMerged(branches: readonly Branch<MsgSpace>[]): Steps {
     if (!this.keepsTaken) for (const { state } of branches) state.forgetTaken();
-    const merged = mergeSpaces(branches, this.generation >= MARKS_RETURNED);
+    const merged = yield* mergeSpaces(branches, this.generation >= MARKS_RETURNED);
     this.lost = merged.lost;
-    return merged.space;
+    this.state = merged.space;
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
@@ -248,8 +259,8 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     yield* this.state.ownersGone(isGone, outOfReach && this.keepsTaken, this.generation >= MARKS_RETURNED);
     yield* this.flush();
     // The nodes' clocks differ, so the first member supplies the close time for all.
-    const [first] = this.participants.keys();
-    if (first === this.nodeId && this.state.lacksTime) this.command(Operations.closedNow, {});
+    const [lowest] = this.participants.keys();
+    if (lowest === this.nodeId && this.state.lacksTime) this.command(Operations.closedNow, {});
   }
 
   protected override clientGone(owner: OwnerId): void {
@@ -354,6 +365,15 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     for (const name of this.changed) yield* this.trackers.changed(name, this.state.groups.get(name));
     this.changed.clear();
   }
+}
+
+/** Shortens lists, so that all together have at most `limit` items. */
+function sharing(limit: number): <T>(all: Iterable<T>) => T[] {
+  return (all) => {
+    const some = first(all, limit);
+    limit -= some.length;
+    return some;
+  };
 }
 
 function groupOf({ name, policy, members, cursor }: GroupRecord): Group {

@@ -1,5 +1,5 @@
 import { nodeOfOwner, speaksFor } from 'chorale/sdk/engine';
-import type { Branch, OwnerId } from 'chorale/sdk/engine';
+import type { Branch, OwnerId, Steps } from 'chorale/sdk/engine';
 import { bySequence, compareAreas, idOf } from './area.js';
 import type { Message } from './area.js';
 import { Group } from './group.js';
@@ -31,11 +31,12 @@ interface Copy {
  * consumed in another copy. Messages taken by the owner stay with it until confirmed; those taken but not confirmed by another reader
  * are requeued, as `redelivered` if `marks` is set. A group gets the members of all partitions, those of the first branch first.
  */
-export function mergeSpaces(branches: readonly Branch<MsgSpace>[], marks = true): MergedSpace {
+export function* mergeSpaces(branches: readonly Branch<MsgSpace>[], marks = true): Steps<MergedSpace> {
   const space = new MsgSpace();
   space.stamps = Math.max(...branches.map(({ state }) => state.stamps));
   const lost: LostHandle[] = [];
-  for (const copies of sameQueues(branches)) {
+  for (const copies of yield* sameQueues(branches)) {
+    yield;
     const owned = copies.filter(({ queue, branch }) => queue.isOpen && speaksFor(branch, queue.owner, branches));
     const { queue } = owned[0] ?? copies[0]!;
     for (const { queue: other } of owned) {
@@ -52,7 +53,7 @@ export function mergeSpaces(branches: readonly Branch<MsgSpace>[], marks = true)
     }
     queue.unlinked = copies.some((copy) => copy.queue.unlinked && copy.queue.id === queue.id);
     if (queue.unlinked && !queue.isOpen) continue;
-    mergeMessages(queue, copies, owned);
+    yield* mergeMessages(queue, copies, owned);
     space.add(queue);
   }
   const names = new Set([...space.queues.values()].filter(({ unlinked }) => !unlinked).map(({ name }) => name));
@@ -60,13 +61,16 @@ export function mergeSpaces(branches: readonly Branch<MsgSpace>[], marks = true)
     for (const request of branch.state.requests.values()) {
       if (speaksFor(branch, request.owner, branches)) space.requests.set(request.senderId, request);
     }
-    for (const from of branch.state.groups.values()) addGroup(space, names, from);
+    for (const from of branch.state.groups.values()) {
+      addGroup(space, names, from);
+      yield;
+    }
   }
   return { space, lost };
 }
 
 /** Groups the copies of each queue, in branch order: by name, or by id if any partition has unlinked the queue. */
-function sameQueues(branches: readonly Branch<MsgSpace>[]): Iterable<readonly Copy[]> {
+function* sameQueues(branches: readonly Branch<MsgSpace>[]): Steps<Iterable<readonly Copy[]>> {
   const unlinked = new Set<string>();
   for (const { state } of branches)
     for (const queue of state.queues.values()) if (queue.unlinked) unlinked.add(queue.id);
@@ -77,13 +81,14 @@ function sameQueues(branches: readonly Branch<MsgSpace>[]): Iterable<readonly Co
       const copies = found.get(key) ?? [];
       found.set(key, copies);
       copies.push({ queue, branch });
+      yield;
     }
   }
   return found.values();
 }
 
 /** `owned`: the copies whose branch is authoritative for their reader. */
-function mergeMessages(queue: Queue, copies: readonly Copy[], owned: readonly Copy[]): void {
+function* mergeMessages(queue: Queue, copies: readonly Copy[], owned: readonly Copy[]): Steps {
   queue.doubt = doubtOf(copies);
   // The messages taken by the kept copy's owner, if the queue is still open.
   const taken = queue.isOpen ? queue.taken : [];
@@ -96,19 +101,25 @@ function mergeMessages(queue: Queue, copies: readonly Copy[], owned: readonly Co
   const awayOf = new Map(copies.map((copy) => [copy.queue, new Set(copy.queue.away.map(idOf))]));
   const awayCalls = new Set(copies.flatMap((copy) => copy.queue.away.map(({ call }) => call)));
   for (let priority = 0; priority < PRIORITIES; priority++) {
-    const { alike, others } = compareAreas(copies.map((copy) => copy.queue.areas[priority]!));
+    const { alike, others } = yield* compareAreas(copies.map((copy) => copy.queue.areas[priority]!));
     for (const message of alike) if (awayCalls.has(message.call)) found.add(idOf(message));
     const all = new Map<string, Message>();
-    const known = copies.map((copy, index) => {
+    const known: (Copy & { messages: Message[]; ids: Set<string> })[] = [];
+    for (const [index, copy] of copies.entries()) {
       const there = others[index]!;
       const taken = copy.queue.taken.filter(({ message, read }) => message.content.priority === priority && !read);
       // If the branch is not authoritative for the reader, only held messages count: the reader's partition knows about the rest.
       const given = taken.filter(({ held }) => held || owned.includes(copy)).map(({ message }) => message);
-      const ids = new Set([...there, ...taken.map(({ message }) => message)].map(idOf));
-      return { ...copy, messages: [...there, ...given], ids };
-    });
+      const ids = new Set(taken.map(({ message }) => idOf(message)));
+      for (const message of there) {
+        ids.add(idOf(message));
+        yield;
+      }
+      known.push({ ...copy, messages: [...there, ...given], ids });
+    }
     for (const { messages } of known) {
       for (const message of messages) {
+        yield;
         const id = idOf(message);
         const other = all.get(id);
         // A message sent during the split has a different sequence number in each partition. The lowest is used, so that it stays
@@ -122,7 +133,10 @@ function mergeMessages(queue: Queue, copies: readonly Copy[], owned: readonly Co
       }
     }
     for (const { message } of taken) if (all.delete(idOf(message))) unread.add(idOf(message));
-    for (const id of all.keys()) found.add(id);
+    for (const id of all.keys()) {
+      found.add(id);
+      yield;
+    }
     if (others.some(({ length }) => length > 0) || all.size > 0) {
       queue.areas[priority]!.replace([...alike, ...all.values()].sort(bySequence));
     }

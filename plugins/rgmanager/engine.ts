@@ -6,6 +6,7 @@ import {
   assertPrivileged,
   formatRingId,
   parseClusterDocument,
+  turnsOf,
 } from 'chorale/sdk/engine';
 import type {
   Activation,
@@ -18,6 +19,7 @@ import type {
   OwnerId,
   PluginContext,
   Power,
+  Steps,
 } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation } from 'chorale/sdk/library';
@@ -112,7 +114,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
       obstacleTo: (service) => this.member.ineligible.get(service),
       createRunner: (events) => environment.createRunner(events),
       report: (report) => this.report(report),
-      changed: () => this.member.update(),
+      changed: () => this.member.soon.schedule(),
       hardRecover: (service) => this.hardRecover(service),
     });
     this.tools = new OriginalTools(context, this);
@@ -269,7 +271,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
 
   protected override nodeStopped(): void {
     // The synchronization that is running will find the engine gone.
-    if (this.ring.synchronizing) return;
+    if (this.ring.synchronizingAtDelivery ?? this.ring.synchronizing) return;
     this.installParticipants();
     this.member.reintroduce();
   }
@@ -327,9 +329,14 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
       handle(request, node);
       schedule(this.cluster);
       this.readiness = undefined;
-      this.member.update();
+      turnsOf(this.context).inOrder(this.carryOut());
       return LATER;
     });
+  }
+
+  private *carryOut(): Steps {
+    yield;
+    this.member.update();
   }
 
   private serveClients(): void {

@@ -21,7 +21,7 @@ function environmentOf(context: PluginContext): Environment {
       const source = documentOf(keys);
       loadConfiguration(source, host, (configuration) => done(source.root, configuration));
     },
-    createRunner: (events) => new LocalRunner(new InstalledAgents(host), clock, log, events),
+    createRunner: (events) => new LocalRunner(new InstalledAgents(host), clock, log, events, context.turns),
   };
 }
 

@@ -32,7 +32,12 @@ export interface LocalView {
 export function serviceStatusOf(cluster: Cluster, record: ServiceRecord): ServiceStatus {
   const { policy, state, owner, lastOwner, partial, restarts, timeMs, reason } = record;
   return {
-    ...{ name: policy.name, state, frozen: cluster.has(record, 'frozen'), partial, restarts, reason },
+    name: policy.name,
+    state,
+    frozen: cluster.has(record, 'frozen'),
+    partial,
+    restarts,
+    reason,
     ...(owner !== 0 && { owner }),
     ...(lastOwner !== 0 && { lastOwner }),
     ...(policy.domain !== undefined && { domain: policy.domain }),

@@ -36,7 +36,7 @@ describe('thousands of things of a service', () => {
   it('MSG: the queues of a group are merged in proportion to their number', () => {
     expectProportional(MAX_QUEUES, (size) => {
       const branches = sides(() => queuesInGroup(size));
-      return () => expect(mergeQueues(branches).space.groups.get('G')!.members.size).to.equal(size);
+      return () => expect(finishSteps(mergeQueues(branches)).space.groups.get('G')!.members.size).to.equal(size);
     });
   });
 

@@ -1,11 +1,37 @@
 import { expect } from 'chai';
 import { SessionClient } from '../../core/client/session/session-client.js';
 import { connect } from '../../core/coordination/client/connect.js';
+import { Entry } from '../../core/coordination/engine/map/entry.js';
+import { History, MAX_HISTORY_CHANGES } from '../../core/coordination/engine/map/history.js';
 import { LockOperations } from '../../core/coordination/protocol/locks.js';
 import { MapOperations } from '../../core/coordination/protocol/map.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, at) => at);
+
+describe("the map's history", () => {
+  it('gives many late watches their changes in order, and reads few of the others', () => {
+    const history = new History();
+    for (const revision of range(MAX_HISTORY_CHANGES + 700))
+      history.add(new Entry(`k${(revision * 7) % 300}`, new Uint8Array(0), revision));
+    const all = history.all();
+    for (const watch of range(80)) {
+      const [after, key, isPrefix] = [watch * 31, `k${watch}`, watch % 2 === 0];
+      const wanted = all.filter(
+        (one) => one.revision > after && (isPrefix ? one.key.startsWith(key) : one.key === key),
+      );
+      const found = [...history.after(after, key, isPrefix)];
+      expect(found.length === wanted.length && found.every((one, at) => one === wanted[at])).to.equal(true, key);
+    }
+    let reads = 0;
+    for (const one of all.slice(5000, 10_000)) {
+      const { key } = one;
+      Object.defineProperty(one, 'key', { get: () => (reads++, key) });
+    }
+    expect([...history.after(0, 'none', true)]).to.deep.equal([]);
+    expect(reads).to.be.below(100);
+  });
+});
 
 describe('the coordination service, with few steps in a turn', () => {
   let cluster: SimulatedCluster;

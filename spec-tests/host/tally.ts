@@ -15,6 +15,8 @@ export const Tally = {
   /** Starts `count` deadlines that pass together. */
   expire: ordered(1, Count, Nothing),
   look: local(2, Nothing, Nothing),
+  /** Replies with `count` digits. */
+  digits: local(3, Count, jsonCodec<string>()),
 };
 
 interface State {
@@ -58,6 +60,7 @@ export class TallyEngine extends ReplicatedEngine<State> {
       for (let key = 0; key < count; key++) this.expiries.start(`${key}`, 100, sequence);
       return {};
     });
+    this.serveLocal(Tally.digits, ({ count }) => ''.padEnd(count, '0123456789'));
     this.serveLocal(Tally.look, () => {
       if (!durable) this.check('a request');
       this.count();
@@ -71,6 +74,11 @@ export class TallyEngine extends ReplicatedEngine<State> {
 
   configurationChanged(): void {
     if (!this.durable) this.check('a configuration');
+  }
+
+  override syncInit(...ring: Parameters<ReplicatedEngine<State>['syncInit']>): void {
+    if (!this.durable) this.check('a synchronization');
+    super.syncInit(...ring);
   }
 
   protected stage(): State {
@@ -105,6 +113,8 @@ export class TallyEngine extends ReplicatedEngine<State> {
       this.step(at);
       yield;
     }
+    const { ring } = this;
+    if (!this.durable) this.step(Number(ring.synchronizingAtDelivery) + 2 * Number(ring.servicesOf!(3) !== undefined));
     this.turns.inOrder(oneStep(() => this.step(2)));
     this.isMixing = false;
   }

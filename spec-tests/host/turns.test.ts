@@ -2,17 +2,25 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { Caller } from '../../bench/turns/caller.js';
 import type { Clock } from '../../core/base/clock.js';
+import { jsonInSteps } from '../../core/base/json-in-steps.js';
+import { jsonReplacer } from '../../core/base/plain-json.js';
 import { MessageView } from '../../core/base/message-view.js';
 import { sortInSteps } from '../../core/base/sort-in-steps.js';
 import { finishSteps } from '../../core/base/turns.js';
 import { TURN_MS } from '../../core/host/turns/budget.js';
 import { Inbox, MAX_INBOX_BYTES } from '../../core/host/turns/inbox.js';
 import { ServiceTurns, TurnScheduler } from '../../core/host/turns/scheduler.js';
+import { SaErrorCode } from '../../core/protocol/ais/error.js';
+import { MAX_CLIENT_MESSAGE_BYTES } from '../../core/protocol/client-message.js';
+import { EventReader, MAX_REPLY_BYTES, RequestWriter, decodeEvent } from '../../core/protocol/operations.js';
+import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Expiries, MAX_ANNOUNCED } from '../../core/replication/expiries.js';
 import { RecordedCluster, replayed, stateOf } from '../recorder/recorded-cluster.js';
 import { runTurns } from '../sim/mutations/turns-run.js';
 import { seeds } from '../support/effort.js';
 import { FakeClock } from '../support/fake-clock.js';
+import { slowTurns } from './slow-turns.js';
+import type { TallyEngine } from './tally.js';
 import { Tally, tallyPlugin } from './tally.js';
 
 /** An event loop on which only work takes time. */
@@ -97,6 +105,47 @@ describe('the turns of the event loop', () => {
     fc.assert(fc.property(fc.nat(6000), fc.nat(996), sorts), { numRuns: 30 });
   });
 
+  it('write JSON as a single call does', () => {
+    const item = fc.anything({ withBigInt: true, withMap: true, withSet: true, withDate: true, maxKeys: 3 });
+    const writes = (one: unknown, length: number): void => {
+      const list = Array.from({ length }, (_, at) => (at % 500 === 0 ? one : at));
+      const value = { one, list, byKey: { ...list } };
+      expect(finishSteps(jsonInSteps(value, jsonReplacer))).to.equal(JSON.stringify(value, jsonReplacer));
+    };
+    fc.assert(fc.property(item, fc.nat(2500), writes), { numRuns: 50 });
+  });
+
+  it('let rings form beside a backlog, and synchronize after it', async () => {
+    const undo = slowTurns(10);
+    const plugins = () => [tallyPlugin(false)];
+    const cluster = new SimulatedCluster({
+      nodes: [1, 2, 3],
+      plugins,
+      stepsPerTurn: (node) => (node === 1 ? 4 : Infinity),
+    });
+    try {
+      cluster.start();
+      await cluster.formed(1, 2, 3);
+      const [slow, quick] = [1, 2].map((node) => cluster.node(node).host.service('tally')!.engine as TallyEngine);
+      const client = new Caller(cluster.node(2).connect('tally'));
+      await cluster.settled(Promise.all([1, 2, 3].map(() => client.call(Tally.mix, { count: 2000 }))));
+      const { hash } = quick!.dump();
+      const rings = new Set([cluster.node(1).status.ringId]);
+      for (const node of [2, 3]) {
+        cluster.node(node).reform();
+        await cluster.run(2000);
+        rings.add(cluster.node(1).status.ringId);
+        expect(cluster.node(2).dump()['sync']).to.deep.include({ state: 'build', awaited: [1] });
+      }
+      expect(rings.size).to.equal(3);
+      await cluster.formed(1, 2, 3);
+      expect([slow!.dump().hash, quick!.dump().hash, ...slow!.interruptions]).to.deep.equal([hash, hash]);
+    } finally {
+      undo();
+      cluster.close();
+    }
+  });
+
   it('are replayed', async () => {
     const plugins = [{ plugin: tallyPlugin(false) }];
     const cluster = new RecordedCluster([1, 2], () => plugins);
@@ -123,6 +172,28 @@ describe('the turns of the event loop', () => {
   for (const seed of seeds(32))
     it(`are bounded, and change no result, with seed ${seed}`, async () => {
       expect((await runTurns(seed)).violations).to.deep.equal([]);
+    });
+});
+
+describe('a long reply', () => {
+  for (const length of [MAX_REPLY_BYTES, MAX_REPLY_BYTES + 1])
+    it(`of ${length} bytes fits the connection, and ends the call of any library`, async () => {
+      const cluster = new SimulatedCluster({ nodes: [1], plugins: () => [tallyPlugin(false)] });
+      cluster.start();
+      await cluster.formed(1);
+      const connection = cluster.node(1).connect('tally');
+      const events: Uint8Array[] = [];
+      connection.onEvent((event) => events.push(event));
+      connection.send(new RequestWriter().encode(Tally.digits, 7, { count: length - 2 }));
+      await cluster.run(1);
+      cluster.close();
+      for (const event of events) expect(event.length).to.be.at.most(MAX_CLIENT_MESSAGE_BYTES);
+      const error = length > MAX_REPLY_BYTES ? SaErrorCode.ERR_NO_RESOURCES : SaErrorCode.OK;
+      expect(decodeEvent(events.at(-1)!)).to.include({ call: 7, error });
+      const reader = new EventReader();
+      const [reply] = events.flatMap((event) => reader.read(event) ?? []);
+      expect(reply).to.include({ call: 7, error: SaErrorCode.OK });
+      expect(Tally.digits.reply.decode(reply!.body) === ''.padEnd(length - 2, '0123456789')).to.equal(true);
     });
 });
 

@@ -155,6 +155,12 @@ describe('control service', () => {
     rmSync(directory, { recursive: true });
   });
 
+  it('gives responses that exceed one message, also several at once', async () => {
+    current = { ...status, trouble: 'é long '.repeat(200_000) };
+    for (const { trouble } of await Promise.all([client.status(), client.status()]))
+      expect(trouble === current.trouble).to.equal(true);
+  });
+
   it('has the log of a node without a ring, line by line as they come', async () => {
     const numbers: (number | undefined)[] = [];
     for await (const { number } of readLog([path], { follow: new AbortController().signal })) {

@@ -227,7 +227,7 @@ export class ManagerCluster {
         const agents = this.options.verifiesStops === true ? verifiedAgents(context, plain, end) : plain;
         const environment: Environment = {
           load: (keys, done) => done(documentOf(keys).root, readConfiguration(documentOf(keys))),
-          createRunner: (events) => new LocalRunner(agents, clock, log, events),
+          createRunner: (events) => new LocalRunner(agents, clock, log, events, context.turns),
         };
         Object.assign(context.service?.<object>('fence') ?? {}, { isPresumed: (id: number) => this.presumed.has(id) });
         return new ManagerEngine(

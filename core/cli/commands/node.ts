@@ -49,7 +49,9 @@ export const nodeFamily: CommandFamily = (program, context) => {
   program
     .command('dump')
     .summary('dump the internal state of the node as JSON')
-    .description('Prints all counters and the state of every service as indented JSON. The format is not stable.')
+    .description(
+      'Prints all counters and the state of every service as indented JSON. Long lists end after 10,000 entries. The format is not stable.',
+    )
     .option('--json', 'print it on one line')
     .action(async ({ json }: JsonOption) => {
       io.out(plainJson(await withControl(daemon(), (control) => control.dump()), json ? undefined : 2));

@@ -4,7 +4,7 @@ import type { Clock, Timer } from '../../base/clock.js';
 import { CsErrorCode } from '../../base/errors.js';
 import type { Entropy } from '../../base/entropy.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
-import { RequestWriter, decodeEvent, viewed } from '../../protocol/operations.js';
+import { EventReader, RequestWriter, viewed } from '../../protocol/operations.js';
 import type { Notice, Operation } from '../../protocol/operations.js';
 import { CallbackQueue } from './dispatch.js';
 import type { DispatchFlags, QueueOptions, SelectionObject } from './dispatch.js';
@@ -148,6 +148,7 @@ export abstract class AisHandle<C extends object> {
   private readonly connection: ServiceConnection;
   private readonly pending: CallbackQueue;
   private readonly requests = new RequestWriter();
+  readonly #events = new EventReader();
   private readonly calls = new Map<number, Done>();
   private readonly notices = new Map<number, (body: Uint8Array) => void>();
   /** The handles of objects opened through this handle, with their cleanup functions. */
@@ -357,7 +358,8 @@ export abstract class AisHandle<C extends object> {
 
   private arrived(message: Uint8Array): void {
     try {
-      const event = decodeEvent(message);
+      const event = this.#events.read(message);
+      if (event === undefined) return;
       if (event.kind === 'notice') {
         this.notices.get(event.id)?.(event.body);
         return;

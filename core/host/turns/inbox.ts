@@ -8,13 +8,22 @@ import { StepSequence } from './step-sequence.js';
 
 /** With more than this waiting, a message is handled for each that arrives. That slows the ring, and with it the senders. */
 export const MAX_INBOX_BYTES = 16 * 1024 * 1024;
+/** With more than this waiting, a client has one request in its turn: it takes less time to send a message than to handle it. */
+const CROWDED_BYTES = MAX_INBOX_BYTES / 8;
 /** The estimated memory of a waiting message without its bytes. */
 const MESSAGE_BYTES = 512;
 
-interface WaitingMessage {
-  readonly fn: number;
-  readonly message: MessageView;
-  readonly sender: number;
+/** The ring as it was at one point of the total order. */
+export interface RingView {
+  readonly synchronizing: boolean;
+  servicesOf(nodeId: number): ReadonlySet<number> | undefined;
+}
+
+/** A message, or an event of a membership change. */
+interface Delivery {
+  readonly handle: () => void;
+  readonly bytes: number;
+  readonly view: RingView | undefined;
 }
 
 interface WaitingClient {
@@ -23,12 +32,14 @@ interface WaitingClient {
   readonly resume: () => void;
 }
 
-/** The messages and clients that wait for a service's turn, in the order of their arrival. */
+/** The messages, membership changes and clients that wait for a service's turn, in the order of their arrival. */
 export class Inbox implements RequestTurns {
   readonly budget: TurnBudget;
+  /** While the engine is behind: the ring at the point that it has reached. Every member must see the same one there. */
+  view: RingView | undefined;
   /** The rest of the last message's handler. */
   private readonly unfinished: StepSequence;
-  private readonly messages = new Fifo<WaitingMessage>();
+  private readonly messages = new Fifo<Delivery>();
   private readonly clients = new Fifo<WaitingClient>();
   private readonly task: TurnTask;
   private bytes = 0;
@@ -39,7 +50,7 @@ export class Inbox implements RequestTurns {
   constructor(
     turns: ServiceTurns,
     private readonly handle: (fn: number, message: MessageView, sender: number) => void,
-    private readonly ring: { readonly synchronizing: boolean } = { synchronizing: false },
+    private readonly currentView?: () => RingView,
   ) {
     this.budget = turns.budget;
     this.unfinished = new StepSequence(turns.advance);
@@ -52,24 +63,25 @@ export class Inbox implements RequestTurns {
     return this.unfinished.length > 0 || this.messages.length > 0;
   }
 
-  /** Whether a new message should wait. None does for that reason during synchronization, which its handler may ask about. */
-  isTurnOver(): boolean {
-    return !this.ring.synchronizing && this.budget.isSpent();
-  }
-
   /** Keeps a copy of the message. */
   defer(fn: number, view: MessageView, sender: number): void {
     const message = MessageView.over(new Uint8Array(view.subarray(0, view.length)), view.littleEndian);
-    this.messages.push({ fn, message, sender });
-    this.bytes += MESSAGE_BYTES + message.length;
-    this.task.schedule();
+    this.append(() => this.handle(fn, message, sender), MESSAGE_BYTES + message.length);
     while (this.bytes > MAX_INBOX_BYTES) this.handleNext();
+  }
+
+  /** Calls `handle` after the messages so far, and before later ones. */
+  append(handle: () => void, bytes = 0): void {
+    this.messages.push({ handle, bytes, view: this.currentView?.() });
+    this.bytes += bytes;
+    this.task.schedule();
   }
 
   /** A request must see the effects of all messages that were delivered before it, and of no half of one. */
   admitsRequest(): boolean {
     if (this.admitted === undefined) return !this.isBehind && !this.budget.isSpent();
-    return this.unfinished.length === 0 && (this.admitted++ === 0 || !this.budget.isSpent());
+    if (this.unfinished.length > 0 || (this.admitted > 0 && this.bytes > CROWDED_BYTES)) return false;
+    return this.admitted++ === 0 || !this.budget.isSpent();
   }
 
   whenRoom(resume: () => void): void {
@@ -81,6 +93,7 @@ export class Inbox implements RequestTurns {
   finish(): void {
     while (this.messages.length > 0) this.handleNext();
     this.unfinished.finish();
+    this.view = undefined;
   }
 
   clear(): void {
@@ -91,23 +104,29 @@ export class Inbox implements RequestTurns {
   }
 
   private inOrder(steps: Steps): void {
+    // Later work runs when the first does, which may be without a pause.
+    const isFirst = this.unfinished.length === 0;
     this.unfinished.start(steps);
-    if (this.unfinished.length > 0) this.task.schedule();
+    if (!isFirst || this.unfinished.length === 0) return;
+    this.view ??= this.currentView?.();
+    this.task.schedule();
   }
 
   private step(): boolean {
     if (this.unfinished.length > 0) this.unfinished.proceed();
     else if ((this.clients.at(0)?.after ?? Infinity) <= this.handled) this.resumeNext();
     else if (this.messages.length > 0) this.handleNext();
+    if (!this.isBehind) this.view = undefined;
     return this.isBehind || this.clients.length > 0;
   }
 
   private handleNext(): void {
     this.unfinished.finish();
-    const { fn, message, sender } = this.messages.shift()!;
-    this.bytes -= MESSAGE_BYTES + message.length;
+    const { handle, bytes, view } = this.messages.shift()!;
+    this.bytes -= bytes;
     this.handled++;
-    this.handle(fn, message, sender);
+    this.view = view;
+    handle();
   }
 
   private resumeNext(): void {

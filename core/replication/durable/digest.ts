@@ -1,6 +1,8 @@
 import type { Timer } from '../../base/clock.js';
 import { messageOf } from '../../base/errors.js';
 import { rethrowViolation } from '../../base/invariant.js';
+import type { TurnTask } from '../../base/turns.js';
+import { turnsOf } from '../../host/turns/scheduler.js';
 import { encoded } from '../snapshot-blocks.js';
 import type { LocalCopy } from './local-copy.js';
 import type { Checkpoint } from './messages.proto.js';
@@ -35,31 +37,40 @@ export class DigestReader<S> {
   /** Set while the state must not change. */
   private release: (() => void) | undefined;
   private hasFailed = false;
+  private readonly task: TurnTask;
+  /** A check in the background leaves the CPU idle between its steps. */
   private readonly timer: Timer;
 
   constructor(private readonly copy: LocalCopy<S>) {
-    this.timer = copy.context.clock.timer(() => this.step());
+    this.task = turnsOf(copy.context).task(() => this.step());
+    this.timer = copy.context.clock.timer(() => this.task.run());
   }
 
   /** Reads the present state. The result is undefined if the engine's snapshot throws. */
   read(pauseMs: number, done: Reading['done']): void {
     this.cancel();
     this.reading = { steps: this.steps(), pauseMs, done };
-    this.step();
+    if (this.step()) this.task.schedule();
   }
 
   cancel(): void {
     this.timer.stop();
+    this.task.cancel();
     this.release?.();
     this.reading = this.release = undefined;
   }
 
-  private step(): void {
+  /** Returns true if the next step needs no pause. */
+  private step(): boolean {
     const { steps, pauseMs, done } = this.reading!;
     let checkpoint: Checkpoint | undefined;
     try {
       const next = steps.next();
-      if (next.done !== true) return this.timer.start(this.release === undefined ? pauseMs : 0);
+      if (next.done !== true) {
+        if (pauseMs === 0 || this.release !== undefined) return true;
+        this.timer.start(pauseMs);
+        return false;
+      }
       checkpoint = next.value;
     } catch (thrown) {
       rethrowViolation(thrown);
@@ -70,6 +81,7 @@ export class DigestReader<S> {
     }
     this.cancel();
     done(checkpoint);
+    return false;
   }
 
   private *steps(): Generator<void, Checkpoint> {

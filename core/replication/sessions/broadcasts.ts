@@ -1,4 +1,5 @@
 import { concat } from '../../base/bytes.js';
+import { oneStep } from '../../base/turns.js';
 import type { Steps, TurnQueue, Turns } from '../../base/turns.js';
 import { MAX_INBOX_BYTES } from '../../host/turns/inbox.js';
 import { FRAGMENT_BYTES } from '../../protocol/sessions.js';
@@ -65,6 +66,12 @@ export class BroadcastDelivery {
     this.bytes += bytes;
     queue.add(ends.batchedSteps(this.deliver(calls, bytes, end)));
     while (this.bytes > MAX_INBOX_BYTES && queue.length > 1) queue.finish(queue.length - 1);
+  }
+
+  /** Calls `work` after the broadcasts so far, and before later ones. */
+  afterDelivery(work: () => void): void {
+    if (this.queue.length === 0) work();
+    else this.queue.add(oneStep(work));
   }
 
   finish(): void {

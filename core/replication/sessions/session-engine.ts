@@ -113,8 +113,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
   }
 
   configurationChanged(configuration: Configuration): void {
-    this.#broadcasts.finish();
-    this.each((part) => part.configurationChanged?.(configuration));
+    this.#broadcasts.afterDelivery(() => this.each((part) => part.configurationChanged?.(configuration)));
   }
 
   ringLeft(survivors: readonly number[]): void {

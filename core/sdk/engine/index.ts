@@ -61,6 +61,7 @@ export { assertFromNode, assertPrivileged, isFromNode, isPrivileged } from '../.
 export { Expiries } from '../../replication/expiries.js';
 
 // Long work
+export { jsonInSteps } from '../../base/json-in-steps.js';
 export { finishSteps, oneStep } from '../../base/turns.js';
 export type { Steps, TurnQueue, TurnTask, Turns } from '../../base/turns.js';
 export { turnsOf } from '../../host/turns/scheduler.js';

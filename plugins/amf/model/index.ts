@@ -149,8 +149,11 @@ export class AmfModel {
   }
 
   /** Restores the states of entities by name, unchanged. */
-  restore(states: Readonly<Record<string, object>>): void {
-    for (const { name, state } of this.cluster.all()) Object.assign(state, states[name]);
+  *restore(states: Readonly<Record<string, object>>): Steps {
+    for (const { name, state } of this.cluster.all()) {
+      Object.assign(state, states[name]);
+      yield;
+    }
   }
 
   /** Takes over the states of another model's entities, by name. */

@@ -1,3 +1,4 @@
+import type { Steps } from 'chorale/sdk/engine';
 import type { FailedLeftovers } from '../leftovers.js';
 import { AdminState, AssignmentState, HaState, Presence, nameOf } from '../states.js';
 import type { AssignmentState as Assignment } from '../states.js';
@@ -16,19 +17,28 @@ export interface AmfTree {
   readonly applications: readonly ReturnType<typeof applicationTree>[];
 }
 
-export function treeOf(
+export function* treeOf(
   cluster: Cluster,
   assignmentOf: (instance: Instance) => Assignment,
   awaitingFence: readonly number[],
   leftovers: readonly FailedLeftovers[],
-): AmfTree {
+): Steps<AmfTree> {
+  const applications: ReturnType<typeof applicationTree>[] = [];
+  for (const application of cluster.applications) {
+    const groups: ReturnType<typeof groupTree>[] = [];
+    for (const group of application.groups) {
+      groups.push(groupTree(group));
+      yield;
+    }
+    applications.push(applicationTree(application, groups, assignmentOf));
+  }
   return {
     name: cluster.name,
     admin: nameOf(AdminState, cluster.state.admin),
     started: cluster.state.started === true,
     nodes: cluster.nodes.map((node) => nodeTree(node, awaitingFence)),
     ...(leftovers.length > 0 && { leftovers }),
-    applications: cluster.applications.map((one) => applicationTree(one, assignmentOf)),
+    applications,
   };
 }
 
@@ -44,12 +54,16 @@ function nodeTree({ name, state, isUp, configuration }: AmfNode, awaitingFence: 
   };
 }
 
-function applicationTree(application: Application, assignmentOf: (instance: Instance) => Assignment) {
-  const { name, state, groups, instances } = application;
+function applicationTree(
+  application: Application,
+  groups: ReturnType<typeof groupTree>[],
+  assignmentOf: (instance: Instance) => Assignment,
+) {
+  const { name, state, instances } = application;
   return {
     name,
     admin: nameOf(AdminState, state.admin),
-    groups: groups.map(groupTree),
+    groups,
     instances: instances.map((instance) => ({
       name: instance.name,
       group: instance.group.name,

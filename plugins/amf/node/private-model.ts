@@ -1,3 +1,4 @@
+import { finishSteps } from 'chorale/sdk/engine';
 import type { Logger, OwnerId } from 'chorale/sdk/engine';
 import { AmfModel } from '../model/index.js';
 import { FIRST_OWN_INVOCATION } from '../operations.js';
@@ -22,7 +23,7 @@ export function privateModelOf(
     timer: () => undefined,
     log: (severity, node, text) => void (node?.state.member === nodeId && log.log(severity, text)),
   });
-  model.restore(JSON.parse(JSON.stringify(shared.states)) as AmfModel['states']);
+  finishSteps(model.restore(JSON.parse(JSON.stringify(shared.states)) as AmfModel['states']));
   model.isolate(nodeId, isLocal);
   return model;
 }

@@ -1,5 +1,13 @@
-import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY } from 'chorale/sdk/engine';
-import type { ClusterElement, ConfigurationView, NodeControl, PluginContext, Timer } from 'chorale/sdk/engine';
+import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY, turnsOf } from 'chorale/sdk/engine';
+import type {
+  ClusterElement,
+  ConfigurationView,
+  NodeControl,
+  PluginContext,
+  Steps,
+  Timer,
+  TurnQueue,
+} from 'chorale/sdk/engine';
 import { problemText } from '../configuration/types.js';
 import type { RmConfiguration } from '../configuration/types.js';
 import { withinLimits } from './configurations.js';
@@ -16,6 +24,7 @@ export type Load = (keys: Keys, done: (root: ClusterElement, configuration: RmCo
 /** Reads this node's configuration after each reload, and refuses a reload whose `<rm>` section is invalid here. */
 export class Loader {
   private readonly reload: Timer;
+  private readonly queue: TurnQueue;
   private loads = 0;
   private endChecks: (() => void) | undefined;
   private readonly checking = new Set<() => void>();
@@ -25,13 +34,15 @@ export class Loader {
     private readonly source: Load,
     loaded: Parameters<Load>[1],
   ) {
+    this.queue = turnsOf(context).queue();
     this.reload = context.clock.timer(() => {
       const number = ++this.loads;
       this.load(this.keys, (root, configuration) => number === this.loads && loaded(root, configuration));
     });
   }
 
-  private readonly load: Load = (keys, done) => this.source(keys, (root, read) => done(root, withinLimits(root, read)));
+  private readonly load: Load = (keys, done) =>
+    this.source(keys, (root, read) => this.queue.add(finishLoad(root, read, done)));
 
   /** Reads another document as this node would. */
   loadDocument(document: string, done: Parameters<Load>[1]): void {
@@ -63,4 +74,12 @@ export class Loader {
   private get keys(): ConfigurationView {
     return this.context.capability<ConfigurationView>('configuration');
   }
+}
+
+/** Reading, measuring and using a configuration each go through all services. */
+function* finishLoad(root: ClusterElement, read: RmConfiguration, done: Parameters<Load>[1]): Steps {
+  yield;
+  const configuration = withinLimits(root, read);
+  yield;
+  done(root, configuration);
 }

@@ -1,4 +1,5 @@
-import type { Fencing, LeasedQuorum, PluginContext, Timer } from 'chorale/sdk/engine';
+import { turnsOf } from 'chorale/sdk/engine';
+import type { Fencing, LeasedQuorum, PluginContext, Timer, TurnTask } from 'chorale/sdk/engine';
 import type { Cluster } from '../model/cluster.js';
 import { lostNodes } from '../model/membership.js';
 import type { Introduction } from '../model/membership.js';
@@ -40,7 +41,8 @@ export interface MemberDependencies {
 /** This node's part in the cluster: it follows quorum and fencing, which change outside the order, and tells the others. */
 export class Member {
   private readonly poll: Timer;
-  private readonly soon: Timer;
+  /** An update goes through all services, so many events share one. */
+  readonly soon: TurnTask;
   private readonly settle: Timer;
   private readonly startedAt: number;
   private readonly derived: DerivedFlags;
@@ -66,7 +68,10 @@ export class Member {
     this.derived = new DerivedFlags({ nodeId, fencing: () => this.fencing, isClear: (name) => holdings.isClear(name) });
     this.startedAt = clock.now();
     this.poll = clock.timer(() => this.update());
-    this.soon = clock.timer(() => this.update());
+    this.soon = turnsOf(dependencies.context).task(() => {
+      this.update();
+      return false;
+    });
     this.settle = clock.timer(() => dependencies.settled());
     // The report may come before this engine hears of a new ring, so only a loss is acted on here.
     cluster?.followQuorum(() => this.checkQuorum(dependencies.cluster()));
@@ -134,7 +139,7 @@ export class Member {
     this.released.clear();
     this.dependencies.flags.forgetVersion();
     // Quorum and the fence service follow the synchronization of all services.
-    this.soon.start(0);
+    this.soon.schedule();
   }
 
   /** This node's introduction has been delivered on the ring that it was meant for. */
@@ -150,7 +155,7 @@ export class Member {
   reintroduce(): void {
     if (!this.isIntroducing) this.sent = undefined;
     this.released.clear();
-    this.soon.start(0);
+    this.soon.schedule();
   }
 
   /** Hands this node's services over, and calls `done` when the cluster knows that they have stopped. */
@@ -198,7 +203,7 @@ export class Member {
 
   private watchFencing(): void {
     const { fencing } = this;
-    if (fencing !== this.watched) fencing?.watch?.(() => this.soon.start(0));
+    if (fencing !== this.watched) fencing?.watch?.(() => this.soon.schedule());
     this.watched = fencing;
   }
 

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from 'chorale/sdk/engine';
+import type { TurnTask, Turns } from 'chorale/sdk/engine';
 import type { Calls, Cancel, Step, Work } from './calls.js';
 import type { AgentResult } from './types.js';
 
@@ -20,16 +20,19 @@ interface Entry extends Omit<Operation<unknown>, 'done'> {
 /** Runs the operations of one service, one after another. */
 export class Operations {
   private readonly entries: Entry[] = [];
-  private readonly next: Timer;
+  private readonly next: TurnTask;
   /** The step of the first entry that an agent is running, or that waits for a slot. */
   private current: { readonly step: Step; cancel?: Cancel } | undefined;
 
   constructor(
     private readonly calls: Calls,
-    clock: Clock,
+    turns: Turns,
     private readonly idle: () => void,
   ) {
-    this.next = clock.timer(() => this.begin());
+    this.next = turns.task(() => {
+      this.begin();
+      return false;
+    });
   }
 
   get isIdle(): boolean {
@@ -37,8 +40,8 @@ export class Operations {
   }
 
   add<T>(operation: Operation<T>): void {
-    this.entries.push({ ...operation, isCancelled: false, isInterrupted: false });
-    if (this.entries.length === 1) this.next.start(0);
+    this.entries.push({ isCancelled: false, isInterrupted: false, ...operation });
+    if (this.entries.length === 1) this.next.schedule();
   }
 
   /** Cancels all but stops. An agent that is stopping a resource may finish; so may one that changes it otherwise, unless `isUrgent`. */
@@ -57,7 +60,7 @@ export class Operations {
   }
 
   close(): void {
-    this.next.stop();
+    this.next.cancel();
   }
 
   private begin(): void {
@@ -86,7 +89,7 @@ export class Operations {
 
   private end(report: () => void): void {
     this.entries.shift();
-    if (this.entries.length > 0) this.next.start(0);
+    if (this.entries.length > 0) this.next.schedule();
     report();
     if (this.isIdle) this.idle();
   }

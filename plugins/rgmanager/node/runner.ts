@@ -1,3 +1,4 @@
+import { turnsOf } from 'chorale/sdk/engine';
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
 import { EMPTY_CONFIGURATION } from '../configuration/types.js';
 import type { RmSettings, Service } from '../configuration/types.js';
@@ -41,6 +42,7 @@ export class LocalRunner {
     private readonly clock: Clock,
     private readonly log: Logger,
     private readonly events: RunnerEvents,
+    private readonly turns = turnsOf({ clock }),
   ) {
     this.calls = new Calls(agents, clock, log);
   }
@@ -182,7 +184,7 @@ export class LocalRunner {
   private local(name: string): LocalService {
     const known = this.services.get(name);
     if (known !== undefined) return known;
-    const operations = new Operations(this.calls, this.clock, () => this.idle(local));
+    const operations = new Operations(this.calls, this.turns, () => this.idle(local));
     const poll = this.clock.timer(() => this.check(local));
     const local: LocalService = { name, operations, poll, phase: 'unsure', isPartial: false };
     this.services.set(name, local);

@@ -21,7 +21,7 @@ describe('AMF: large configurations', function () {
           state.model!.expired('start');
           state.model!.settle();
           state.next = readConfiguration(second, 'second');
-          planOf(state.model!, state.next);
+          finishSteps(planOf(state.model!, state.next));
           finishSteps(state.reconfigure(effects));
         };
       });

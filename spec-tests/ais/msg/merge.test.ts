@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
 import { ownerId } from '../../../core/replication/owner.js';
+import { finishSteps } from '../../../core/base/turns.js';
 import { mergeSpaces } from '../../../plugins/msg/merge.js';
 import { Queue } from '../../../plugins/msg/queue.js';
 import { MsgSpace } from '../../../plugins/msg/space.js';
@@ -334,7 +335,7 @@ describe('MSG: the merge of two sides that know one message by different places'
     return { nodes: [node], quorate: true, state: space };
   };
   const calls = (...sides: ReturnType<typeof side>[]): number[] => {
-    const [queue] = [...mergeSpaces(sides).space.queues.values()];
+    const [queue] = [...finishSteps(mergeSpaces(sides)).space.queues.values()];
     return [...queue!.areas[1]!].map(({ call }) => call);
   };
 

@@ -1,7 +1,7 @@
 // @slow
 import { chownSync, existsSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { expect } from 'chai';
-import { CsError } from '../../../core/base/errors.js';
+import { CsError, CsErrorCode } from '../../../core/base/errors.js';
 import { mayConnect } from '../../../core/ipc/authorization.js';
 import { removeLeftovers } from '../../../core/ipc/directories.js';
 import { writeConnectionRequest } from '../../../core/protocol/libqb/handshake.js';
@@ -77,6 +77,15 @@ describe("libqb's server", function () {
   it('grants between 12328 bytes and 1 MiB of message', async () => {
     expect((await connect('cpg', 1)).answer!.maxMessage).to.equal(12328);
     expect((await connect('cpg', 0xffffffff)).answer!.maxMessage).to.equal(1048576);
+  });
+
+  it('leaves no client waiting for a response or an event that exceeds its connection', async () => {
+    const client = await connect('cpg', 20_000);
+    fixture.cpg.clients[0]!.respond([new Uint8Array(100_000)]);
+    expect(u32(await client.response(), 16)).to.equal(CsErrorCode.ERR_TOO_BIG);
+    client.send(Request.EVENTS, u32s(1, 100_000));
+    await client.until('the end', () => client.hungUp);
+    expect(fixture.log.join()).to.include('an event of 100024 bytes exceeds the 20000 that it accepts');
   });
 
   it('answers requests in order, and events come in order with a byte each', async () => {

@@ -48,10 +48,6 @@ class TurnsRun extends ClusterRun {
     await burst((client) => client.call(Tally.look));
     await burst((client) => mix(client, 0));
     await burst((client) => mix(client, random.below(100)), 5);
-    // New work and waiting work each have their steps, and a handler's first ones are not counted.
-    const { longestTurn } = this.engineOf(1);
-    if (longestTurn > 6 * STEPS[0]!)
-      this.violate('turns: a turn is bounded', `node 1 took ${longestTurn} steps in one`);
 
     // Steps take no virtual time, so only the engine can cause something between them.
     this.engineOf(1).midway = () => {
@@ -83,6 +79,10 @@ class TurnsRun extends ClusterRun {
   }
 
   private check(): void {
+    // New work and waiting work each have their steps, and a handler's first ones are not counted.
+    const { longestTurn } = this.engineOf(1);
+    if (longestTurn > 6 * STEPS[0]!)
+      this.violate('turns: a turn is bounded', `node 1 took ${longestTurn} steps in one`);
     const engines = this.nodeIds.map((node) => this.engineOf(node));
     const hashes = engines.map((engine) => engine.dump().hash);
     if (new Set(hashes).size > 1) this.violate('turns: pauses change no result', `the hashes are ${hashes.join(', ')}`);

@@ -126,8 +126,7 @@ export class MapReads {
       throw new ClusterError('COMPACTED', text);
     }
     let bytes = 0;
-    for (const change of state.history.after(after)) {
-      if (prefix ? !change.key.startsWith(key) : change.key !== key) continue;
+    for (const change of state.history.after(after, key, prefix)) {
       const last = items.at(-1)?.revision ?? 0;
       if ((bytes >= PAGE_BYTES || items.length >= PAGE_ITEMS) && change.revision > last) {
         return { items, revision: last, more: true };

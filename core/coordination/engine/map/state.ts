@@ -46,7 +46,10 @@ export class MapState {
   /** The state as it is now, with at most `historyBytes` of the latest changes. It may change while the result is read. */
   snapshot(historyBytes = Infinity): Iterable<Uint8Array> {
     const changes = this.history.all();
-    const lastOmitted = changes.findLastIndex((change) => (historyBytes -= RECORD_BYTES + sizeOf(change)) < 0);
+    const fits = this.history.bytes + RECORD_BYTES * changes.length <= historyBytes;
+    const lastOmitted = fits
+      ? -1
+      : changes.findLastIndex((change) => (historyBytes -= RECORD_BYTES + sizeOf(change)) < 0);
     const compacted = changes[lastOmitted]?.revision ?? this.history.compacted;
     const kept = changes.slice(lastOmitted + 1).map((change) => this.withoutCurrentValue(change));
     const { count, confirmed, forgotten, lastImport, shared } = this.cluster;

@@ -1,0 +1,58 @@
+import { randomBytes } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { MAX_TOKENS } from '../../core/protocol/management.js';
+import { openRings } from '../../core/rings/client/index.js';
+import { openSatellites } from '../../core/satellites/client/index.js';
+import { atOnce, row, section } from './row.js';
+import type { Scenario } from './row.js';
+
+function keyFile(home: string, name: string): string {
+  writeFileSync(join(home, name), randomBytes(256), { mode: 0o600 });
+  return `keyfile: ${join(home, name)}`;
+}
+
+/** One node that manages its configuration, accepts satellites, and is the gateway of its ring. */
+export const managed: Scenario = {
+  name: 'managed',
+  service: 'control',
+  corosyncConf: (home, port) => ({
+    nodeIds: [1],
+    totem: ['transport: knet', 'secauth: on', 'config_version: 1', keyFile(home, 'authkey')],
+    system: ['manage_config: yes'],
+    sections: [
+      section('satellites', keyFile(home, 'satellites.key'), 'nodeids: 1000-99999', `port: ${port + 1}`),
+      section(
+        'rings',
+        keyFile(home, 'rings.key'),
+        'name: a',
+        'multicast: no',
+        'wide: news',
+        `port: ${port + 2}`,
+        section('ring', 'name: a'),
+      ),
+    ],
+  }),
+  rows: () => [
+    row('MANAGE; a push, its rollback, and 64 tokens', async (rig) => {
+      const control = await rig.control();
+      const file = readFileSync(join(rig.directory, 'n1', 'corosync.conf'), 'utf8');
+      const text = Buffer.from(file.replace('to_stderr', 'timestamp: hires\nto_stderr')).toString('base64');
+      for (const kind of ['check', 'push'] as const) await control.manage({ kind, text, allowDown: false });
+      await control.manage({ kind: 'rollback', allowDown: false });
+      await control.manage({ kind: 'tokens', count: MAX_TOKENS, lifetimeMs: 60_000 });
+      await control.manage({ kind: 'revoke' });
+    }),
+    row("ROTATE_KEY; the ring's key", async (rig) =>
+      (await rig.control()).rotateKey({ action: 'begin', satellites: false }),
+    ),
+    row('satellites.LIST, satellites.FOLLOW, satellites.MOVE; 300 clients, without a satellite', async (rig) => {
+      const all = await rig.open(openSatellites);
+      await atOnce((i) => Promise.all([all[i]!.list(), all[i]!.follow(), all[i]!.move()]));
+    }),
+    row('rings.STATUS; 300 clients, with one ring', async (rig) => {
+      const all = await rig.open(openRings);
+      await atOnce((i) => all[i]!.status());
+    }),
+  ],
+};
