@@ -10,12 +10,13 @@ const known = (rows: RegExp, ms: number, cause: string): KnownTurn => ({ rows, m
 
 /** The turns that can exceed the limit. The first match counts. docs/reference/performance.md has the same list. */
 export const KNOWN_TURNS: readonly KnownTurn[] = [
-  known(/^cluster suite: preview/, 280, 'a configuration is read in one step'),
+  known(/^cluster suite: preview/, 80, 'a configuration is read in one step'),
   known(/^(cluster suite: cman|core: votequorum\.0)/, 50, 'each of 300 changes is sent to 300 trackers at once'),
   known(/^cluster suite: fence/, 65, 'the fence service handles all messages of a token at once'),
   known(/^(amf|cluster suite): an operator/, 100, "a service's status is built in one step"),
+  known(/^(msg|ckpt): an operator/, 40, "a daemon's first status runs code that is not compiled yet"),
   known(/^(amf|lck|locks|evt|msg|ckpt): control\.DUMP/, 100, "the services' dumps are built in one step"),
-  known(/^cluster suite/, 150, 'placing, starting, listing and transferring all services take one step each'),
+  known(/^cluster suite/, 50, 'placing, starting, listing and transferring all services take one step each'),
   known(/^amf: (configure|preview)/, 85, 'Node.js copies the parsed configuration from its thread in one step'),
   known(/^cpg: a node/, 190, 'the shared memory of 300 clients grows for the same event'),
   known(
