@@ -14,10 +14,11 @@ export const KNOWN_TURNS: readonly KnownTurn[] = [
   known(/^(cluster suite: cman|core: votequorum\.0)/, 50, 'each of 300 changes is sent to 300 trackers at once'),
   known(/^cluster suite: fence/, 65, 'the fence service handles all messages of a token at once'),
   known(/^(amf|cluster suite): an operator/, 100, "a service's status is built in one step"),
-  known(/^(msg|ckpt): an operator/, 40, "a daemon's first status runs code that is not compiled yet"),
+  known(/^(map|msg|ckpt): an operator/, 40, "a daemon's first status runs code that is not compiled yet"),
   known(/^(amf|lck|locks|evt|msg|ckpt): control\.DUMP/, 100, "the services' dumps are built in one step"),
   known(/^cluster suite/, 50, 'placing, starting, listing and transferring all services take one step each'),
   known(/^amf: (configure|preview)/, 85, 'Node.js copies the parsed configuration from its thread in one step'),
+  known(/^map: a node/, 65, 'a joining node loads the parts of a snapshot as they arrive, several in one turn'),
   known(/^cpg: a node/, 190, 'the shared memory of 300 clients grows for the same event'),
   known(
     /^(locks: (acquire|holder|a node)|lck: open|ckpt: (open, a|100,000)|defined: change)/,
