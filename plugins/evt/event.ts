@@ -178,9 +178,14 @@ export class EvtEvent {
     const { patterns, priority, retentionTime: retention, publisherName: publisher } = this.attributes;
     const data = bytes.subarray(0, eventDataSize);
     const request = { channel: this.channel.number, patterns: [...patterns], priority, retention, publisher, data };
-    const { id: eventId, time: publishTime } = await this.evt.publish(request);
-    this.attributes = { ...this.attributes, eventId, publishTime };
-    return eventId;
+    try {
+      const { id: eventId, time: publishTime } = await this.evt.publish(request);
+      this.attributes = { ...this.attributes, eventId, publishTime };
+      return eventId;
+    } catch (error) {
+      // A new error's stack names this call and its caller.
+      throw error instanceof SaError ? new SaError(error.code, error.advice) : error;
+    }
   }
 
   private check(): void {

@@ -38,7 +38,8 @@ export class MsgQueue {
    */
   async messageGet(timeout: SaTime, buffer?: MessageBuffer | null): Promise<MessageGetResult> {
     this.check();
-    return this.gets.get(timeout, buffer);
+    // Awaited, so that an error's stack names this call.
+    return await this.gets.get(timeout, buffer);
   }
 
   /** saMsgMessageCancel: fails all pending `messageGet` calls of this handle with ERR_INTERRUPT. ERR_NOT_EXIST if there are none. */

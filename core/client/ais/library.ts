@@ -252,8 +252,12 @@ export abstract class AisHandle<C extends object> {
       try {
         return await this.attempt(operation, request, deadline, hooks);
       } catch (error) {
-        if (!(error instanceof SendQueueFull)) throw error;
+        if (!(error instanceof SendQueueFull)) throw withCallerStack(error);
+      }
+      try {
         await this.within(deadline, this.connection.writable());
+      } catch (error) {
+        throw withCallerStack(error);
       }
     }
   }
@@ -403,6 +407,14 @@ class SendQueueFull extends SaError {
   constructor() {
     super('ERR_TRY_AGAIN', 'too many requests are queued for the service; try again when some have completed');
   }
+}
+
+/** An error from an event has that event's stack, and may be shared by many calls. A new one names the functions that await it. */
+function withCallerStack(error: unknown): unknown {
+  if (!(error instanceof SaError) || error.constructor !== SaError) return error;
+  const own = new SaError(error.code, error.advice);
+  Error.captureStackTrace(own, withCallerStack);
+  return own;
 }
 
 function timedOut(): SaError {
