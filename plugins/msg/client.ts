@@ -74,6 +74,7 @@ export class MsgLibrary extends AisLibrary<MsgCallbacks, Msg> {
 /** A handle of the Message library (SaMsgHandleT). Methods reject with an SaError; the `...Async` methods throw it. */
 export class Msg extends AisHandle<MsgCallbacks> {
   private lastNumber = 0;
+  #hasConfirmed = false;
   private readonly queues = new Map<number, MsgQueue>();
   /** The tracked groups, by the key of the name. */
   private readonly tracking = new Map<string, TrackMode>();
@@ -104,6 +105,9 @@ export class Msg extends AisHandle<MsgCallbacks> {
     this.check();
     const busy = [...this.queues.values()].filter((queue) => queue.holds);
     if (busy.length > 0) await Promise.allSettled(busy.map((queue) => this.release(queue)));
+    // Closing may drop requests, and an unconfirmed message would return. This one has no effect, and its reply follows them.
+    const request = { queue: 0, wait: 0, poll: false, takes: true };
+    if (this.#hasConfirmed) await Promise.allSettled([this.call(Operations.unwait, request)]);
     await super.finalize();
   }
 
@@ -370,7 +374,10 @@ export class Msg extends AisHandle<MsgCallbacks> {
           ...(capacity === undefined ? {} : { capacity }),
         }),
       hold: ({ owner, call }) => void this.insist(Operations.giveBack, { queue: number, held: { owner, call } }),
-      got: ({ owner, call }) => this.sendUnanswered(Operations.got, { queue: number, read: { owner, call } }),
+      got: ({ owner, call }) => {
+        this.#hasConfirmed = true;
+        return this.sendUnanswered(Operations.got, { queue: number, read: { owner, call } });
+      },
       confirm: ({ owner, call }) => this.insist(Operations.giveBack, { queue: number, read: { owner, call } }),
     });
     queue.registered(this.open(QUEUE, queue, () => queue.ended(true)));

@@ -23,6 +23,7 @@ import {
   MARKS_RETURNED,
   OpenFlags,
   Operations,
+  RETURNS_UNCONFIRMED,
   SERVICE,
   SETS_RETENTION,
   groupChanged,
@@ -81,7 +82,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   };
 
   constructor(context: PluginContext) {
-    super(context, { ...SERVICE, generation: MARKS_RETURNED }, new MsgSpace());
+    super(context, { ...SERVICE, generation: RETURNS_UNCONFIRMED }, new MsgSpace());
     this.turns = turnsOf(context);
     this.state.effects = this.effects;
     this.serveInSteps(Operations.open, (request, to) => this.open(request, to));
@@ -112,7 +113,11 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
       this.readers.taken(queue);
       return { ready: true, taken };
     });
-    this.serveCommand(Operations.giveBack, (request, { owner }) => this.state.giveBack(owner, request));
+    this.serveCommand(Operations.giveBack, (request, { owner }) => {
+      const { exited } = request;
+      if (exited === undefined) this.state.giveBack(owner, request);
+      else if (this.generation >= RETURNS_UNCONFIRMED) this.turns.inOrder(this.state.readerExited(exited));
+    });
     this.serve(Operations.sendReceive, ({ destination, content, ...about }, to) => {
       this.state.request(to, destination, content!, about);
       return LATER;
@@ -265,6 +270,12 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
 
   protected override clientGone(owner: OwnerId): void {
     this.trackers.gone(owner);
+    const queues = [...this.state.queuesOf(owner).values()];
+    if (queues.length === 0 || this.generation < RETURNS_UNCONFIRMED) return;
+    const got = queues.flatMap((queue) =>
+      this.readers.takeConfirmations(queue).map((read) => ({ queue: queue.handle, read })),
+    );
+    this.command(Operations.giveBack, { queue: 0, exited: { owner, got } });
   }
 
   protected override expired(key: string): void {

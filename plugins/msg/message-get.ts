@@ -12,8 +12,8 @@ export interface MessageGetResult {
   /** For `messageReply`; 0n: the sender waits for no reply. */
   readonly senderId: bigint;
   /**
-   * Present only if true: the message was in the queue when a previous reader was lost with its node. That reader may also have read
-   * it, in another partition.
+   * Present only if true: a previous reader may have received the message. It has exited without confirming it, or was lost with its
+   * node and may run in another partition.
    */
   readonly redelivered?: true;
 }

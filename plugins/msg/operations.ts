@@ -1,4 +1,4 @@
-import { SERVICE_IDS, Nothing, local, notice, ordered } from 'chorale/sdk/library';
+import { SERVICE_IDS, Nothing, invalid, local, notice, ordered } from 'chorale/sdk/library';
 import {
   Answer,
   DeliverRequest,
@@ -40,6 +40,9 @@ export const DELIVERS = 3;
 /** The first generation that marks a message `redelivered` when it is requeued without its reader having returned it. */
 export const MARKS_RETURNED = 4;
 
+/** The first generation that requeues all unconfirmed messages of a reader that has exited. */
+export const RETURNS_UNCONFIRMED = 5;
+
 const safe = { safe: true };
 
 /** Operations that other clients rely on use safe delivery: once answered, a node failure cannot undo them. */
@@ -50,7 +53,11 @@ export const Operations = {
   send: ordered(3, SendRequest, Nothing, safe),
   take: ordered(4, TakeRequest, TakeReply, safe),
   /** Returns a taken message, or confirms or holds it. */
-  giveBack: ordered(5, GiveBackRequest, Nothing),
+  giveBack: ordered(5, GiveBackRequest, Nothing, {
+    validate({ exited }) {
+      if (exited !== undefined) throw invalid('only a node reports the exit of a reader');
+    },
+  }),
   /** Answered with the reply. */
   sendReceive: ordered(6, SendReceiveRequest, Answer, safe),
   giveUp: ordered(7, GiveUpRequest, Nothing),

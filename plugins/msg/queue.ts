@@ -130,6 +130,10 @@ export class Queue {
     );
   }
 
+  holdAll(): void {
+    this.taken = this.taken.map((one) => ({ ...one, held: true }));
+  }
+
   /** Requeues the held messages of an owner that is gone. The others count as received, so that none is delivered twice. */
   takeBack(): void {
     const back = this.taken.filter(({ read, held }) => held && !read).map(({ message }) => message);

@@ -10,6 +10,7 @@ import type {
   GiveBackRequest,
   OpenRequest,
   PendingRecord,
+  ReaderExit,
   TakeReply,
   TakeRequest,
 } from './messages.proto.js';
@@ -182,6 +183,21 @@ export class MsgSpace {
     if (kept?.read === true) return;
     if (kept === undefined && !queue.takesBack(whole.content)) throw full();
     if (queue.areas[whole.content.priority]!.insert([kept?.message ?? whole])) this.effects?.arrived(queue);
+  }
+
+  /** `ownersGone` follows, and requeues what is unconfirmed now. */
+  *readerExited({ owner, got }: ReaderExit): Steps {
+    const queues = this.queuesOf(owner);
+    for (const { queue, read } of got) if (read !== undefined) queues.get(queue)?.settle(read);
+    for (const queue of queues.values()) {
+      queue.holdAll();
+      yield;
+    }
+  }
+
+  /** By handle number. */
+  queuesOf(owner: OwnerId): ReadonlyMap<number, Queue> {
+    return this.handles.get(owner) ?? new Map();
   }
 
   /** Treats all taken messages as read, confirmed or not, as members before KEEPS_TAKEN do. */

@@ -3,10 +3,12 @@ import { SA_TIME_END } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
 import msgPlugin from '../../../plugins/msg/index.js';
 import type { MessageGetResult } from '../../../plugins/msg/index.js';
+import { MARKS_RETURNED, Operations } from '../../../plugins/msg/operations.js';
 import { AisCluster, outcomeName } from '../cluster.js';
 import { MsgCluster, ms, text, textOf } from './cluster.js';
 import { olderPlugin } from '../older.js';
-import { RUN_SEED } from '../../support/effort.js';
+import { runMsgReaders } from '../../sim/mutations/msg-reader-run.js';
+import { RUN_SEED, seeds } from '../../support/effort.js';
 
 /** Before nodes had messages taken for their clients: generation and operations. */
 const OLDER = [2, 20] as const;
@@ -62,6 +64,25 @@ describe('MSG: a message that comes with the answer to who waits', () => {
     expect(textOf((await call).message.data)).to.equal('one');
     await all.ais.quiet(50);
     for (const state of all.states(1, 2)) expect(JSON.stringify(state)).not.to.contain('taken');
+  });
+
+  for (const seed of seeds(32)) {
+    it(`reaches exactly one program, whenever its reader is killed (seed ${seed})`, async () => {
+      expect((await runMsgReaders(seed)).violations).to.deep.equal([]);
+    });
+  }
+
+  it('leaves all nodes with one state when its reader is killed beside an older node', async () => {
+    const older = olderPlugin(msgPlugin, MARKS_RETURNED, Object.keys(Operations).length);
+    const all = MsgCluster.with(await AisCluster.of([1, 2], (node) => [node === 1 ? older : msgPlugin]));
+    const reader = await all.process(2);
+    const queue = await reader.open();
+    await reader.send('Q', 'one');
+    queue.messageGet(SA_TIME_END).catch(outcomeName);
+    await all.ais.cluster.run(0.1);
+    reader.program.kill();
+    await all.ais.quiet();
+    expect(all.states(1)).to.deep.equal(all.states(2));
   });
 
   it('goes back when the library handle is finalized before it comes', async () => {

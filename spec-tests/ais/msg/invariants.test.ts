@@ -38,7 +38,7 @@ class Run {
   readonly down = new Set<number>();
   readonly stored = new Set<string>();
   readonly got: string[] = [];
-  /** Calls of readers that were killed in them: each may have had a message. */
+  /** Calls of readers that were lost with their nodes: each may have had a message. */
   killedInGet = 0;
   private hired = 0;
 
@@ -163,7 +163,7 @@ describe('MSG in simulated clusters', () => {
           await cluster.formed(...NODES);
         } else if (chance < 0.13 && readers.length > 0) {
           const reader = run.random.pick(readers);
-          run.loseReader(reader);
+          reader.gone = true;
           reader.process.program.kill();
         } else if (run.senders.length > 0) run.send(run.random.pick(run.senders));
         await cluster.run(run.random.below(40));

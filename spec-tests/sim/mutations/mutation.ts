@@ -41,6 +41,7 @@ export interface Mutation {
     | 'map'
     | 'token'
     | 'turns'
+    | 'msg-readers'
     | 'durable'
     | 'mistakes'
     | 'names'
