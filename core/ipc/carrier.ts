@@ -30,6 +30,8 @@ export interface Carrier extends EventBuffer {
   readonly unread?: number;
   /** The requests that the poller reported are not read now, and it will not report them again. Missing if `more` stays true anyway. */
   postpone?(): void;
+  /** The client has closed its socket, and writes no more. */
+  hungUp?(): void;
   /** Returns false, sending nothing, if the buffer is full. */
   respond(parts: readonly Uint8Array[]): boolean;
   /** Takes a FlowControl value. */

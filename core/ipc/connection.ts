@@ -193,6 +193,7 @@ export class Connection implements ClientChannel {
   hungUp(): void {
     if (this.dying) return;
     this.dying = true;
+    this.carrier?.hungUp?.();
     if (this.port?.hasBulk === true) this.port.exiting?.();
   }
 

@@ -27,6 +27,7 @@ export class ShmCarrier implements Carrier {
   private readonly responder: RingWriter;
   private readonly eventer: RingWriter;
   private readonly wakeup: PeerWakeup;
+  private isHungUp = false;
   private merger: RequestMerger | undefined;
   /** The client has sent a request, so it has opened all ring buffers. */
   private opened = false;
@@ -62,7 +63,8 @@ export class ShmCarrier implements Carrier {
 
   next(): number {
     const { reader } = this;
-    if (!reader.tryWait()) return NO_MESSAGE;
+    const isPosted = reader.tryWait();
+    if (!(this.isHungUp ? reader.hasUnread : isPosted)) return NO_MESSAGE;
     if (!this.opened) this.open();
     if (reader.peek(this.offer.maxMessage) === BAD_CHUNK) return BAD_MESSAGE;
     this.merged = this.merger?.merge(reader) ?? 0;
@@ -82,7 +84,12 @@ export class ShmCarrier implements Carrier {
   }
 
   get more(): boolean {
-    return this.reader.waiting > 0;
+    return this.isHungUp ? this.reader.hasUnread : this.reader.waiting > 0;
+  }
+
+  /** A client posts the semaphore once for a batch, and may have exited before that. */
+  hungUp(): void {
+    this.isHungUp = true;
   }
 
   get unread(): number {

@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { CsError, CsErrorCode } from '../../../core/base/errors.js';
 import { mayConnect } from '../../../core/ipc/authorization.js';
 import { removeLeftovers } from '../../../core/ipc/directories.js';
+import { requestMessage } from '../../../core/protocol/client-message.js';
 import { writeConnectionRequest } from '../../../core/protocol/libqb/handshake.js';
 import { socketName } from '../../../core/protocol/libqb/names.js';
 import { RateControl } from '../../../core/ipc/rate-control.js';
@@ -96,6 +97,16 @@ describe("libqb's server", function () {
     for (let i = 0; i < 100; i++) expect(u32(await client.event(), 24)).to.equal(i);
     expect(fixture.server.status[0]).to.include({ service: 'cpg', requests: 201, responses: 201, events: 100 });
     expect(fixture.server.status[0]).to.include({ pid: process.pid, queued: 0 });
+  });
+
+  it('serves the requests that a client has written but not posted when it exits', async () => {
+    const [client, other] = [await connect(), await connect()];
+    const [session] = fixture.hub.clients;
+    client.send(Request.ECHO, u32s(0));
+    for (let i = 1; i < 200; i++) client.put(requestMessage(Request.ECHO, u32s(i)));
+    client.close();
+    await other.until('its end', () => fixture.server.status.length === 1);
+    expect(session!.handled).to.equal(200);
   });
 
   it('refuses with EAGAIN before the first synchronization (12), and says what a CsError of the service says', async () => {
