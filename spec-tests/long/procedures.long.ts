@@ -12,6 +12,7 @@ import { PROCEDURES } from '../procedures/procedures.js';
 import { RealOperator } from './procedures/real-operator.js';
 import type { Shape } from './procedures/real-operator.js';
 import { PATIENCE_MS } from './procedures/workloads.js';
+import { raiseSessionPriority } from './procedures/session-priority.js';
 
 const CLUSTERS: Record<string, Shape> = {
   'three nodes': { size: 3, hasDevice: false },
@@ -23,6 +24,7 @@ const SHOWN_VIOLATIONS = 20;
 
 describe('planned work on real daemons', function () {
   needsLab(this);
+  raiseSessionPriority(this, -10);
   // The first upgrade builds the release.
   this.timeout(1_800_000);
 
