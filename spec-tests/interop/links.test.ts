@@ -30,7 +30,8 @@ describe('two links between Chorale and Corosync 3.1.7', function () {
     it(`${kinds.join(' and ')}: one is cut in a flood from both sides, then the other; nobody notices`, async () => {
       const daemons = await cluster(kinds);
       // libknet multiplies the timeout of a new link by 10 and lowers that factor by one each second. It reports this nowhere.
-      if (daemons.some(({ kind }) => kind === 'corosync')) await sleep(10_000);
+      // Its second is five sleeps of a thread, which take longer on a busy machine.
+      if (daemons.some(({ kind }) => kind === 'corosync')) await sleep(15_000);
       await harmless(daemons, async () => {
         lab.cut(1, 0);
         await linksAre(daemons, [1]);
@@ -52,7 +53,7 @@ describe('two links between Chorale and Corosync 3.1.7', function () {
     });
     expect(reports[1]!.digest).to.equal(reports[0]!.digest);
     for (const { errors } of reports) expect(errors).to.equal(0);
-    expect(await lab.oneRing()).to.equal(ring);
+    expect(await lab.oneRing(), daemons.map(({ output }) => output.text).join('\n')).to.equal(ring);
   }
 
   for (const kinds of [['chorale', 'corosync'], ...(LONG ? [['corosync', 'chorale'] as const] : [])] as const) {
