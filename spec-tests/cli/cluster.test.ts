@@ -49,7 +49,7 @@ describe('cli: three daemons on one machine', function () {
     const plugins = JSON.parse((await cluster.command(3, 'plugin', 'list', '--json')).stdout) as { service: string }[];
     expect(plugins.map(({ service }) => service)).to.include('cpg');
     expect(JSON.parse((await cluster.command(1, 'dump')).stdout)).to.have.keys(
-      ...['status', 'ring', 'packing', 'transport', 'router', 'sync', 'clients', 'services'],
+      ...['status', 'ring', 'packing', 'transport', 'router', 'sync', 'clients', 'maxEntries', 'services'],
     );
   });
 
