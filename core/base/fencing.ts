@@ -21,6 +21,13 @@ export interface Fencing {
    */
   demand(nodeId: number): void;
   /**
+   * Has a member fenced that is still on the ring, as an operator can. Call it on all nodes: only one of them sends the
+   * request, and gets true. A request whose attempt fails is not repeated. `by` appears in the history.
+   */
+  request?(nodeId: number, by: string): boolean;
+  /** The configuration in use has a fence method or a watchdog for the node. */
+  canFence?(nodeId: number): boolean;
+  /**
    * The node is `fenced` only because startup fencing has waited for a watchdog that no member saw armed. If its daemon stopped
    * gracefully, the node was not reset, and what it left running still runs. An agent or an operator's acknowledgement ends that.
    */

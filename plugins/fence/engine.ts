@@ -29,6 +29,7 @@ import type { OperationServer } from './server.js';
 import { DomainState } from './state.js';
 import type { DomainNode, FenceEvent } from './state.js';
 import type { FenceStatus } from './status.js';
+import { isUnprotected } from './warnings.js';
 
 /** It starts before the services that wait for it, and stops after them. */
 const PRIORITY = 8;
@@ -92,6 +93,19 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     if (domain === undefined || this.stateOf(nodeId) !== 'outside' || this.demanded.has(nodeId)) return;
     this.demanded.add(nodeId);
     this.command(NodeOperations.demand, { ring: domain.ring, node: nodeId });
+  }
+
+  request(nodeId: number, by: string): boolean {
+    const sender = this.local.domain?.executors.find((executor) => executor !== nodeId);
+    const isDue = this.context.quorum.quorate && this.stateOf(nodeId) === 'member' && this.canFence(nodeId);
+    if (sender !== this.nodeId || !isDue) return false;
+    this.command(Operations.fence, { node: nodeId, by });
+    return true;
+  }
+
+  canFence(nodeId: number): boolean {
+    const { status } = this;
+    return status.nodes.some((node) => node.nodeId === nodeId && !isUnprotected(node, status));
   }
 
   isPresumed(nodeId: number): boolean {

@@ -15,6 +15,8 @@ const WITHOUT_EFFECT = new Set([
   ...['clmCluster', 'external', 'works', 'path', 'commandTimeout', 'callbackTimeout'],
   ...AGENT_KEYS,
 ]);
+/** Flags that earlier releases lack. They are left out while they are off. */
+const OPTIONAL_FLAGS = new Set(['retry', 'fenceOnStopFailure']);
 
 /** Builds the configuration from entries. With `strict`, the settings that openais requires must be present. */
 export class Builder {
@@ -68,7 +70,8 @@ export class Builder {
     for (const { key, line: at } of entries) this.known(of, key, at);
     if (of.name === 'component') this.commands(entity, entries, commandPath);
     const used: Entity = {};
-    for (const key in entity) if (!WITHOUT_EFFECT.has(key)) used[key] = entity[key];
+    for (const key in entity)
+      if (!WITHOUT_EFFECT.has(key) && (entity[key] || !OPTIONAL_FLAGS.has(key))) used[key] = entity[key];
     if (of.name !== 'component') return used;
     Object.assign(
       used,

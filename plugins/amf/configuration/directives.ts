@@ -229,6 +229,8 @@ const GROUP: EntityClass = {
       must,
     ),
     row('autoRepair', 'saAmfSGAutoRepair', 'flag', true, 'failed SUs are started again'),
+    row('retry', undefined, 'flag', false, 'a start or stop that has failed for good is retried with growing pauses'),
+    row('fenceOnStopFailure', undefined, 'flag', false, 'a node that cannot stop a component is fenced'),
     PATH,
   ],
   children: [UNIT],

@@ -73,6 +73,9 @@ export interface GroupConfiguration {
   readonly autoAdjust: boolean;
   readonly adjustProbation: number;
   readonly autoRepair: boolean;
+  /** These two are missing unless they are on, so that the JSON of other SGs is that of earlier releases. */
+  readonly retry?: true;
+  readonly fenceOnStopFailure?: true;
   readonly units: readonly UnitConfiguration[];
 }
 

@@ -1,3 +1,4 @@
+import { SYSTEMD_TIMEOUTS } from 'chorale/sdk/agents';
 import { OCF_ROOT } from 'chorale/sdk/agents';
 import { POLICY_ATTRIBUTES } from './resource-type.js';
 import type { ChildRule, Parameter, ResourceType } from './resource-type.js';
@@ -132,8 +133,11 @@ export function builtInTypes(ocfRoot = OCF_ROOT): Map<string, ResourceType> {
     systemd: {
       agent: { kind: 'systemd' },
       parameters: [NAME],
-      // systemd's own limit for a job is 90 s.
-      actions: [action('start', 100), action('stop', 100), action('status', 20, 10)],
+      actions: [
+        action('start', SYSTEMD_TIMEOUTS.startMs / 1000),
+        action('stop', SYSTEMD_TIMEOUTS.stopMs / 1000),
+        action('status', SYSTEMD_TIMEOUTS.monitorMs / 1000, 10),
+      ],
       maxInstances: 1,
     },
   };

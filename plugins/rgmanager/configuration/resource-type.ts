@@ -1,6 +1,6 @@
 import { childrenOf } from 'chorale/sdk/engine';
 import type { ClusterElement } from 'chorale/sdk/engine';
-import { parseAgentMetadata } from 'chorale/sdk/agents';
+import { advisedTimeoutOf, parseAgentMetadata } from 'chorale/sdk/agents';
 import { flagOf, millisecondsOf } from './findings.js';
 import type { Action, Agent } from './types.js';
 
@@ -50,7 +50,6 @@ export const POLICY_ATTRIBUTES = [
   ...['depend', 'depend_mode', 'priority', 'hardrecovery'],
 ];
 
-const OCF_TIMEOUT_MS = 20_000;
 const OCF_INTERVAL_MS = 10_000;
 
 /** The key of an element's type in `ResourceTypes`. */
@@ -101,8 +100,6 @@ export function rgmanagerType(path: string, xml: string): ResourceType {
 /** The type of an OCF agent. It applies its own defaults, which its metadata often only describes in words. */
 export function ocfType(agent: Agent, xml: string): ResourceType {
   const { parameters, actions } = parseAgentMetadata(xml);
-  const timeoutOf = (wanted: string, depth: number): number =>
-    actions.find((action) => action.name === wanted && action.depth === depth)?.timeoutMs || OCF_TIMEOUT_MS;
   const monitors = actions.filter(({ name }) => name === 'monitor');
   const intervalMs = monitors.find(({ depth }) => depth === 0)?.intervalMs || OCF_INTERVAL_MS;
   const depths = [...new Set([0, ...monitors.map(({ depth }) => depth)])];
@@ -115,12 +112,17 @@ export function ocfType(agent: Agent, xml: string): ResourceType {
         .map(({ name, required, default: defaultValue }) => ({ name, required: required && !defaultValue })),
     ],
     actions: [
-      ...['start', 'stop'].map((name) => ({ name, depth: 0, timeoutMs: timeoutOf(name, 0), intervalMs: 0 })),
+      ...['start', 'stop'].map((name) => ({
+        name,
+        depth: 0,
+        timeoutMs: advisedTimeoutOf(actions, name),
+        intervalMs: 0,
+      })),
       // Deeper checks need parameters of their own, so they run only if an <action> gives them an interval.
       ...depths.map((depth) => ({
         name: 'status',
         depth,
-        timeoutMs: timeoutOf('monitor', depth),
+        timeoutMs: advisedTimeoutOf(actions, 'monitor', depth),
         intervalMs: depth === 0 ? intervalMs : 0,
       })),
     ],

@@ -1,0 +1,48 @@
+import type { Clock, Timer } from '../base/clock.js';
+import type { Fencing } from '../base/fencing.js';
+
+const FIRST_PAUSE_MS = 5000;
+const LONGEST_PAUSE_MS = 60_000;
+/** A workload that has needed no retry for this long begins with the shortest pause again. */
+export const RETRY_MEMORY_MS = 600_000;
+
+/** The pause before the next attempt at work that has failed, after this many retries. */
+export function retryPauseMs(retries: number): number {
+  return Math.min(FIRST_PAUSE_MS * 2 ** retries, LONGEST_PAUSE_MS);
+}
+
+export interface StopFailureFencingOptions {
+  readonly clock: Clock;
+  /** Undefined if this node does not run the fence service. */
+  fencing(): Fencing | undefined;
+  /** By node: a workload that it has failed to stop, and that asks for fencing then. */
+  failures(): ReadonlyMap<number, string>;
+}
+
+/** Has nodes fenced that cannot stop a workload. A request that fails is repeated with growing pauses. */
+export class StopFailureFencing {
+  private readonly timer: Timer;
+  private readonly requests = new Map<number, { readonly count: number; readonly nextAt: number }>();
+
+  constructor(private readonly options: StopFailureFencingOptions) {
+    this.timer = options.clock.timer(() => this.check());
+  }
+
+  /** Call it when a stop may have failed, and after each synchronization. */
+  wake(): void {
+    this.timer.start(0);
+  }
+
+  private check(): void {
+    const { clock, fencing, failures } = this.options;
+    const failed = failures();
+    for (const nodeId of this.requests.keys()) if (!failed.has(nodeId)) this.requests.delete(nodeId);
+    for (const [nodeId, workload] of failed) {
+      const { count = 0, nextAt = 0 } = this.requests.get(nodeId) ?? {};
+      if (clock.now() < nextAt || fencing()?.request?.(nodeId, `a failed stop of ${workload}`) !== true) continue;
+      this.requests.set(nodeId, { count: count + 1, nextAt: clock.now() + retryPauseMs(count) });
+    }
+    // Quorum and the fence domain change without a call of `wake`.
+    if (failed.size > 0) this.timer.start(1000);
+  }
+}
