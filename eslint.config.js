@@ -102,6 +102,7 @@ const programs = {
   'sdk/index.ts': [...level1, 'host', 'node', 'sdk', 'coordination/defined', 'coordination/protocol'],
   cli,
   'cli/commands/families.ts': [...cli, ...ofAllFeatures('cli')],
+  'cli/commands/edit-cluster-file.ts': [...cli, 'management/cli'],
   'cli/demo': [...cli, ...ofAllFeatures('cli'), ...ofAllFeatures('client')],
   // These files start or replay the daemon.
   'cli/choraled.ts': ['daemon'],

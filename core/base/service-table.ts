@@ -14,6 +14,7 @@ export const SERVICE_IDS = {
   cman: 39,
   fence: 40,
   rgmanager: 41,
+  amf_store: 46,
   // Reserved
   durableFirst: 43,
   durableLast: 46,
@@ -39,6 +40,9 @@ export const USER_SERVICE_IDS_TEXT = `${USER_SERVICE_IDS.first} to ${USER_SERVIC
 
 /** Service names in the configurations of Corosync 1.x that mean a bundled plugin. Those of OpenAIS follow a pattern. */
 export const PLUGIN_ALIASES: ReadonlyMap<string, string> = new Map([['corosync_cman', 'chorale/cman']]);
+
+/** The bundled plugins that have a durable state, by the service that holds it. A restore onto new hosts loads them. */
+export const DURABLE_PLUGINS: ReadonlyMap<string, string> = new Map([['amf_store', 'chorale/amf']]);
 
 /** The commands of bundled plugins, in the order of the help text. They are available without a daemon or a configuration. */
 export const BUNDLED_COMMANDS: readonly (readonly [command: string, plugin: string])[] = [

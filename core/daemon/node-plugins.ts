@@ -58,7 +58,10 @@ export async function importServices(
       const plugin = await importPlugin(place, { directory, fresh, settings: section.settings });
       imported.push({
         plugin: { service: plugin.service.name, place, section },
-        request: { plugin, serviceVersion: section.version, ...(section.settings && { settings: section.settings }) },
+        request: {
+          ...({ plugin, serviceVersion: section.version, withCompanions: true } as const),
+          ...(section.settings && { settings: section.settings }),
+        },
       });
     } catch (error) {
       throw new StartError(ExitCode.SERVICE_ENGINE, `service "${section.name}": ${messageOf(error)}`, { cause: error });
@@ -103,7 +106,7 @@ export class NodePlugins {
       );
     }
     const section = this.daemon.config.services.find((one) => this.placeOf(one) === place);
-    const request = { plugin, ...(section && { serviceVersion: section.version }) };
+    const request: LoadRequest = { plugin, withCompanions: true, ...(section && { serviceVersion: section.version }) };
     this.command('load', { specifier: place }, () => host.load([request]));
     this.plugins = [...this.plugins, { service: name, place, ...(section && { section }) }];
     const text = `service ${name} (id ${id}) loaded: ${describePlugin(plugin)} ${await this.outcome(name)}`;

@@ -278,9 +278,10 @@ export class PluginHost {
   }
 
   private plan(
-    names: readonly string[],
-    added: readonly LoadRequest[],
+    unloaded: readonly string[],
+    requested: readonly LoadRequest[],
   ): { readonly gone: readonly PluginInstance[]; readonly order: readonly LoadRequest[] } {
+    const { names, added } = this.withCompanions(unloaded, requested);
     for (const { plugin } of added) {
       checkManifest(plugin, 'a plugin');
       checkRingExtensions(plugin, Object.keys(this.node.router.ring.extensions));
@@ -294,6 +295,20 @@ export class PluginHost {
       this.ofNode,
     );
     return { gone, order };
+  }
+
+  /** A companion stays while its plugin is replaced, and gives way to a plugin that has its id. */
+  private withCompanions(names: readonly string[], added: readonly LoadRequest[]) {
+    const companionsOf = ({ plugin, withCompanions }: LoadRequest): readonly Plugin[] =>
+      (withCompanions && plugin.companions) || [];
+    const wanted = added.flatMap(companionsOf);
+    const ended = names
+      .flatMap((name) => companionsOf(this.find(name).request))
+      .map(({ service }) => service.name)
+      .filter((name) => this.loaded.has(name) && !wanted.some(({ service }) => service.name === name));
+    const taken = [...this.services, ...added.map(({ plugin }) => plugin.service)].map(({ id }) => id);
+    const missing = wanted.filter(({ service }) => !taken.includes(service.id));
+    return { names: [...names, ...ended], added: [...added, ...missing.map((plugin) => ({ plugin }))] };
   }
 
   private add(instance: PluginInstance): void {

@@ -28,6 +28,9 @@ export type { Style } from '../command/style.js';
 export { fieldLines, tableLines } from '../command/table.js';
 export { addressText } from '../client/cfg/address-text.js';
 
+// The cluster's configuration file
+export { editClusterFile } from '../cli/commands/edit-cluster-file.js';
+
 // The machine, for commands that run beside the daemon
 export { readClusterConf } from '../cli/commands/cluster-conf-file.js';
 export { blockDevices } from '../platform/block-devices.js';

@@ -8,8 +8,8 @@ describe('docs/reference/service-ids.md', () => {
   it('lists every id as assigned to its service, or as reserved', () => {
     const reserved = [...PAGE.matchAll(/^\| (\d+)(?: to (\d+))? \| reserved/gm)];
     for (const [name, id] of Object.entries(SERVICE_IDS)) {
-      // This released name marks the start of a range, whose first id has been assigned since.
-      if (name === 'durableFirst') continue;
+      // These released names mark a range, whose ids have been assigned since.
+      if (name === 'durableFirst' || name === 'durableLast') continue;
       if (reserved.some(([, first, last = first]) => Number(first) <= id && id <= Number(last))) continue;
       expect(PAGE).to.include(`| ${id} | ${name === 'wideGroups' ? 'wide' : name} |`);
     }

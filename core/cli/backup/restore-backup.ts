@@ -4,6 +4,7 @@ import { failed } from '../../command/context.js';
 import { printable } from '../../base/printable.js';
 import { diskDirectoryOf } from '../../base/service-disk.js';
 import type { ServiceDisk } from '../../base/service-disk.js';
+import { DURABLE_PLUGINS } from '../../base/service-table.js';
 import { DirectoryDisk } from '../../platform/directory-disk.js';
 import { syncDirectory } from '../../platform/durable-file.js';
 import type { DurableState } from '../../protocol/control.js';
@@ -45,19 +46,20 @@ export function checkBackup(file: string | BackupSource): Promise<BackupContents
   });
 }
 
-/** Verifies a backup for `chorale init`, and resolves to the function that restores it. */
+/** Verifies a backup for `chorale init`, and resolves to the bundled plugins that it needs and the function that restores it. */
 export async function openBackup(name: string, say: (line: string) => void) {
   const file = await backupSource(name, progressOf(say));
-  const { missing = [] } = await checkBackup(file);
+  const { services, missing = [] } = await checkBackup(file);
   for (const { service, reason } of missing) say(printable(`Warning: the backup lacks service ${service}: ${reason}`));
-  return async (stateDir: string, nodeId: number): Promise<string[]> => {
+  const restore = async (stateDir: string, nodeId: number): Promise<string[]> => {
     const restored = await restoreBackup({ file, stateDir, nodeId, replace: false, progress: progressOf(say) });
     const names = restored.services.map(({ service }) => service);
     say(`Restored the backup of ${printable(restored.takenAt)}: ${names.join(', ')}.`);
-    if (names.some((name) => name !== 'coordination'))
+    if (names.some((name) => name !== 'coordination' && !DURABLE_PLUGINS.has(name)))
       say('Before other hosts join, add the "service" sections of its plugins with "chorale config push".');
     return names.map((name) => join(stateDir, diskDirectoryOf(name, nodeId)));
   };
+  return { plugins: services.flatMap(({ service }) => DURABLE_PLUGINS.get(service) ?? []), restore };
 }
 
 /** Writes the services' directories beside their places, and renames them once the whole backup has been read. The caller holds the lock. */

@@ -23,7 +23,10 @@ export interface InitOptions extends HostOptions {
 }
 
 /** Rejects if the backup is damaged. */
-export type OpenBackup = (file: string, say: (line: string) => void) => Promise<Restore>;
+export type OpenBackup = (
+  file: string,
+  say: (line: string) => void,
+) => Promise<{ readonly plugins: readonly string[]; readonly restore: Restore }>;
 
 export async function init(
   cluster: string,
@@ -35,13 +38,17 @@ export async function init(
   const node = new LocalNode(options, context);
   const links = options.link === undefined ? [onlyAddress()] : await Promise.all(options.link.map(localAddressOf));
   if (links.length > MAX_LINKS) throw usage(`a cluster has at most ${MAX_LINKS} links`);
-  const text = new ConfigText(Buffer.from(template(cluster, node.name, links)), node.file);
-  for (const setting of options.set ?? []) text.set(...directiveOf(setting));
-  const restore = options.fromBackup === undefined ? undefined : await openBackup(options.fromBackup, node.say);
+  const settings = (options.set ?? []).map(directiveOf);
+  const backup = options.fromBackup === undefined ? undefined : await openBackup(options.fromBackup, node.say);
+  const own = new ConfigText(Buffer.from(template(cluster, node.name, links)), node.file);
+  for (const setting of settings) own.set(...setting);
+  const plugins = (backup?.plugins ?? []).filter((name) => name !== own.get('service.name'));
+  const sections = plugins.map((name) => Buffer.from(`\nservice {\n  name: ${name}\n}\n`));
+  const text = new ConfigText(Buffer.concat([own.bytes, ...sections]), node.file);
   await node.check('init');
   try {
     const config = await node.write(text, randomBytes(KEY_BYTES), 1);
-    if (restore !== undefined) await node.restore(config, restore);
+    if (backup !== undefined) await node.restore(config, backup.restore);
     await node.start();
     const invitation = options.start ? await invite(node, options) : undefined;
     const created = `Created the cluster ${cluster}, with ${node.name} (${links.join(', ')}) as node 1.`;

@@ -144,7 +144,7 @@ async function readEdited(file: string): Promise<Buffer> {
 }
 
 /** The daemon waits for a catch-up or a handover for as long as that takes, so only --timeout limits a change. */
-async function ask<Request extends ManageRequest>(request: Request, { io, daemon }: CommandContext) {
+export async function ask<Request extends ManageRequest>(request: Request, { io, daemon }: CommandContext) {
   const choice = daemon();
   const work = (control: ControlClient) => manageWithProgress(control, request, choice, io.err);
   try {

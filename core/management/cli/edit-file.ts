@@ -1,0 +1,43 @@
+import { readFile } from 'node:fs/promises';
+import { messageOf } from '../../base/errors.js';
+import type { CommandContext } from '../../command/command-io.js';
+import { failed, withControl } from '../../command/context.js';
+import type { PushReply } from '../../protocol/management.js';
+import { ask } from './manage.js';
+
+/** Each lost round means that another push has succeeded. */
+const MAX_ROUNDS = 16;
+const OUTDATED = 'the cluster has moved on to';
+
+export interface EditOptions {
+  readonly allowDown?: boolean | undefined;
+  readonly force?: boolean | undefined;
+  readonly dryRun?: boolean | undefined;
+}
+
+export async function editFile(
+  context: CommandContext,
+  edit: (text: string) => string,
+  { allowDown = false, force = false, dryRun = false }: EditOptions,
+): Promise<PushReply | undefined> {
+  const { configFile: name } = await withControl(context.daemon(), (control) => control.overview());
+  const send = (kind: 'push' | 'check', text: string, isForced: boolean): Promise<PushReply> =>
+    ask({ kind, name, text: Buffer.from(text, 'latin1').toString('base64'), allowDown, force: isForced }, context);
+  // Latin-1 keeps every byte.
+  const read = (): Promise<string> =>
+    readFile(name, 'latin1').catch((error: unknown) => Promise.reject(failed(`${messageOf(error)}; run this as root`)));
+  for (let round = 1; ; round++) {
+    const before = await read();
+    const after = edit(before);
+    if (after === before) return undefined;
+    try {
+      const { differences = [], refusal } = await send('check', before, false);
+      if (refusal?.includes(OUTDATED) || before !== (await read())) throw failed(`${OUTDATED} a later ${name}`);
+      if (differences.length > 0)
+        throw failed(`${name} has edits that are not in use: run "chorale config push", or undo them`);
+      return await send(dryRun ? 'check' : 'push', after, force);
+    } catch (error) {
+      if (round === MAX_ROUNDS || !messageOf(error).includes(OUTDATED)) throw error;
+    }
+  }
+}
