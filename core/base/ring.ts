@@ -148,6 +148,21 @@ export interface RingExtensions {
   readonly appendInPlace: { group(name: string): GroupAppender };
   /** The ring tells when its members were last in contact. */
   readonly contact: RingContact;
+  /** The ring tells when this node has delivered every safe message that any member has. */
+  readonly readBarrier: ReadBarrier;
+}
+
+/**
+ * Lets a service read its own replica, without a message, and yet see every safe message that any member has delivered. This node has
+ * received all of those, as long as the others have not gone on without it.
+ */
+export interface ReadBarrier {
+  /** The token has passed all members so recently that none of them can have given up on this node. */
+  readonly isMembershipConfirmed: boolean;
+  /** This node has received messages that it has yet to deliver. */
+  readonly isBehind: boolean;
+  /** Calls `listener` once, in order with the messages: after those that are received now, and before the next regular configuration. */
+  afterReceived(listener: () => void): void;
 }
 
 /**

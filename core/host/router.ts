@@ -6,11 +6,11 @@ import { RateLimit } from '../base/log-limits.js';
 import type { Logger } from '../base/logger.js';
 import type { MessageView } from '../base/message-view.js';
 import { Guarantee } from '../base/ring.js';
-import type { GroupAppender, GroupProxy, Position, Ring, RingGroup } from '../base/ring.js';
+import type { GroupAppender, GroupProxy, Position, ReadBarrier, Ring, RingGroup } from '../base/ring.js';
 import { FIRST_NAMED_SERVICE_ID } from '../base/service-table.js';
 import { SERVICE_ID_LIMIT, ringExtension } from './service-engine.js';
 import type { ServiceRing, ServiceRingExtensions } from './service-engine.js';
-import type { RingView } from './turns/inbox.js';
+import type { Inbox, RingView } from './turns/inbox.js';
 
 /** The offset of the size field in the message header. */
 const SIZE_AT = 8;
@@ -57,6 +57,8 @@ export interface RingGate {
   readonly tx: Float64Array;
   /** @internal Set while the service is behind the ring. */
   readonly view?: RingView | undefined;
+  /** @internal */
+  readonly inbox?: Pick<Inbox, 'isBehind' | 'append'> | undefined;
   /** Runs a callback of the service unless it has ended. */
   run(callback: () => void, what?: string): void;
 }
@@ -202,6 +204,28 @@ function tagOf(id: number, name: string | undefined): number {
   return hash || 1;
 }
 
+/** Extends the ring's barrier to the messages that wait in a service's inbox. */
+class ServiceBarrier implements ReadBarrier {
+  constructor(
+    private readonly barrier: ReadBarrier,
+    private readonly gate: RingGate,
+  ) {}
+
+  get isMembershipConfirmed(): boolean {
+    return this.barrier.isMembershipConfirmed;
+  }
+
+  get isBehind(): boolean {
+    return this.barrier.isBehind || this.gate.inbox?.isBehind === true;
+  }
+
+  afterReceived(listener: () => void): void {
+    const { gate } = this;
+    const run = (): void => gate.run(listener, 'afterReceived');
+    this.barrier.afterReceived(() => (gate.inbox?.isBehind === true ? gate.inbox.append(run) : run()));
+  }
+}
+
 const nothing = new Uint8Array(0);
 
 /** One service's sending side. The header and the list of parts are made once and reused for every message. */
@@ -223,7 +247,7 @@ class RoutedRing implements ServiceRing {
     tag: number,
   ) {
     this.view.setInt32(TAG_AT, tag, littleEndian);
-    const { safeDelivery, membershipHints, proxySend, orderPosition, appendInPlace, contact } = router.ring.extensions;
+    const { safeDelivery, membershipHints, proxySend, orderPosition, appendInPlace, contact, readBarrier } = router.ring.extensions;
     this.proxy = proxySend?.group(SERVICE_GROUP);
     this.appender = appendInPlace?.group(SERVICE_GROUP);
     this.extensions = {
@@ -233,6 +257,7 @@ class RoutedRing implements ServiceRing {
       ...(orderPosition && { orderPosition: this }),
       ...(appendInPlace && { appendInPlace: this }),
       ...(contact && { contact }),
+      ...(readBarrier && { readBarrier: new ServiceBarrier(readBarrier, gate) }),
     };
   }
 

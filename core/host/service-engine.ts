@@ -1,7 +1,7 @@
 import { CsError } from '../base/errors.js';
 import type { Ballot } from '../base/leases.js';
 import type { MessageView } from '../base/message-view.js';
-import type { MessageReceiver, Configuration, Position, RingContact } from '../base/ring.js';
+import type { MessageReceiver, Configuration, Position, ReadBarrier, RingContact } from '../base/ring.js';
 import type { EventList, RequestMerging, SharedEvent } from '../protocol/list.js';
 import type { SyncParticipant } from '../sync/participant.js';
 import type { Departure, DepartureAnswer } from './departure.js';
@@ -228,6 +228,8 @@ export interface ServiceRingExtensions {
   readonly proxySend: Required<Pick<ServiceRing, 'multicastAs' | 'withdraw'>>;
   readonly appendInPlace: Required<Pick<ServiceRing, 'lastMessage' | 'lengthen'>>;
   readonly contact: RingContact;
+  /** Messages that wait for the engine's turn count as undelivered. */
+  readonly readBarrier: ReadBarrier;
 }
 
 export type RingExtensionName = keyof ServiceRingExtensions;

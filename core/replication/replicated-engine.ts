@@ -190,6 +190,12 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   /** Returns bytes that this node appends to a local client's ordered request, such as Protobuf fields that only the node knows. */
   protected orderedRequestSuffix?(client: Client, operation: number): Uint8Array | undefined;
 
+  /**
+   * Sees each ordered request of a local client before it is multicast. Returns true if this node answers it from its own replica
+   * instead: see `ReadBarrier`. The bytes of the request are valid only until this returns.
+   */
+  protected answersLocally?<Q, R>(operation: Operation<Q, R>, request: Q, to: ReplyTo): boolean;
+
   /** A local client has disconnected: drop its node-local data. `ownersGone` follows for its replicated data. */
   protected clientGone?(owner: OwnerId): void;
 
@@ -218,7 +224,9 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     };
     this.answer(operation.id, (owner, call, body) => {
       // A malformed request is refused here, so that it is never multicast.
-      validate(operation, viewed(request, body));
+      const asked = viewed(request, body);
+      validate(operation, asked);
+      if (this.answersLocally?.(operation, asked, { owner, call }) === true) return;
       const suffix = this.orderedRequestSuffix?.(this.#clients.byOwner.get(owner)!, operation.id);
       if (!this.send(operation, call, owner, suffix === undefined ? body : concat([body, suffix]))) {
         throw new SaError('ERR_TRY_AGAIN', 'the ring is busy');

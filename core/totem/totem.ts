@@ -19,6 +19,7 @@ export class Totem extends Packing implements Ring {
       orderPosition: this,
       appendInPlace: this,
       contact: srp.contact,
+      readBarrier: srp.readBarrier,
     };
   }
 

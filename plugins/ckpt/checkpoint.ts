@@ -185,21 +185,26 @@ export class Checkpoint {
 
   /** Returns views of the sections' data, not copies. Throws ElementError. */
   *read(elements: readonly ReadElement[]): Steps<Uint8Array[]> {
-    const { maxSectionSize } = this.created;
     const found: Uint8Array[] = [];
-    for (const [index, { id, offset, size }] of elements.entries()) {
+    for (const [index, element] of elements.entries()) {
       if (index > 0) yield;
-      const section = this.sections.get(idKey(id));
-      if (section === undefined) throw new ElementError(index, NO_SECTION, 'ERR_NOT_EXIST');
-      if (offset > section.size) {
-        throw new ElementError(index, `the offset is past the section's end, ${section.size} bytes`);
-      }
-      if (size !== undefined && size > maxSectionSize) {
-        throw new ElementError(index, `dataSize exceeds maxSectionSize, ${maxSectionSize} bytes`);
-      }
-      found.push(section.data.subarray(offset, size === undefined ? section.size : offset + size));
+      found.push(this.readElement(element, index));
     }
     return found;
+  }
+
+  /** Returns a view. Throws ElementError. */
+  readElement({ id, offset, size }: ReadElement, index: number): Uint8Array {
+    const { maxSectionSize } = this.created;
+    const section = this.sections.get(idKey(id));
+    if (section === undefined) throw new ElementError(index, NO_SECTION, 'ERR_NOT_EXIST');
+    if (offset > section.size) {
+      throw new ElementError(index, `the offset is past the section's end, ${section.size} bytes`);
+    }
+    if (size !== undefined && size > maxSectionSize) {
+      throw new ElementError(index, `dataSize exceeds maxSectionSize, ${maxSectionSize} bytes`);
+    }
+    return section.view(offset, size);
   }
 
   /** The ids of the sections that an iteration returns. */
@@ -270,7 +275,7 @@ export class Checkpoint {
 /** A section id as a key, one character per byte. Throws ERR_INVALID_PARAM if it is too long. */
 export function idKey(bytes: Uint8Array): string {
   if (bytes.length > MAX_ID_BYTES) throw invalid(`a section id of ${bytes.length} bytes is too long`);
-  return String.fromCharCode(...bytes);
+  return Reflect.apply(String.fromCharCode, undefined, bytes) as string;
 }
 
 function noSpace(advice: string): SaError {

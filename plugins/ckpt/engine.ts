@@ -4,6 +4,7 @@ import {
   first,
   formatRingId,
   nodeOfOwner,
+  openKey,
   runOfOwner,
   turnsOf,
   finishSteps,
@@ -16,15 +17,17 @@ import type {
   OrderedContext,
   OwnerId,
   PluginContext,
+  ReplyTo,
   SnapshotRecord,
   Steps,
   Turns,
 } from 'chorale/sdk/engine';
-import type { Nothing, Operation } from 'chorale/sdk/library';
+import type { Nothing, Operation, SaErrorName } from 'chorale/sdk/library';
 import { checkRetention } from './attributes.js';
 import { ElementError, idKey } from './checkpoint.js';
 import type { Checkpoint } from './checkpoint.js';
 import { concatInSteps } from './copy.js';
+import { HeldReplies } from './held-replies.js';
 import { LocalReads } from './local-reads.js';
 import { viewInSteps } from './long-vector.js';
 import type { Vector } from './long-vector.js';
@@ -35,18 +38,27 @@ import {
   ANY_TOTAL,
   OpenFlags,
   Operations,
+  PART_BYTES,
   SERVICE,
   STAMPS_IN_ORDER,
   SectionsChosen,
   UNITES,
+  WAITS_FOR_ACTIVE,
   replaced,
 } from './operations.js';
+import { ReadRouting } from './read-routing.js';
+import type { Writers } from './read-routing.js';
 import { RecordLoader, fromWire, recordsOf, toWire } from './records.js';
 import type { Section } from './section.js';
 import { CheckpointSpace } from './space.js';
+import type { Opened } from './space.js';
 
 const DONE: proto.WriteReply = { error: SaErrorCode.OK, element: 0 };
 
+/** The estimated memory of a read that waits, without its request. */
+const WAITING_READ_BYTES = 512;
+
+type Query<Q, R> = (request: Q, owner: OwnerId) => Steps<R | typeof LATER>;
 type Handler<Q, R> = (request: Q, context: OrderedContext) => R | typeof LATER;
 type LongHandler<Q, R> = (request: Q, context: OrderedContext) => Steps<R | typeof LATER>;
 
@@ -56,6 +68,11 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   private readonly turns: Turns;
   /** Not replicated: the reads and iterations of local clients. */
   private readonly reads = new LocalReads();
+  private readonly routing = new ReadRouting(this.ring.extensions?.readBarrier);
+  /** Earlier releases know `synchronize`, and refuse it without any effect, since it comes from no client. */
+  private readonly held = new HeldReplies((handle) => this.command(Operations.synchronize, { handle }));
+  /** Handlers of the operations that change nothing, by operation. */
+  private readonly queries = new Map<number, Query<never, unknown>>();
   /** Handlers for reassembled requests, by operation. */
   private readonly long = new Map<number, (body: Uint8Array, context: OrderedContext) => Steps<Uint8Array>>();
   private readonly loaders = new WeakMap<CheckpointSpace, RecordLoader>();
@@ -63,7 +80,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   private merged: MergedSpace | undefined;
 
   constructor(context: PluginContext) {
-    super(context, { ...SERVICE, generation: STAMPS_IN_ORDER }, new CheckpointSpace());
+    super(context, { ...SERVICE, generation: WAITS_FOR_ACTIVE }, new CheckpointSpace());
     this.turns = turnsOf(context);
     this.adoptState();
     this.serveCheckpoints();
@@ -150,6 +167,75 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
 
   protected override clientGone(owner: OwnerId): void {
     this.reads.clientGone(owner);
+    this.routing.clientGone(owner);
+  }
+
+  protected override serve<Q, R>(operation: Operation<Q, R>, handle: Handler<Q, R>): void {
+    super.serve(operation, (request, context) => {
+      if (context.node === this.nodeId) this.routing.applied(context);
+      return handle(request, context);
+    });
+  }
+
+  protected override answersLocally<Q, R>(operation: Operation<Q, R>, request: Q, to: ReplyTo): boolean {
+    const query = this.queries.get(operation.id) as Query<Q, R> | undefined;
+    if (query === undefined) {
+      this.routing.submitted(to);
+      return false;
+    }
+    const { owner } = to;
+    const opened = this.state.opens.get(openKey(owner, (request as proto.HandleRequest).handle));
+    const route = opened === undefined ? 'ordered' : this.routing.route(owner, this.writersOf(opened.checkpoint));
+    if (route === 'ordered') return false;
+    const isRead = operation.id === Operations.read.id;
+    if (route === 'now' && isRead && this.readAtOnce(opened!, request as proto.ReadRequest, to)) return true;
+    const body = operation.request.encode(request);
+    this.routing.afterReceived(WAITING_READ_BYTES + body.length, () =>
+      this.turns.inOrder(this.answerWith(query(operation.request.view!(body), owner), operation, to)),
+    );
+    return true;
+  }
+
+  private writersOf(checkpoint: Checkpoint): Writers {
+    if (checkpoint.writesAll) return 'safe';
+    return this.generation >= WAITS_FOR_ACTIVE && this.isActiveHere(checkpoint) ? 'safe while active' : 'agreed';
+  }
+
+  private isActiveHere({ active }: Checkpoint): boolean {
+    return active !== undefined && nodeOfOwner(active) === this.nodeId;
+  }
+
+  /** Answers the common read, of one short element, without steps or a copy. Returns false for any other. */
+  private readAtOnce({ open, checkpoint }: Opened, { elements }: proto.ReadRequest, to: ReplyTo): boolean {
+    if (elements.length !== 1 || (open.flags & OpenFlags.READ) === 0) return false;
+    const data = attempt(() => checkpoint.readElement(elements[0]!, 0));
+    if (data === undefined || data.length > PART_BYTES) return false;
+    this.reply(to, Operations.read, { error: SaErrorCode.OK, element: 0, sizes: [data.length], data, rest: 0 });
+    return true;
+  }
+
+  private *answerWith<R>(steps: Steps<R | typeof LATER>, operation: Operation<unknown, R>, to: ReplyTo): Steps {
+    try {
+      const reply = yield* steps;
+      if (reply !== LATER) this.reply(to, operation, reply);
+    } catch (thrown) {
+      if (!(thrown instanceof SaError)) throw thrown;
+      this.refuse(to, thrown.spec.slice('SA_AIS_'.length) as SaErrorName, thrown.advice);
+    }
+  }
+
+  /** The active replica reads locally, so an agreed write from another node must not return before that replica has it. */
+  private afterActiveHasIt<Q extends proto.HandleRequest, R>(
+    operation: Operation<Q, R>,
+    { handle }: Q,
+    to: OrderedContext,
+    reply: R,
+  ): R | typeof LATER {
+    if (to.node !== this.nodeId || this.generation < WAITS_FOR_ACTIVE) return reply;
+    const checkpoint = this.state.at(to.owner, handle);
+    if (checkpoint.active === undefined || this.isActiveHere(checkpoint)) return reply;
+    this.held.hold(() => this.reply(to, operation, reply));
+    return LATER;
   }
 
   private adoptState(): void {
@@ -170,6 +256,10 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     checkpoint.history.changed(this.state.ring, node);
   }
 
+  private *writeActive(request: proto.WriteRequest, to: OrderedContext): Steps<proto.WriteReply | typeof LATER> {
+    return this.afterActiveHasIt(Operations.writeActive, request, to, yield* elementwise(this.write(request, to)));
+  }
+
   private *read({ handle, elements }: proto.ReadRequest, owner: OwnerId): Steps<proto.ReadReply | typeof LATER> {
     // Only the reader's node performs the read.
     if (!this.isLocal(owner)) return LATER;
@@ -180,6 +270,11 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     } catch (thrown) {
       return { ...failureOf(thrown), sizes: [], data: new Uint8Array(0), rest: 0 };
     }
+  }
+
+  private *status({ handle }: proto.HandleRequest, owner: OwnerId): Steps<proto.Status> {
+    const { attributes, sections, bytes } = this.activeAt(owner, handle);
+    return { attributes: toWire(attributes), sections: sections.size, memoryUsed: bytes };
   }
 
   private *iterate({ handle, iteration, chosen, time }: proto.IterateRequest, owner: OwnerId): Steps<Nothing> {
@@ -228,13 +323,12 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
       checkpoint.active = `${nodeOfOwner(owner)}.${runOfOwner(owner).toString(16)}.active`;
       return {};
     });
-    this.serve(Operations.status, ({ handle }, { owner }) => {
-      const checkpoint = this.activeAt(owner, handle);
-      const { attributes, sections, bytes } = checkpoint;
-      return { attributes: toWire(attributes), sections: sections.size, memoryUsed: bytes };
-    });
     // Safe delivery of this request implies that every member has all earlier writes.
-    this.serve(Operations.synchronize, ({ handle }, { owner }) => {
+    this.serve(Operations.synchronize, ({ handle }, { owner, node }) => {
+      if (isEngine(owner)) {
+        if (node === this.nodeId) this.held.release(handle);
+        return LATER;
+      }
       const { writesAll } = this.activeAt(owner, handle, OpenFlags.WRITE);
       if (writesAll)
         throw new SaError('ERR_BAD_OPERATION', 'with WR_ALL_REPLICAS a write returns when all replicas have it');
@@ -263,12 +357,13 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     const write: LongHandler<proto.WriteRequest, proto.WriteReply> = (request, to) =>
       elementwise(this.write(request, to));
     this.serveVector(Operations.write, write);
-    this.serveInSteps(Operations.writeActive, write);
+    this.serveInSteps(Operations.writeActive, (request, to) => this.writeActive(request, to));
     const overwrite = this.changing<proto.OverwriteRequest>((checkpoint, { id, data }, time) =>
       checkpoint.overwrite(idKey(id), data, time),
     );
     this.serveLong(Operations.overwrite, overwrite);
-    this.serve(Operations.overwriteActive, overwrite);
+    this.serve(Operations.overwriteActive, (request, to) =>
+ this.afterActiveHasIt(Operations.overwriteActive, request, to, overwrite(request, to)));
   }
 
   /** A handler that changes the content of the client's checkpoint. */
@@ -282,11 +377,12 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   }
 
   private serveReads(): void {
-    this.serveVector(Operations.read, (request, { owner }) => this.read(request, owner));
+    this.serveVector(Operations.read, this.query(Operations.read, (request, owner) => this.read(request, owner)));
+    this.serveInSteps(Operations.status, this.query(Operations.status, (request, owner) => this.status(request, owner)));
     this.serveLocal(Operations.readRest, ({ rest, offset }, { owner }) => ({
       data: this.reads.rest(owner, rest, offset),
     }));
-    this.serveInSteps(Operations.iterate, (request, { owner }) => this.iterate(request, owner));
+    this.serveInSteps(Operations.iterate, this.query(Operations.iterate, (request, owner) => this.iterate(request, owner)));
     this.serveLocal(Operations.iterateNext, ({ iteration }, { owner }) => {
       const { handle, ids } = this.reads.iteration(owner, iteration);
       const { sections } = this.activeAt(owner, handle);
@@ -302,6 +398,12 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
       this.reads.endIteration(owner, iteration);
       return {};
     });
+  }
+
+  /** Lets `answersLocally` use the handler, and returns it for the ordered case. */
+  private query<Q extends proto.HandleRequest, R>({ id }: Operation<Q, R>, handle: Query<Q, R>): LongHandler<Q, R> {
+    this.queries.set(id, handle);
+    return (request, { owner }) => handle(request, owner);
   }
 
   /** The client's checkpoint. Throws if it needs an active replica and has none. */
@@ -335,6 +437,11 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
       return reply === LATER ? new Uint8Array(0) : operation.reply.encode(reply);
     });
   }
+}
+
+/** Whether a request is a `command` of an engine, which has the connection 0. */
+function isEngine(owner: OwnerId): boolean {
+  return owner.endsWith('.0');
 }
 
 /** Each part was a valid message, so the error goes to the client only. */

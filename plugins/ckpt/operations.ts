@@ -37,9 +37,15 @@ export const ANY_TOTAL = 2;
 /** The first generation in which retention timers that start together are stamped in checkpoint id order. */
 export const STAMPS_IN_ORDER = 3;
 
+/** The first generation in which a write to a collocated checkpoint returns only when its active replica has it. */
+export const WAITS_FOR_ACTIVE = 4;
+
 const safe = { safe: true };
 
-/** `safe` operations are answered once every replica has them. Reads are ordered, so they see every acknowledged write. */
+/**
+ * `safe` operations are answered once every replica has them. `status`, `read` and `iterate` are multicast only if the local replica
+ * might lack a write that has returned: see read-routing.ts.
+ */
 export const Operations = {
   open: ordered(0, OpenRequest, OpenReply, safe),
   close: ordered(1, HandleRequest, Nothing),
@@ -53,7 +59,7 @@ export const Operations = {
   /** For checkpoints with WR_ALL_REPLICAS. */
   write: ordered(9, WriteRequest, WriteReply, safe),
   overwrite: ordered(10, OverwriteRequest, Nothing, safe),
-  /** For the other checkpoints: answered when the local replica has the data. */
+  /** For the other checkpoints: answered when the local replica has the data, and the active one. */
   writeActive: ordered(11, WriteRequest, WriteReply),
   overwriteActive: ordered(12, OverwriteRequest, Nothing),
   read: ordered(13, ReadRequest, ReadReply),

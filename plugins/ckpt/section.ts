@@ -26,6 +26,12 @@ export class Section {
     return this.bytes.subarray(0, this.size);
   }
 
+  /** At most `length` bytes from `offset`, not a copy. */
+  view(offset: number, length = this.size): Uint8Array {
+    const end = Math.min(this.size, offset + length);
+    return offset === 0 && end === this.bytes.length ? this.bytes : this.bytes.subarray(offset, end);
+  }
+
   /** Replaces the content and takes ownership of `data`. */
   overwrite(data: Uint8Array): void {
     this.bytes = data;

@@ -16,6 +16,11 @@ export const MAX_CHECKPOINTS = 10_000;
 /** Maximum total size of all checkpoints; more is refused with ERR_NO_SPACE. */
 export const MAX_BYTES = 1024 * 1024 * 1024;
 
+export interface Opened {
+  readonly open: Open;
+  readonly checkpoint: Checkpoint;
+}
+
 /** The replicated state: all checkpoints. A method that throws an SaError has changed nothing. */
 export class CheckpointSpace {
   /** By id, in the same order on all nodes. */
@@ -23,7 +28,7 @@ export class CheckpointSpace {
   /** By name, excluding unlinked checkpoints. */
   readonly names = new Map<string, Checkpoint>();
   /** By `openKey`. */
-  readonly opens = new Map<string, { readonly open: Open; readonly checkpoint: Checkpoint }>();
+  readonly opens = new Map<string, Opened>();
   readonly transfers = new Transfers();
   /** The current ring or transitional configuration, to which changes are attributed. */
   ring = '';

@@ -113,7 +113,7 @@ export function costRows(): void {
     const section = { sectionId: SA_CKPT_DEFAULT_SECTION_ID };
     const write = () => checkpoint.write([{ ...section, dataBuffer: new Uint8Array(100) }]);
     expect(await costs.of(write)).to.deep.equal({ requests: 1, events: 1, ringMessages: 1 });
-    expect(await costs.of(() => checkpoint.read([section]))).to.deep.equal({ requests: 1, events: 1, ringMessages: 1 });
+    expect(await costs.of(() => checkpoint.read([section]))).to.deep.equal({ requests: 1, events: 1, ringMessages: 0 });
   });
 
   it('an event that is published on one node, with a subscriber on another', async () => {

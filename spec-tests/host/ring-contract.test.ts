@@ -68,4 +68,5 @@ describeRingContract('Totem in the simulator', simulatedTotem, [
   'orderPosition',
   'appendInPlace',
   'contact',
+  'readBarrier',
 ]);

@@ -59,12 +59,15 @@ export function deliverRest(ring: RingState, order: RingOrder): void {
 
 function deliver(ring: RingState, order: RingOrder, seq: number, offset: number, littleEndian: boolean): void {
   checkHeader(ring.view, offset, littleEndian, seq);
-  if (isEncapsulated(ring.view, offset)) return;
-  ring.statistics.messagesDelivered++;
-  ring.listener.deliver(
-    offset + MCAST_HEADER_BYTES,
-    order.queue.bytesAt(seq) - MCAST_HEADER_BYTES,
-    senderOf(ring.view, offset, littleEndian),
-    littleEndian,
-  );
+  if (!isEncapsulated(ring.view, offset)) {
+    ring.statistics.messagesDelivered++;
+    ring.listener.deliver(
+      offset + MCAST_HEADER_BYTES,
+      order.queue.bytesAt(seq) - MCAST_HEADER_BYTES,
+      senderOf(ring.view, offset, littleEndian),
+      littleEndian,
+    );
+  }
+  const { barriers } = order;
+  while (barriers.length > 0 && barriers.at(0)!.seq === seq) barriers.shift()!.listener();
 }

@@ -1,3 +1,4 @@
+import { Fifo } from '../../base/fifo.js';
 import { invariant } from '../../base/invariant.js';
 import type { FrameMemory } from '../../net/frame-memory.js';
 import type { RingId } from '../../base/ring.js';
@@ -20,6 +21,8 @@ export class RingOrder {
   lastAru = 0;
   /** Every member has all messages up to this one: the token's aru covered it in two successive rotations. */
   safeThrough = 0;
+  /** Listeners that wait for the delivery of a message, in its order. None is beyond aru, so even a ring that ends delivers it. */
+  readonly barriers = new Fifo<{ readonly seq: number; readonly listener: () => void }>();
 
   constructor(frames: FrameMemory) {
     this.queue = new SortQueue(frames);

@@ -1,6 +1,7 @@
 import type { FrameMemory } from '../../net/frame-memory.js';
 import type { FrameBatch, FrameReceiver } from '../../net/transport.js';
-import { sameRing, type Guarantee, type Position, type RingId, type RingTuning } from '../../base/ring.js';
+import { sameRing } from '../../base/ring.js';
+import type { Guarantee, Position, ReadBarrier, RingId, RingTuning } from '../../base/ring.js';
 import type { Contact } from '../failure/contact.js';
 import type { LeaseStatus } from '../failure/leases.js';
 import { senderOf } from '../wire/header.js';
@@ -8,6 +9,7 @@ import { MCAST_HEADER_BYTES, setMcastGuarantee, setMcastName } from '../wire/mca
 import { encodeHoldCancel, UNICAST_HEADER_BYTES } from '../wire/membership.js';
 import type { ChangeCauses } from './change-causes.js';
 import { FrameDispatcher } from './frame-dispatcher.js';
+import { OrderBarrier } from './order-barrier.js';
 import type { RingParameters } from './parameters.js';
 import { RingPhases } from './phases.js';
 import type { RingPort, RingPortListener } from './port.js';
@@ -26,6 +28,7 @@ export class SingleRing implements RingPort, FrameReceiver {
   private readonly phases: RingPhases;
   private readonly dispatcher: FrameDispatcher;
   readonly contact: Contact;
+  readonly readBarrier: ReadBarrier;
   /** The transport's last report: the local address is on an interface that is up. */
   interfaceUp = false;
 
@@ -34,6 +37,7 @@ export class SingleRing implements RingPort, FrameReceiver {
     this.phases = new RingPhases(ring, options);
     this.dispatcher = new FrameDispatcher(ring, this.phases);
     this.contact = this.phases.contact;
+    this.readBarrier = new OrderBarrier(ring, this.contact);
   }
 
   get nodeId(): number {

@@ -42,6 +42,7 @@ export interface Mutation {
     | 'token'
     | 'turns'
     | 'msg-readers'
+    | 'checkpoints'
     | 'durable'
     | 'mistakes'
     | 'names'

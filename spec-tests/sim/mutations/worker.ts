@@ -53,6 +53,7 @@ const SCENARIOS: Record<
   map: async (seed) => (await import('./map-run.js')).runMap(seed),
   token: async (seed) => (await import('./token-run.js')).runToken(seed),
   'msg-readers': async (seed) => (await import('./msg-reader-run.js')).runMsgReaders(seed),
+  checkpoints: async (seed) => (await import('./ckpt-run.js')).runCheckpoints(seed),
   turns: async (seed) => (await import('./turns-run.js')).runTurns(seed),
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),
   names: async (seed) => (await import('./names-run.js')).runNames(seed),

@@ -1,0 +1,19 @@
+/** Replies to writes that wait until a later safe message of this node shows that every replica has the write. */
+export class HeldReplies {
+  private readonly replies = new Map<number, () => void>();
+  private last = 0;
+
+  /** @param confirm multicasts the safe message whose delivery calls `release` */
+  constructor(private readonly confirm: (number: number) => void) {}
+
+  hold(reply: () => void): void {
+    this.last = (this.last + 1) >>> 0;
+    this.replies.set(this.last, reply);
+    this.confirm(this.last);
+  }
+
+  release(number: number): void {
+    this.replies.get(number)?.();
+    this.replies.delete(number);
+  }
+}

@@ -1,0 +1,59 @@
+import { mutationsOf } from '../mutation.js';
+import type { Mutation } from '../mutation.js';
+
+const plugin = mutationsOf('ckpt', 'plugins/ckpt', 'checkpoints', ['ckpt: a read sees']);
+const core = mutationsOf('ckpt', 'core', 'checkpoints', ['ckpt: a read sees']);
+
+/** Bugs in the local reads of checkpoints (plugins/ckpt/README.md). */
+export const checkpointMutations: readonly Mutation[] = [
+  core(
+    'reads-before-delivery',
+    'a local read waits for the messages that the node has received',
+    'totem/srp/order-barrier.ts',
+    'return before(highDelivered, aru);',
+    'return false;',
+  ),
+  core(
+    'reads-before-inbox',
+    'a local read waits for the messages that wait for their turn',
+    'host/router.ts',
+    'gate.inbox?.isBehind === true ? gate.inbox.append(run) : run()',
+    'run()',
+  ),
+  core(
+    'reads-after-pause',
+    'a node that the others may have failed does not read locally',
+    'totem/srp/order-barrier.ts',
+    ' && clock.now() - tokenConfirmedAt < CONFIRMED_SHARE * timeoutMs',
+    '',
+  ),
+  plugin(
+    'read-overtakes-write',
+    "a read follows its client's earlier writes",
+    'read-routing.ts',
+    ' || this.unapplied.has(owner)',
+    '',
+    ['ckpt: the calls of one client'],
+  ),
+  plugin(
+    'reads-any-replica',
+    'with an asynchronous option, only the active replica reads locally',
+    'read-routing.ts',
+    "writers === 'agreed' || ",
+    '',
+  ),
+  plugin(
+    'reads-former-active',
+    'a replica that may no longer be active does not read locally',
+    'read-routing.ts',
+    "writers === 'safe' && ",
+    '',
+  ),
+  plugin(
+    'write-before-active',
+    'a write returns only when the active replica has it',
+    'engine.ts',
+    'this.held.hold(() => this.reply(to, operation, reply));',
+    'this.reply(to, operation, reply);',
+  ),
+];
