@@ -247,7 +247,8 @@ class RoutedRing implements ServiceRing {
     tag: number,
   ) {
     this.view.setInt32(TAG_AT, tag, littleEndian);
-    const { safeDelivery, membershipHints, proxySend, orderPosition, appendInPlace, contact, readBarrier } = router.ring.extensions;
+    const { safeDelivery, membershipHints, proxySend, orderPosition, appendInPlace, contact, readBarrier } =
+      router.ring.extensions;
     this.proxy = proxySend?.group(SERVICE_GROUP);
     this.appender = appendInPlace?.group(SERVICE_GROUP);
     this.extensions = {

@@ -363,7 +363,8 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     );
     this.serveLong(Operations.overwrite, overwrite);
     this.serve(Operations.overwriteActive, (request, to) =>
- this.afterActiveHasIt(Operations.overwriteActive, request, to, overwrite(request, to)));
+      this.afterActiveHasIt(Operations.overwriteActive, request, to, overwrite(request, to)),
+    );
   }
 
   /** A handler that changes the content of the client's checkpoint. */
@@ -377,12 +378,21 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   }
 
   private serveReads(): void {
-    this.serveVector(Operations.read, this.query(Operations.read, (request, owner) => this.read(request, owner)));
-    this.serveInSteps(Operations.status, this.query(Operations.status, (request, owner) => this.status(request, owner)));
+    this.serveVector(
+      Operations.read,
+      this.query(Operations.read, (request, owner) => this.read(request, owner)),
+    );
+    this.serveInSteps(
+      Operations.status,
+      this.query(Operations.status, (request, owner) => this.status(request, owner)),
+    );
     this.serveLocal(Operations.readRest, ({ rest, offset }, { owner }) => ({
       data: this.reads.rest(owner, rest, offset),
     }));
-    this.serveInSteps(Operations.iterate, this.query(Operations.iterate, (request, owner) => this.iterate(request, owner)));
+    this.serveInSteps(
+      Operations.iterate,
+      this.query(Operations.iterate, (request, owner) => this.iterate(request, owner)),
+    );
     this.serveLocal(Operations.iterateNext, ({ iteration }, { owner }) => {
       const { handle, ids } = this.reads.iteration(owner, iteration);
       const { sections } = this.activeAt(owner, handle);

@@ -266,18 +266,22 @@ export function describeRingContract(name: string, make: () => RingFixture, exte
         expect(near.lastConfirmedBy(2)).to.equal(Infinity);
       });
 
-      extension('readBarrier', 'waits for a safe message that another member has delivered, and ends with a cut', () => {
-        const barrier = three.ring.extensions.readBarrier!;
-        until(() => barrier.isMembershipConfirmed);
-        let seen: readonly string[] | undefined;
-        one.onMessage = () => barrier.afterReceived(() => (seen = [...three.messages]));
-        one.send('safe', 1);
-        until(() => seen !== undefined);
-        expect(seen).to.deep.equal(['1:safe']);
-        fixture.isolate(3);
-        until(() => !barrier.isMembershipConfirmed);
-        expect(one.configuration!.members).to.have.length(3);
-      });
+      extension(
+        'readBarrier',
+        'waits for a safe message that another member has delivered, and ends with a cut',
+        () => {
+          const barrier = three.ring.extensions.readBarrier!;
+          until(() => barrier.isMembershipConfirmed);
+          let seen: readonly string[] | undefined;
+          one.onMessage = () => barrier.afterReceived(() => (seen = [...three.messages]));
+          one.send('safe', 1);
+          until(() => seen !== undefined);
+          expect(seen).to.deep.equal(['1:safe']);
+          fixture.isolate(3);
+          until(() => !barrier.isMembershipConfirmed);
+          expect(one.configuration!.members).to.have.length(3);
+        },
+      );
 
       extension('appendInPlace', 'extends only the last message, and only until it has left', () => {
         const appender = one.ring.extensions.appendInPlace!.group('a');

@@ -87,11 +87,13 @@ class CheckpointRun extends ClusterRun {
     if (this.creationFlags === COLLOCATED) await cluster.settled(absent.writer.activeReplicaSet());
     await cluster.run(50);
     if (isPaused) cluster.pause(absent.node);
-    else this.part([absent.node]);
+    if (!isPaused || random.chance(0.7)) this.part([absent.node]);
+    // A paused node then serves this connection before its overdue timers.
+    this.read(absent, absent);
     await cluster.formed(...others.map(({ node }) => node));
     if (this.creationFlags === COLLOCATED) await cluster.settled(others[0]!.writer.activeReplicaSet());
     await this.work(others, 20);
-    await this.settle();
+    await cluster.run(50);
     for (const other of others) this.read(absent, other);
     if (isPaused) cluster.resume(absent.node);
     for (const other of others) this.read(absent, other);
