@@ -1,3 +1,4 @@
+import { connectLocally } from '../../../core/host/local-connection.js';
 import { B_01_01, SA_TIME_END, SaError } from '../../../core/sdk/index.js';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
@@ -73,7 +74,11 @@ class CheckpointRun extends ClusterRun {
 
   private async open(node: number): Promise<CkptCheckpoint> {
     const { cluster, creationFlags } = this;
-    const ckpt = await cluster.settled(new CkptLibrary(cluster.program(node)).initialize({}, B_01_01));
+    const { clock, entropy } = cluster.program(node);
+    // On the program's clock, so that a node that resumes finds the requests before its overdue timers, as a daemon may.
+    const connect = async (service: string) =>
+      connectLocally(cluster.node(node).host.hub, service, { pid: 1, uid: 0, gid: 0 }, clock);
+    const ckpt = await cluster.settled(new CkptLibrary({ clock, entropy, connect }).initialize({}, B_01_01));
     const flags = OpenFlags.READ | OpenFlags.WRITE | OpenFlags.CREATE;
     const attributes = { ...LIMITS, creationFlags, retentionDuration: SA_TIME_END };
     return cluster.settled(ckpt.checkpointOpen('C', attributes, flags, SA_TIME_END));
@@ -88,15 +93,13 @@ class CheckpointRun extends ClusterRun {
     await cluster.run(50);
     if (isPaused) cluster.pause(absent.node);
     if (!isPaused || random.chance(0.7)) this.part([absent.node]);
-    // A paused node then serves this connection before its overdue timers.
-    this.read(absent, absent);
     await cluster.formed(...others.map(({ node }) => node));
     if (this.creationFlags === COLLOCATED) await cluster.settled(others[0]!.writer.activeReplicaSet());
     await this.work(others, 20);
     await cluster.run(50);
     for (const other of others) this.read(absent, other);
     if (isPaused) cluster.resume(absent.node);
-    for (const other of others) this.read(absent, other);
+    await cluster.run(random.pick([1, 2000]));
     cluster.partition();
     await this.settle();
     await cluster.formed(...nodeIds);
