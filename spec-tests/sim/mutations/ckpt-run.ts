@@ -77,7 +77,7 @@ class CheckpointRun extends ClusterRun {
     const { clock, entropy } = cluster.program(node);
     // On the program's clock, so that a node that resumes finds the requests before its overdue timers, as a daemon may.
     const connect = async (service: string) =>
-      connectLocally(cluster.node(node).host.hub, service, { pid: 1, uid: 0, gid: 0 }, clock);
+      connectLocally(cluster.node(node).hub, service, { pid: 1, uid: 0, gid: 0 }, clock);
     const ckpt = await cluster.settled(new CkptLibrary({ clock, entropy, connect }).initialize({}, B_01_01));
     const flags = OpenFlags.READ | OpenFlags.WRITE | OpenFlags.CREATE;
     const attributes = { ...LIMITS, creationFlags, retentionDuration: SA_TIME_END };
