@@ -13,6 +13,7 @@ import { RequestFailure } from './client-hub.js';
 import type { ClientService, RequestTurns } from './client-hub.js';
 import { durabilityOf } from './durability.js';
 import type { Durability } from './durability.js';
+import { inMemoryReplicaOf } from './in-memory-replica.js';
 import type { Plugin } from './plugin.js';
 import type { FunctionCounters, MessageTarget } from './router.js';
 import type { Client, RequestRoom, ServiceEngine } from './service-engine.js';
@@ -241,6 +242,8 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
       this.start();
       configuration = { ...configuration, joined: configuration.members };
     }
+    const replica = inMemoryReplicaOf(this.engine);
+    if (replica !== undefined) this.afterMessages('configurationChanged', () => replica.configurationEnds());
     this.afterMessages('configurationChanged', () => {
       this.durability?.configurationChanged(configuration);
       this.engine.configurationChanged?.(configuration);

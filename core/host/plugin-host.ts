@@ -8,6 +8,7 @@ import type { Departure, ServiceAnswer } from './departure.js';
 import { answersOf } from './departure-check.js';
 import { PluginError } from './errors.js';
 import type { HostedService } from './hosted-service.js';
+import { inMemoryReplicaOf } from './in-memory-replica.js';
 import type { PluginStatus } from '../protocol/node-status.js';
 import type { SyncEngine } from '../sync/sync-engine.js';
 import { checkRingExtensions, loadOrder, provided } from './load-order.js';
@@ -358,7 +359,8 @@ export class PluginHost {
   private remove(instance: PluginInstance, why: string): void {
     const { service } = instance;
     this.hub.unregister(service, new CsError('ERR_LIBRARY', why));
-    const isAwaited = service.running && (service.engine.isTransferring === true || service.durability !== undefined);
+    const transfers = service.engine.isTransferring === true || inMemoryReplicaOf(service.engine)?.isDonor === true;
+    const isAwaited = service.running && (transfers || service.durability !== undefined);
     service.stop();
     this.node.router.detach(service.id);
     if (service.synchronizes) this.sync.remove(service.id);

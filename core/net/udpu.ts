@@ -16,8 +16,10 @@ export class UdpuCarrier extends UdpCarrier {
 
   async bind(): Promise<SendingSockets> {
     const { localAddress, port } = this.options;
-    const unicast = await this.bindSocket({ address: localAddress, port, role: 'data', priority: SOCKET_PRIORITY });
-    const multicast = await this.bindSocket({ address: localAddress, port: 0, role: 'send', sendBuffer: SEND_BUFFER });
+    // The pieces of a state transfer must leave room for the token.
+    const common = { address: localAddress, sendBuffer: SEND_BUFFER };
+    const unicast = await this.bindSocket({ ...common, port, role: 'data', priority: SOCKET_PRIORITY });
+    const multicast = await this.bindSocket({ ...common, port: 0, role: 'send' });
     return { multicast, unicast };
   }
 

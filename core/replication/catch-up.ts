@@ -20,6 +20,8 @@ interface OwnMessage {
 export class CatchUp {
   /** Messages of the service are skipped. */
   frozen = false;
+  /** Only this node's messages are skipped, because it is joining. */
+  private isWithheld = false;
   private skipped: OwnMessage[] = [];
   private unsent: OwnMessage[] = [];
   private armed = false;
@@ -35,7 +37,7 @@ export class CatchUp {
 
   /** Nothing new may be multicast: it would be skipped, or overtake the retransmissions. */
   get blocks(): boolean {
-    return this.frozen || this.unsent.length > 0;
+    return this.frozen || this.isWithheld || this.unsent.length > 0;
   }
 
   get hasSkipped(): boolean {
@@ -43,18 +45,26 @@ export class CatchUp {
   }
 
   begin(): void {
-    invariant(this.frozen || !this.hasSkipped, 'skipped messages wait only during a freeze', this.skipped.length);
+    const mayHaveSkipped = this.frozen || this.isWithheld;
+    invariant(mayHaveSkipped || !this.hasSkipped, 'skipped messages wait only during a freeze', this.skipped.length);
     this.frozen = true;
+    this.isWithheld = false;
     this.schedule();
   }
 
-  /** A message of this node was delivered during the freeze. */
+  /** Ends the freeze, but keeps this node's messages until `end`. */
+  withhold(): void {
+    this.frozen = false;
+    this.isWithheld = true;
+  }
+
+  /** A message of this node was delivered, and all members have skipped it. */
   skip(fn: number, body: Uint8Array, guarantee: Guarantee): void {
     this.skipped.push({ fn, body: Uint8Array.from(body), guarantee });
   }
 
   end(): void {
-    this.frozen = false;
+    this.frozen = this.isWithheld = false;
     this.unsent = [...this.skipped, ...this.unsent];
     this.skipped = [];
     if (this.blocks) this.schedule();
@@ -72,7 +82,7 @@ export class CatchUp {
 
   /** Returns true if the next step need not wait for a message. */
   private proceed(): boolean {
-    if (!this.blocks) return false;
+    if (!this.blocks || this.isWithheld) return false;
     let hasMore = this.frozen && !this.ring.synchronizing;
     while (hasMore && (hasMore = this.transfer.step()) && !this.turns.shouldYield());
     if (this.ring.synchronizing || !this.send()) this.schedule();

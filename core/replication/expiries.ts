@@ -40,6 +40,8 @@ export interface ExpiriesOptions {
   /** Whether this node's announcements may still wait to be delivered. None is repeated meanwhile. */
   readonly isQueued?: () => boolean;
   readonly turns?: Turns | undefined;
+  /** While the handler of a held message runs: when the other members have handled it. */
+  readonly deliveredAt?: () => number | undefined;
 }
 
 /** Extra delay per rank before a node announces an expiry that a lower rank should have announced. */
@@ -98,7 +100,7 @@ export class Expiries {
   start(key: string, delayMs: number, stamp: number): void {
     if (delayMs === Infinity) return this.stop(key);
     if (this.deadlines.delete(key)) this.ended(key);
-    const now = this.options.clock.now();
+    const now = this.handlerTime();
     const due = now + Math.max(0, delayMs);
     this.add({ key, stamp, due, at: due, delayMs: due - now, origin: this.originAt?.(now) });
     this.arm();
@@ -114,7 +116,7 @@ export class Expiries {
   /** Milliseconds until the deadline of `key`: 0 if it has passed, undefined if there is none. */
   remaining(key: string): number | undefined {
     const deadline = this.deadlines.get(key);
-    return deadline && Math.max(0, deadline.due - this.options.clock.now());
+    return deadline && Math.max(0, deadline.due - this.handlerTime());
   }
 
   clear(): void {
@@ -153,17 +155,16 @@ export class Expiries {
   }
 
   /** @internal Like `records`, but unaffected by later changes. */
-  stableRecords(): Iterable<Uint8Array> {
-    const now = this.options.clock.now();
+  stableRecords(now = this.options.clock.now()): Iterable<Uint8Array> {
     return encodeEach([...this.deadlines.values()], ({ key, stamp, due }) =>
       DeadlineRecord.encode({ key, stamp, remaining: Math.max(0, due - now) }),
     );
   }
 
-  /** @internal Decodes a record that has just arrived. Returns this node's own deadline if it is the same one. */
-  read(record: Uint8Array): Deadline {
+  /** @internal Decodes a record that was made at `madeAt`. Returns this node's own deadline if it is the same one. */
+  read(record: Uint8Array, madeAt = this.options.clock.now()): Deadline {
     const { key, stamp, remaining } = DeadlineRecord.decode(record);
-    const due = this.options.clock.now() + remaining;
+    const due = madeAt + remaining;
     const known = this.deadlines.get(key);
     if (known?.stamp === stamp && Math.abs(known.due - due) < SAME_MS) return known;
     return { key, stamp, due, at: due, delayMs: remaining, origin: undefined };
@@ -204,6 +205,10 @@ export class Expiries {
   protected add(deadline: Deadline): void {
     this.deadlines.set(deadline.key, deadline);
     this.heap.push(deadline);
+  }
+
+  private handlerTime(): number {
+    return this.options.deliveredAt?.() ?? this.options.clock.now();
   }
 
   private *recheck(keys: Iterable<string>): Steps {

@@ -1,31 +1,33 @@
 import { sameBytes, u32At } from '../base/bytes.js';
 import { MalformedMessage } from '../base/message-view.js';
 import { nodeList } from '../base/node-list.js';
-import { Guarantee } from '../base/ring.js';
+import { Guarantee, formatRingId } from '../base/ring.js';
 import type { MessageReceiver, RingId } from '../base/ring.js';
 import { oneStep, finishSteps } from '../base/turns.js';
 import type { Steps, Turns } from '../base/turns.js';
 import { stays } from '../host/departure.js';
 import type { Departure, DepartureAnswer } from '../host/departure.js';
+import type { InMemoryReplica } from '../host/in-memory-replica.js';
 import { Outbox } from '../host/outbox.js';
 import type { PluginContext } from '../host/plugin.js';
 import type { ServiceRing } from '../host/service-engine.js';
 import { turnsOf } from '../host/turns/scheduler.js';
 import { bodyOf } from '../protocol/packet.js';
+import { Backlog } from './backlog.js';
 import { CatchUp } from './catch-up.js';
 import { Fn, OPERATION_BYTES, OperationField, operationOf } from './engine-wire.js';
 import { Expiries } from './expiries.js';
-import { Expired, Gone } from './messages.proto.js';
+import { Join } from './join.js';
+import { Chunk, Expired, Gone } from './messages.proto.js';
 import type { EnginePort, ReplicationMode } from './mode.js';
 import type { OwnerId } from './owner.js';
 import { encoded } from './snapshot-blocks.js';
 import { StateTransfer } from './state-transfer.js';
-
-/** Interval between log lines about a catch-up that is still running. */
-const PROGRESS_INTERVAL_MS = 5000;
+import type { JoinRoles, TransferResult } from './state-transfer.js';
+import { TransferLog } from './transfer-log.js';
 
 /** The mode without the option `durable`: messages are applied as they are delivered, and states are merged after a membership change. */
-export class MemoryMode<S> implements ReplicationMode {
+export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   readonly ring: ServiceRing;
   readonly expiries: Expiries;
   readonly messages: readonly MessageReceiver[] = [
@@ -37,12 +39,18 @@ export class MemoryMode<S> implements ReplicationMode {
   ];
   readonly takesChanges = true;
   readonly dropsMalformed = true;
-  isTransferring = false;
   /** The number of the last ordered message. */
   sequence = 0;
   private readonly outbox: Outbox;
   private readonly transfer: StateTransfer<S>;
   private readonly catchUp: CatchUp;
+  private readonly backlog: Backlog;
+  /** From the end of a synchronization that has left members without the state, until the next one. */
+  private join: Join<S> | undefined;
+  /** Listeners of `whenRoom` that wait for the backlog's end, so that they do not keep the token rotating. */
+  private readonly parked: (() => void)[] = [];
+  /** The service takes part in a synchronization or a catch-up. */
+  private isSynchronizing = false;
   /** Runs of engines that have stopped since the last synchronization began, by node. */
   private readonly stopped = new Map<number, number>();
   private readonly turns: Turns;
@@ -50,12 +58,11 @@ export class MemoryMode<S> implements ReplicationMode {
   private isActivating = false;
   /** This node's announcements of expiries that are not delivered yet. */
   private queuedExpiries = 0;
-  private catchUpBegan = 0;
-  private progressLogged = 0;
+  private catchUpLog: TransferLog | undefined;
   /** The state may have changed since the engine started empty. */
   private touched = false;
-  /** The members of the last catch-up by their state, until the next activation. */
-  private lineages = new Map<string, number[]>();
+  /** The members of the last catch-up or fetch by their state, until this node has that. */
+  private lineages = new Map<string, readonly number[]>();
 
   constructor(
     private readonly context: PluginContext,
@@ -65,16 +72,41 @@ export class MemoryMode<S> implements ReplicationMode {
     const { ring, clock } = context;
     const turns = (this.turns = turnsOf(context));
     // For the service, synchronization lasts until it has caught up.
-    const synchronizing = { get: () => ring.synchronizing || this.catchUp.blocks || this.isActivating };
-    this.ring = Object.create(ring, { synchronizing }) as ServiceRing;
+    this.ring = Object.create(ring, {
+      synchronizing: { get: () => ring.synchronizing || this.isBehind || this.isActivating },
+      synchronizingAtDelivery: { get: () => this.backlog.current?.synchronizing ?? ring.synchronizingAtDelivery },
+      whenRoom: { value: (listener: () => void) => this.whenRoom(listener) },
+    }) as ServiceRing;
     this.outbox = new Outbox(this.ring, true);
-    this.expiries = new Expiries({ ...engine, clock, turns, isQueued: () => this.queuedExpiries > 0 });
+    this.expiries = new Expiries({
+      ...engine,
+      clock,
+      turns,
+      rank: () => this.join?.rank ?? engine.rank(),
+      isQueued: () => this.queuedExpiries > 0,
+      deliveredAt: () => this.backlog.current?.at,
+    });
     this.transfer = new StateTransfer(context, engine, this);
     this.catchUp = new CatchUp(ring, turns, this.transfer);
+    this.backlog = new Backlog(turns, {
+      fullChanged: () => this.join?.reportProgress(),
+      drained: () => {
+        this.unpark();
+        this.join?.reportDone();
+      },
+    });
+  }
+
+  get isTransferring(): boolean {
+    return this.isSynchronizing || this.backlog.isActive || this.join?.isJoining(this.context.nodeId) === true;
+  }
+
+  get isDonor(): boolean {
+    return this.join?.isDonor === true;
   }
 
   get postponesRequests(): boolean {
-    return this.catchUp.blocks;
+    return this.isBehind || this.join?.isCongested === true;
   }
 
   get resends(): boolean {
@@ -91,6 +123,7 @@ export class MemoryMode<S> implements ReplicationMode {
     const { engine, context } = this;
     const remains = (node: number): boolean => stays(departure, node);
     if (this.catchUp.frozen) return this.checkCatchUp(remains);
+    if (this.join?.hasJoiners === true) return this.join.checkDeparture(remains);
     if (this.isTransferring) return { obstacle: 'its state is being synchronized' };
     const holders = [...engine.participants().keys()];
     if (holders.some(remains)) return {};
@@ -113,16 +146,27 @@ export class MemoryMode<S> implements ReplicationMode {
     this.outbox.send(Fn[kind], body, guarantee);
   }
 
+  /** A message is handled in the configuration in which it was delivered, or never. */
+  configurationEnds(): void {
+    if (this.join?.interrupt() === 'without state') this.transfer.forgetLineage();
+    this.backlog.drainInOrder();
+  }
+
   stop(gone: Uint8Array): void {
+    this.join?.close();
     this.outbox.close();
     this.ring.multicast(Fn.GONE, [gone]);
   }
 
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
+    // The host of release 0.4.0 does not call this.
+    this.configurationEnds();
+    this.backlog.finish();
+    this.join = undefined;
     this.stopped.clear();
     // A change of the ring can lose a message.
     this.queuedExpiries = 0;
-    this.isTransferring = true;
+    this.isSynchronizing = true;
     this.transfer.init(transitional, members, ringId);
   }
 
@@ -132,11 +176,7 @@ export class MemoryMode<S> implements ReplicationMode {
 
   syncActivate(): void {
     if (!this.transfer.needsCatchUp) return this.activate();
-    this.context.log.log(
-      'notice',
-      `Service ${this.engine.name} transfers its state in the background; its requests wait until that is done`,
-    );
-    this.catchUpBegan = this.progressLogged = this.context.clock.now();
+    this.catchUpLog = new TransferLog(this.context, this.engine.name, '; its requests wait until that is done');
     this.lineages = this.transfer.lineages;
     this.catchUp.begin();
   }
@@ -145,13 +185,18 @@ export class MemoryMode<S> implements ReplicationMode {
     this.transfer.abort();
   }
 
+  /** The state lags behind the delivered messages, or this node's own messages have to wait. */
+  private get isBehind(): boolean {
+    return this.catchUp.blocks || this.backlog.isActive;
+  }
+
   private get isEmpty(): boolean {
     const { snapshot, state, stage } = this.engine;
     return sameRecords(encoded(snapshot(state())), encoded(snapshot(stage())));
   }
 
   /** The holders of each state in the last catch-up. */
-  private get holders(): number[][] {
+  private get holders(): (readonly number[])[] {
     return [...this.lineages].flatMap(([lineage, nodes]) => (lineage === '' ? [] : [nodes]));
   }
 
@@ -167,7 +212,9 @@ export class MemoryMode<S> implements ReplicationMode {
 
   private logLostStates(arrived: readonly number[]): void {
     const { log, nodeId } = this.context;
-    for (const nodes of this.holders) {
+    // A member that had no state may have received all of it.
+    const isSaved = this.lineages.get('')?.some((node) => arrived.includes(node)) === true;
+    for (const nodes of isSaved ? [] : this.holders) {
       if (nodes.some((node) => node === nodeId || arrived.includes(node))) continue;
       log.log(
         'error',
@@ -183,10 +230,19 @@ export class MemoryMode<S> implements ReplicationMode {
     if (message.length < OPERATION_BYTES) throw new MalformedMessage('an operation without its header');
     const guarantee = engine.guaranteeOf(operationOf(message));
     if (guarantee === undefined) throw new MalformedMessage(`there is no operation ${operationOf(message)}`);
-    if (catchUp.frozen) {
+    if (catchUp.frozen || this.join?.isJoining(sender) === true) {
       if (sender === this.context.nodeId) catchUp.skip(Fn.OPERATION, message, guarantee);
-      return;
-    }
+    } else if (this.backlog.isActive) this.holdOperation(new Uint8Array(message), sender);
+    else this.applyOperation(message, sender);
+  }
+
+  /** Separate, because V8 would allocate the closure's context for every operation. */
+  private holdOperation(message: Uint8Array, sender: number): void {
+    this.inOrder(() => this.applyOperation(message, sender), message.length);
+  }
+
+  private applyOperation(message: Uint8Array, sender: number): void {
+    const { engine } = this;
     // An engine that has stopped may have had messages in flight.
     if (engine.participants().get(sender)?.run !== u32At(message, OperationField.RUN)) return;
     this.touched = true;
@@ -197,49 +253,99 @@ export class MemoryMode<S> implements ReplicationMode {
   private onGone(message: Uint8Array, sender: number): void {
     const { engine, catchUp } = this;
     const gone = Gone.decode(message);
-    if (gone.connection === undefined) this.stopped.set(sender, gone.run);
-    if (catchUp.frozen) {
+    const isEngine = gone.connection === undefined;
+    if (isEngine) {
+      this.stopped.set(sender, gone.run);
+      this.join?.engineStopped(sender, gone.run);
+    }
+    if (catchUp.frozen || (!isEngine && this.join?.isJoining(sender) === true)) {
       if (sender === this.context.nodeId && gone.run === engine.run) catchUp.skip(Fn.GONE, message, Guarantee.AGREED);
-    } else if (engine.onGone(gone, sender)) this.sequence++;
+      return;
+    }
+    this.inOrder(() => {
+      if (engine.onGone(gone, sender)) this.sequence++;
+    });
   }
 
   /** An expiry is announced again until it has been handled. */
   private onExpired(expired: Expired, sender: number): void {
     if (sender === this.context.nodeId && this.queuedExpiries > 0) this.queuedExpiries--;
-    if (!this.catchUp.frozen) this.engine.onExpired(expired, ++this.sequence);
+    if (!this.catchUp.frozen) this.inOrder(() => this.engine.onExpired(expired, ++this.sequence), expired.key.length);
+  }
+
+  /** Handles a message now, or after those in the backlog. */
+  private inOrder(handle: () => void, length = 0): void {
+    if (!this.backlog.isActive) return handle();
+    const { ring, clock } = this.context;
+    const synchronizing = ring.synchronizingAtDelivery ?? ring.synchronizing;
+    this.backlog.hold(handle, length, { at: clock.now(), synchronizing });
+  }
+
+  private whenRoom(listener: () => void): void {
+    if (this.backlog.isActive) this.parked.push(listener);
+    else this.context.ring.whenRoom(listener);
+  }
+
+  private unpark(): void {
+    for (const listener of this.parked.splice(0)) this.whenRoom(listener);
   }
 
   private onChunk(message: Uint8Array, sender: number): void {
-    const { ring, clock, log } = this.context;
-    this.transfer.chunk(message, sender);
+    const { ring } = this.context;
+    const chunk = Chunk.decode(message);
+    if (this.join !== undefined) return this.join.receive(chunk, sender);
+    this.transfer.chunk(chunk, message.length, sender);
     // After a transitional configuration, the next ring's transfer takes over.
     if (!this.catchUp.frozen || (ring.synchronizingAtDelivery ?? ring.synchronizing)) return;
-    const now = clock.now();
     const { bytes, isCaughtUp } = this.transfer;
-    if (isCaughtUp || now - this.progressLogged >= PROGRESS_INTERVAL_MS) {
-      this.progressLogged = now;
-      const amount = `${Math.round(bytes / 1024)} KiB in ${((now - this.catchUpBegan) / 1000).toFixed(1)} s`;
-      const verb = isCaughtUp ? 'has transferred' : 'is still transferring';
-      log.log('notice', `Service ${this.engine.name} ${verb} its state: ${amount}`);
+    if (isCaughtUp) {
+      this.catchUpLog?.ended(bytes);
+      return this.activate();
     }
-    if (isCaughtUp) this.activate();
-    else this.catchUp.schedule();
+    this.catchUpLog?.progressed(bytes);
+    this.catchUp.schedule();
   }
 
   private activate(): void {
+    const result = this.conclude();
+    const { join } = result;
+    const { nodeId } = this.context;
+    // What an interrupted fetch has left is older than the state of this synchronization.
+    this.backlog.clear();
+    if (join?.joiners.includes(nodeId) === true) this.catchUp.withhold();
+    else this.catchUp.end();
+    if (join !== undefined) this.beginJoin(result, join);
+    this.unpark();
+    if (this.backlog.isActive) return;
     // Other engines may rely on the order in which the services are activated.
-    if (this.mayCatchUp && this.engine.defersMessages()) this.turns.inOrder(this.adoptTransfer());
-    else finishSteps(this.adoptTransfer());
-    this.isActivating = this.isTransferring = true;
-    this.turns.inOrder(oneStep(() => (this.isActivating = this.isTransferring = false)));
+    if (this.mayCatchUp && this.engine.defersMessages()) this.turns.inOrder(this.adopt(result));
+    else finishSteps(this.adopt(result));
+    this.isActivating = this.isSynchronizing = true;
+    this.turns.inOrder(oneStep(() => (this.isActivating = this.isSynchronizing = false)));
   }
 
-  private *adoptTransfer(): Steps {
+  private beginJoin(result: TransferResult<S>, roles: JoinRoles): void {
+    const { context, engine, expiries, backlog, catchUp } = this;
+    if (roles.joiners.includes(context.nodeId))
+      this.lineages = new Map([
+        ['', roles.joiners],
+        [formatRingId(result.ringId), result.branches[0]!.nodes],
+      ]);
+    this.join = new Join({
+      ...{ context, engine, expiries, backlog, result, roles },
+      adoption: () => this.adopt(result),
+      joined: (node) => {
+        if (node === context.nodeId) catchUp.end();
+        expiries.participantsChanged();
+      },
+    });
+  }
+
+  /** Ends the transfer, at the same position in the order on all members. */
+  private conclude(): TransferResult<S> {
     const result = this.transfer.activate();
-    this.isTransferring = false;
-    this.catchUp.end();
+    this.isSynchronizing = false;
     this.logLostStates(result.branches.flatMap(({ nodes }) => nodes));
-    this.touched ||= result.branches.length > 0;
     const silent = [...this.engine.participants().keys()].filter(
       (node) => result.members.includes(node) && !result.participants.has(node),
     );
@@ -252,8 +358,14 @@ export class MemoryMode<S> implements ReplicationMode {
     }
     // An engine that stopped during the transfer had already sent its hello.
     const participants = new Map([...result.participants].filter(([node, { run }]) => this.stopped.get(node) !== run));
+    return { ...result, participants };
+  }
+
+  private *adopt(result: TransferResult<S>): Steps {
     const { engine } = this;
-    const { ringId, branches, generation } = result;
+    const { ringId, participants, branches, generation } = result;
+    this.lineages = new Map();
+    this.touched ||= branches.length > 0;
     const merged = branches.length > 1;
     const replaced = merged || (branches.length === 1 && result.own === undefined);
     engine.assign({ generation });

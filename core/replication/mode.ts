@@ -1,4 +1,5 @@
 import type { Guarantee, MessageReceiver } from '../base/ring.js';
+import type { Steps } from '../base/turns.js';
 import type { ServiceRing } from '../host/service-engine.js';
 import type { Codec } from '../protocol/operations.js';
 import type { SyncParticipant } from '../sync/participant.js';
@@ -60,6 +61,8 @@ export interface EnginePort<S> extends Pick<ExpiriesOptions, 'rank' | 'announce'
   hasStateToKeep(): boolean | undefined;
   load(stage: S, record: Uint8Array): void;
   snapshot(state: S, generation?: number): Iterable<SnapshotRecord<S>>;
+  /** Undefined if the service has only `snapshot`. */
+  stableSnapshotInSteps(state: S, generation: number): Steps<Iterable<SnapshotRecord<S>>> | undefined;
   merge(branches: readonly Branch<S>[]): S;
   /** Undefined if the service merges in a single call. */
   mergeInSteps(branches: readonly Branch<S>[]): Iterator<void, S> | undefined;

@@ -5,6 +5,8 @@ import type { Logger } from '../base/logger.js';
 import { REPLICA_CHECK } from '../host/departure.js';
 import { DURABILITY } from '../host/durability.js';
 import type { Durability } from '../host/durability.js';
+import { IN_MEMORY_REPLICA } from '../host/in-memory-replica.js';
+import type { InMemoryReplica } from '../host/in-memory-replica.js';
 import type { PluginContext } from '../host/plugin.js';
 import type { PluginMachine } from '../host/plugin-machine.js';
 import { RequestPostponed } from '../host/service-engine.js';
@@ -71,6 +73,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   readonly [DURABILITY]: Durability | undefined;
   /** @internal */
   readonly [REPLICA_CHECK]: ServiceEngine['checkDeparture'];
+  /** @internal */
+  readonly [IN_MEMORY_REPLICA]: InMemoryReplica | undefined;
 
   protected readonly ring: ServiceRing;
   protected readonly clock: Clock;
@@ -118,6 +122,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this[DURABILITY] = durable?.replica;
     const mode = (this.#mode = durable ?? new MemoryMode(context, port, catchUp));
     this[REPLICA_CHECK] = mode instanceof MemoryMode ? (departure) => mode.checkDeparture(departure) : undefined;
+    this[IN_MEMORY_REPLICA] = mode instanceof MemoryMode ? mode : undefined;
     this.ring = this.#mode.ring;
     this.expiries = this.#mode.expiries;
     this.messages = this.#mode.messages;
@@ -136,6 +141,12 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
   /** For a transfer in memory: records that only members of this generation can load, or undefined for those of `snapshot`. */
   protected snapshotOfGeneration?(state: S, generation: number): Iterable<SnapshotRecord<S>> | undefined;
+
+  /**
+   * For a state whose `snapshot` takes long to read. When a node joins, the donor's clients wait for these steps instead. They copy
+   * references, and return the records of the snapshot, unaffected by later changes.
+   */
+  protected stableSnapshotInSteps?(state: S, generation: number): Steps<Iterable<SnapshotRecord<S>>>;
 
   /** Adds a record of a snapshot to a stage. */
   protected abstract load(stage: S, record: Uint8Array): void;
@@ -369,7 +380,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       const call = callOf(request);
       const owner = this.#clients.owners.get(client);
       if (owner === undefined) return;
-      if (this.#mode.postponesRequests) throw new RequestPostponed();
+      if (this.#mode.postponesRequests) throw new RequestPostponed(this.ring);
       try {
         this.allow?.(client, id);
         handle(owner, call, requestBody(request));
@@ -439,6 +450,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       hasStateToKeep: () => this.hasStateToKeep?.(),
       load: (stage, record) => this.load(stage, record),
       snapshot: (state, shared = 0) => this.snapshotOfGeneration?.(state, shared) ?? this.snapshot(state),
+      stableSnapshotInSteps: (state, shared) => this.stableSnapshotInSteps?.(state, shared),
       merge: (branches) => this.merge(branches),
       mergeInSteps: (branches) => this.mergeInSteps?.(branches),
       activate: (activation) => {

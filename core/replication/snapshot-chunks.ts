@@ -1,10 +1,29 @@
 import { concat } from '../base/bytes.js';
-import type { Chunk } from './messages.proto.js';
+import { messageOf } from '../base/errors.js';
+import { rethrowViolation } from '../base/invariant.js';
+import type { RingId } from '../base/ring.js';
+import { Chunk } from './messages.proto.js';
 
 /** Bytes of records in one message. */
 const CHUNK_BYTES = 32 * 1024;
 
 export type ChunkContent = Pick<Chunk, 'records' | 'cut' | 'last' | 'deadlines'>;
+
+export const NO_CONTENT: ChunkContent = { records: [], cut: false, last: false, deadlines: false };
+
+export function encodeChunk({ representative, seq }: RingId, content: Partial<Chunk>): Uint8Array {
+  return Chunk.encode({ representative, seq, ...NO_CONTENT, ready: false, ...content });
+}
+
+/** Runs `load`, and names the sender of the record in its error. */
+export function loadFrom(sender: number, load: () => void): void {
+  try {
+    load();
+  } catch (error) {
+    rethrowViolation(error);
+    throw new Error(`node ${sender} sent state that cannot be loaded: ${messageOf(error)}`, { cause: error });
+  }
+}
 
 /** Splits a service's records, and then its deadlines, into chunks. Both are read only as far as chunks are taken. */
 export function* chunksOf(

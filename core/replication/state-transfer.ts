@@ -1,5 +1,4 @@
-import { messageOf } from '../base/errors.js';
-import { invariant, rethrowViolation } from '../base/invariant.js';
+import { invariant } from '../base/invariant.js';
 import { formatRingId, sameRing } from '../base/ring.js';
 import type { RingId } from '../base/ring.js';
 import type { PluginContext } from '../host/plugin.js';
@@ -8,11 +7,12 @@ import type { QuorateRing } from './branch-order.js';
 import { Fn } from './engine-wire.js';
 import type { Deadline } from './expiries.js';
 import type { MemoryMode } from './memory-mode.js';
-import { Chunk, Hello } from './messages.proto.js';
+import { Hello } from './messages.proto.js';
+import type { Chunk } from './messages.proto.js';
 import type { EnginePort } from './mode.js';
 import { blocksOf, encoded } from './snapshot-blocks.js';
 import type { Block, SnapshotRecord } from './snapshot-blocks.js';
-import { chunksOf, wholeRecords } from './snapshot-chunks.js';
+import { NO_CONTENT, chunksOf, encodeChunk, loadFrom, wholeRecords } from './snapshot-chunks.js';
 import type { ChunkContent } from './snapshot-chunks.js';
 import { SnapshotDelta, indexOf, listsOf } from './snapshot-delta.js';
 import { TransferWindow } from './transfer-window.js';
@@ -54,13 +54,20 @@ export interface TransferResult<S> {
   /** The merged state, if `mergeInSteps` has produced it during a catch-up. */
   readonly merged: S | undefined;
   /** The deadlines of each branch. Undefined for this node's own branch. */
-  readonly deadlines: readonly (readonly Deadline[] | undefined)[];
+  readonly deadlines: readonly (Deadline[] | undefined)[];
   /** The index of this node's branch. Undefined if its engine was new, or its branch could not be sent. */
   readonly own: number | undefined;
   /** The highest number of ordered messages that any member has handled. */
   readonly sequence: number;
   /** The newest generation of the service's rules that all participants know. */
   readonly generation: number;
+  /** Set if the members without state have yet to fetch it. On those, the only branch and its deadlines are still empty. */
+  readonly join: JoinRoles | undefined;
+}
+
+export interface JoinRoles {
+  readonly donor: number;
+  readonly joiners: readonly number[];
 }
 
 const NS_IN_MS = 1_000_000n;
@@ -72,8 +79,6 @@ const BATCH_RECORDS = 500;
 
 /** The result of a catch-up step: continue at once, or wait for the next message. */
 type Step = 'more' | 'wait';
-
-const NO_CONTENT: ChunkContent = { records: [], cut: false, last: false, deadlines: false };
 
 interface Staged<S> {
   readonly sender: number;
@@ -87,15 +92,16 @@ interface Staged<S> {
   complete: boolean;
 }
 
-type StagedBranch<S> = Branch<S> & { readonly lineage: string; readonly deadlines: readonly Deadline[] };
+type StagedBranch<S> = Branch<S> & { readonly lineage: string; readonly deadlines: Deadline[] };
 
 /**
  * State transfer in synchronization. Every member first multicasts a hello. The member whose hello is ordered first within a lineage
  * sends that lineage's state, so each state is sent once, by a live member. Members of that lineage keep their state. The others load
  * the records into a stage as they arrive, and use it at activation.
  *
- * Nothing is sent if all members have the same lineage. A state of more than one batch is finished after synchronization (`CatchUp`),
- * unless a member runs a release that cannot do that. A merge sends only the parts that differ (`SnapshotDelta`).
+ * Nothing is sent if all members have the same lineage. A state of more than one batch is left for after synchronization: to a `Join`
+ * if it is the only one, and otherwise to a `CatchUp`, unless a member runs a release that cannot do that. A merge sends only the parts
+ * that differ (`SnapshotDelta`).
  */
 export class StateTransfer<S> {
   private lineage = '';
@@ -126,6 +132,8 @@ export class StateTransfer<S> {
   /** Messages of a catch-up that hold no state and are not sent yet. */
   private control: Partial<Chunk>[] = [];
   private merged: S | undefined;
+  /** The members without state will fetch it. */
+  private isJoin = false;
   private readonly ready = new Set<number>();
   /** Bytes of all members' messages in this transfer so far. */
   bytes = 0;
@@ -144,17 +152,19 @@ export class StateTransfer<S> {
     this.settled = false;
     this.abort();
     // A node that started while no holder of the state was reachable is not a side of a partition until its state changes.
-    if (this.source.isUntouched) {
-      this.lineage = '';
-      this.since = undefined;
-      this.lastQuorate = undefined;
-    }
+    if (this.source.isUntouched) this.forgetLineage();
     // Surviving members delivered the same messages. The others may have diverged.
     if (this.lineage !== '') this.lineage += `|${transitional.join()}`;
     this.ringId = ringId;
     this.members = members;
     // Sent at once, so that all lineages are known when the service's turn comes.
     this.sendHello();
+  }
+
+  /** This node has no state. */
+  forgetLineage(): void {
+    this.lineage = '';
+    this.since = this.lastQuorate = this.activeRing = undefined;
   }
 
   /** Records the current ring if it is quorate now, because quorum may be lost before the ring ends. */
@@ -173,6 +183,7 @@ export class StateTransfer<S> {
     if (allKnown && [...this.hellos.values()].every(({ lineage }) => lineage === this.lineage)) {
       return this.send({ ...NO_CONTENT, last: true });
     }
+    if (allKnown && this.mayJoin && !this.fitsInBatch) return this.multicast({ join: {} });
     if (allKnown && this.chunks === undefined && this.mayCompare && !this.fitsInBatch) {
       return this.multicast({ blocks: { digests: new Uint8Array(0), counts: [], last: false } });
     }
@@ -183,6 +194,7 @@ export class StateTransfer<S> {
 
   /** At the end of the service's turn, the same on all members: whether activation has to wait for `isCaughtUp`. */
   get needsCatchUp(): boolean {
+    if (this.isJoin) return false;
     return this.allCatchUp && (!this.allComplete || [...this.hellos.values()].some(({ resends }) => resends));
   }
 
@@ -225,18 +237,23 @@ export class StateTransfer<S> {
   }
 
   /** Throws if the chunk cannot be loaded, because this node would then differ from the others. */
-  chunk(message: Uint8Array, sender: number): void {
-    const chunk = Chunk.decode(message);
+  chunk(chunk: Chunk, length: number, sender: number): void {
     const lineage = this.hellos.get(sender)?.lineage ?? '';
     const staged = this.staged.get(lineage);
     if (!this.isOfRing(chunk)) return;
-    this.bytes += message.length;
+    this.bytes += length;
     if (chunk.ready) return void this.ready.add(sender);
     if (chunk.request !== undefined) {
       const { node, missing } = chunk.request;
       return this.staged.get(this.hellos.get(node)?.lineage ?? '')?.delta?.request(sender, missing);
     }
     if (staged?.sender !== sender) return;
+    if (chunk.join !== undefined) {
+      this.isJoin = true;
+      // The sender may have begun with its state before it knew all members.
+      const state = staged.state === undefined ? undefined : this.engine.stage();
+      return void this.staged.set(lineage, { sender, state, deadlines: [], cut: [], complete: true });
+    }
     if (chunk.blocks !== undefined) {
       const others = [...this.hellos].filter(([, hello]) => hello.lineage !== lineage);
       staged.delta ??= new SnapshotDelta(new Set(others.map(([node]) => node)));
@@ -273,13 +290,14 @@ export class StateTransfer<S> {
     const begins = this.wasQuorate ? smallest(hellos.map(({ now }) => now || undefined)) : undefined;
     const since = smallest(hellos.map((hello) => hello.since)) ?? begins;
     const { members, merged } = this;
+    const join = this.isJoin ? this.joinRoles : undefined;
     this.lastQuorate = latestRing(hellos.map(quorateRingOf));
     this.activeRing = { seq: ringId.seq, members };
     this.abort();
     this.lineage = formatRingId(ringId);
     this.since = since;
     this.settled = true;
-    return { ringId, members, participants, branches, merged, deadlines, own, sequence, generation };
+    return { ringId, members, participants, branches, merged, deadlines, own, sequence, generation, join };
   }
 
   /** Discards everything collected for the current ring. */
@@ -296,6 +314,7 @@ export class StateTransfer<S> {
     this.steps = undefined;
     this.control = [];
     this.merged = undefined;
+    this.isJoin = false;
     this.ready.clear();
     this.bytes = 0;
   }
@@ -392,13 +411,24 @@ export class StateTransfer<S> {
   }
 
   private load(staged: Staged<S>, record: Uint8Array, isDeadline: boolean): void {
-    try {
+    loadFrom(staged.sender, () => {
       if (isDeadline) staged.deadlines.push(this.source.expiries.read(record));
       else this.engine.load(staged.state!, record);
-    } catch (error) {
-      rethrowViolation(error);
-      throw new Error(`node ${staged.sender} sent state that cannot be loaded: ${messageOf(error)}`, { cause: error });
-    }
+    });
+  }
+
+  /** A holder's retransmissions need the barrier of a catch-up. Those of a joiner wait until it has the state. */
+  private get mayJoin(): boolean {
+    const hellos = [...this.hellos.values()];
+    const isSimple = hellos.every(({ fetches, lineage, resends }) => fetches && (lineage === '' || !resends));
+    return this.allCatchUp && this.staged.size === 1 && isSimple;
+  }
+
+  /** The donor's clients wait while it copies its state. */
+  private get joinRoles(): JoinRoles {
+    const holders = [...this.hellos].filter(([, { lineage }]) => lineage !== '');
+    const [donor] = holders.sort(([a, one], [b, other]) => one.clients - other.clients || a - b)[0]!;
+    return { donor, joiners: (this.lineages.get('') ?? []).sort((a, b) => a - b) };
   }
 
   /** A member without state needs all of it anyway. */
@@ -438,6 +468,8 @@ export class StateTransfer<S> {
       ...{ run, lineage, sequence, quorate, announcement: engine.announcement(), generation, now, resends },
       ...(since !== undefined && { since }),
       catchesUp: true,
+      fetches: true,
+      clients: engine.clients.byOwner.size,
       quorateSeq: lastQuorate?.seq ?? 0,
       quorateMembers: [...(lastQuorate?.members ?? [])],
     });
@@ -464,8 +496,7 @@ export class StateTransfer<S> {
   }
 
   private multicast(content: Partial<Chunk>): boolean {
-    const chunk = Chunk.encode({ ...this.ringId!, ...NO_CONTENT, ready: false, ...content });
-    return this.context.ring.multicast(Fn.CHUNK, [chunk]);
+    return this.context.ring.multicast(Fn.CHUNK, [encodeChunk(this.ringId!, content)]);
   }
 
   private isOfRing(message: RingId): boolean {

@@ -14,6 +14,8 @@ const BIG = 'x'.repeat(100_000);
 const BIG_KEYS = 10;
 const SMALL = 'y'.repeat(100);
 const SMALL_KEYS = 1000;
+const WITHOUT_FETCH = { fetches: false };
+const WITHOUT_CATCH_UP = { ...WITHOUT_FETCH, catchesUp: false };
 
 /** A cluster whose toy service holds a megabyte, and that counts the bytes of state that are sent. */
 class LargeState {
@@ -21,9 +23,9 @@ class LargeState {
   readonly cluster: SimulatedCluster;
   readonly sent = { inSync: 0, afterSync: 0 };
 
-  /** `older`: nodes whose hello is that of a release without catch-up. */
-  constructor(nodes: readonly number[], seed = 1, older: readonly number[] = []) {
-    const plugins = (nodeId: number): Plugin[] => [this.plugin(older.includes(nodeId))];
+  /** `release`: what node 3's hello lacks, as that of an earlier release. */
+  constructor(nodes: readonly number[], seed = 1, release: Partial<Hello> = {}) {
+    const plugins = (nodeId: number): Plugin[] => [this.plugin(nodeId === 3 ? release : {})];
     this.cluster = new SimulatedCluster({ nodes, plugins, seed });
   }
 
@@ -60,22 +62,26 @@ class LargeState {
     return new Map(first);
   }
 
-  private plugin(isOlder: boolean): Plugin {
+  private plugin(release: Partial<Hello>): Plugin {
     const plugin = registerPlugin((nodeId, engine) => this.engines.set(nodeId, engine));
     return {
       ...plugin,
       create: (context) => {
         const { ring } = context;
-        const multicast: ServiceRing['multicast'] = (fn, parts, guarantee) => {
-          if (fn === Fn.HELLO && isOlder) parts = [Hello.encode({ ...Hello.decode(parts[0]!), catchesUp: false })];
-          if (!ring.multicast(fn, parts, guarantee)) return false;
-          const records = fn === Fn.CHUNK ? Chunk.decode(parts[0]!).records : [];
-          for (const { length } of records) this.sent[ring.synchronizing ? 'inSync' : 'afterSync'] += length;
+        const count = (chunk: Uint8Array): true => {
+          const { records, join } = Chunk.decode(chunk);
+          for (const { length } of join?.piece ? [join.piece.data] : records)
+            this.sent[ring.synchronizing ? 'inSync' : 'afterSync'] += length;
           return true;
+        };
+        const unicast: ServiceRing['unicast'] = (node, fn, body) => ring.unicast!(node, fn, body) && count(body);
+        const multicast: ServiceRing['multicast'] = (fn, parts, guarantee) => {
+          if (fn === Fn.HELLO) parts = [Hello.encode({ ...Hello.decode(parts[0]!), ...release })];
+          return ring.multicast(fn, parts, guarantee) && (fn !== Fn.CHUNK || count(parts[0]!));
         };
         return plugin.create!({
           ...context,
-          ring: Object.create(ring, { multicast: { value: multicast } }) as ServiceRing,
+          ring: Object.create(ring, { multicast: { value: multicast }, unicast: { value: unicast } }) as ServiceRing,
         });
       },
     };
@@ -91,8 +97,8 @@ describe('the transfer of a large replicated state', () => {
     expect(all.sent).to.deep.equal({ inSync: 0, afterSync: 0 });
   });
 
-  it('sends one batch within synchronization after a death in the middle', async () => {
-    const all = new LargeState([1, 2, 3, 4]);
+  it('sends one batch within synchronization after a death in the middle, beside release 0.4.0', async () => {
+    const all = new LargeState([1, 2, 3, 4], 1, WITHOUT_FETCH);
     await all.start(1, 2, 3);
     all.cluster.start(4);
     await all.catchingUp();
@@ -113,8 +119,8 @@ describe('the transfer of a large replicated state', () => {
     expect(transferring()).to.deep.equal(['register']);
     expect(await all.cluster.settled(register.get(`big ${BIG_KEYS - 1}`))).to.equal(BIG);
     expect(transferring()).to.deep.equal([]);
-    expect(all.sent.inSync).to.be.at.most(128 * 1024);
-    expect(all.sent.inSync + all.sent.afterSync).to.be.closeTo(BIG_KEYS * BIG.length, 1000);
+    expect(all.sent.inSync).to.equal(0);
+    expect(all.sent.afterSync).to.be.closeTo(BIG_KEYS * BIG.length, 2000);
   });
 
   describe('at a merge', () => {
@@ -163,7 +169,7 @@ describe('the transfer of a large replicated state', () => {
   });
 
   it('stays within synchronization beside a node of an older release', async () => {
-    const all = new LargeState([1, 2, 3], 1, [3]);
+    const all = new LargeState([1, 2, 3], 1, WITHOUT_CATCH_UP);
     await all.start(1, 2);
     all.cluster.start(3);
     expect(await all.agreed(1, 2, 3)).to.have.length(BIG_KEYS);
@@ -190,7 +196,7 @@ describe('the transfer of a large replicated state', () => {
 
   for (const seed of seeds(64)) {
     it(`does each operation once and in its client's order while catch-ups are interrupted (seed ${seed})`, async () => {
-      const all = new LargeState([1, 2, 3], seed);
+      const all = new LargeState([1, 2, 3], seed, seed % 2 === 0 ? WITHOUT_FETCH : {});
       const { cluster } = all;
       const random = new Random(seed, 'interruptions');
       const register = await all.start(1, 2);

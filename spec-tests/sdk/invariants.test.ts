@@ -6,6 +6,7 @@ import type { ServiceRing } from '../../core/host/service-engine.js';
 import { turnsOf } from '../../core/host/turns/scheduler.js';
 import { CatchUp } from '../../core/replication/catch-up.js';
 import { Expiries } from '../../core/replication/expiries.js';
+import { LocalClients } from '../../core/replication/local-clients.js';
 import { Chunk, Hello } from '../../core/replication/messages.proto.js';
 import type { EnginePort } from '../../core/replication/mode.js';
 import { StateTransfer } from '../../core/replication/state-transfer.js';
@@ -20,6 +21,7 @@ function receiver(load: () => void = () => undefined): StateTransfer<object> {
   const engine: Partial<EnginePort<object>> = {
     run: 1,
     generation: 0,
+    clients: new LocalClients(1, 1),
     announcement: () => EMPTY,
     stage: () => ({}),
     load,
@@ -32,23 +34,23 @@ function receiver(load: () => void = () => undefined): StateTransfer<object> {
   return transfer;
 }
 
-const WHOLE_STATE = Chunk.encode({ ...Chunk.decode(EMPTY), ...RING, records: [Uint8Array.of(1)], last: true });
+const WHOLE_STATE = { ...Chunk.decode(EMPTY), ...RING, records: [Uint8Array.of(1)], last: true };
 
 describe('replication: a node with corrupt state stops', () => {
   it('before it activates a state that no member of its lineage sent', () => {
     const transfer = receiver();
-    transfer.chunk(WHOLE_STATE, 2);
+    transfer.chunk(WHOLE_STATE, 1, 2);
     transfer['hellos'].get(2)!.lineage = 'b';
     expect(() => transfer.activate()).to.throw(InvariantViolation, 'a state comes from a member of its lineage');
   });
 
   it('when an invariant is violated while a record is loaded, but not for any other error', () => {
     const violating = receiver(() => invariant(false, 'the state is intact'));
-    expect(() => violating.chunk(WHOLE_STATE, 2)).to.throw(InvariantViolation, 'the state is intact');
+    expect(() => violating.chunk(WHOLE_STATE, 1, 2)).to.throw(InvariantViolation, 'the state is intact');
     const failing = receiver(() => {
       throw new RangeError('too short');
     });
-    expect(() => failing.chunk(WHOLE_STATE, 2)).to.throw('node 2 sent state that cannot be loaded: too short');
+    expect(() => failing.chunk(WHOLE_STATE, 1, 2)).to.throw('node 2 sent state that cannot be loaded: too short');
   });
 
   it('when a skipped message would never be retransmitted', () => {

@@ -55,6 +55,7 @@ export function withSlowTransfers(plugin: Plugin): Plugin {
       streams.get(receiver)!.send(fn === Fn.CHUNK ? Chunk.decode(body).seq : doubleAt(body, 0), body);
       return true;
     };
+    const isFetch = (fn: number): boolean => plugin.service.name === 'ckpt' && fn === Fn.CHUNK;
     const whenRoom = throttled(
       ring,
       context.clock,
@@ -62,6 +63,10 @@ export function withSlowTransfers(plugin: Plugin): Plugin {
     );
     const slowRing = Object.create(ring, {
       multicast: { value: multicast },
+      // Without unicasts, a joiner fetches the state through the ring.
+      unicast: {
+        value: (node: number, fn: number, body: Uint8Array) => !isFetch(fn) && ring.unicast?.(node, fn, body),
+      },
       whenRoom: { value: whenRoom },
     }) as ServiceRing;
     const engine: ServiceEngine = plugin.create!({ ...context, ring: slowRing });

@@ -45,6 +45,7 @@ export interface Mutation {
     | 'checkpoints'
     | 'durable'
     | 'mistakes'
+    | 'joins'
     | 'names'
     | 'pin'
     | 'authority'

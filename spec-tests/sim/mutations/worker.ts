@@ -56,6 +56,7 @@ const SCENARIOS: Record<
   checkpoints: async (seed) => (await import('./ckpt-run.js')).runCheckpoints(seed),
   turns: async (seed) => (await import('./turns-run.js')).runTurns(seed),
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),
+  joins: async (seed) => (await import('./join-run.js')).runJoin(seed),
   names: async (seed) => (await import('./names-run.js')).runNames(seed),
   pin: async (seed) => (await import('./pin-run.js')).runPin(seed),
   mistakes: async (seed) => (await import('./mistakes-run.js')).runMistakes(seed),

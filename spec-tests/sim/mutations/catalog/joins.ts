@@ -1,0 +1,112 @@
+import { mutationsOf } from '../mutation.js';
+import type { Mutation } from '../mutation.js';
+
+const mutation = mutationsOf('join', 'core/replication', 'joins', ['join: all members', 'join: each call']);
+const PUNCTUAL = ['join: deadlines'];
+
+/** Bugs in the transfer of a state to a joining node (docs/programming/plugins.md). */
+export const joinMutations: readonly Mutation[] = [
+  mutation('stops-all', 'a join stops only the joiner', 'state-transfer.ts', 'fetches: true', 'fetches: false', [
+    'join: no call',
+  ]),
+  mutation('multicast', 'only the joiner receives the state', 'snapshot-source.ts', 'byRing ? [] : PIECE_BYTES', '[]', [
+    'join: only',
+  ]),
+  mutation(
+    'live-snapshot',
+    'the donor copies its state before it changes it',
+    'snapshot-source.ts',
+    'while (stable === undefined && this.read()?.deadlines === false) yield;',
+    '',
+  ),
+  mutation(
+    'operation-overtakes',
+    'an operation waits for the state',
+    'memory-mode.ts',
+    'else if (this.backlog.isActive) this.holdOperation',
+    'else if (false) this.holdOperation',
+  ),
+  mutation(
+    'steps-overtaken',
+    'a held message waits for the last step of the one before',
+    'backlog.ts',
+    'if (this.unfinished.length > 0) this.asDelivered',
+    'if (this.unfinished.length > 0 && this.messages.length === 0) this.asDelivered',
+  ),
+  mutation(
+    'configuration-overtakes',
+    'a held message is handled in its configuration',
+    'memory-mode.ts',
+    'this.backlog.drainInOrder();',
+    '',
+  ),
+  mutation(
+    'malformed-isolates',
+    'a held message is dropped where the others have dropped it',
+    'backlog.ts',
+    'dropMalformed(handle));',
+    'handle());',
+    ['join:'],
+  ),
+  mutation(
+    'half-state-counts',
+    'an interrupted joiner has no state',
+    'memory-mode.ts',
+    "=== 'without state') this.transfer.forgetLineage();",
+    "=== 'without state');",
+    ['join:'],
+  ),
+  mutation(
+    'own-change-held',
+    "a joiner's changes wait until it has the state",
+    'memory-mode.ts',
+    'if (catchUp.frozen || this.join?.isJoining(sender) === true) {',
+    'if (catchUp.frozen) {',
+  ),
+  mutation(
+    'early-read',
+    'requests wait for the state',
+    'memory-mode.ts',
+    'return this.isBehind || this.join?.isCongested === true;',
+    'return this.join?.isCongested === true;',
+    ['join: no read'],
+  ),
+  mutation('unbounded', 'a full backlog holds the senders back', 'join.ts', 'full: backlog.isFull', 'full: false', [
+    'join: a joiner holds',
+  ]),
+  mutation('joiner-is-holder', 'the last holder has to stay', 'join.ts', 'holders.some(remains)', 'true', [
+    'join: a node that fetches',
+  ]),
+  mutation(
+    'joiner-announces',
+    'a holder announces the expiries',
+    'memory-mode.ts',
+    'this.join?.rank ?? engine.rank()',
+    'engine.rank()',
+    PUNCTUAL,
+  ),
+  mutation(
+    'late-deadline',
+    'a deadline starts when its message is delivered',
+    'memory-mode.ts',
+    'this.backlog.current?.at',
+    'undefined',
+    PUNCTUAL,
+  ),
+  mutation(
+    'unloaded-donor',
+    'another holder replaces a donor that is unloaded',
+    'join.ts',
+    'this.source !== undefined && this.hasJoiners',
+    'false',
+    ['join: it ends'],
+  ),
+  mutation(
+    'blocked-unicasts',
+    'the ring replaces unicasts that do not arrive',
+    'snapshot-fetch.ts',
+    'silentMs >= BLOCKED_MS',
+    'false',
+    ['join: it ends'],
+  ),
+];
