@@ -48,7 +48,7 @@ import {
 } from './operations.js';
 import { ReadRouting } from './read-routing.js';
 import type { Writers } from './read-routing.js';
-import { RecordLoader, fromWire, recordsOf, toWire } from './records.js';
+import { RecordLoader, fromWire, recordsOf, stableRecordsOf, toWire } from './records.js';
 import type { Section } from './section.js';
 import { CheckpointSpace } from './space.js';
 import type { Opened } from './space.js';
@@ -125,6 +125,10 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
 
   protected override snapshot(space: CheckpointSpace): Iterable<SnapshotRecord<CheckpointSpace>> {
     return recordsOf(space, (stage) => this.loaders.get(stage)!);
+  }
+
+  protected override stableSnapshotInSteps(space: CheckpointSpace): Steps<Iterable<SnapshotRecord<CheckpointSpace>>> {
+    return stableRecordsOf(space, (stage) => this.loaders.get(stage)!);
   }
 
   protected override load(stage: CheckpointSpace, record: Uint8Array): void {

@@ -1,5 +1,5 @@
 import { openKey, finishSteps } from 'chorale/sdk/engine';
-import type { SnapshotRecord } from 'chorale/sdk/engine';
+import type { SnapshotRecord, Steps } from 'chorale/sdk/engine';
 import { keyBytes, nameKey } from 'chorale/sdk/library';
 import { Checkpoint, idKey } from './checkpoint.js';
 import type { Attributes, SectionRecord } from './messages.proto.js';
@@ -8,9 +8,12 @@ import type { CreationAttributes } from './attributes.js';
 import { PART_BYTES } from './operations.js';
 import { Section } from './section.js';
 import type { CheckpointSpace } from './space.js';
+import type { Transfer } from './transfers.js';
 
 /** Shorter data is cheaper to copy than to compare separately. */
 const MIN_LAZY_BYTES = 16 * 1024;
+
+const COPIES_PER_STEP = 1024;
 
 const NO_DATA = new Uint8Array(0);
 
@@ -22,32 +25,60 @@ export function fromWire({ flags: creationFlags, anyTotal, ...rest }: Attributes
   return { creationFlags, ...rest, ...(anyTotal && { anyTotal }) };
 }
 
+type Records = IterableIterator<SnapshotRecord<CheckpointSpace>>;
+type LoaderOf = (stage: CheckpointSpace) => RecordLoader;
+
 /** Serializes the space as synchronization records, none much larger than PART_BYTES. */
-export function* recordsOf(
-  space: CheckpointSpace,
-  loaderOf: (stage: CheckpointSpace) => RecordLoader,
-): IterableIterator<SnapshotRecord<CheckpointSpace>> {
-  yield StateRecord.encode({ space: { lastStamp: space.lastStamp } });
+export function* recordsOf(space: CheckpointSpace, loaderOf: LoaderOf): Records {
+  yield spaceRecord(space);
   for (const checkpoint of space.checkpoints.values()) {
     yield checkpointRecord(checkpoint);
-    for (const section of checkpoint.sections.values()) {
-      for (let offset = 0; offset === 0 || offset < section.size; offset += PART_BYTES) {
-        const part = partOf(section, offset);
-        const encode = (): Uint8Array => StateRecord.encode({ section: part });
-        if (part.data.length < MIN_LAZY_BYTES) yield encode();
-        else {
-          yield {
-            content: [StateRecord.encode({ section: { ...part, data: NO_DATA } }), part.data],
-            encode,
-            loadInto: (stage) => loaderOf(stage).reuse(part, section, checkpoint),
-          };
-        }
+    yield* sectionRecords(checkpoint, checkpoint.sections.values(), loaderOf);
+  }
+  yield* transferRecords(space.transfers.values());
+}
+
+/** The same records, unaffected by changes after the last step. No data is copied. */
+export function* stableRecordsOf(space: CheckpointSpace, loaderOf: LoaderOf): Steps<Records> {
+  const lists: Iterable<SnapshotRecord<CheckpointSpace>>[] = [[spaceRecord(space)]];
+  for (const checkpoint of space.checkpoints.values()) {
+    const sections: Section[] = [];
+    for (const section of checkpoint.sections.values())
+      if (sections.push(section.copy()) % COPIES_PER_STEP === 0) yield;
+    lists.push([checkpointRecord(checkpoint)], sectionRecords(checkpoint, sections, loaderOf));
+    yield;
+  }
+  lists.push(transferRecords([...space.transfers.values()].map((one) => ({ ...one, parts: [...one.parts] }))));
+  return (function* () {
+    for (const list of lists) yield* list;
+  })();
+}
+
+function* sectionRecords(checkpoint: Checkpoint, sections: Iterable<Section>, loaderOf: LoaderOf): Records {
+  for (const section of sections) {
+    for (let offset = 0; offset === 0 || offset < section.size; offset += PART_BYTES) {
+      const part = partOf(section, offset);
+      const encode = (): Uint8Array => StateRecord.encode({ section: part });
+      if (part.data.length < MIN_LAZY_BYTES) yield encode();
+      else {
+        yield {
+          content: [StateRecord.encode({ section: { ...part, data: NO_DATA } }), part.data],
+          encode,
+          loadInto: (stage) => loaderOf(stage).reuse(part, section, checkpoint),
+        };
       }
     }
   }
-  for (const { owner, transfer, parts } of space.transfers.values()) {
+}
+
+function* transferRecords(transfers: Iterable<Transfer>): Records {
+  for (const { owner, transfer, parts } of transfers) {
     for (const data of parts) yield StateRecord.encode({ part: { owner, transfer, data } });
   }
+}
+
+function spaceRecord({ lastStamp }: CheckpointSpace): Uint8Array {
+  return StateRecord.encode({ space: { lastStamp } });
 }
 
 function checkpointRecord(checkpoint: Checkpoint): Uint8Array {

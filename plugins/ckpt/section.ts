@@ -15,6 +15,8 @@ export class Section {
   /** At least `size` bytes; the excess is undefined. */
   private bytes: Uint8Array = EMPTY;
   size = 0;
+  /** A copy has the same `bytes`, so a write must not change them. */
+  private isShared = false;
 
   constructor(
     readonly id: string,
@@ -32,20 +34,34 @@ export class Section {
     return offset === 0 && end === this.bytes.length ? this.bytes : this.bytes.subarray(offset, end);
   }
 
+  /** A copy for reading, which shares the content until that changes. */
+  copy(): Section {
+    const copy = new Section(this.id, this.expiration);
+    copy.lastUpdate = this.lastUpdate;
+    copy.made = this.made;
+    copy.bytes = this.bytes;
+    copy.size = this.size;
+    this.isShared = true;
+    return copy;
+  }
+
   /** Replaces the content and takes ownership of `data`. */
   overwrite(data: Uint8Array): void {
     this.bytes = data;
     this.size = data.length;
+    this.isShared = false;
   }
 
   /** Grows the section as needed, and fills gaps with zeros. */
   *write(offset: number, data: Uint8Array): Steps {
     if (data.length === 0) return;
     const end = offset + data.length;
-    if (end > this.bytes.length) {
-      const grown = new Uint8Array(Math.max(end, this.bytes.length + Math.min(this.bytes.length, MAX_SPARE_BYTES)));
-      yield* copyInSteps(this.data, grown, 0);
-      this.bytes = grown;
+    const { length } = this.bytes;
+    if (end > length || this.isShared) {
+      const own = new Uint8Array(end > length ? Math.max(end, length + Math.min(length, MAX_SPARE_BYTES)) : length);
+      yield* copyInSteps(this.data, own, 0);
+      this.bytes = own;
+      this.isShared = false;
     } else if (offset > this.size) this.bytes.fill(0, this.size, offset);
     yield* copyInSteps(data, this.bytes, offset);
     this.size = Math.max(this.size, end);

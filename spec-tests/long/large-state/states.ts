@@ -31,7 +31,7 @@ const HOUR = 3600n * SA_TIME_ONE_SECOND;
 const CREATE = OpenFlags.CREATE | OpenFlags.READ | OpenFlags.WRITE;
 
 /** Calls `create` for each number below `count`, several at a time. */
-async function times(count: number, create: (number: number) => Promise<unknown>, atOnce = 100): Promise<void> {
+export async function times(count: number, create: (number: number) => Promise<unknown>, atOnce = 100): Promise<void> {
   const numbers = Array.from({ length: count }, (_, number) => number).values();
   await Promise.all(
     Array.from({ length: atOnce }, async () => {

@@ -113,7 +113,8 @@ class JoinRun extends ClusterRun {
     await this.watchUntil(() => this.donor !== 0 && this.isOperational(joiners[0]!));
     this.engines.get(holders[0]!)!.sendMalformed();
     this.callFrom(joiners[0]!);
-    await this.watch(random.below(2) === 0 ? random.below(100) : random.below(1200));
+    const isEarly = random.below(2) === 0 || this.event === 'the joiner has queued changes';
+    await this.watch(isEarly ? 200 + random.below(100) : random.below(1200));
     await this.disturb();
     const members = this.nodeIds.filter((node) => !this.gone.has(node));
     await this.watch(2000);

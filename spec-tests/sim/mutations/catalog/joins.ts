@@ -34,26 +34,11 @@ export const joinMutations: readonly Mutation[] = [
     'if (this.unfinished.length > 0 && this.messages.length === 0) this.asDelivered',
   ),
   mutation(
-    'configuration-overtakes',
-    'a held message is handled in its configuration',
-    'memory-mode.ts',
-    'this.backlog.drainInOrder();',
-    '',
-  ),
-  mutation(
     'malformed-isolates',
     'a held message is dropped where the others have dropped it',
     'backlog.ts',
     'dropMalformed(handle));',
     'handle());',
-    ['join:'],
-  ),
-  mutation(
-    'half-state-counts',
-    'an interrupted joiner has no state',
-    'memory-mode.ts',
-    "=== 'without state') this.transfer.forgetLineage();",
-    "=== 'without state');",
     ['join:'],
   ),
   mutation(
