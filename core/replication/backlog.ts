@@ -41,7 +41,7 @@ export class Backlog {
   private phase: 'idle' | 'holding' | 'draining' = 'idle';
   private room = 0;
   private readonly messages = new Fifo<Held>();
-  /** What the last handler has passed to `Turns.inOrder`. The host's inbox would let the next held message overtake it. */
+  /** The work that the last handler has passed to `Turns.inOrder`. The host's inbox would let the next held message overtake it. */
   private readonly unfinished: StepSequence;
   private delivery: Delivery | undefined;
   private readonly task: TurnTask;

@@ -310,7 +310,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     const result = this.conclude();
     const { join } = result;
     const { nodeId } = this.context;
-    // What an interrupted fetch has left is older than the state of this synchronization.
+    // The messages that an interrupted fetch has left are older than the state of this synchronization.
     this.backlog.clear();
     if (join?.joiners.includes(nodeId) === true) this.catchUp.withhold();
     else this.catchUp.end();

@@ -11,7 +11,7 @@ import { execFileSync } from '../support/commands.js';
 import { times } from './large-state/states.js';
 
 const STATE_BYTES = 100_000_000;
-/** What the manual promises. */
+/** The promised limit. */
 const MAX_WAIT_MS = 500;
 const PATIENCE_MS = 120_000;
 

@@ -27,7 +27,7 @@ const POLL_MS = 10;
 /** More than any message takes to reach all members. */
 const SPREAD_MS = 250;
 
-/** What happens during the fetch. The seeds take them in turn. */
+/** The disturbances during the fetch. The seeds take them in turn. */
 const EVENTS = [
   'nothing',
   'the donor is killed',

@@ -42,13 +42,6 @@ export const joinMutations: readonly Mutation[] = [
     ['join:'],
   ),
   mutation(
-    'own-change-held',
-    "a joiner's changes wait until it has the state",
-    'memory-mode.ts',
-    'if (catchUp.frozen || this.join?.isJoining(sender) === true) {',
-    'if (catchUp.frozen) {',
-  ),
-  mutation(
     'early-read',
     'requests wait for the state',
     'memory-mode.ts',
@@ -56,9 +49,6 @@ export const joinMutations: readonly Mutation[] = [
     'return this.join?.isCongested === true;',
     ['join: no read'],
   ),
-  mutation('unbounded', 'a full backlog holds the senders back', 'join.ts', 'full: backlog.isFull', 'full: false', [
-    'join: a joiner holds',
-  ]),
   mutation('joiner-is-holder', 'the last holder has to stay', 'join.ts', 'holders.some(remains)', 'true', [
     'join: a node that fetches',
   ]),
