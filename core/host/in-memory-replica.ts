@@ -1,6 +1,6 @@
 import type { ServiceEngine } from './service-engine.js';
 
-/** @internal The members of a `ReplicatedEngine` in memory that the host uses, beside the hooks that a subclass may define. */
+/** The members of a `ReplicatedEngine` in memory that the host uses, beside the hooks that a subclass may define. */
 export interface InMemoryReplica {
   /** Other members are fetching the state from this engine. If it is unloaded now, the ring is re-formed. */
   readonly isDonor: boolean;

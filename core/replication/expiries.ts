@@ -40,7 +40,7 @@ export interface ExpiriesOptions {
   /** Whether this node's announcements may still wait to be delivered. None is repeated meanwhile. */
   readonly isQueued?: () => boolean;
   readonly turns?: Turns | undefined;
-  /** @internal While the handler of a held message runs: when the other members have handled it. */
+  /** While the handler of a held message runs: when the other members have handled it. */
   readonly deliveredAt?: () => number | undefined;
 }
 

@@ -6,7 +6,6 @@ import { REPLICA_CHECK } from '../host/departure.js';
 import { DURABILITY } from '../host/durability.js';
 import type { Durability } from '../host/durability.js';
 import { IN_MEMORY_REPLICA } from '../host/in-memory-replica.js';
-import type { InMemoryReplica } from '../host/in-memory-replica.js';
 import type { PluginContext } from '../host/plugin.js';
 import type { PluginMachine } from '../host/plugin-machine.js';
 import { RequestPostponed } from '../host/service-engine.js';
@@ -74,7 +73,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   /** @internal */
   readonly [REPLICA_CHECK]: ServiceEngine['checkDeparture'];
   /** @internal */
-  readonly [IN_MEMORY_REPLICA]: InMemoryReplica | undefined;
+  readonly [IN_MEMORY_REPLICA]: object | undefined;
 
   protected readonly ring: ServiceRing;
   protected readonly clock: Clock;
