@@ -59,7 +59,7 @@ export async function importServices(
       imported.push({
         plugin: { service: plugin.service.name, place, section },
         request: {
-          ...({ plugin, serviceVersion: section.version, withCompanions: true } as const),
+          ...({ plugin, serviceVersion: section.version, withAuxiliaries: true } as const),
           ...(section.settings && { settings: section.settings }),
         },
       });
@@ -106,7 +106,7 @@ export class NodePlugins {
       );
     }
     const section = this.daemon.config.services.find((one) => this.placeOf(one) === place);
-    const request: LoadRequest = { plugin, withCompanions: true, ...(section && { serviceVersion: section.version }) };
+    const request: LoadRequest = { plugin, withAuxiliaries: true, ...(section && { serviceVersion: section.version }) };
     this.command('load', { specifier: place }, () => host.load([request]));
     this.plugins = [...this.plugins, { service: name, place, ...(section && { section }) }];
     const text = `service ${name} (id ${id}) loaded: ${describePlugin(plugin)} ${await this.outcome(name)}`;

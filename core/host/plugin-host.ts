@@ -282,7 +282,7 @@ export class PluginHost {
     unloaded: readonly string[],
     requested: readonly LoadRequest[],
   ): { readonly gone: readonly PluginInstance[]; readonly order: readonly LoadRequest[] } {
-    const { names, added } = this.withCompanions(unloaded, requested);
+    const { names, added } = this.withAuxiliaries(unloaded, requested);
     for (const { plugin } of added) {
       checkManifest(plugin, 'a plugin');
       checkRingExtensions(plugin, Object.keys(this.node.router.ring.extensions));
@@ -298,13 +298,13 @@ export class PluginHost {
     return { gone, order };
   }
 
-  /** A companion stays while its plugin is replaced, and gives way to a plugin that has its id. */
-  private withCompanions(names: readonly string[], added: readonly LoadRequest[]) {
-    const companionsOf = ({ plugin, withCompanions }: LoadRequest): readonly Plugin[] =>
-      (withCompanions && plugin.companions) || [];
-    const wanted = added.flatMap(companionsOf);
+  /** An auxiliary service stays while its plugin is replaced, and gives way to a plugin that has its id. */
+  private withAuxiliaries(names: readonly string[], added: readonly LoadRequest[]) {
+    const auxiliariesOf = ({ plugin, withAuxiliaries }: LoadRequest): readonly Plugin[] =>
+      (withAuxiliaries && plugin.auxiliaries) || [];
+    const wanted = added.flatMap(auxiliariesOf);
     const ended = names
-      .flatMap((name) => companionsOf(this.find(name).request))
+      .flatMap((name) => auxiliariesOf(this.find(name).request))
       .map(({ service }) => service.name)
       .filter((name) => this.loaded.has(name) && !wanted.some(({ service }) => service.name === name));
     const taken = [...this.services, ...added.map(({ plugin }) => plugin.service)].map(({ id }) => id);

@@ -31,8 +31,8 @@ export interface LoadRequest {
   /** The service version that the engine must have. Default: any. */
   readonly serviceVersion?: number;
   readonly settings?: PluginSettings;
-  /** @internal The plugin's companions are loaded too. A simulated node lists the ones that it wants. */
-  readonly withCompanions?: true;
+  /** @internal The plugin's auxiliaries are loaded too. A simulated node lists the ones that it wants. */
+  readonly withAuxiliaries?: true;
   /** The plugin that this one replaced. */
   readonly before?: Plugin;
   /** See `PluginContext.replaced`. */

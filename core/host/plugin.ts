@@ -93,7 +93,7 @@ export interface PluginManifest<Client = unknown> {
   /** The capabilities that the module binds with `capability(name)`. The engine is always provided, under the service name. */
   readonly provides?: readonly string[];
   /** @internal Further services that a daemon loads and unloads with this one. It must also work without them. */
-  readonly companions?: readonly Plugin[];
+  readonly auxiliaries?: readonly Plugin[];
   /** Extensions of the ring that the engine needs. On a ring without one of them the plugin does not load. */
   readonly ringExtensions?: readonly RingExtensionName[];
   /** Its first program must start without delay. A starting daemon then waits for its process helper before it joins a ring. */
@@ -170,7 +170,7 @@ const MANIFEST: Rules = {
   service: ['{ id, name }', isRecord],
   requires: NAMES,
   provides: NAMES,
-  companions: ARRAY,
+  auxiliaries: ARRAY,
   ringExtensions: NAMES,
   urgentProcesses: optional(ofType('boolean', 'true or false')),
   module: optional([

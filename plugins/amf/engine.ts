@@ -10,7 +10,6 @@ import {
   turnsOf,
   oneStep,
   finishSteps,
-  jsonInSteps,
 } from 'chorale/sdk/engine';
 import { SERVICE_IDS, SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation, SaErrorName } from 'chorale/sdk/library';
@@ -33,10 +32,11 @@ import type {
   Turns,
 } from 'chorale/sdk/engine';
 import { serveComponents } from './component-operations.js';
-import { readInitial } from './configuration/initial.js';
+import { digestOf, mayUseAllNodes, withoutOtherSections } from './configuration/text.js';
 import type { ClusterConfiguration } from './configuration/types.js';
+import { Inspection } from './inspection.js';
 import { Loader } from './loader.js';
-import { AdminOperation } from './states.js';
+import type { Proposal } from './loader.js';
 import { FenceWatch } from './fence-watch.js';
 import { healthOf } from './health.js';
 import type { ApplicationHealth } from './health.js';
@@ -51,20 +51,30 @@ import { Handover } from './node/handover.js';
 import { outlastsProcesses } from './node/resource.js';
 import { nodelistOf } from './nodelist.js';
 import { Operations, SERVICE, callback, change, protectionGroup } from './operations.js';
+import { serveOperators } from './operator-operations.js';
 import { ProtectionGroups } from './protection-groups.js';
 import { Readiness } from './readiness.js';
 import { AmfState } from './replicated-state.js';
 import { recordsOf } from './state-records.js';
-import { Callback } from './messages.proto.js';
+import { candidatesOf } from './storage/candidates.js';
+import type { Candidates } from './storage/candidates.js';
+import { Definition } from './storage/definition.js';
+import type { DefinitionRecord } from './storage/definition.js';
+import { Storage } from './storage/storage.js';
+import { Callback, ConfigurationText } from './messages.proto.js';
+import type { Plan } from './messages.proto.js';
 
-/** Operations that change which programs run. */
-const COMMANDS: readonly number[] = [Operations.configure.id, Operations.administer.id];
+/** Operations that run programs, or reveal passwords. */
+const COMMANDS = (['configure', 'administer', 'move', 'inspect', 'editable'] as const).map(
+  (name) => Operations[name].id,
+);
 /**
  * 1: configurations are parsed on a worker thread before they are used, and the rules that ask `hasOlderMembers` apply.
  * 2: SGs wait for leftovers, and the rules that ask `hasEarlierRules` apply.
  * 3: departing nodes hand their work over, and the rules that ask `ordersStops` apply. The state is sent in short records.
+ * 4: the members keep a definition, and store it.
  */
-const GENERATION = 3;
+const GENERATION = 4;
 const READINESS_MS = 100;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -84,6 +94,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private readonly groups: ProtectionGroups;
   private readonly followers = new Set<OwnerId>();
   private readonly loader: Loader;
+  private readonly storage: Storage;
+  private readonly inspection: Inspection;
   private readonly fenceWatch: FenceWatch;
   private readonly handover: Handover;
   /** Components that have exited under a private model. The cluster learns of it when this node no longer serves. */
@@ -106,6 +118,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.groups = new ProtectionGroups((owner, group) => this.notify(owner, protectionGroup, group));
     this.duty = this.newDuty();
     this.loader = this.newLoader();
+    this.storage = this.newStorage();
+    this.inspection = this.newInspection();
     this.handover = this.newHandover();
     this.fenceWatch = new FenceWatch({
       clock: this.clock,
@@ -128,7 +142,21 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       serveLocal: (operation, handle) => this.serveLocal(operation, handle),
     });
     this.serveNodes();
-    this.serveOperators();
+    serveOperators({
+      ...{ context, turns: this.turns, duty: this.duty, followers: this.followers },
+      ...{ loader: this.loader, storage: this.storage, inspection: this.inspection },
+      state: () => this.state,
+      model: () => this.model,
+      tree: () => this.tree(),
+      candidates: () => this.candidates,
+      isMember: (node) => this.participants.has(node),
+      ring: () => (this.isUpgraded ? this.ringId : undefined),
+      settle: () => this.settle(),
+      replyWhenStored: (to) => this.replyWhenStored(to, Operations.administer, {}),
+      reply: (to, operation, reply) => this.reply(to, operation, reply),
+      serve: (operation, handle) => this.serve(operation, handle),
+      serveLocal: (operation, handle) => this.serveLocal(operation, handle),
+    });
   }
 
   start(): void {
@@ -159,6 +187,10 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   /** The reason why this node cannot record a start. */
   get recordFailure(): string | undefined {
     return this.duty.resources.records.failure;
+  }
+
+  get storageWarning(): string | undefined {
+    return this.storage.warning;
   }
 
   /** The other nodes may be forming a ring without this one. */
@@ -217,6 +249,12 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     if (COMMANDS.includes(operation)) assertPrivileged(uid, this.machineView);
   }
 
+  protected override orderedRequestSuffix(_client: Client, operation: number): Uint8Array | undefined {
+    if (operation !== Operations.configure.id || !this.isUpgraded) return undefined;
+    // Empty fields are not encoded.
+    return ConfigurationText.encode({ file: '', text: '', nodes: this.candidates.nodes.join() });
+  }
+
   protected override announcement(): Uint8Array {
     return encoder.encode(this.machine.name);
   }
@@ -268,6 +306,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.membersChanged(undefined);
     this.afterSettling(() => {
       this.loader.resume();
+      this.inspection.membersChanged();
+      this.storage.synchronized();
       this.duty.synchronized();
       this.handover.synchronized();
     });
@@ -278,6 +318,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.reviewLeftovers();
     this.fenceWatch.wake();
     this.membersChanged(undefined);
+    this.inspection.membersChanged();
     this.afterSettling(() => this.loader.decideIfComplete());
   }
 
@@ -349,37 +390,21 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       this.state.model?.answered(invocation, false);
       this.duty.answered(node, invocation, false);
     });
-  }
-
-  private serveOperators(): void {
-    this.change(Operations.administer, ({ operation, name }) => {
-      const hasLeftovers = operation === AdminOperation.REPAIRED && this.repairLeftovers(name);
-      if (!hasLeftovers || this.model.administration.isDisabled(name))
-        this.model.administer(operation as AdminOperation, name);
-    });
-    this.serve(Operations.configure, (source, context) => {
-      this.loader.delivered(source, context);
-      return LATER;
-    });
     this.serve(Operations.checked, (checked, context) => {
       assertFromNode(context);
       this.loader.checked(context.node, checked);
       return LATER;
     });
-    this.serveLocal(Operations.preview, (source, to) => {
-      this.loader.preview(source, to);
+    this.serve(Operations.inspected, (inspected, context) => {
+      assertFromNode(context);
+      this.inspection.answered(context.node, inspected);
       return LATER;
     });
-    this.serveLocal(Operations.tree, (_nothing, to) => {
-      this.turns.inOrder(this.sendTree(to));
+    this.serve(Operations.restore, ({ base, record }, context) => {
+      assertFromNode(context);
+      if (this.isUpgraded && base === this.state.definition.version)
+        this.restore(JSON.parse(record) as DefinitionRecord);
       return LATER;
-    });
-    this.serveLocal(Operations.progress, ({ operation, name }) => ({
-      done: this.model.administration.isDone(operation as AdminOperation, name),
-    }));
-    this.serveLocal(Operations.follow, (_nothing, { owner }) => {
-      this.followers.add(owner);
-      return {};
     });
   }
 
@@ -389,8 +414,19 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     return yield* treeOf(model.cluster, (one) => model.assignmentOf(one), this.awaitingFence, this.failedLeftovers);
   }
 
-  private *sendTree(to: ReplyTo): Steps {
-    this.reply(to, Operations.tree, { json: yield* jsonInSteps(yield* this.tree()) });
+  private replyWhenStored<R extends { notStored?: string }>(
+    to: ReplyTo,
+    operation: Operation<unknown, R>,
+    reply: R,
+  ): void {
+    this.storage.changed();
+    if (!this.isLocal(to.owner)) return;
+    this.storage.whenStored((notStored) => this.reply(to, operation, notStored ? { ...reply, notStored } : reply));
+  }
+
+  private conclude<R>(to: ReplyTo, operation: Operation<unknown, R>, result: R | SaError): void {
+    if (result instanceof SaError) this.refuse(to, result.spec.slice('SA_AIS_'.length) as SaErrorName, result.advice);
+    else this.reply(to, operation, result);
   }
 
   /** Serves an operation that changes the model. The client gets its reply before any resulting callback is sent. */
@@ -414,6 +450,21 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     return decoder.decode(this.participants.get(node)!.announcement);
   }
 
+  private get hosts(): Map<number, string> {
+    return new Map([...this.participants.keys()].map((node) => [node, this.hostOf(node)]));
+  }
+
+  /** All members keep a definition. */
+  private get isUpgraded(): boolean {
+    return this.generation >= 4;
+  }
+
+  private get candidates(): Candidates {
+    const before = this.state.definition.record?.nodes?.split(',') ?? [];
+    const fencing = this.fencing ?? (this.usesFencing(this.participants.keys()) ? {} : undefined);
+    return candidatesOf(before, nodelistOf(this.context), this.hosts, fencing);
+  }
+
   /** The nodes whose fencing would release work. */
   private get held(): number[] {
     return [...new Set([...this.awaitingFence, ...this.state.leftovers.holders])];
@@ -433,6 +484,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   /** A member that has just loaded the state looks at all of it, so the others must do the same if their rules have changed. */
   private reviewRules(): void {
     if (this.generation < 3) this.state.departing.clear();
+    if (!this.isUpgraded) this.state.definition = new Definition();
     if (Math.max(this.generation, this.previousGeneration) >= 3) this.state.model?.reconsider();
     this.previousGeneration = this.generation;
   }
@@ -440,8 +492,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private get readiness(): Readiness {
     const { state, clock, cachedReadiness } = this;
     if (cachedReadiness !== undefined && clock.now() < cachedReadiness.until) return cachedReadiness.value;
-    const members = new Map([...this.participants.keys()].map((node) => [node, this.hostOf(node)]));
-    const value = new Readiness(state, this.model.cluster, members, nodelistOf(this.context));
+    const value = new Readiness(state, this.model.cluster, this.hosts, nodelistOf(this.context));
     this.cachedReadiness = { value, until: clock.now() + READINESS_MS };
     return value;
   }
@@ -454,16 +505,6 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       const waits = leftovers.isKnown(node) ? this.usesFencing(this.participants.keys()) : this.mustBeFenced(node);
       if (!waits && !this.participants.has(node)) leftovers.nodes.delete(node);
     }
-  }
-
-  /** Returns whether the cluster knows of failed leftovers in this entity. */
-  private repairLeftovers(entity: string): boolean {
-    const node = this.model.cluster.nodes.find(({ name }) => name === entity);
-    const isIn = (id: number, host: string) => (component: string) =>
-      entity === this.model.cluster.name || (node?.isOn(id, host) ?? `,${component}`.endsWith(`,${entity}`));
-    this.duty.resources.repaired(isIn(this.nodeId, this.machine.name));
-    const present = [...this.state.leftovers.nodes].filter(([id]) => this.participants.has(id));
-    return present.some(([id, { host, failed }]) => failed.some(isIn(id, host)));
   }
 
   private get fencing(): Fencing | undefined {
@@ -484,7 +525,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private get model(): AmfModel {
     const { model } = this.state;
     if (model !== undefined) return model;
-    const advice = 'write amf.conf beside corosync.conf, or give one with "chorale amf load FILE"';
+    const advice = 'add an application with "chorale amf add", or give a file with "chorale amf load FILE"';
     throw new SaError('ERR_TRY_AGAIN', `AMF has no configuration yet: ${advice}`);
   }
 
@@ -496,8 +537,58 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       return;
     }
     state.configure(configuration, this.effectsOf(state));
+    state.definition.applyLocks(state.model!.cluster);
     state.model!.start();
     this.membersChanged(undefined);
+  }
+
+  /** Records the text that is about to be used. */
+  private define({ file, text: whole, nodes, base, client, isRecorded, files = {} }: Proposal): void {
+    const { definition, model, next } = this.state;
+    const text = withoutOtherSections(whole);
+    const isWhole = client !== undefined && base === undefined;
+    const source = { file, text, digest: digestOf(text), nodes: mayUseAllNodes(text) ? nodes : undefined, isWhole };
+    const isEdit = client === undefined && !isRecorded && Boolean(definition.record?.digest);
+    if (isEdit) this.log.log('notice', `${file} has been edited since the last stored change, and replaces it`);
+    definition.loaded(this.ringId, source, isRecorded ? undefined : files, next ? undefined : model?.cluster);
+  }
+
+  private restore(record: DefinitionRecord): void {
+    const { definition, model } = this.state;
+    if (!definition.restore(this.ringId, record)) {
+      this.log.log('notice', `AMF uses its stored configuration and administrative states`);
+      this.storage.replaced();
+    }
+    this.storage.changed();
+    if (model === undefined) return;
+    definition.applyLocks(model.cluster);
+    model.reconsider();
+    this.settle();
+  }
+
+  private newStorage(): Storage {
+    return new Storage(this.context, {
+      state: () => this.state,
+      isUpgraded: () => this.isUpgraded,
+      hasState: () => this.participants.has(this.nodeId) && !this.isTransferring,
+      isFirstMember: () => [...this.participants.keys()][0] === this.nodeId,
+      candidates: () => this.candidates.nodes.join(),
+      check: (source, done) => this.loader.validate(source, done),
+      propose: (source) => this.command(Operations.configure, source),
+      restore: (base, record) => this.command(Operations.restore, { base, record: JSON.stringify(record) }),
+      becameReady: () => this.duty.gate.check(),
+    });
+  }
+
+  private newInspection(): Inspection {
+    return new Inspection(this.context, {
+      ownFile: this.storage.ownFile,
+      members: () => [...this.participants.keys()],
+      isLocal: (owner) => this.isLocal(owner),
+      announce: (inspected) => this.command(Operations.inspected, inspected),
+      answer: (to, result) =>
+        this.conclude(to, Operations.inspect, result instanceof SaError ? result : { nodes: result }),
+    });
   }
 
   private newLoader(): Loader {
@@ -509,19 +600,21 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       members: () => [...this.participants.keys()],
       hasOlderMembers: () => this.generation === 0,
       isLocal: (owner) => this.isLocal(owner),
-      readInitial: () => readInitial(this.files, this.context.settings),
+      isUpgraded: () => this.isUpgraded,
+      candidates: () => this.candidates.nodes.join(),
+      ownDigest: () => this.storage.ownFile.current?.digest ?? '',
       announce: (checked) => this.command(Operations.checked, checked),
-      propose: (source) => this.command(Operations.configure, source),
       prepare: (configuration) => this.state.prepare(configuration, this.effectsOf(this.state)),
-      configure: (configuration) => {
+      configure: (configuration, proposal) => {
+        if (this.isUpgraded) this.define(proposal);
         this.configure(configuration);
         this.settle();
       },
-      answer: (to, result) => {
-        if (result instanceof SaError)
-          this.refuse(to, result.spec.slice('SA_AIS_'.length) as SaErrorName, result.advice);
-        else this.reply(to, Operations.configure, { lines: result });
-      },
+      rejected: (problem) => this.storage.rejected(problem),
+      decided: () => this.storage.changed(),
+      answer: (to, result) =>
+        this.conclude(to, Operations.configure, result instanceof SaError ? result : { lines: result }),
+      answerLoad: (to, lines) => this.replyWhenStored<Plan>(to, Operations.configure, { lines }),
     });
   }
 
@@ -584,6 +677,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       leftovers: () => this.state.leftovers.nodes.get(nodeId),
       folder: this.files.configuration.replace(/\/[^/]*$/, '') || '/',
       hasOlderMembers: () => this.generation === 0,
+      isReady: () => this.storage.isReady,
       isServing: () => this.state.serving.has(nodeId),
       isSettling: () => this.unsettled > 0,
       isMember: () => this.participants.has(nodeId),

@@ -4,6 +4,7 @@ import { nodeReferences } from './configuration/node-references.js';
 import { AmfEngine } from './engine.js';
 import { monitoring } from './monitoring.js';
 import { SERVICE } from './operations.js';
+import { storePlugin } from './storage/store.js';
 
 export * from './client.js';
 export { runComponent } from './component.js';
@@ -19,6 +20,7 @@ export default definePlugin({
   sdk: 1,
   service: SERVICE,
   requires: ['files', 'machine', 'power', 'processes', 'recordDisk', 'workers'],
+  auxiliaries: [storePlugin],
   check: ({ files, settings }) => problemsOfInitial(files, settings),
   nodeReferences,
   ringExtensions: ['membershipHints'],

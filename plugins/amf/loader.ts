@@ -4,6 +4,7 @@ import { SaError } from 'chorale/sdk/library';
 import { usesAgents } from './configuration/agents.js';
 import parseTask from './configuration/parse-task.js';
 import type { Parsed } from './configuration/parse-task.js';
+import { mayUseAllNodes } from './configuration/text.js';
 import type { ClusterConfiguration } from './configuration/types.js';
 import type { Checked, ConfigurationText } from './messages.proto.js';
 import { planOf } from './reconfiguration.js';
@@ -15,10 +16,12 @@ const MAX_PENDING = 8;
 /** A configuration that has been delivered, and that the members are still parsing. Part of the replicated state. */
 export interface Proposal extends ConfigurationText {
   readonly id: number;
-  /** Missing for a node's own file, which applies only while the cluster has no configuration. */
+  /** Missing if a node has sent it. Without a `base`, it then applies only while the cluster has no configuration. */
   readonly client?: ReplyTo;
   /** The members that have parsed it. */
   checkedBy: number[];
+  /** The digests of their own files. */
+  files?: Record<number, string>;
 }
 
 interface Dependencies {
@@ -29,20 +32,27 @@ interface Dependencies {
   members(): readonly number[];
   hasOlderMembers(): boolean;
   isLocal(owner: OwnerId): boolean;
-  readInitial(): ConfigurationText | undefined;
-  /** Multicasts this node's own file. */
-  propose(source: ConfigurationText): void;
+  /** All members know the rules for a definition. */
+  isUpgraded(): boolean;
+  /** The value for `ConfigurationText.nodes`. */
+  candidates(): string;
+  ownDigest(): string;
   /** Multicasts the result of this node's check. */
   announce(checked: Checked): void;
   /** Called on this node, before a configuration is decided. */
   prepare(configuration: ClusterConfiguration): Steps;
   /** Called on all members at the same point of the message order. */
-  configure(configuration: ClusterConfiguration): void;
+  configure(configuration: ClusterConfiguration, proposal: Proposal): void;
+  /** A node's proposal is invalid. */
+  rejected(problem: string): void;
+  /** A proposal has been used or dropped. */
+  decided(): void;
   answer(to: ReplyTo, plan: string[] | SaError): void;
+  answerLoad(to: ReplyTo, plan: string[]): void;
 }
 
 /**
- * Loads and previews the configurations of clients, and proposes this node's own file.
+ * Loads the configurations that clients and nodes propose, and previews them.
  *
  * Parsing stays off the ring's event loop. Every member parses a delivered configuration on a worker thread and multicasts the result.
  * The last success puts it to use and the first failure rejects it, so all members change at the same point of the message order.
@@ -55,86 +65,74 @@ export class Loader {
   private running = 0;
   /** Calls of this node's clients that wait for a proposal. */
   private loading: (ReplyTo & { plan?: string[] })[] = [];
-  private hasRead = false;
-  /** This node's own configuration, once it is known to be valid, until the cluster has one. */
-  private initial: ConfigurationText | undefined;
 
   constructor(private readonly dependencies: Dependencies) {}
 
   preview(source: ConfigurationText, to: ReplyTo): void {
     if (this.running + this.dependencies.queue.length >= MAX_PENDING)
       throw new SaError('ERR_TRY_AGAIN', 'other configurations are being checked; try again');
-    this.parse(source, (result) => this.dependencies.queue.add(this.answerPreview(result, to)));
+    this.parse(this.withNodes(source), (result) => this.dependencies.queue.add(this.answerPreview(result, to)));
+  }
+
+  /** Parses on this node alone. */
+  validate(source: ConfigurationText, done: (problem: string | undefined) => void): void {
+    this.parse(this.withNodes(source), (result) => done(result instanceof SaError ? result.advice : undefined));
+  }
+
+  private withNodes({ file, text }: ConfigurationText): ConfigurationText {
+    return { file, text, ...(this.dependencies.isUpgraded() && { nodes: this.dependencies.candidates() }) };
   }
 
   private *answerPreview(result: ClusterConfiguration | SaError, to: ReplyTo): Steps {
     this.dependencies.answer(to, result instanceof SaError ? result : yield* this.planFor(result));
   }
 
-  delivered(source: ConfigurationText, context: OrderedContext): void {
+  delivered(sent: ConfigurationText, context: OrderedContext): void {
     const client = isFromNode(context) ? undefined : { owner: context.owner, call: context.call };
-    if (client === undefined && this.dependencies.state().configuration !== undefined) return;
-    if (this.dependencies.hasOlderMembers()) this.loaded(client, this.parseAsEarlierRelease(source));
+    const source = this.dependencies.isUpgraded() ? sent : { file: sent.file, text: sent.text };
+    const proposal = { ...source, id: context.sequence, ...(client && { client }), checkedBy: [] };
+    if (this.isVoid(proposal)) this.loaded(proposal, changedMeanwhile());
+    else if (this.dependencies.hasOlderMembers()) this.loaded(proposal, this.parseAsEarlierRelease(source));
     else {
-      this.propose({ ...source, id: context.sequence, ...(client && { client }), checkedBy: [] });
+      this.propose(proposal);
       if (client !== undefined && this.dependencies.isLocal(client.owner)) this.loading.push({ ...client });
       this.check();
     }
   }
 
-  /** `client` is undefined for a node's own file, which applies only while the cluster has no configuration. */
-  private loaded(client: ReplyTo | undefined, result: ClusterConfiguration | SaError): void {
+  private isVoid({ base, client }: Proposal): boolean {
+    const { definition, configuration } = this.dependencies.state();
+    return base === undefined ? client === undefined && configuration !== undefined : base !== definition.version;
+  }
+
+  private loaded(proposal: Proposal, parsed: ClusterConfiguration | SaError): void {
+    const { dependencies } = this;
+    const { client } = proposal;
     const plan = this.loading.find((one) => isSameCall(one, client))?.plan;
     this.loading = this.loading.filter((one) => !isSameCall(one, client));
+    const isVoid = this.isVoid(proposal);
+    const result = isVoid ? changedMeanwhile() : parsed;
     if (result instanceof SaError) {
-      if (client === undefined) this.cannotStart(result.advice);
-      else this.dependencies.answer(client, result);
-    } else if (client !== undefined || this.dependencies.state().configuration === undefined) {
-      const lines =
-        client !== undefined && this.dependencies.isLocal(client.owner)
-          ? (plan ?? finishSteps(this.planFor(result)))
-          : [];
-      this.dependencies.configure(result);
-      if (client !== undefined) this.dependencies.answer(client, lines);
+      if (client !== undefined) dependencies.answer(client, result);
+      else if (!isVoid) dependencies.rejected(result.advice);
+    } else {
+      const isLocal = client !== undefined && dependencies.isLocal(client.owner);
+      const lines = isLocal ? (plan ?? finishSteps(this.planFor(result))) : [];
+      dependencies.configure(result, proposal);
+      if (isLocal) dependencies.answerLoad(client, lines);
     }
+    dependencies.decided();
   }
 
   /** Proposals are lost with the losing side of a merge, and when a node of an earlier release joins. */
   resume(): void {
     const state = this.dependencies.state();
     if (this.dependencies.hasOlderMembers()) state.proposals = [];
-    const lost = this.loading.filter((one) => !state.proposals.some(({ client }) => isSameCall(one, client)));
-    for (const client of lost)
-      this.loaded(client, new SaError('ERR_TRY_AGAIN', 'the membership has changed; load it again'));
+    const isLost = (call: ReplyTo): boolean => !state.proposals.some(({ client }) => isSameCall(call, client));
+    for (const call of this.loading.filter(isLost))
+      this.dependencies.answer(call, new SaError('ERR_TRY_AGAIN', 'the membership has changed; load it again'));
+    this.loading = this.loading.filter((call) => !isLost(call));
     this.restart();
-    if (this.hasRead) this.offerInitial();
-    else this.checkInitial();
-  }
-
-  private checkInitial(): void {
-    this.hasRead = true;
-    let found: ConfigurationText | undefined;
-    try {
-      found = this.dependencies.readInitial();
-    } catch (error) {
-      this.cannotStart((error as Error).message);
-    }
-    if (found === undefined) return;
-    this.parse(found, (result) => {
-      if (result instanceof SaError) return this.cannotStart(result.advice);
-      this.initial = found;
-      this.offerInitial();
-    });
-  }
-
-  /** Proposes this node's configuration if the cluster has none. */
-  private offerInitial(): void {
-    if (this.dependencies.state().configuration !== undefined) this.initial = undefined;
-    if (this.initial !== undefined) this.dependencies.propose(this.initial);
-  }
-
-  private cannotStart(problem: string): void {
-    this.dependencies.log.log('error', `${problem}. AMF runs no applications; correct this, then: chorale amf load`);
   }
 
   private *planFor(configuration: ClusterConfiguration): Steps<string[]> {
@@ -142,15 +140,16 @@ export class Loader {
     return model === undefined ? ['AMF begins'] : yield* planOf(model, configuration);
   }
 
-  /** Parses on this node alone. */
-  private parse({ file, text }: ConfigurationText, done: (result: ClusterConfiguration | SaError) => void): void {
-    const cached = this.cached({ file, text });
+  private parse(source: ConfigurationText, done: (result: ClusterConfiguration | SaError) => void): void {
+    const { file, text, nodes } = source;
+    const input = { file, text, ...(nodes !== undefined && { nodes }) };
+    const cached = this.cached(input);
     if (cached !== undefined) return done(resultOf(cached));
     this.running++;
-    this.dependencies.workers.run(parseTask, { file, text }, (result) => {
+    this.dependencies.workers.run(parseTask, input, (result) => {
       this.running--;
       if ('failure' in result) return done(new SaError('ERR_NO_RESOURCES', `cannot parse ${file}: ${result.failure}`));
-      this.last = { file, text, parsed: result.output };
+      this.last = { ...input, parsed: result.output };
       done(resultOf(result.output));
     });
   }
@@ -162,9 +161,15 @@ export class Loader {
   /** For a ring with members of earlier releases, which use a configuration as soon as it is delivered, and know no agents. */
   private parseAsEarlierRelease(source: ConfigurationText): ClusterConfiguration | SaError {
     const result = this.parseNow(source);
-    if (result instanceof SaError || !usesAgents(result)) return result;
-    const problem = 'it has components with an agent, and a member runs an earlier release: upgrade all nodes first';
-    return new SaError('ERR_INVALID_PARAM', `${source.file}: ${problem}`);
+    if (result instanceof SaError) return result;
+    return usesAgents(result) ? needsUpgrade(source, 'components with an agent') : (this.objection(source) ?? result);
+  }
+
+  /** An earlier release ignores `base`, also of a proposal from before it joined, and takes `*` for the name of a node. */
+  private objection(source: ConfigurationText): SaError | undefined {
+    if (this.dependencies.isUpgraded()) return undefined;
+    if (source.base !== undefined) return new SaError('ERR_NO_RESOURCES', 'a node of an earlier release has joined');
+    return mayUseAllNodes(source.text) ? needsUpgrade(source, '"nodes": "*"') : undefined;
   }
 
   /** Throws an SaError if too many are waiting. */
@@ -179,12 +184,13 @@ export class Loader {
   }
 
   /** A member's result has been delivered. */
-  checked(node: number, { id, problem, isTemporary }: Checked): void {
+  checked(node: number, { id, problem, isTemporary, fileDigest }: Checked): void {
     const [proposal] = this.dependencies.state().proposals;
     if (proposal?.id !== id) return;
     if (problem !== '')
       return this.decide(new SaError(isTemporary ? 'ERR_NO_RESOURCES' : 'ERR_INVALID_PARAM', problem));
     if (!proposal.checkedBy.includes(node)) proposal.checkedBy.push(node);
+    if (fileDigest !== undefined) proposal.files = { ...proposal.files, [node]: fileDigest };
     this.decideIfComplete();
   }
 
@@ -206,15 +212,15 @@ export class Loader {
     this.decide(this.current?.configuration ?? this.parseNow(proposal));
   }
 
-  private cached({ file, text }: ConfigurationText): Parsed | undefined {
+  private cached({ file, text, nodes }: ConfigurationText): Parsed | undefined {
     const { last } = this;
-    return last?.file === file && last.text === text ? last.parsed : undefined;
+    return last?.file === file && last.text === text && last.nodes === nodes ? last.parsed : undefined;
   }
 
   private decide(result: ClusterConfiguration | SaError): void {
     const proposal = this.dependencies.state().proposals.shift()!;
     this.current = this.last = undefined;
-    this.loaded(proposal.client, result);
+    this.loaded(proposal, result);
     this.check();
   }
 
@@ -235,14 +241,24 @@ export class Loader {
     }
     if (this.current !== current) return;
     current.isDone = true;
-    const error = result instanceof SaError ? result : undefined;
+    const error = result instanceof SaError ? result : this.objection(current.proposal);
     const isTemporary = error?.spec === 'SA_AIS_ERR_NO_RESOURCES';
-    this.dependencies.announce({ id, problem: error?.advice ?? '', isTemporary });
+    const own = this.dependencies.isUpgraded() && { fileDigest: this.dependencies.ownDigest() };
+    this.dependencies.announce({ id, problem: error?.advice ?? '', isTemporary, ...own });
   }
 }
 
 function resultOf(parsed: Parsed): ClusterConfiguration | SaError {
   return 'problem' in parsed ? new SaError('ERR_INVALID_PARAM', parsed.problem) : parsed.configuration;
+}
+
+function changedMeanwhile(): SaError {
+  return new SaError('ERR_TRY_AGAIN', 'another change came first; try again');
+}
+
+function needsUpgrade({ file }: ConfigurationText, what: string): SaError {
+  const problem = `it has ${what}, and a member runs an earlier release: upgrade all nodes first`;
+  return new SaError('ERR_INVALID_PARAM', `${file}: ${problem}`);
 }
 
 function isSameCall(one: ReplyTo, other: ReplyTo | undefined): boolean {

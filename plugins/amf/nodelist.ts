@@ -1,7 +1,11 @@
 import type { PluginContext } from 'chorale/sdk/engine';
 
 interface Cmap {
-  readonly map: { string(key: string): string | undefined; u32(key: string): number | undefined };
+  readonly map: {
+    string(key: string): string | undefined;
+    u32(key: string): number | undefined;
+    u64(key: string): bigint | undefined;
+  };
 }
 
 /** The names of the cluster's nodes, by id. AMF also runs without cmap, so it cannot require the `configuration` capability. */
@@ -15,4 +19,13 @@ export function nodelistOf(context: PluginContext): Map<number, string> {
     names.set(id, map.string(`${node}.name`) ?? map.string(`${node}.ring0_addr`) ?? '');
   }
   return names;
+}
+
+/** The version of corosync.conf that the daemon runs; 0 if it has none. */
+export function configVersionOf(context: PluginContext): bigint {
+  return context.service?.<Cmap>('cmap')?.map.u64('totem.config_version') ?? 0n;
+}
+
+export function isRecording(context: PluginContext): boolean {
+  return (context.service?.<Cmap>('cmap')?.map.string('system.flight_recorder') ?? 'no') !== 'no';
 }

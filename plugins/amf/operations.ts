@@ -2,21 +2,29 @@ import { SERVICE_IDS, Nothing, local, notice, ordered } from 'chorale/sdk/librar
 import {
   AdminRequest,
   Answer,
+  ApplicationName,
   Callback,
   Change,
   Checked,
   ComponentName,
   ConfigurationText,
   Departing,
+  Editable,
   ErrorReport,
   Fenced,
+  Findings,
   HealthCheck,
+  Inspect,
+  Inspected,
   Monitor,
+  Move,
+  Outcome,
   Plan,
   Progress,
   ProtectionGroup,
   Registration,
   Reports,
+  Restore,
   Serving,
   StateReply,
   StateRequest,
@@ -34,7 +42,7 @@ export const Operations = {
   quiescingComplete: ordered(3, Answer, Nothing),
   errorReport: ordered(4, ErrorReport, Nothing),
   errorClear: ordered(5, ComponentName, Nothing),
-  administer: ordered(6, AdminRequest, Nothing),
+  administer: ordered(6, AdminRequest, Outcome),
   configure: ordered(7, ConfigurationText, Plan),
   // Sent only by nodes.
   serving: ordered(8, Serving, Nothing),
@@ -60,6 +68,13 @@ export const Operations = {
   fenced: ordered(26, Fenced, Nothing),
   // From generation 3 on.
   departing: ordered(27, Departing, Nothing),
+  // From generation 4 on. Only nodes send the last two.
+  editable: local(28, Nothing, Editable),
+  settled: local(29, ApplicationName, Progress),
+  move: ordered(30, Move, Nothing),
+  inspect: ordered(31, Inspect, Findings),
+  inspected: ordered(32, Inspected, Nothing),
+  restore: ordered(33, Restore, Nothing),
 } as const;
 
 export const callback = notice(1, Callback);

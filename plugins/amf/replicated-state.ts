@@ -6,6 +6,7 @@ import type { Effects } from './model/effects.js';
 import { AmfModel } from './model/index.js';
 import { Reconfiguration, isSameInSteps } from './reconfiguration.js';
 import { RecordReader } from './state-records.js';
+import { Definition } from './storage/definition.js';
 
 /** A node that may run components. */
 export interface Serving {
@@ -25,6 +26,8 @@ export class AmfState {
   /** Configurations that the members are parsing, the oldest first. */
   proposals: Proposal[] = [];
   model: AmfModel | undefined;
+  /** Empty while a member runs release 0.4.0 or earlier. */
+  definition = new Definition();
   serving = new Map<number, Serving>();
   leftovers = new Leftovers();
   /** The run ids of the engines that are drained or about to stop, by node. */
@@ -56,6 +59,7 @@ export class AmfState {
     if (isOther) {
       const model = yield* AmfModel.build(configuration, effects);
       yield* model.inherit(this.model);
+      this.definition.applyLocks(model.cluster);
       this.configuration = configuration;
       this.model = model;
       for (const unit of this.model.cluster.units) if (renewed.has(unit.name)) this.model.renew(unit);
@@ -90,6 +94,7 @@ export class AmfState {
       serving: [...serving],
       leftovers,
       departing,
+      definition: this.definition.record && { ...this.definition },
       lastId,
     };
   }
@@ -100,6 +105,7 @@ export class AmfState {
     this.serving = new Map(serving);
     this.leftovers = new Leftovers(leftovers);
     this.departing = new Map(loaded.departing);
+    this.definition = Object.assign(new Definition(), loaded.definition);
     this.lastId = lastId;
     this.next = next;
     this.proposals = proposals;

@@ -33,7 +33,7 @@ describe('cli: chorale amf', function () {
     });
 
   it('says what to do where nothing is configured', async () => {
-    expect((await amf()).stdout).to.match(/has no applications: write amf\.conf .*chorale amf load FILE/);
+    expect((await amf()).stdout).to.match(/has no applications: .*chorale amf add.*chorale amf load FILE/);
   });
 
   it('loads what is kept up, and shows it', async () => {

@@ -108,7 +108,7 @@ export class ReplayedDaemon {
 
   private readonly commands: Commands = {
     load: async ({ specifier }) =>
-      this.replay.node.host.load([{ plugin: await this.import(specifier), withCompanions: true }]),
+      this.replay.node.host.load([{ plugin: await this.import(specifier), withAuxiliaries: true }]),
     unload: ({ service }) => this.replay.node.host.unload(service),
     restart: async ({ service, specifier }) => {
       const plugin = specifier === undefined ? undefined : await this.import(specifier);

@@ -2,10 +2,16 @@ import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { countOption, done, show, withExamples, withJson, withService } from 'chorale/sdk/cli';
 import type { Command, CommandContext, CommandFamily, CountOption, JsonOption } from 'chorale/sdk/cli';
-import { checkConfiguration } from '../configuration/index.js';
+import { Document } from '../configuration/document.js';
+import { checkConfiguration, readConfiguration } from '../configuration/index.js';
+import { hasMaskedPassword } from '../configuration/masks.js';
 import { AdminOperation, configurationSchema } from '../index.js';
+import { Operations } from '../operations.js';
+import { addApplicationCommands } from './applications.js';
+import { notStored } from './edit.js';
 import { entityOf } from './names.js';
 import { openAmf } from './open.js';
+import type { OpenAmf } from './open.js';
 import { treeLines } from './tree-lines.js';
 import { watchAmf } from './watch.js';
 
@@ -38,16 +44,28 @@ const amfFamily: CommandFamily = (program, context) => {
     );
   withExamples(amf, [
     [
+      'Run an address and a web server on one node, change the address, and move both:',
+      [
+        'chorale amf add shop ocf:heartbeat:IPaddr2 ip=192.0.2.100 cidr_netmask=24 systemd:nginx',
+        'chorale amf set shop ip=192.0.2.101',
+        'chorale amf move shop n2',
+      ],
+    ],
+    [
       'Take a node out of service, and put it back:',
       ['chorale amf lock safAmfNode=n2', 'chorale amf unlock safAmfNode=n2'],
     ],
-    ['Preview a changed file, then load it:', ['chorale amf load --preview amf.json', 'chorale amf load amf.json']],
+    [
+      'Change any setting:',
+      ['chorale amf export >amf.json', 'chorale amf load --dry-run amf.json', 'chorale amf load amf.json'],
+    ],
     [
       'For completion in an editor, name the schema in its first line, "$schema": "amf.schema.json":',
       ['chorale amf schema >amf.schema.json'],
     ],
   ]);
   addShowing(amf, context);
+  addApplicationCommands(amf, context);
   addOperations(amf, context);
   addConfiguration(amf, context);
 };
@@ -85,7 +103,7 @@ function addOperations(amf: Command, { io, daemon }: CommandContext): void {
         const entity = await withService(daemon(), open, async (amf) => {
           const found = entityOf(await amf.tree(), text, kind);
           await amf.follow();
-          await amf.administer(operation, found);
+          warn(io, await amf.perform(Operations.administer, { operation, name: found }));
           while (!(await amf.isDone(operation, found))) await sleep(POLL_MS);
           return found;
         });
@@ -102,14 +120,19 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
       .summary('change the configuration at run time')
       .description(
         'Loads a configuration into the cluster: openais\'s amf.conf, JSON, or a corosync.conf with a section "amf". SUs that need a restart ' +
-          'restart one at a time. Also install the file on each node, where AMF reads it at startup.',
+          'restart one at a time. The cluster stores the configuration.',
       )
       .argument('<file>', 'the configuration')
-      .option('--preview', 'only show the planned changes'),
-  ).action(async (file: string, { preview, json }: JsonOption & { readonly preview?: true }) => {
+      .option('--dry-run', 'only show the planned changes')
+      .option('--preview', 'the same as --dry-run'),
+  ).action(async (file: string, options: JsonOption & { readonly preview?: true; readonly dryRun?: true }) => {
+    const preview = options.preview ?? options.dryRun;
     const text = await readFile(file, 'utf8');
-    const lines = await withService(daemon(), openAmf, (amf) => amf.load(text, file, { preview: preview === true }));
-    show(io, { ...(json && { json }) }, { done: !preview, changes: lines }, () => lines.join('\n'));
+    const plan = await withService(daemon(), openAmf, async (amf) =>
+      amf.perform(preview ? Operations.preview : Operations.configure, await sourceOf(amf, text, file)),
+    );
+    warn(io, plan);
+    show(io, options, { done: !preview, changes: plan.lines }, () => plan.lines.join('\n'));
   });
   withJson(
     amf
@@ -134,4 +157,16 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
     .command('schema')
     .description('the JSON Schema of the configuration, for editors')
     .action(() => io.out(JSON.stringify(configurationSchema(), undefined, 2)));
+}
+
+/** Throws if the file is invalid, so that it costs the daemons no time. */
+async function sourceOf(amf: OpenAmf, text: string, file: string) {
+  readConfiguration(text, file);
+  if (!hasMaskedPassword(text)) return { file, text };
+  const current = await amf.perform(Operations.editable, {});
+  return { file, text: Document.of(text, file).withPasswordsOf(Document.of(current.text, current.file), file).text };
+}
+
+function warn(io: CommandContext['io'], reply: Parameters<typeof notStored>[0]): void {
+  for (const warning of notStored(reply)) io.err(`Warning: ${warning}`);
 }

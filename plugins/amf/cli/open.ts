@@ -1,16 +1,41 @@
-import { B_01_01 } from 'chorale/sdk/library';
-import type { ConnectOptions } from 'chorale/sdk/library';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { AisLibrary, B_01_01, SaError, daemonBindings } from 'chorale/sdk/library';
+import type { ConnectOptions, Operation } from 'chorale/sdk/library';
+import { Amf } from '../client.js';
 import type { AmfCallbacks } from '../client.js';
-import { AmfLibrary } from '../index.js';
-import type { Amf } from '../index.js';
+import { SERVICE } from '../operations.js';
 
-/** A connection to AMF. */
-export type OpenAmf = Amf & { close(): void };
+const RETRY_MS = 100;
+const PATIENCE_MS = 30_000;
+
+/** A connection to AMF, with the operations that only its commands use. */
+export class OpenAmf extends Amf {
+  perform<Q, R>(operation: Operation<Q, R>, request: Q): Promise<R> {
+    return this.call(operation, request);
+  }
+
+  close(): void {
+    void this.finalize().catch(() => undefined);
+  }
+}
 
 /** `changed` is called after `follow`. */
-export async function openAmf(where: ConnectOptions, changed?: AmfCallbacks['changed']): Promise<OpenAmf> {
-  const amf = await new AmfLibrary(where).initialize({ ...(changed && { changed }) }, B_01_01, {
-    dispatch: 'automatic',
-  });
-  return Object.assign(amf, { close: () => void amf.finalize().catch(() => undefined) });
+export function openAmf(where: ConnectOptions, changed?: AmfCallbacks['changed']): Promise<OpenAmf> {
+  const library = new AisLibrary<AmfCallbacks, OpenAmf>(
+    { service: SERVICE.name, versions: [B_01_01], create: (session) => new OpenAmf(session, undefined) },
+    daemonBindings(where),
+  );
+  return library.initialize({ ...(changed && { changed }) }, B_01_01, { dispatch: 'automatic' });
+}
+
+/** Repeats `work` for a while if it gets ERR_TRY_AGAIN. */
+export async function retried<T>(work: () => Promise<T>): Promise<T> {
+  for (const deadline = performance.now() + PATIENCE_MS; ; await sleep(RETRY_MS * (1 + Math.random()))) {
+    try {
+      return await work();
+    } catch (error) {
+      const isTemporary = error instanceof SaError && error.spec === 'SA_AIS_ERR_TRY_AGAIN';
+      if (!isTemporary || performance.now() > deadline) throw error;
+    }
+  }
 }

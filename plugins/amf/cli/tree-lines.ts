@@ -13,9 +13,7 @@ export function treeLines(
   style: Style,
 ): string[] {
   if (applications.length === 0) {
-    return [
-      'AMF has no applications: write amf.conf beside corosync.conf, or give a file with "chorale amf load FILE"',
-    ];
+    return ['AMF has no applications: add one with "chorale amf add", or give a file with "chorale amf load FILE"'];
   }
   const down = nodes.filter(({ isUp }) => !isUp).map(({ name }) => shortOf(name));
   const waits = started

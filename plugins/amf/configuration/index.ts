@@ -5,7 +5,8 @@ import type { Reject } from './check.js';
 import { readJson } from './json.js';
 import { MAX_FILE_BYTES } from './limits.js';
 import { readSections } from './sections.js';
-import { expandShorthands } from './short-forms.js';
+import { ALL_NODES, expandShorthands } from './short-forms.js';
+import { formatOf } from './text.js';
 import { AmfConfigurationError } from './tree.js';
 import type { Entry } from './tree.js';
 import type { ClusterConfiguration } from './types.js';
@@ -21,6 +22,11 @@ export function readConfiguration(text: string, file: string): ClusterConfigurat
   return read(text, file).configuration;
 }
 
+/** Like `readConfiguration`, with the nodes that `"nodes": "*"` stands for. */
+export function readForNodes(text: string, file: string, nodes?: readonly string[]): ClusterConfiguration {
+  return read(text, file, nodes).configuration;
+}
+
 /** Like `readConfiguration`, but also rejects mistakes that a daemon tolerates because earlier releases do. */
 export function checkConfiguration(text: string, file: string): ClusterConfiguration {
   const { configuration, reject } = read(text, file);
@@ -33,7 +39,7 @@ interface Read {
   readonly reject: Reject;
 }
 
-function read(text: string, file: string): Read {
+function read(text: string, file: string, nodes: readonly string[] = [ALL_NODES]): Read {
   const { length } = new TextEncoder().encode(text);
   if (length > MAX_FILE_BYTES) {
     throw new AmfConfigurationError(
@@ -43,7 +49,7 @@ function read(text: string, file: string): Read {
     );
   }
   try {
-    return parse(text.replace(/^\uFEFF/, ''), file);
+    return parse(text.replace(/^\uFEFF/, ''), file, nodes);
   } catch (error) {
     // The stack has overflowed.
     if (error instanceof RangeError)
@@ -52,15 +58,14 @@ function read(text: string, file: string): Read {
   }
 }
 
-function parse(plain: string, file: string): Read {
-  const isAmfConf = /^[^\S\r\n]*safAmfCluster\s*=/m.test(plain);
-  if (isAmfConf) {
+function parse(plain: string, file: string, nodes: readonly string[]): Read {
+  const format = formatOf(plain);
+  if (format === 'amf.conf') {
     const [cluster, ...more] = readAmfConf(plain, file);
     if (more.length > 0) throw new AmfConfigurationError(file, more[0]!.line, 'there are two clusters: keep one');
     return made(cluster!.name!, cluster!.line, cluster!.entries!, file, true);
   }
-  const isJson = /^\s*(\/[/*]|\{)/.test(plain);
-  const entries = isJson ? readJson(plain, file) : readSections(plain, file);
+  const entries = format === 'json' ? readJson(plain, file) : readSections(plain, file);
   if (entries === undefined) {
     const what = 'no AMF configuration found: give JSON, a section "amf { ... }", or safAmfCluster = NAME { ... }';
     throw new AmfConfigurationError(file, 1, what);
@@ -69,6 +74,7 @@ function parse(plain: string, file: string): Read {
   const rest = expandShorthands(
     entries.filter((entry) => entry !== name),
     file,
+    nodes,
   );
   return made(name === undefined ? 'cluster' : String(name.value), 1, rest, file, false);
 }

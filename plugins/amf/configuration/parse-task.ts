@@ -1,6 +1,6 @@
 import type { WorkerTask } from 'chorale/sdk/engine';
 import type { ConfigurationText } from '../messages.proto.js';
-import { AmfConfigurationError, readConfiguration } from './index.js';
+import { AmfConfigurationError, readForNodes } from './index.js';
 import type { ClusterConfiguration } from './types.js';
 
 /** `problem` includes the file and line. */
@@ -9,9 +9,9 @@ export type Parsed = { readonly configuration: ClusterConfiguration } | { readon
 /** Parses and checks a configuration, which takes up to a second. */
 export default {
   module: import.meta.url,
-  run({ text, file }) {
+  run({ text, file, nodes }: ConfigurationText) {
     try {
-      return { configuration: readConfiguration(text, file) };
+      return { configuration: readForNodes(text, file, nodes?.split(',')) };
     } catch (error) {
       if (error instanceof AmfConfigurationError) return { problem: error.message };
       throw error;

@@ -4,6 +4,9 @@ import { MAX_COMPONENTS, tooManyComponents } from './limits.js';
 import type { Entry, Value } from './tree.js';
 import { AmfConfigurationError, wordsOf } from './tree.js';
 
+/** As the only value of `nodes`: the nodes that the file declares, or else the cluster's. */
+export const ALL_NODES = '*';
+
 const APPLICATION = CLUSTER.children.find(({ name }) => name === 'application')!;
 const GROUP = APPLICATION.children.find(({ name }) => name === 'group')!;
 
@@ -11,8 +14,10 @@ const GROUP = APPLICATION.children.find(({ name }) => name === 'group')!;
  * Expands the shorthands of the plain formats. `components { a { } }` is a list of entities. An application with its own components is
  * one SG, an SG with `nodes` has an SU on each, and an application without SIs gets one for each SG.
  */
-export function expandShorthands(entries: readonly Entry[], file: string): Entry[] {
-  const short = named(entries, CLUSTER);
+export function expandShorthands(entries: readonly Entry[], file: string, nodes: readonly string[]): Entry[] {
+  const written = named(entries, CLUSTER);
+  const declared = written.flatMap(({ key, name }) => (key === 'node' ? (name ?? []) : []));
+  const short = written.map((entry) => withNodes(entry, declared.length > 0 ? declared : nodes));
   // Count before copying: a small file can expand to millions.
   const count = componentsIn(short.filter(({ key }) => key === 'application'));
   if (count > MAX_COMPONENTS) {
@@ -20,6 +25,13 @@ export function expandShorthands(entries: readonly Entry[], file: string): Entry
     throw new AmfConfigurationError(file, line, `${name}: ${tooManyComponents(count)}`);
   }
   return short.map((entry) => (entry.key === 'application' ? application(entry) : entry));
+}
+
+function withNodes(entry: Entry, nodes: readonly string[]): Entry {
+  const { key, value, entries } = entry;
+  if (key === 'nodes' && value !== undefined && listOf(value).join() === ALL_NODES) return { ...entry, value: nodes };
+  if ((key !== 'application' && key !== 'group') || entries === undefined) return entry;
+  return { ...entry, entries: entries.map((one) => withNodes(one, nodes)) };
 }
 
 /** The number of components on all nodes after expansion. */

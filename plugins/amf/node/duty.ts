@@ -43,6 +43,8 @@ export interface DutyDependencies {
   readonly crashLoops: CrashLoops;
   /** The directory of the node's configuration. */
   readonly folder: string;
+  /** The configuration and the administrative states are the latest stored ones. */
+  isReady(): boolean;
   /** The cluster has recorded that this node may run components. */
   isServing(): boolean;
   /** This node has completed service synchronization. */
@@ -140,7 +142,8 @@ export class NodeDuty {
     this.gate = new QuorumGate({
       ...common,
       followQuorum: (listener) => context.cluster?.followQuorum(listener),
-      isExclusive: () => !this.isWithdrawn && this.isExclusive && this.isClean() && !this.awaitsServices,
+      isExclusive: () =>
+        !this.isWithdrawn && dependencies.isReady() && this.isExclusive && this.isClean() && !this.awaitsServices,
       delaysTakeover: () => (this.cluster?.configuration.takeoverDelay ?? 0) > 0,
       announce: (on, life) => {
         this.reportLeftovers();

@@ -1,0 +1,40 @@
+const AMF_CONF = /^[^\S\r\n]*safAmfCluster\s*=/m;
+const JSON_START = /^\s*(\/[/*]|\{)/;
+const ALL_NODES_SETTING = /\bnodes"?\s*:[\s["]*\*/;
+
+export function formatOf(text: string): 'amf.conf' | 'json' | 'sections' {
+  return AMF_CONF.test(text) ? 'amf.conf' : JSON_START.test(text) ? 'json' : 'sections';
+}
+
+/** False if the text is certain not to have `"nodes": "*"`. */
+export function mayUseAllNodes(text: string): boolean {
+  return ALL_NODES_SETTING.test(text);
+}
+
+/** Blanks the lines of a corosync.conf outside its `amf` section: they change with each push, and may hold keys. */
+export function withoutOtherSections(text: string): string {
+  if (formatOf(text) !== 'sections') return text;
+  let depth = 0;
+  let isOurs = false;
+  const lines = text.split(/\r\n|\n|\r/).map((line) => {
+    const item = line.trim();
+    if (depth === 0) isOurs = /^amf\s*\{$/.test(item);
+    if (/^\w+\s*\{$/.test(item)) depth++;
+    else if (item === '}') depth--;
+    return isOurs ? line : '';
+  });
+  return lines.join('\n').trimEnd();
+}
+
+/** Two independent 32-bit hashes. They tell an edited file from the same one, and need not withstand an attacker. */
+export function digestOf(whole: string): string {
+  const text = whole.trim();
+  let [first, second] = [0x811c9dc5, text.length];
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    first = Math.imul(first ^ code, 0x01000193);
+    second = Math.imul(second ^ code, 0x5bd1e995);
+    second ^= second >>> 15;
+  }
+  return [first, second].map((hash) => (hash >>> 0).toString(16).padStart(8, '0')).join('');
+}

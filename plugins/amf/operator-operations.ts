@@ -1,0 +1,170 @@
+import { LATER, jsonInSteps } from 'chorale/sdk/engine';
+import type { OrderedContext, OwnerId, PluginContext, ReplyTo, Steps, Turns } from 'chorale/sdk/engine';
+import { SaError } from 'chorale/sdk/library';
+import type { Operation } from 'chorale/sdk/library';
+import type { ClusterConfiguration } from './configuration/types.js';
+import type { Inspection } from './inspection.js';
+import type { Loader } from './loader.js';
+import type { Editable, Move } from './messages.proto.js';
+import { entityOf } from './model/administration.js';
+import { Instance, Unit } from './model/entities.js';
+import type { AmfModel } from './model/index.js';
+import type { NodeDuty } from './node/duty.js';
+import { Operations } from './operations.js';
+import { isSameJson } from './reconfiguration.js';
+import type { AmfState } from './replicated-state.js';
+import { AdminOperation, HaState } from './states.js';
+import type { Candidates } from './storage/candidates.js';
+import type { Storage } from './storage/storage.js';
+
+/** They change an administrative state. */
+const STORED: readonly number[] = [
+  ...[AdminOperation.LOCK, AdminOperation.UNLOCK, AdminOperation.SHUTDOWN],
+  ...[AdminOperation.LOCK_INSTANTIATION, AdminOperation.UNLOCK_INSTANTIATION],
+];
+
+interface Dependencies {
+  readonly context: PluginContext;
+  readonly turns: Turns;
+  readonly duty: NodeDuty;
+  readonly loader: Loader;
+  readonly storage: Storage;
+  readonly inspection: Inspection;
+  readonly followers: Set<OwnerId>;
+  state(): AmfState;
+  /** Throws an SaError while AMF has no configuration. */
+  model(): AmfModel;
+  tree(): Steps<object>;
+  candidates(): Candidates;
+  isMember(node: number): boolean;
+  /** The current ring, or undefined while a member does not know the rules for a definition. */
+  ring(): string | undefined;
+  settle(): void;
+  /** Answers when the last change is stored, or with the reason why it is not. */
+  replyWhenStored(to: ReplyTo): void;
+  reply<R>(to: ReplyTo, operation: Operation<unknown, R>, reply: R): void;
+  serve<Q, R>(operation: Operation<Q, R>, handle: (request: Q, context: OrderedContext) => R | typeof LATER): void;
+  serveLocal<Q, R>(operation: Operation<Q, R>, handle: (request: Q, to: ReplyTo) => R | typeof LATER): void;
+}
+
+/** Serves the commands of `chorale amf`. */
+export function serveOperators(dependencies: Dependencies): void {
+  const { serve, reply, settle, model, loader, inspection } = dependencies;
+  serveQueries(dependencies);
+  serve(Operations.administer, ({ operation, name }, context) => {
+    const hasLeftovers = operation === AdminOperation.REPAIRED && repairLeftovers(name, dependencies);
+    if (!hasLeftovers || model().administration.isDisabled(name)) model().administer(operation as AdminOperation, name);
+    const ring = dependencies.ring();
+    if (STORED.includes(operation)) {
+      if (ring !== undefined) dependencies.state().definition.administered(ring, model().cluster, name);
+      dependencies.replyWhenStored(context);
+    } else reply(context, Operations.administer, {});
+    settle();
+    return LATER;
+  });
+  serve(Operations.configure, (source, context) => {
+    loader.delivered(source, context);
+    return LATER;
+  });
+  serve(Operations.move, (request, context) => {
+    assertUpgraded(dependencies);
+    move(model(), request);
+    reply(context, Operations.move, {});
+    settle();
+    return LATER;
+  });
+  serve(Operations.inspect, ({ agents }, context) => {
+    assertUpgraded(dependencies);
+    inspection.delivered(agents, context);
+    return LATER;
+  });
+}
+
+function serveQueries(dependencies: Dependencies): void {
+  const { serveLocal, loader } = dependencies;
+  serveLocal(Operations.preview, (source, to) => {
+    loader.preview(source, to);
+    return LATER;
+  });
+  serveLocal(Operations.tree, (_nothing, to) => {
+    dependencies.turns.inOrder(sendTree(to, dependencies));
+    return LATER;
+  });
+  serveLocal(Operations.progress, ({ operation, name }) => ({
+    done: dependencies.model().administration.isDone(operation as AdminOperation, name),
+  }));
+  serveLocal(Operations.follow, (_nothing, { owner }) => {
+    dependencies.followers.add(owner);
+    return {};
+  });
+  serveLocal(Operations.editable, () => editable(dependencies));
+  serveLocal(Operations.settled, ({ application }) => ({ done: isSettled(dependencies.state(), application) }));
+}
+
+/** The application has its latest configuration, and is not being moved. Others may still be changing. */
+function isSettled({ model, next }: AmfState, name: string): boolean {
+  const application = model?.cluster.applications.find((one) => one.name === name);
+  if (application?.groups.some(({ state }) => state.swap !== undefined)) return false;
+  const of = (configuration?: ClusterConfiguration): unknown =>
+    configuration?.applications.find((one) => `safApp=${one.name}` === name);
+  return next === undefined || isSameJson(of(next), of(model?.cluster.configuration));
+}
+
+function* sendTree(to: ReplyTo, { reply, tree }: Dependencies): Steps {
+  reply(to, Operations.tree, { json: yield* jsonInSteps(yield* tree()) });
+}
+
+function editable(dependencies: Dependencies): Editable {
+  const { storage, context } = dependencies;
+  const { definition, configuration } = dependencies.state();
+  const hasQuorum = context.quorum.quorate;
+  if (!dependencies.isMember(context.nodeId)) throw new SaError('ERR_TRY_AGAIN', 'AMF is starting');
+  assertUpgraded(dependencies);
+  if (hasQuorum ? !storage.isCurrent : definition.source === undefined) {
+    const cause = hasQuorum ? 'AMF is loading its stored configuration' : 'this node has no quorum';
+    throw new SaError('ERR_TRY_AGAIN', `${cause}: see "chorale status"`);
+  }
+  if (configuration !== undefined && definition.source === undefined) {
+    const remedy = 'run "chorale amf load FILE" once with the file in use';
+    throw new SaError(
+      'ERR_BAD_OPERATION',
+      `an earlier release has loaded the configuration without its text: ${remedy}`,
+    );
+  }
+  const { file = '', text = '' } = definition.source ?? {};
+  const { nodes, unfenced } = dependencies.candidates();
+  return { file, text, version: definition.version, candidates: [...nodes], unfenced: [...unfenced], hasQuorum };
+}
+
+/** A swap with any SU in service, which need not be the standby. */
+function move(model: AmfModel, request: Move): void {
+  const [instance, unit] = [request.instance, request.unit].map((name) => entityOf(model.cluster, name));
+  const refuse = (why: string): SaError => new SaError('ERR_BAD_OPERATION', why);
+  if (!(instance instanceof Instance) || !(unit instanceof Unit) || unit.group !== instance.group)
+    throw refuse(`${request.unit} is not an SU that protects ${request.instance}`);
+  const { group } = instance;
+  if (group.configuration.model !== '2n') throw refuse(`${group.name} is not a 2N group: use "swap" or "lock"`);
+  if (!model.isStable(group)) throw new SaError('ERR_TRY_AGAIN', `SIs of ${group.name} are being reassigned`);
+  const [active] = instance.holders(HaState.ACTIVE);
+  if (active === undefined) throw refuse(`${instance.name} does not run: see "chorale amf"`);
+  if (!unit.isInService) throw refuse(`${unit.name} is out of service: see "chorale amf"`);
+  if (active === unit) return;
+  group.state.swap = { active: unit.name, standby: active.name };
+  model.reconsider();
+}
+
+/** Returns whether the cluster knows of failed leftovers in this entity. */
+function repairLeftovers(entity: string, { model, duty, context, state, isMember }: Dependencies): boolean {
+  const { cluster } = model();
+  const node = cluster.nodes.find(({ name }) => name === entity);
+  const isIn = (id: number, host: string) => (component: string) =>
+    entity === cluster.name || (node?.isOn(id, host) ?? `,${component}`.endsWith(`,${entity}`));
+  duty.resources.repaired(isIn(context.nodeId, context.machine.name));
+  const present = [...state().leftovers.nodes].filter(([id]) => isMember(id));
+  return present.some(([id, { host, failed }]) => failed.some(isIn(id, host)));
+}
+
+function assertUpgraded({ ring }: Dependencies): void {
+  if (ring() === undefined)
+    throw new SaError('ERR_BAD_OPERATION', 'a member runs release 0.4.0 or earlier: upgrade all nodes first');
+}

@@ -1,0 +1,140 @@
+import type { Cluster } from '../model/entities.js';
+import { AdminState } from '../states.js';
+
+/** The number of rings whose changes a definition remembers. */
+const MAX_RINGS = 64;
+
+/** Identifies a change. Its count is above those of all changes that it follows. */
+export interface Stamp {
+  readonly ring: string;
+  readonly count: number;
+}
+
+/** All that is stored besides the text. This JSON is in users' state directories and backups. */
+export interface DefinitionRecord {
+  readonly stamp: Stamp;
+  /** The ring of the first change. */
+  readonly origin: string;
+  /** Of the text. Empty if an earlier release has loaded the configuration, and has not kept its text. */
+  readonly digest: string;
+  readonly file: string;
+  /** See `ConfigurationText.nodes`. */
+  readonly nodes?: string | undefined;
+  /** The administrative states other than UNLOCKED, by entity. */
+  readonly locks: Readonly<Record<string, AdminState>>;
+  /** By node: the digest of its own file when it last took part in a change of the text. */
+  readonly files: Readonly<Record<number, string>>;
+  /** The nodes that took part in the last one. */
+  readonly members: readonly number[];
+}
+
+/** The text of the configuration in use. */
+export interface Source extends Pick<DefinitionRecord, 'digest' | 'file' | 'nodes'> {
+  readonly text: string;
+  /** An operator has given the whole text, so it does not depend on an earlier one. */
+  readonly isWhole: boolean;
+}
+
+/**
+ * The text of the configuration, and the administrative states. It is part of the replicated state in
+ * memory, which the store follows. The stamps tell which of the two is ahead.
+ */
+export class Definition {
+  record?: DefinitionRecord;
+  source?: Source;
+  /** The last stamp of each earlier ring, the latest first. */
+  earlier: readonly Stamp[] = [];
+
+  /** For compare-and-set. */
+  get version(): string {
+    return [this.record?.stamp.ring, this.record?.stamp.count, this.source?.digest, this.source?.nodes].join(' ');
+  }
+
+  /** False between `restore` and the load of the stored text. */
+  get hasItsText(): boolean {
+    return (this.record?.digest ?? '') === (this.source?.digest ?? '');
+  }
+
+  /** Whether this definition is that record, or results from changes to it. */
+  follows({ stamp, origin }: DefinitionRecord): boolean {
+    const { record, earlier } = this;
+    if (record === undefined) return false;
+    if (origin === record.origin && earlier.length === MAX_RINGS && stamp.count < earlier.at(-1)!.count) return true;
+    return [record.stamp, ...earlier].some(({ ring, count }) => ring === stamp.ring && count >= stamp.count);
+  }
+
+  /** Whether a node's file has changed since the text last did. */
+  isEdited(node: number, digest: string): boolean {
+    if (this.record === undefined) return true;
+    const { files, members } = this.record;
+    if (digest === this.record.digest || digest === files[node]) return false;
+    // A node that was absent may have been given the file that the others had then.
+    return members.includes(node) || !members.some((member) => files[member] === digest);
+  }
+
+  /**
+   * @param files the digests of the members' own files, unless the text is the recorded one
+   * @param settled the entities, if no reconfiguration is in progress
+   */
+  loaded(ring: string, source: Source, files: DefinitionRecord['files'] | undefined, settled?: Cluster): void {
+    const { record, hasItsText } = this;
+    const { digest, file, nodes } = (this.source = source);
+    if (files === undefined && nodes === record?.nodes) return;
+    this.change(ring, {
+      ...{ digest, file, nodes },
+      // This forgets the entities that have been removed.
+      ...(settled && hasItsText && { locks: locksOf(settled) }),
+      ...(files && { files: { ...record?.files, ...files }, members: Object.keys(files).map(Number) }),
+    });
+  }
+
+  administered(ring: string, cluster: Cluster, name: string): void {
+    const others = Object.entries(this.record?.locks ?? {}).filter(([one]) => one !== name);
+    this.change(ring, { locks: { ...Object.fromEntries(others), ...locksOf(cluster) } });
+  }
+
+  /** Takes over a stored record. Returns true if the text in use stays, and replaces the stored one. */
+  restore(ring: string, stored: DefinitionRecord): boolean {
+    const { record, source } = this;
+    // An operator may load a file before the cluster has read its store.
+    const keeps =
+      source !== undefined && (stored.digest === '' || (source.isWhole && record!.origin !== stored.origin));
+    this.record = stored;
+    this.earlier = [];
+    if (keeps) this.change(ring, { ...record, origin: stored.origin, locks: stored.locks });
+    else if (source !== undefined) this.source = { ...source, isWhole: false };
+    return keeps;
+  }
+
+  /** Gives the entities their recorded administrative states. */
+  applyLocks({ administered }: Cluster): void {
+    const locks = this.record?.locks;
+    if (locks === undefined) return;
+    for (const { name, state } of administered) {
+      const admin = locks[name] ?? AdminState.UNLOCKED;
+      if (admin !== recorded(state.admin)) state.admin = admin;
+    }
+  }
+
+  private change(ring: string, changes: Partial<DefinitionRecord>): void {
+    const { record } = this;
+    if (record !== undefined && record.stamp.ring !== ring)
+      this.earlier = [record.stamp, ...this.earlier].slice(0, MAX_RINGS);
+    const first = { origin: ring, digest: '', file: '', locks: {}, files: {}, members: [] };
+    this.record = { ...(record ?? first), ...changes, stamp: { ring, count: (record?.stamp.count ?? 0) + 1 } };
+  }
+}
+
+export function isSameStamp(one: Stamp | undefined, other: Stamp | undefined): boolean {
+  return one?.ring === other?.ring && one?.count === other?.count;
+}
+
+/** A restart of all nodes completes a shutdown. */
+function recorded(admin: AdminState): AdminState {
+  return admin === AdminState.SHUTTING_DOWN ? AdminState.LOCKED : admin;
+}
+
+function locksOf({ administered }: Cluster): Record<string, AdminState> {
+  const locked = administered.filter(({ state }) => state.admin !== AdminState.UNLOCKED);
+  return Object.fromEntries(locked.map(({ name, state }) => [name, recorded(state.admin)]));
+}

@@ -1,0 +1,274 @@
+import type { PluginContext, Timer } from 'chorale/sdk/engine';
+import type { ConfigurationText } from '../messages.proto.js';
+import type { AmfState } from '../replicated-state.js';
+import { isSameStamp } from './definition.js';
+import type { DefinitionRecord, Source, Stamp } from './definition.js';
+import { OwnFile } from './own-file.js';
+import { STORE } from './store.js';
+import type { AmfStore } from './store.js';
+
+const POLL_MS = 500;
+const SYNCHRONIZING_MS = 20;
+/** A message that has had no effect is repeated after this time. */
+const REPEAT_MS = 5000;
+/** The other members save a change if the first has not done so by then. */
+const TAKEOVER_MS = 1000;
+/** How long a client waits for the disks. */
+const REPLY_MS = 5000;
+/** The store regains quorum a moment after the node. After this time, another member keeps it from serving. */
+const QUORUM_MS = 10_000;
+
+interface Dependencies {
+  state(): AmfState;
+  /** All members know the rules for a definition. */
+  isUpgraded(): boolean;
+  /** This node has the state of the current ring. */
+  hasState(): boolean;
+  isFirstMember(): boolean;
+  /** The value for `ConfigurationText.nodes`. */
+  candidates(): string;
+  check(source: ConfigurationText, done: (problem: string | undefined) => void): void;
+  /** These two multicast. */
+  propose(source: ConfigurationText): void;
+  restore(base: string, record: DefinitionRecord): void;
+  becameReady(): void;
+}
+
+/** The next action until the definition in memory is the latest. */
+type Step =
+  | { readonly kind: 'wait' }
+  | { readonly kind: 'restore'; readonly record: DefinitionRecord }
+  | { readonly kind: 'load'; readonly source: ConfigurationText };
+
+interface Waiter {
+  readonly stamp: Stamp;
+  readonly until: number;
+  done(problem: string | undefined): void;
+}
+
+/**
+ * Keeps the definition in memory, the store and this node's own file in agreement. A definition that follows the stored record is
+ * saved. Any other is out of date or empty, and is replaced by that record before this node starts anything.
+ */
+export class Storage {
+  readonly ownFile: OwnFile;
+  private readonly timer: Timer;
+  private waiters: Waiter[] = [];
+  /** This node has not served yet, and has joined a cluster that is starting. */
+  private isAtStart = false;
+  private hasStarted = false;
+  private inquorateAt: number;
+  private sent: { readonly key: string; readonly at: number } | undefined;
+  private lastProblem = '';
+  private unsavedSince: number | undefined;
+
+  constructor(
+    private readonly context: PluginContext,
+    private readonly dependencies: Dependencies,
+  ) {
+    this.timer = context.clock.timer(() => this.review());
+    this.inquorateAt = context.clock.now();
+    this.ownFile = new OwnFile(context, {
+      check: dependencies.check,
+      rejected: (problem) => this.rejected(problem),
+      changed: () => this.review(),
+    });
+  }
+
+  /** Whether this node may begin to serve. */
+  get isReady(): boolean {
+    return this.store === undefined || this.isCurrent;
+  }
+
+  /** Whether the definition in memory is the latest that this ring can know. */
+  get isCurrent(): boolean {
+    return !this.awaitsStore && this.nextStep() === undefined;
+  }
+
+  /** Why a change would not be stored now. */
+  get obstacle(): string | undefined {
+    if (!this.dependencies.isUpgraded()) return 'a member runs release 0.4.0 or earlier';
+    const { store } = this;
+    if (store === undefined) return `service ${STORE.name} does not run on this node`;
+    return store.condition.state === 'unavailable' ? store.condition.text : undefined;
+  }
+
+  /** For the status. A cluster that has never stored anything, as beside Corosync, has no warning. */
+  get warning(): string | undefined {
+    const { store, definition } = this;
+    const isAhead = store?.record !== undefined && !isSameStamp(store.record.stamp, definition.record?.stamp);
+    if (!isAhead || !this.context.quorum.quorate || this.obstacle === undefined) return undefined;
+    return `a change of AMF is not stored, and would be lost if all nodes stopped: ${this.obstacle}`;
+  }
+
+  synchronized(): void {
+    const { serving, model } = this.dependencies.state();
+    this.isAtStart = !this.hasStarted && (serving.size === 0 || model?.cluster.state.started !== true);
+    this.sent = undefined;
+    this.review();
+  }
+
+  /** A proposal has been decided, or has become void. */
+  changed(): void {
+    this.timer.start(0);
+  }
+
+  rejected(problem: string): void {
+    if (problem === this.lastProblem) return;
+    this.lastProblem = problem;
+    this.context.log.log('error', `${problem}. AMF does not use this file; correct it, then: chorale amf load`);
+  }
+
+  /** The stored record has taken the place of the changes that clients wait for. */
+  replaced(): void {
+    for (const { done } of this.waiters.splice(0)) done('the stored configuration has replaced it; repeat the command');
+  }
+
+  /** Calls `done` when the last change is stored, or with the reason why it is not. */
+  whenStored(done: Waiter['done']): void {
+    const { obstacle } = this;
+    if (obstacle !== undefined) return done(obstacle);
+    this.waiters.push({ stamp: this.definition.record!.stamp, until: this.context.clock.now() + REPLY_MS, done });
+    this.changed();
+  }
+
+  private review(): void {
+    const { context, store, dependencies } = this;
+    if (store !== undefined || context.service?.('cmap') !== undefined) this.timer.start(POLL_MS);
+    if (store !== undefined) store.onChange = () => this.changed();
+    if (!context.quorum.quorate) this.inquorateAt = context.clock.now();
+    this.answerWaiters();
+    if (!this.isSynchronized) return this.timer.start(SYNCHRONIZING_MS);
+    this.ownFile.poll();
+    const step = this.nextStep();
+    const { version } = this.definition;
+    if (step?.kind === 'restore') this.once(`restore ${version}`, () => dependencies.restore(version, step.record));
+    if (step?.kind === 'load') this.propose(step.source);
+    if (step !== undefined || this.awaitsStore) return;
+    this.finishStart();
+    this.save();
+  }
+
+  private nextStep(): Step | undefined {
+    const { store, definition, ownFile, dependencies } = this;
+    if (!this.isSynchronized || store?.condition.state === 'recovering') return { kind: 'wait' };
+    if (store?.record !== undefined && this.isOutdatedBy(store.record))
+      return { kind: 'restore', record: store.record };
+    if (ownFile.isBeingRead) return { kind: 'wait' };
+    const own = ownFile.valid;
+    if (own !== undefined && this.wins(own.digest)) return { kind: 'load', source: { file: own.file, text: own.text } };
+    const { record, source } = definition;
+    if (record === undefined || record.digest === '') return undefined;
+    const known = [source, store?.text].find((one) => one?.digest === record.digest);
+    if (known === undefined) return { kind: 'wait' };
+    // The members' nodelists differ for a moment, so one of them decides.
+    if (known === source && !(dependencies.isFirstMember() && this.hasOtherNodes(source))) return undefined;
+    return { kind: 'load', source: { file: record.file, text: known.text, isRecorded: true } };
+  }
+
+  private hasOtherNodes({ nodes }: Source): boolean {
+    return nodes !== undefined && nodes !== this.dependencies.candidates();
+  }
+
+  /** Without a majority, the store has this node's last copy. That is better than nothing, and no better than a later change. */
+  private isOutdatedBy(stored: DefinitionRecord): boolean {
+    const { definition } = this;
+    const { state, reason } = this.store!.condition;
+    if (definition.follows(stored) || reason === 'conflict') return false;
+    return state === 'serving' || stored.stamp.count > (definition.record?.stamp.count ?? 0);
+  }
+
+  /** Whether this node's own file has to be loaded. */
+  private wins(digest: string): boolean {
+    const { record, source } = this.definition;
+    const hasConfiguration = this.dependencies.state().configuration !== undefined;
+    if (!record?.digest && !hasConfiguration) return true;
+    if (!this.dependencies.isUpgraded() || !this.definition.isEdited(this.context.nodeId, digest)) return false;
+    const { pushed, valid } = this.ownFile;
+    // The removal of a node edits the section too, which must not undo a later load.
+    if (pushed !== undefined) return !pushed.changesNodes || source?.file === valid!.file;
+    return this.isAtStart && record !== undefined && record.digest !== '';
+  }
+
+  private propose(source: ConfigurationText): void {
+    const { dependencies, definition } = this;
+    // Another node's proposal would displace this one.
+    if (dependencies.state().proposals.length > 0) return;
+    const { version } = definition;
+    const more = dependencies.isUpgraded() && { base: version, nodes: dependencies.candidates() };
+    this.once(`load ${version}`, () => dependencies.propose({ ...source, ...more }));
+  }
+
+  private finishStart(): void {
+    this.ownFile.pushed = undefined;
+    if (this.hasStarted || !this.context.quorum.quorate) return;
+    this.hasStarted = true;
+    this.isAtStart = false;
+    const { ownFile, definition, context } = this;
+    const own = ownFile.valid;
+    if (own !== undefined && definition.record?.digest && definition.isEdited(context.nodeId, own.digest)) {
+      const remedy = 'it takes effect with "chorale amf load", or when all nodes start';
+      context.log.log('warning', `${own.file} has been edited, but the cluster is running: ${remedy}`);
+    }
+    if (this.store !== undefined) this.dependencies.becameReady();
+  }
+
+  private save(): void {
+    const { store, definition, dependencies } = this;
+    const { record, source } = definition;
+    if (store?.condition.state !== 'serving' || record === undefined || isSameStamp(record.stamp, store.record?.stamp))
+      return void (this.unsavedSince = undefined);
+    const now = this.context.clock.now();
+    this.unsavedSince ??= now;
+    if (!dependencies.isFirstMember() && now - this.unsavedSince < TAKEOVER_MS) return;
+    this.once(`save ${JSON.stringify(store.record?.stamp)}`, () => store.save(record, source?.text ?? ''));
+  }
+
+  private answerWaiters(): void {
+    const stored = this.store?.record?.stamp;
+    const now = this.context.clock.now();
+    this.waiters = this.waiters.filter(({ stamp, until, done }) => {
+      const isStored = stored?.ring === stamp.ring ? stored.count >= stamp.count : this.isStoredLater(stamp);
+      const problem = this.obstacle ?? (now < until ? undefined : 'the disks have not confirmed it yet');
+      if (isStored || problem !== undefined) done(isStored ? undefined : problem);
+      return !isStored && problem === undefined;
+    });
+  }
+
+  /** Whether a later ring has stored a definition that has this change. */
+  private isStoredLater(stamp: Stamp): boolean {
+    const { definition } = this;
+    const stored = this.store?.record;
+    if (stored === undefined || stored.stamp.count < stamp.count) return false;
+    return definition.follows(stored) && definition.follows({ ...stored, stamp });
+  }
+
+  private once(key: string, send: () => void): void {
+    const at = this.context.clock.now();
+    if (this.sent?.key === key && at - this.sent.at < REPEAT_MS) return;
+    this.sent = { key, at };
+    send();
+  }
+
+  /** The store and the memory are compared only when both belong to the same ring. */
+  private get isSynchronized(): boolean {
+    return this.dependencies.hasState() && (this.store === undefined || !this.context.ring.synchronizing);
+  }
+
+  private get awaitsStore(): boolean {
+    const isLate = this.context.quorum.quorate && this.context.clock.now() - this.inquorateAt > QUORUM_MS;
+    return this.store?.condition.reason === 'no-quorum' && !isLate;
+  }
+
+  private get definition() {
+    return this.dependencies.state().definition;
+  }
+
+  /** A service that has failed is not announced on the next ring. */
+  private get store(): AmfStore | undefined {
+    const { context } = this;
+    if (!this.dependencies.isUpgraded() || context.ring.servicesOf?.(context.nodeId)?.has(STORE.id) === false)
+      return undefined;
+    return context.service?.<AmfStore>(STORE.name);
+  }
+}
