@@ -48,6 +48,15 @@ export const amf: Scenario = {
           await one.call(Amf.progress, request);
         }),
       ),
+      row('editable, settled, inspect, inspected, move; the requests of a command, 10 times', () =>
+        times(10, async (i) => {
+          await ignored(one.call(Amf.editable));
+          await one.call(Amf.inspect, { agents: [] });
+          const unit = `safSu=n2,safSg=a${i},safApp=a${i}`;
+          await ignored(one.call(Amf.move, { instance: `safSi=a${i},safApp=a${i}`, unit }));
+          await one.call(Amf.settled, { application: `safApp=a${i}` });
+        }),
+      ),
       row('failed; a process that 40 components monitor exits', async () => {
         const child = spawn('/bin/sleep', ['60']);
         await times(RUNNING - 10, (i) => one.call(Amf.pmStart, { ...component(i), pid: child.pid!, errors: 3 }));

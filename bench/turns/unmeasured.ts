@@ -7,6 +7,7 @@ export const UNMEASURED: Readonly<Record<string, readonly string[]>> = {
     'map.import',
   ],
   'only nodes send them, and their handlers do the work of respond and serving': ['amf.late', 'amf.fenced'],
+  'only a start of all nodes sends it, and its handler does the work of administer': ['amf.restore'],
   'they change one record, and need a watchdog, a failing device, a node outside the domain or the original tools': [
     'fence.demand',
     'fence.monitored',

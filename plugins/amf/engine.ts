@@ -189,8 +189,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     return this.duty.resources.records.failure;
   }
 
-  get storageWarning(): string | undefined {
-    return this.storage.warning;
+  get unsavedCause(): string | undefined {
+    return this.storage.unsavedCause;
   }
 
   /** The other nodes may be forming a ring without this one. */

@@ -6,7 +6,7 @@ const MAX_NAMES = 3;
 /** Warnings about quorum, and about components that keep failing, or that AMF has given up. */
 export function warningsOf(
   applications: readonly ApplicationHealth[],
-  { quorum, recordFailure, failedLeftovers = [] }: Partial<AmfEngine> = {},
+  { quorum, recordFailure, unsavedCause, failedLeftovers = [] }: Partial<AmfEngine> = {},
 ): string[] {
   const failed = applications.flatMap((one) => one.failed);
   const looping = applications.flatMap((one) => one.crashLooping);
@@ -14,6 +14,8 @@ export function warningsOf(
   const obstacle = quorum?.obstacle ?? recordFailure;
   if (obstacle !== undefined) warnings.push(`AMF starts nothing on this node, because ${obstacle}`);
   if (quorum?.warning !== undefined) warnings.push(quorum.warning);
+  if (unsavedCause !== undefined)
+    warnings.push(`a change of AMF is not stored, and would be lost if all nodes stopped: ${unsavedCause}`);
   if (failed.length > 0) {
     warnings.push(`AMF cannot start or stop ${listOf(failed)}: see the log of that node, then chorale amf repaired`);
   }

@@ -93,12 +93,11 @@ export class Storage {
     return store.condition.state === 'unavailable' ? store.condition.text : undefined;
   }
 
-  /** For the status. A cluster that has never stored anything, as beside Corosync, has no warning. */
-  get warning(): string | undefined {
+  /** Why the memory stays ahead of the store. Undefined if nothing was ever stored, as beside Corosync. */
+  get unsavedCause(): string | undefined {
     const { store, definition } = this;
     const isAhead = store?.record !== undefined && !isSameStamp(store.record.stamp, definition.record?.stamp);
-    if (!isAhead || !this.context.quorum.quorate || this.obstacle === undefined) return undefined;
-    return `a change of AMF is not stored, and would be lost if all nodes stopped: ${this.obstacle}`;
+    return isAhead && this.context.quorum.quorate ? this.obstacle : undefined;
   }
 
   synchronized(): void {
