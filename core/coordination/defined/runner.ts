@@ -11,7 +11,7 @@ import type { Code, Thread, ThreadEvent } from './thread.js';
 
 /** After this many deaths outside of handlers, with no task done in between, the tasks that wait for the thread fail. */
 const MAX_DEATHS = 3;
-/** A new copy is cheaper than this many updates beyond the number of keys. */
+/** A copy is dropped when it lacks this many updates beyond half of the keys, so that an idle thread stops costing a lookup per write. */
 const MAX_SURPLUS_UPDATES = 10_000;
 
 /** The end of a job. A task without a result that is not blamed has to be given again. */
@@ -95,7 +95,8 @@ export class Runner {
   }
 
   written(key: string): void {
-    if (this.hasCopy && this.stale.add(key).size > this.host.current.keys.size + MAX_SURPLUS_UPDATES) this.dropCopy();
+    if (!this.hasCopy) return;
+    if (this.stale.add(key).size > this.host.current.keys.size / 2 + MAX_SURPLUS_UPDATES) this.dropCopy();
   }
 
   dropCopy(): void {

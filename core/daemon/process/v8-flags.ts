@@ -1,7 +1,11 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+import { isMainThread } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 
 /** Target size of V8's new space in bytes, both semispaces together. */
 const NEW_SPACE = 4 * 1024 * 1024;
+/** The size of each semispace in a worker that allocates much, in MiB. */
+const WORKER_SEMISPACE_MB = 4;
 /** Bounds the allocation, in case a smaller new space was requested. */
 const LISTS = 500;
 const LIST_LENGTH = 1000;
@@ -30,6 +34,15 @@ export function setV8Flags(): void {
   // V8 discards a class's optimized code two collections after its last instance, so the connection code would be recompiled for each
   // client that connects alone.
   setFlagsFromString('--retain-maps-for-n-gc=1000000');
+}
+
+/** The workers of a daemon cannot grow their new space either, and one that stays at 2 MiB collects garbage a quarter of its time. */
+export function withLargerNewSpace(create: () => Worker): Worker {
+  // An embedded node leaves the flags of its program alone.
+  if (!isMainThread) return create();
+  // V8 reads the flag when the new thread creates its heap.
+  setFlagsFromString(`--min-semi-space-size=${WORKER_SEMISPACE_MB}`);
+  return create().once('online', () => setFlagsFromString('--min-semi-space-size=0'));
 }
 
 /**

@@ -1,4 +1,4 @@
-import { concat } from '../../base/bytes.js';
+import { Slab } from '../../base/slab.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { Steps } from '../../base/turns.js';
 import { Nothing, viewed } from '../../protocol/operations.js';
@@ -190,6 +190,11 @@ function* inSequence(all: readonly Steps[]): Steps {
 }
 
 function tagged(tag: number, records: Iterable<Uint8Array>): Iterable<Uint8Array> {
-  const prefix = Uint8Array.of(tag);
-  return encodeEach(records, (record) => concat([prefix, record]));
+  const slab = new Slab();
+  return encodeEach(records, (record) => {
+    const bytes = slab.allocate(1 + record.length);
+    bytes[0] = tag;
+    bytes.set(record, 1);
+    return bytes;
+  });
 }

@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import { attempt, messageOf } from '../../../base/errors.js';
+import { withLargerNewSpace } from '../../../daemon/process/v8-flags.js';
 import { loadNative } from '../../../platform/native.js';
 import { atOrdinaryPriority } from '../../../platform/ordinary-priority.js';
 import { packageFolder } from '../../../platform/package-folder.js';
@@ -81,7 +82,7 @@ export class ServiceWorker {
   private start(workerData: ThreadData): Worker {
     const resourceLimits = { maxOldGenerationSizeMb: this.limits.heapMb };
     const create = (): Worker => new Worker(packageFolder() + MAIN, { workerData, resourceLimits, name: 'service' });
-    const worker = atOrdinaryPriority(loadNative(), create);
+    const worker = atOrdinaryPriority(loadNative(), () => withLargerNewSpace(create));
     let failure: string | undefined;
     worker.on('message', (message: FromThread) => this.onMessage(message));
     worker.on('error', (error: NodeJS.ErrnoException) => {
