@@ -59,7 +59,11 @@ export async function createDaemonNode(options: DaemonOptions): Promise<Daemon> 
  * Resolves to the errors that a real start would fail with.
  * @param portsAreFree false if a running daemon, possibly this one, holds the ports
  */
-export async function tryDaemonNode(options: DaemonOptions, portsAreFree: boolean): Promise<StartError[]> {
+export async function tryDaemonNode(
+  options: DaemonOptions,
+  services: Promise<ImportedServices>,
+  portsAreFree: boolean,
+): Promise<StartError[]> {
   const { config } = options;
   const errors: StartError[] = [];
   const attempt = async (step: () => Promise<unknown>): Promise<void> => {
@@ -78,12 +82,12 @@ export async function tryDaemonNode(options: DaemonOptions, portsAreFree: boolea
     keys = readKeys(config, loggerOf('KNET'));
   });
   await attempt(async () => {
-    const daemon = new RunningDaemon(options, await importServices(importContained, config, config.services));
+    const daemon = new RunningDaemon(options, await services);
     daemon.bind(recorderPart, NO_RECORDER);
     await daemon.assemble(() => openAloneTransport(config, small, loggerOf, keys));
-    const services = daemon.node.hub.serviceNames;
+    const { serviceNames } = daemon.node.hub;
     daemon.node.crash();
-    if (portsAreFree) checkClientSockets(services, daemon.socketPath);
+    if (portsAreFree) checkClientSockets(serviceNames, daemon.socketPath);
   });
   if (portsAreFree) {
     await attempt(async () => (await roleOf(config).openTransport(config, small, loggerOf, keys)).transport.close());

@@ -17,6 +17,7 @@ import { LocalMachine } from '../daemon/machine/local-machine.js';
 import { MachineStore, StoredFiles } from '../daemon/machine/machine-store.js';
 import { importContained } from '../coordination/daemon/threads/import.js';
 import { importServices } from '../daemon/node-plugins.js';
+import type { ImportedServices } from '../daemon/node-plugins.js';
 import { basicFaults, fatal, lacksAddon } from '../daemon/process/basic-faults.js';
 import { DaemonExit } from '../daemon/process/exit-codes.js';
 import { stateDirectoryError } from '../daemon/process/requirements.js';
@@ -48,10 +49,14 @@ export async function validate(candidate: Candidate, installed?: Installed): Pro
     const text = `${config.file}: the node cannot start: this machine does not have its address, ${address}`;
     faults.push(...fatal(Source.HOST, [new StartError(DaemonExit.TRANSPORT, text)]));
   }
+  // The import of a defined service starts a thread, so both checks share one.
+  const services = importServices(importContained, config, config.services);
+  // A plugin that cannot be imported is reported by the dry run as a start error.
+  const imported = await services.catch(() => []);
   if (hasAddon)
-    faults.push(...fatal(Source.START, await tryNode(config, installed?.isRunning === false && hasAddress)));
+    faults.push(...fatal(Source.START, await tryNode(config, services, installed?.isRunning === false && hasAddress)));
   if (hasAddon && installed) faults.push(...fatal(Source.HOST, await checkOwnership(config)));
-  return [...faults, ...(await pluginFaults(candidate))];
+  return [...faults, ...(await pluginFaults(candidate, imported))];
 }
 
 /** Puts the candidate in place of its file, and remembers which files the plugins read from the disk. */
@@ -73,14 +78,13 @@ class CandidateFiles extends StoredFiles {
   }
 }
 
-async function pluginFaults(candidate: Candidate): Promise<Fault[]> {
+async function pluginFaults(candidate: Candidate, imported: ImportedServices): Promise<Fault[]> {
   const { config } = candidate;
   const files = new CandidateFiles(candidate);
   const values = new Map(config.entries.map(({ path, value }) => [path, value]));
   const keys = (prefix: string): string[] => [...values.keys()].filter((key) => key.startsWith(prefix));
   const faults: Fault[] = [];
-  // A plugin that cannot be imported is reported by the dry run as a start error.
-  for (const { request } of await importServices(importContained, config, config.services).catch(() => [])) {
+  for (const { request } of imported) {
     const { plugin, settings = {} } = request;
     const source = `service ${plugin.service.name}`;
     const report = (severity: Fault['severity'], lines: readonly string[] = []): void => {
@@ -119,10 +123,14 @@ function passwordWarnings(file: string): string[] {
   return isPublic ? [`${file} has passwords, and every user can read it: run "chmod o-r" on it`] : [];
 }
 
-async function tryNode(config: ClusterConfig, portsAreFree: boolean): Promise<StartError[]> {
+async function tryNode(
+  config: ClusterConfig,
+  services: Promise<ImportedServices>,
+  portsAreFree: boolean,
+): Promise<StartError[]> {
   const files = new FileDisk(config.system.stateDir);
   const disk: Disk = { read: (key) => files.read(key), write: (_key, _bytes, done) => done() };
-  return tryDaemonNode({ config, logging: silent, disk }, portsAreFree);
+  return tryDaemonNode({ config, logging: silent, disk }, services, portsAreFree);
 }
 
 const silent: Logging = {

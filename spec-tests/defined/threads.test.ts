@@ -59,6 +59,17 @@ describe('the threads of a defined service in a daemon', () => {
     expect(await client.failedTimers('careless').list()).to.deep.equal([]);
   });
 
+  it('says that another service has no such timers', async () => {
+    for (const args of [
+      ['failed', 'cpg'],
+      ['drop', 'coordination', '--all'],
+    ])
+      expect((await cluster.command(1, 'service', ...args)).stderr).to.include(
+        'not one that defineService has created',
+      );
+    expect((await cluster.command(1, 'service', 'failed', 'none')).stderr).to.include('does not serve "none"');
+  });
+
   it('starts a new thread with the loaded code, whatever has become of the files', async () => {
     const files = { 'a.mjs': 'export default 1;', 'b.cjs': "exports.b = 2 + require('./c');", 'c.json': '4' };
     const save = (): void => Object.entries(files).forEach(([file, text]) => writeFileSync(path(file), text));

@@ -222,15 +222,15 @@ describe("a fatal error of V8 in a service's handler @alone", function () {
     }
   });
 
-  it("does not keep an embedded node's close() waiting", () => {
+  it("makes an embedded node's close() fail instead of waiting", () => {
     const program = `import { startNode } from 'chorale'; import careless from '${BUILT}';
       const cluster = await startNode({ services: [new URL('${BUILT}')] });
       console.log(await cluster.service(careless).change('fatal').catch(({ code }) => code));
-      await cluster.close();
-      process.stdout.write('closed', () => process.kill(process.pid));`;
+      const end = await cluster.close().then(() => 'closed', ({ code }) => code);
+      process.stdout.write(end, () => process.kill(process.pid));`;
     const options = { encoding: 'utf8', timeout: 120_000 } as const;
     const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program], options);
-    expect(stdout, stderr).to.equal('HANDLER_FAILED\nclosed');
+    expect(stdout, stderr).to.equal('HANDLER_FAILED\nSTOP_FAILED');
   });
 });
 

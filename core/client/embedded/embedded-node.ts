@@ -44,7 +44,7 @@ export class EmbeddedNode implements LibraryBindings {
   readonly #thread: Worker;
   readonly #started: Promise<unknown>;
   /** Resolves if the thread outlasts its node for too long. */
-  readonly #overdue: Promise<void>;
+  readonly #overdue: Promise<ClusterError>;
   #isRunning = true;
 
   private constructor(
@@ -86,9 +86,10 @@ export class EmbeddedNode implements LibraryBindings {
     });
     this.#overdue = new Promise((resolve) => {
       const giveUp = (): void => {
-        const cause = 'a handler or a disk still blocks its thread, which keeps this program from exiting';
-        log(`warning [MAIN  ] node "${this.name}" has stopped, but ${cause}`);
-        resolve();
+        const cause = `a handler or a disk still blocks its thread, which may hold ${settings.stateDir} and the node's ports`;
+        const text = `node "${this.name}" has not stopped: ${cause}. Await "node.ended", or end this program with a signal`;
+        log(`error   [MAIN  ] ${text}`);
+        resolve(new ClusterError('STOP_FAILED', text));
       };
       thread.on('message', ({ kind }: FromNode) => {
         if (kind !== 'ended') return;
@@ -134,10 +135,11 @@ export class EmbeddedNode implements LibraryBindings {
     return connectToThread(this.#thread, service);
   };
 
-  /** Leaves the ring gracefully. `close()` of the client calls this. */
+  /** Leaves the ring gracefully. `close()` of the client calls this. Rejects with STOP_FAILED if the thread does not end. */
   async stop(): Promise<void> {
     this.#thread.postMessage({ kind: 'leave' } satisfies ToNode);
-    await Promise.race([this.ended, this.#overdue]);
+    const overdue = await Promise.race([this.ended.then(() => undefined), this.#overdue]);
+    if (overdue !== undefined && this.#isRunning) throw overdue;
   }
 }
 

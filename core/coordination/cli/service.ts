@@ -1,19 +1,43 @@
 import { printable } from '../../base/printable.js';
 import type { CommandFamily } from '../../command/command-io.js';
-import { failed, usage } from '../../command/context.js';
+import { failed, usage, withControl } from '../../command/context.js';
+import type { DaemonChoice } from '../../command/context.js';
 import { done, show, withExamples, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
+import type { FailedTimers } from '../client/failed-timers.js';
+import { timerListTitle } from '../protocol/defined.js';
 import { withCluster } from './with-cluster.js';
 
 const REPAIRS = [
   [
     'retry',
     'run failed timers again',
-    'Runs timers that were set aside now, with a new count of attempts.',
+    'Runs timers that were set aside now, with a new count of attempts. A key may also name a timer that has failed and has attempts left.',
     'started again',
   ],
-  ['drop', 'remove failed timers', 'Removes timers that were set aside.', 'removed'],
+  [
+    'drop',
+    'remove failed timers',
+    'Removes timers that were set aside. A key may also name a timer that has failed and has attempts left.',
+    'removed',
+  ],
 ] as const;
+
+/** Another kind of service would take the requests for its own. A satellite lists no defined service, so an unknown name passes. */
+async function withTimers<T>(
+  choice: DaemonChoice,
+  name: string,
+  work: (timers: FailedTimers) => Promise<T>,
+): Promise<T> {
+  await withControl(choice, async (control) => {
+    const hosted = (await control.status()).services.find(({ service }) => service === name);
+    if (hosted?.state !== 'running') return;
+    const lists = await control.lists({ service: name, search: '', skip: 0, limit: 1 });
+    if (!lists.some(({ title }) => title === timerListTitle(name)))
+      throw usage(`service ${name} is not one that defineService has created, and only those have failed timers`);
+  });
+  return withCluster(choice, (cluster) => work(cluster.failedTimers(name)));
+}
 
 /** `chorale service`. */
 export const serviceFamily: CommandFamily = (program, { io, daemon }) => {
@@ -32,7 +56,7 @@ export const serviceFamily: CommandFamily = (program, { io, daemon }) => {
     .description('Lists the timers that have no attempt left, each with its handler and the error of its last attempt.')
     .argument('<service>', 'the name of the service')
     .action(async (name: string, options: JsonOption) => {
-      const timers = await withCluster(daemon(), (cluster) => cluster.failedTimers(name).list());
+      const timers = await withTimers(daemon(), name, (timers) => timers.list());
       const lines = (): string[] =>
         timers.map(({ key, handler, attempts, error }) =>
           printable(`${key}  ${handler}  attempt ${attempts}: ${error}`),
@@ -44,15 +68,15 @@ export const serviceFamily: CommandFamily = (program, { io, daemon }) => {
       .summary(summary)
       .description(description)
       .argument('<service>', 'the name of the service')
-      .argument('[key]', 'the key of a failed timer')
-      .option('--all', 'all failed timers of the service')
+      .argument('[key]', 'the key of a timer that has failed at least once')
+      .option('--all', 'all timers of the service that were set aside')
       .action(async (name: string, key: string | undefined, options: JsonOption & { all?: true }) => {
         if ((key === undefined) === (options.all === undefined)) throw usage('give either the key of a timer or --all');
         const keys = key === undefined ? 'all' : [key];
-        const count = await withCluster(daemon(), (cluster) => cluster.failedTimers(name)[action](keys));
+        const count = await withTimers(daemon(), name, (timers) => timers[action](keys));
         if (count === 0 && key !== undefined)
           throw failed(
-            printable(`service ${name} has no failed timer "${key}": see "chorale service failed ${name}"`),
+            printable(`service ${name} has no failed timer "${key}": see "chorale list timers"`),
             'NOT_FOUND',
           );
         done(io, options, `${count} ${count === 1 ? 'timer' : 'timers'} ${result}`, { count });

@@ -24,6 +24,7 @@ export async function startNode(options: EmbeddedOptions = {}): Promise<Embedded
     afterMicrotasks: process.nextTick,
     closed: () => node.stop(),
   });
-  void node.ended.then(() => cluster.close({ graceMs: 0 }));
+  // An earlier `close` may have failed, and its caller knows that.
+  node.ended.then(() => cluster.close({ graceMs: 0 })).catch(() => undefined);
   return Object.assign(cluster, { node });
 }

@@ -18,13 +18,14 @@ import { lastNumber } from '../../replication/sessions/table.js';
 import type { SessionEntry } from '../../replication/sessions/table.js';
 import { Entry } from '../engine/map/entry.js';
 import { DefinedOperations, NO_BYTES } from '../protocol/defined.js';
-import { Effects, Invocation, NodeCode, Piece, Submission } from '../protocol/defined.proto.js';
+import { Effects, Invocation, NodeCode, Piece, RetryRequest, Submission } from '../protocol/defined.proto.js';
 import type { Write } from '../protocol/defined.proto.js';
 import type { Defined } from '../protocol/definition.js';
 import { Executor } from './executor.js';
 import { Incidents } from './incidents.js';
 import { Interpreter } from './interpreter.js';
 import type { InterpreterHost } from './interpreter.js';
+import { MigrationAttempts } from './migration-attempts.js';
 import { missingHandlers } from './monitoring.js';
 import { Reads } from './reads.js';
 import { StagedEffects } from './staged-effects.js';
@@ -34,7 +35,7 @@ import { SERVICE_THREADS, inlineThread } from './thread.js';
 import type { Code, OpenThread, Thread, ThreadListener } from './thread.js';
 import { TIMER_PREFIX, hasFailed } from './timers.js';
 import type { Transaction } from './transaction.js';
-import { canRun, checkRemainingCode, obstacleOf } from './versions.js';
+import { canRun, checkRemainingCode, failureOf, obstacleOf } from './versions.js';
 
 const SUBMIT = ordered(32, Submission, Nothing);
 const PIECE = ordered(33, Piece, Nothing);
@@ -63,6 +64,7 @@ export class DefinedEngine extends SessionEngine {
   /** For the simulator's checks. */
   observer: { ran(transaction: Transaction): void; applied(revision: number): void } | undefined;
   readonly incidents: Incidents;
+  readonly attempts: MigrationAttempts;
   private readonly host = this.part(StatePart).host;
   private readonly replica = this[DURABLE]!.replica;
   private readonly reads: Reads = new Reads(this.host, this);
@@ -80,6 +82,7 @@ export class DefinedEngine extends SessionEngine {
   ) {
     super(context, { id: installed.id, name: installed.name, logLimits }, [(host) => new StatePart(host)]);
     this.executor = new Executor(this);
+    this.attempts = new MigrationAttempts(installed, context.replaced !== undefined);
     this.incidents = new Incidents(this.name, context, (incident) =>
       this.command(SUBMIT, { executor: 0, owner: '', tag: 0, batch: NO_BYTES, incident }),
     );
@@ -131,7 +134,7 @@ export class DefinedEngine extends SessionEngine {
 
   get upgrade(): Upgrade {
     const { version, failure } = this.current.header;
-    const problem = failure === '' ? this.obstacle : obstacleOf(this.name, this.current);
+    const problem = failure === '' ? this.obstacle : this.migrationFailure;
     const isOutdated = this.installed.version < version;
     return {
       isMigrating: this.isMigrating,
@@ -213,7 +216,8 @@ export class DefinedEngine extends SessionEngine {
   protected override announcement(): Uint8Array {
     const { version, changes, reads } = this.installed;
     const previous = (this.earlierCode(this.current.header.version) ?? this.earlier[0])?.version ?? 0;
-    return NodeCode.encode({ node: this.nodeId, version, previous, operations: Object.keys({ ...changes, ...reads }) });
+    const code = { node: this.nodeId, version, previous, operations: Object.keys({ ...changes, ...reads }) };
+    return concat([NodeCode.encode(code), RetryRequest.encode({ fingerprint: this.attempts.request(this.current) })]);
   }
 
   protected override activated(activation: Activation): void {
@@ -222,6 +226,8 @@ export class DefinedEngine extends SessionEngine {
     const { header } = this.current;
     const absent = header.voters.filter(({ node }) => listed.includes(node) && !participants.has(node));
     const present = Array.from(participants.values(), ({ announcement }) => NodeCode.decode(announcement));
+    for (const { announcement } of participants.values())
+      this.attempts.requested(RetryRequest.decode(announcement).fingerprint);
     header.voters = [...present, ...absent];
     header.failure = '';
     header.version ||= this.current.agreedVersion;
@@ -234,6 +240,7 @@ export class DefinedEngine extends SessionEngine {
 
   protected override stateReplaced(): void {
     this.staged = undefined;
+    this.attempts.ended();
     this.executor.reset();
     super.stateReplaced();
     this.reads.reset();
@@ -243,13 +250,20 @@ export class DefinedEngine extends SessionEngine {
   protected override availabilityChanged(): void {
     super.availabilityChanged();
     if (this.availability.state === 'unavailable') this.executor.dropSubmissions();
-    if (this.availability.state === 'serving') this.prepareCode();
+    if (this.availability.state === 'serving') {
+      this.attempts.asks = false;
+      this.prepareCode();
+    }
     this.proceed();
   }
 
   protected override expired(key: string): void {
     super.expired(key);
     this.proceed();
+  }
+
+  private get migrationFailure(): string {
+    return this.obstacle ?? failureOf(this.name, this.current, true);
   }
 
   private prepareCode(): void {
@@ -366,11 +380,12 @@ export class DefinedEngine extends SessionEngine {
 
   private migrated(version: number, failure: string): void {
     Object.assign(this.current.header, { version, failure });
+    this.attempts.ended();
     this.reads.reset();
     this.restart();
     if (this.replica.isReplaying) return;
     this.prepareCode();
     if (failure === '') this.log.log('notice', `Service ${this.name} has migrated to version ${version}`);
-    else this.log.log('error', obstacleOf(this.name, this.current));
+    else this.log.log('error', this.migrationFailure);
   }
 }

@@ -1,8 +1,9 @@
+import { concat } from '../../base/bytes.js';
 import type { Timer } from '../../base/clock.js';
 import { ChangeBatch } from '../../protocol/sessions.proto.js';
 import { lastNumber } from '../../replication/sessions/table.js';
 import type { Entry } from '../engine/map/entry.js';
-import { NO_BYTES, invocationOf } from '../protocol/defined.js';
+import { HANDLER_FAILED, NO_BYTES, invocationOf } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import type { Submission } from '../protocol/defined.proto.js';
 import { decodeValue } from '../protocol/values.js';
@@ -33,10 +34,9 @@ export class Executor {
   private draft: Draft | undefined;
   /** The job that the thread has. Its end waits here while this node cannot propose. */
   private job: { readonly finish: (end: JobEnd) => void; end?: JobEnd } | undefined;
-  /** Why calls, timers and the migration have to fail without running again: each has cost a thread. */
+  /** Why calls and timers have to fail without running again: each has cost a thread. */
   private readonly callVerdicts = new Map<string, string>();
   private readonly timerVerdicts = new Map<string, string>();
-  private migrationVerdict: string | undefined;
   /** The handlers whose last timer has cost a thread. Their timers run last, since each may take the whole time limit. */
   private readonly suspects = new Set<string>();
   /** Timers and clients alternate. */
@@ -135,20 +135,23 @@ export class Executor {
   }
 
   private migrate(draft: Draft): void {
-    const [from, to] = [this.host.current.header.version, this.host.code.version];
+    const { attempts, current, code } = this.host;
+    const [from, to] = [current.header.version, code.version];
     const end = (writes: Uint8Array, failure: string): void => {
       draft.propose(writes, { version: failure === '' ? to : from, failure });
       draft.migration = draft.head;
     };
-    if (this.migrationVerdict !== undefined) return end(NO_BYTES, this.migrationVerdict);
+    const known = draft.isOpen ? undefined : attempts.failure(current);
+    if (known !== undefined) return end(encodeWrites([known.write]), known.text);
     if (draft.proposed.size >= MIGRATION_WINDOW) return;
     const kind = draft.isOpen ? GroupKind.MIGRATED : GroupKind.MIGRATION;
     const tasks = [{ operation: 0, request: Invocation.encode(invocationOf('migrate', [from])) }];
     this.start(draft, [{ kind, serial: 0, tasks }], ({ groups: [done], blamed }) => {
-      this.migrationVerdict = blamed && `the error that ${blamed.text}`;
+      attempts.verdict = blamed && `${HANDLER_FAILED}: ${blamed.text}`;
       if (done === undefined || draft !== this.draft) return;
-      if (done.hasMore) draft.proposePart(done.writes);
-      else end(done.writes, done.results.map(({ body }) => decodeValue(body)).join());
+      if (done.hasMore) return draft.proposePart(done.writes);
+      const writes = concat([done.writes, encodeWrites(attempts.cleanUp(this.host.current))]);
+      end(writes, done.results.map(({ body }) => decodeValue(body)).join());
     });
   }
 

@@ -1,20 +1,20 @@
 import { printable } from '../../base/printable.js';
 import type { PluginList, PluginMonitoring, StatusSection } from '../../host/plugin-monitoring.js';
-import { own } from '../protocol/defined.js';
+import { own, timerListTitle } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import type { DefinedEngine } from './engine.js';
-import { TIMER_PREFIX, hasFailed } from './timers.js';
+import { MIGRATION_KEY, TIMER_PREFIX, hasFailed } from './timers.js';
 import { nodesText } from './versions.js';
 
 export function monitoringOf(name: string): PluginMonitoring<DefinedEngine> {
   const timers: PluginList<DefinedEngine> = {
     name: 'timers',
-    title: `Timers of ${name}`,
+    title: timerListTitle(name),
     columns: ['Key', 'Handler', 'State', 'Attempts', 'Error'],
     size: ({ current }) => current.timers.size,
     *entries(engine) {
       // The keys may change at each step.
-      for (let key = ''; ;) {
+      for (let key = MIGRATION_KEY; ;) {
         const { keys } = engine.current;
         key = keys.keysFrom(`${key}\0`).next().value ?? '';
         if (!key.startsWith(TIMER_PREFIX)) return;
@@ -47,7 +47,7 @@ function statusOf(engine: DefinedEngine): StatusSection {
   return {
     fields: {
       version,
-      keys: current.keys.size,
+      keys: current.keys.size - Number(current.keys.entries.has(MIGRATION_KEY)),
       ...(!('open' in engine.code) && { handlers: "on the node's own thread, without limits" }),
       ...(behind !== '' && { upgrade: `version ${newest} is missing on ${behind}` }),
     },

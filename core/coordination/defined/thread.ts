@@ -15,6 +15,8 @@ export interface Outline extends Pick<Definition, 'name' | 'id' | 'version' | 'l
 
 /** A definition that worker threads import. */
 export interface ThreadedCode extends Outline {
+  /** Differs when the sources or the node's limits do. */
+  readonly fingerprint: string;
   /** The thread starts again for the next job after its death, with the same code. */
   open(listener: ThreadListener): Thread;
 }

@@ -6,8 +6,10 @@ import type { Outline } from './thread.js';
 
 /** Timers are stored under keys that begin with this, so that they are part of each transaction. */
 export const TIMER_PREFIX = '\0';
+/** The stored failure of a migration. No handler can see or write this key. */
+export const MIGRATION_KEY = TIMER_PREFIX;
 /** A failed timer is one that is due in a century, so that a node of release 0.4.0 keeps it like any other. */
-const FAILED_MS = 100 * 365 * 86_400_000;
+export const FAILED_MS = 100 * 365 * 86_400_000;
 const MAX_BACKOFF_MS = 3_600_000;
 const MAX_ERROR_LENGTH = 300;
 
@@ -35,6 +37,7 @@ export class TimerIndex {
   size = 0;
 
   count({ key, value }: Entry, by: 1 | -1): void {
+    if (key === MIGRATION_KEY) return;
     const timer = Invocation.view(value);
     const count = (this.handlers.get(timer.name) ?? 0) + by;
     if (count > 0) this.handlers.set(timer.name, count);

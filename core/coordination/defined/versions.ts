@@ -1,6 +1,7 @@
 import { stays } from '../../host/departure.js';
 import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
+import { HANDLER_FAILED } from '../protocol/defined.js';
 import type { NodeCode } from '../protocol/defined.proto.js';
 import type { DefinedState } from './state.js';
 
@@ -49,14 +50,24 @@ export function checkRemainingCode(
   return { obstacle: `${needs}, which no remaining node runs: ${remedy}`, isPermanent: true };
 }
 
-/** Why the installed handlers cannot run. */
-export function obstacleOf(service: string, { header, agreedVersion }: DefinedState): string {
-  const { version, failure, voters } = header;
-  if (failure !== '') {
-    const text = `the migration of service ${service} from version ${version} has failed with ${failure}`;
-    return `${text}. The state is unchanged: correct "migrate", or return a node to version ${version}`;
-  }
-  const absent = voters.filter((voter) => voter.version === agreedVersion);
+/** The failure of the migration, with its consequence and its remedy. */
+export function failureOf(service: string, { header: { version, failure } }: DefinedState, serves: boolean): string {
+  const command = `"chorale plugin restart ${service} --fresh"`;
+  const consequence = serves
+    ? `version ${version} still serves`
+    : `calls wait, because no member runs version ${version}: return a node to it, or complete the migration`;
+  const remedy = failure.startsWith(HANDLER_FAILED)
+    ? `No node repeats it with the same code and limits: correct them on all nodes, or try again with ${command}`
+    : `Correct "migrate", and load it on all nodes with ${command}`;
+  const text = `the migration of service ${service} from version ${version} has failed with ${failure}`;
+  return `${text}. The state is unchanged, and ${consequence}. ${remedy}`;
+}
+
+/** Why no member's handlers can run. */
+export function obstacleOf(service: string, state: DefinedState): string {
+  const { header, agreedVersion } = state;
+  if (header.failure !== '') return failureOf(service, state, false);
+  const absent = header.voters.filter((voter) => voter.version === agreedVersion);
   const remedy =
     absent.length > 0
       ? `start ${nodesText(absent)}, or install that version on a member`

@@ -28,6 +28,9 @@ export interface Thrown {
   readonly at: string | undefined;
 }
 
+/** Commands tell a defined service from others by this list. */
+export const timerListTitle = (service: string): string => `Timers of ${service}`;
+
 export const NO_BYTES = new Uint8Array(0);
 
 export function encodeOptional(value: unknown, what: string): Uint8Array {

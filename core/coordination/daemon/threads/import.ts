@@ -66,7 +66,8 @@ async function importInThread(place: string, { settings = {} }: ImportOptions): 
   if (problem !== undefined) throw new PluginError('PLUGIN_IMPORT_FAILED', `${place}: ${problem}.`);
   const module = new ThreadedModule({ url, sources: result.sources }, limitsWith(result.outline.limits));
   module.keep(worker, events);
-  return pluginOf({ ...result.outline, open: (listener: ThreadListener) => module.open(listener) });
+  const fingerprint = JSON.stringify([result.hash, overrides]);
+  return pluginOf({ ...result.outline, fingerprint, open: (listener: ThreadListener) => module.open(listener) });
 }
 
 /** A problem counts only for a defined service, because another plugin may use these keys in its own way. */

@@ -76,7 +76,7 @@ async function load(): Promise<ImportResult> {
   const plugin = Object(defaultExport(imported.namespace));
   if (!Object.hasOwn(plugin, ONLY_DEFINITION)) return { kind: 'other' };
   serve(plugin[DEFINITION]);
-  return { kind: 'imported', outline: outlineOf(plugin[DEFINITION]), sources: imported.sources };
+  return { kind: 'imported', outline: outlineOf(plugin[DEFINITION]), sources: imported.sources, hash: imported.hash };
 }
 
 function failureOf(error: unknown): ImportResult {

@@ -26,7 +26,7 @@ export interface ThreadData {
 }
 
 export type ImportResult =
-  | { readonly kind: 'imported'; readonly outline: Outline; readonly sources: Uint8Array }
+  | { readonly kind: 'imported'; readonly outline: Outline; readonly sources: Uint8Array; readonly hash: number }
   /** The default export is not a plain result of `defineService`. */
   | { readonly kind: 'other' }
   | {

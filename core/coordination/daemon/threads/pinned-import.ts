@@ -3,6 +3,8 @@ import module from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
+import { toBytes } from '../../../base/bytes.js';
+import { hashOf } from '../../protocol/defined.js';
 import { initialize, load, resolve } from './source-hooks.js';
 import type { Sources } from './source-hooks.js';
 
@@ -17,7 +19,7 @@ interface Loader {
 }
 
 /**
- * Imports a module from the sources that an earlier thread has read, or else reads them and returns them too. A service's files may
+ * Imports a module from the sources that an earlier thread has read, or else reads them and returns them with their hash. A service's files may
  * already be those of its next version when a thread starts. Call it once in a thread.
  */
 export async function importPinned(url: string, pinned: Uint8Array | undefined, beginning: () => void) {
@@ -31,7 +33,18 @@ export async function importPinned(url: string, pinned: Uint8Array | undefined, 
   beginning();
   const namespace = (await import(url).finally(() => (files.sources = undefined))) as Record<string, unknown>;
   collect();
-  return { namespace, sources: pinned ?? shared(serialize(sources)) };
+  if (pinned !== undefined) return { namespace, sources: pinned, hash: 0 };
+  return { namespace, sources: shared(serialize(sources)), hash: hashOfTexts(sources) };
+}
+
+/** It does not depend on the files' paths or their order, which may differ between nodes. */
+function hashOfTexts(sources: Sources): number {
+  let hash = 0;
+  for (const [question, answer] of sources) {
+    const text = question.startsWith('read ') ? answer : (answer as { source?: unknown }).source;
+    if (text) hash = (hash + hashOf(toBytes(text, question))) % 2 ** 52;
+  }
+  return hash;
 }
 
 /** Returns the function that completes `sources`. */
