@@ -1,5 +1,11 @@
 import { SA_TIME_END } from '../../core/sdk/index.js';
-import { Operations as Ckpt, CreationFlags, PART_BYTES, SectionsChosen } from '../../plugins/ckpt/operations.js';
+import {
+  Operations as Ckpt,
+  CreationFlags,
+  MAX_BATCH,
+  PART_BYTES,
+  SectionsChosen,
+} from '../../plugins/ckpt/operations.js';
 import { MAX_CHECKPOINTS } from '../../plugins/ckpt/space.js';
 import type { Caller } from './caller.js';
 import { DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, range, row, times, until } from './row.js';
@@ -68,10 +74,16 @@ export const ckpt: Scenario = {
       row('iterate, iterateNext, iterateEnd; 300 over all sections', () =>
         atOnce(async (iteration) => {
           await one.call(Ckpt.iterate, { iteration, chosen: SectionsChosen.ANY });
-          await one.call(Ckpt.iterateNext, { iteration });
+          await one.call(Ckpt.iterateNext, { iteration, ahead: MAX_BATCH });
           await one.call(Ckpt.iterateEnd, { iteration });
         }),
       ),
+      row('track, changes, trackStop; a copy of all sections, beside 300 vector writes', async () => {
+        await atOnce((handle) => one.call(Ckpt.track, { handle, copies: true }));
+        await atOnce(() => one.call(Ckpt.writeActive, { elements: vector.slice(300) }));
+        await atOnce(() => one.call(Ckpt.changes));
+        await atOnce((handle) => one.call(Ckpt.trackStop, { handle }));
+      }),
       row('part, whole, read, readRest; 255 MiB in one vector', async () => {
         const element = { id: id(SECTIONS - 1), offset: 0, data: new Uint8Array(VECTOR_BYTES) };
         await sendWhole(Ckpt.write.id, Ckpt.write.request.encode({ handle: 0, elements: [element] }));

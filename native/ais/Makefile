@@ -71,7 +71,7 @@ $(OUT)/libcoroipcc.so.4:
 install: all
 	install -d $(DESTDIR)$(LIBDIR)/pkgconfig $(DESTDIR)$(LINKS) $(DESTDIR)$(HEADERS)
 	install -m 755 $(LIBRARIES) $(DESTDIR)$(LIBDIR)
-	install -m 644 include/saAis.h $(foreach one,$(NUMBERS),include/sa$(basename $(one)).h) $(DESTDIR)$(HEADERS)
+	install -m 644 include/saAis.h include/saCkpt_B_02_03.h $(foreach one,$(NUMBERS),include/sa$(basename $(one)).h) $(DESTDIR)$(HEADERS)
 	for one in $(NUMBERS); do \
 	  name=$${one%.*}; \
 	  ln -sf $(if $(APART),../)libSa$$name.so.$${one#*.} $(DESTDIR)$(LINKS)/libSa$$name.so; \

@@ -1,12 +1,12 @@
 import { nodeOfOwner } from 'chorale/sdk/engine';
-import { SA_TIME_END, SaError, invalid } from 'chorale/sdk/library';
+import { SA_TIME_END, SaError, SaErrorCode, invalid } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import type { SaErrorName, SaTime } from 'chorale/sdk/library';
 import { MAX_ID_BYTES } from './attributes.js';
 import type { CreationAttributes } from './attributes.js';
 import { CreationFlags, SectionsChosen } from './operations.js';
 import { History } from './history.js';
-import type { ReadElement, WriteElement } from './messages.proto.js';
+import type { ReadElement, WriteElement, WriteReply } from './messages.proto.js';
 import { Section } from './section.js';
 
 /** An open handle of a checkpoint. */
@@ -26,6 +26,12 @@ export class ElementError extends Error {
   ) {
     super(why);
   }
+}
+
+/** The reply for an ElementError. Rethrows anything else. */
+export function failureOf(thrown: unknown): WriteReply {
+  if (!(thrown instanceof ElementError)) throw thrown;
+  return { error: SaErrorCode[thrown.error], element: thrown.element, cause: thrown.message };
 }
 
 const SECTIONS_PER_STEP = 1024;
@@ -87,6 +93,10 @@ export class Checkpoint {
 
   get hasOneSection(): boolean {
     return this.created.maxSections === 1;
+  }
+
+  isActiveOn(node: number): boolean {
+    return this.active !== undefined && nodeOfOwner(this.active) === node;
   }
 
   /** Throws ERR_NOT_EXIST while a collocated checkpoint with an asynchronous update option has no active replica. */

@@ -2,6 +2,7 @@ import { SA_TIME_END, SaError, SaErrorCode, badHandle, byteView, invalid, isTime
 import type { Bytes, SaTime } from 'chorale/sdk/library';
 import { checkRetention } from './attributes.js';
 import type { CreationAttributes } from './attributes.js';
+import { CkptChanges } from './changes.js';
 import type { Ckpt } from './client.js';
 import { CreationFlags, OpenFlags, Operations, PART_BYTES, SectionsChosen } from './operations.js';
 import { fromWire } from './records.js';
@@ -30,6 +31,10 @@ export interface SectionCreationAttributes {
 export class CkptCheckpoint {
   /** @internal The open iterations. */
   readonly iterations = new Set<CkptSectionIteration>();
+  /** @internal The tracking, while it lasts. */
+  changes: CkptChanges | undefined;
+  /** @internal How many changes were begun through this handle. */
+  changeCount = 0;
   private open = true;
   private id = 0n;
 
@@ -39,6 +44,7 @@ export class CkptCheckpoint {
     readonly number: number,
     private readonly openFlags: number,
     private readonly creationFlags: number,
+    private readonly canTrack = false,
   ) {}
 
   /** The handle value, unique within the library. */
@@ -55,6 +61,7 @@ export class CkptCheckpoint {
     this.check();
     this.open = false;
     for (const iteration of this.iterations) iteration.end();
+    this.changes?.end();
     await this.ckpt.closeCheckpoint(this);
   }
 
@@ -95,7 +102,7 @@ export class CkptCheckpoint {
     const id = sectionIdBytes(sectionId);
     checkExpiration(expirationTime);
     const data = toBytes(initialData ?? new Uint8Array(0), 'the data of a section', SaError);
-    this.check(OpenFlags.WRITE);
+    this.beginChange();
     const request = { handle: this.number, id, expiration: expirationTime, data };
     return (await this.ckpt.request(Operations.sectionCreate, request, data.length)).id;
   }
@@ -103,7 +110,7 @@ export class CkptCheckpoint {
   /** saCkptSectionDelete. ERR_INVALID_PARAM for the default section, ERR_ACCESS, ERR_NOT_EXIST. */
   async sectionDelete(sectionId: SectionId): Promise<void> {
     const id = sectionIdBytes(sectionId);
-    this.check(OpenFlags.WRITE);
+    this.beginChange();
     await this.ckpt.request(Operations.sectionDelete, { handle: this.number, id });
   }
 
@@ -111,7 +118,7 @@ export class CkptCheckpoint {
   async sectionExpirationTimeSet(sectionId: SectionId, expirationTime: SaTime): Promise<void> {
     const id = sectionIdBytes(sectionId);
     checkExpiration(expirationTime);
-    this.check(OpenFlags.WRITE);
+    this.beginChange();
     await this.ckpt.request(Operations.expirationSet, { handle: this.number, id, expiration: expirationTime });
   }
 
@@ -140,7 +147,7 @@ export class CkptCheckpoint {
    */
   async write(ioVector: readonly WriteVectorInput[]): Promise<void> {
     const elements = writeElements(ioVector);
-    this.check(OpenFlags.WRITE);
+    this.beginChange();
     const bytes = elements.reduce((sum, { id, data }) => sum + id.length + data.length + 32, 0);
     const isLong = bytes > PART_BYTES;
     const operation = isLong || this.writesAll ? Operations.write : Operations.writeActive;
@@ -152,7 +159,7 @@ export class CkptCheckpoint {
   async sectionOverwrite(sectionId: SectionId, content: Bytes): Promise<void> {
     const id = sectionIdBytes(sectionId);
     const data = toBytes(content, 'the data of a section', SaError);
-    this.check(OpenFlags.WRITE);
+    this.beginChange();
     const isLong = data.length > PART_BYTES;
     const operation = isLong || this.writesAll ? Operations.overwrite : Operations.overwriteActive;
     await this.ckpt.request(operation, { handle: this.number, id, data }, data.length);
@@ -185,6 +192,25 @@ export class CkptCheckpoint {
   }
 
   /**
+   * Follows the checkpoint: its present sections, then every change. ERR_ACCESS without READ; ERR_EXIST while this handle is
+   * tracked; ERR_NOT_SUPPORTED from a daemon of release 0.4.0 or earlier.
+   */
+  async track(): Promise<CkptChanges> {
+    this.check(OpenFlags.READ);
+    if (!this.canTrack) throw new SaError('ERR_NOT_SUPPORTED', 'this daemon cannot track checkpoints; upgrade it');
+    if (this.changes !== undefined)
+      throw new SaError('ERR_EXIST', 'this handle is tracked; open another, or stop first');
+    const changes = (this.changes = new CkptChanges(this.ckpt, this));
+    try {
+      await this.ckpt.request(Operations.track, { handle: this.number, copies: true });
+    } catch (thrown) {
+      changes.end();
+      throw thrown;
+    }
+    return changes;
+  }
+
+  /**
    * saCkptCheckpointSynchronize: resolves when all replicas have all earlier writes. ERR_BAD_OPERATION with WR_ALL_REPLICAS;
    * ERR_ACCESS, ERR_TIMEOUT.
    */
@@ -214,14 +240,15 @@ export class CkptCheckpoint {
   /** @internal Called when the library handle is finalized or the service is lost. */
   ended(): void {
     this.open = false;
+    this.changes?.wake();
   }
 
   private get writesAll(): boolean {
     return (this.creationFlags & CreationFlags.WR_ALL_REPLICAS) !== 0;
   }
 
-  /** Fetches the data that did not fit in the reply to a large read. */
-  private async rest(first: Uint8Array, sizes: readonly number[], rest: number): Promise<Uint8Array> {
+  /** @internal Fetches the data that did not fit in a reply. */
+  async rest(first: Uint8Array, sizes: readonly number[], rest: number): Promise<Uint8Array> {
     const whole = new Uint8Array(sizes.reduce((sum, size) => sum + size, 0));
     whole.set(first);
     for (let at = first.length; at < whole.length;) {
@@ -231,6 +258,11 @@ export class CkptCheckpoint {
       at += data.length;
     }
     return whole;
+  }
+
+  private beginChange(): void {
+    this.check(OpenFlags.WRITE);
+    this.changeCount++;
   }
 
   /** Throws ERR_BAD_HANDLE if the checkpoint is closed, ERR_ACCESS if it was not opened with the flags `needed`. */

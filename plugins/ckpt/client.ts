@@ -14,11 +14,13 @@ import type { CreationAttributes } from './attributes.js';
 import { CkptCheckpoint } from './ckpt-checkpoint.js';
 import type { CkptSectionIteration } from './section-iteration.js';
 import type { OpenReply, OpenRequest } from './messages.proto.js';
-import { OpenFlags, Operations, PART_BYTES, SERVICE, replaced } from './operations.js';
+import { OpenFlags, Operations, PART_BYTES, SERVICE, changed, replaced } from './operations.js';
 import { toWire } from './records.js';
 import { checkOpenFlags } from './space.js';
 
 export type { CreationAttributes } from './attributes.js';
+export { CkptChanges } from './changes.js';
+export type { ChangeBatch, ChangedSection } from './changes.js';
 export { CkptCheckpoint } from './ckpt-checkpoint.js';
 export type { CheckpointStatus, SectionCreationAttributes } from './ckpt-checkpoint.js';
 export { CkptSectionIteration } from './section-iteration.js';
@@ -65,6 +67,7 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
 
   constructor(session: Session<CkptCallbacks>) {
     super(session);
+    this.onNotice(changed, ({ handle }) => this.opened.get(handle)?.changes?.wake());
     this.onNotice(replaced, ({ handle }) => {
       const checkpoint = this.opened.get(handle);
       const { contentReplaced } = this.callbacks;
@@ -180,12 +183,12 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
     }
     if (attributes !== null) checkAttributes(attributes);
     this.check();
-    const request = { handle: this.number(), name: bytes, flags };
+    const request = { handle: this.number(), name: bytes, flags, track: false };
     return attributes === null ? request : { ...request, attributes: toWire(attributes) };
   }
 
-  private hasOpened({ handle: number, flags }: OpenRequest, { creationFlags }: OpenReply): CkptCheckpoint {
-    const checkpoint = new CkptCheckpoint(this, number, flags, creationFlags);
+  private hasOpened({ handle: number, flags }: OpenRequest, { creationFlags, isTracked }: OpenReply): CkptCheckpoint {
+    const checkpoint = new CkptCheckpoint(this, number, flags, creationFlags, isTracked !== undefined);
     const ended = (): void => {
       this.opened.delete(number);
       checkpoint.ended();

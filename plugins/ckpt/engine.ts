@@ -4,7 +4,6 @@ import {
   first,
   formatRingId,
   nodeOfOwner,
-  openKey,
   runOfOwner,
   turnsOf,
   finishSteps,
@@ -22,13 +21,13 @@ import type {
   Steps,
   Turns,
 } from 'chorale/sdk/engine';
-import type { Nothing, Operation, SaErrorName } from 'chorale/sdk/library';
+import type { Nothing, Operation } from 'chorale/sdk/library';
 import { checkRetention } from './attributes.js';
-import { ElementError, idKey } from './checkpoint.js';
+import { failureOf, idKey } from './checkpoint.js';
 import type { Checkpoint } from './checkpoint.js';
 import { concatInSteps } from './copy.js';
+import { Followers } from './followers.js';
 import { HeldReplies } from './held-replies.js';
-import { LocalReads } from './local-reads.js';
 import { viewInSteps } from './long-vector.js';
 import type { Vector } from './long-vector.js';
 import { mergeSpaces } from './merge.js';
@@ -38,27 +37,21 @@ import {
   ANY_TOTAL,
   OpenFlags,
   Operations,
-  PART_BYTES,
   SERVICE,
   STAMPS_IN_ORDER,
-  SectionsChosen,
   UNITES,
   WAITS_FOR_ACTIVE,
+  changed,
   replaced,
 } from './operations.js';
+import { Queries } from './queries.js';
 import { ReadRouting } from './read-routing.js';
-import type { Writers } from './read-routing.js';
-import { RecordLoader, fromWire, recordsOf, stableRecordsOf, toWire } from './records.js';
+import { RecordLoader, fromWire, recordsOf, stableRecordsOf } from './records.js';
 import type { Section } from './section.js';
 import { CheckpointSpace } from './space.js';
-import type { Opened } from './space.js';
 
 const DONE: proto.WriteReply = { error: SaErrorCode.OK, element: 0 };
 
-/** The estimated memory of a read that waits, without its request. */
-const WAITING_READ_BYTES = 512;
-
-type Query<Q, R> = (request: Q, owner: OwnerId) => Steps<R | typeof LATER>;
 type Handler<Q, R> = (request: Q, context: OrderedContext) => R | typeof LATER;
 type LongHandler<Q, R> = (request: Q, context: OrderedContext) => Steps<R | typeof LATER>;
 
@@ -66,13 +59,11 @@ type LongHandler<Q, R> = (request: Q, context: OrderedContext) => Steps<R | type
 export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   readonly defersMessages = true;
   private readonly turns: Turns;
-  /** Not replicated: the reads and iterations of local clients. */
-  private readonly reads = new LocalReads();
   private readonly routing = new ReadRouting(this.ring.extensions?.readBarrier);
   /** Earlier releases know `synchronize`, and refuse it without any effect, since it comes from no client. */
   private readonly held = new HeldReplies((handle) => this.command(Operations.synchronize, { handle }));
-  /** Handlers of the operations that change nothing, by operation. */
-  private readonly queries = new Map<number, Query<never, unknown>>();
+  private readonly queries: Queries;
+  private readonly followers = new Followers((owner, handle) => this.notify(owner, changed, { handle }));
   /** Handlers for reassembled requests, by operation. */
   private readonly long = new Map<number, (body: Uint8Array, context: OrderedContext) => Steps<Uint8Array>>();
   private readonly loaders = new WeakMap<CheckpointSpace, RecordLoader>();
@@ -82,10 +73,21 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   constructor(context: PluginContext) {
     super(context, { ...SERVICE, generation: WAITS_FOR_ACTIVE }, new CheckpointSpace());
     this.turns = turnsOf(context);
+    this.queries = new Queries({
+      nodeId: this.nodeId,
+      turns: this.turns,
+      routing: this.routing,
+      state: () => this.state,
+      generation: () => this.generation,
+      isLocal: (owner) => this.isLocal(owner),
+      reply: (to, operation, reply) => this.reply(to, operation, reply),
+      refuse: (to, error, cause) => this.refuse(to, error, cause),
+    });
     this.adoptState();
     this.serveCheckpoints();
     this.serveSections();
-    this.serveReads();
+    this.serveQueries();
+    this.serveFollowers();
     this.serve(Operations.part, ({ transfer, data }, { owner }) => {
       this.state.transfers.part(owner, transfer, data);
       return {};
@@ -162,16 +164,18 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     // The partitions' timers may refer to content that the merge discarded.
     if (merged) yield* this.state.restartTimers(this.expiries, this.machine.epochNs());
     for (const { owner, handle } of merge?.replaced ?? []) this.notify(owner, replaced, { handle });
+    this.followers.stateChanged(this.state);
     this.merged = undefined;
   }
 
   protected override expired(key: string): void {
-    this.state.expired(key);
+    this.state.expired(key, (checkpoint, id) => this.followers.sectionChanged(checkpoint, id));
   }
 
   protected override clientGone(owner: OwnerId): void {
-    this.reads.clientGone(owner);
+    this.queries.reads.clientGone(owner);
     this.routing.clientGone(owner);
+    this.followers.clientGone(owner);
   }
 
   protected override serve<Q, R>(operation: Operation<Q, R>, handle: Handler<Q, R>): void {
@@ -182,50 +186,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   }
 
   protected override answersLocally<Q, R>(operation: Operation<Q, R>, request: Q, to: ReplyTo): boolean {
-    const query = this.queries.get(operation.id) as Query<Q, R> | undefined;
-    if (query === undefined) {
-      this.routing.submitted(to);
-      return false;
-    }
-    const { owner } = to;
-    const opened = this.state.opens.get(openKey(owner, (request as proto.HandleRequest).handle));
-    const route = opened === undefined ? 'ordered' : this.routing.route(owner, this.writersOf(opened.checkpoint));
-    if (route === 'ordered') return false;
-    const isRead = operation.id === Operations.read.id;
-    if (route === 'now' && isRead && this.readAtOnce(opened!, request as proto.ReadRequest, to)) return true;
-    const body = operation.request.encode(request);
-    this.routing.afterReceived(WAITING_READ_BYTES + body.length, () =>
-      this.turns.inOrder(this.answerWith(query(operation.request.view!(body), owner), operation, to)),
-    );
-    return true;
-  }
-
-  private writersOf(checkpoint: Checkpoint): Writers {
-    if (checkpoint.writesAll) return 'safe';
-    return this.generation >= WAITS_FOR_ACTIVE && this.isActiveHere(checkpoint) ? 'safe while active' : 'agreed';
-  }
-
-  private isActiveHere({ active }: Checkpoint): boolean {
-    return active !== undefined && nodeOfOwner(active) === this.nodeId;
-  }
-
-  /** Answers the common read, of one short element, without steps or a copy. Returns false for any other. */
-  private readAtOnce({ open, checkpoint }: Opened, { elements }: proto.ReadRequest, to: ReplyTo): boolean {
-    if (elements.length !== 1 || (open.flags & OpenFlags.READ) === 0) return false;
-    const data = attempt(() => checkpoint.readElement(elements[0]!, 0));
-    if (data === undefined || data.length > PART_BYTES) return false;
-    this.reply(to, Operations.read, { error: SaErrorCode.OK, element: 0, sizes: [data.length], data, rest: 0 });
-    return true;
-  }
-
-  private *answerWith<R>(steps: Steps<R | typeof LATER>, operation: Operation<unknown, R>, to: ReplyTo): Steps {
-    try {
-      const reply = yield* steps;
-      if (reply !== LATER) this.reply(to, operation, reply);
-    } catch (thrown) {
-      if (!(thrown instanceof SaError)) throw thrown;
-      this.refuse(to, thrown.spec.slice('SA_AIS_'.length) as SaErrorName, thrown.advice);
-    }
+    return this.queries.answersLocally(operation, request, to);
   }
 
   /** The active replica reads locally, so an agreed write from another node must not return before that replica has it. */
@@ -237,7 +198,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   ): R | typeof LATER {
     if (to.node !== this.nodeId || this.generation < WAITS_FOR_ACTIVE) return reply;
     const checkpoint = this.state.at(to.owner, handle);
-    if (checkpoint.active === undefined || this.isActiveHere(checkpoint)) return reply;
+    if (checkpoint.active === undefined || checkpoint.isActiveOn(this.nodeId)) return reply;
     this.held.hold(() => this.reply(to, operation, reply));
     return LATER;
   }
@@ -255,52 +216,29 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   }
 
   private *write({ handle, elements }: proto.WriteRequest, { owner, node, time }: OrderedContext): Steps {
-    const checkpoint = this.activeAt(owner, handle, OpenFlags.WRITE);
+    const checkpoint = this.state.activeAt(owner, handle, OpenFlags.WRITE);
     yield* checkpoint.write(elements, time);
     checkpoint.history.changed(this.state.ring, node);
+    if (this.followers.has(checkpoint)) yield* this.followers.written(checkpoint, elements, { owner, handle });
   }
 
   private *writeActive(request: proto.WriteRequest, to: OrderedContext): Steps<proto.WriteReply | typeof LATER> {
     return this.afterActiveHasIt(Operations.writeActive, request, to, yield* elementwise(this.write(request, to)));
   }
 
-  private *read({ handle, elements }: proto.ReadRequest, owner: OwnerId): Steps<proto.ReadReply | typeof LATER> {
-    // Only the reader's node performs the read.
-    if (!this.isLocal(owner)) return LATER;
-    try {
-      const found = yield* this.activeAt(owner, handle, OpenFlags.READ).read(elements);
-      if (!this.isLocal(owner)) return LATER;
-      return { ...DONE, sizes: found.map(({ length }) => length), ...(yield* this.reads.collect(owner, found)) };
-    } catch (thrown) {
-      return { ...failureOf(thrown), sizes: [], data: new Uint8Array(0), rest: 0 };
-    }
-  }
-
-  private *status({ handle }: proto.HandleRequest, owner: OwnerId): Steps<proto.Status> {
-    const { attributes, sections, bytes } = this.activeAt(owner, handle);
-    return { attributes: toWire(attributes), sections: sections.size, memoryUsed: bytes };
-  }
-
-  private *iterate({ handle, iteration, chosen, time }: proto.IterateRequest, owner: OwnerId): Steps<Nothing> {
-    const checkpoint = this.activeAt(owner, handle);
-    if (!Object.values<number>(SectionsChosen).includes(chosen))
-      throw invalid(`${chosen} is not a SectionsChosen value`);
-    if (!this.isLocal(owner)) return {};
-    const ids = yield* checkpoint.chosen(chosen as SectionsChosen, time);
-    if (this.isLocal(owner)) this.reads.iterate(owner, iteration, handle, ids);
-    return {};
-  }
-
   private serveCheckpoints(): void {
-    this.serve(Operations.open, ({ handle, name, flags, attributes }, { owner }) => {
+    this.serve(Operations.open, ({ handle, name, flags, attributes, track }, { owner }) => {
       const open = { owner, handle, flags };
       const known = attributes && { ...attributes, anyTotal: attributes.anyTotal && this.generation >= ANY_TOTAL };
       const checkpoint = this.state.open(open, name, known && fromWire(known));
-      return { creationFlags: checkpoint.attributes.creationFlags };
+      const isTracked = track && (flags & OpenFlags.READ) !== 0 && this.isLocal(owner);
+      if (isTracked) this.followers.start(owner, handle, false, checkpoint);
+      return { creationFlags: checkpoint.attributes.creationFlags, isTracked };
     });
     this.serve(Operations.close, ({ handle }, { owner }) => {
       this.state.close(owner, handle);
-      this.reads.closed(owner, handle);
+      this.queries.reads.closed(owner, handle);
+      this.followers.stop(owner, handle);
       return {};
     });
     this.serve(Operations.unlink, ({ name }) => {
@@ -333,7 +271,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
         if (node === this.nodeId) this.held.release(handle);
         return LATER;
       }
-      const { writesAll } = this.activeAt(owner, handle, OpenFlags.WRITE);
+      const { writesAll } = this.state.activeAt(owner, handle, OpenFlags.WRITE);
       if (writesAll)
         throw new SaError('ERR_BAD_OPERATION', 'with WR_ALL_REPLICAS a write returns when all replicas have it');
       return {};
@@ -342,89 +280,84 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
 
   private serveSections(): void {
     this.serveLong(Operations.sectionCreate, ({ handle, id, expiration, data }, { owner, node, time }) => {
-      const checkpoint = this.activeAt(owner, handle, OpenFlags.WRITE);
+      const checkpoint = this.state.activeAt(owner, handle, OpenFlags.WRITE);
       if (!isTime(expiration)) throw invalid('invalid expiration time');
       const section = checkpoint.createSection(idKey(id), data, expiration, time);
       checkpoint.history.changed(this.state.ring, node);
       if (this.generation >= UNITES) section.made = checkpoint.history.last!.count;
       this.state.setExpiration(checkpoint, section, expiration, time);
+      if (this.followers.has(checkpoint)) this.followers.sectionChanged(checkpoint, section.id, { owner, handle });
       return { id: keyBytes(section.id) };
     });
-    const remove = this.changing<proto.SectionRequest>((checkpoint, { id }) =>
-      this.state.deleteSection(checkpoint, namedSection(checkpoint, id)),
-    );
+    const remove = this.changing<proto.SectionRequest>((checkpoint, { id }) => {
+      this.state.deleteSection(checkpoint, namedSection(checkpoint, id));
+      return true;
+    });
     this.serve(Operations.sectionDelete, remove);
-    const expire = this.changing<proto.ExpirationRequest>((checkpoint, { id, expiration }, time) =>
-      this.state.setExpiration(checkpoint, namedSection(checkpoint, id), expiration, time),
-    );
+    const expire = this.changing<proto.ExpirationRequest>((checkpoint, { id, expiration }, time) => {
+      const section = namedSection(checkpoint, id);
+      this.state.setExpiration(checkpoint, section, expiration, time);
+      return !checkpoint.sections.has(section.id);
+    });
     this.serve(Operations.expirationSet, expire);
     const write: LongHandler<proto.WriteRequest, proto.WriteReply> = (request, to) =>
       elementwise(this.write(request, to));
     this.serveVector(Operations.write, write);
     this.serveInSteps(Operations.writeActive, (request, to) => this.writeActive(request, to));
-    const overwrite = this.changing<proto.OverwriteRequest>((checkpoint, { id, data }, time) =>
-      checkpoint.overwrite(idKey(id), data, time),
-    );
+    const overwrite = this.changing<proto.OverwriteRequest>((checkpoint, { id, data }, time) => {
+      checkpoint.overwrite(idKey(id), data, time);
+      return true;
+    });
     this.serveLong(Operations.overwrite, overwrite);
     this.serve(Operations.overwriteActive, (request, to) =>
       this.afterActiveHasIt(Operations.overwriteActive, request, to, overwrite(request, to)),
     );
   }
 
-  /** A handler that changes the content of the client's checkpoint. */
-  private changing<Q extends proto.HandleRequest>(change: (checkpoint: Checkpoint, request: Q, time: bigint) => void) {
+  /** A handler that changes a section of the client's checkpoint. `change` returns whether its data or existence changed. */
+  private changing<Q extends proto.SectionRequest>(
+    change: (checkpoint: Checkpoint, request: Q, time: bigint) => boolean,
+  ) {
     return (request: Q, { owner, node, time }: OrderedContext): Nothing => {
-      const checkpoint = this.activeAt(owner, request.handle, OpenFlags.WRITE);
-      change(checkpoint, request, time);
+      const checkpoint = this.state.activeAt(owner, request.handle, OpenFlags.WRITE);
+      if (change(checkpoint, request, time) && this.followers.has(checkpoint))
+        this.followers.sectionChanged(checkpoint, idKey(request.id), { owner, handle: request.handle });
       checkpoint.history.changed(this.state.ring, node);
       return {};
     };
   }
 
-  private serveReads(): void {
-    this.serveVector(
-      Operations.read,
-      this.query(Operations.read, (request, owner) => this.read(request, owner)),
-    );
-    this.serveInSteps(
-      Operations.status,
-      this.query(Operations.status, (request, owner) => this.status(request, owner)),
-    );
+  private serveQueries(): void {
+    const { queries } = this;
+    this.serveVector(Operations.read, (request, { owner }) => queries.read(request, owner));
     this.serveLocal(Operations.readRest, ({ rest, offset }, { owner }) => ({
-      data: this.reads.rest(owner, rest, offset),
+      data: queries.reads.rest(owner, rest, offset),
     }));
-    this.serveInSteps(
-      Operations.iterate,
-      this.query(Operations.iterate, (request, owner) => this.iterate(request, owner)),
-    );
-    this.serveLocal(Operations.iterateNext, ({ iteration }, { owner }) => {
-      const { handle, ids } = this.reads.iteration(owner, iteration);
-      const { sections } = this.activeAt(owner, handle);
-      for (let id = ids.pop(); id !== undefined; id = ids.pop()) {
-        const section = sections.get(id);
-        if (section === undefined) continue;
-        const { expiration, size, lastUpdate } = section;
-        return { descriptor: { id: keyBytes(id), expiration, size, lastUpdate } };
-      }
-      return {};
-    });
+    this.serveInSteps(Operations.status, (request, { owner }) => queries.status(request, owner));
+    this.serveInSteps(Operations.iterate, (request, { owner }) => queries.iterate(request, owner));
+    this.serveLocal(Operations.iterateNext, (request, { owner }) => queries.iterateNext(request, owner));
     this.serveLocal(Operations.iterateEnd, ({ iteration }, { owner }) => {
-      this.reads.endIteration(owner, iteration);
+      queries.reads.endIteration(owner, iteration);
       return {};
     });
   }
 
-  /** Lets `answersLocally` use the handler, and returns it for the ordered case. */
-  private query<Q extends proto.HandleRequest, R>({ id }: Operation<Q, R>, handle: Query<Q, R>): LongHandler<Q, R> {
-    this.queries.set(id, handle);
-    return (request, { owner }) => handle(request, owner);
-  }
-
-  /** The client's checkpoint. Throws if it needs an active replica and has none. */
-  private activeAt(owner: OwnerId, handle: number, needed = 0): Checkpoint {
-    const checkpoint = this.state.at(owner, handle, needed);
-    checkpoint.checkActive();
-    return checkpoint;
+  private serveFollowers(): void {
+    const { followers } = this;
+    this.serveLocal(Operations.track, ({ handle, copies }, { owner }) => {
+      followers.start(owner, handle, copies, this.state.at(owner, handle, OpenFlags.READ));
+      return {};
+    });
+    this.serveLocal(Operations.trackStop, ({ handle }, { owner }) => {
+      followers.stop(owner, handle);
+      return {};
+    });
+    this.serveLocal(Operations.changes, ({ handle, reset }, to) => {
+      const follower = followers.at(to.owner, handle);
+      if (reset) follower.reset();
+      this.queries.changes(follower, to);
+      return LATER;
+    });
   }
 
   /** Serves an operation whose request may also arrive in parts. */
@@ -472,11 +405,6 @@ function* elementwise(steps: Steps): Steps<proto.WriteReply> {
   } catch (thrown) {
     return failureOf(thrown);
   }
-}
-
-function failureOf(thrown: unknown): proto.WriteReply {
-  if (!(thrown instanceof ElementError)) throw thrown;
-  return { error: SaErrorCode[thrown.error], element: thrown.element, cause: thrown.message };
 }
 
 function namedSection(checkpoint: Checkpoint, id: Uint8Array): Section {

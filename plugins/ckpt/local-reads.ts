@@ -1,13 +1,8 @@
 import { SaError } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import { concatInSteps, lengthOf } from './copy.js';
+import { Iteration } from './iteration.js';
 import { PART_BYTES } from './operations.js';
-
-/** `ids`: the sections not yet returned, the next one last. */
-export interface Iteration {
-  readonly handle: number;
-  readonly ids: string[];
-}
 
 interface Reader {
   readonly iterations: Map<number, Iteration>;
@@ -55,7 +50,7 @@ export class LocalReads {
     if (iterations.size >= MAX_ITERATIONS) {
       throw new SaError('ERR_NO_RESOURCES', `a client can have at most ${MAX_ITERATIONS} iterations; finalize some`);
     }
-    iterations.set(iteration, { handle, ids: ids.toReversed() });
+    iterations.set(iteration, new Iteration(handle, ids));
   }
 
   /** Throws ERR_BAD_HANDLE. */

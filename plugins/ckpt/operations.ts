@@ -1,11 +1,14 @@
 import { SERVICE_IDS, Nothing, local, notice, ordered } from 'chorale/sdk/library';
 import {
+  Changes,
+  ChangesRequest,
   ExpirationRequest,
   HandleRequest,
   IterateRequest,
   IterationRequest,
   NameRequest,
   NextReply,
+  NextRequest,
   OpenReply,
   OpenRequest,
   OverwriteRequest,
@@ -20,6 +23,7 @@ import {
   SectionId,
   SectionRequest,
   Status,
+  TrackRequest,
   WholeReply,
   WholeRequest,
   WriteReply,
@@ -67,13 +71,18 @@ export const Operations = {
   readRest: local(14, RestRequest, Piece),
   synchronize: ordered(15, HandleRequest, Nothing, safe),
   iterate: ordered(16, IterateRequest, Nothing),
-  iterateNext: local(17, IterationRequest, NextReply),
+  iterateNext: local(17, NextRequest, NextReply),
   iterateEnd: local(18, IterationRequest, Nothing),
   part: ordered(19, PartRequest, Nothing),
   whole: ordered(20, WholeRequest, WholeReply, safe),
+  track: local(21, TrackRequest, Nothing),
+  trackStop: local(22, HandleRequest, Nothing),
+  changes: local(23, ChangesRequest, Changes),
 } as const;
 
 export const replaced = notice(1, Replaced);
+/** A tracked handle has changes to fetch. */
+export const changed = notice(2, HandleRequest);
 
 /** SaCkptCheckpointCreationFlagsT, without SA_CKPT_: one of the first three, COLLOCATED may be added. */
 export const CreationFlags = {
@@ -107,3 +116,6 @@ export const SA_CKPT_GENERATED_SECTION_ID = new Uint8Array(0);
 
 /** Larger requests and read results are split into parts of this size. */
 export const PART_BYTES = 128 * 1024;
+
+/** The most sections in one reply to an iteration or a follower. */
+export const MAX_BATCH = 1024;

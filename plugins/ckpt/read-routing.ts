@@ -32,6 +32,10 @@ export class ReadRouting {
     this.unapplied.delete(owner);
   }
 
+  hasUnapplied(owner: OwnerId): boolean {
+    return this.unapplied.has(owner);
+  }
+
   route(owner: OwnerId, writers: Writers): 'now' | 'after received' | 'ordered' {
     const { barrier } = this;
     if (writers === 'agreed' || this.unapplied.has(owner) || !barrier?.isMembershipConfirmed) return 'ordered';

@@ -2,7 +2,8 @@ import { badHandle } from 'chorale/sdk/library';
 import type { SaTime } from 'chorale/sdk/library';
 import type { Ckpt } from './client.js';
 import type { CkptCheckpoint } from './ckpt-checkpoint.js';
-import { Operations, SectionState } from './operations.js';
+import type { Descriptor } from './messages.proto.js';
+import { MAX_BATCH, Operations, SectionState } from './operations.js';
 
 /** SaCkptSectionDescriptorT. */
 export interface SectionDescriptor {
@@ -20,6 +21,13 @@ export class CkptSectionIteration implements AsyncIterable<SectionDescriptor> {
   /** The handle value, unique within the library. */
   readonly handle: bigint;
   private open = true;
+  /** Fetched and not yet returned, the next one last. */
+  private batch: Descriptor[] = [];
+  /** The checkpoint handle's `changeCount` when the batch was requested. */
+  private changeCount: number;
+  /** How many sections the next batch may have after its first. */
+  private ahead = 63;
+  private fetching: Promise<boolean> | undefined;
 
   constructor(
     private readonly ckpt: Ckpt,
@@ -27,6 +35,7 @@ export class CkptSectionIteration implements AsyncIterable<SectionDescriptor> {
     private readonly number: number,
   ) {
     this.handle = ckpt.beginIteration(this);
+    this.changeCount = checkpoint.changeCount;
   }
 
   /**
@@ -35,9 +44,12 @@ export class CkptSectionIteration implements AsyncIterable<SectionDescriptor> {
    */
   async next(): Promise<SectionDescriptor | undefined> {
     this.check();
-    const { descriptor } = await this.ckpt.request(Operations.iterateNext, { iteration: this.number });
-    if (descriptor === undefined) return undefined;
-    const { id, expiration, size, lastUpdate } = descriptor;
+    if (this.batch.length === 0 || this.changeCount !== this.checkpoint.changeCount) {
+      // Concurrent calls share a fetch, and may use it up.
+      do if (!(await (this.fetching ??= this.fetch()))) return undefined;
+      while (this.batch.length === 0);
+    }
+    const { id, expiration, size, lastUpdate } = this.batch.pop()!;
     const sectionState = SectionState.VALID;
     return { sectionId: id, expirationTime: expiration, sectionSize: size, sectionState, lastUpdate };
   }
@@ -72,6 +84,22 @@ export class CkptSectionIteration implements AsyncIterable<SectionDescriptor> {
   /** @internal Called when the library handle is finalized. */
   ended(): void {
     this.open = false;
+  }
+
+  /** Replaces the batch. Returns false at the end. Batches grow while the program changes nothing through this handle. */
+  private async fetch(): Promise<boolean> {
+    const unread = this.batch.splice(0).length;
+    if (this.changeCount !== this.checkpoint.changeCount) this.ahead = 0;
+    this.changeCount = this.checkpoint.changeCount;
+    try {
+      const request = { iteration: this.number, ahead: this.ahead, unread };
+      const { descriptor, following } = await this.ckpt.request(Operations.iterateNext, request);
+      if (descriptor !== undefined) this.batch = [descriptor, ...following].reverse();
+      this.ahead = Math.min(4 * this.ahead + 3, MAX_BATCH);
+      return descriptor !== undefined;
+    } finally {
+      this.fetching = undefined;
+    }
   }
 
   private check(): void {

@@ -72,13 +72,24 @@ export class CheckpointSpace {
     return checkpoint;
   }
 
+  opened(owner: OwnerId, handle: number): Opened | undefined {
+    return this.opens.get(openKey(owner, handle));
+  }
+
   /** The checkpoint of a client's handle. ERR_BAD_HANDLE; ERR_ACCESS if it was not opened with the flags `needed`. */
   at(owner: OwnerId, handle: number, needed = 0): Checkpoint {
-    const opened = this.opens.get(openKey(owner, handle));
+    const opened = this.opened(owner, handle);
     if (opened === undefined) throw new SaError('ERR_BAD_HANDLE', 'this handle is closed');
     if ((opened.open.flags & needed) !== needed)
       throw new SaError('ERR_ACCESS', 'the checkpoint was not opened with the required access');
     return opened.checkpoint;
+  }
+
+  /** The same, and ERR_NOT_EXIST if the checkpoint needs an active replica and has none. */
+  activeAt(owner: OwnerId, handle: number, needed = 0): Checkpoint {
+    const checkpoint = this.at(owner, handle, needed);
+    checkpoint.checkActive();
+    return checkpoint;
   }
 
   close(owner: OwnerId, handle: number): void {
@@ -111,12 +122,14 @@ export class CheckpointSpace {
   }
 
   /** Handles the expiry of a section or retention timer. */
-  expired(key: string): void {
+  expired(key: string, deleted: (checkpoint: Checkpoint, id: string) => void): void {
     const bar = key.indexOf('|');
     const checkpoint = this.checkpoints.get(bar < 0 ? key : key.slice(0, bar));
     const section = bar < 0 ? undefined : checkpoint?.sections.get(key.slice(bar + 1));
-    if (section !== undefined) checkpoint!.deleteSection(section);
-    else if (bar < 0 && checkpoint?.opens.size === 0) this.remove(checkpoint);
+    if (section !== undefined) {
+      checkpoint!.deleteSection(section);
+      deleted(checkpoint!, section.id);
+    } else if (bar < 0 && checkpoint?.opens.size === 0) this.remove(checkpoint);
   }
 
   /** Closes the handles of departed clients or nodes. `inOrder`: all members support STAMPS_IN_ORDER. */

@@ -30,7 +30,9 @@ export function nameKey(bytes: Uint8Array): string {
 
 /** The bytes of a name's key. */
 export function keyBytes(key: string): Uint8Array {
-  return Uint8Array.from(key, (character) => character.charCodeAt(0));
+  const bytes = new Uint8Array(key.length);
+  for (let at = 0; at < key.length; at++) bytes[at] = key.charCodeAt(at);
+  return bytes;
 }
 
 /** A name as readable text. */

@@ -91,6 +91,19 @@ typedef struct {
     SaCkptCheckpointSynchronizeCallbackT saCkptCheckpointSynchronizeCallback;
 } SaCkptCallbacksT;
 
+/*
+ * The sections that one call has changed. An element has the id, the changed range and no buffer. Without elements, the program must
+ * forget what it knows of the checkpoint, and callbacks for all sections follow. The vector and its ids are the library's.
+ */
+typedef void (*SaCkptCheckpointTrackCallbackT)(SaCkptCheckpointHandleT checkpointHandle,
+                                               SaCkptIOVectorElementT *ioVector, SaUint32T numberOfElements);
+
+typedef struct {
+    SaCkptCheckpointOpenCallbackT saCkptCheckpointOpenCallback;
+    SaCkptCheckpointSynchronizeCallbackT saCkptCheckpointSynchronizeCallback;
+    SaCkptCheckpointTrackCallbackT saCkptCheckpointTrackCallback;
+} SaCkptCallbacksT_2;
+
 SaAisErrorT saCkptInitialize(SaCkptHandleT *ckptHandle, const SaCkptCallbacksT *callbacks, SaVersionT *version);
 SaAisErrorT saCkptSelectionObjectGet(SaCkptHandleT ckptHandle, SaSelectionObjectT *selectionObject);
 SaAisErrorT saCkptDispatch(SaCkptHandleT ckptHandle, SaDispatchFlagsT dispatchFlags);
@@ -132,6 +145,13 @@ SaAisErrorT saCkptCheckpointRead(SaCkptCheckpointHandleT checkpointHandle, SaCkp
                                  SaUint32T numberOfElements, SaUint32T *erroneousVectorIndex);
 SaAisErrorT saCkptCheckpointSynchronize(SaCkptCheckpointHandleT checkpointHandle, SaTimeT timeout);
 SaAisErrorT saCkptCheckpointSynchronizeAsync(SaCkptCheckpointHandleT checkpointHandle, SaInvocationT invocation);
+
+/* OpenSAF's extension B.02.03. saCkptTrack tracks all checkpoints that are, or will be, open for reading. */
+SaAisErrorT saCkptInitialize_2(SaCkptHandleT *ckptHandle, const SaCkptCallbacksT_2 *callbacks, SaVersionT *version);
+SaAisErrorT saCkptTrack(SaCkptHandleT ckptHandle);
+SaAisErrorT saCkptTrackStop(SaCkptHandleT ckptHandle);
+SaAisErrorT saCkptCheckpointTrack(SaCkptCheckpointHandleT checkpointHandle);
+SaAisErrorT saCkptCheckpointTrackStop(SaCkptCheckpointHandleT checkpointHandle);
 
 #ifdef SA_AIS_OPENSAF
 /* Frees an id from saCkptSectionIterationNext, or one that saCkptSectionCreate generated. */

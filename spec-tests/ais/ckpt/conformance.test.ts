@@ -1,3 +1,4 @@
+import { batchRows } from './batch-rows.js';
 import { dataRows } from './data-rows.js';
 import { survivalRows } from './ha-rows.js';
 import { lifeRows } from './life-rows.js';
@@ -11,6 +12,7 @@ describe('CKPT B.01.01', () => {
   lifeRows(table);
   sectionRows(table);
   dataRows(table);
+  batchRows();
   survivalRows(table);
   table.complete();
 });

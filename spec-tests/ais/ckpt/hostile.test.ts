@@ -58,7 +58,7 @@ describe('CKPT engine and a hostile client', () => {
     const name = bytes('rogue');
     const attributes = toWire(A1);
     const open = (request: Partial<OpenRequest>): Promise<number> =>
-      rogue.error(Operations.open, { handle: 1, name, flags: RWC, attributes, ...request });
+      rogue.error(Operations.open, { handle: 1, name, flags: RWC, attributes, track: false, ...request });
 
     expect(await open({ flags: 64 })).to.equal(BAD_FLAGS);
     expect(await open({ name: new Uint8Array(300) })).to.equal(INVALID_PARAM);
@@ -89,7 +89,7 @@ describe('CKPT engine and a hostile client', () => {
     expect(await rogue.error(Operations.iterate, { handle: 1, iteration: 1, chosen: 77, time: 0n })).to.equal(
       INVALID_PARAM,
     );
-    expect(await rogue.error(Operations.iterateNext, { iteration: 9 })).to.equal(BAD_HANDLE);
+    expect(await rogue.error(Operations.iterateNext, { iteration: 9, ahead: 0, unread: 0 })).to.equal(BAD_HANDLE);
     expect(await rogue.error(Operations.readRest, { rest: 9, offset: 0 })).to.equal(NOT_EXIST);
 
     // More data at a time than a client may read.

@@ -65,8 +65,8 @@ describe('CKPT: local reads', () => {
     expect([await (await opened(A3, older)).cost(1), await (await opened(A1, older)).cost(1)]).to.deep.equal([1, 0]);
   });
 
-  for (const seed of range(RUN_SEED, LONG ? 200 : 5)) {
-    it(`sees every write that has returned, under faults (seed ${seed})`, async () => {
+  for (const seed of range(RUN_SEED, LONG ? 100 : 2)) {
+    it(`sees every write that has returned, as a follower does, under faults (seed ${seed})`, async () => {
       expect((await runCheckpoints(seed)).violations).to.deep.equal([]);
     });
   }

@@ -1,4 +1,5 @@
 // @slow
+import { batchRows } from '../ckpt/batch-rows.js';
 import { dataRows } from '../ckpt/data-rows.js';
 import { survivalRows } from '../ckpt/ha-rows.js';
 import { lifeRows } from '../ckpt/life-rows.js';
@@ -16,6 +17,7 @@ describe('CKPT B.01.01 in C', () => {
     lifeRows(table);
     sectionRows(table);
     dataRows(table);
+    batchRows();
     survivalRows(table);
     pointerRows(table, 'ckpt');
     table.complete();

@@ -1,9 +1,9 @@
 import { connectLocally } from '../../../core/host/local-connection.js';
-import { B_01_01, SA_TIME_END, SaError } from '../../../core/sdk/index.js';
+import { B_01_01, SA_TIME_END } from '../../../core/sdk/index.js';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
-import ckptPlugin, { CkptLibrary, CreationFlags, OpenFlags } from '../../../plugins/ckpt/index.js';
-import type { CkptCheckpoint } from '../../../plugins/ckpt/index.js';
+import ckptPlugin, { CkptLibrary, CreationFlags, OpenFlags, SectionsChosen } from '../../../plugins/ckpt/index.js';
+import type { CkptChanges, CkptCheckpoint } from '../../../plugins/ckpt/index.js';
 import { quorumPlugins } from '../../ais/quorum-plugins.js';
 import { range } from '../../support/effort.js';
 import { ClusterRun, QUICK_RING } from './cluster-run.js';
@@ -13,19 +13,26 @@ const { WR_ALL_REPLICAS, WR_ACTIVE_REPLICA, CHECKPOINT_COLLOCATED } = CreationFl
 const COLLOCATED = WR_ACTIVE_REPLICA | CHECKPOINT_COLLOCATED;
 const KINDS = [WR_ALL_REPLICAS, COLLOCATED, WR_ALL_REPLICAS, COLLOCATED, WR_ACTIVE_REPLICA];
 const LIMITS = { checkpointSize: 100_000, maxSections: 1000, maxSectionSize: 100, maxSectionIdSize: 20 };
+/** The calendar of a simulated cluster at its start. */
+const START_MS = Date.UTC(2026, 0, 1);
+const EXPIRY_MS = 50;
 const FRESH = 'ckpt: a read sees every write that has returned';
 const IN_ORDER = 'ckpt: the calls of one client take effect in order';
+const FOLLOWS = 'ckpt: a follower that has caught up has every change';
 
 /** The programs of one node. The writer counts up in the section that is named after the node. */
 interface Programs {
   readonly node: number;
   readonly writer: CkptCheckpoint;
   readonly reader: CkptCheckpoint;
+  readonly changes: CkptChanges;
+  /** What the follower has made of its changes. */
+  readonly copy: Map<string, number>;
   asked: number;
   returned: number;
 }
 
-/** All nodes write and read one checkpoint, while frames are lost, the active replica moves, and nodes are paused or cut off. */
+/** All nodes write, read and follow one checkpoint, while frames are lost, the active replica moves, and nodes are paused or cut off. */
 export function runCheckpoints(seed: number): Promise<ServiceRunResult> {
   return new CheckpointRun(seed).play('ckpt: every call returns');
 }
@@ -61,15 +68,82 @@ class CheckpointRun extends ClusterRun {
       const [writer, reader] = [await this.open(node), await this.open(node)];
       if (this.creationFlags === COLLOCATED) await cluster.settled(writer.activeReplicaSet());
       await cluster.settled(writer.sectionCreate({ sectionId: `${node}` }, bytesOf(0)));
-      programs.push({ node, writer, reader, asked: 0, returned: 0 });
+      const changes = await cluster.settled(reader.track());
+      const one = { node, writer, reader, changes, copy: new Map<string, number>(), asked: 0, returned: 0 };
+      programs.push(one);
+      this.follow(one).catch((error: Error) => this.violate('ckpt: no call fails', error.message));
     }
     for (let round = 0; round < 2; round++) {
       cluster.lose(random.pick([0, 0.05]));
       await this.work(programs, 400);
       cluster.lose(0);
       await this.settle();
+      await this.compareCopies();
       await this.exclude(random.pick(programs));
+      await this.compareCopies();
     }
+  }
+
+  /** A follower that is slow at times. */
+  private async follow({ node, changes, copy }: Programs): Promise<void> {
+    const { clock } = this.cluster.program(node);
+    for await (const { reset, sections } of changes) {
+      if (reset) copy.clear();
+      for (const { sectionId, data } of sections) {
+        if (data === undefined) copy.delete(textOf(sectionId));
+        else copy.set(textOf(sectionId), valueOf(data));
+      }
+      if (this.random.chance(0.1))
+        await new Promise<void>((resolve) => clock.timer(resolve).start(this.random.below(20)));
+    }
+  }
+
+  private async compareCopies(): Promise<void> {
+    const { cluster, programs } = this;
+    await cluster.run(2 * EXPIRY_MS);
+    const { reader } = programs[0]!;
+    const read = async (): Promise<string[]> => {
+      if (this.creationFlags === COLLOCATED) await reader.activeReplicaSet();
+      const found: string[] = [];
+      for await (const { sectionId } of await reader.sectionIterationInitialize(SectionsChosen.ANY))
+        found.push(`${textOf(sectionId)}=${valueOf((await reader.read([{ sectionId }]))[0]!)}`);
+      await Promise.all(programs.map(({ changes }) => changes.caughtUp()));
+      return found;
+    };
+    const wanted = (await cluster.settled(read())).sort().join();
+    for (const { node, copy } of programs) {
+      const found = [...copy]
+        .map(([id, value]) => `${id}=${value}`)
+        .sort()
+        .join();
+      if (found !== wanted) this.violate(FOLLOWS, `node ${node} has ${found}, and the checkpoint ${wanted}`);
+    }
+  }
+
+  /** Creates a section, which may expire, or deletes one. */
+  private createOrDelete({ writer }: Programs): void {
+    const { random, cluster } = this;
+    const sectionId = `extra ${random.below(8)}`;
+    const soon = BigInt(Math.round(START_MS + cluster.now) + random.below(EXPIRY_MS)) * 1_000_000n;
+    const call = random.pick([
+      () =>
+        writer.sectionCreate(
+          { sectionId, expirationTime: random.pick([soon, SA_TIME_END]) },
+          bytesOf(random.below(99)),
+        ),
+      () => writer.sectionDelete(sectionId),
+      () => writer.sectionExpirationTimeSet(sectionId, random.pick([soon, 0n])),
+    ])();
+    this.start(call, /^SA_AIS_ERR_(NOT_)?EXIST/);
+  }
+
+  private awaitFollower({ node, changes, copy }: Programs, { node: from, returned }: Programs): void {
+    const check = (): void => {
+      const value = copy.get(`${from}`) ?? -1;
+      if (value < returned)
+        this.violate(FOLLOWS, `node ${node} has ${value} after node ${from} had written ${returned}`);
+    };
+    this.start(changes.caughtUp().then(check));
   }
 
   private async open(node: number): Promise<CkptCheckpoint> {
@@ -110,6 +184,7 @@ class CheckpointRun extends ClusterRun {
     for (let step = 0; step < steps; step++) {
       const one = random.pick(programs);
       if (random.chance(0.15)) this.write(one, programs);
+      else if (random.chance(0.1)) this.createOrDelete(one);
       else if (this.creationFlags === COLLOCATED && random.chance(0.05)) this.start(one.reader.activeReplicaSet());
       else this.read(one, random.pick(programs));
       await cluster.run(random.fraction() * random.pick([0.1, 1]));
@@ -128,6 +203,7 @@ class CheckpointRun extends ClusterRun {
     const returned = (): void => {
       one.returned = Math.max(one.returned, value);
       for (const reader of readers) this.read(reader, one);
+      this.awaitFollower(random.pick(readers), one);
     };
     this.start(written.then(returned));
     if (random.chance(0.2)) this.readOwn(one);
@@ -150,12 +226,9 @@ class CheckpointRun extends ClusterRun {
     this.start(reader.read(vector).then(check));
   }
 
-  private start(call: Promise<unknown>): void {
+  private start(call: Promise<unknown>, expected = /no replica is active/): void {
     const ended = call
-      .catch((error: Error) => {
-        const lacksActive = error instanceof SaError && error.advice.startsWith('no replica is active');
-        if (!lacksActive) this.violate('ckpt: no call fails', error.message);
-      })
+      .catch(({ message }: Error) => expected.test(message) || this.violate('ckpt: no call fails', message))
       .finally(() => this.calls.delete(ended));
     this.calls.add(ended);
   }
@@ -166,4 +239,5 @@ class CheckpointRun extends ClusterRun {
 }
 
 const bytesOf = (value: number): Uint8Array => new TextEncoder().encode(`${value}`);
-const valueOf = (data: Uint8Array): number => Number(new TextDecoder().decode(data));
+const textOf = (data: Uint8Array): string => new TextDecoder().decode(data);
+const valueOf = (data: Uint8Array): number => Number(textOf(data));

@@ -1,6 +1,8 @@
 /* Library handles, and checkpoints as a whole. */
 #include "ckpt.h"
 
+static const struct notice NOTICES[] = {{CKPT_CHANGED, &ckpt_handle_request_type, track_changed}, {0}};
+
 const struct library CKPT = {
     .service = "ckpt",
     .max_message = 1024 * 1024,
@@ -10,12 +12,18 @@ const struct library CKPT = {
     .version = {'B', 1, 1},
 #endif
     SESSION_TYPE(struct ckpt),
+    .notices = NOTICES,
 };
 
 DEFINE_LIFE_CYCLE(Ckpt, CKPT)
 
 bool checkpoint_writes_all(const struct checkpoint *checkpoint) {
     return (checkpoint->creation_flags & SA_CKPT_WR_ALL_REPLICAS) != 0;
+}
+
+SaAisErrorT checkpoint_begin_change(struct checkpoint *checkpoint) {
+    checkpoint->change_count++;
+    return object_allows(checkpoint, SA_CKPT_CHECKPOINT_WRITE);
 }
 
 SaAisErrorT checkpoint_name(const SaNameT *name, struct proto_bytes *bytes) {

@@ -11,12 +11,30 @@ extern const struct kind CHECKPOINT;
 struct ckpt {
     struct session session;
     SaCkptCallbacksT callbacks;
+    SaCkptCheckpointTrackCallbackT track_callback;
+    /* Between saCkptTrack and saCkptTrackStop. */
+    bool tracks_all;
 };
 
 struct checkpoint {
     struct object object;
     SaCkptCheckpointCreationFlagsT creation_flags;
+    /* How many changes were begun through this handle. */
+    uint32_t change_count;
+    /* The service has answered the open, and whether it can track changes. */
+    bool is_open;
+    bool can_track;
+    bool is_tracked;
 };
+
+/* With the lock: precedes a change of sections. Returns ERR_ACCESS unless the checkpoint is open for writing. */
+SaAisErrorT checkpoint_begin_change(struct checkpoint *checkpoint);
+
+/* With the lock: applies a saCkptTrack or saCkptTrackStop that was called while the open was under way. */
+void track_opened(struct checkpoint *checkpoint);
+
+/* Takes the notice CKPT_CHANGED. */
+void track_changed(struct session *session, const void *message);
 
 /* Returns ERR_INVALID_PARAM for an invalid or empty name. */
 SaAisErrorT checkpoint_name(const SaNameT *name, struct proto_bytes *bytes);

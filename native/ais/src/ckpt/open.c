@@ -28,8 +28,14 @@ static SaAisErrorT read_attributes(const SaCkptCheckpointCreationAttributesT *gi
     return SA_AIS_OK;
 }
 
-static void opened(struct object *object, const void *reply) {
-    ((struct checkpoint *)object)->creation_flags = ((const struct ckpt_open_reply *)reply)->creationFlags;
+static void opened(struct object *object, const void *message) {
+    struct checkpoint *checkpoint = (struct checkpoint *)object;
+    const struct ckpt_open_reply *reply = message;
+    checkpoint->creation_flags = reply->creationFlags;
+    checkpoint->is_open = true;
+    checkpoint->can_track = reply->has_isTracked;
+    checkpoint->is_tracked = reply->isTracked;
+    track_opened(checkpoint);
 }
 
 const struct kind CHECKPOINT = {
@@ -48,6 +54,7 @@ static SaAisErrorT open_checkpoint(SaCkptHandleT handle, const SaNameT *name,
     if (((flags & SA_CKPT_CHECKPOINT_CREATE) != 0) != (attributes != NULL)) return SA_AIS_ERR_INVALID_PARAM;
     if (attributes != NULL) TRY(read_attributes(attributes, &create));
     ENTER(struct ckpt *ckpt, session_enter(&CKPT, handle));
+    request.track = ckpt->tracks_all;
     opening.callback = ckpt->callbacks.saCkptCheckpointOpenCallback;
     return object_open(&ckpt->session, &CHECKPOINT, flags, &request, &request.handle, opening);
 }

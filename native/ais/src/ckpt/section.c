@@ -37,7 +37,7 @@ SaAisErrorT saCkptSectionCreate(SaCkptCheckpointHandleT checkpointHandle,
     if (request.id.length == 0 && sectionCreationAttributes->sectionId->id != NULL) return SA_AIS_ERR_INVALID_PARAM;
     if (request.expiration < 0) return SA_AIS_ERR_INVALID_PARAM;
     ENTER(struct checkpoint *checkpoint, object_enter(&CHECKPOINT, checkpointHandle));
-    TRY(object_allows(checkpoint, SA_CKPT_CHECKPOINT_WRITE));
+    TRY(checkpoint_begin_change(checkpoint));
     request.handle = checkpoint->object.number;
     return long_call(checkpoint->object.session, &CKPT_SECTION_CREATE, &request, initialDataSize, create_arrived,
                      sectionCreationAttributes->sectionId);
@@ -47,7 +47,7 @@ SaAisErrorT saCkptSectionDelete(SaCkptCheckpointHandleT checkpointHandle, const 
     struct ckpt_section_request request;
     TRY(section_id(sectionId, &request.id));
     ENTER(struct checkpoint *checkpoint, object_enter(&CHECKPOINT, checkpointHandle));
-    TRY(object_allows(checkpoint, SA_CKPT_CHECKPOINT_WRITE));
+    TRY(checkpoint_begin_change(checkpoint));
     request.handle = checkpoint->object.number;
     return object_call(checkpoint, &CKPT_SECTION_DELETE, &request);
 }
@@ -58,7 +58,7 @@ SaAisErrorT saCkptSectionExpirationTimeSet(SaCkptCheckpointHandleT checkpointHan
     TRY(section_id(sectionId, &request.id));
     if (expirationTime < 0) return SA_AIS_ERR_INVALID_PARAM;
     ENTER(struct checkpoint *checkpoint, object_enter(&CHECKPOINT, checkpointHandle));
-    TRY(object_allows(checkpoint, SA_CKPT_CHECKPOINT_WRITE));
+    TRY(checkpoint_begin_change(checkpoint));
     request.handle = checkpoint->object.number;
     return object_call(checkpoint, &CKPT_EXPIRATION_SET, &request);
 }

@@ -2,9 +2,10 @@ import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
 
 const plugin = mutationsOf('ckpt', 'plugins/ckpt', 'checkpoints', ['ckpt: a read sees']);
+const follower = mutationsOf('ckpt', 'plugins/ckpt', 'checkpoints', ['ckpt: a follower']);
 const core = mutationsOf('ckpt', 'core', 'checkpoints', ['ckpt: a read sees']);
 
-/** Bugs in the local reads of checkpoints (plugins/ckpt/README.md). */
+/** Bugs in the local reads and the followers of checkpoints (plugins/ckpt/README.md). */
 export const checkpointMutations: readonly Mutation[] = [
   core(
     'reads-before-delivery',
@@ -55,5 +56,20 @@ export const checkpointMutations: readonly Mutation[] = [
     'engine.ts',
     'this.held.hold(() => this.reply(to, operation, reply));',
     'this.reply(to, operation, reply);',
+  ),
+  follower('expiry-untold', 'a follower learns of an expiry', 'space.ts', 'deleted(checkpoint!, section.id);', ''),
+  follower(
+    'merge-untold',
+    'a follower is reset by a merge',
+    'followers.ts',
+    'isSame(old.history)) follower.reset();',
+    'isSame(old.history));',
+  ),
+  follower(
+    'caught-up-early',
+    'caughtUp waits for a later fetch',
+    'changes.ts',
+    'this.waiting.splice(0, earlier)',
+    'this.waiting.splice(0)',
   ),
 ];

@@ -1,0 +1,108 @@
+import type { OwnerId } from 'chorale/sdk/engine';
+import { keyBytes } from 'chorale/sdk/library';
+import type { Checkpoint } from './checkpoint.js';
+import type { SectionChange } from './messages.proto.js';
+import { MAX_BATCH, PART_BYTES } from './operations.js';
+import type { Section } from './section.js';
+
+/** Beyond this much memory for the ids of deleted sections, a follower is reset. The checkpoint bounds the other ids. */
+export const MAX_DELETED_BYTES = 16 * 1024 * 1024;
+/** The estimated memory of a noted change without its id. */
+const ENTRY_BYTES = 128;
+
+/** The bytes of a section that calls have changed. */
+export interface Dirty {
+  readonly from: number;
+  readonly to: number;
+  /** The number of the last of these calls. */
+  readonly call: number;
+  readonly deleted: boolean;
+}
+
+export interface Batch {
+  readonly reset: boolean;
+  readonly sections: SectionChange[];
+  readonly more: boolean;
+  /** Views of the sections' data, if the follower keeps a copy. */
+  readonly parts: Uint8Array[];
+}
+
+/** What one tracked handle has yet to be told. It has ids, not data, so a section counts once however often it changes. */
+export class Follower {
+  private readonly dirty = new Map<string, Dirty>();
+  private deletedBytes = 0;
+  /** After a reset: the sections that are still to come. It follows the changes of their map. */
+  private scan: Iterator<Section, undefined> | undefined;
+  private isReset = false;
+  /** The client knows that it has something to fetch. */
+  private isAwake = false;
+
+  constructor(
+    readonly owner: OwnerId,
+    readonly handle: number,
+    /** See `TrackRequest`. */
+    readonly copies: boolean,
+    public checkpoint: Checkpoint,
+    private readonly notify: () => void,
+  ) {}
+
+  note(id: string, change: Dirty): void {
+    const earlier = this.dirty.get(id);
+    this.deletedBytes += (Number(change.deleted) - Number(earlier?.deleted ?? false)) * (ENTRY_BYTES + id.length);
+    if (this.deletedBytes > MAX_DELETED_BYTES) return this.reset();
+    const { from, to } = earlier ?? change;
+    this.dirty.set(id, { ...change, from: Math.min(from, change.from), to: Math.max(to, change.to) });
+    this.wake();
+  }
+
+  reset(): void {
+    this.dirty.clear();
+    this.deletedBytes = 0;
+    this.scan = this.checkpoint.sections.values();
+    this.isReset = true;
+    this.wake();
+  }
+
+  /** The next changes, as the sections are now. Only the last one can exceed the size of a part. */
+  take(): Batch {
+    const sections: SectionChange[] = [];
+    const parts: Uint8Array[] = [];
+    let bytes = 0;
+    let lastCall: number | undefined;
+    for (const [id, change] of this.pending()) {
+      const section = this.checkpoint.sections.get(id);
+      const { from, to } = change === undefined || this.copies ? { from: 0, to: Infinity } : change;
+      const end = Math.min(to, section?.size ?? 0);
+      const offset = Math.min(from, end);
+      const sameCall = change !== undefined && change.call === lastCall;
+      sections.push({ id: keyBytes(id), deleted: section === undefined, offset, size: end - offset, sameCall });
+      lastCall = change?.call;
+      if (this.copies && section !== undefined) parts.push(section.data);
+      bytes += id.length + (this.copies ? end : 0);
+      if (sections.length === MAX_BATCH || bytes >= PART_BYTES) break;
+    }
+    const reset = this.isReset;
+    this.isReset = false;
+    this.isAwake = this.scan !== undefined || this.dirty.size > 0;
+    return { reset, sections, more: this.isAwake, parts };
+  }
+
+  /** Removes what it yields. A section of the scan has no `Dirty`. */
+  private *pending(): Generator<[id: string, change?: Dirty]> {
+    for (let section = this.scan?.next().value; section !== undefined; section = this.scan!.next().value) {
+      this.dirty.delete(section.id);
+      yield [section.id];
+    }
+    this.scan = undefined;
+    for (const [id, change] of this.dirty) {
+      this.dirty.delete(id);
+      if (change.deleted) this.deletedBytes -= ENTRY_BYTES + id.length;
+      yield [id, change];
+    }
+  }
+
+  private wake(): void {
+    if (!this.isAwake) this.notify();
+    this.isAwake = true;
+  }
+}

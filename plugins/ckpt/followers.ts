@@ -1,0 +1,97 @@
+import type { OwnerId, Steps } from 'chorale/sdk/engine';
+import { SaError } from 'chorale/sdk/library';
+import { idKey } from './checkpoint.js';
+import type { Checkpoint, Open } from './checkpoint.js';
+import { Follower } from './follower.js';
+import type { Dirty } from './follower.js';
+import type { WriteElement } from './messages.proto.js';
+import type { CheckpointSpace } from './space.js';
+
+/** The handle through which a change was made. */
+type Writer = Pick<Open, 'owner' | 'handle'>;
+
+/** The tracked handles of this node's clients. They are not replicated, and no writer waits for them. */
+export class Followers {
+  private readonly byOwner = new Map<OwnerId, Map<number, Follower>>();
+  private readonly byCheckpoint = new Map<Checkpoint, Set<Follower>>();
+  private lastCall = 0;
+
+  /** @param notify tells a client that a handle has changes to fetch */
+  constructor(private readonly notify: (owner: OwnerId, handle: number) => void) {}
+
+  /** Does nothing if the handle is tracked. */
+  start(owner: OwnerId, handle: number, copies: boolean, checkpoint: Checkpoint): void {
+    const handles = this.byOwner.get(owner) ?? new Map<number, Follower>();
+    if (handles.has(handle)) return;
+    const follower = new Follower(owner, handle, copies, checkpoint, () => this.notify(owner, handle));
+    this.byOwner.set(owner, handles.set(handle, follower));
+    this.link(follower);
+    if (copies) follower.reset();
+  }
+
+  /** Throws ERR_NOT_EXIST. */
+  at(owner: OwnerId, handle: number): Follower {
+    const follower = this.byOwner.get(owner)?.get(handle);
+    if (follower === undefined) throw new SaError('ERR_NOT_EXIST', 'this handle is not tracked');
+    return follower;
+  }
+
+  stop(owner: OwnerId, handle: number): void {
+    const handles = this.byOwner.get(owner);
+    const follower = handles?.get(handle);
+    if (follower === undefined) return;
+    handles!.delete(handle);
+    const followers = this.byCheckpoint.get(follower.checkpoint)!;
+    followers.delete(follower);
+    if (followers.size === 0) this.byCheckpoint.delete(follower.checkpoint);
+  }
+
+  clientGone(owner: OwnerId): void {
+    for (const handle of this.byOwner.get(owner)?.keys() ?? []) this.stop(owner, handle);
+    this.byOwner.delete(owner);
+  }
+
+  has(checkpoint: Checkpoint): boolean {
+    return this.byCheckpoint.has(checkpoint);
+  }
+
+  /** A section was created, overwritten or deleted. An expiry has no writer. */
+  sectionChanged(checkpoint: Checkpoint, id: string, writer?: Writer): void {
+    const deleted = !checkpoint.sections.has(id);
+    this.note(checkpoint, id, { from: 0, to: Infinity, call: ++this.lastCall, deleted }, writer);
+  }
+
+  *written(checkpoint: Checkpoint, elements: readonly WriteElement[], writer: Writer): Steps {
+    const call = ++this.lastCall;
+    for (const [index, { id, offset, data }] of elements.entries()) {
+      if (index > 0) yield;
+      const change = { from: offset, to: offset + data.length, call, deleted: false };
+      if (data.length > 0) this.note(checkpoint, idKey(id), change, writer);
+    }
+  }
+
+  /** A merge copies every checkpoint. The followers of those whose content may differ now are reset. */
+  stateChanged(space: CheckpointSpace): void {
+    const all = [...this.byCheckpoint.values()].flatMap((followers) => [...followers]);
+    this.byCheckpoint.clear();
+    for (const follower of all) {
+      const { owner, handle, checkpoint: old } = follower;
+      const checkpoint = (follower.checkpoint = space.opened(owner, handle)?.checkpoint ?? old);
+      this.link(follower);
+      // The history alone would not do: it leaves out expiries.
+      if (checkpoint.sections !== old.sections || !checkpoint.history.isSame(old.history)) follower.reset();
+    }
+  }
+
+  private link(follower: Follower): void {
+    const { checkpoint } = follower;
+    this.byCheckpoint.set(checkpoint, (this.byCheckpoint.get(checkpoint) ?? new Set()).add(follower));
+  }
+
+  private note(checkpoint: Checkpoint, id: string, change: Dirty, writer: Writer | undefined): void {
+    for (const follower of this.byCheckpoint.get(checkpoint) ?? []) {
+      const isOwn = follower.owner === writer?.owner && follower.handle === writer.handle;
+      if (follower.copies || !isOwn) follower.note(id, change);
+    }
+  }
+}
