@@ -27,7 +27,7 @@ export interface Batch {
   readonly parts: Uint8Array[];
 }
 
-/** What one tracked handle has yet to be told. It has ids, not data, so a section counts once however often it changes. */
+/** The changes that one tracked handle has yet to fetch. It has ids, not data, so a section counts once however often it changes. */
 export class Follower {
   private readonly dirty = new Map<string, Dirty>();
   private deletedBytes = 0;

@@ -17,7 +17,7 @@ const WAITING_READ_BYTES = 512;
 
 type Query<Q, R> = (request: Q, owner: OwnerId) => Steps<R | typeof LATER>;
 
-/** What the queries need of the engine. */
+/** The parts of the engine that the queries use. */
 export interface QueryHost {
   readonly nodeId: number;
   readonly turns: Turns;

@@ -26,7 +26,7 @@ interface Programs {
   readonly writer: CkptCheckpoint;
   readonly reader: CkptCheckpoint;
   readonly changes: CkptChanges;
-  /** What the follower has made of its changes. */
+  /** The copy that the follower builds from its changes. */
   readonly copy: Map<string, number>;
   asked: number;
   returned: number;
