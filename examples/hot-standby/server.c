@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { MAX_ID = 32, MAX_VALUE = 1000 };
+enum { MAX_ID = 32, MAX_VALUE = 1000, BATCH = 256 };
 
 static const SaNameT NAME = {8, "sessions"};
 static SaAmfHandleT amf;
@@ -38,22 +38,50 @@ static char *find(const char *id) {
     return found == NULL ? NULL : *found;
 }
 
-/* Brings one session of the copy up to date. */
-static void load(SaCkptSectionIdT section) {
-    char id[MAX_ID + 1], value[MAX_VALUE], *entry;
-    SaCkptIOVectorElementT element = {section, value, sizeof value, 0, 0};
-    SaAisErrorT error = saCkptCheckpointRead(checkpoint, &element, 1, NULL);
-    snprintf(id, sizeof id, "%.*s", section.idLen, (char *)section.id);
-    if ((entry = find(id)) != NULL) {
+/* Sets a session of the copy from a read, or deletes it. */
+static void update(const SaCkptIOVectorElementT *read, int exists) {
+    const char *id = (const char *)read->sectionId.id;
+    char *entry = find(id);
+    if (entry != NULL) {
         tdelete(id, &sessions, compare);
         free(entry);
         count--;
     }
-    if (error == SA_AIS_ERR_NOT_EXIST) return;
-    CHECK(error);
-    if (asprintf(&entry, "%s%c%.*s", id, 0, (int)element.readSize, value) < 0 || !tsearch(entry, &sessions, compare))
-        exit(1);
+    if (!exists) return;
+    if (asprintf(&entry, "%s%c%.*s", id, 0, (int)read->readSize, (char *)read->dataBuffer) < 0) exit(1);
+    if (tsearch(entry, &sessions, compare) == NULL) exit(1);
     count++;
+}
+
+/* The sessions that are to be read. One call for many is much quicker than one for each. */
+static SaCkptIOVectorElementT stale[BATCH];
+static SaUint32T stale_count;
+
+static void read_stale(void) {
+    while (stale_count > 0) {
+        SaUint32T index;
+        SaAisErrorT error = saCkptCheckpointRead(checkpoint, stale, stale_count, &index);
+        if (error == SA_AIS_ERR_NOT_EXIST) {
+            update(&stale[index], 0);
+            stale[index] = stale[--stale_count];
+            continue;
+        }
+        CHECK(error);
+        while (stale_count > 0) update(&stale[--stale_count], 1);
+    }
+}
+
+static void load(SaCkptSectionIdT section) {
+    static char ids[BATCH][MAX_ID + 1], values[BATCH][MAX_VALUE];
+    SaUint32T at = stale_count++;
+    snprintf(ids[at], sizeof ids[at], "%.*s", section.idLen, (char *)section.id);
+    stale[at] = (SaCkptIOVectorElementT){{section.idLen, (SaUint8T *)ids[at]}, values[at], MAX_VALUE, 0, 0};
+    if (stale_count == BATCH) read_stale();
+}
+
+static void follow(void) {
+    CHECK(saCkptDispatch(ckpt, SA_DISPATCH_ALL));
+    read_stale();
 }
 
 static void changed(SaCkptCheckpointHandleT handle, SaCkptIOVectorElementT *vector, SaUint32T elements) {
@@ -81,6 +109,7 @@ static void load_all(void) {
         saCkptSectionIdFree(checkpoint, section.sectionId.id);
     }
     CHECK(saCkptSectionIterationFinalize(iteration));
+    read_stale();
     clock_gettime(CLOCK_MONOTONIC, &ended);
     long ms = (ended.tv_sec - began.tv_sec) * 1000 + (ended.tv_nsec - began.tv_nsec) / 1000000;
     printf("has loaded %zu sessions in %ld ms\n", count, ms);
@@ -94,6 +123,7 @@ static const char *put(char *id, const char *value) {
     if (error != SA_AIS_OK) return "refused";
     /* A handle is not told of its own changes. */
     load(section);
+    read_stale();
     return "stored";
 }
 
@@ -132,7 +162,7 @@ static void activate(void) {
     CHECK(error);
     /* After this call, a callback is pending for every write that has returned. */
     CHECK(saCkptCheckpointStatusGet(checkpoint, &status));
-    CHECK(saCkptDispatch(ckpt, SA_DISPATCH_ALL));
+    follow();
     puts("is active");
 }
 
@@ -187,7 +217,7 @@ int main(void) {
         struct pollfd ready[] = {{objects[0], POLLIN, 0}, {objects[1], POLLIN, 0}, {objects[2], POLLIN, 0}};
         poll(ready, 3, -1);
         if (ready[0].revents) CHECK(saAmfDispatch(amf, SA_DISPATCH_ONE));
-        if (ready[1].revents) CHECK(saCkptDispatch(ckpt, SA_DISPATCH_ONE));
+        if (ready[1].revents) follow();
         if (ready[2].revents) CHECK(saMsgDispatch(msg, SA_DISPATCH_ONE));
     }
 }

@@ -58,8 +58,8 @@ export async function takeOver(
     const msg = await new MsgLibrary(options).initialize({}, B_01_01);
     const ckpt = await new CkptLibrary(options).initialize({}, B_01_01);
     handles.push(msg, ckpt);
-    const ask = async (data: string, seconds = 30n): Promise<string> =>
-      text((await msg.messageSendReceive(NAME, { data }, seconds * SA_TIME_ONE_SECOND)).message.data);
+    const ask = async (data: string, seconds = 30n, priority = 3): Promise<string> =>
+      text((await msg.messageSendReceive(NAME, { data, priority }, seconds * SA_TIME_ONE_SECOND)).message.data);
     const checkpoint = await openSessions(ckpt);
     const acknowledged = new Map(range(0, count).map((i) => [`s${i}`, `${i}`.padEnd(100, '.')]));
     const unwritten = acknowledged.entries();
@@ -82,7 +82,8 @@ export async function takeOver(
     process.kill(Number(before.split(' ')[1]), 'SIGKILL');
     const killedAt = performance.now();
     await setTimeout(10);
-    expect((await ask('status')).split(' ')[1]).to.not.equal(before.split(' ')[1]);
+    // Ahead of the waiting requests, so that this is the standby's first answer.
+    expect((await ask('status', 30n, 0)).split(' ')[1]).to.not.equal(before.split(' ')[1]);
     const takeoverMs = performance.now() - killedAt;
 
     await Promise.all(puts);
