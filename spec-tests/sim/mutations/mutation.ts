@@ -43,6 +43,7 @@ export interface Mutation {
     | 'turns'
     | 'msg-readers'
     | 'checkpoints'
+    | 'amf-store'
     | 'durable'
     | 'mistakes'
     | 'joins'
