@@ -95,6 +95,7 @@ interface Options {
   readonly call?: Call;
   readonly lines: readonly number[];
   readonly seconds: number;
+  readonly warmUp?: number;
   readonly runs: number;
   readonly encrypted: boolean;
 }
@@ -113,14 +114,16 @@ function counting(bindings: LibraryBindings, sent: () => void): LibraryBindings 
   return { ...bindings, connect };
 }
 
-/** Measures on a fresh ring, after a warm-up of the same length. */
-async function measure(call: Call, lines: number, { seconds, encrypted }: Options): Promise<object> {
+/** Measures on a fresh ring, after a warm-up. */
+async function measure(call: Call, lines: number, options: Options): Promise<object> {
+  const { seconds, warmUp = seconds, encrypted } = options;
   const ring = await LoopbackRing.of(`chorale/${SERVICE_OF[call]}`, encrypted);
   try {
     let requests = 0;
     const on: On = (node) => counting(daemonBindings({ path: ring.path(node) }), () => requests++);
     const each = (await services[SERVICE_OF[call]]!(on, lines))[call]!;
-    await rateOfLines(ring, each, seconds);
+    await ring.messagesSent();
+    await rateOfLines(ring, each, warmUp);
     const before = { requests, ringMessages: await ring.messagesSent(), wakeups: ring.wakeups };
     const { count, ...rate } = await rateOfLines(ring, each, seconds);
     return {
@@ -137,6 +140,7 @@ async function measure(call: Call, lines: number, { seconds, encrypted }: Option
 const command = benchCommand('ais-costs', 'Measure the cost of calls to the SA Forum services.')
   .addOption(new Option('--call <name>', 'measure only this call').choices(CALLS))
   .option('--lines <n,...>', 'concurrent calls', numbers, [32])
+  .option('--warm-up <s>', 'how long the calls run before each measurement (default: --seconds)', Number)
   .option('--encrypted', 'on knet with aes256 and sha256, not on udpu', false)
   .action(async (options: Options) => {
     for (const call of options.call === undefined ? CALLS : [options.call]) {

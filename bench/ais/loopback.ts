@@ -22,6 +22,9 @@ const TICK_MICROSECONDS = 10_000;
 
 /** Three daemons of this build on 127.0.0.1 to 127.0.0.3, with one service besides Corosync's. Needs no root. */
 export class LoopbackRing {
+  /** They stay open, because a process's first disconnect makes V8 compile its code again. */
+  private readonly controls: ControlClient[] = [];
+
   private constructor(
     private readonly places: LoopbackLayout,
     private readonly daemons: readonly ChildProcess[],
@@ -67,14 +70,14 @@ export class LoopbackRing {
   async messagesSent(): Promise<number> {
     let sent = 0;
     for (const node of NODE_IDS) {
-      const control = await ControlClient.connect({ path: this.path(node) });
+      const control = (this.controls[node] ??= await ControlClient.connect({ path: this.path(node) }));
       sent += ((await control.dump()) as { packing: { sent: number } }).packing.sent;
-      control.close();
     }
     return sent;
   }
 
   async close(): Promise<void> {
+    this.controls.forEach((control) => control.close());
     for (const daemon of this.daemons) {
       if (daemon.exitCode !== null || daemon.signalCode !== null) continue;
       const ended = once(daemon, 'close');

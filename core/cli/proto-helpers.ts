@@ -62,8 +62,10 @@ function toBytes(value: unknown, what: string): Uint8Array {
   ['Wide(', 'const halves = new DataView(new ArrayBuffer(8));\n'],
   [
     'writeWide(',
-    `function writeWide(writer: protobuf.Writer, value: bigint): void {
-  if (value < -(2n ** 63n) || value >= 2n ** 64n) throw new RangeError(\`\${value} has more than 64 bits\`);
+    `const [MIN_WIDE, MAX_WIDE] = [-(2n ** 63n), 2n ** 64n - 1n];
+
+function writeWide(writer: protobuf.Writer, value: bigint): void {
+  if (value < MIN_WIDE || value > MAX_WIDE) throw new RangeError(\`\${value} has more than 64 bits\`);
   halves.setBigUint64(0, value, true);
   writer.fixed32(halves.getUint32(0, true)).fixed32(halves.getUint32(4, true));
 }
@@ -88,6 +90,20 @@ function toBytes(value: unknown, what: string): Uint8Array {
   view(bytes: Uint8Array): T;
 }
 
+/** A new writer allocates its buffer, and again whenever that grows. So one is reused, unless it has become large. */
+const idleWriters: protobuf.Writer[] = [];
+const MAX_IDLE_BYTES = 8192;
+
+function takeWriter(): protobuf.Writer {
+  return idleWriters.pop() ?? protobuf.Writer.create();
+}
+
+function finish(writer: protobuf.Writer): Uint8Array {
+  const bytes = writer.finish();
+  if (bytes.length <= MAX_IDLE_BYTES) idleWriters.push(writer.reset());
+  return bytes;
+}
+
 function codec<T>(
   name: string,
   write: (writer: protobuf.Writer, message: T) => void,
@@ -96,9 +112,9 @@ function codec<T>(
 ): Codec<T> {
   return {
     encode: (message) => {
-      const writer = protobuf.Writer.create();
+      const writer = takeWriter();
       write(writer, message);
-      return writer.finish();
+      return finish(writer);
     },
     // Copy the input once: many small allocations cost the garbage collector more than one large one.
     decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(toBytes(bytes, name)) : bytes, read),
@@ -112,7 +128,7 @@ function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Rea
   const plain =
     bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   try {
-    return read(protobuf.Reader.create(plain), plain.length);
+    return read(new protobuf.Reader(plain), plain.length);
   } catch (error) {
     const malformed = new Error(\`malformed \${name}: \${error instanceof Error ? error.message : String(error)}\`);
     malformed.name = 'MalformedMessage';

@@ -147,11 +147,11 @@ function codecOf(type: protobuf.Type, fields: readonly FieldCode[]): string[] {
     `export const ${name} = {`,
     `  ...${made},`,
     `  parts(message: ${name}): Uint8Array[] {`,
-    '    const writer = protobuf.Writer.create();',
+    '    const writer = takeWriter();',
     `    write${name}Head(writer, message);`,
     `    const tail = toBytes(message.${tail.name}, '${name}.${tail.name}');`,
     `    if (tail.length > 0) writer.uint32(${tail.bytesTag!}).uint32(tail.length);`,
-    '    return [writer.finish(), tail];',
+    '    return [finish(writer), tail];',
     '  },',
     '};',
   ];

@@ -34,6 +34,16 @@ export function setV8Flags(): void {
   // V8 discards a class's optimized code two collections after its last instance, so the connection code would be recompiled for each
   // client that connects alone.
   setFlagsFromString('--retain-maps-for-n-gc=1000000');
+  detachFirstBuffer();
+}
+
+/**
+ * When the first ArrayBuffer is detached, V8 discards all optimized code that uses typed arrays. That would happen at the first client's
+ * disconnect, and cost a warm daemon about a second of compilation.
+ */
+function detachFirstBuffer(): void {
+  const buffer = new ArrayBuffer(0);
+  structuredClone(buffer, { transfer: [buffer] });
 }
 
 /** The workers of a daemon cannot grow their new space either, and one that stays at 2 MiB collects garbage a quarter of its time. */
