@@ -152,6 +152,7 @@ export class RingPhases {
 
   wantToken(): void {
     if (this.ring.isOnDemand) this.ring.seqUnchanged = 0;
+    this.visit.messageQueued();
     this.callToken();
   }
 

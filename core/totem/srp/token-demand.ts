@@ -2,9 +2,13 @@ import type { OrfToken } from '../wire/orf-token.js';
 import { awaitsSafety } from './delivery.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
-import { before } from './sequence.js';
+import { before, distance } from './sequence.js';
 
 const SEVERAL = -1;
+/** A resting token follows a message after this time, like a delayed acknowledgement: one rotation serves all messages until then. */
+export const ACKNOWLEDGE_MS = 2;
+/** After this many safe messages in quick succession, another is expected. */
+const STREAK = 4;
 
 /** Decides whether the token of a ring with `Feature.TOKEN_ON_DEMAND` moves on. core/totem/README.md has the rules. */
 export class TokenDemand {
@@ -19,6 +23,11 @@ export class TokenDemand {
   private requester = 0;
   /** The start of the current rotation; NaN if it may include a rest. */
   private rotationAt = NaN;
+  /** The number of this node's latest frames, and the time at which they became safe here; NaN until then. */
+  private sentSeq = 0;
+  private safeAt = NaN;
+  /** Consecutive visits with a safe message that followed this node's previous one quickly, with no other member's between them. */
+  private streak = 0;
 
   constructor(
     private readonly ring: RingState,
@@ -29,7 +38,8 @@ export class TokenDemand {
     this.isResting = this.hasReleased = false;
     this.requester = 0;
     this.forwardedSeq = this.ring.firstTokenSeq;
-    this.rotationAt = NaN;
+    this.rotationAt = this.safeAt = NaN;
+    this.streak = 0;
   }
 
   /** Returns the time of the latest rotation. A member that cannot tell it from a rest takes it from the token. */
@@ -52,8 +62,10 @@ export class TokenDemand {
   forwards(order: RingOrder, sent: number, now: number, isDue = false): boolean {
     const { ring, token } = this;
     const isLastSender = token.lastSender === ring.nodeId;
-    // A burst is acknowledged at once, so that flow control paces it.
-    const mayRest = isLastSender && !isDue && sent <= 1 && !token.isWanted && !this.needsVisit(order);
+    this.countStreak(order, sent, now);
+    // A burst is acknowledged at once, so that flow control paces it. So is a message that the members could not deliver yet.
+    const isAcknowledged = sent > (token.defersSafety ? 0 : 1);
+    const mayRest = isLastSender && !isDue && !isAcknowledged && !token.isWanted && !this.needsVisit(order);
     ring.tokenHeld = this.isResting = mayRest && this.requester === 0;
     if (this.isResting) return false;
     this.hasReleased = isLastSender || sent > 0;
@@ -61,8 +73,9 @@ export class TokenDemand {
       ring.tokenHeld = mayRest && sent === 0 && this.requester !== SEVERAL;
       token.lastSender = ring.tokenHeld ? this.requester : ring.nodeId;
       token.isWanted = false;
+      token.defersSafety = sent > 0 && this.streak >= STREAK;
     } else {
-      token.isWanted ||= this.needsVisit(order);
+      token.isWanted ||= this.needsVisit(order, token.defersSafety);
       ring.tokenHeld = !token.isWanted;
     }
     this.requester = 0;
@@ -72,12 +85,22 @@ export class TokenDemand {
     return true;
   }
 
-  private needsVisit(order: RingOrder): boolean {
+  private countStreak(order: RingOrder, sent: number, now: number): void {
+    const { ring, token } = this;
+    if (Number.isNaN(this.safeAt) && !before(order.safeThrough, this.sentSeq)) this.safeAt = now;
+    if (sent === 0) return;
+    const follows = distance(this.sentSeq, token.seq) === sent && now - this.safeAt < ACKNOWLEDGE_MS;
+    this.streak = follows && awaitsSafety(ring, order) ? this.streak + 1 : 0;
+    this.sentSeq = token.seq;
+    this.safeAt = NaN;
+  }
+
+  private needsVisit(order: RingOrder, isSafetyDeferred = false): boolean {
     const { ring, token } = this;
     const lacksMessages = order.aru !== token.seq;
     if (ring.isStagnant) return lacksMessages && ring.parameters.cancelTokenHoldOnRetransmit;
     // A reload may have brought a `seqno_unchanged_const`.
     if (ring.phase !== 'operational' || ring.waitingTransitionalAck || !ring.parameters.tokenOnDemand) return true;
-    return lacksMessages || ring.queueInUse.length > 0 || awaitsSafety(ring, order);
+    return lacksMessages || ring.queueInUse.length > 0 || (!isSafetyDeferred && awaitsSafety(ring, order));
   }
 }

@@ -9,7 +9,7 @@ import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 import { before, distance, earlier, next, notAfter } from './sequence.js';
 import { WINDOW } from './sort-queue.js';
-import { TokenDemand } from './token-demand.js';
+import { ACKNOWLEDGE_MS, TokenDemand } from './token-demand.js';
 import type { ReceiveStall } from './receive-stall.js';
 
 /** Token events that the rest of the state machine acts on. */
@@ -39,8 +39,6 @@ export interface TokenVisitListener {
 
 /** Rotations without a message after which the transport no longer expects the token. */
 const QUIET_ROTATIONS = 4;
-/** A resting token follows a message after this time, like a delayed acknowledgement: one rotation serves all messages until then. */
-const ACKNOWLEDGE_MS = 2;
 const ROTATION_SMOOTHING = 0.1;
 /** One in this many visits is measured. */
 const WORKLOAD_SAMPLES = 16;
@@ -59,6 +57,9 @@ export class TokenVisit {
   private resumeTimer: Timer | undefined;
   /** The `seq` of the stored token. */
   private passedSeq = 0;
+  /** The last safe messages made this node send. The next are then delivered before a visit, whose frames can carry the answer. */
+  private answersSafeMessages = false;
+  private hasQueued = false;
   private readonly holdTimer: Timer;
   private readonly retransmission: Retransmission;
   private readonly newMessages: NewMessages;
@@ -128,8 +129,12 @@ export class TokenVisit {
       const releasable = earlier(everywhere, order.highDelivered);
       if (before(order.queue.lastReleased, releasable)) order.queue.releaseTo(releasable);
     } else this.recovery.release(everywhere);
-    ring.listener.tokenReceived();
     order.safeThrough = everywhere;
+    if (this.answersSafeMessages && ring.isOnDemand && ring.phase === 'operational') {
+      this.deliver();
+      if (ring.stopped || ring.discardTokens) return;
+    }
+    ring.listener.tokenReceived();
     const lastAru = order.lastAru;
     order.lastAru = token.aru;
     order.numbered = token.seq;
@@ -150,15 +155,30 @@ export class TokenVisit {
     if (ring.stopped) return;
     this.pass(ring.isOnDemand ? this.demand.forwards(order, this.sent, now) : passOn);
     this.noteWorkload();
-    if (ring.phase === 'operational') deliverInOrder(ring, ring.order);
+    if (ring.phase === 'operational') this.deliver();
     // A delivered message may have stopped this node or started a new ring.
     if (ring.stopped || ring.discardTokens) return;
     this.listener.tokenAccepted();
     // A token that was handed over has not made a whole rotation.
-    const isStable = this.sent === 0 && this.demand.lastSender === ring.nodeId;
+    const isStable = this.sent === 0 && this.demand.lastSender === ring.nodeId && !token.defersSafety;
     if (this.demand.isResting) this.holdTimer.start(isStable ? ring.holdMs : ACKNOWLEDGE_MS);
     else if (!ring.isOnDemand && ring.isRepresentative && ring.tokenHeld) this.holdTimer.start(ring.holdMs);
     this.listener.tokenPassed();
+  }
+
+  /** This node has queued a message. */
+  messageQueued(): void {
+    this.hasQueued = true;
+  }
+
+  /** Delivers what a visit has made safe, and notes whether this node answers other members' messages. */
+  private deliver(): void {
+    const { order } = this.ring;
+    const { highDelivered } = order;
+    this.hasQueued = false;
+    deliverInOrder(this.ring, order);
+    if (this.hasQueued) this.answersSafeMessages = true;
+    else if (order.highDelivered !== highDelivered && !this.demand.hasReleased) this.answersSafeMessages = false;
   }
 
   /** Resumes at the end of this turn: its messages share a frame, and none is delivered inside the call that sends it. */
@@ -214,6 +234,7 @@ export class TokenVisit {
     token.backlog = token.fcc = token.retransFlag = token.requests = token.rotationUs = 0;
     token.lastSender = ring.nodeId;
     token.isWanted = true;
+    token.defersSafety = false;
     this.recovery.markInitialToken(token);
     ring.statistics.tokensOriginated++;
     this.pass(true);

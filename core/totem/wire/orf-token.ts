@@ -5,7 +5,9 @@ export const MAX_RETRANSMIT_ENTRIES = 30;
 
 const FIXED_BYTES = 57;
 const ENTRY_BYTES = RING_ID_BYTES + 4;
-const TRAILER_BYTES = 9;
+const TRAILER_BYTES = 10;
+/** Release 0.4.0 neither writes nor forwards the last byte. */
+const MIN_TRAILER_BYTES = 9;
 export const MAX_ORF_TOKEN_BYTES = FIXED_BYTES + MAX_RETRANSMIT_ENTRIES * ENTRY_BYTES + TRAILER_BYTES;
 
 /**
@@ -24,7 +26,7 @@ export const MAX_ORF_TOKEN_BYTES = FIXED_BYTES + MAX_RETRANSMIT_ENTRIES * ENTRY_
  * | 53      | i32  | number of retransmit requests                         |
  * | 57+16i  | 16   | ring id and u32 seq of each                           |
  *
- * With `Feature.TOKEN_ON_DEMAND` a trailer follows: {u32 last sender, u32 rotation time in µs, u8 wanted}.
+ * With `Feature.TOKEN_ON_DEMAND` a trailer follows: {u32 last sender, u32 rotation time in µs, u8 wanted, u8 defers safety}.
  */
 export class OrfToken {
   sender = 0;
@@ -45,6 +47,8 @@ export class OrfToken {
   rotationUs = 0;
   /** A member needs another rotation. */
   isWanted = false;
+  /** The last sender will begin the rotation that makes its messages safe at the other members, so they need not ask for it. */
+  defersSafety = false;
   readonly requestRepresentative = new Uint32Array(MAX_RETRANSMIT_ENTRIES);
   readonly requestRingSeq = new Float64Array(MAX_RETRANSMIT_ENTRIES);
   readonly requestSeq = new Uint32Array(MAX_RETRANSMIT_ENTRIES);
@@ -77,10 +81,11 @@ export class OrfToken {
       this.requestSeq[i] = view.getUint32(at + RING_ID_BYTES, littleEndian);
     }
     if (!this.hasTrailer) return sane;
-    const isComplete = at + TRAILER_BYTES <= offset + length;
+    const isComplete = at + MIN_TRAILER_BYTES <= offset + length;
     this.lastSender = isComplete ? view.getUint32(at, littleEndian) : 0;
     this.rotationUs = isComplete ? view.getUint32(at + 4, littleEndian) : 0;
     this.isWanted = isComplete && view.getUint8(at + 8) !== 0;
+    this.defersSafety = at + TRAILER_BYTES <= offset + length && view.getUint8(at + 9) !== 0;
     return sane;
   }
 
@@ -107,6 +112,7 @@ export class OrfToken {
     view.setUint32(at, this.lastSender, littleEndian);
     view.setUint32(at + 4, this.rotationUs, littleEndian);
     view.setUint8(at + 8, Number(this.isWanted));
+    view.setUint8(at + 9, Number(this.defersSafety));
     return at + TRAILER_BYTES - offset;
   }
 

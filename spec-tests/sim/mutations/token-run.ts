@@ -1,3 +1,9 @@
+import { Guarantee } from '../../../core/base/ring.js';
+import type { MessageReceiver } from '../../../core/base/ring.js';
+import { definePlugin } from '../../../core/host/plugin.js';
+import type { PluginContext } from '../../../core/host/plugin.js';
+import type { ServiceEngine, ServiceRing } from '../../../core/host/service-engine.js';
+import { bodyOf } from '../../../core/protocol/packet.js';
 import { CpgClient } from '../../../core/client/cpg/client.js';
 import { connect } from '../../../core/coordination/client/index.js';
 import type { NetworkFault } from '../harness/faulty-conditions.js';
@@ -25,6 +31,7 @@ export const TOKEN_EPISODES = [
   { name: 'lossyNode', size: 5, parameters: LEASES },
   { name: 'lossyNode', size: 3, parameters: { tokenOnDemand: false, detectsExits: true } },
   { name: 'latePackets', size: 3 },
+  { name: 'safeCosts', size: 3 },
 ] as const satisfies { name: string; size: number; parameters?: Partial<RingParameters> }[];
 
 /** Totals of all nodes. A wake-up is a batch of received packets. */
@@ -75,6 +82,27 @@ class TokenRun extends ClusterRun {
     await this.costs('a read', write, () => map.get('key'), 3, { packets: 8, tokens: 6, wakeups: 8, syncs: 0 });
     for (const node of this.nodeIds) this.cluster.disk(node).volume.latencyMs = 4;
     await this.costs('a write to slow disks', write, write, 62, { packets: 12, tokens: 6, wakeups: 12, syncs: 3 });
+  }
+
+  private async safeCosts(): Promise<void> {
+    const send = await this.plainSenders();
+    /** Node 1 sends, and then takes as long as a client does. */
+    const call = (until: number, answerer = 0): Promise<void> =>
+      send(1, until, Guarantee.SAFE, answerer).then(() => this.sleep(HOP_MS / 2));
+    const own = (): Promise<void> => call(1);
+    const row = async (): Promise<void> => {
+      for (let i = 0; i < 20; i++) await own();
+    };
+    await this.costs('a safe message', own, () => call(3), 5, { packets: 8, tokens: 6, wakeups: 8, syncs: 0 });
+    await this.costs('20 in a row', own, row, 87, { packets: 115, tokens: 75, wakeups: 115, syncs: 0 });
+    await row();
+    await this.takes('the last of a row', () => call(3), 2 + 7 * HOP_MS);
+    await row();
+    await this.takes('a message of another member after a row', () => send(3, 3, Guarantee.SAFE), 7 * HOP_MS);
+    await row();
+    await this.takes('an agreed message after a row', () => send(1, 3, Guarantee.AGREED), 3 * HOP_MS);
+    const exchange = (): Promise<void> => call(2, 2);
+    await this.costs('an answered one', exchange, exchange, 11, { packets: 17, tokens: 12, wakeups: 17, syncs: 0 });
   }
 
   private async lostPackets(): Promise<void> {
@@ -196,6 +224,37 @@ class TokenRun extends ClusterRun {
     });
     await client.join('group');
     return () => Promise.all([new Promise<void>((resolve) => (done = resolve)), client.multicast(Uint8Array.of(node))]);
+  }
+
+  /** Loads a service without clients. The call ends when node `until` delivers the message, or the answer of `answerer` to it. */
+  private async plainSenders(): Promise<
+    (from: number, until: number, guarantee: Guarantee, answerer?: number) => Promise<void>
+  > {
+    const rings = new Map<number, ServiceRing>();
+    const waiting = new Map<string, () => void>();
+    const service = { id: 51, name: 'plain' };
+    const create = ({ ring, nodeId }: PluginContext): ServiceEngine => {
+      rings.set(nodeId, ring);
+      const deliver: MessageReceiver = (message) => {
+        const [number, answerer] = bodyOf(message);
+        if (answerer === nodeId) ring.multicast(0, [Uint8Array.of(number!, 0)], Guarantee.SAFE);
+        if (answerer === 0 && waiting.has(`${nodeId} ${number}`)) {
+          // The simulator runs promise callbacks at once only after a program's timer.
+          void this.sleep(0).then(waiting.get(`${nodeId} ${number}`));
+          waiting.delete(`${nodeId} ${number}`);
+        }
+      };
+      return { ...service, priority: 10, version: 0, messages: [deliver] };
+    };
+    const plugin = definePlugin({ name: 'plain', version: '1', sdk: 1, service, create });
+    for (const node of this.nodeIds) this.cluster.node(node).host.load([{ plugin }]);
+    await this.sleep(8000);
+    let number = 0;
+    return (from, until, guarantee, answerer = 0) => {
+      number = (number + 1) % 256;
+      rings.get(from)!.multicast(0, [Uint8Array.of(number, answerer)], guarantee);
+      return new Promise((resolve) => waiting.set(`${until} ${number}`, resolve));
+    };
   }
 
   private during<T>(fault: NetworkFault, work: () => Promise<T>): Promise<T> {
