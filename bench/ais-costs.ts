@@ -1,6 +1,6 @@
 /**
- * Measures the cost of one typical call of each SA Forum service in requests, ring messages, CPU time and wake-ups, with concurrent
- * calls on three loopback daemons. Prints one JSON line per call and run. See README.md.
+ * Measures the cost of one typical call of each SA Forum service in requests, ring messages, packets, CPU time and wake-ups, with
+ * concurrent calls on three loopback daemons, or the same work on Redis. Prints one JSON line per measurement. See README.md.
  */
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
 import type { LibraryBindings } from 'chorale/sdk';
@@ -15,6 +15,8 @@ import { CALLS } from './ais/least-costs.js';
 import type { Call } from './ais/least-costs.js';
 import { LoopbackRing } from './ais/loopback.js';
 import { rateOfLines } from './ais/measure.js';
+import { ReplicatedRedis } from './ais/redis.js';
+import { wholeNumber } from './whole-number.js';
 
 const data = new Uint8Array(100);
 
@@ -45,10 +47,10 @@ const services: Record<string, (on: On, lines: number) => Promise<Calls>> = {
     const attributes = { creationFlags: CreationFlags.WR_ALL_REPLICAS, retentionDuration: 0n, ...limits };
     const { READ, WRITE, CREATE } = CheckpointFlags;
     const checkpoint = await ckpt.checkpointOpen('bench', attributes, READ | WRITE | CREATE, SA_TIME_END);
-    const section = { sectionId: SA_CKPT_DEFAULT_SECTION_ID };
+    const sectionId = SA_CKPT_DEFAULT_SECTION_ID;
     return {
-      'checkpoint write': same(lines, () => checkpoint.write([{ ...section, dataBuffer: data }])),
-      'checkpoint read': same(lines, () => checkpoint.read([section])),
+      'checkpoint write': same(lines, () => checkpoint.write([{ sectionId, dataBuffer: data }])),
+      'checkpoint read': same(lines, () => checkpoint.read([{ sectionId }])),
     };
   },
   async evt(on, lines) {
@@ -98,58 +100,86 @@ interface Options {
   readonly warmUp?: number;
   readonly runs: number;
   readonly encrypted: boolean;
+  readonly redis: boolean;
 }
 
-/** Bindings that report each request. */
+/** Bindings that report each request. The calls of one tick that go as a batch are one request. */
 function counting(bindings: LibraryBindings, sent: () => void): LibraryBindings {
   const connect: LibraryBindings['connect'] = async (service) => {
     const connection = await bindings.connect(service);
-    const send = connection.send.bind(connection);
+    const [send, sendEntry] = [connection.send.bind(connection), connection.sendEntry!.bind(connection)];
+    let isBatchOpen = false;
+    const closeBatch = (): void => {
+      isBatchOpen = false;
+      sent();
+    };
     connection.send = (message) => {
       send(message);
       sent();
+    };
+    connection.sendEntry = (parts) => {
+      if (!sendEntry(parts)) return false;
+      if (!isBatchOpen) process.nextTick(closeBatch);
+      return (isBatchOpen = true);
     };
     return connection;
   };
   return { ...bindings, connect };
 }
 
-/** Measures on a fresh ring, after a warm-up. */
-async function measure(call: Call, lines: number, options: Options): Promise<object> {
-  const { seconds, warmUp = seconds, encrypted } = options;
-  const ring = await LoopbackRing.of(`chorale/${SERVICE_OF[call]}`, encrypted);
+/** The first number of lines gets the warm-up. The later ones find most of their code compiled. */
+function warmUpOf(place: number, { seconds, warmUp = seconds }: Options): number {
+  return place === 0 ? warmUp : Math.min(warmUp, 2 * seconds);
+}
+
+async function* onChorale(call: Call, options: Options): AsyncIterable<object> {
+  const ring = await LoopbackRing.of(`chorale/${SERVICE_OF[call]}`, options.encrypted);
   try {
     let requests = 0;
     const on: On = (node) => counting(daemonBindings({ path: ring.path(node) }), () => requests++);
-    const each = (await services[SERVICE_OF[call]]!(on, lines))[call]!;
-    await ring.messagesSent();
-    await rateOfLines(ring, each, warmUp);
-    const before = { requests, ringMessages: await ring.messagesSent(), wakeups: ring.wakeups };
-    const { count, ...rate } = await rateOfLines(ring, each, seconds);
-    return {
-      ...rate,
-      wakeups: ratio(ring.wakeups - before.wakeups, count),
-      requests: ratio(requests - before.requests, count),
-      ringMessages: ratio((await ring.messagesSent()) - before.ringMessages, count),
-    };
+    const all = (await services[SERVICE_OF[call]]!(on, Math.max(...options.lines)))[call]!;
+    // The first dump connects, and compiles its code.
+    await ring.traffic();
+    for (const [place, lines] of options.lines.entries()) {
+      const each = all.slice(0, lines);
+      await rateOfLines(ring, each, warmUpOf(place, options));
+      const before = { requests, ...(await ring.traffic()), wakeups: ring.wakeups };
+      const { count, ...rate } = await rateOfLines(ring, each, options.seconds);
+      const after = { requests, wakeups: ring.wakeups, ...(await ring.traffic()) };
+      const perCall = (what: keyof typeof after): number => ratio(after[what] - before[what], count);
+      const counts = { requests: perCall('requests'), ringMessages: perCall('messages'), packets: perCall('packets') };
+      yield { lines, ...rate, wakeups: perCall('wakeups'), ...counts };
+    }
   } finally {
     await ring.close();
+  }
+}
+
+async function* onRedis(call: Call, options: Options): AsyncIterable<object> {
+  const redis = await ReplicatedRedis.start();
+  try {
+    const all = await redis.operations(call, Math.max(...options.lines), data);
+    for (const [place, lines] of options.lines.entries()) {
+      await rateOfLines(redis, all.slice(0, lines), warmUpOf(place, options));
+      const { perSecond, cpuMicroseconds } = await rateOfLines(redis, all.slice(0, lines), options.seconds);
+      yield { lines, perSecond, cpuMicroseconds };
+    }
+  } finally {
+    await redis.close();
   }
 }
 
 const command = benchCommand('ais-costs', 'Measure the cost of calls to the SA Forum services.')
   .addOption(new Option('--call <name>', 'measure only this call').choices(CALLS))
   .option('--lines <n,...>', 'concurrent calls', numbers, [32])
-  .option('--warm-up <s>', 'how long the calls run before each measurement (default: --seconds)', Number)
+  .option('--warm-up <s>', 'how long the calls run before they are measured (default: --seconds)', wholeNumber(0, 600))
   .option('--encrypted', 'on knet with aes256 and sha256, not on udpu', false)
+  .addOption(new Option('--redis', 'do the same work on Redis').default(false).conflicts('encrypted'))
   .action(async (options: Options) => {
     for (const call of options.call === undefined ? CALLS : [options.call]) {
       for (let run = 1; run <= options.runs; run++) {
-        for (const lines of options.lines) {
-          console.log(
-            JSON.stringify({ bench: 'ais-costs', run, call, lines, ...(await measure(call, lines, options)) }),
-          );
-        }
+        for await (const measured of (options.redis ? onRedis : onChorale)(call, options))
+          console.log(JSON.stringify({ bench: 'ais-costs', run, call, ...measured }));
       }
     }
     await flushAndExit();

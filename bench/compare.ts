@@ -107,6 +107,7 @@ async function measure(settings: Settings, before: readonly Measurement[], optio
     jgroups: missingForJGroups(),
     etcd: machine.etcd === undefined ? 'etcd-server' : undefined,
     nats: machine.nats === undefined ? 'nats-server' : undefined,
+    redis: machine.redis === undefined ? 'redis-server' : undefined,
   };
   const steps = stepsOf(jobsOf(settings)).flatMap((step) => {
     const needs = missing[step.system];

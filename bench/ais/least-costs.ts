@@ -2,7 +2,7 @@
 export const MIN_COSTS = {
   'queue message': { requests: 2, ringMessages: 2 },
   'checkpoint write': { requests: 1, ringMessages: 1 },
-  'checkpoint read': { requests: 1, ringMessages: 1 },
+  'checkpoint read': { requests: 1, ringMessages: 0 },
   event: { requests: 1, ringMessages: 1 },
   'lock and unlock': { requests: 2, ringMessages: 2 },
 } as const;

@@ -57,8 +57,7 @@ export class LoopbackRing {
 
   /** CPU time used so far by the daemons and this process. */
   get processorMicroseconds(): number {
-    const { user, system } = process.cpuUsage();
-    return this.daemons.reduce((sum, { pid }) => sum + microsecondsOf(pid!), user + system);
+    return processorMicrosecondsOf(this.daemons);
   }
 
   /** Wake-ups of the daemons' event loops so far. */
@@ -66,14 +65,16 @@ export class LoopbackRing {
     return this.daemons.reduce((sum, { pid }) => sum + sleepsOf(pid!), 0);
   }
 
-  /** Messages multicast so far by the services of all daemons. */
-  async messagesSent(): Promise<number> {
-    let sent = 0;
+  /** The messages that the services of all daemons have multicast so far, and the packets that carried them and the token. */
+  async traffic(): Promise<{ messages: number; packets: number }> {
+    const traffic = { messages: 0, packets: 0 };
     for (const node of NODE_IDS) {
       const control = (this.controls[node] ??= await ControlClient.connect({ path: this.path(node) }));
-      sent += ((await control.dump()) as { packing: { sent: number } }).packing.sent;
+      const dump = (await control.dump()) as { packing: { sent: number }; transport: { sentDatagrams: number } };
+      traffic.messages += dump.packing.sent;
+      traffic.packets += dump.transport.sentDatagrams;
     }
-    return sent;
+    return traffic;
   }
 
   async close(): Promise<void> {
@@ -86,6 +87,12 @@ export class LoopbackRing {
     }
     rmSync(this.places.directory, { recursive: true, force: true });
   }
+}
+
+/** CPU time used so far by these servers and this process. */
+export function processorMicrosecondsOf(servers: readonly ChildProcess[]): number {
+  const { user, system } = process.cpuUsage();
+  return servers.reduce((sum, { pid }) => sum + microsecondsOf(pid!), user + system);
 }
 
 function microsecondsOf(pid: number): number {

@@ -1,5 +1,7 @@
 import type { LoopbackRing } from './loopback.js';
 
+type Servers = Pick<LoopbackRing, 'processorMicroseconds'>;
+
 export interface Rate {
   readonly count: number;
   readonly perSecond: number;
@@ -40,7 +42,7 @@ export async function rateOf(ring: LoopbackRing, load: Load, seconds: number, ah
 
 /** Repeats an operation for some seconds, in concurrent loops. */
 export async function rateOfLines(
-  ring: LoopbackRing,
+  ring: Servers,
   lines: readonly (() => Promise<unknown>)[],
   seconds: number,
 ): Promise<Rate> {
@@ -66,7 +68,7 @@ export async function latencyOf(once: () => Promise<unknown>, seconds: number): 
   return Math.round(1000 * times.sort((a, b) => a - b)[times.length >> 1]!);
 }
 
-function start(ring: LoopbackRing): (count: number) => Rate {
+function start(ring: Servers): (count: number) => Rate {
   const began = performance.now();
   const used = ring.processorMicroseconds;
   return (count) => ({

@@ -1,5 +1,5 @@
 import { MIN_COSTS } from '../ais/least-costs.js';
-import { LARGE_RING, MAIN_RING, ENCRYPTED_RING } from './plan.js';
+import { LARGE_RING, MAIN_RING, ENCRYPTED_RING, SERVICE_RINGS } from './plan.js';
 import type { Job, Peer, Ring, Work } from './plan.js';
 
 /** The results of one run of a job. Figures that do not apply are absent. */
@@ -45,10 +45,16 @@ export interface Values {
   /** Time from a daemon's start until it accepts clients, and until it has joined the full ring. */
   readonly secondsToServe?: number;
   readonly secondsToJoin?: number;
+  /** With 32 calls in flight, and with one at a time. */
   readonly callsPerSecond?: number;
-  /** Per call: requests from clients to daemons, and messages between daemons. */
+  readonly singleCallsPerSecond?: number;
+  /** Per call, one at a time: requests from clients to daemons, messages between daemons, and wake-ups of daemons. */
   readonly requests?: number;
   readonly ringMessages?: number;
+  readonly wakeups?: number;
+  /** Per call, with 32 in flight: requests, and packets between daemons. */
+  readonly batchRequests?: number;
+  readonly batchPackets?: number;
   /** The median of one write at a time, the rate with 64 in flight, and the median of taking and releasing a lock. */
   readonly writeMicroseconds?: number;
   readonly writesPerSecond?: number;
@@ -85,9 +91,15 @@ const RESIDENT = figure('residentMegabytes', 'RSS MB', 'less');
 const PROPORTIONAL = figure('proportionalMegabytes', 'PSS MB', 'less');
 const TO_SERVE = figure('secondsToServe', 's until it serves', 'less');
 const TO_JOIN = figure('secondsToJoin', 's until it has joined', 'less');
-const CALLS = figure('callsPerSecond', 'calls/s', 'more');
-const REQUESTS = figure('requests', 'requests', 'less');
-const RING_MESSAGES = figure('ringMessages', 'ring messages', 'less');
+const CALL_FIGURES = [
+  figure('callsPerSecond', '32 in flight: calls/s', 'more'),
+  figure('batchRequests', 'requests', 'less'),
+  figure('batchPackets', 'packets', 'less'),
+  figure('singleCallsPerSecond', 'one at a time: calls/s', 'more'),
+  figure('requests', 'requests', 'less'),
+  figure('ringMessages', 'ring messages', 'less'),
+  figure('wakeups', 'wake-ups', 'less'),
+];
 const LOCAL_P50 = figure('microsecondsP50', 'local, p50 µs', 'less');
 const WIDE_P50 = figure('wideMicroseconds', 'wide, p50 µs', 'less');
 const WIDE_OVER_LOCAL = figure('wideOverLocal', 'wide over local', 'less');
@@ -137,7 +149,7 @@ export function headlinesOf(work: Work): readonly Figure[] {
     case 'start':
       return [TO_SERVE, TO_JOIN];
     case 'call':
-      return [CALLS, REQUESTS, RING_MESSAGES];
+      return CALL_FIGURES;
     case 'coordination':
       return COORDINATION;
     case 'first pings':
@@ -159,7 +171,7 @@ export const COSTS = {
   dropped: figure('dropped', 'dropped', 'less'),
 } as const;
 
-/** The goal for a figure: a bound on the ratio of Chorale's median to Corosync's, or on Chorale's median alone. */
+/** The goal for a figure: a bound on the ratio of Chorale's median to Corosync's or Redis', or on Chorale's median alone. */
 export type Goal =
   | { readonly of: 'ratio'; readonly atLeast: number }
   | { readonly of: 'ratio'; readonly atMost: number }
@@ -195,7 +207,9 @@ export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better
   if (work.kind === 'first pings') return { of: 'ratio', atMost: 2 };
   if (work.kind === 'request and reply') return { of: 'ratio', atMost: 1 };
   if (work.kind === 'call') {
-    return key === 'requests' || key === 'ringMessages' ? below(2 * MIN_COSTS[work.call][key]) : undefined;
+    if (key === 'requests' || key === 'ringMessages') return below(MIN_COSTS[work.call][key] + 0.5);
+    if (better === 'less' || !isRing(ring, SERVICE_RINGS[0])) return undefined;
+    return { of: 'ratio', atLeast: key === 'singleCallsPerSecond' ? 0.7 : work.call === 'checkpoint read' ? 2 : 1 };
   }
   if (key === 'smallServicePercent' || key === 'largeServicePercent') return { of: 'chorale', atLeast: 70 };
   if (work.kind === 'loaded ping' || work.kind === 'coordination') return undefined;

@@ -126,7 +126,8 @@ export class Laboratory {
       return new CoordinationWorker(hosts, peer, this.dataDirectory, this.realTime);
     }
     if (ring === DIVIDED_RING || peer === 'four rings') return RingsWorker.form(hosts, ring, peer === 'four rings');
-    if (isServicesRing(ring)) return new ServiceWorker(hosts, ring.transport === 'sealed knet');
+    if (peer === 'redis') return new ServiceWorker(hosts, peer);
+    if (isServicesRing(ring)) return new ServiceWorker(hosts, ring.transport === 'udpu' ? 'udpu' : 'encrypted');
     const warmUp = groupWarmUpSeconds(peer);
     if (peer === 'jgroups') {
       needMemory(ring.nodes, JVM_BYTES);

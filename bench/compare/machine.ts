@@ -16,6 +16,7 @@ export interface Machine {
   readonly jgroups?: string;
   readonly etcd?: string;
   readonly nats?: string;
+  readonly redis?: string;
 }
 
 export function thisMachine(): Machine {
@@ -23,8 +24,8 @@ export function thisMachine(): Machine {
   const checkout = fileURLToPath(new URL('.', import.meta.url));
   const commit = said('git', '-C', checkout, 'describe', '--always', '--dirty=+', '--exclude=*');
   const jgroups = versionOf('libjgroups-java');
-  const [etcd, nats] = [said('etcd', '--version'), said('nats-server', '--version')].map(
-    (text) => text?.match(/\d[\d.]+/)?.[0],
+  const [etcd, nats, redis] = ['etcd', 'nats-server', 'redis-server'].map(
+    (program) => said(program, '--version')?.match(/\d[\d.]+/)?.[0],
   );
   return {
     processors: `${processors.length} x ${processors[0]?.model ?? 'unknown'}`,
@@ -37,6 +38,7 @@ export function thisMachine(): Machine {
     ...(jgroups === undefined ? {} : { jgroups }),
     ...(etcd === undefined ? {} : { etcd }),
     ...(nats === undefined ? {} : { nats }),
+    ...(redis === undefined ? {} : { redis }),
   };
 }
 

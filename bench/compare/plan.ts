@@ -31,11 +31,14 @@ export type Section = (typeof SECTIONS)[number];
 export const SYSTEMS: readonly System[] = ['chorale', 'corosync'];
 
 /** The system under test: daemons with libcpg clients, if any; Chorale's daemons with `chorale/cpg` clients; or another product. */
-export type Peer = System | 'chorale/cpg' | 'jgroups' | 'etcd' | 'nats' | 'four rings';
+export type Peer = System | 'chorale/cpg' | 'jgroups' | 'etcd' | 'nats' | 'redis' | 'four rings';
 export const MEMBER_PEERS: readonly Peer[] = ['chorale/cpg', 'jgroups', 'chorale', 'corosync'];
 export const COORDINATION_PEERS: readonly Peer[] = ['chorale', 'etcd', 'nats'];
 export const RINGS_PEERS: readonly Peer[] = ['chorale', 'four rings'];
-export const PEERS: readonly Peer[] = [...new Set([...MEMBER_PEERS, ...COORDINATION_PEERS, ...RINGS_PEERS])];
+export const SERVICE_PEERS: readonly Peer[] = ['chorale', 'redis'];
+export const PEERS: readonly Peer[] = [
+  ...new Set([...MEMBER_PEERS, ...COORDINATION_PEERS, ...RINGS_PEERS, ...SERVICE_PEERS]),
+];
 
 /** The ring that a step's daemons form. */
 export interface Ring {
@@ -54,8 +57,8 @@ export type Work =
   | { readonly kind: 'start' }
   /** Pings that are the first messages of all daemons. */
   | { readonly kind: 'first pings'; readonly size: number; readonly count: number }
-  /** A client makes concurrent calls to an SA Forum service. */
-  | { readonly kind: 'call'; readonly call: Call; readonly seconds: number }
+  /** A client makes 32 concurrent calls to an SA Forum service, and then one at a time. */
+  | { readonly kind: 'call'; readonly call: Call; readonly seconds: number; readonly warmUp: number }
   /** A Node.js client writes, then takes a lock, then writes through the failure of a node. */
   | { readonly kind: 'coordination'; readonly seconds: number }
   /** A libcpg client sends as fast as its daemon accepts. */
@@ -102,7 +105,7 @@ export interface PlanOptions {
   readonly idleSeconds: number;
 }
 
-/** The default plan takes about 40 minutes. The quick one checks in a few minutes that everything works. */
+/** The default plan takes about 50 minutes. The quick one checks in a few minutes that everything works. */
 export const DEFAULTS: Omit<PlanOptions, 'sections'> = { mainRuns: 5, otherRuns: 2, seconds: 1.2, idleSeconds: 10 };
 export const QUICK: typeof DEFAULTS = { mainRuns: 1, otherRuns: 1, seconds: 0.6, idleSeconds: 3 };
 
@@ -156,6 +159,8 @@ const LOAD_LONGER = 5 / 3;
 /** On the large ring the first rotation takes seconds. */
 const LARGE_LOAD_LONGER = 20 / 3;
 
+/** Scales the flood duration up for the warm-up of a call, in which V8 compiles the code of three daemons and their client. */
+const CALL_WARM_UP_LONGER = 20 / 3;
 /** On two CPUs, V8 needs this long to compile the code of 32 nodes. */
 const LARGE_WARM_UP_SECONDS = 10;
 
@@ -207,8 +212,10 @@ export function planOf(options: PlanOptions): Job[] {
   );
   const groupPings = PING_SIZES.map((size): Work => ({ kind: 'group ping', size, count: MEMBER_PINGS }));
   for (const on of MEMBER_RINGS) add('members', on, otherRuns, ...groupFloods, ...groupPings);
-  const calls = CALLS.map((call): Work => ({ kind: 'call', call, seconds: Math.ceil(shorter) }));
-  for (const on of SERVICE_RINGS) add('services', on, otherRuns, ...calls);
+  const warmUp = Math.ceil(seconds * CALL_WARM_UP_LONGER);
+  const calls = CALLS.map((call): Work => ({ kind: 'call', call, seconds: Math.ceil(shorter), warmUp }));
+  add('services', SERVICE_RINGS[0], mainRuns, ...calls);
+  add('services', SERVICE_RINGS[1], otherRuns, ...calls);
   add('coordination', COORDINATION_RING, mainRuns, { kind: 'coordination', seconds: seconds * LOAD_LONGER });
   return jobs;
 }
@@ -217,7 +224,7 @@ export function planOf(options: PlanOptions): Job[] {
 export function peersOf(on: Ring): readonly Peer[] {
   if (on === COORDINATION_RING) return COORDINATION_PEERS;
   if (on === DIVIDED_RING) return RINGS_PEERS;
-  if (isServicesRing(on)) return ['chorale'];
+  if (isServicesRing(on)) return on === SERVICE_RINGS[0] ? SERVICE_PEERS : ['chorale'];
   if (!isMembersRing(on)) return SYSTEMS;
   return MEMBER_PEERS.filter((peer) => ringFor(peer, on) === on);
 }
@@ -294,7 +301,7 @@ function secondsOfWork(work: Work): number {
     case 'start':
       return 2;
     case 'call':
-      return 3 + 2 * work.seconds;
+      return 2 + work.warmUp + 4 * work.seconds;
     case 'coordination':
       return 2 + 9 * work.seconds;
     case 'first pings':

@@ -43,7 +43,7 @@ export interface Row {
   readonly figure: string;
   readonly better: Figure['better'];
   readonly systems: BySystem;
-  /** Chorale's median over Corosync's, or that of four rings over that of one. */
+  /** Chorale's median over Corosync's or Redis', or that of four rings over that of one. */
   readonly ratio?: number;
   readonly goal: string;
   /** Absent without a goal or without a measurement. */
@@ -97,8 +97,9 @@ export function rowsOf(jobs: readonly Job[], measurements: readonly Measurement[
 
 function rowOf(job: Job, figure: Figure, measurements: readonly Measurement[]): Row {
   const systems = bySystem(measurements, figure.key);
+  const other = job.work.kind === 'call' ? 'redis' : 'corosync';
   const [ours, theirs] =
-    job.ring === DIVIDED_RING ? (['four rings', 'chorale'] as const) : (['chorale', 'corosync'] as const);
+    job.ring === DIVIDED_RING ? (['four rings', 'chorale'] as const) : (['chorale', other] as const);
   const ratio = ratioOf(systems[ours], systems[theirs]);
   const goal = goalOf(job, figure);
   const met = goal && isMet(goal, systems[ours]?.median, ratio);

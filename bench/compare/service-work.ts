@@ -17,23 +17,32 @@ const WITH_PRIVATE_TMPFS = [
 ];
 /** Far longer than three daemons and their client need. */
 const TIMEOUT_SECONDS = 60;
+const REDIS_WARM_UP_SECONDS = 2;
 
-/** Runs ais-costs.ts, which calls the SA Forum services on three daemons on the first host. */
+type Printed = Record<'perSecond' | 'requests' | 'ringMessages' | 'packets' | 'wakeups', number>;
+
+/** Runs ais-costs.ts, which calls the SA Forum services on three daemons on the first host, or does their work on Redis. */
 export class ServiceWorker implements Worker {
   constructor(
     private readonly hosts: Hosts,
-    private readonly isEncrypted: boolean,
+    private readonly on: 'udpu' | 'encrypted' | 'redis',
   ) {}
 
   async measure(work: Work): Promise<Values> {
     if (work.kind !== 'call') throw new Error(`a ${work.kind} is not a service call`);
-    const options = ['--call', work.call, '--runs', '1', '--seconds', `${work.seconds}`];
-    const program = [process.execPath, AIS_COSTS, ...options, ...(this.isEncrypted ? ['--encrypted'] : [])];
-    const command = [...WITH_PRIVATE_TMPFS, 'timeout', `${TIMEOUT_SECONDS + 2 * work.seconds}`, ...program];
+    // Of Redis, only the client has code to compile.
+    const warmUp = this.on === 'redis' ? Math.min(work.warmUp, REDIS_WARM_UP_SECONDS) : work.warmUp;
+    const times = ['--seconds', `${work.seconds}`, '--warm-up', `${warmUp}`];
+    const options = ['--call', work.call, '--runs', '1', '--lines', '32,1', ...times];
+    const program = [process.execPath, AIS_COSTS, ...options, ...(this.on === 'udpu' ? [] : [`--${this.on}`])];
+    const command = [...WITH_PRIVATE_TMPFS, 'timeout', `${TIMEOUT_SECONDS + warmUp + 4 * work.seconds}`, ...program];
     const child = this.hosts.spawn(1, command, ['ignore', 'pipe', 'pipe']);
     const [printed, complaints] = await Promise.all([text(child.stdout!), text(child.stderr!)]);
-    if (printed === '') throw new Error(`ais-costs failed: ${complaints || 'it timed out'}`);
-    const { perSecond, requests, ringMessages } = JSON.parse(printed) as Record<string, number>;
-    return { callsPerSecond: perSecond!, requests: requests!, ringMessages: ringMessages! };
+    const [many, one] = (printed.match(/.+/g) ?? []).map((line) => JSON.parse(line) as Printed);
+    if (many === undefined || one === undefined) throw new Error(`ais-costs failed: ${complaints || 'it timed out'}`);
+    const rates = { callsPerSecond: many.perSecond, singleCallsPerSecond: one.perSecond };
+    if (this.on === 'redis') return rates;
+    const { requests, ringMessages, wakeups } = one;
+    return { ...rates, requests, ringMessages, wakeups, batchRequests: many.requests, batchPackets: many.packets };
   }
 }

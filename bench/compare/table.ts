@@ -7,6 +7,7 @@ import {
   MEMBER_PEERS,
   MEMBER_RINGS,
   MEMBERS_SHORTER,
+  SERVICE_PEERS,
   SERVICE_RINGS,
   SYSTEMS,
 } from './plan.js';
@@ -23,6 +24,7 @@ const PEER_NAMES: Readonly<Record<Peer, string>> = {
   jgroups: 'JGroups',
   etcd: 'etcd',
   nats: 'NATS',
+  redis: 'Redis',
   'four rings': 'four rings',
   chorale: 'libcpg on Chorale',
   corosync: 'libcpg on Corosync',
@@ -77,6 +79,7 @@ function preface({ machine, settings, scheduling, startedAt }: Report): string[]
     `${memoryGigabytes} GB, Linux ${linux}, Node ${node}.${priority} Medians (min to max) of alternating runs:`,
     `floods of ${short(seconds)} s, ${counted(mainRuns)}, on three nodes and udpu, of ${short((seconds * 2) / 3)} s, ${counted(otherRuns)}, elsewhere; idle nodes for ${idleSeconds} s.`,
     ...(settings.sections.includes('members') ? [membersPreface(machine.jgroups, settings)] : []),
+    ...(settings.sections.includes('services') ? [servicesPreface(machine)] : []),
     ...(settings.sections.includes('coordination') ? [coordinationPreface(machine, settings)] : []),
   ];
 }
@@ -84,6 +87,10 @@ function preface({ machine, settings, scheduling, startedAt }: Report): string[]
 function membersPreface(jgroups: string | undefined, { otherRuns, seconds }: Report['settings']): string {
   const others = jgroups === undefined ? '' : ` JGroups ${jgroups} in total order (SEQUENCER).`;
   return `Members: a program on each of three hosts, all in one group; floods of ${short(seconds * MEMBERS_SHORTER)} s, ${counted(otherRuns)}.${others}`;
+}
+
+function servicesPreface({ redis = 'not installed' }: Report['machine']): string {
+  return `SA Forum services: three servers and a Node.js client on one host, warm, with 100 B. Redis ${redis}, with WAIT 2 after changes.`;
 }
 
 function coordinationPreface(
@@ -149,14 +156,14 @@ function memberCells(rows: readonly Row[]): Omit<Cells, 'title'> {
   };
 }
 
-/** One line per call. Corosync has none of these services. */
 function serviceCells(rows: readonly Row[]): Omit<Cells, 'title'> {
   return {
-    head: ['call', 'calls/s', 'requests', 'goal', 'ring messages', 'goal', 'met'],
-    rows: [...new Set(rows.map(({ work }) => work))].map((call) => {
-      const [rate, ...costs] = rows.filter(({ work }) => work === call);
-      const cells = costs.flatMap((cost) => [medianText(cost, 'chorale'), cost.goal]);
-      return [call, spreadText(rate!.systems.chorale), ...cells, yesOrNo(costs.every(({ met }) => met))];
+    head: ['call', '', 'Chorale', 'Redis', 'ratio', 'goal', 'met'],
+    rows: rows.map((row) => {
+      const { work, figure, better, systems } = row;
+      const cells =
+        better === 'more' ? SERVICE_PEERS.map((peer) => spreadText(systems[peer])) : [medianText(row, 'chorale'), ''];
+      return [work, figure, ...cells, ...goalCells(row)];
     }),
   };
 }

@@ -66,10 +66,10 @@ describe('the plan of a comparison', () => {
     expect(done('jgroups', '3 members, knet, encrypted')).to.have.members(works);
   });
 
-  it('takes about 40 minutes as it is', () => {
+  it('takes about 50 minutes as it is', () => {
     const all = stepsOf(planOf({ ...DEFAULTS, sections: new Set(SECTIONS) }));
     const minutes = all.reduce((sum, step) => sum + secondsOf(step), 0) / 60;
-    expect(minutes).to.be.within(34, 41);
+    expect(minutes).to.be.within(44, 51);
   });
 
   it('measures an idle node for ten seconds or more', () => {

@@ -1,4 +1,5 @@
-// @minutes 10
+// @minutes 12
+// @needs redis-server
 import { execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -86,8 +87,11 @@ describe('npm run bench @alone', function () {
     const [code] = (await once(child, 'close')) as [number];
     expect(code, said.progress).to.equal(0);
     const { rows } = JSON.parse(readFileSync(json, 'utf8')) as Report;
-    for (const { systems } of rows) expect(systems.chorale?.median, said.progress).to.be.above(0);
-    const counts = rows.filter(({ figure }) => figure === 'requests' || figure === 'ring messages');
+    const counts = rows.filter(({ figure, goal }) => /^(requests|ring messages)$/.test(figure) && goal !== '');
+    // A local read needs no ring.
+    const others = rows.filter(({ work, better }) => work !== 'checkpoint read' || better === 'more');
+    for (const { systems } of others) expect(systems.chorale?.median, said.progress).to.be.above(0);
+    expect(rows.filter(({ systems }) => systems.redis !== undefined)).to.have.length(10);
     expect(counts.map(({ met }) => met)).to.deep.equal(Array<boolean>(20).fill(true));
     for (const text of ['first pings 64 B', 'until it serves', 'queue message']) expect(said.out).to.include(text);
     expectNothingLeft();
