@@ -1,10 +1,17 @@
 import { rethrowViolation } from '../base/invariant.js';
 import { allocate, toByteParts } from '../base/bytes.js';
-import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, responseMessage } from '../protocol/client-message.js';
+import { BATCH, BatchWriter, CAN_BATCH_AT, MAX_BATCHED_BYTES } from '../protocol/batches.js';
+import {
+  MAX_CLIENT_MESSAGE_BYTES,
+  REQUEST_HEADER_BYTES,
+  RESPONSE_HEADER_BYTES,
+  responseMessage,
+} from '../protocol/client-message.js';
+import { lengthOf } from '../protocol/operations.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import { MessageView } from '../base/message-view.js';
 import type { Ring } from '../base/ring.js';
-import { MERGED_AT } from '../protocol/list.js';
+import { MERGED_AT, aligned } from '../protocol/list.js';
 import type { EventList, RequestMerging, SharedEvent } from '../protocol/list.js';
 import { RequestPostponed } from './service-engine.js';
 import type { Client, RequestRoom } from './service-engine.js';
@@ -12,7 +19,7 @@ import type { Client, RequestRoom } from './service-engine.js';
 /** A service's message may be this much longer than the request that causes it. */
 const MESSAGE_OVERHEAD_BYTES = 256;
 
-/** Up to this length a request is copied byte by byte: that is cheaper than a view for TypedArray.set. */
+/** Up to this length a request is copied word by word: that is cheaper than a view for TypedArray.set. */
 const SHORT_BYTES = 256;
 
 /** Makes the clients of a service take turns. */
@@ -43,6 +50,8 @@ export interface ClientService {
   readsOnce?(id: number): boolean;
   /** See `ServiceEngine.merging`. */
   readonly merging?: RequestMerging | undefined;
+  /** @internal See `ServiceEngine.takesBatches`. */
+  readonly takesBatches?: boolean;
   /** The queue that flow-controlled requests wait for. Default: this node's ring. */
   readonly requestRoom?: RequestRoom | undefined;
   /** @internal */
@@ -167,6 +176,8 @@ export class ClientHub implements ClientGate {
   private readonly sessions = new Set<ClientSession>();
   /** @internal One view, reused for all requests. */
   readonly view = new MessageView();
+  /** @internal */
+  readonly batches = new BatchWriter(RESPONSE_HEADER_BYTES);
   private scratch: { readonly bytes: Uint8Array; readonly data: DataView } | undefined;
   private held: ClientSession[] = [];
   private armed = false;
@@ -260,8 +271,11 @@ export class ClientHub implements ClientGate {
   copied(view: MessageView): MessageView {
     const { bytes, offset, length } = view;
     const { bytes: own, data } = (this.scratch ??= allocate(MAX_CLIENT_MESSAGE_BYTES));
-    if (length <= SHORT_BYTES) for (let i = 0; i < length; i++) own[i] = bytes[offset + i]!;
-    else own.set(bytes.subarray(offset, offset + length));
+    if (length <= SHORT_BYTES) {
+      let at = 0;
+      for (; at + 4 <= length; at += 4) data.setInt32(at, view.i32(at), true);
+      for (; at < length; at++) own[at] = bytes[offset + at]!;
+    } else own.set(bytes.subarray(offset, offset + length));
     return view.set(own, data, 0, length, true);
   }
 
@@ -308,6 +322,9 @@ export class ClientSession implements Client, ClientPort {
   readonly gid: number;
   readonly satellite: number | undefined;
   private open = true;
+  private batching: 'no' | 'offered' | 'used' = 'no';
+  /** The offset of the next request in a batch that is held. */
+  private batchAt = REQUEST_HEADER_BYTES;
 
   constructor(
     private readonly hub: ClientHub,
@@ -340,7 +357,10 @@ export class ClientSession implements Client, ClientPort {
   event(parts: readonly Uint8Array[], joined = false, shared?: SharedEvent): void {
     if (!this.open) return;
     this.events++;
-    this.channel.event(toByteParts(parts, 'an event'), joined, shared);
+    parts = toByteParts(parts, 'an event');
+    const length = this.batching === 'used' ? lengthOf(parts) : Infinity;
+    if (length <= MAX_BATCHED_BYTES) this.channel.event(this.hub.batches.of(parts, length), true);
+    else this.channel.event(parts, joined, shared);
   }
 
   refuseMulticasts(refuses: boolean): void {
@@ -369,6 +389,22 @@ export class ClientSession implements Client, ClientPort {
   request(bytes: Uint8Array, data: DataView, offset: number, length: number, shared = false): boolean {
     if (!this.open) return true;
     if (length < REQUEST_HEADER_BYTES) return this.malformed();
+    if (this.batching === 'no' || data.getUint32(offset, true) !== BATCH)
+      return this.single(bytes, data, offset, length, shared);
+    this.batching = 'used';
+    // A request may close the connection, and so unmap its memory.
+    while (this.open && this.batchAt < length) {
+      const rest = length - this.batchAt;
+      const size = rest < REQUEST_HEADER_BYTES ? 0 : data.getInt32(offset + this.batchAt + 8, true);
+      if (size < REQUEST_HEADER_BYTES || size > rest) return this.malformed();
+      if (!this.single(bytes, data, offset + this.batchAt, size, shared)) return false;
+      this.batchAt = aligned(this.batchAt + size);
+    }
+    this.batchAt = REQUEST_HEADER_BYTES;
+    return true;
+  }
+
+  private single(bytes: Uint8Array, data: DataView, offset: number, length: number, shared: boolean): boolean {
     let request = this.hub.view.set(bytes, data, offset, length, true);
     // The client may change shared memory, so all decisions use a single read of the id.
     let id = request.u32(0);
@@ -377,6 +413,7 @@ export class ClientSession implements Client, ClientPort {
       id = request.u32(0);
     }
     if (request.i32(8) !== length) return this.malformed();
+    if (this.batching === 'no' && this.service.takesBatches === true) this.offerBatches(request);
     // The send queue bounds bulk requests, and a flood cannot afford the clock.
     const turns = this.service.isBulk?.(id) === true ? undefined : this.service.requestTurns;
     this.awaitsTurn = turns?.admitsRequest() === false;
@@ -430,6 +467,12 @@ export class ClientSession implements Client, ClientPort {
     this.waiting = false;
     this.hub.remove(this);
     this.service.clientDisconnected(this);
+  }
+
+  private offerBatches(request: MessageView): void {
+    if (request.length < CAN_BATCH_AT + 4 || request.u32(CAN_BATCH_AT) === 0) return;
+    this.batching = 'offered';
+    this.channel.event(this.hub.batches.of([], 0));
   }
 
   private keep(room?: RequestPostponed['room']): false {

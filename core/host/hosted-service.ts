@@ -105,6 +105,11 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     return this.engine.merging;
   }
 
+  /** @internal */
+  get takesBatches(): boolean {
+    return this.engine.takesBatches === true;
+  }
+
   isKept(id: number): boolean {
     return this.isUnanswered(id) || (this.engine.patient?.has(id) ?? false);
   }

@@ -53,6 +53,8 @@ export interface ServiceEngine {
   readonly readOnce?: ReadonlySet<number>;
   /** @internal Lets the transport hand over a client's consecutive `unanswered` requests of one kind as one list request. */
   readonly merging?: RequestMerging;
+  /** @internal Its requests and events are those of protocol/operations.ts, so the host can unpack and pack batches of them. */
+  readonly takesBatches?: boolean;
   /**
    * Messages wait for a later turn of the event loop when this one's time is used up. They keep their order among themselves and with
    * requests and configurations, but not with other services' messages. Their handlers must not read another service or `position`.

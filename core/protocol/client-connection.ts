@@ -82,6 +82,11 @@ export class ClientConnection implements ServiceConnection {
     else this.enqueue({ message: this.slab.copy(message, 0, message.length), resolve: undefined, reject: ignore });
   }
 
+  /** @internal */
+  get canBatch(): boolean {
+    return this.wire?.writeEntry !== undefined;
+  }
+
   sendEntry(parts: readonly Uint8Array[]): boolean {
     return this.isFree && this.wire?.writeEntry?.(parts) === true;
   }

@@ -1,11 +1,13 @@
 import { allocate, concat, u32At } from '../base/bytes.js';
+import { CAN_BATCH_AT } from './batches.js';
 import { CsErrorCode } from '../base/errors.js';
 import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, RESPONSE_HEADER_BYTES } from './client-message.js';
 import { MalformedMessage } from '../base/message-view.js';
+import type { MessageView } from '../base/message-view.js';
 
 /*
  * The messages between a client library and its engine, over libqb's framing:
- * - a request: header {id = the operation's}, u32 call, u32 zero, the body. No request has a response in libqb's sense, so a client
+ * - a request: header {id = the operation's}, u32 call, u32 for batches.ts, the body. No request has a response in libqb's sense, so a client
  * may have any number outstanding;
  * - a completion, event 0: header {id 0, error}, u32 call, u32 zero, the body or, for an error, its cause as text;
  * - a notice, event 1 and up: header {id = the notice's}, the body.
@@ -39,8 +41,9 @@ export function viewed<T>(codec: Codec<T>, bytes: Uint8Array): T {
 
 /** A message without fields. */
 export type Nothing = Record<string, never>;
+const noBytes = new Uint8Array(0);
 export const Nothing: Codec<Nothing> = {
-  encode: () => new Uint8Array(0),
+  encode: () => noBytes,
   decode: () => ({}),
 };
 
@@ -122,6 +125,10 @@ const REQUEST_HEAD_BYTES = REQUEST_HEADER_BYTES + CALL_BYTES;
 export class RequestWriter {
   private readonly short = new Uint8Array(SHORT_REQUEST_BYTES);
   private readonly shortData = new DataView(this.short.buffer);
+  /** The view of the last short request, which often has the length of the next. */
+  private last = this.short;
+
+  constructor(private readonly canBatch = false) {}
 
   encode<Q>(operation: Pick<Operation<Q, unknown>, 'id' | 'request'>, call: number, request: Q): Uint8Array {
     const parts = partsOf(operation.request, request);
@@ -132,24 +139,27 @@ export class RequestWriter {
     data.setInt32(0, operation.id, true);
     data.setInt32(8, length, true);
     data.setUint32(REQUEST_HEADER_BYTES, call, true);
+    data.setUint32(CAN_BATCH_AT, Number(this.canBatch), true);
     let at = REQUEST_HEAD_BYTES;
     for (const part of parts) {
       message.set(part, at);
       at += part.length;
     }
-    return isShort ? message.subarray(0, length) : message;
+    if (!isShort) return message;
+    if (this.last.length !== length) this.last = message.subarray(0, length);
+    return this.last;
   }
 }
 
 /** The call number of a request whose libqb header has been validated. Throws MalformedMessage. */
-export function callOf(message: Uint8Array): number {
-  if (message.length < REQUEST_HEAD_BYTES) throw new MalformedMessage('a request without a call');
-  return u32At(message, REQUEST_HEADER_BYTES);
+export function callOf(request: MessageView): number {
+  if (request.length < REQUEST_HEAD_BYTES) throw new MalformedMessage('a request without a call');
+  return request.u32(REQUEST_HEADER_BYTES);
 }
 
-/** The body of a request, in place. */
-export function requestBody(message: Uint8Array): Uint8Array {
-  return message.subarray(REQUEST_HEAD_BYTES);
+/** The body of a request that has a call, in place. */
+export function requestBody(request: MessageView): Uint8Array {
+  return request.subarray(REQUEST_HEAD_BYTES, request.length - REQUEST_HEAD_BYTES);
 }
 
 /** Encodes completions and notices. Each result is valid until the next call. */
@@ -163,7 +173,7 @@ export class EventWriter {
     data.setInt32(8, lengthOf(body, bytes.length), true);
     data.setInt32(16, error, true);
     data.setUint32(RESPONSE_HEADER_BYTES, call, true);
-    return [bytes, ...body];
+    return body.length === 1 ? [bytes, body[0]!] : [bytes, ...body];
   }
 
   notice<B>(what: Notice<B>, body: B): readonly Uint8Array[] {
@@ -192,20 +202,21 @@ export class EventReader {
   private readonly parts: Uint8Array[] = [];
 
   /** As `decodeEvent`. Returns undefined for a part. */
-  read(message: Uint8Array): EngineMessage | undefined {
-    const event = decodeEvent(message);
+  read(message: Uint8Array, at = 0, end = message.length): EngineMessage | undefined {
+    const event = decodeEvent(message, at, end);
     if (event.kind === 'notice')
       return event.id === REPLY_PART.id ? void this.parts.push(new Uint8Array(event.body)) : event;
     return this.parts.length === 0 ? event : { ...event, error: CsErrorCode.OK, body: concat(this.parts.splice(0)) };
   }
 }
 
-/** The body is in place. Throws MalformedMessage. */
-export function decodeEvent(message: Uint8Array): EngineMessage {
-  if (message.length < RESPONSE_HEADER_BYTES) throw new MalformedMessage('an event without a header');
-  const id = u32At(message, 0);
-  if (id !== COMPLETION) return { kind: 'notice', id, body: message.subarray(RESPONSE_HEADER_BYTES) };
-  if (message.length < RESPONSE_HEADER_BYTES + CALL_BYTES) throw new MalformedMessage('a completion without a call');
-  const body = message.subarray(RESPONSE_HEADER_BYTES + CALL_BYTES);
-  return { kind: 'completion', call: u32At(message, RESPONSE_HEADER_BYTES), error: u32At(message, 16), body };
+/** Decodes the event between `at` and `end`. The body is in place. Throws MalformedMessage. */
+export function decodeEvent(message: Uint8Array, at = 0, end = message.length): EngineMessage {
+  if (end - at < RESPONSE_HEADER_BYTES) throw new MalformedMessage('an event without a header');
+  const id = u32At(message, at);
+  const afterHeader = at + RESPONSE_HEADER_BYTES;
+  if (id !== COMPLETION) return { kind: 'notice', id, body: message.subarray(afterHeader, end) };
+  if (end < afterHeader + CALL_BYTES) throw new MalformedMessage('a completion without a call');
+  const body = end === afterHeader + CALL_BYTES ? noBytes : message.subarray(afterHeader + CALL_BYTES, end);
+  return { kind: 'completion', call: u32At(message, afterHeader), error: u32At(message, at + 16), body };
 }

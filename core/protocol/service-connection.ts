@@ -35,6 +35,8 @@ export interface ServiceConnection {
    * was sent: use `send` then. Missing if the connection cannot batch.
    */
   sendEntry?(parts: readonly Uint8Array[]): boolean;
+  /** @internal `sendEntry` can succeed. */
+  readonly canBatch?: boolean;
   /** Resolves when `send` accepts messages (at once if it does now). Rejects with a CsError if the connection ends first. */
   writable(): Promise<void>;
   /**

@@ -10,3 +10,12 @@ export const OPERATION_BYTES = 24;
 export function operationOf(message: Uint8Array): number {
   return u32At(message, OperationField.ID);
 }
+
+/** A DataView of each message would cost more than this copy. */
+const time = new DataView(new ArrayBuffer(8));
+
+export function timeOf(message: Uint8Array): bigint {
+  time.setUint32(0, u32At(message, OperationField.TIME), true);
+  time.setUint32(4, u32At(message, OperationField.TIME + 4), true);
+  return time.getBigInt64(0, true);
+}

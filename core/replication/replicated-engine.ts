@@ -23,7 +23,7 @@ import type { Notice, Operation } from '../protocol/operations.js';
 import { DURABLE, DurableMode } from './durable/mode.js';
 import { refusalOf } from './engine-types.js';
 import type { Activation, EngineIdentity, OrderedContext, ReplyTo } from './engine-types.js';
-import { OPERATION_BYTES, OperationField, operationOf } from './engine-wire.js';
+import { OPERATION_BYTES, OperationField, operationOf, timeOf } from './engine-wire.js';
 import type { Expiries } from './expiries.js';
 import { LocalClients, NO_CALL } from './local-clients.js';
 import { MemoryMode } from './memory-mode.js';
@@ -66,6 +66,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   readonly requests: (RequestHandler | undefined)[] = [];
   readonly flowControlled = new Set<number>();
   readonly unanswered = new Set<number>();
+  /** @internal */
+  readonly takesBatches: boolean = true;
   /** @internal */
   readonly [DURABLE]: DurableMode<S> | undefined;
   /** @internal */
@@ -375,14 +377,13 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     while (this.requests.length < id) this.requests.push(undefined);
     this.unanswered.add(id);
     this.requests[id] = (client, message) => {
-      const request = message.subarray(0, message.length);
-      const call = callOf(request);
+      const call = callOf(message);
       const owner = this.#clients.owners.get(client);
       if (owner === undefined) return;
       if (this.#mode.postponesRequests) throw new RequestPostponed(this.ring);
       try {
         this.allow?.(client, id);
-        handle(owner, call, requestBody(request));
+        handle(owner, call, requestBody(message));
       } catch (thrown) {
         if (thrown instanceof RequestPostponed) throw thrown;
         this.#clients.fail({ owner, call }, refusalOf(thrown));
@@ -391,12 +392,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   #execute(message: Uint8Array, sender: number, sequence: number): void {
-    const data = new DataView(message.buffer, message.byteOffset, message.byteLength);
     const handler = this.ordered[operationOf(message)]!;
     const call = u32At(message, OperationField.CALL);
     const run = u32At(message, OperationField.RUN);
     const owner = this.ownerNames.of(sender, run, u32At(message, OperationField.CONNECTION));
-    const time = data.getBigInt64(OperationField.TIME, true);
+    const time = timeOf(message);
     const context = { owner, call, node: sender, time, sequence, revision: sequence };
     try {
       handler.apply(message.subarray(OPERATION_BYTES), context);

@@ -4,6 +4,8 @@ import type { Clock, Timer } from '../../base/clock.js';
 import { CsErrorCode } from '../../base/errors.js';
 import type { Entropy } from '../../base/entropy.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
+import { BatchWriter, MAX_BATCHED_BYTES, forEachEvent, isBatch } from '../../protocol/batches.js';
+import { REQUEST_HEADER_BYTES } from '../../protocol/client-message.js';
 import { EventReader, RequestWriter, viewed } from '../../protocol/operations.js';
 import type { Notice, Operation } from '../../protocol/operations.js';
 import { CallbackQueue } from './dispatch.js';
@@ -147,7 +149,9 @@ export abstract class AisHandle<C extends object> {
   protected readonly processId: string;
   private readonly connection: ServiceConnection;
   private readonly pending: CallbackQueue;
-  private readonly requests = new RequestWriter();
+  private readonly requests: RequestWriter;
+  /** Set when the daemon has offered batches. */
+  #batches: BatchWriter | undefined;
   readonly #events = new EventReader();
   private readonly calls = new Map<number, Done>();
   private readonly notices = new Map<number, (body: Uint8Array) => void>();
@@ -159,6 +163,7 @@ export abstract class AisHandle<C extends object> {
   constructor(session: Session<C>) {
     const { library, connection, callbacks, version, dispatch } = session;
     this.connection = connection;
+    this.requests = new RequestWriter(connection.canBatch === true);
     this.callbacks = callbacks;
     this.version = version;
     this.clock = library.bindings.clock;
@@ -239,18 +244,15 @@ export abstract class AisHandle<C extends object> {
    * when the timeout expires (at once for 0), ERR_BAD_HANDLE if the handle is finalized meanwhile, or ERR_LIBRARY if the service is
    * gone.
    */
-  protected async call<Q, R>(
-    operation: Operation<Q, R>,
-    request: Q,
-    { timeout = SA_TIME_END, ...hooks }: CallOptions<R> = {},
-  ): Promise<R> {
+  protected async call<Q, R>(operation: Operation<Q, R>, request: Q, options: CallOptions<R> = {}): Promise<R> {
     this.check();
-    const limitMs = timeoutMs(timeout);
+    const { timeout = SA_TIME_END } = options;
+    const limitMs = timeout === SA_TIME_END ? Infinity : timeoutMs(timeout);
     if (limitMs === 0) throw timedOut();
-    const deadline = this.clock.now() + limitMs;
+    const deadline = limitMs === Infinity ? limitMs : this.clock.now() + limitMs;
     for (;;) {
       try {
-        return await this.attempt(operation, request, deadline, hooks);
+        return await this.attempt(operation, request, deadline, options);
       } catch (error) {
         if (!(error instanceof SendQueueFull)) throw withCallerStack(error);
       }
@@ -282,7 +284,7 @@ export abstract class AisHandle<C extends object> {
   protected sendUnanswered<Q>(operation: Operation<Q, unknown>, request: Q): boolean {
     if (this.state !== 'open') return false;
     try {
-      this.connection.send(this.requests.encode(operation, 0, request));
+      this.#send(this.requests.encode(operation, 0, request));
       return true;
     } catch {
       return false;
@@ -352,7 +354,7 @@ export abstract class AisHandle<C extends object> {
     const call = (this.lastCall = (this.lastCall + 1) % CALLS);
     const message = this.requests.encode(operation, call, request);
     try {
-      this.connection.send(message);
+      this.#send(message);
     } catch (thrown) {
       const error = saErrorOf(thrown);
       throw error.spec === 'SA_AIS_ERR_TRY_AGAIN' ? new SendQueueFull() : error;
@@ -360,18 +362,29 @@ export abstract class AisHandle<C extends object> {
     this.calls.set(call, done);
   }
 
-  private arrived(message: Uint8Array): void {
-    try {
-      const event = this.#events.read(message);
-      if (event === undefined) return;
-      if (event.kind === 'notice') {
-        this.notices.get(event.id)?.(event.body);
-        return;
-      }
+  #send(message: Uint8Array): void {
+    const batch = message.length > MAX_BATCHED_BYTES ? undefined : this.#batches?.of([message], message.length);
+    if (batch === undefined || this.connection.sendEntry?.(batch) !== true) this.connection.send(message);
+  }
+
+  /** Returns false when the handle takes no more events. */
+  readonly #takeEvent = (message: Uint8Array, at: number, end: number): boolean => {
+    const event = this.#events.read(message, at, end);
+    if (event?.kind === 'notice') this.notices.get(event.id)?.(event.body);
+    else if (event !== undefined) {
       const done = this.calls.get(event.call);
       this.calls.delete(event.call);
       const failed = event.error !== CsErrorCode.OK;
       done?.(failed ? new SaError(event.error, adviceOf(event.error, event.body)) : undefined, event.body);
+    }
+    return this.state === 'open';
+  };
+
+  private arrived(message: Uint8Array): void {
+    try {
+      if (!isBatch(message)) return void this.#takeEvent(message, 0, message.length);
+      this.#batches ??= new BatchWriter(REQUEST_HEADER_BYTES);
+      forEachEvent(message, this.#takeEvent);
     } catch (thrown) {
       if ((thrown as Error).name !== 'MalformedMessage') throw thrown;
       this.connection.close();

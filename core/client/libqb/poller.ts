@@ -47,10 +47,9 @@ export class ClientPoller {
   private wake(count: number): void {
     const { ready } = this.native;
     // A listener may open and close connections, so take a snapshot: new sockets wait for the next wake-up, closed ones are skipped.
-    const snapshot = Array.from({ length: count }, (_, i) => {
-      const socket = ready[i * READY_FIELDS]!;
-      return [socket, this.listeners.get(socket), ready[i * READY_FIELDS + 1]!] as const;
-    });
+    const snapshot: [socket: number, listener: SocketListener | undefined, bits: number][] = [];
+    for (let at = 0; at < count * READY_FIELDS; at += READY_FIELDS)
+      snapshot.push([ready[at]!, this.listeners.get(ready[at]!), ready[at + 1]!]);
     for (const [socket, listener, bits] of snapshot) {
       if (listener && this.listeners.get(socket) === listener) listener(bits);
     }
