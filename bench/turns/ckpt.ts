@@ -1,3 +1,4 @@
+import { AIS_LIMITS } from '../../core/base/ais-limits.js';
 import { SA_TIME_END } from '../../core/sdk/index.js';
 import {
   Operations as Ckpt,
@@ -6,11 +7,11 @@ import {
   PART_BYTES,
   SectionsChosen,
 } from '../../plugins/ckpt/operations.js';
-import { MAX_CHECKPOINTS } from '../../plugins/ckpt/space.js';
 import type { Caller } from './caller.js';
 import { DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, range, row, times, until } from './row.js';
 import type { Scenario } from './row.js';
 
+const MAX_CHECKPOINTS = AIS_LIMITS.ckpt.max_checkpoints.default;
 const SECTIONS = 100_000;
 const VECTOR_BYTES = 255 * 2 ** 20;
 const attributes = {

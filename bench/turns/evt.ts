@@ -1,9 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { AIS_LIMITS, OVERHEAD_BYTES } from '../../core/base/ais-limits.js';
 import { FilterType, Limits, Operations as Evt } from '../../plugins/evt/operations.js';
 import type { Caller } from './caller.js';
 import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, range, row, times } from './row.js';
 import type { Scenario } from './row.js';
 
+const MAX_CHANNELS = AIS_LIMITS.evt.max_channels.default;
+const MAX_RETAINED = AIS_LIMITS.evt.max_channel_overhead.default / OVERHEAD_BYTES.event;
 const HOUR_NS = 3600n * 10n ** 9n;
 const open = (client: Caller, channel: number) =>
   client.call(Evt.open, { channel, name: bytes(`c${channel}`), flags: 7 });
@@ -15,9 +18,10 @@ export const evt: Scenario = {
   rows() {
     let one: Caller;
     let all: Caller[];
+    let oldest: { id: bigint };
     let events: { id: bigint }[];
-    const retain = (channel: number, retention: () => bigint) =>
-      times(Limits.RETAINED, (i) =>
+    const retain = (channel: number, retention: () => bigint, count = 10_000) =>
+      times(count, (i) =>
         one.call(Evt.retain, {
           channel,
           retention: retention(),
@@ -26,10 +30,11 @@ export const evt: Scenario = {
         }),
       );
     return [
-      fill('open, retain; 4096 channels, 4 with 10,000 events', async (rig) => {
+      fill('open, retain; 4096 channels, one with 131,072 events and 3 with 10,000', async (rig) => {
         [one, ...all] = (await rig.callers(1 + AT_ONCE)) as [Caller];
-        await times(Limits.CHANNELS, (i) => open(one, i));
-        for (const channel of [3, 2, 1, 0]) events = await retain(channel, () => HOUR_NS);
+        await times(MAX_CHANNELS, (i) => open(one, i));
+        oldest = (await retain(3, () => HOUR_NS, MAX_RETAINED))[0]!;
+        for (const channel of [2, 1, 0]) events = await retain(channel, () => HOUR_NS);
       }),
       row('subscribe, taken, unsubscribe; 300 filters of one handle', async () => {
         await atOnce((i) =>
@@ -47,6 +52,10 @@ export const evt: Scenario = {
           });
         }),
       ),
+      row('subscribe, unsubscribe; the full channel', async () => {
+        await one.call(Evt.subscribe, { channel: 3, subscription: 1000 });
+        await one.call(Evt.unsubscribe, { subscription: 1000 });
+      }),
       row('subscribe; 300 more, while the ring changes', (rig) =>
         rig.reformDuring(() =>
           atOnce((i) =>
@@ -76,8 +85,19 @@ export const evt: Scenario = {
       STATUS,
       DUMP,
       MEMBERSHIP,
+      row('a node merges, after the other has replaced an event of the full channel', async (rig) => {
+        await one.call(Evt.subscribe, { channel: 3, subscription: 1000 });
+        await rig.start(2);
+        await rig.splitAndMerge(async () => {
+          await one.call(Evt.clear, { channel: 3, event: oldest.id });
+          await retain(3, () => HOUR_NS, 1);
+        });
+        await one.call(Evt.unsubscribe, { subscription: 1000 });
+        await rig.keepLongestTurn();
+        await rig.stop(2);
+      }),
       row('unlink, close; all channels with their events', async () => {
-        await times(Limits.CHANNELS, (i) => one.call(Evt.unlink, { name: bytes(`c${i}`) }));
+        await times(MAX_CHANNELS, (i) => one.call(Evt.unlink, { name: bytes(`c${i}`) }));
         await atOnce((i) => one.call(Evt.close, { channel: 3 + i }));
       }),
       row('all clients exit', async () => [one, ...all].forEach((client) => client.close())),

@@ -1,12 +1,15 @@
+import { AIS_LIMITS } from '../../core/base/ais-limits.js';
 import { Content } from '../../plugins/msg/messages.proto.js';
 import { GroupPolicy, MAX_MESSAGE_BYTES, Operations as Msg, OpenFlags } from '../../plugins/msg/operations.js';
-import { MAX_MESSAGES } from '../../plugins/msg/queue.js';
-import { MAX_MEMBERS, MAX_QUEUES } from '../../plugins/msg/space.js';
 import { filled } from './caller.js';
 import type { Caller } from './caller.js';
-import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, ignored, range, row, times } from './row.js';
+import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, ignored, range, row, times, until } from './row.js';
 import type { Scenario } from './row.js';
 
+const MAX_QUEUES = AIS_LIMITS.msg.max_queues.default;
+const MAX_MEMBERS = AIS_LIMITS.msg.max_group_queues.default;
+/** A full queue of 1,048,576 takes minutes to fill and to transfer. */
+const MESSAGES = Number(process.env['CHORALE_TURNS_MESSAGES'] ?? 65_536);
 const GROUPS = 1024;
 const FULL_GROUPS = 32;
 const queue = (index: number): Uint8Array => bytes(`q${index}`);
@@ -23,7 +26,7 @@ export const msg: Scenario = {
     const large = filled(Content, { data: new Uint8Array(MAX_MESSAGE_BYTES) });
     const member = (i: number) => ({ name: group(Math.floor(i / MAX_MEMBERS)), queue: queue(2 + (i % MAX_MEMBERS)) });
     return [
-      fill('open, groupCreate, groupInsert, send; 4096 queues, 1024 groups, 65,536 messages', async (rig) => {
+      fill(`open, groupCreate, groupInsert, send; 4096 queues, 1024 groups, ${MESSAGES} messages`, async (rig) => {
         [one, ...all] = (await rig.callers(1 + AT_ONCE)) as [Caller];
         await times(MAX_QUEUES, (i) => {
           const create = { flags: Number(i === 0), size: [i < 2 ? 2 ** 28 : 4096, 0, 0, 0], retention: 0n };
@@ -31,7 +34,15 @@ export const msg: Scenario = {
         });
         await times(GROUPS, (i) => one.call(Msg.groupCreate, { name: group(i), policy: GroupPolicy.BROADCAST }));
         await times(FULL_GROUPS * MAX_MEMBERS, (i) => one.call(Msg.groupInsert, member(i)));
-        await times(MAX_MESSAGES, () => one.call(Msg.send, { destination: queue(0), content }));
+        await times(MESSAGES, () => one.call(Msg.send, { destination: queue(0), content }).then(() => undefined));
+      }),
+      row('take; a reader of the long queue exits with 1024 unconfirmed messages', async (rig) => {
+        const [reader] = (await rig.callers(1)) as [Caller];
+        await one.call(Msg.close);
+        await reader.call(Msg.open, { name: queue(0) });
+        await times(1024, () => reader.call(Msg.take, { confirms: true }));
+        reader.close();
+        await until(async () => (await ignored(one.call(Msg.open, { name: queue(0) }))) !== undefined);
       }),
       row('take, giveBack; 1024 unconfirmed messages', async () => {
         const taken = await times(1024, () => one.call(Msg.take, { confirms: true }));

@@ -84,9 +84,11 @@ export class Rig {
     await this.keepLongestTurn();
   }
 
-  async splitAndMerge(): Promise<void> {
+  /** `meanwhile` runs while node 1 is alone. */
+  async splitAndMerge(meanwhile?: () => Promise<unknown>): Promise<void> {
     this.daemons.get(2)!.kill('SIGSTOP');
     await this.formed(1);
+    await meanwhile?.();
     this.daemons.get(2)!.kill('SIGCONT');
     await this.formed(2);
     await this.keepLongestTurn();

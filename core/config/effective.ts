@@ -240,7 +240,12 @@ function documentSettings(text: string): Record<string, string> {
 
 /** Whether plugins or other programs read the key from cmap; this includes every key that is not a directive. */
 function isForOthers({ path }: CmapEntry): boolean {
-  if (/^(?:resources|pload)\.|^quorum\.device\.(?:net|heuristics)\.|^logging\.logging_daemon\./.test(path)) return true;
+  if (
+    /^(?:resources|pload|ckpt|evt|lck|msg)\.|^quorum\.device\.(?:net|heuristics)\.|^logging\.logging_daemon\./.test(
+      path,
+    )
+  )
+    return true;
   if (path === 'totem.rrp_mode') return true;
   if (/^uidgid\.config\.|^nodelist\.local_node_pos$|^logging\.logger_subsys\./.test(path)) return false;
   return directiveOfKey(path) === undefined;

@@ -32,7 +32,7 @@ export class PluginHost {
   private loaded = new Map<string, PluginInstance>();
   private started = false;
   /** A service was isolated, or removed during a state transfer, since the ring formed. The other nodes do not know yet. */
-  private hasUnannouncedFailure = false;
+  private hasUnannouncedChange = false;
   private readonly changeListeners: (() => void)[] = [];
 
   /** @param reformNeeded the ring must be re-formed with the same members: see `needsReform` */
@@ -90,7 +90,7 @@ export class PluginHost {
     const made: PluginInstance[] = [];
     try {
       for (const request of order) {
-        const instance = createInstance(this.node, request, this.isolated);
+        const instance = createInstance(this.node, request, this.isolated, this.announceChange);
         made.push(instance);
         publish(this.node.container, instance);
       }
@@ -214,13 +214,13 @@ export class PluginHost {
     for (const { service } of this.loaded.values()) service.release();
   }
 
-  /** The ring must be re-formed, to start waiting services or to inform the other nodes of a failed one. */
+  /** The ring must be re-formed, to start waiting services or to inform the other nodes of a failed or changed one. */
   get needsReform(): boolean {
-    return this.hasUnannouncedFailure || this.services.some((service) => service.state === 'waiting');
+    return this.hasUnannouncedChange || this.services.some((service) => service.state === 'waiting');
   }
 
   configurationChanged(configuration: Configuration): void {
-    if (configuration.kind === 'regular') this.hasUnannouncedFailure = false;
+    if (configuration.kind === 'regular') this.hasUnannouncedChange = false;
     for (const { service } of this.loaded.values()) service.configurationChanged(configuration);
   }
 
@@ -256,7 +256,11 @@ export class PluginHost {
     if (!service.synchronizes || !this.started) return;
     // Otherwise the other members would expect its hello, and send their whole state at every membership change.
     this.sync.remove(service.id);
-    this.hasUnannouncedFailure = true;
+    this.announceChange();
+  };
+
+  private readonly announceChange = (): void => {
+    this.hasUnannouncedChange = true;
     this.reformNeeded();
   };
 
@@ -369,8 +373,7 @@ export class PluginHost {
     for (const listener of this.changeListeners) listener();
     // The other members warn of a conflict until the next ring.
     if (!isAwaited && service.naming.conflicts.length === 0) return;
-    this.hasUnannouncedFailure = true;
-    this.reformNeeded();
+    this.announceChange();
   }
 
   /** Sorts the services into start order: dependencies first, then by priority, then by id. */

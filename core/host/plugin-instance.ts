@@ -1,3 +1,4 @@
+import type { ConfigurationView } from '../base/configuration.js';
 import { toBytes } from '../base/bytes.js';
 import { Container } from './container.js';
 import { watched } from './call-watch.js';
@@ -66,6 +67,7 @@ export function createInstance(
   node: PluginEnvironment,
   request: LoadRequest,
   failed: (service: HostedService) => void,
+  synchronizeAgain: () => void = () => undefined,
 ): PluginInstance {
   const { plugin } = request;
   const { id, name } = plugin.service;
@@ -112,6 +114,8 @@ export function createInstance(
       quorum: quorumOf(node.container),
       cluster: clusterOf(node, user),
       replaced: request.replaced,
+      configuration: capabilities['configuration']?.(user) as ConfigurationView | undefined,
+      synchronizeAgain,
       capability: <T>(wanted: string): T => {
         if (plugin.requires?.includes(wanted)) return container.get(capability<T>(wanted));
         throw new PluginError(

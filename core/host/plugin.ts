@@ -55,6 +55,10 @@ export interface PluginContext {
   readonly cluster?: ClusterView;
   /** The manifests that `chorale plugin restart --fresh` has replaced: the last of each version, the latest first. */
   readonly replaced?: readonly object[] | undefined;
+  /** @internal The node's cmap, for an engine that also runs on a node without the capability `configuration`. */
+  readonly configuration?: ConfigurationView | undefined;
+  /** @internal Forms a new ring of the same members, so that they receive the engine's changed announcement. */
+  synchronizeAgain?(): void;
   /** Returns a capability of the node or of another plugin. The manifest must list it in `requires`. */
   capability<T>(name: string): T;
   /** The engine of a service that this one can do without; undefined while it is not loaded. Do not keep it: it may be restarted. */

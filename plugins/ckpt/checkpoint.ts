@@ -54,8 +54,8 @@ export class Checkpoint {
   active: string | undefined;
   /** Total size of all sections. */
   bytes = 0;
-  /** The bytes still available under the limit for all checkpoints. */
-  room = (): number => Infinity;
+  /** The bytes still available under the limit for all checkpoints, and the cause for refusing more. */
+  room = { bytes: (): number => Infinity, refusal: (): string => '' };
 
   constructor(
     /** Unique in the cluster and never reused. */
@@ -244,7 +244,7 @@ export class Checkpoint {
 
   /** Whether the checkpoint may grow to `total` bytes. */
   private hasRoom(total: number): boolean {
-    return total <= this.bytes || (total <= this.maxBytes && total - this.bytes <= this.room());
+    return total <= this.bytes || (total <= this.maxBytes && total - this.bytes <= this.room.bytes());
   }
 
   private checkRoom(total: number): void {
@@ -253,7 +253,7 @@ export class Checkpoint {
 
   private noRoom(total: number): string {
     const max = this.maxBytes;
-    if (total <= max) return 'the total size limit for all checkpoints is reached; delete some';
+    if (total <= max) return this.room.refusal();
     return `the sections would have ${total} bytes, more than checkpointSize, ${max}`;
   }
 

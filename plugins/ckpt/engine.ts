@@ -1,4 +1,5 @@
 import {
+  AgreedLimits,
   LATER,
   ReplicatedEngine,
   first,
@@ -58,6 +59,7 @@ type LongHandler<Q, R> = (request: Q, context: OrderedContext) => Steps<R | type
 /** The Checkpoint Service engine: applies client requests to the replicated checkpoints. */
 export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   readonly defersMessages = true;
+  readonly limits: AgreedLimits<'ckpt'>;
   private readonly turns: Turns;
   private readonly routing = new ReadRouting(this.ring.extensions?.readBarrier);
   /** Earlier releases know `synchronize`, and refuse it without any effect, since it comes from no client. */
@@ -83,6 +85,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
       reply: (to, operation, reply) => this.reply(to, operation, reply),
       refuse: (to, error, cause) => this.refuse(to, error, cause),
     });
+    this.limits = new AgreedLimits(context, 'ckpt', () => this.participants);
     this.adoptState();
     this.serveCheckpoints();
     this.serveSections();
@@ -113,6 +116,10 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   /** From here on, only the surviving members are guaranteed to deliver the old ring's remaining messages. */
   configurationChanged({ kind, members }: Configuration): void {
     if (kind === 'transitional') this.state.ring += `|${members.join()}`;
+  }
+
+  protected override announcement(): Uint8Array {
+    return this.limits.announcement;
   }
 
   protected override hasStateToKeep(): boolean {
@@ -151,6 +158,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   }
 
   protected override activated(activation: Activation): void {
+    this.limits.logWarnings();
     this.turns.inOrder(this.activate(activation));
   }
 
@@ -204,6 +212,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   }
 
   private adoptState(): void {
+    this.state.limits = this.limits;
     this.state.timers = this.expiries;
     this.state.cleanUp = (steps) => this.turns.inOrder(steps);
   }

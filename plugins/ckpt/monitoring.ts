@@ -3,6 +3,7 @@ import { printableName } from 'chorale/sdk/library';
 import type { CkptEngine } from './engine.js';
 
 export const monitoring: PluginMonitoring<CkptEngine> = {
+  status: ({ limits }) => ({ warnings: limits.warnings }),
   lists: [
     {
       name: 'checkpoints',

@@ -1,4 +1,4 @@
-import { openKey, finishSteps } from 'chorale/sdk/engine';
+import { defaultCapacity, openKey, finishSteps } from 'chorale/sdk/engine';
 import { SA_TIME_END, SaError, invalid, nameKey, toMilliseconds } from 'chorale/sdk/library';
 import type { Expiries, OwnerId, Steps } from 'chorale/sdk/engine';
 import type { SaTime } from 'chorale/sdk/library';
@@ -9,12 +9,6 @@ import type { Open } from './checkpoint.js';
 import { OpenFlags } from './operations.js';
 import { Section } from './section.js';
 import { Transfers } from './transfers.js';
-
-/** More checkpoints are refused with ERR_NO_SPACE. */
-export const MAX_CHECKPOINTS = 10_000;
-
-/** Maximum total size of all checkpoints; more is refused with ERR_NO_SPACE. */
-export const MAX_BYTES = 1024 * 1024 * 1024;
 
 export interface Opened {
   readonly open: Open;
@@ -39,8 +33,13 @@ export class CheckpointSpace {
   /** Runs work that only has to end before the next operation. */
   cleanUp: (steps: Steps) => void = finishSteps;
 
-  private readonly room = (): number =>
-    MAX_BYTES - [...this.checkpoints.values()].reduce((sum, { bytes }) => sum + bytes, 0);
+  limits = defaultCapacity('ckpt');
+
+  private readonly room: Checkpoint['room'] = {
+    bytes: () =>
+      this.limits.values.max_bytes - [...this.checkpoints.values()].reduce((sum, { bytes }) => sum + bytes, 0),
+    refusal: () => this.limits.reached('max_bytes'),
+  };
 
   /** Opens a checkpoint, or creates it. ERR_BAD_FLAGS, ERR_INVALID_PARAM, ERR_NOT_EXIST, ERR_EXIST, ERR_NO_SPACE. */
   open(open: Open, nameBytes: Uint8Array, attributes: CreationAttributes | undefined): Checkpoint {
@@ -55,8 +54,8 @@ export class CheckpointSpace {
     if (checkpoint === undefined) {
       if (attributes === undefined)
         throw new SaError('ERR_NOT_EXIST', 'there is no checkpoint of this name; create it with CREATE');
-      if (this.checkpoints.size >= MAX_CHECKPOINTS) {
-        throw new SaError('ERR_NO_SPACE', `the limit of ${MAX_CHECKPOINTS} checkpoints is reached; unlink some`);
+      if (this.checkpoints.size >= this.limits.values.max_checkpoints) {
+        throw new SaError('ERR_NO_SPACE', this.limits.reached('max_checkpoints'));
       }
       checkpoint = new Checkpoint(key, name, attributes);
       if (checkpoint.hasOneSection) checkpoint.add(new Section(DEFAULT_ID, SA_TIME_END));

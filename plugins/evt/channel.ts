@@ -1,6 +1,10 @@
 import { openKey } from 'chorale/sdk/engine';
 import { keyBytes, nameKey } from 'chorale/sdk/library';
+import type { Steps } from 'chorale/sdk/engine';
 import type { ChannelRecord, PublishRequest, PublishedEvent } from './messages.proto.js';
+
+/** For work that takes a few lookups for each event. */
+export const EVENTS_PER_STEP = 256;
 
 export interface Retained {
   readonly event: PublishedEvent;
@@ -38,12 +42,22 @@ export class Channel {
   }
 }
 
+/** Visits retained events, or their ids, in steps. */
+export function* eachInSteps<T>(events: Iterable<T>, visit: (event: T) => void): Steps {
+  let count = 0;
+  for (const event of events) {
+    visit(event);
+    if (++count % EVENTS_PER_STEP === 0) yield;
+  }
+}
+
 /** Whether two channels retain the same events in the same order. */
-export function sameRetained(one: Channel, other: Channel): boolean {
+export function* sameRetained(one: Channel, other: Channel): Steps<boolean> {
   if (one.retained.size !== other.retained.size) return false;
   const ids = other.retained.keys();
-  for (const id of one.retained.keys()) if (ids.next().value !== id) return false;
-  return true;
+  let isSame = true;
+  yield* eachInSteps(one.retained.keys(), (id) => (isSame &&= ids.next().value === id));
+  return isSame;
 }
 
 /** The approximate size of an event, for the limits. */

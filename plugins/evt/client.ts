@@ -3,9 +3,11 @@ import {
   AisLibrary,
   B_01_01,
   HandleType,
+  SA_TIME_END,
   SaError,
   badHandle,
   daemonBindings,
+  invalid,
   nameBytes,
   toMilliseconds,
 } from 'chorale/sdk/library';
@@ -17,6 +19,8 @@ import { PublishedEvent } from './messages.proto.js';
 import type { Filter, OpenRequest, PublishReply, PublishRequest } from './messages.proto.js';
 import {
   delivery,
+  LimitId,
+  Limits,
   lost,
   Operations,
   SA_EVT_EVENTID_LOST,
@@ -33,6 +37,7 @@ export type { DataBuffer, EventAttributes, EventSettings, PatternBuffer } from '
 export {
   ChannelOpenFlags,
   FilterType,
+  LimitId,
   Limits,
   SA_EVT_EVENTID_LOST,
   SA_EVT_EVENTID_NONE,
@@ -60,6 +65,7 @@ const CHANNEL = new HandleType<EvtChannel>('event channel');
 const EVENT = new HandleType<EvtEvent>('event');
 /** A loss notice is dispatched before any event. */
 const LOSS_PRIORITY = SA_EVT_HIGHEST_PRIORITY - 1;
+const NOTHING_TAKEN = { priorities: [], losses: [], undelivered: [] };
 const noBytes = new Uint8Array(0);
 
 /** The Event Service library, B.01.01. `initialize` returns handles. */
@@ -134,6 +140,20 @@ export class Evt extends AisHandle<EvtCallbacks> {
   async channelUnlink(name: SaName): Promise<void> {
     const bytes = nameBytes(name);
     await this.call(Operations.unlink, { name: bytes });
+  }
+
+  /** saEvtLimitGet (B.03.01): a limit that is in force in the cluster. ERR_INVALID_PARAM for an unknown id. */
+  async limitGet(limitId: LimitId): Promise<bigint> {
+    if (!Object.values(LimitId).includes(limitId)) throw invalid(`there is no limit ${String(limitId)}; use LimitId`);
+    const { channels } = await this.call(Operations.taken, NOTHING_TAKEN);
+    const limits = {
+      [LimitId.MAX_NUM_CHANNELS]: channels || Limits.CHANNELS,
+      [LimitId.MAX_EVT_SIZE]: Limits.DATA,
+      [LimitId.MAX_PATTERN_SIZE]: Limits.PATTERN,
+      [LimitId.MAX_NUM_PATTERNS]: Limits.PATTERNS,
+      [LimitId.MAX_RETENTION_DURATION]: SA_TIME_END,
+    };
+    return BigInt(limits[limitId]);
   }
 
   /** The channel with this handle. Throws ERR_BAD_HANDLE. */
@@ -310,7 +330,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
     while (this.backlog.length > 0) {
       try {
         // The reply shows that the connection accepts requests again.
-        await this.call(Operations.taken, { priorities: [], losses: [], undelivered: [] });
+        await this.call(Operations.taken, NOTHING_TAKEN);
       } catch (thrown) {
         for (const publication of this.backlog.splice(0)) {
           this.publications.delete(publication);

@@ -1,4 +1,4 @@
-import { ReplicatedEngine, nodeOfOwner, turnsOf, finishSteps } from 'chorale/sdk/engine';
+import { AgreedLimits, ReplicatedEngine, first, nodeOfOwner, turnsOf, finishSteps } from 'chorale/sdk/engine';
 import { SaError, fromMilliseconds, invalid, printableName } from 'chorale/sdk/library';
 import type { Activation, Branch, OwnerId, PluginContext, Steps, Turns, OrderedContext } from 'chorale/sdk/engine';
 import type { Nothing } from 'chorale/sdk/library';
@@ -15,6 +15,7 @@ const STAMP = 1;
 /** The Event Service engine. Channels and retained events are replicated; each node delivers to its own clients. */
 export class EvtEngine extends ReplicatedEngine<EventSpace> {
   readonly defersMessages = true;
+  readonly limits: AgreedLimits<'evt'>;
   private readonly turns: Turns;
   private readonly effects: RetentionEffects = {
     retained: (id, milliseconds) => this.expiries.start(String(id), milliseconds, STAMP),
@@ -29,11 +30,13 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
       lost: (owner, subscription, ageMs) => this.notify(owner, lost, { subscription, age: fromMilliseconds(ageMs) }),
     },
     this.clock,
+    () => this.limits.values,
   );
 
   constructor(context: PluginContext) {
     super(context, SERVICE, new EventSpace());
     this.turns = turnsOf(context);
+    this.limits = new AgreedLimits(context, 'evt', () => this.participants);
     this.state.effects = this.effects;
     this.serve(Operations.open, (request, { owner }) => {
       this.state.open(owner, request);
@@ -54,18 +57,22 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
     });
     this.serveLocal(Operations.taken, (taken, { owner }) => {
       this.turns.inOrder(this.subscribers.taken(owner, taken));
-      return {};
+      return { channels: this.limits.values.max_channels };
     });
   }
 
   /** Each channel with its open count per node and retained event ids, and the undispatched events per local client. */
-  dump(): unknown {
+  dump(limit = Infinity): unknown {
     const channels = [...this.state.channels].map(({ name, unlinked, opens, retained }) => {
       const open: Record<number, number> = {};
       for (const { owner } of opens.values()) open[nodeOfOwner(owner)] = (open[nodeOfOwner(owner)] ?? 0) + 1;
-      return { name: printableName(name), unlinked, open, retained: [...retained.keys()].map(String) };
+      return { name: printableName(name), unlinked, open, retained: first(retained.keys(), limit).map(String) };
     });
     return { channels, waiting: Object.fromEntries(this.subscribers.waiting) };
+  }
+
+  protected override announcement(): Uint8Array {
+    return this.limits.announcement;
   }
 
   protected override hasStateToKeep(): boolean {
@@ -93,6 +100,7 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
+    this.state.limits = this.limits;
     this.state.effects = this.effects;
     this.turns.inOrder(this.state.ownersGone(isGone));
   }
@@ -106,6 +114,7 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
   }
 
   protected override activated({ replaced }: Activation): void {
+    this.limits.logWarnings();
     if (replaced) this.turns.inOrder(this.subscribers.rebuild((owner, handle) => this.state.find(owner, handle)));
   }
 

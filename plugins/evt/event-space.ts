@@ -1,7 +1,7 @@
-import { openKey, runOfOwner } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES, defaultCapacity, finishSteps, openKey, runOfOwner } from 'chorale/sdk/engine';
 import { SaError, invalid, nameKey, toMilliseconds } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
-import { Channel, bytesOf } from './channel.js';
+import { Channel, bytesOf, eachInSteps } from './channel.js';
 import { EventIds } from './event-ids.js';
 import { PublishedEvent, StateRecord } from './messages.proto.js';
 import type { OpenRequest, PublishRequest } from './messages.proto.js';
@@ -18,6 +18,7 @@ export interface RetentionEffects {
 /** The replicated state: all event channels, their open handles and their retained events. */
 export class EventSpace {
   effects: RetentionEffects | undefined;
+  limits = defaultCapacity('evt');
   readonly ids = new EventIds();
   /** Including unlinked channels. */
   readonly channels = new Set<Channel>();
@@ -44,9 +45,7 @@ export class EventSpace {
       if ((flags & ChannelOpenFlags.CREATE) === 0) {
         throw new SaError('ERR_NOT_EXIST', 'there is no channel of this name; create it with CREATE');
       }
-      if (this.channels.size >= Limits.CHANNELS) {
-        throw new SaError('ERR_NO_RESOURCES', `the limit of ${Limits.CHANNELS} channels is reached; unlink some`);
-      }
+      this.checkLimit('max_channels', this.channels.size + 1);
       channel = new Channel(key, [this.ids.next(runOfOwner(owner))]);
       this.channels.add(channel);
       this.names.set(key, channel);
@@ -78,12 +77,13 @@ export class EventSpace {
   publish(owner: OwnerId, request: PublishRequest, time: bigint): PublishedEvent {
     const { channel: handle, patterns, priority, retention, publisher, data } = request;
     const channel = this.opened(owner, handle, ChannelOpenFlags.PUBLISHER);
-    const size = bytesOf(request);
     if (priority > 3 || retention < 0n || publisher.length > 256 || !fits(patterns) || data.length > Limits.DATA) {
       throw invalid('the event has invalid attributes or too much data');
     }
-    const full = channel.retained.size >= Limits.RETAINED || this.retainedBytes + size > Limits.RETAINED_BYTES;
-    if (retention > 0n && full) throw new SaError('ERR_NO_RESOURCES', 'too many events are retained');
+    if (retention > 0n) {
+      this.checkLimit('max_channel_overhead', (channel.retained.size + 1) * OVERHEAD_BYTES.event);
+      this.checkLimit('max_bytes', this.retainedBytes + bytesOf(request));
+    }
     const id = this.ids.next(runOfOwner(owner));
     const event = { id, time, patterns, priority, retention, publisher, data };
     if (retention > 0n) {
@@ -135,14 +135,14 @@ export class EventSpace {
     }
   }
 
-  add(channel: Channel): void {
+  *add(channel: Channel): Steps {
     this.channels.add(channel);
     if (!channel.unlinked) this.names.set(channel.name, channel);
     for (const key of channel.opens.keys()) this.opens.set(key, channel);
-    for (const [id, { bytes }] of channel.retained) {
+    yield* eachInSteps(channel.retained, ([id, { bytes }]) => {
       this.events.set(id, channel);
       this.retainedBytes += bytes;
-    }
+    });
   }
 
   /** Serializes the space as synchronization records, one per event. */
@@ -162,11 +162,15 @@ export class EventSpace {
   load(bytes: Uint8Array): void {
     const { issued, channels, retained } = StateRecord.decode(bytes);
     for (const { prefix, last } of issued) this.ids.observe(prefix, last);
-    for (const record of channels) this.add((this.lastLoaded = Channel.of(record)));
+    for (const record of channels) finishSteps(this.add((this.lastLoaded = Channel.of(record))));
     for (const { channel: id, event } of retained) {
       if (this.lastLoaded?.ids[0] !== id) this.lastLoaded = [...this.channels].find(({ ids }) => ids[0] === id);
       if (this.lastLoaded !== undefined) this.retain(this.lastLoaded, PublishedEvent.decode(event));
     }
+  }
+
+  private checkLimit(name: keyof EventSpace['limits']['values'], wanted: number): void {
+    if (wanted > this.limits.values[name]) throw new SaError('ERR_NO_RESOURCES', this.limits.reached(name));
   }
 
   private retain(channel: Channel, event: PublishedEvent): void {

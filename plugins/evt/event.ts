@@ -7,6 +7,7 @@ import {
   nameBytes,
   toBytes,
   toWritableBytes,
+  withCallerStack,
 } from 'chorale/sdk/library';
 import type { Bytes, SaName, SaTime } from 'chorale/sdk/library';
 import type { Evt } from './client.js';
@@ -183,8 +184,7 @@ export class EvtEvent {
       this.attributes = { ...this.attributes, eventId, publishTime };
       return eventId;
     } catch (error) {
-      // A new error's stack names this call and its caller.
-      throw error instanceof SaError ? new SaError(error.code, error.advice) : error;
+      throw withCallerStack(error);
     }
   }
 

@@ -1,8 +1,11 @@
 import { definePlugin } from 'chorale/sdk/engine';
+import type { PluginMonitoring } from 'chorale/sdk/engine';
 import { EvtEngine } from './engine.js';
 import { SERVICE } from './operations.js';
 
 export * from './client.js';
+
+const monitoring: PluginMonitoring<EvtEngine> = { status: ({ limits }) => ({ warnings: limits.warnings }) };
 
 /** The Event Service: `service { name: chorale/evt }`. */
 export default definePlugin({
@@ -12,4 +15,5 @@ export default definePlugin({
   service: SERVICE,
   ringExtensions: ['safeDelivery'],
   create: (context) => new EvtEngine(context),
+  monitoring,
 });

@@ -1,6 +1,6 @@
 import { speaksFor } from 'chorale/sdk/engine';
 import type { Branch, Steps } from 'chorale/sdk/engine';
-import { Channel, sameRetained } from './channel.js';
+import { Channel, eachInSteps, sameRetained } from './channel.js';
 import { EventSpace } from './event-space.js';
 
 /** The same channel in several branches. */
@@ -25,7 +25,7 @@ export function* mergeSpaces(branches: readonly Branch<EventSpace>[]): Steps<Eve
   const merged = new EventSpace();
   for (const space of spaces) for (const [prefix, last] of space.ids.last) merged.ids.observe(prefix, last);
   for (const { ids, versions, unlinked } of groups) {
-    const channel = new Channel(versions[0]!.channel.name, [...ids], unite(versions, spaces));
+    const channel = new Channel(versions[0]!.channel.name, [...ids], yield* unite(versions, spaces));
     channel.unlinked = unlinked;
     for (const { branch, channel: version } of versions) {
       for (const [key, open] of version.opens) {
@@ -33,20 +33,24 @@ export function* mergeSpaces(branches: readonly Branch<EventSpace>[]): Steps<Eve
       }
     }
     yield;
-    merged.add(channel);
+    yield* merged.add(channel);
     yield;
   }
   return merged;
 }
 
 /** The retained events of the merged channel. */
-function unite(versions: Group['versions'], spaces: readonly EventSpace[]): Channel['retained'] {
+function* unite(versions: Group['versions'], spaces: readonly EventSpace[]): Steps<Channel['retained']> {
   const [first, ...others] = versions.map(({ channel }) => channel);
   // Usually nothing was published during the partition.
-  if (others.every((other) => sameRetained(first!, other))) return first!.retained;
+  let isSame = true;
+  for (const other of others) isSame &&= yield* sameRetained(first!, other);
+  if (isSame) return first!.retained;
   const united: Channel['retained'] = new Map();
   for (const { channel } of versions) {
-    for (const [id, retained] of channel.retained) if (!united.has(id) && !isGone(id)) united.set(id, retained);
+    yield* eachInSteps(channel.retained, ([id, retained]) => {
+      if (!united.has(id) && !isGone(id)) united.set(id, retained);
+    });
   }
   return united;
 

@@ -3,6 +3,7 @@ import {
   ClearRequest,
   CloseRequest,
   Delivery,
+  LimitsReply,
   Lost,
   OpenRequest,
   PublishReply,
@@ -27,7 +28,8 @@ export const Operations = {
   subscribe: ordered(4, SubscribeRequest, Nothing),
   unsubscribe: ordered(5, UnsubscribeRequest, Nothing),
   clear: ordered(6, ClearRequest, Nothing, safe),
-  taken: local(7, Taken, Nothing),
+  /** Without content, it only asks for the limits: an older daemon would never answer a new operation. */
+  taken: local(7, Taken, LimitsReply),
   /** Publishes an event with a retention time. */
   retain: ordered(8, PublishRequest, PublishReply, safe),
 } as const;
@@ -53,7 +55,17 @@ export const LAST_RESERVED_EVENT_ID = 1000n;
 /** The only pattern of a loss notice. */
 export const SA_EVT_LOST_EVENT = 'SA_EVT_LOST_EVENT_PATTERN';
 
-/** Limits per event, subscription, channel and cluster. */
+/** SaEvtLimitIdT, without SA_EVT_ and _ID. */
+export const LimitId = {
+  MAX_NUM_CHANNELS: 1,
+  MAX_EVT_SIZE: 2,
+  MAX_PATTERN_SIZE: 3,
+  MAX_NUM_PATTERNS: 4,
+  MAX_RETENTION_DURATION: 5,
+} as const;
+export type LimitId = (typeof LimitId)[keyof typeof LimitId];
+
+/** The limits of an event. From CHANNELS on, they are the fixed limits of 0.4.0; the section `evt` of corosync.conf sets today's. */
 export const Limits = {
   /** Data bytes per event. */
   DATA: 65_536,

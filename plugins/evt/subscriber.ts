@@ -1,6 +1,6 @@
 import type { Clock, OwnerId, Steps } from 'chorale/sdk/engine';
 import type { Taken } from './messages.proto.js';
-import { Limits, SA_EVT_LOWEST_PRIORITY } from './operations.js';
+import { SA_EVT_LOWEST_PRIORITY } from './operations.js';
 import type { Selection } from './filter.js';
 
 /** The flow control window: maximum undispatched events sent to a subscriber, per priority. */
@@ -24,6 +24,8 @@ export interface Outlet {
   /** `ageMs`: the time since the last loss. */
   lost(owner: OwnerId, subscription: number, ageMs: number): void;
 }
+
+export type WaitingLimits = Readonly<Record<'max_waiting_events' | 'max_waiting_bytes', number>>;
 
 interface Waiting {
   readonly subscription: Subscription;
@@ -65,6 +67,7 @@ export class Subscriber {
     private readonly owner: OwnerId,
     private readonly outlet: Outlet,
     private readonly clock: Pick<Clock, 'now'>,
+    private readonly limits: () => WaitingLimits,
   ) {}
 
   /** The number of undispatched events, queued or sent, excluding retained events not yet sent. */
@@ -75,7 +78,8 @@ export class Subscriber {
   /** `undelivered` is called if the event is dropped before it is sent. */
   deliver(subscription: Subscription, priority: number, event: Uint8Array, undelivered?: () => void): void {
     const lane = this.lanes[priority]!;
-    const isFull = this.length >= Limits.WAITING || this.waitingBytes + event.length > Limits.WAITING_BYTES;
+    const { max_waiting_events, max_waiting_bytes } = this.limits();
+    const isFull = this.length >= max_waiting_events || this.waitingBytes + event.length > max_waiting_bytes;
     if (isFull && !this.makeRoom(priority, event.length)) {
       this.lose(subscription);
       undelivered?.();
@@ -146,7 +150,7 @@ export class Subscriber {
         this.forget(newest);
         this.lose(newest.subscription);
         newest.undelivered?.();
-        if (this.waitingBytes + bytes <= Limits.WAITING_BYTES) return true;
+        if (this.waitingBytes + bytes <= this.limits().max_waiting_bytes) return true;
       }
     }
     return false;

@@ -1,12 +1,12 @@
 import { openKey } from 'chorale/sdk/engine';
 import type { Clock, OwnerId, Steps } from 'chorale/sdk/engine';
-import { sameRetained } from './channel.js';
+import { EVENTS_PER_STEP, eachInSteps, sameRetained } from './channel.js';
 import type { Channel, Retained } from './channel.js';
 import { matches } from './filter.js';
 import { PublishedEvent } from './messages.proto.js';
 import type { SubscribeRequest, Taken } from './messages.proto.js';
 import { Subscriber } from './subscriber.js';
-import type { Outlet, Subscription } from './subscriber.js';
+import type { Outlet, Subscription, WaitingLimits } from './subscriber.js';
 
 /** Most take less time than a pause, and the longest filters a fraction of a millisecond. */
 const MATCHES_PER_STEP = 8;
@@ -38,6 +38,7 @@ export class Subscribers {
   constructor(
     private readonly outlet: Outlet,
     private readonly clock: Pick<Clock, 'now'>,
+    private readonly limits: () => WaitingLimits,
   ) {}
 
   /** The number of undispatched events per local client. */
@@ -48,7 +49,7 @@ export class Subscribers {
   /** Subscribes to future and retained events. Returns false if the subscription number is in use. */
   *subscribe(owner: OwnerId, channel: Channel, request: SubscribeRequest): Steps<boolean> {
     const { channel: handle, subscription: number } = request;
-    const subscriber = this.subscribers.get(owner) ?? new Subscriber(owner, this.outlet, this.clock);
+    const subscriber = this.subscribers.get(owner) ?? new Subscriber(owner, this.outlet, this.clock, this.limits);
     if (subscriber.subscriptions.has(number)) return false;
     this.subscribers.set(owner, subscriber);
     const subscription = { ...request, number, lossPending: false, lastLossAt: undefined };
@@ -151,8 +152,8 @@ export class Subscribers {
       const channel = find(open.owner, open.channel)!;
       this.place(open, channel);
       let known = diffs.get(before);
-      if (known?.channel !== channel) diffs.set(before, (known = diffRetained(before, channel)));
-      for (const id of known.gone) open.had.delete(id);
+      if (known?.channel !== channel) diffs.set(before, (known = yield* diffRetained(before, channel)));
+      yield* eachInSteps(known.gone, (id) => open.had.delete(id));
       yield* this.catchUp(open, open.isComplete ? known.added : channel.retained);
       yield;
     }
@@ -179,8 +180,9 @@ export class Subscribers {
   ): Steps {
     const { subscriber, had } = open;
     open.isComplete = true;
-    let count = 0;
+    let [visited, count] = [0, 0];
     for (const [id, { event }] of retained) {
+      if (++visited % EVENTS_PER_STEP === 0) yield;
       if (had.has(id)) continue;
       for (const subscription of subscriptions) {
         if (++count % MATCHES_PER_STEP === 0) yield;
@@ -201,13 +203,14 @@ interface RetainedDiff {
   readonly gone: readonly bigint[];
 }
 
-function diffRetained(before: Channel, channel: Channel): RetainedDiff {
-  if (sameRetained(before, channel)) return { channel, added: new Map(), gone: [] };
-  return {
-    channel,
-    added: new Map([...channel.retained].filter(([id]) => !before.retained.has(id))),
-    gone: [...before.retained.keys()].filter((id) => !channel.retained.has(id)),
-  };
+function* diffRetained(before: Channel, channel: Channel): Steps<RetainedDiff> {
+  const added = new Map<bigint, Retained>();
+  const gone: bigint[] = [];
+  if (!(yield* sameRetained(before, channel))) {
+    yield* eachInSteps(channel.retained, ([id, event]) => before.retained.has(id) || added.set(id, event));
+    yield* eachInSteps(before.retained.keys(), (id) => channel.retained.has(id) || gone.push(id));
+  }
+  return { channel, added, gone };
 }
 
 function given({ had }: LocalOpen, event: bigint): void {

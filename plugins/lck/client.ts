@@ -13,6 +13,7 @@ import type { LibraryOptions, SaName, SaTime, Session } from 'chorale/sdk/librar
 import { LckResource } from './lock-resource.js';
 import type { OpenRequest } from './messages.proto.js';
 import {
+  LimitId,
   LockFlags,
   LockMode,
   LockOptions,
@@ -25,7 +26,7 @@ import {
 } from './operations.js';
 
 export { LckResource } from './lock-resource.js';
-export { LockFlags, LockMode, LockOptions, LockStatus, ResourceOpenFlags } from './operations.js';
+export { LimitId, LockFlags, LockMode, LockOptions, LockStatus, ResourceOpenFlags } from './operations.js';
 
 /** SaLckCallbacksT. `error` is undefined for SA_AIS_OK. */
 export interface LckCallbacks {
@@ -102,6 +103,19 @@ export class Lck extends AisHandle<LckCallbacks> {
   async optionCheck(): Promise<number> {
     this.check();
     return LockOptions.ORPHAN_LOCKS | LockOptions.DEADLOCK_DETECTION;
+  }
+
+  /** saLckLimitGet (B.03.01): the most locks and pending requests of one resource. ERR_INVALID_PARAM for an unknown id. */
+  async limitGet(limitId: LimitId): Promise<bigint> {
+    if (limitId !== LimitId.MAX_NUM_LOCKS) throw invalid(`there is no limit ${String(limitId)}; use LimitId`);
+    try {
+      return BigInt((await this.call(Operations.purge, { resource: 0 })).resourceLocks);
+    } catch (error) {
+      this.check();
+      // The daemon is 0.4.0 or older.
+      if ((error as SaError).spec === 'SA_AIS_ERR_BAD_HANDLE') return 4096n;
+      throw error;
+    }
   }
 
   /**

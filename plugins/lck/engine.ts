@@ -1,4 +1,4 @@
-import { LATER, ReplicatedEngine, first, nodeOfOwner, turnsOf, finishSteps } from 'chorale/sdk/engine';
+import { AgreedLimits, LATER, ReplicatedEngine, first, nodeOfOwner, turnsOf, finishSteps } from 'chorale/sdk/engine';
 import { printableName } from 'chorale/sdk/library';
 import type { Activation, Branch, Client, OwnerId, PluginContext, Steps, Turns } from 'chorale/sdk/engine';
 import { LockSpace } from './lock-space.js';
@@ -16,6 +16,7 @@ type Merge = MergedSpace & { readonly branchOf: ReadonlyMap<number, number> };
 /** The Lock Service engine: applies client requests to the replicated lock space. */
 export class LckEngine extends ReplicatedEngine<LockSpace> {
   readonly defersMessages = true;
+  readonly limits: AgreedLimits<'lck'>;
   private readonly turns: Turns;
   private readonly effects: LockEffects = {
     decided: (request, status) => this.reply(request, Operations.lock, { status }),
@@ -32,6 +33,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   constructor(context: PluginContext) {
     super(context, { ...SERVICE, generation: PATIENT_REQUESTS }, new LockSpace());
     this.turns = turnsOf(context);
+    this.limits = new AgreedLimits(context, 'lck', () => this.participants);
     this.waiterNotices = new WaiterNotices({
       turns: this.turns,
       isLocal: ({ owner }) => this.isLocal(owner),
@@ -58,8 +60,9 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
       return {};
     });
     this.serve(Operations.purge, ({ resource }, { owner }) => {
-      this.state.purge(owner, resource);
-      return {};
+      // An older member purges through a handle with the number 0 too, if there is one.
+      if (resource !== 0 || this.state.isOpen(owner, resource)) this.state.purge(owner, resource);
+      return { resourceLocks: this.limits.values.max_resource_locks };
     });
   }
 
@@ -83,6 +86,10 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     if (operation !== Operations.open.id) return undefined;
     const program = satellite === 0 ? (this.machine.processName?.(pid) ?? '') : '';
     return OpenerField.encode({ opener: { pid, program, satellite } });
+  }
+
+  protected override announcement(): Uint8Array {
+    return this.limits.announcement;
   }
 
   /** Locks protect nothing once all nodes that run the service have stopped. */
@@ -113,11 +120,13 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
+    this.state.limits = this.limits;
     this.state.effects = this.effects;
     this.turns.inOrder(this.state.ownersGone(isGone));
   }
 
   protected override activated({ merged }: Activation): void {
+    this.limits.logWarnings();
     const { merged: merge } = this;
     this.merged = undefined;
     if (merged && merge !== undefined) this.turns.inOrder(this.settleMerge(merge));

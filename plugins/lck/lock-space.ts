@@ -1,4 +1,4 @@
-import { openKey } from 'chorale/sdk/engine';
+import { defaultCapacity, openKey } from 'chorale/sdk/engine';
 import { SaError, invalid, nameKey } from 'chorale/sdk/library';
 import type { OwnerId, ReplyTo, Steps } from 'chorale/sdk/engine';
 import { inCycles } from './cycles.js';
@@ -8,8 +8,6 @@ import { LockFlags, LockMode, LockStatus } from './operations.js';
 import { Resource, conflict, lockKey, mayBeOrphan } from './resource.js';
 import type { Lock, Place } from './resource.js';
 
-/** Maximum locks and pending requests per resource; more are refused with NO_MORE. */
-export const MAX_LOCKS = 4096;
 const MAX_PROCESS_LENGTH = 64;
 
 /** Events that the lock space reports to the engine. */
@@ -32,6 +30,7 @@ export interface LockEffects {
 export class LockSpace {
   /** By `nameKey`. */
   readonly resources = new Map<string, Resource>();
+  limits = defaultCapacity('lck');
   /** By owner and handle. */
   private readonly opens = new Map<OwnerId, Map<number, Resource>>();
   private readonly locks = new Map<string, Place>();
@@ -45,7 +44,7 @@ export class LockSpace {
   /** Throws ERR_NOT_EXIST if the resource does not exist and `create` is false. */
   open(owner: OwnerId, { resource: handle, name, create, process, opener }: OpenRequest): void {
     const key = nameKey(name);
-    if (this.opens.get(owner)?.has(handle) || process.length > MAX_PROCESS_LENGTH) {
+    if (this.isOpen(owner, handle) || process.length > MAX_PROCESS_LENGTH) {
       throw invalid('the handle is open already');
     }
     const found = this.resources.get(key);
@@ -75,7 +74,11 @@ export class LockSpace {
     if ((mode !== LockMode.PR && mode !== LockMode.EX) || flags > 3 || this.locks.has(lockKey(request))) {
       throw invalid('invalid lock mode, flags or lock number');
     }
-    if (resource.granted.size + resource.queue.size >= MAX_LOCKS) return LockStatus.NO_MORE;
+    if (resource.granted.size + resource.queue.size >= this.limits.values.max_resource_locks) {
+      // A status has no text, so only the log names the setting.
+      this.limits.reached('max_resource_locks');
+      return LockStatus.NO_MORE;
+    }
     const blocking = resource.blocking(mode);
     const [first] = blocking;
     const isDuplicate =
@@ -107,6 +110,10 @@ export class LockSpace {
     this.drop(resource, lock);
     if (isWaiting) this.effects?.cancelled(lock, false);
     this.settle(resource);
+  }
+
+  isOpen(owner: OwnerId, handle: number): boolean {
+    return this.opens.get(owner)?.has(handle) === true;
   }
 
   /** Whether the request, or the copy that replaced it during synchronization, is still pending. */

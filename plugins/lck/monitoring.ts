@@ -6,6 +6,7 @@ import { LockMode } from './operations.js';
 import type { Lock, Resource } from './resource.js';
 
 export const monitoring: PluginMonitoring<LckEngine> = {
+  status: ({ limits }) => ({ warnings: limits.warnings }),
   lists: [
     {
       name: 'locks',

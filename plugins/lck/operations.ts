@@ -1,5 +1,6 @@
 import { SERVICE_IDS, Nothing, notice, ordered } from 'chorale/sdk/library';
 import {
+  LimitsReply,
   LockReply,
   LockRequest,
   OpenRequest,
@@ -20,7 +21,8 @@ export const Operations = {
   /** Answered when the request has its final status. */
   lock: ordered(2, LockRequest, LockReply),
   unlock: ordered(3, UnlockRequest, Nothing),
-  purge: ordered(4, ResourceRequest, Nothing),
+  /** For resource 0, it only asks for the limits, and an older daemon refuses it. It would never answer a new operation. */
+  purge: ordered(4, ResourceRequest, LimitsReply),
 } as const;
 
 export const waiter = notice(1, Waiter);
@@ -51,6 +53,10 @@ export const LockStatus = {
   DUPLICATE_EX: 6,
 } as const;
 export type LockStatus = (typeof LockStatus)[keyof typeof LockStatus];
+
+/** SaLckLimitIdT, without SA_LCK_ and _ID. */
+export const LimitId = { MAX_NUM_LOCKS: 1 } as const;
+export type LimitId = (typeof LimitId)[keyof typeof LimitId];
 
 /** SaLckOptionsT, without SA_LCK_OPT_. Both are supported. */
 export const LockOptions = { ORPHAN_LOCKS: 0x1, DEADLOCK_DETECTION: 0x2 } as const;

@@ -1,98 +1,146 @@
 import type { Steps } from 'chorale/sdk/engine';
-import type { Content, MessageRecord } from './messages.proto.js';
+import { Block, hashOf } from './block.js';
+import type { Message } from './block.js';
 
-/** A queued message. Immutable. */
-export type Message = MessageRecord & { readonly content: Content };
+export type { Message };
 
-/** The messages of one priority in a queue, ordered by sequence number. */
+/** An area with more messages stores further ones encoded. */
+const UNPACKED_MESSAGES = 1024;
+
+/** A step of a merge takes so many messages. */
+export const MESSAGES_PER_STEP = 32;
+
+/** The messages of one priority in a queue, ordered by sequence number. Its blocks differ between nodes, so no result depends on them. */
 export class Area {
-  private messages: Message[] = [];
-  /** Messages before this index have been removed. */
-  private head = 0;
+  /** Only a single block can be empty. */
+  private blocks = [new Block()];
+  length = 0;
   /** Total data bytes of the messages. */
   used = 0;
 
-  get length(): number {
-    return this.messages.length - this.head;
-  }
-
   get first(): Message | undefined {
-    return this.messages[this.head];
+    return this.length === 0 ? undefined : this.blocks[0]!.at(0);
   }
 
   get last(): Message | undefined {
-    return this.length === 0 ? undefined : this.messages.at(-1);
+    return this.length === 0 ? undefined : this.blocks.at(-1)!.last;
   }
 
   push(message: Message): void {
-    this.messages.push(message);
-    this.used += message.content.data.length;
+    let block = this.blocks[this.blocks.length - 1]!;
+    if (block.isFull) {
+      block.trim();
+      this.blocks.push((block = new Block()));
+    }
+    block.push(message, this.length >= UNPACKED_MESSAGES);
+    this.added(message);
   }
 
   shift(): Message | undefined {
-    const { first } = this;
-    if (first === undefined) return undefined;
-    this.used -= first.content.data.length;
-    this.head++;
-    // Compacting only when half of the array is consumed keeps the amortized cost per message constant.
-    if (this.head * 2 > this.messages.length) {
-      this.messages = this.messages.slice(this.head);
-      this.head = 0;
-    }
-    return first;
+    if (this.length === 0) return undefined;
+    const block = this.blocks[0]!;
+    const message = block.shift();
+    if (block.length === 0 && this.blocks.length > 1) this.blocks.shift();
+    this.length--;
+    this.used -= message.content.data.length;
+    return message;
   }
 
   /** Inserts messages in order, skipping duplicates. Returns false if all were duplicates. */
   insert(messages: readonly Message[]): boolean {
     const ids = new Set(messages.map(idOf));
-    const calls = new Set(messages.map(({ call }) => call));
-    const present = this.toArray();
-    for (const one of present) if (calls.has(one.call)) ids.delete(idOf(one));
+    for (const present of Block.candidates(this.blocks, messages.map(hashOf))) ids.delete(idOf(present));
     if (ids.size === 0) return false;
-    this.replace(present.concat(messages.filter((message) => ids.delete(idOf(message)))).sort(bySequence));
+    for (const message of messages.filter((one) => ids.delete(idOf(one)))) {
+      const { blocks } = this;
+      // A returned message nearly always belongs in the first block.
+      const isEarly = blocks.length === 1 || bySequence(message, blocks[0]!.last) < 0;
+      const block = blocks[isEarly ? 0 : firstAfter(message, blocks.length - 1, (index) => blocks[index]!.last)]!;
+      block.insert(
+        firstAfter(message, block.length, (index) => block.at(index)),
+        message,
+      );
+      this.added(message);
+    }
     return true;
   }
 
-  replace(messages: readonly Message[]): void {
-    this.messages = [...messages];
-    this.head = 0;
-    this.used = messages.reduce((sum, { content }) => sum + content.data.length, 0);
+  /** Takes over the messages of another area, which must not be used again. */
+  replace({ blocks, length, used }: Area): void {
+    Object.assign(this, { blocks, length, used });
   }
 
-  toArray(): Message[] {
-    return this.messages.slice(this.head);
+  *[Symbol.iterator](): Iterator<Message, undefined> {
+    for (const block of this.blocks) yield* block;
   }
 
-  *[Symbol.iterator](): Iterator<Message> {
-    for (let at = this.head; at < this.messages.length; at++) yield this.messages[at]!;
+  private added({ content }: Message): void {
+    this.length++;
+    this.used += content.data.length;
+  }
+}
+
+/** Binary search: the first index whose message follows `message`, or `count`. */
+function firstAfter(message: Message, count: number, at: (index: number) => Message): number {
+  let [low, high] = [0, count];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (bySequence(message, at(middle)) < 0) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
+
+/** Reads a list of messages, one ahead. */
+class Cursor {
+  head: Message | undefined;
+  private readonly rest: Iterator<Message, undefined>;
+
+  constructor(messages: Iterable<Message, undefined>) {
+    this.rest = messages[Symbol.iterator]();
+    this.head = this.rest.next().value;
+  }
+
+  take(): Message {
+    const message = this.head!;
+    this.head = this.rest.next().value;
+    return message;
   }
 }
 
 /** Splits areas into their common messages and each one's remainder, which is usually small: they were equal before the split. */
-export function* compareAreas(areas: readonly Area[]): Steps<{ alike: Message[]; others: readonly Message[][] }> {
-  const [first, ...rest] = areas.map((area) => area.toArray());
-  const alike: Message[] = [];
-  const others: Message[][] = areas.map(() => []);
-  const places = rest.map(() => 0);
-  for (const message of first!) {
-    yield;
-    let isEverywhere = true;
-    rest.forEach((messages, i) => {
-      // All areas are sorted by sequence number.
-      while (places[i]! < messages.length && messages[places[i]!]!.sequence < message.sequence) {
-        others[i + 1]!.push(messages[places[i]!++]!);
-      }
-      isEverywhere &&= isAlike(message, messages[places[i]!]);
-    });
-    if (isEverywhere) {
+export function* compareAreas(areas: readonly Area[]): Steps<{ alike: Area; others: readonly Area[] }> {
+  const cursors = areas.map((area) => new Cursor(area));
+  const alike = new Area();
+  const others = areas.map(() => new Area());
+  for (let count = 1; ; count++) {
+    if (count % MESSAGES_PER_STEP === 0) yield;
+    const message = cursors[0]!.head;
+    const behind = cursors.findIndex(
+      ({ head }) => head !== undefined && head.sequence < (message?.sequence ?? Infinity),
+    );
+    if (behind >= 0) others[behind]!.push(cursors[behind]!.take());
+    else if (message === undefined) return { alike, others };
+    else if (cursors.every(({ head }) => isAlike(message, head))) {
       alike.push(message);
-      for (let i = 0; i < places.length; i++) places[i]!++;
-    } else others[0]!.push(message);
+      for (const cursor of cursors) cursor.take();
+    } else others[0]!.push(cursors[0]!.take());
   }
-  rest.forEach((messages, i) => {
-    for (const message of messages.slice(places[i])) others[i + 1]!.push(message);
-  });
-  return { alike, others };
+}
+
+/** Merges sorted lists. Among equal messages, those of the earlier list come first. */
+export function* interleave(lists: readonly Iterable<Message, undefined>[]): Steps<Area> {
+  const cursors = lists.map((list) => new Cursor(list));
+  const all = new Area();
+  for (;;) {
+    let next: Cursor | undefined;
+    for (const cursor of cursors) {
+      if (cursor.head !== undefined && (next === undefined || bySequence(cursor.head, next.head!) < 0)) next = cursor;
+    }
+    if (next === undefined) return all;
+    all.push(next.take());
+    if (all.length % MESSAGES_PER_STEP === 0) yield;
+  }
 }
 
 function isAlike(one: Message, other: Message | undefined): boolean {

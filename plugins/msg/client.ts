@@ -24,6 +24,8 @@ import {
   AckFlags,
   GroupChange,
   GroupPolicy,
+  LimitId,
+  MAX_MESSAGE_BYTES,
   OpenFlags,
   Operations,
   SERVICE,
@@ -52,6 +54,7 @@ export {
   CreationFlags,
   GroupChange,
   GroupPolicy,
+  LimitId,
   MAX_MESSAGE_BYTES,
   MessagePriority,
   OpenFlags,
@@ -109,6 +112,22 @@ export class Msg extends AisHandle<MsgCallbacks> {
     const request = { queue: 0, wait: 0, poll: false, takes: true };
     if (this.#hasConfirmed) await Promise.allSettled([this.call(Operations.unwait, request)]);
     await super.finalize();
+  }
+
+  /** saMsgLimitGet (B.03.01): a limit that is in force in the cluster. ERR_INVALID_PARAM for an unknown id. */
+  async limitGet(limitId: LimitId): Promise<bigint> {
+    if (!Object.values(LimitId).includes(limitId)) throw invalid(`there is no limit ${String(limitId)}; use LimitId`);
+    const { bytes, queues, groups, groupQueues } = await this.call(Operations.trackStop, { name: new Uint8Array(0) });
+    const limits = {
+      [LimitId.MAX_PRIORITY_AREA_SIZE]: bytes || 2 ** 30,
+      [LimitId.MAX_QUEUE_SIZE]: bytes || 2 ** 30,
+      [LimitId.MAX_NUM_QUEUES]: queues || 4096,
+      [LimitId.MAX_NUM_QUEUE_GROUPS]: groups || 1024,
+      [LimitId.MAX_NUM_QUEUES_PER_GROUP]: groupQueues || 1024,
+      [LimitId.MAX_MESSAGE_SIZE]: MAX_MESSAGE_BYTES,
+      [LimitId.MAX_REPLY_SIZE]: MAX_MESSAGE_BYTES,
+    };
+    return BigInt(limits[limitId]);
   }
 
   /**

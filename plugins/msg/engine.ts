@@ -1,5 +1,5 @@
-import { LATER, ReplicatedEngine, first, nodeOfOwner, turnsOf, oneStep } from 'chorale/sdk/engine';
-import { SaError, keyBytes, nameKey, printableName } from 'chorale/sdk/library';
+import { AgreedLimits, LATER, ReplicatedEngine, first, nodeOfOwner, turnsOf, oneStep } from 'chorale/sdk/engine';
+import { SaError, invalid, keyBytes, nameKey, printableName } from 'chorale/sdk/library';
 import type {
   Activation,
   Branch,
@@ -40,9 +40,6 @@ import type { MsgEffects } from './space.js';
 /** A reader's confirmations are piggybacked on its next `deliver`, or sent separately after one to two times this delay. */
 const CONFIRMATION_DELAY_MS = 10;
 
-/** The most messages in a dump, and the most members of groups. */
-const MAX_DUMPED = 10_000;
-
 /** The service generation required by operations that older nodes lack. */
 const SINCE = new Map<number, number>([
   [Operations.retentionSet.id, SETS_RETENTION],
@@ -52,6 +49,7 @@ const SINCE = new Map<number, number>([
 /** The Message Service engine: applies client requests to the replicated queues and queue groups. */
 export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   readonly defersMessages = true;
+  readonly limits: AgreedLimits<'msg'>;
   private readonly turns: Turns;
   private readonly readers = new Readers({
     ready: (queue, waiter) => {
@@ -84,6 +82,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   constructor(context: PluginContext) {
     super(context, { ...SERVICE, generation: RETURNS_UNCONFIRMED }, new MsgSpace());
     this.turns = turnsOf(context);
+    this.limits = new AgreedLimits(context, 'msg', () => this.participants);
     this.state.effects = this.effects;
     this.serveInSteps(Operations.open, (request, to) => this.open(request, to));
     this.serveInSteps(Operations.close, ({ queue }, to) => this.flushAfter(this.state.close(to, queue)));
@@ -113,8 +112,10 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
       this.readers.taken(queue);
       return { ready: true, taken };
     });
-    this.serveCommand(Operations.giveBack, (request, { owner }) => {
-      const { exited } = request;
+    this.serveCommand(Operations.giveBack, (request, { owner, sequence }) => {
+      const { exited, message } = request;
+      // Later messages would precede it, and the queue would no longer be sorted.
+      if ((message?.sequence ?? 0) >= sequence) throw invalid('the returned message has not been sent');
       if (exited === undefined) this.state.giveBack(owner, request);
       else if (this.generation >= RETURNS_UNCONFIRMED) this.turns.inOrder(this.state.readerExited(exited));
     });
@@ -158,7 +159,8 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     });
     this.serveLocal(Operations.trackStop, ({ name }, { owner }) => {
       this.trackers.untrack(owner, nameKey(name));
-      return {};
+      const { max_bytes, max_queues, max_groups, max_group_queues } = this.limits.values;
+      return { bytes: max_bytes, queues: max_queues, groups: max_groups, groupQueues: max_group_queues };
     });
   }
 
@@ -173,10 +175,10 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   }
 
   /** Lists each queue by name, with its owner (`NODE.RUN.CONNECTION`) and its messages by priority as `OWNER/CALL`, and the groups. */
-  dump(): unknown {
+  dump(limit = Infinity): unknown {
     const { queues, groups, requests } = this.state;
-    const someMessages = sharing(MAX_DUMPED);
-    const someMembers = sharing(MAX_DUMPED);
+    const someMessages = sharing(limit);
+    const someMembers = sharing(limit);
     return {
       queues: Object.fromEntries(
         [...queues.values()].map(({ id, name, owner, unlinked, areas, closeTime, taken }) => [
@@ -202,6 +204,10 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   /** From here on, only the surviving members are guaranteed to deliver the old ring's remaining messages. */
   configurationChanged({ kind, members }: Configuration): void {
     if (kind === 'transitional') this.survivors = members;
+  }
+
+  protected override announcement(): Uint8Array {
+    return this.limits.announcement;
   }
 
   protected override hasStateToKeep(): boolean {
@@ -259,6 +265,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   }
 
   private *dropOwners(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): Steps {
+    this.state.limits = this.limits;
     this.state.effects = this.effects;
     if (!this.keepsTaken) this.state.forgetTaken();
     yield* this.state.ownersGone(isGone, outOfReach && this.keepsTaken, this.generation >= MARKS_RETURNED);
@@ -284,6 +291,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   }
 
   protected override activated({ replaced }: Activation): void {
+    this.limits.logWarnings();
     for (const { owner, handle, id } of this.lost) {
       if (this.isLocal(owner)) this.readers.closed({ id });
       this.notify(owner, lost, { queue: handle });

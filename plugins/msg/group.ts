@@ -28,20 +28,15 @@ export class Group {
   }
 
   /**
-   * Selects, among the members `queues`, the destinations of a message sent from `node`. Throws ERR_QUEUE_NOT_AVAILABLE if there are
-   * no members, and ERR_QUEUE_FULL if the selected queue (with BROADCAST, every queue) is full; the cursor advances even then.
+   * Selects, among the members `queues`, the destinations of a message sent from `node`, whether they are full or not. Throws
+   * ERR_QUEUE_NOT_AVAILABLE if there are no members.
    */
   choose(queues: readonly Queue[], content: Content, node: number): readonly Queue[] {
     if (queues.length === 0) throw new SaError('ERR_QUEUE_NOT_AVAILABLE', 'the group has no queues');
-    if (this.policy === GroupPolicy.BROADCAST) {
-      const open = queues.filter((queue) => queue.takes(content));
-      if (open.length === 0) throw full();
-      return open;
-    }
+    if (this.policy === GroupPolicy.BROADCAST) return queues;
     const inTurn = [...queues.slice(this.cursor), ...queues.slice(0, this.cursor)];
     const chosen = this.oneOf(inTurn, content, node);
     this.cursor = this.turn(queues.indexOf(chosen) + 1);
-    if (!chosen.takes(content)) throw full();
     return [chosen];
   }
 
@@ -55,8 +50,4 @@ export class Group {
   private turn(position: number): number {
     return this.members.size === 0 ? 0 : position % this.members.size;
   }
-}
-
-export function full(): SaError {
-  return new SaError('ERR_QUEUE_FULL', 'the queue has no space for a message of this priority and size');
 }

@@ -1,8 +1,9 @@
 import { nodeOfOwner, speaksFor } from 'chorale/sdk/engine';
 import type { Branch, OwnerId, Steps } from 'chorale/sdk/engine';
-import { bySequence, compareAreas, idOf } from './area.js';
+import { Area, MESSAGES_PER_STEP, bySequence, compareAreas, idOf, interleave } from './area.js';
 import type { Message } from './area.js';
 import { Group } from './group.js';
+import { IdMap } from './id-map.js';
 import { PRIORITIES } from './operations.js';
 import type { Queue } from './queue.js';
 import { MsgSpace } from './space.js';
@@ -97,58 +98,86 @@ function* mergeMessages(queue: Queue, copies: readonly Copy[], owned: readonly C
     return;
   }
   const unread = new Set<string>();
-  const found = new Set<string>();
-  const awayOf = new Map(copies.map((copy) => [copy.queue, new Set(copy.queue.away.map(idOf))]));
-  const awayCalls = new Set(copies.flatMap((copy) => copy.queue.away.map(({ call }) => call)));
+  const away = new Map(copies.flatMap((copy) => copy.queue.away.map((one) => [idOf(one), one] as const)));
   for (let priority = 0; priority < PRIORITIES; priority++) {
     const { alike, others } = yield* compareAreas(copies.map((copy) => copy.queue.areas[priority]!));
-    for (const message of alike) if (awayCalls.has(message.call)) found.add(idOf(message));
-    const all = new Map<string, Message>();
-    const known: (Copy & { messages: Message[]; ids: Set<string> })[] = [];
-    for (const [index, copy] of copies.entries()) {
-      const there = others[index]!;
-      const taken = copy.queue.taken.filter(({ message, read }) => message.content.priority === priority && !read);
-      // If the branch is not authoritative for the reader, only held messages count: the reader's partition knows about the rest.
-      const given = taken.filter(({ held }) => held || owned.includes(copy)).map(({ message }) => message);
-      const ids = new Set(taken.map(({ message }) => idOf(message)));
-      for (const message of there) {
-        ids.add(idOf(message));
-        yield;
+    const remainders = copies.map((copy, index) => remainderOf(copy, others[index]!, priority, owned.includes(copy)));
+    const { places, isRedelivered } = yield* unconsumed(remainders);
+    for (const { message } of taken) if (places.delete(message)) unread.add(idOf(message));
+    const lists: (Area | Message[])[] = [];
+    for (const { queued, given } of remainders) {
+      const inPlace = new Area();
+      const moved: Message[] = [];
+      for (const messages of [queued, given]) {
+        yield* eachInSteps(messages, (message) => {
+          const sequence = places.get(message);
+          if (sequence === undefined) return;
+          places.delete(message);
+          const merged = { ...message, sequence, redelivered: isRedelivered.has(message) };
+          (messages === queued && sequence === message.sequence ? inPlace : moved).push(merged);
+        });
       }
-      known.push({ ...copy, messages: [...there, ...given], ids });
+      lists.push(inPlace, moved.sort(bySequence));
     }
-    for (const { messages } of known) {
-      for (const message of messages) {
-        yield;
-        const id = idOf(message);
-        const other = all.get(id);
-        // A message sent during the split has a different sequence number in each partition. The lowest is used, so that it stays
-        // ahead of its sender's later messages.
-        if (other !== undefined) {
-          const sequence = Math.min(message.sequence, other.sequence);
-          const redelivered = message.redelivered || other.redelivered;
-          const isSame = sequence === other.sequence && redelivered === other.redelivered;
-          if (!isSame) all.set(id, { ...other, sequence, redelivered });
-        } else if (!known.some((one) => !one.ids.has(id) && isConsumed(one.queue, message, id))) all.set(id, message);
-      }
-    }
-    for (const { message } of taken) if (all.delete(idOf(message))) unread.add(idOf(message));
-    for (const id of all.keys()) {
-      found.add(id);
-      yield;
-    }
-    if (others.some(({ length }) => length > 0) || all.size > 0) {
-      queue.areas[priority]!.replace([...alike, ...all.values()].sort(bySequence));
-    }
+    const area = lists.some(({ length }) => length > 0) ? yield* interleave([alike, ...lists]) : alike;
+    if (away.size > 0) yield* eachInSteps(area, (message) => away.delete(idOf(message)));
+    queue.areas[priority]!.replace(area);
   }
   queue.taken = taken.map((one) => ({ ...one, read: !unread.has(idOf(one.message)) }));
-  const away = new Map(copies.flatMap((copy) => copy.queue.away.map((one) => [idOf(one), one] as const)));
-  queue.away = [...away].flatMap(([id, one]) => (found.has(id) || unread.has(id) ? [] : [one]));
-  function isConsumed(there: Queue, message: Message, id: string): boolean {
-    return !awayOf.get(there)!.has(id) && there.hasConsumed(message);
-  }
+  queue.away = [...away].flatMap(([id, one]) => (unread.has(id) ? [] : [one]));
   const marks = copies.flatMap((copy) => [...copy.queue.consumed]).sort(([, a], [, b]) => a.sequence - b.sequence);
   for (const [key, place] of marks) queue.remember(key, place);
+}
+
+/** The messages of one priority in a copy, except those that are queued in all copies. */
+interface Remainder {
+  readonly queued: Area;
+  /** Taken and not confirmed. */
+  readonly taken: readonly Message[];
+  /** The taken messages that may return to the queue. */
+  readonly given: readonly Message[];
+  /** For a message that the copy does not have. */
+  hasConsumed(message: Message): boolean;
+}
+
+function remainderOf({ queue }: Copy, queued: Area, priority: number, speaksForReader: boolean): Remainder {
+  const taken = queue.taken.filter(({ message, read }) => message.content.priority === priority && !read);
+  const away = new Set(queue.away.map(idOf));
+  return {
+    queued,
+    taken: taken.map(({ message }) => message),
+    // If the branch is not authoritative for the reader, only held messages count: the reader's partition knows about the rest.
+    given: taken.filter(({ held }) => held || speaksForReader).map(({ message }) => message),
+    hasConsumed: (message) => queue.hasConsumed(message) && !away.has(idOf(message)),
+  };
+}
+
+/** Finds the messages that no copy has consumed. `places` has their sequence numbers. */
+function* unconsumed(remainders: readonly Remainder[]): Steps<{ places: IdMap; isRedelivered: IdMap }> {
+  const present = remainders.map(() => new IdMap());
+  for (const [index, { queued, taken }] of remainders.entries()) {
+    for (const messages of [queued, taken]) yield* eachInSteps(messages, (one) => present[index]!.set(one, 1));
+  }
+  const places = new IdMap();
+  const isRedelivered = new IdMap();
+  for (const messages of remainders.flatMap(({ queued, given }) => [queued, given])) {
+    yield* eachInSteps(messages, (message) => {
+      if (remainders.some((one, index) => !present[index]!.has(message) && one.hasConsumed(message))) return;
+      // A message sent during the split has a different sequence number in each partition. The lowest is used, so that it stays
+      // ahead of its sender's later messages.
+      places.set(message, Math.min(message.sequence, places.get(message) ?? Infinity));
+      if (message.redelivered) isRedelivered.set(message, 1);
+    });
+  }
+  return { places, isRedelivered };
+}
+
+function* eachInSteps(messages: Iterable<Message>, visit: (message: Message) => void): Steps {
+  let count = 0;
+  for (const message of messages) {
+    visit(message);
+    if (++count % MESSAGES_PER_STEP === 0) yield;
+  }
 }
 
 /** The latest doubt that no other copy resolves. The copy from the reader's own partition knows what the reader consumed. */

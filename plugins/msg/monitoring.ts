@@ -5,6 +5,7 @@ import type { MsgEngine } from './engine.js';
 import type { Queue } from './queue.js';
 
 export const monitoring: PluginMonitoring<MsgEngine> = {
+  status: ({ limits }) => ({ warnings: limits.warnings }),
   lists: [
     {
       name: 'queues',

@@ -8,6 +8,7 @@ import {
   GroupChanged,
   GroupRequest,
   GroupView,
+  LimitsReply,
   Lost,
   MemberRequest,
   NameRequest,
@@ -73,7 +74,8 @@ export const Operations = {
   unwait: local(15, WaitRequest, Nothing),
   status: local(16, NameRequest, Status),
   track: local(17, TrackRequest, GroupView),
-  trackStop: local(18, NameRequest, Nothing),
+  /** With an empty name, it only asks for the limits: an older daemon would never answer a new operation. */
+  trackStop: local(18, NameRequest, LimitsReply),
   retentionSet: ordered(19, RetentionRequest, Nothing, safe),
   /** Sent by a node on behalf of a client's `wait`. */
   deliver: ordered(20, DeliverRequest, WaitReply, safe),
@@ -109,6 +111,18 @@ export type GroupChange = (typeof GroupChange)[keyof typeof GroupChange];
 /** SaMsgQueueSendingStateT, without SA_MSG_QUEUE_. An existing queue is always AVAILABLE. */
 export const SendingState = { UNAVAILABLE: 1, AVAILABLE: 2 } as const;
 export type SendingState = (typeof SendingState)[keyof typeof SendingState];
+
+/** SaMsgLimitIdT, without SA_MSG_ and _ID. */
+export const LimitId = {
+  MAX_PRIORITY_AREA_SIZE: 1,
+  MAX_QUEUE_SIZE: 2,
+  MAX_NUM_QUEUES: 3,
+  MAX_NUM_QUEUE_GROUPS: 4,
+  MAX_NUM_QUEUES_PER_GROUP: 5,
+  MAX_MESSAGE_SIZE: 6,
+  MAX_REPLY_SIZE: 7,
+} as const;
+export type LimitId = (typeof LimitId)[keyof typeof LimitId];
 
 /** Maximum data size of a message or reply; more is refused with ERR_TOO_BIG. */
 export const MAX_MESSAGE_BYTES = 512 * 1024;

@@ -5,8 +5,6 @@ import type { Message } from './area.js';
 import type { Attributes, Content, Doubt, MessageId, QueueRecord } from './messages.proto.js';
 import { CreationFlags, PRIORITIES } from './operations.js';
 
-/** Maximum messages per queue, regardless of size: empty messages also use memory. */
-export const MAX_MESSAGES = 65_536;
 /** Maximum entries in `consumed`, which a partition merge needs. */
 const MAX_MARKS = 1024;
 
@@ -80,15 +78,16 @@ export class Queue {
     return this.attributes.size[priority]! - this.areas[priority]!.used;
   }
 
-  takes({ priority, data }: Content): boolean {
+  /** Whether the area of the message's priority has room for its data. */
+  fits({ priority, data }: Content): boolean {
     // An area of size 0 rejects even an empty message.
-    return this.attributes.size[priority]! > 0 && data.length <= this.room(priority) && this.count < MAX_MESSAGES;
+    return this.attributes.size[priority]! > 0 && data.length <= this.room(priority);
   }
 
-  /** Whether a returned message fits. The limits are doubled, because the queue may have filled up again since it was taken. */
+  /** Whether a returned message fits. The size is doubled, because the queue may have filled up again since it was taken. */
   takesBack({ priority, data }: Content): boolean {
     const { used } = this.areas[priority]!;
-    return used + data.length <= 2 * this.attributes.size[priority]! && this.count < 2 * MAX_MESSAGES;
+    return used + data.length <= 2 * this.attributes.size[priority]!;
   }
 
   get first(): Message | undefined {

@@ -1,8 +1,9 @@
+import { OVERHEAD_BYTES, defaultCapacity } from 'chorale/sdk/engine';
 import { SaError, invalid, nameKey } from 'chorale/sdk/library';
 import type { SaTime } from 'chorale/sdk/library';
 import type { OrderedContext, OwnerId, ReplyTo, Steps } from 'chorale/sdk/engine';
 import type { Message } from './area.js';
-import { Group, full } from './group.js';
+import { Group } from './group.js';
 import type {
   Answer,
   Attributes,
@@ -17,11 +18,8 @@ import type {
 import { CreationFlags, GroupPolicy, MAX_MESSAGE_BYTES, OpenFlags, PRIORITIES } from './operations.js';
 import { Queue } from './queue.js';
 
-export const MAX_QUEUES = 4096;
-const MAX_GROUPS = 1024;
-export const MAX_MEMBERS = 1024;
-/** Maximum total capacity of all queues. */
-export const MAX_BYTES = 1024 * 1024 * 1024;
+/** Twice the messages that the highest `msg.max_queue_overhead` allows. */
+const MAX_WITH_RETURNED = 2 ** 25;
 
 /** Events that the space reports to the engine. */
 export interface MsgEffects {
@@ -49,6 +47,7 @@ export class MsgSpace {
   stamps = 0;
   /** In a staged space: the queue that message records are loaded into. */
   loading: Queue | undefined;
+  limits = defaultCapacity('msg');
   private readonly names = new Map<string, Queue>();
   /** Open queues, by owner and handle number. */
   private readonly handles = new Map<OwnerId, Map<number, Queue>>();
@@ -65,9 +64,8 @@ export class MsgSpace {
     if (queue === undefined) {
       if (create === undefined) throw new SaError('ERR_NOT_EXIST', 'there is no such queue');
       if (this.groups.has(key)) throw new SaError('ERR_EXIST', 'a group has this name');
-      if (this.queues.size >= MAX_QUEUES || this.bytes + bytesOf(create) > MAX_BYTES) {
-        throw new SaError('ERR_NO_RESOURCES', 'there are too many queues, or they are too large');
-      }
+      this.checkLimit('max_queues', this.queues.size + 1);
+      this.checkLimit('max_bytes', this.bytes + bytesOf(create));
       queue = new Queue(`${owner}/${sequence}`, key, create);
       this.add(queue);
     } else {
@@ -119,7 +117,7 @@ export class MsgSpace {
   send(context: OrderedContext, destination: Uint8Array, content: Content, isRequest = false): bigint {
     checkContent(content);
     const { owner, call, sequence, time, node } = context;
-    const queues = this.route(nameKey(destination), content, node, isRequest);
+    const queues = this.withRoom(this.route(nameKey(destination), content, node, isRequest), content);
     const senderId = isRequest ? (BigInt(node) << 32n) | BigInt.asUintN(32, BigInt(sequence)) : 0n;
     const message: Message = { content, owner, call, sequence, time, senderId, redelivered: false };
     for (const queue of queues) {
@@ -181,7 +179,7 @@ export class MsgSpace {
     const whole = checkedMessage(message);
     const kept = queue.settle(whole);
     if (kept?.read === true) return;
-    if (kept === undefined && !queue.takesBack(whole.content)) throw full();
+    if (kept === undefined && !(queue.takesBack(whole.content) && queue.count < this.maxWithReturned)) throw full();
     if (queue.areas[whole.content.priority]!.insert([kept?.message ?? whole])) this.effects?.arrived(queue);
   }
 
@@ -209,7 +207,7 @@ export class MsgSpace {
     const key = nameKey(name);
     if (!Object.values<number>(GroupPolicy).includes(policy)) throw invalid('there is no such policy');
     if (this.groups.has(key) || this.names.has(key)) throw new SaError('ERR_EXIST', 'the name is taken');
-    if (this.groups.size >= MAX_GROUPS) throw new SaError('ERR_NO_RESOURCES', 'there are too many groups');
+    this.checkLimit('max_groups', this.groups.size + 1);
     this.groups.set(key, new Group(key, policy as GroupPolicy));
   }
 
@@ -217,7 +215,7 @@ export class MsgSpace {
     const group = this.group(name);
     const queue = this.named(queueName);
     if (group.members.has(queue.name)) throw new SaError('ERR_EXIST', 'the queue is in the group');
-    if (group.members.size >= MAX_MEMBERS) throw new SaError('ERR_NO_RESOURCES', 'the group has too many queues');
+    this.checkLimit('max_group_queues', group.members.size + 1);
     group.members.add(queue.name);
     this.effects?.changed(group.name);
   }
@@ -280,12 +278,32 @@ export class MsgSpace {
     this.bytes += bytesOf(queue.attributes);
   }
 
+  /** Empty messages also use memory. */
+  private get maxMessages(): number {
+    return Math.floor(this.limits.values.max_queue_overhead / OVERHEAD_BYTES.message);
+  }
+
+  /** A queue may be far above a limit that was lowered, and must still take back what its reader has not received. */
+  private get maxWithReturned(): number {
+    return this.limits.isFixed ? 2 * this.maxMessages : MAX_WITH_RETURNED;
+  }
+
+  private checkLimit(name: keyof MsgSpace['limits']['values'], wanted: number): void {
+    if (wanted > this.limits.values[name]) throw new SaError('ERR_NO_RESOURCES', this.limits.reached(name));
+  }
+
+  /** The queues that accept the message. Throws ERR_QUEUE_FULL if none does. */
+  private withRoom(queues: readonly Queue[], content: Content): readonly Queue[] {
+    const { maxMessages } = this;
+    const accepting = queues.filter((queue) => queue.fits(content) && queue.count < maxMessages);
+    if (accepting.length > 0) return accepting;
+    if (!queues.some((queue) => queue.fits(content))) throw full();
+    throw new SaError('ERR_QUEUE_FULL', this.limits.reached('max_queue_overhead'));
+  }
+
   private route(key: string, content: Content, node: number, isRequest: boolean): readonly Queue[] {
     const queue = this.names.get(key);
-    if (queue !== undefined) {
-      if (!queue.takes(content)) throw full();
-      return [queue];
-    }
+    if (queue !== undefined) return [queue];
     const group = this.groups.get(key);
     if (group === undefined) throw new SaError('ERR_NOT_EXIST', 'there is no such queue or group');
     if (isRequest && group.policy === GroupPolicy.BROADCAST)
@@ -340,6 +358,10 @@ export function checkedMessage(message: Partial<Message> | undefined): Message {
   if (message?.content === undefined) throw invalid('there is no message');
   checkContent(message.content);
   return message as Message;
+}
+
+function full(): SaError {
+  return new SaError('ERR_QUEUE_FULL', 'the queue has no space for a message of this priority and size');
 }
 
 function bytesOf({ size }: Attributes): number {

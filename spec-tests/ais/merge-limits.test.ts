@@ -5,11 +5,12 @@ import { ownerId } from '../../core/replication/owner.js';
 import { Membership } from '../../core/services/cpg/membership.js';
 import { Checkpoint } from '../../plugins/ckpt/checkpoint.js';
 import { mergeSpaces as mergeCheckpoints } from '../../plugins/ckpt/merge.js';
-import { CheckpointSpace, MAX_CHECKPOINTS } from '../../plugins/ckpt/space.js';
+import { AIS_LIMITS } from '../../core/base/ais-limits.js';
+import { CheckpointSpace } from '../../plugins/ckpt/space.js';
 import { Group } from '../../plugins/msg/group.js';
 import { mergeSpaces as mergeQueues } from '../../plugins/msg/merge.js';
 import { Queue } from '../../plugins/msg/queue.js';
-import { MAX_QUEUES, MsgSpace } from '../../plugins/msg/space.js';
+import { MsgSpace } from '../../plugins/msg/space.js';
 import { expectProportional } from '../support/growth.js';
 import { resultOf } from '../support/run-steps.js';
 
@@ -34,14 +35,14 @@ function queuesInGroup(count: number, persistent = true): MsgSpace {
 /** What a node does in one go while the ring waits: it may take as long as there are things, not as long as there are pairs. */
 describe('thousands of things of a service', () => {
   it('MSG: the queues of a group are merged in proportion to their number', () => {
-    expectProportional(MAX_QUEUES, (size) => {
+    expectProportional(AIS_LIMITS.msg.max_queues.default, (size) => {
       const branches = sides(() => queuesInGroup(size));
       return () => expect(finishSteps(mergeQueues(branches)).space.groups.get('G')!.members.size).to.equal(size);
     });
   });
 
   it('MSG: the queues of a group go together with their owner', () => {
-    expectProportional(MAX_QUEUES, (size) => {
+    expectProportional(AIS_LIMITS.msg.max_queues.default, (size) => {
       const space = queuesInGroup(size, false);
       return () => {
         finishSteps(space.ownersGone(() => true));
@@ -74,7 +75,7 @@ describe('thousands of things of a service', () => {
       maxSectionSize: 9,
       maxSectionIdSize: 9,
     };
-    expectProportional(MAX_CHECKPOINTS, (size) => {
+    expectProportional(AIS_LIMITS.ckpt.max_checkpoints.default, (size) => {
       const branches = sides(() => {
         const space = new CheckpointSpace();
         for (const i of range(size)) space.add(new Checkpoint(`${i}`, `C${i}`, created));

@@ -21,6 +21,7 @@ const SECTIONS: readonly (readonly [heading: string, path: RegExp])[] = [
   ['system { }', /^system\./],
   ['uidgid { }', /^uidgid\./],
   ['service { }', /^service\./],
+  ...['ckpt', 'evt', 'lck', 'msg'].map((service) => [`${service} { }`, new RegExp(`^${service}\\.`)] as const),
   ['resources { }', /^resources\./],
   ['pload { }', /^pload\./],
   ['nozzle { }', /^nozzle\./],

@@ -1,3 +1,4 @@
+import { AIS_DIRECTIVES } from './ais.js';
 import { INTERFACE_DIRECTIVES } from './interface.js';
 import { LOGGING_DIRECTIVES } from './logging.js';
 import { FREE_SECTIONS, OTHER_DIRECTIVES } from './other.js';
@@ -20,6 +21,7 @@ export const DIRECTIVES: readonly Directive[] = [
   ...SATELLITES_DIRECTIVES,
   ...SATELLITE_DIRECTIVES,
   ...RINGS_DIRECTIVES,
+  ...AIS_DIRECTIVES,
 ];
 
 const byPath = new Map(DIRECTIVES.map((directive) => [directive.path, directive]));

@@ -58,6 +58,9 @@ export type { LazyRecord, SnapshotRecord } from '../../replication/snapshot-bloc
 export { nodeOfOwner, openKey, runOfOwner } from '../../replication/owner.js';
 export type { OwnerId } from '../../replication/owner.js';
 export { assertFromNode, assertPrivileged, isFromNode, isPrivileged } from '../../replication/access.js';
+export { AgreedLimits, defaultCapacity } from '../../replication/agreed-limits.js';
+export type { ServiceCapacity } from '../../replication/agreed-limits.js';
+export { OVERHEAD_BYTES } from '../../base/ais-limits.js';
 export { Expiries } from '../../replication/expiries.js';
 
 // Long work

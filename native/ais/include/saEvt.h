@@ -94,6 +94,17 @@ SaAisErrorT saEvtEventRetentionTimeClear(SaEvtChannelHandleT channelHandle, SaEv
 #ifdef SA_AIS_OPENSAF
 /* Frees the patterns that saEvtEventAttributesGet allocated. */
 SaAisErrorT saEvtEventPatternFree(SaEvtEventHandleT eventHandle, SaEvtEventPatternT *patterns);
+
+typedef enum {
+    SA_EVT_MAX_NUM_CHANNELS_ID = 1,
+    SA_EVT_MAX_EVT_SIZE_ID = 2,
+    SA_EVT_MAX_PATTERN_SIZE_ID = 3,
+    SA_EVT_MAX_NUM_PATTERNS_ID = 4,
+    SA_EVT_MAX_RETENTION_DURATION_ID = 5
+} SaEvtLimitIdT;
+
+/* Sets timeValue for the retention duration, and otherwise uint64Value. */
+SaAisErrorT saEvtLimitGet(SaEvtHandleT evtHandle, SaEvtLimitIdT limitId, SaLimitValueT *limitValue);
 #endif
 
 #ifdef __cplusplus

@@ -1,5 +1,5 @@
 // @slow
-import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -124,10 +124,18 @@ describe('the C libraries of the AIS services', function () {
           Number(number),
         ]);
       });
-      const { Amf, Ckpt, Lck, Msg } = numbers;
-      expect(Object.fromEntries(needs.flat())).to.deep.equal({ Amf, Ckpt, Lck, Msg });
+      const { Amf, Ckpt, Evt, Lck, Msg } = numbers;
+      expect(Object.fromEntries(needs.flat())).to.deep.equal({ Amf, Ckpt, Lck, Msg, ...(!node && { Evt }) });
     });
   }
+
+  it('lack the functions that the manual lists as missing', () => {
+    const page = readFileSync(join(SOURCES, '../../docs/programming/ais-c.md'), 'utf8');
+    const missing = /## What is missing\n([^#]*)/.exec(page)![1]!.match(/(?<=`)sa\w+(?=`)/g)!;
+    const { numbers, headers } = FAMILIES.OpenSAF;
+    const exported = Object.keys(numbers).flatMap((service) => functionsOf(service, headers));
+    expect(missing.filter((name) => exported.includes(name))).to.deep.equal([]);
+  });
 
   it('start programs that ask for libcoroipcc.so.4, which openais’s makefiles name', () => {
     const program = join(directory, 'coroipcc');
@@ -171,9 +179,12 @@ describe('the C libraries of the AIS services', function () {
 
     before(async () => {
       cluster = await TestCluster.make({
-        services: ['chorale/ckpt', 'chorale/msg', 'chorale/lck', 'chorale/amf'],
+        services: ['chorale/ckpt', 'chorale/msg', 'chorale/lck', 'chorale/evt', 'chorale/amf'],
         quorum: ['provider: corosync_votequorum', 'expected_votes: 1'],
       });
+      const limits =
+        'msg {\nmax_bytes: 5G\nmax_queues: 77\n}\nlck {\nmax_resource_locks: 88\n}\nevt {\nmax_channels: 99\n}\n';
+      appendFileSync(cluster.configFile(1), limits);
       const applications = Object.keys(FAMILIES).map((family) => [family, application(family)]);
       const configuration = { applications: Object.fromEntries(applications) as object };
       writeFileSync(join(cluster.directory, 'amf.json'), JSON.stringify(configuration));
@@ -195,6 +206,7 @@ describe('the C libraries of the AIS services', function () {
       ['finalized-in-child', 'leave a parent alone whose child finalizes (ABI-10)'],
       ['threads', 'serve several threads with one handle (ABI-11)'],
       ['versions', 'serve the versions that programs of MSG and LCK ask for (ABI-12)'],
+      ['limits', 'report the limits that corosync.conf sets'],
     ] as const;
     for (const [name, promise] of PROMISES) {
       it(promise, () => {

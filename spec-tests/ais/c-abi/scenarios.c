@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "saCkpt.h"
+#include "saEvt.h"
 #include "saLck.h"
 #include "saMsg.h"
 
@@ -248,6 +249,35 @@ static void versions(void) {
     }
 }
 
+/* The node has the settings of libraries.test.ts. */
+static void limits(void) {
+    SaLimitValueT value;
+    SaMsgHandleT msg_handle;
+    IS(saMsgInitialize(&msg_handle, NULL, &(SaVersionT){'B', 3, 1}), SA_AIS_OK);
+    const SaUint64T of_msg[] = {0, 5ULL << 30, 5ULL << 30, 77, 1024, 1024, 512 * 1024, 512 * 1024};
+    for (SaMsgLimitIdT id = SA_MSG_MAX_PRIORITY_AREA_SIZE_ID; id <= SA_MSG_MAX_REPLY_SIZE_ID; id++) {
+        IS(saMsgLimitGet(msg_handle, id, &value), SA_AIS_OK);
+        IS(value.uint64Value, of_msg[id]);
+    }
+    SaLckHandleT lck_handle;
+    IS(saLckInitialize(&lck_handle, NULL, &(SaVersionT){'B', 3, 1}), SA_AIS_OK);
+    IS(saLckLimitGet(lck_handle, SA_LCK_MAX_NUM_LOCKS_ID, &value), SA_AIS_OK);
+    IS(value.uint64Value, 88);
+#ifdef SA_AIS_OPENSAF
+    SaEvtHandleT evt_handle;
+    IS(saEvtInitialize(&evt_handle, NULL, &(SaVersionT){'B', 3, 1}), SA_AIS_OK);
+    const SaUint64T of_evt[] = {0, 99, 65536, 4096, 64, SA_TIME_END};
+    for (SaEvtLimitIdT id = SA_EVT_MAX_NUM_CHANNELS_ID; id <= SA_EVT_MAX_RETENTION_DURATION_ID; id++) {
+        IS(saEvtLimitGet(evt_handle, id, &value), SA_AIS_OK);
+        IS(value.uint64Value, of_evt[id]);
+    }
+    IS(saEvtLimitGet(evt_handle, 6, &value), SA_AIS_ERR_INVALID_PARAM);
+    IS(saEvtLimitGet(evt_handle, SA_EVT_MAX_EVT_SIZE_ID, NULL), SA_AIS_ERR_INVALID_PARAM);
+    IS(saEvtFinalize(evt_handle), SA_AIS_OK);
+    IS(saEvtLimitGet(evt_handle, SA_EVT_MAX_EVT_SIZE_ID, &value), SA_AIS_ERR_BAD_HANDLE);
+#endif
+}
+
 /* ABI-13 */
 static void alone(void) {
     SaVersionT version = {'B', 1, 1};
@@ -261,7 +291,7 @@ int main(int count, char **words) {
         void (*run)(void);
     } scenarios[] = {
         {"status", status},   {"selection", selection}, {"daemonized", daemonized}, {"finalized-in-child", finalized_in_child},
-        {"threads", threads}, {"versions", versions},   {"alone", alone},
+        {"threads", threads}, {"versions", versions},   {"alone", alone},           {"limits", limits},
     };
     for (size_t i = 0; count == 2 && i < sizeof scenarios / sizeof *scenarios; i++) {
         if (strcmp(words[1], scenarios[i].name) != 0) continue;

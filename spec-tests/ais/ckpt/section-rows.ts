@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
+import { libraries } from '../libraries.js';
 import {
   SA_CKPT_DEFAULT_SECTION_ID,
   SA_CKPT_GENERATED_SECTION_ID,
@@ -101,8 +102,10 @@ export function sectionRows(table: ConformanceTable): void {
     expect(await all.outcome(next)).to.equal('OK');
     const small = await a.open('small', { ...A1, checkpointSize: 10 });
     await all.create(small, '1', 'x'.repeat(10));
-    expect(await all.outcome(() => small.sectionCreate({ sectionId: '2' }, bytes('x')))).to.equal('NO_SPACE');
-    expect(await all.outcome(() => small.sectionOverwrite('1', new Uint8Array(11)))).to.equal('NO_SPACE');
+    // The C libraries do not enforce checkpointSize, as in openais and OpenSAF.
+    const beyond = libraries.language === 'C' ? 'OK' : 'NO_SPACE';
+    expect(await all.outcome(() => small.sectionCreate({ sectionId: '2' }, bytes('x')))).to.equal(beyond);
+    expect(await all.outcome(() => small.sectionOverwrite('1', new Uint8Array(11)))).to.equal(beyond);
   });
   table.row(['CKPT-SCRE-16', 'CKPT-SCRE-17'], 'with an expiration time', async () => {
     const { all, c } = await opened();

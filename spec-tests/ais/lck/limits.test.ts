@@ -1,9 +1,10 @@
 // @slow
 import { expect } from 'chai';
+import { AIS_LIMITS } from '../../../core/base/ais-limits.js';
 import { finishSteps } from '../../../core/base/turns.js';
 import { turnsOf } from '../../../core/host/turns/scheduler.js';
 import { ownerId } from '../../../core/replication/owner.js';
-import { LockSpace, MAX_LOCKS } from '../../../plugins/lck/lock-space.js';
+import { LockSpace } from '../../../plugins/lck/lock-space.js';
 import { mergeSpaces } from '../../../plugins/lck/merge.js';
 import { LockFlags, LockMode, LockStatus } from '../../../plugins/lck/operations.js';
 import type { Lock } from '../../../plugins/lck/resource.js';
@@ -12,6 +13,7 @@ import { VirtualClock } from '../../host/cluster.js';
 import { expectProportional } from '../../support/growth.js';
 import { resultOf } from '../../support/run-steps.js';
 
+const MAX_LOCKS = AIS_LIMITS.lck.max_resource_locks.default;
 const { EX, PR } = LockMode;
 const name = new TextEncoder().encode('R');
 

@@ -22,8 +22,8 @@ static SaAisErrorT read_attributes(const SaCkptCheckpointCreationAttributesT *gi
         .maxSections = given->maxSections,
         .maxSectionSize = given->maxSectionSize,
         .maxSectionIdSize = given->maxSectionIdSize,
-        /* openais ignores checkpointSize, and its programs exceed it. */
-        .anyTotal = AIS_OPENAIS,
+        /* openais and OpenSAF ignore checkpointSize, and their programs exceed it. */
+        .anyTotal = true,
     };
     return SA_AIS_OK;
 }

@@ -16,6 +16,32 @@ const struct library EVT = {
 
 DEFINE_LIFE_CYCLE(Evt, EVT)
 
+#ifdef SA_AIS_OPENSAF
+static SaAisErrorT limits_arrived(void *channels, const void *reply) {
+    const struct evt_limits_reply *in_force = reply;
+    if (in_force->channels != 0) *(SaUint64T *)channels = in_force->channels;
+    return SA_AIS_OK;
+}
+
+SaAisErrorT saEvtLimitGet(SaEvtHandleT evtHandle, SaEvtLimitIdT limitId, SaLimitValueT *limitValue) {
+    if (limitValue == NULL || limitId < SA_EVT_MAX_NUM_CHANNELS_ID || limitId > SA_EVT_MAX_RETENTION_DURATION_ID)
+        return SA_AIS_ERR_INVALID_PARAM;
+    ENTER(struct evt *evt, session_enter(&EVT, evtHandle));
+    /* The limit of a daemon that reports none. */
+    SaUint64T channels = 4096;
+    TRY(session_call(&evt->session, &EVT_TAKEN, &(struct evt_taken){0}, SA_TIME_END, limits_arrived, &channels));
+    const SaUint64T limits[] = {
+        [SA_EVT_MAX_NUM_CHANNELS_ID] = channels,
+        [SA_EVT_MAX_EVT_SIZE_ID] = SA_EVT_DATA_MAX_LEN,
+        [SA_EVT_MAX_PATTERN_SIZE_ID] = MAX_PATTERN_BYTES,
+        [SA_EVT_MAX_NUM_PATTERNS_ID] = MAX_PATTERNS,
+        [SA_EVT_MAX_RETENTION_DURATION_ID] = SA_TIME_END,
+    };
+    limitValue->uint64Value = limits[limitId];
+    return SA_AIS_OK;
+}
+#endif
+
 /* ---- Channels ---- */
 
 const struct kind CHANNEL = {.size = sizeof(struct object), .open = &EVT_OPEN, .close = &EVT_CLOSE};

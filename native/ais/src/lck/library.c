@@ -3,8 +3,8 @@
 
 #include "lck.h"
 
-/* Per resource; see plugins/lck/lock-space.ts. */
-enum { MAX_LOCKS = 4096 };
+/* The limit per resource of a daemon that reports none. */
+enum { FIXED_MAX_LOCKS = 4096 };
 
 static const struct notice NOTICES[] = {
     {LCK_WAITER, &lck_waiter_type, lck_waiter},
@@ -29,10 +29,19 @@ SaAisErrorT saLckOptionCheck(SaLckHandleT lckHandle, SaLckOptionsT *lckOptions) 
     return SA_AIS_OK;
 }
 
+static SaAisErrorT limits_arrived(void *value, const void *reply) {
+    ((SaLimitValueT *)value)->uint64Value = ((const struct lck_limits_reply *)reply)->resource_locks;
+    return SA_AIS_OK;
+}
+
 SaAisErrorT saLckLimitGet(SaLckHandleT lckHandle, SaLckLimitIdT limitId, SaLimitValueT *limitValue) {
     if (limitValue == NULL || limitId != SA_LCK_MAX_NUM_LOCKS_ID) return SA_AIS_ERR_INVALID_PARAM;
     ENTER(struct lck *lck, session_enter(&LCK, lckHandle));
-    limitValue->uint64Value = MAX_LOCKS;
+    const struct lck_resource_request none = {0};
+    SaAisErrorT error = session_call(&lck->session, &LCK_PURGE, &none, SA_TIME_END, limits_arrived, limitValue);
+    if (error != SA_AIS_ERR_BAD_HANDLE) return error;
+    TRY(session_state(&lck->session));
+    limitValue->uint64Value = FIXED_MAX_LOCKS;
     return SA_AIS_OK;
 }
 
