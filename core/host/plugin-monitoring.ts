@@ -3,6 +3,7 @@ import type { Entropy } from '../base/entropy.js';
 import type { ListedProcess } from '../protocol/lists.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import type { ServiceEngine } from './service-engine.js';
+import type { Workload } from './workload.js';
 
 /**
  * A plugin's additions to `chorale status`, the metrics and the web page. `status` and `samples` run on the daemon's event loop: they
@@ -25,6 +26,8 @@ export interface StatusSection {
   readonly warnings?: readonly string[];
   /** For `chorale notify`, which reports each id once. Of more than 100, the last count. */
   readonly events?: readonly PluginEvent[];
+  /** What the service keeps running. `chorale status` shows a field of the same name on the workload's line. */
+  readonly workloads?: readonly Workload[];
 }
 
 /** A recent event, or a condition that lasts for as long as it is listed. */

@@ -3,6 +3,7 @@ import type { ConnectOptions } from '../client/connect.js';
 import { ControlClient } from '../client/control-client.js';
 import type { PluginEventView, PluginView } from '../protocol/control.proto.js';
 import type { ServiceEvent } from './events.js';
+import { Outages } from './outages.js';
 
 const POLL_MS = 1000;
 /** While no service has events, as with Corosync, the poll only waits for one to be loaded. */
@@ -17,13 +18,16 @@ export class ServiceEvents {
   private readonly conditions = new Map<string, Map<string, PluginEventView>>();
   /** The events reported so far. A restarted daemon gets them back from the other nodes. */
   private readonly reported = new Set<string>();
+  private readonly outages: Outages;
 
   constructor(
     private readonly report: (event: Found) => void,
     private readonly startedMs = Date.now(),
-  ) {}
+  ) {
+    this.outages = new Outages(report);
+  }
 
-  /** Resolves when `signal` is aborted. Without quorum the services' state may be stale or empty, and is skipped. */
+  /** Resolves when `signal` is aborted. Without quorum the services' events may be stale or missing, and are skipped. */
   async poll(daemon: ConnectOptions, isQuorate: () => boolean, signal: AbortSignal): Promise<void> {
     let control: ControlClient | undefined;
     const disconnect = (): void => {
@@ -34,8 +38,9 @@ export class ServiceEvents {
       try {
         control ??= await ControlClient.connect(daemon);
         const { plugins } = await control.overview();
+        if (!signal.aborted) this.outages.update(plugins);
         if (!signal.aborted && isQuorate()) this.update(plugins);
-        if (!plugins.some(({ notifications }) => notifications)) disconnect();
+        if (!plugins.some(({ notifications, workloads }) => notifications ?? workloads)) disconnect();
       } catch {
         // Corosync has no overview, and the caller notices the end of the daemon.
         disconnect();

@@ -1,6 +1,6 @@
 import { duration } from '../base/duration.js';
 import { MAX_CONTINUOUS_GATHER } from './node-status.js';
-import { quorumPluginOf } from './overview.js';
+import { quorumPluginOf, workloadsOf } from './overview.js';
 import type { Overview } from './overview.js';
 
 /** A rotation longer than this share of the token timeout causes a warning. */
@@ -11,7 +11,10 @@ const MAX_LISTED_PATHS = 8;
 
 /** The node's warnings, the most severe first. Each includes a remedy. */
 export function warningsOf(overview: Overview): string[] {
+  const outages = new Set(workloadsOf(overview).map(({ outage }) => outage));
+  const ofPlugins = overview.plugins.flatMap(({ warnings }) => warnings);
   return [
+    ...ofPlugins.filter((text) => outages.has(text)),
     ...stateWarnings(overview),
     ...parentWarnings(overview),
     ...quorumWarnings(overview),
@@ -24,7 +27,7 @@ export function warningsOf(overview: Overview): string[] {
     ...(overview.rings?.warnings ?? []),
     ...serviceWarnings(overview),
     ...configWarnings(overview),
-    ...overview.plugins.flatMap(({ warnings }) => warnings),
+    ...ofPlugins.filter((text) => !outages.has(text)),
     ...clientWarnings(overview),
   ];
 }

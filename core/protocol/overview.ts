@@ -9,6 +9,7 @@ import type {
   OverviewReply,
   QuorumView,
   TotalsView,
+  WorkloadView,
 } from './control.proto.js';
 
 export type { ChangeView, ClientView, GroupView, LinkView, LogRecord, NodeView, QuorumView, TotalsView };
@@ -23,6 +24,11 @@ export interface Overview extends Omit<OverviewReply, 'status' | 'quorum' | 'tot
 /** The service that decides quorum in place of votequorum, if any: the provider `quorum_NAME` is the plugin NAME. */
 export function quorumPluginOf({ provider }: QuorumView): string | undefined {
   return /^quorum_(.+)/.exec(provider)?.[1];
+}
+
+/** The applications and services of all managers. */
+export function workloadsOf({ plugins }: Pick<Overview, 'plugins'>): (WorkloadView & { readonly service: string })[] {
+  return plugins.flatMap(({ service, workloads }) => workloads?.shown.map((one) => ({ ...one, service })) ?? []);
 }
 
 /** A page of the log's recent records. */

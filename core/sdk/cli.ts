@@ -38,3 +38,4 @@ export { nodeClock } from '../platform/node-clock.js';
 export { processControl, rebootMachine } from '../platform/process-control.js';
 export type { ProcessControl } from '../platform/process-control.js';
 export { SectorDevice } from '../platform/sector-device.js';
+export { outageWarning } from '../host/workload.js';

@@ -2,13 +2,13 @@ import type { Clock, Timer } from '../base/clock.js';
 import type { Fencing } from '../base/fencing.js';
 
 const FIRST_PAUSE_MS = 5000;
-const LONGEST_PAUSE_MS = 60_000;
+const MAX_PAUSE_MS = 30_000;
 /** A workload that has needed no retry for this long begins with the shortest pause again. */
 export const RETRY_MEMORY_MS = 600_000;
 
 /** The pause before the next attempt at work that has failed, after this many retries. */
 export function retryPauseMs(retries: number): number {
-  return Math.min(FIRST_PAUSE_MS * 2 ** retries, LONGEST_PAUSE_MS);
+  return Math.min(FIRST_PAUSE_MS * 2 ** retries, MAX_PAUSE_MS);
 }
 
 export interface StopFailureFencingOptions {

@@ -1,3 +1,4 @@
+import { StopFailureFencing } from 'chorale/sdk/agents';
 import {
   LATER,
   LeasedQuorum,
@@ -28,17 +29,19 @@ import type {
   ReplyTo,
   Severity,
   Workers,
+  Workload,
   Steps,
   Turns,
 } from 'chorale/sdk/engine';
 import { serveComponents } from './component-operations.js';
 import { digestOf, mayUseAllNodes, withoutOtherSections } from './configuration/text.js';
+import { withoutAdvice } from './configuration/agents.js';
 import type { ClusterConfiguration } from './configuration/types.js';
 import { Inspection } from './inspection.js';
 import { Loader } from './loader.js';
 import type { Proposal } from './loader.js';
 import { FenceWatch } from './fence-watch.js';
-import { healthOf } from './health.js';
+import { healthOf, workloadOf } from './health.js';
 import type { ApplicationHealth } from './health.js';
 import type { FailedLeftovers } from './leftovers.js';
 import type { Effects } from './model/effects.js';
@@ -48,13 +51,15 @@ import { treeOf } from './model/tree.js';
 import { CrashLoops } from './node/crash-loops.js';
 import { NodeDuty } from './node/duty.js';
 import { Handover } from './node/handover.js';
-import { outlastsProcesses } from './node/resource.js';
 import { nodelistOf } from './nodelist.js';
 import { Operations, SERVICE, callback, change, protectionGroup } from './operations.js';
 import { serveOperators } from './operator-operations.js';
+import { outageOf } from './outages.js';
+import type { Circumstances } from './outages.js';
 import { ProtectionGroups } from './protection-groups.js';
 import { Readiness } from './readiness.js';
 import { AmfState } from './replicated-state.js';
+import { stopFailuresOf } from './stop-failures.js';
 import { recordsOf } from './state-records.js';
 import { candidatesOf } from './storage/candidates.js';
 import type { Candidates } from './storage/candidates.js';
@@ -73,6 +78,7 @@ const COMMANDS = (['configure', 'administer', 'move', 'inspect', 'editable'] as 
  * 2: SGs wait for leftovers, and the rules that ask `hasEarlierRules` apply.
  * 3: departing nodes hand their work over, and the rules that ask `ordersStops` apply. The state is sent in short records.
  * 4: the members keep a definition, and store it.
+ *    The rules that ask `hasCommonRules` apply: probes after a load, advised timeouts, retries, and stops above a failed level.
  */
 const GENERATION = 4;
 const READINESS_MS = 100;
@@ -98,6 +104,11 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private readonly inspection: Inspection;
   private readonly fenceWatch: FenceWatch;
   private readonly handover: Handover;
+  private readonly stopFailures = new StopFailureFencing({
+    clock: this.clock,
+    fencing: () => this.fencing,
+    failures: () => stopFailuresOf(this.state),
+  });
   /** Components that have exited under a private model. The cluster learns of it when this node no longer serves. */
   private readonly exited: Client[] = [];
   /** Valid until the state changes, or at most for a moment: the nodelist changes without an event. */
@@ -170,6 +181,11 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   /** For the daemon's status and metrics. */
   health(): ApplicationHealth[] {
     return this.state.model === undefined ? [] : healthOf(this.state.model, this.crashLoops);
+  }
+
+  get workloads(): Workload[] {
+    const { circumstances } = this;
+    return this.state.model?.cluster.applications.map((one) => workloadOf(one, circumstances)) ?? [];
   }
 
   /** The lost nodes that keep their assignments until they are fenced. */
@@ -299,10 +315,10 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       if (participants.get(node)?.run !== run && this.state.serving.get(node)?.run !== run)
         this.state.departing.delete(node);
     this.reviewLeftovers();
-    for (const node of this.generation < 2 ? [] : participants.keys())
-      if (!this.state.serving.has(node)) this.state.leftovers.expect(node, this.hostOf(node));
+    if (this.generation >= 2) this.expectReports();
     this.ringId = formatRingId(ringId);
     this.fenceWatch.restart();
+    this.stopFailures.wake();
     this.membersChanged(undefined);
     this.afterSettling(() => {
       this.loader.resume();
@@ -374,9 +390,10 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       this.membersChanged(node);
     });
     this.fromNodes(Operations.reported, ({ reports, leftovers }, { node }) => {
-      for (const { component, order, ok, cancelled, ineligible } of reports)
+      for (const report of reports)
         for (const model of [this.state.model, this.duty.privateModel])
-          model?.ordered(component, order, ok, cancelled, ineligible);
+          model?.ordered(report.component, report.order, report.ok, report);
+      if (leftovers?.failed.length || reports.some(({ ok }) => !ok)) this.stopFailures.wake();
       if (leftovers === undefined || this.generation < 2) return;
       this.state.leftovers.reported(node, this.hostOf(node), leftovers);
       this.fenceWatch.wake();
@@ -411,7 +428,25 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private *tree(): Steps<object> {
     const { model } = this.state;
     if (model === undefined) return {};
-    return yield* treeOf(model.cluster, (one) => model.assignmentOf(one), this.awaitingFence, this.failedLeftovers);
+    const { circumstances, awaitingFence, failedLeftovers } = this;
+    return yield* treeOf(
+      model.cluster,
+      (one) => model.assignmentOf(one),
+      awaitingFence,
+      failedLeftovers,
+      (one) => outageOf(one, circumstances),
+    );
+  }
+
+  private get circumstances(): Circumstances {
+    const { quorum, awaitingFence, state } = this;
+    return { quorate: quorum.quorate, awaitingFence, hasLeftovers: ({ group }) => state.leftovers.blocks(group) };
+  }
+
+  /** The members that do not serve get no orders, and have to report what they may have active. */
+  private expectReports(): void {
+    for (const node of this.participants.keys())
+      if (!this.state.serving.has(node)) this.state.leftovers.expect(node, this.hostOf(node));
   }
 
   private replyWhenStored<R extends { notStored?: string }>(
@@ -477,7 +512,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     if (host === undefined) return;
     serving.delete(node);
     // A daemon that has stopped its engine has killed the programs.
-    const remains = (one: Component): boolean => this.participants.has(node) || outlastsProcesses(one.configuration);
+    const remains = (one: Component): boolean => this.participants.has(node) || one.outlastsProcesses;
     leftovers.abandoned(node, host, model?.startedOn(node).filter(remains) ?? []);
   }
 
@@ -485,6 +520,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private reviewRules(): void {
     if (this.generation < 3) this.state.departing.clear();
     if (!this.isUpgraded) this.state.definition = new Definition();
+    if (this.generation < 4) this.state.model?.dropCommonRules();
     if (Math.max(this.generation, this.previousGeneration) >= 3) this.state.model?.reconsider();
     this.previousGeneration = this.generation;
   }
@@ -529,8 +565,9 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     throw new SaError('ERR_TRY_AGAIN', `AMF has no configuration yet: ${advice}`);
   }
 
-  private configure(configuration: ClusterConfiguration): void {
+  private configure(parsed: ClusterConfiguration): void {
     const { state } = this;
+    const configuration = this.generation < 4 ? withoutAdvice(parsed) : parsed;
     if (state.model !== undefined) {
       state.next = configuration;
       for (const component of state.model.cluster.components.values()) this.crashLoops.reset(component);
@@ -539,6 +576,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     state.configure(configuration, this.effectsOf(state));
     state.definition.applyLocks(state.model!.cluster);
     state.model!.start();
+    if (this.generation >= 4) this.expectReports();
     this.membersChanged(undefined);
   }
 
@@ -642,7 +680,9 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     const { state } = this;
     const effects = this.effectsOf(state);
     let changed = state.model === undefined ? [] : yield* state.model.settleInSteps();
+    const before = state.model;
     while (yield* state.reconfigure(effects)) {
+      if (state.model !== before && this.generation >= 4) this.expectReports();
       state.model!.members(this.servingNodes, () => false);
       changed = yield* state.model!.settleInSteps();
     }
@@ -693,6 +733,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       hasOlderMembers: () => this.generation === 0,
       hasEarlierRules: () => this.generation < 2,
       hasUnorderedStops: () => this.generation < 3,
+      lacksCommonRules: () => this.generation < 4,
+      usesFencing: () => this.usesFencing(this.participants.keys()),
       isDeparting: (member) => state.departing.has(member),
       hasLeftovers: (group) => state.leftovers.blocks(group),
       nextId: () => ++state.lastId,

@@ -1,7 +1,11 @@
+import type { Workload } from 'chorale/sdk/engine';
+import type { Application } from './model/entities.js';
 import type { AmfModel } from './model/index.js';
 import { isFailed } from './model/life-cycle.js';
 import { waitsForProxy } from './model/proxies.js';
 import type { CrashLoops } from './node/crash-loops.js';
+import { hostOf, isWanted, outageOf, runningUnitsOf } from './outages.js';
+import type { Circumstances } from './outages.js';
 import { AssignmentState } from './states.js';
 
 /** An application's figures for status and metrics. */
@@ -28,4 +32,20 @@ export function healthOf(model: AmfModel, crashLoops: CrashLoops): ApplicationHe
       failed: components.filter(isFailed).map((one) => one.name),
     };
   });
+}
+
+/** An application is down if any SI that is wanted runs nowhere. */
+export function workloadOf({ name: fullName, instances }: Application, circumstances: Circumstances): Workload {
+  const name = fullName.slice('safApp='.length);
+  const nodes = [...new Set(instances.flatMap((one) => runningUnitsOf(one, circumstances).map(hostOf)))];
+  const idle = instances.length === 0 || instances.some(isWanted) ? 'not running' : 'locked';
+  const state = nodes.length > 0 ? `running on ${nodes.join(', ')}` : idle;
+  for (const instance of instances) {
+    const cause = outageOf(instance, circumstances);
+    if (cause === undefined) continue;
+    const { lastError } = instance.group.state;
+    const part = instances.length > 1 ? { part: `SI ${instance.configuration.name}` } : {};
+    return { name, state, outage: { ...part, cause, remedy: 'see chorale amf', ...(lastError && { lastError }) } };
+  }
+  return { name, state };
 }

@@ -12,7 +12,11 @@ export const monitoring: PluginMonitoring<AmfEngine> = {
   status(engine) {
     const applications = engine.health();
     const fields = applications.map((one) => [one.name, `${one.assignedInstances}/${one.instances} SIs assigned`]);
-    return { fields: Object.fromEntries(fields), warnings: warningsOf(applications, engine) };
+    return {
+      fields: Object.fromEntries(fields),
+      warnings: warningsOf(applications, engine),
+      workloads: engine.workloads,
+    };
   },
   metrics: [
     metric('gauge', 'instances', 'Service instances of an application', (it) => it.instances),

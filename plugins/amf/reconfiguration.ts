@@ -1,4 +1,5 @@
 import type { Steps } from 'chorale/sdk/engine';
+import { outlastsProcesses } from './configuration/agents.js';
 import type {
   ApplicationConfiguration,
   ClusterConfiguration,
@@ -7,7 +8,7 @@ import type {
   InstanceConfiguration,
   UnitConfiguration,
 } from './configuration/types.js';
-import type { Group, Instance, Unit } from './model/entities.js';
+import type { Cluster, Component, Group, Instance, Unit } from './model/entities.js';
 import { isFailed } from './model/life-cycle.js';
 import type { AmfModel } from './model/index.js';
 import { HaState, Presence } from './states.js';
@@ -34,6 +35,15 @@ export interface Step {
   readonly leaving: ReadonlySet<string>;
   /** The SUs whose state is reset. */
   readonly renewed: ReadonlySet<string>;
+  /** The SUs that are giving up resources which a new or changed SU may have under another name. They wait for nothing. */
+  readonly releasing: readonly Releasing[];
+}
+
+interface Releasing {
+  readonly unit: string;
+  readonly group: string;
+  /** Its own SG has to wait too, because its node must be probed for other resources. */
+  readonly isChanged: boolean;
 }
 
 /**
@@ -43,6 +53,7 @@ export interface Step {
 export class Reconfiguration {
   private readonly leaving = new Set<string>();
   private readonly renewed = new Set<string>();
+  private readonly releasing: Releasing[] = [];
   private readonly groups: ReadonlyMap<GroupConfiguration, Group>;
   private readonly units: ReadonlyMap<UnitConfiguration, Unit>;
 
@@ -62,7 +73,7 @@ export class Reconfiguration {
     for (const { name } of this.next.nodes) hosts.delete(name);
     const gone = this.model.cluster.configuration.nodes.filter(({ name }) => hosts.has(name));
     const configuration = { ...this.next, nodes: [...this.next.nodes, ...gone], applications: mixed };
-    return { configuration, leaving: this.leaving, renewed: this.renewed };
+    return { configuration, leaving: this.leaving, renewed: this.renewed, releasing: this.releasing };
   }
 
   private *application(
@@ -101,13 +112,22 @@ export class Reconfiguration {
     const unit = this.units.get(before)!;
     if (next === undefined || isOtherModel) {
       if (next === undefined && isIdle(unit)) return [];
-      this.leaving.add(unit.name);
+      this.release(unit, false);
       return [before];
     }
     if (canKeepRunning(before, next)) return [next];
-    if (!isIdle(unit)) return [before];
-    this.renewed.add(unit.name);
-    return [next];
+    if (isIdle(unit)) {
+      this.renewed.add(unit.name);
+      return [next];
+    }
+    const staysActive = unit.group.configuration.model === 'nwayactive';
+    if (unit.cluster.hasCommonRules() && !staysActive && changesResources(before, next)) this.release(unit, true);
+    return [before];
+  }
+
+  private release({ name, group }: Unit, isChanged: boolean): void {
+    this.leaving.add(name);
+    this.releasing.push({ unit: name, group: group.name, isChanged });
   }
 
   /** Picks one SU at a time to restart, when the SG is stable. */
@@ -118,7 +138,8 @@ export class Reconfiguration {
     const begun = changed.find(({ state }) => state.leaves);
     const isActive = ({ assignments }: Unit): boolean => assignments.some(([, { ha }]) => ha === HaState.ACTIVE);
     const chosen = begun ?? changed.find((unit) => !isActive(unit)) ?? changed[0]!;
-    const isWell = this.model.isStable(group) && !group.units.some(({ name }) => this.renewed.has(name));
+    const isComing = ({ name, state }: Unit): boolean => this.renewed.has(name) || state.awaits !== undefined;
+    const isWell = this.model.isStable(group) && !group.units.some(isComing);
     if (begun !== undefined || isWell) this.leaving.add(chosen.name);
   }
 
@@ -137,6 +158,40 @@ export class Reconfiguration {
   }
 }
 
+/** Has the nodes probe the resources that a load has added or changed. Their SUs wait until `updateWaits` has looked at them. */
+export function* markAdded(cluster: Cluster, before: Cluster): Steps {
+  for (const unit of cluster.units) {
+    const added = unit.components.filter((one) => isAdded(one, before));
+    for (const { state, outlastsProcesses } of added) if (outlastsProcesses) state.unclean = true;
+    if (added.length > 0) unit.state.awaits = '';
+    yield;
+  }
+}
+
+/** Whether the earlier configuration lacks the component, or has it elsewhere or with settings that need a restart. */
+export function isAdded({ name, configuration, unit }: Component, before: Cluster | undefined): boolean {
+  const known = before?.components.get(name);
+  if (known === undefined || known.unit.configuration.node !== unit.configuration.node) return true;
+  return known.configuration !== configuration && needsRestart(known.configuration, configuration);
+}
+
+/** Lets new and changed SUs begin when no other SU is releasing resources. Returns whether one may begin now. */
+export function* updateWaits({ groups }: Cluster, releasing: Step['releasing']): Steps<boolean> {
+  let changed = false;
+  for (const { name, units } of groups) {
+    const waiting = units.filter(({ state }) => state.awaits !== undefined);
+    if (waiting.length === 0) continue;
+    const awaited = releasing.find(({ group, isChanged }) => isChanged || group !== name);
+    for (const { state } of waiting) {
+      if (awaited === undefined) delete state.awaits;
+      else state.awaits = awaited.unit;
+    }
+    changed ||= awaited === undefined;
+    yield;
+  }
+  return changed;
+}
+
 /** Describes the effects of a new configuration for the operator. */
 export function* planOf(model: AmfModel, next: ClusterConfiguration): Steps<string[]> {
   const { configuration } = model.cluster;
@@ -149,7 +204,8 @@ export function* planOf(model: AmfModel, next: ClusterConfiguration): Steps<stri
     const known = units.get(name);
     if (known === undefined) lines.push(`${name} is new`);
     else if (!canKeepRunning(known, unit)) {
-      lines.push(`${name} is restarted with its new settings, when its SG is stable`);
+      const when = changesResources(known, unit) ? 'after a probe on all nodes' : 'when its SG is stable';
+      lines.push(`${name} is restarted with its new settings, ${when}`);
       ending.add(name);
     }
   }
@@ -240,13 +296,23 @@ function canKeepRunning(before: UnitConfiguration, next: UnitConfiguration): boo
   return !before.components.some((one, at) => needsRestart(one, next.components[at]!));
 }
 
+/** Whether an SU gets other resources, or loses a program that may go to another SG. */
+function changesResources({ components: before }: UnitConfiguration, { components: next }: UnitConfiguration): boolean {
+  return pairsOf(before, next).some(([old, fresh]) => {
+    if (old === undefined || fresh === undefined)
+      return old?.category === 'local' || outlastsProcesses((old ?? fresh)!);
+    return (outlastsProcesses(old) || outlastsProcesses(fresh)) && needsRestart(old, fresh);
+  });
+}
+
 export function needsRestart(before: ComponentConfiguration, next: ComponentConfiguration): boolean {
   return !RESTART_SETTINGS.every((key) => isSameJson(before[key], next[key]));
 }
 
-/** The SU has no assignments and no running components. */
-function isIdle({ assignments, components }: Unit): boolean {
+/** The SU has no assignments and no running components, and its node is not within the takeover delay. */
+function isIdle({ assignments, components, node, cluster }: Unit): boolean {
   return (
+    !(node.state.lingers && cluster.hasCommonRules()) &&
     assignments.length === 0 &&
     components.every(
       (one) => one.state.order === undefined && (one.state.presence === Presence.UNINSTANTIATED || isFailed(one)),

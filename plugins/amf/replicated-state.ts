@@ -4,7 +4,7 @@ import { Leftovers } from './leftovers.js';
 import type { Proposal } from './loader.js';
 import type { Effects } from './model/effects.js';
 import { AmfModel } from './model/index.js';
-import { Reconfiguration, isSameInSteps } from './reconfiguration.js';
+import { Reconfiguration, isSameInSteps, markAdded, updateWaits } from './reconfiguration.js';
 import { RecordReader } from './state-records.js';
 import { Definition } from './storage/definition.js';
 
@@ -54,17 +54,18 @@ export class AmfState {
   /** Applies as much of the next configuration as is possible now. Returns whether anything changed. */
   *reconfigure(effects: Effects): Steps<boolean> {
     if (this.next === undefined || this.model === undefined) return false;
-    const { configuration, leaving, renewed } = yield* new Reconfiguration(this.model, this.next).step();
+    const { configuration, leaving, renewed, releasing } = yield* new Reconfiguration(this.model, this.next).step();
     const isOther = !(yield* isSameInSteps(configuration, this.configuration));
     if (isOther) {
       const model = yield* AmfModel.build(configuration, effects);
       yield* model.inherit(this.model);
       this.definition.applyLocks(model.cluster);
+      if (model.cluster.hasCommonRules()) yield* markAdded(model.cluster, this.model.cluster);
       this.configuration = configuration;
       this.model = model;
       for (const unit of this.model.cluster.units) if (renewed.has(unit.name)) this.model.renew(unit);
     }
-    let changed = isOther;
+    let changed = (yield* updateWaits(this.model.cluster, releasing)) || isOther;
     for (const { name, state } of [...this.model.cluster.units, ...this.model.cluster.instances.values()]) {
       yield;
       if ((state.leaves === true) === leaving.has(name)) continue;

@@ -1,3 +1,4 @@
+import { StopFailureFencing } from 'chorale/sdk/agents';
 import {
   LATER,
   LeasedQuorum,
@@ -30,6 +31,7 @@ import { FlagStore } from './local/flag-store.js';
 import { Loader } from './local/loader.js';
 import type { Load } from './local/loader.js';
 import { Member } from './local/member.js';
+import { Retries } from './local/retries.js';
 import { Cluster } from './model/cluster.js';
 import type { Effects } from './model/cluster.js';
 import { install, introduce, mergeStates, release } from './model/membership.js';
@@ -37,8 +39,8 @@ import type { Introduction } from './model/membership.js';
 import { Readiness } from './model/readiness.js';
 import { applyRequest } from './model/requests.js';
 import { schedule } from './model/scheduler.js';
-import { ManagerState } from './model/state.js';
-import type { Report } from './model/state.js';
+import { ManagerState, nodesIn } from './model/state.js';
+import type { Report, ServiceRecord } from './model/state.js';
 import { applyReport } from './model/transitions.js';
 import { chooseConfiguration } from './model/updates.js';
 import { longestActionMsOf, stopTimeMsOf } from './node/calls.js';
@@ -53,8 +55,8 @@ import type { Explanation, Manager, ManagerEvent, ManagerRequest, ManagerStatus,
 
 const FOR_ROOT: readonly number[] = [Operations.request.id, Operations.preview.id];
 const ACTIONS: readonly string[] = [...SERVICE_ACTIONS, 'lock', 'unlock'];
-/** 1: the rules that ask `hasOlderMembers` apply. */
-const GENERATION = 1;
+/** 1: the rules that ask `hasOlderMembers` apply. 2: services that no node could start are retried. */
+const GENERATION = 2;
 const MAX_HISTORY = 500;
 /** In one message. */
 const MAX_REPORTS = 100;
@@ -82,6 +84,16 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   private readonly member: Member;
   private readonly loader: Loader;
   private readonly tools: OriginalTools;
+  private readonly retries = new Retries({
+    clock: this.clock,
+    exhausted: () => this.cluster.records.filter((one) => one.held === 'exhausted' && this.isRetried(one)),
+    retry: (service) => this.command(NodeOperations.retry, { ring: this.ringId, json: JSON.stringify(service) }),
+  });
+  private readonly stopFailures = new StopFailureFencing({
+    clock: this.clock,
+    fencing: () => this.member.fencing,
+    failures: () => this.failedStops,
+  });
   private readonly followers = new Set<OwnerId>();
   private readonly callers = new Map<number, (result: RequestResult) => void>();
   private lastCall = 0;
@@ -262,11 +274,12 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
 
   protected override activated({ ringId }: Activation): void {
     this.ringId = formatRingId(ringId);
-    this.cluster = new Cluster(this.state, this.effects, this.generation < GENERATION);
+    this.cluster = new Cluster(this.state, this.effects, this.generation < 1);
     this.installParticipants();
     if (this.state.nodes[this.nodeId]?.presence === undefined)
       this.endCalls({ code: 'tryAgain', text: 'this node has rejoined the cluster: check the status, and try again' });
     this.member.synchronized();
+    this.stopFailures.wake();
   }
 
   protected override nodeStopped(): void {
@@ -294,11 +307,13 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
       if (ring !== this.ringId) return;
       introduce(this.cluster, node, JSON.parse(json) as Introduction);
       chooseConfiguration(this.cluster);
+      this.stopFailures.wake();
       if (node === this.nodeId) this.member.introduced();
     });
     this.fromNodes(NodeOperations.report, ({ json }, node) => {
       const reports = JSON.parse(json) as Report[];
       for (const report of reports) applyReport(this.cluster, node, report);
+      if (reports.some(({ finding }) => finding === 'failed')) this.stopFailures.wake();
       if (node !== this.nodeId) return;
       for (const report of reports) this.executor.delivered(report);
       this.isReporting = false;
@@ -315,6 +330,10 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     });
     this.fromNodes(NodeOperations.saved, ({ version, hasFailed }, node) => {
       Object.assign(this.state.nodes[node]!, { saved: version, hasDiskError: hasFailed });
+    });
+    this.fromNodes(NodeOperations.retry, ({ ring, json }) => {
+      const record = this.state.services[JSON.parse(json) as string];
+      if (ring === this.ringId && record?.held === 'exhausted') delete record.held;
     });
     this.fromNodes(NodeOperations.settled, () => {
       this.state.isSettling = false;
@@ -337,6 +356,25 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   private *carryOut(): Steps {
     yield;
     this.member.update();
+    this.retries.update();
+  }
+
+  private isRetried({ policy }: ServiceRecord): boolean {
+    return this.generation >= 2 && this.configurations.definitionOf(policy.name)?.retries === true;
+  }
+
+  /** By node: a service with `fence_on_stop_failure` that it has failed to stop. */
+  private get failedStops(): Map<number, string> {
+    const { cluster, configurations } = this;
+    const failures = new Map<number, string>();
+    for (const record of cluster.records) {
+      const { name } = record.policy;
+      for (const nodeId of nodesIn(record.copies)) {
+        if (record.copies[nodeId] !== 'failed' || cluster.has(record, 'frozen')) continue;
+        if (configurations.definitionOf(name)?.fencesOnStopFailure) failures.set(nodeId, name);
+      }
+    }
+    return failures;
   }
 
   private serveClients(): void {
@@ -420,6 +458,16 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     const { nodeId, members } = this;
     const { obstacle, doesWithoutFencing, fencing } = this.member;
     const { quorate, warning: quorumWarning } = this.quorum;
-    return { nodeId, members, quorate, quorumWarning, obstacle, doesWithoutFencing, hasFencing: fencing !== undefined };
+    const isRetried = this.isRetried.bind(this);
+    return {
+      nodeId,
+      members,
+      quorate,
+      quorumWarning,
+      obstacle,
+      doesWithoutFencing,
+      hasFencing: fencing !== undefined,
+      isRetried,
+    };
   }
 }

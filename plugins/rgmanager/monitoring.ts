@@ -24,6 +24,11 @@ export const monitoring: PluginMonitoring<Manager & ServiceEngine> = {
   status: ({ status, history }) => ({
     fields: fieldsOf(status),
     warnings: status.warnings,
+    workloads: status.services.map((one) => ({
+      name: one.name,
+      state: placeText(one, status),
+      ...(one.outage && { outage: one.outage }),
+    })),
     events: history.flatMap((event) => notificationOf(event, status)).slice(-MAX_EVENTS),
   }),
   metrics: [

@@ -1,3 +1,4 @@
+import type { WorkloadOutage } from 'chorale/sdk/engine';
 import { changesOf } from './configuration/diff.js';
 import { EMPTY_CONFIGURATION, problemText } from './configuration/types.js';
 import type { RmConfiguration } from './configuration/types.js';
@@ -27,6 +28,8 @@ export interface LocalView {
   readonly doesWithoutFencing: boolean;
   /** The reason why this node may start no service. */
   readonly obstacle: string | undefined;
+  /** Whether a service is tried again after no node could start it. */
+  isRetried(record: ServiceRecord): boolean;
 }
 
 export function serviceStatusOf(cluster: Cluster, record: ServiceRecord): ServiceStatus {
@@ -66,7 +69,11 @@ export function statusOf(cluster: Cluster, view: LocalView): ManagerStatus {
   return {
     ...{ nodeId: view.nodeId, quorate: view.quorate, locked: isLocked, configVersion: policy.version },
     nodes: [...nodeIds].map((nodeId) => ({ nodeId, name: cluster.nameOf(nodeId), state: stateOf(nodeId) })),
-    services: cluster.records.map((record) => currentStatusOf(cluster, placement, record, view)),
+    services: cluster.records.map((record) => {
+      const status = currentStatusOf(cluster, placement, record, view);
+      const outage = outageOf(cluster, record, status, view);
+      return outage === undefined ? status : { ...status, outage };
+    }),
     warnings: warningsOf(cluster, view),
   };
 }
@@ -119,6 +126,30 @@ export function previewOf(cluster: Cluster, current = EMPTY_CONFIGURATION, next:
   return { errors, warnings, changes };
 }
 
+function outageOf(
+  cluster: Cluster,
+  record: ServiceRecord,
+  status: ServiceStatus,
+  view: LocalView,
+): WorkloadOutage | undefined {
+  const { name, state, frozen, owner, reason } = status;
+  const isWanted = state !== 'disabled' && !cluster.has(record, 'disabled') && record.held !== 'stopped';
+  if (!isWanted || frozen || record.isRemoved === true) return undefined;
+  const remedy = `see chorale rgmanager explain ${name}`;
+  if (!view.quorate) return { cause: 'this node is not quorate, and knows nothing of the other partitions', remedy };
+  if (state === 'started' || state === 'migrating') return undefined;
+  const isBusy = state === 'starting' || state === 'stopping';
+  const error = record.reason.includes('has failed') ? { lastError: record.reason } : {};
+  if (isBusy) return { cause: `it is ${state} on ${cluster.nameOf(owner!)}`, ...error, remedy };
+  if (state === 'failed') {
+    const cause = `it waits for a stop by hand, or for chorale fence node ${cluster.nameOf(record.lastOwner)}`;
+    return { cause, ...error, remedy };
+  }
+  if (record.held !== 'exhausted') return { cause: reason, ...error, remedy };
+  const next = view.isRetried(record) ? 'it is tried again after a pause' : 'it waits until it is enabled';
+  return { cause: `no node could start it, and ${next}`, ...error, remedy };
+}
+
 /** The status with what the service waits for. */
 function currentStatusOf(
   cluster: Cluster,
@@ -139,7 +170,10 @@ function currentStatusOf(
   const waits = update === 'startChanged' ? placement.releaseObstacle(record) : undefined;
   if (waits !== undefined) return { ...status, reason: `its update waits: ${waits.text}` };
   if (owner !== 0 || state === 'disabled' || held === 'stopped') return status;
-  if (held === 'exhausted') return { ...status, reason: `no node could start it; ${reason}. Enable it to try again` };
+  if (held === 'exhausted') {
+    const next = view.isRetried(record) ? 'It is tried again after a pause' : 'Enable it to try again';
+    return { ...status, reason: `no node could start it; ${reason}. ${next}` };
+  }
   if (!view.quorate) return { ...status, reason: 'this node is not quorate' };
   return { ...status, reason: (placement.obstacle(record) ?? placement.noNodeObstacle(record)).text };
 }

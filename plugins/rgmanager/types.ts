@@ -1,3 +1,5 @@
+import type { WorkloadOutage } from 'chorale/sdk/engine';
+
 /** The states of a service, with the numbers that rgmanager's tools know them by. */
 export const STATE_NUMBERS = {
   stopped: 110,
@@ -89,6 +91,8 @@ export interface ServiceStatus {
   /** The reason for its state, or the event that it waits for. */
   readonly reason: string;
   readonly domain?: string | undefined;
+  /** It is wanted, but running nowhere. Events never have this. */
+  readonly outage?: WorkloadOutage;
 }
 
 /**

@@ -10,7 +10,7 @@ export function addConfigCommand(program: Command, context: CommandContext, push
   const config = withJson(
     program
       .command('config')
-      .summary('print the effective configuration, or compare two')
+      .summary('show, compare, push or roll back the configuration')
       .description(
         'Reads a configuration as the daemon does and prints the effective settings, including defaults and computed values. ' +
           'Timeouts are the values in effect, as under "runtime.config." in cmap. Given two files, it prints the differences ' +

@@ -41,6 +41,11 @@ const FAMILIES: readonly Family[] = [
       );
     };
   }),
+  family(CLUSTER, 'config', async () => {
+    const { addConfigCommand } = await import('./config.js');
+    const { pushFamily } = await import('../../management/cli/index.js');
+    return (program, context) => addConfigCommand(program, context, pushFamily);
+  }),
   family(CLUSTER, 'key', async () => (await import('../../management/cli/key.js')).keyFamily),
   family(NODE, 'status top dump reload leave', async () => (await import('./node.js')).nodeFamily),
   family(NODE, 'list', async () => (await import('./list.js')).listFamily),
@@ -63,11 +68,6 @@ const FAMILIES: readonly Family[] = [
   family(TOOLS, 'keygen', async () => (await import('./keygen.js')).keygenFamily),
   family(TOOLS, 'notify', async () => (await import('./notify.js')).notifyFamily),
   family(TOOLS, 'blackbox', async () => (await import('./log.js')).blackboxFamily),
-  family(OFFLINE, 'config', async () => {
-    const { addConfigCommand } = await import('./config.js');
-    const { pushFamily } = await import('../../management/cli/index.js');
-    return (program, context) => addConfigCommand(program, context, pushFamily);
-  }),
   family(OFFLINE, 'dev', async () => (await import('./dev.js')).devFamily),
   family(OFFLINE, 'demo replay proto', async () => (await import('./offline.js')).offlineFamily),
   family(OFFLINE, 'systemd', async () => (await import('./systemd.js')).systemdFamily),

@@ -24,10 +24,10 @@ export const nodeFamily: CommandFamily = (program, context) => {
       .command('status')
       .summary('show the status of the node and the cluster')
       .description(
-        'Shows the node, its ring and members with their votes, quorum, links, rates and totals, services, clients and ' +
-          'groups, and warnings (lines that start with "!").',
+        'Shows the node, quorum, the members, where each application runs, and at the end the warnings (lines that start ' +
+          'with "!"). Links, rates, totals, services, clients and groups appear as far as they fit into 24 lines.',
       )
-      .option('-a, --all', 'show all clients and groups')
+      .option('-a, --all', 'show every detail, also beyond 24 lines')
       .option('--check', 'exit with 4 if there is a warning, for monitoring'),
   ).action(async (options: StatusFlags) => {
     const overview = await withControl(daemon(), (control) => control.overview());

@@ -4,6 +4,7 @@ import { printable } from '../../base/printable.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import type { PluginView } from '../../protocol/control.proto.js';
 import { durableSection } from './durable-views.js';
+import { outageWarnings, workloadViews } from './workload-views.js';
 
 /** Limits of one plugin's section, so that the overview fits into a response whatever a hook returns. */
 const MAX_LINES = 50;
@@ -36,7 +37,10 @@ export function synchronous<T>(result: T): T {
 export function pluginViews(services: readonly HostedService[]): PluginView[] {
   return services
     .map(viewOf)
-    .filter((view) => view.fields.length + view.warnings.length + view.commands.length > 0 || view.notifications);
+    .filter(
+      (view) =>
+        view.fields.length + view.warnings.length + view.commands.length > 0 || view.notifications || view.workloads,
+    );
 }
 
 function viewOf(service: HostedService): PluginView {
@@ -46,11 +50,13 @@ function viewOf(service: HostedService): PluginView {
       fields = {},
       warnings = [],
       events,
+      workloads,
     } = (service.running && synchronous(monitoring?.status?.(service.engine))) || {};
     const durable = durableSection(service);
     const all = Object.entries({ ...durable.fields, ...fields });
     if (all.length > MAX_LINES) all.splice(MAX_LINES, Infinity, ['...', `${all.length - MAX_LINES} more`]);
     return {
+      workloads: workloads && workloadViews(workloads, line),
       fields: all.map(([name, value]) => ({ name: line(name), value: line(value) })),
       warnings: [...(durable.warnings ?? []), ...warnings].slice(0, MAX_LINES).map(line),
       events: events?.slice(-MAX_EVENTS).map(({ id, state, nodeId = 0, subject, text, endState = '', timeMs = 0 }) => ({
@@ -74,9 +80,15 @@ function viewOf(service: HostedService): PluginView {
   return {
     service: service.name,
     fields: [...(section?.fields ?? []), ...assumed],
-    warnings: [...conflicts.map(line), ...(section?.warnings ?? []), ...failed],
+    warnings: [
+      ...(section?.workloads ? outageWarnings(section.workloads) : []),
+      ...conflicts.map(line),
+      ...(section?.warnings ?? []),
+      ...failed,
+    ],
     commands: Object.entries(commands).map(([name, url]) => ({ name, value: String(url) })),
     ...(section?.events && { notifications: { events: section.events } }),
+    ...(section?.workloads && { workloads: section.workloads }),
   };
 }
 

@@ -44,6 +44,7 @@ export type {
   PluginMonitoring,
   StatusSection,
 } from '../../host/plugin-monitoring.js';
+export type { Workload, WorkloadOutage } from '../../host/workload.js';
 export type { ListedProcess } from '../../protocol/lists.js';
 
 // Replicated state

@@ -99,9 +99,9 @@ function assertStopped(application: Application): void {
 }
 
 export function reasonOf({ groups, instances }: Application): string {
-  const errors = groups.map((one) => (one as { lastError?: string }).lastError);
+  const errors = groups.map((one) => one.lastError);
   return printable(
-    [...errors, ...instances.map((one) => (one as { outage?: string }).outage)].find(Boolean) ?? 'see the log',
+    [...errors, ...instances.map((one) => one.outage)].find(Boolean) ?? 'see the log',
   );
 }
 
@@ -114,6 +114,6 @@ function stateOf(application: Application | undefined): string {
           `${shortOf(name)} is ${presence === 'TERMINATING' ? 'stopping' : 'starting'} on ${shortOf(node)}`,
       ),
   );
-  const outage = application?.instances.map((one) => (one as { outage?: string }).outage).find(Boolean);
+  const outage = application?.instances.map((one) => one.outage).find(Boolean);
   return printable(changing.join(', ') || (outage ?? 'other changes are in progress'));
 }

@@ -1,4 +1,4 @@
-import { tableLines } from 'chorale/sdk/cli';
+import { printable, tableLines } from 'chorale/sdk/cli';
 import type { Style } from 'chorale/sdk/cli';
 import type { AmfTree } from '../index.js';
 import { shortOf } from './names.js';
@@ -58,6 +58,9 @@ function applicationLines({ name, admin, groups, instances }: Application, style
     ...tableLines(['SU', 'node', 'state', 'SIs', 'components'], units, style).map(indented),
     '',
     ...tableLines(['SI', 'assignment', 'active', 'standby'], work, style).map(indented),
+    ...instances.flatMap(({ name: si, outage }) =>
+      outage === undefined ? [] : indented(style.red(`${shortOf(si)} is running nowhere: ${printable(outage)}`)),
+    ),
   ];
 }
 

@@ -1,6 +1,8 @@
 import { parseResourceAgent } from 'chorale/sdk/agents';
+import type { AdvisedTimeouts } from 'chorale/sdk/agents';
 import type { Entry } from './tree.js';
-import type { AgentConfiguration, ClusterConfiguration, ComponentConfiguration } from './types.js';
+import { AGENT_TIMEOUTS } from './types.js';
+import type { AgentConfiguration, AgentTimeout, ClusterConfiguration, ComponentConfiguration } from './types.js';
 
 /** The settings that make up a component's `agent`. */
 export const AGENT_KEYS = ['agent', 'parameters', 'monitorInterval', 'monitorTimeout'];
@@ -21,6 +23,7 @@ export function agentSettings(
   if (own === undefined) throw bad(any.line, `${any.key} needs an agent`);
   if (conflict !== undefined) throw bad(conflict.line, `it has an agent and ${conflict.key}: keep one`);
   if (component['category'] !== 'local') throw bad(own.line, 'with an agent its category must be local');
+  const advised = AGENT_TIMEOUTS.filter((key) => find(key, 'commandTimeout') === undefined);
   const agent = {
     name: component['agent'],
     parameters: component['parameters'],
@@ -38,10 +41,41 @@ export function agentSettings(
   }
   // A node of an earlier release knows no agents, but gets this configuration when it joins. With this command it fails to start the
   // component at once, and agrees with the other nodes on whether a changed one needs a restart.
-  return { agent, instantiate: ['false', agent.name, ...names.map((name) => `${name}=${agent.parameters[name]}`)] };
+  return {
+    agent: advised.length > 0 ? { ...agent, advised } : agent,
+    instantiate: ['false', agent.name, ...names.map((name) => `${name}=${agent.parameters[name]}`)],
+  };
 }
 
 export function usesAgents({ applications }: ClusterConfiguration): boolean {
   const units = applications.flatMap(({ groups }) => groups.flatMap((group) => group.units));
   return units.some(({ components }) => components.some(({ agent }) => agent !== undefined));
+}
+
+const ADVICE = {
+  instantiateTimeout: 'startMs',
+  terminateTimeout: 'stopMs',
+  cleanupTimeout: 'stopMs',
+  monitorTimeout: 'monitorMs',
+} as const;
+
+/** The written timeout, or else the agent's advice if that is known. */
+export function timeoutIn(component: ComponentConfiguration, key: AgentTimeout, advice?: AdvisedTimeouts): number {
+  if (advice !== undefined && component.agent?.advised?.includes(key)) return advice[ADVICE[key]];
+  return key === 'monitorTimeout' ? component.agent!.monitorTimeout : component[key];
+}
+
+/** The configuration as a release that takes no advice reads it from the same file. */
+export function withoutAdvice(configuration: ClusterConfiguration): ClusterConfiguration {
+  if (!usesAgents(configuration)) return configuration;
+  const omit = (key: string, value: unknown): unknown =>
+    (key === 'advised' && Array.isArray(value)) || (key === 'extendsTakeoverDelay' && value === true)
+      ? undefined
+      : value;
+  return JSON.parse(JSON.stringify(configuration, omit)) as ClusterConfiguration;
+}
+
+/** Whether the component may be active without any process, as an address is. */
+export function outlastsProcesses({ agent, category, command, cleanup }: ComponentConfiguration): boolean {
+  return agent !== undefined || (category === 'local' && command.length === 0 && cleanup.length > 0);
 }

@@ -3,7 +3,7 @@ import { ARGUMENTS, CLUSTER } from './directives.js';
 import type { Directive, EntityClass } from './directives.js';
 import { AmfConfigurationError, quotedWordsOf, wordsOf } from './tree.js';
 import type { Entry, Value } from './tree.js';
-import type { ClusterConfiguration } from './types.js';
+import type { AgentConfiguration, ClusterConfiguration } from './types.js';
 
 type Entity = Record<string, unknown>;
 
@@ -24,6 +24,7 @@ export class Builder {
   private readonly components = new Map<Entry, Entity>();
   /** After a daemon's death its agents need up to this long to stop their resources. */
   private longestAgentCleanup = 0;
+  private hasAdvisedCleanup = false;
 
   constructor(
     private readonly file: string,
@@ -32,7 +33,10 @@ export class Builder {
 
   cluster(name: string, line: number, entries: readonly Entry[]): ClusterConfiguration {
     const cluster = this.entity(CLUSTER, { key: 'cluster', name, line, entries }, '');
-    if (!entries.some(({ key }) => key === 'takeoverDelay')) cluster['takeoverDelay'] = this.longestAgentCleanup;
+    if (!entries.some(({ key }) => key === 'takeoverDelay')) {
+      cluster['takeoverDelay'] = this.longestAgentCleanup;
+      if (this.hasAdvisedCleanup) cluster['extendsTakeoverDelay'] = true;
+    }
     return cluster as unknown as ClusterConfiguration;
   }
 
@@ -79,6 +83,8 @@ export class Builder {
     );
     if ('agent' in used)
       this.longestAgentCleanup = Math.max(this.longestAgentCleanup, used['cleanupTimeout'] as number);
+    if ((used['agent'] as AgentConfiguration | undefined)?.advised?.includes('cleanupTimeout'))
+      this.hasAdvisedCleanup = true;
     this.components.set(entry, used);
     return used;
   }

@@ -36,6 +36,8 @@ export interface ClusterConfiguration {
   readonly name: string;
   readonly startupTimeout: number;
   readonly takeoverDelay: number;
+  /** `takeoverDelay` is not written, and grows to the stop timeouts that agents advise. */
+  readonly extendsTakeoverDelay?: true;
   readonly nodes: readonly NodeConfiguration[];
   readonly applications: readonly ApplicationConfiguration[];
 }
@@ -133,7 +135,12 @@ export interface AgentConfiguration {
   /** 0: it is not monitored. */
   readonly monitorInterval: number;
   readonly monitorTimeout: number;
+  /** The timeouts that are not written. The agent's advice replaces their values, which are those of earlier releases. */
+  readonly advised?: readonly AgentTimeout[];
 }
+
+export const AGENT_TIMEOUTS = ['instantiateTimeout', 'terminateTimeout', 'cleanupTimeout', 'monitorTimeout'] as const;
+export type AgentTimeout = (typeof AGENT_TIMEOUTS)[number];
 
 export interface HealthCheckConfiguration {
   readonly name: string;

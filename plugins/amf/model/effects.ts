@@ -9,6 +9,10 @@ export interface Effects {
   hasEarlierRules?(): boolean;
   /** A member lacks the rules of generation 3: the order of stops, and handovers. */
   hasUnorderedStops?(): boolean;
+  /** A member lacks the rules of generation 4, which are those that AMF has in common with the resource manager. */
+  lacksCommonRules?(): boolean;
+  /** Whether the work of a lost node waits for its fencing. */
+  usesFencing?(): boolean;
   /** Whether a member is drained, or about to stop. */
   isDeparting?(member: number): boolean;
   /** Whether a node may have a component of the SG active outside its assignments. */

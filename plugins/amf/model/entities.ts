@@ -1,3 +1,4 @@
+import type { AdvisedTimeouts } from 'chorale/sdk/agents';
 import type { Steps } from 'chorale/sdk/engine';
 import type {
   ClusterConfiguration,
@@ -8,6 +9,7 @@ import type {
   UnitConfiguration,
   WorkConfiguration,
 } from '../configuration/types.js';
+import { outlastsProcesses, timeoutIn } from '../configuration/agents.js';
 import { levelsOf } from '../configuration/levels.js';
 import { AdminState, HaState, Presence } from '../states.js';
 import type { Effects } from './effects.js';
@@ -61,6 +63,8 @@ export class Cluster implements Administered {
   readonly proxied: Component[] = [];
   readonly groups: Group[] = [];
   readonly units: Unit[] = [];
+  /** The result of `takeoverDelay` with advice, until that changes. */
+  private extendedDelay: number | undefined;
 
   private constructor(
     readonly configuration: ClusterConfiguration,
@@ -107,6 +111,30 @@ export class Cluster implements Administered {
 
   ordersStops(): boolean {
     return this.effects.hasUnorderedStops?.() !== true;
+  }
+
+  hasCommonRules(): boolean {
+    return this.effects.lacksCommonRules?.() !== true;
+  }
+
+  /** With fencing, nobody relies on the stops of a lost node. */
+  get extendsTakeoverDelay(): boolean {
+    return this.configuration.extendsTakeoverDelay === true && this.hasCommonRules() && !this.effects.usesFencing?.();
+  }
+
+  get takeoverDelay(): number {
+    const { takeoverDelay } = this.configuration;
+    if (!this.extendsTakeoverDelay) return takeoverDelay;
+    return (this.extendedDelay ??= [...this.components.values()].reduce(
+      (longest, { configuration, state: { advice } }) =>
+        advice === undefined ? longest : Math.max(longest, timeoutIn(configuration, 'cleanupTimeout', advice)),
+      takeoverDelay,
+    ));
+  }
+
+  advise({ state }: Component, advice: AdvisedTimeouts): void {
+    if (state.advice?.stopMs !== advice.stopMs) this.extendedDelay = undefined;
+    state.advice = advice;
   }
 
   isDeparting(member: number): boolean {
@@ -272,7 +300,8 @@ export class Unit implements Administered {
 
   get mayBeStarted(): boolean {
     const { node, state } = this;
-    return node.isUp && !node.departs && !state.leaves && !someAbove(this, (admin) => admin === LOCKED_INSTANTIATION);
+    const isHeld = node.departs || state.leaves || state.awaits !== undefined;
+    return node.isUp && !isHeld && !someAbove(this, (admin) => admin === LOCKED_INSTANTIATION);
   }
 
   get presence(): Presence {
@@ -311,7 +340,8 @@ export class Unit implements Administered {
   get isInService(): boolean {
     const { presence } = this;
     const isThere = presence === Presence.INSTANTIATED || presence === Presence.RESTARTING;
-    return isThere && this.node.isUp && !this.node.state.disabled && !this.state.disabled && this.isUnlocked;
+    const isEnabled = !this.node.state.disabled && !this.state.disabled;
+    return isThere && this.node.isUp && isEnabled && this.isUnlocked && this.state.awaits === undefined;
   }
 
   get assignments(): readonly (readonly [string, AssignmentRecord])[] {
@@ -351,6 +381,10 @@ export class Component {
 
   get isProxied(): boolean {
     return this.configuration.category === 'proxied';
+  }
+
+  get outlastsProcesses(): boolean {
+    return outlastsProcesses(this.configuration);
   }
 
   get cluster(): Cluster {

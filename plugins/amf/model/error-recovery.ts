@@ -1,9 +1,10 @@
+import { RETRY_MEMORY_MS, retryPauseMs } from 'chorale/sdk/agents';
 import type { Recovery as Reaction } from '../configuration/types.js';
 import { HaState, Presence } from '../states.js';
 import type { Effects } from './effects.js';
 import type { AmfNode, Cluster, Component, Unit } from './entities.js';
 import type { LifeCycle } from './life-cycle.js';
-import { isFailed } from './life-cycle.js';
+import { hasFailedToStop, isFailed, noteError } from './life-cycle.js';
 
 /** Error recovery: applies the recommended recovery, and escalates when that has not helped before. */
 export class Recovery {
@@ -31,6 +32,7 @@ export class Recovery {
     if (isDownAlready && wanted === 'component_restart') return;
     this.effects.log('warning', node, `${component.name} has failed: ${cause}`);
     this.effects.failed?.(component);
+    noteError(component, cause);
     switch (wanted) {
       case 'node_switchover':
         this.nodeRecoveries++;
@@ -90,15 +92,44 @@ export class Recovery {
   /** Re-enables an SU whose SIs have been reassigned. Returns whether it did. */
   repairUnit(unit: Unit): boolean {
     const { state, group, node } = unit;
+    if (state.disabled && group.configuration.retry) this.pauseBeforeRetry(unit);
     if (!state.disabled || node.state.disabled || !node.isUp || !group.configuration.autoRepair) return false;
     if (!isEmpty(unit) || unit.components.some(isFailed)) return false;
     this.repaired(unit);
     return true;
   }
 
+  /** The timer of an SU with `retry` has expired: it has ended a pause, or else the time for which retries are counted. */
+  retry(unit: Unit): void {
+    const { state, components } = unit;
+    if (!state.pauses) return void delete state.retries;
+    delete state.pauses;
+    this.effects.timer(`retry ${unit.name}`, RETRY_MEMORY_MS);
+    if (!unit.group.configuration.retry) return;
+    const stuck = components.filter(hasFailedToStop);
+    if (stuck.length === 0 && isEmpty(unit)) this.repaired(unit);
+    for (const component of stuck) {
+      // It keeps its CSIs until a stop has succeeded.
+      component.state.fails = true;
+      this.lifeCycle.restart(component, false);
+    }
+  }
+
+  private pauseBeforeRetry(unit: Unit): void {
+    const { state, components, node } = unit;
+    if (state.pauses || !node.isUp || !this.cluster.hasCommonRules()) return;
+    if (!components.some(hasFailedToStop) && !(isEmpty(unit) && components.some(isFailed))) return;
+    const pauseMs = retryPauseMs(state.retries ?? 0);
+    state.retries = (state.retries ?? 0) + 1;
+    state.pauses = true;
+    this.effects.timer(`retry ${unit.name}`, pauseMs);
+    this.effects.log('notice', node, `${unit.name} is tried again in ${pauseMs / 1000} s`);
+  }
+
   /** Clears the failure state of an SU. */
   repaired(unit: Unit): void {
     delete unit.state.disabled;
+    delete unit.state.pauses;
     for (const component of unit.components) {
       const { state } = component;
       state.attempts = 0;

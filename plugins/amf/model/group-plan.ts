@@ -7,7 +7,7 @@ import type { Placement } from './placement.js';
 import { without } from './records.js';
 import type { AssignmentRecord } from './records.js';
 import { isWorking, servesAsProxy, sharesProgram } from './stop-order.js';
-import { isSettled } from './work-state.js';
+import { isSettled, workersOf } from './work-state.js';
 
 const { ACTIVE, STANDBY, QUIESCED, QUIESCING } = HaState;
 
@@ -39,7 +39,11 @@ export class GroupPlan {
     for (const phase of PHASES) {
       const steps = group.units.flatMap((unit) => instances.flatMap((one) => stepOf(unit, one, placement, phase)));
       // The phases before this one only take work away.
-      if (steps.some(({ ha }) => ha === ACTIVE) && this.effects.hasLeftovers?.(group)) return false;
+      if (
+        steps.some(({ ha }) => ha === ACTIVE) &&
+        (this.effects.hasLeftovers?.(group) || group.units.some(isBeingProbed))
+      )
+        return false;
       if (phase === 'quiesce' && steps.length > 0) return this.quiesce(steps, placement);
       const possible = steps.filter((step) => this.take(step, placement));
       if (possible.length > 0) return true;
@@ -187,6 +191,8 @@ export class GroupPlan {
       delete instance.state.yields;
     }
     this.rank(group, placement);
+    if (state.lastError !== undefined && group.instances.every((one) => workersOf(one).length > 0))
+      delete state.lastError;
     for (const unit of group.units) {
       if (unit.isInService && !units.includes(unit)) {
         unit.state.admitted = true;
@@ -229,6 +235,12 @@ function isBlocked(group: Group, { name }: Instance): boolean {
 /** A component has failed over, and its cleanup is still running. */
 function isBeingCleaned(unit: Unit): boolean {
   return unit.assignments.length > 0 && unit.components.some(({ state }) => state.fails && state.order !== undefined);
+}
+
+/** Its node has yet to report that a resource is stopped there. */
+function isBeingProbed({ node, state, components, cluster }: Unit): boolean {
+  if (!node.isUp || state.awaits !== undefined || !cluster.hasCommonRules()) return false;
+  return components.some((one) => one.state.unclean && one.outlastsProcesses && !isFailed(one));
 }
 
 /** Whether the SI may be assigned at all. */

@@ -1,3 +1,4 @@
+import type { AdvisedTimeouts } from 'chorale/sdk/agents';
 import { finishSteps } from 'chorale/sdk/engine';
 import type { Steps } from 'chorale/sdk/engine';
 import { RECOVERIES } from '../configuration/types.js';
@@ -10,7 +11,7 @@ import type { Effects } from './effects.js';
 import { Cluster } from './entities.js';
 import type { AmfNode, Application, Component, Group, Instance, Unit } from './entities.js';
 import { GroupPlan } from './group-plan.js';
-import { LifeCycle } from './life-cycle.js';
+import { LifeCycle, noteError } from './life-cycle.js';
 import { Recovery } from './error-recovery.js';
 import { waitsForProxy } from './proxies.js';
 import type { Call, Order } from './records.js';
@@ -20,6 +21,14 @@ import { isServed, isSettled } from './work-state.js';
 const MAX_ROUNDS = 10_000;
 /** These timers only reset an error counter, which triggers nothing. */
 const COUNTER_TIMERS = ['node', 'unit', 'restarts'];
+
+/** What a node reports with the result of an order. `Report` describes the fields. */
+interface OrderDetails {
+  readonly cancelled?: boolean;
+  readonly ineligible?: boolean;
+  readonly cause?: string;
+  readonly advice?: AdvisedTimeouts | undefined;
+}
 
 /**
  * The AMF entities and their state machine. The model is the same on every node because only ordered events change it. After each
@@ -112,15 +121,36 @@ export class AmfModel {
   /** Resets an SU without assignments, so that it starts with its current configuration. */
   renew(unit: Unit): void {
     for (const component of unit.components) this.lifeCycle.lost(component);
-    unit.state = { admin: unit.state.admin, restarts: 0, unitRestarts: 0, assignments: {} };
+    const { admin, awaits } = unit.state;
+    unit.state = { admin, restarts: 0, unitRestarts: 0, assignments: {}, ...(awaits !== undefined && { awaits }) };
   }
 
   /** A lost node may still run components: delay the takeover for as long as it may need to detect its isolation. */
-  private linger(node: AmfNode): void {
-    const { takeoverDelay } = this.cluster.configuration;
-    if (takeoverDelay === 0) return;
+  private linger(node: AmfNode, waitedMs = 0): void {
+    const { takeoverDelay, extendsTakeoverDelay } = this.cluster;
+    if (takeoverDelay <= waitedMs) return;
     node.state.lingers = true;
-    this.effects.timer(`lingers ${node.name}`, takeoverDelay);
+    if (extendsTakeoverDelay) node.state.lingersMs = takeoverDelay;
+    this.effects.timer(`lingers ${node.name}`, takeoverDelay - waitedMs);
+  }
+
+  /** After a start of all nodes, the agents' advice arrives while the delay runs. */
+  private lingered(node: AmfNode): void {
+    const { lingers, lingersMs } = node.state;
+    delete node.state.lingers;
+    delete node.state.lingersMs;
+    if (lingers && lingersMs !== undefined) this.linger(node, lingersMs);
+  }
+
+  /** A member that lacks the common rules has joined, and would neither follow nor end what these fields say. */
+  dropCommonRules(): void {
+    for (const { state } of this.cluster.nodes) delete state.lingersMs;
+    for (const { state } of this.cluster.groups) delete state.lastError;
+    for (const { state } of this.cluster.units) {
+      delete state.awaits;
+      delete state.retries;
+      delete state.pauses;
+    }
   }
 
   /** Resets a node whose components are gone. */
@@ -133,11 +163,18 @@ export class AmfModel {
   }
 
   /** Applies the result of an order, unless the order is stale. */
-  ordered(name: string, id: number, ok: boolean, cancelled = false, ineligible = false): void {
+  ordered(
+    name: string,
+    id: number,
+    ok: boolean,
+    { cancelled, ineligible, cause = '', advice }: OrderDetails = {},
+  ): void {
     const component = this.cluster.components.get(name);
     const order = component?.state.order;
     if (component === undefined || order?.id !== id) return;
     this.touch(component);
+    if (advice !== undefined && this.cluster.hasCommonRules()) this.cluster.advise(component, advice);
+    if (!ok && !cancelled) noteError(component, cause);
     if (cancelled && !this.effects.hasOlderMembers?.()) this.lifeCycle.cancelled(component);
     else if (ineligible && !this.cluster.hasEarlierRules()) this.lifeCycle.ineligible(component);
     else this.done(component, order, ok);
@@ -266,7 +303,10 @@ export class AmfModel {
       if (group?.state.adjustsSoon) group.state.adjusts = true;
     } else if (what === 'lingers') {
       const node = this.cluster.nodes.find((one) => one.name === name);
-      if (node !== undefined) delete node.state.lingers;
+      if (node !== undefined) this.lingered(node);
+    } else if (what === 'retry') {
+      const unit = this.cluster.units.find((one) => one.name === name);
+      if (unit !== undefined) this.recovery.retry(unit);
     } else this.recovery.forget(what, name);
   }
 

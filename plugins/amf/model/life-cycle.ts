@@ -3,7 +3,7 @@ import type { Effects } from './effects.js';
 import type { Component, Duty, Unit } from './entities.js';
 import { proxyOf } from './proxies.js';
 import type { Order } from './records.js';
-import { awaitsHigherLevel, outlastsOthers } from './stop-order.js';
+import { awaitsHigherLevel, losesLowerLevel, outlastsOthers } from './stop-order.js';
 import { isNeeded, left } from './work-state.js';
 
 const {
@@ -15,9 +15,21 @@ const {
   INSTANTIATION_FAILED,
   TERMINATION_FAILED,
 } = Presence;
+const MAX_ERROR_LENGTH = 500;
 
 export function isFailed({ state }: Component): boolean {
   return state.presence === INSTANTIATION_FAILED || state.presence === TERMINATION_FAILED;
+}
+
+export function hasFailedToStop({ state }: Component): boolean {
+  return state.presence === TERMINATION_FAILED;
+}
+
+/** Keeps the cause for the warning that an SI runs nowhere. */
+export function noteError({ unit, configuration, cluster }: Component, cause: string): void {
+  if (!cluster.hasCommonRules() || cause === '') return;
+  const text = `${configuration.name} on ${unit.node.configuration.name}: ${cause}`;
+  unit.group.state.lastError = text.slice(0, MAX_ERROR_LENGTH);
 }
 
 /** False if an operator has locked its SU and the component is not needed for a switchover. */
@@ -105,6 +117,7 @@ export class LifeCycle {
     const { state, unit } = component;
     const { node } = unit;
     if (state.order !== undefined || state.waits || !node.isUp || isFailed(component)) return false;
+    if (unit.state.awaits !== undefined) return false;
     if (state.unclean) {
       this.order(component, 'cleanup');
       return true;
@@ -154,7 +167,7 @@ export class LifeCycle {
 
   private isWanted(component: Component, duties: readonly Duty[] | undefined): boolean {
     const { unit } = component;
-    if (!component.isPreInstantiable) return isNeeded(component, duties);
+    if (!component.isPreInstantiable) return isNeeded(component, duties) && !losesLowerLevel(component);
     if (unit.assignments.length > 0) return true;
     return unit.mayBeStarted && isPreferredInService(unit) && !unit.components.some(isFailed);
   }

@@ -1,3 +1,4 @@
+import type { AdvisedTimeouts } from 'chorale/sdk/agents';
 import type { AdminState, CsiFlags, HaState, Presence, Transition } from '../states.js';
 
 /** A life-cycle action for the component's node, which reports the result by id. */
@@ -45,6 +46,8 @@ export interface ComponentRecord {
   proxy?: string;
   /** The library handle that asked for one callback per CSI. It applies while that handle is the owner. */
   namedFor?: string;
+  /** What its agent advises on its node, if a timeout is not written. */
+  advice?: AdvisedTimeouts;
   /** By CSI: the accepted HA state. */
   held: Record<string, HaState>;
   calls: Call[];
@@ -68,6 +71,11 @@ export interface UnitRecord {
   leaves?: true;
   /** The SU may get assignments: it was in service when its SG began the current step. */
   admitted?: true;
+  /** A load has added or changed the SU. It does nothing until this other SU has stopped, which may have the same resources. */
+  awaits?: string;
+  /** With `retry`: the number of recent retries, and whether the pause before the next one is running. */
+  retries?: number;
+  pauses?: true;
   restarts: number;
   unitRestarts: number;
   assignments: Record<string, AssignmentRecord>;
@@ -82,6 +90,8 @@ export interface GroupRecord {
   /** SIs move back to the best SUs: now, or after the probation period. */
   adjusts?: true;
   adjustsSoon?: true;
+  /** The latest failure of a component since all SIs were active. */
+  lastError?: string;
 }
 
 export interface InstanceRecord {
@@ -107,6 +117,8 @@ export interface NodeRecord {
   reboots?: true;
   /** The node is lost, and may not have detected yet that it must kill its components. */
   lingers?: true;
+  /** The delay that its timer covers, if advice may still extend that. */
+  lingersMs?: number;
 }
 
 export interface AdminRecord {

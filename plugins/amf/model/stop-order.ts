@@ -78,3 +78,27 @@ function departingProxiedOf({ cluster, name, state, isProxied }: Component): Com
 export function isAlive({ isRunning, state }: Component): boolean {
   return isRunning || state.order !== undefined;
 }
+
+/** Whether a component has to stop because a resource of a lower level is cleaned up, as a database must before its file system. */
+export function losesLowerLevel({ unit, configuration, cluster, isAware }: Component): boolean {
+  if (!unit.hasLevels || isAware || !cluster.hasCommonRules()) return false;
+  return unit.components.some(
+    (other) =>
+      other.configuration.level < configuration.level &&
+      other.state.order?.kind === 'cleanup' &&
+      other.outlastsProcesses,
+  );
+}
+
+/** Whether the node has to delay a component's stop for those of higher levels. The cleanup of a mere process never waits. */
+export function awaitsStopsAbove(component: Component): boolean {
+  const { unit, configuration, state } = component;
+  if (!unit.hasLevels || component.isAware) return false;
+  if (state.order?.kind === 'cleanup' && !component.outlastsProcesses) return false;
+  const isStopping = (other: Component): boolean =>
+    (other.state.order !== undefined && other.state.order.kind !== 'instantiate') ||
+    (isAlive(other) && losesLowerLevel(other));
+  return unit.components.some(
+    (other) => other.configuration.level > configuration.level && !other.isProxied && isStopping(other),
+  );
+}

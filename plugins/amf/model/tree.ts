@@ -22,6 +22,7 @@ export function* treeOf(
   assignmentOf: (instance: Instance) => Assignment,
   awaitingFence: readonly number[],
   leftovers: readonly FailedLeftovers[],
+  outageOf: (instance: Instance) => string | undefined,
 ): Steps<AmfTree> {
   const applications: ReturnType<typeof applicationTree>[] = [];
   for (const application of cluster.applications) {
@@ -30,7 +31,7 @@ export function* treeOf(
       groups.push(groupTree(group));
       yield;
     }
-    applications.push(applicationTree(application, groups, assignmentOf));
+    applications.push(applicationTree(application, groups, assignmentOf, outageOf));
   }
   return {
     name: cluster.name,
@@ -58,6 +59,7 @@ function applicationTree(
   application: Application,
   groups: ReturnType<typeof groupTree>[],
   assignmentOf: (instance: Instance) => Assignment,
+  outageOf: (instance: Instance) => string | undefined,
 ) {
   const { name, state, instances } = application;
   return {
@@ -71,12 +73,25 @@ function applicationTree(
       assignment: nameOf(AssignmentState, assignmentOf(instance)),
       active: instance.holders(HaState.ACTIVE).map((unit) => unit.name),
       standby: instance.holders(HaState.STANDBY).map((unit) => unit.name),
+      ...outageTree(instance, outageOf(instance)),
     })),
   };
 }
 
+function outageTree({ group }: Instance, cause: string | undefined): { outage?: string } {
+  const { lastError } = group.state;
+  return cause === undefined ? {} : { outage: lastError === undefined ? cause : `${cause}. Last error: ${lastError}` };
+}
+
 function groupTree({ name, state, configuration, units }: Group) {
-  return { name, model: configuration.model, admin: nameOf(AdminState, state.admin), units: units.map(unitTree) };
+  const { admin, lastError } = state;
+  return {
+    name,
+    model: configuration.model,
+    admin: nameOf(AdminState, admin),
+    units: units.map(unitTree),
+    ...(lastError !== undefined && { lastError }),
+  };
 }
 
 function unitTree(unit: Unit) {

@@ -62,3 +62,11 @@ export function isNeeded({ unit, state }: Component, duties: readonly Duty[] = [
 export function isServed(instance: Instance): boolean {
   return instance.holders(ACTIVE).some((unit) => isSettled(unit, instance));
 }
+
+/** The SUs that do the work of an SI now. A component that is being restarted, or has failed to stop, may still hold its CSI. */
+export function workersOf(instance: Instance): Unit[] {
+  return instance.holders(ACTIVE).filter((unit) => {
+    const names = Object.values(unit.state.assignments[instance.name]!.components);
+    return isSettled(unit, instance) && names.every((name) => unit.component(name).isRunning);
+  });
+}

@@ -1,6 +1,15 @@
 import { hasSucceeded, parseResourceAgent, resourceStateOf } from 'chorale/sdk/agents';
-import type { ActionResult, AgentRunner, ResourceAction, RunningAction, StopGuard } from 'chorale/sdk/agents';
+import type {
+  ActionResult,
+  AgentAdvice,
+  AgentRunner,
+  ResourceAction,
+  RunningAction,
+  StopGuard,
+} from 'chorale/sdk/agents';
 import type { ActionDone, Clock, Logger, Processes } from 'chorale/sdk/engine';
+import { timeoutIn } from '../configuration/agents.js';
+import type { AgentTimeout } from '../configuration/types.js';
 import { Resource } from './resource.js';
 import type { Definition } from './resource.js';
 
@@ -9,6 +18,7 @@ const HELPER_TIMEOUT_MS = 10_000;
 
 interface Dependencies {
   readonly runner: AgentRunner;
+  readonly advice: AgentAdvice;
   readonly processes: Processes;
   readonly clock: Clock;
   readonly log: Logger;
@@ -43,15 +53,20 @@ export class AgentResource extends Resource {
   }
 
   get drainTimeoutMs(): number {
-    const { instantiateTimeout, terminateTimeout, cleanupTimeout } = this.definition.configuration;
-    return Math.max(instantiateTimeout, terminateTimeout, cleanupTimeout) + terminateTimeout + cleanupTimeout;
+    const [terminateMs, cleanupMs] = [this.timeoutOf('terminateTimeout'), this.timeoutOf('cleanupTimeout')];
+    return Math.max(this.timeoutOf('instantiateTimeout'), terminateMs, cleanupMs) + terminateMs + cleanupMs;
   }
 
   start(done: ActionDone): void {
-    const { name, life, configuration } = this.definition;
-    const { instantiateTimeout, cleanupTimeout } = configuration;
+    this.withAdvice(() => this.startGuarded(done));
+  }
+
+  private startGuarded(done: ActionDone): void {
+    const { name, life } = this.definition;
+    const instantiateTimeout = this.timeoutOf('instantiateTimeout');
     let report = (cause: string): unknown => done(false, cause);
     const fail = this.current((cause: string) => {
+      this.isHealthy = false;
       this.interrupt();
       this.abortStart();
       report(cause);
@@ -59,10 +74,11 @@ export class AgentResource extends Resource {
     const started = (result: ActionResult): void => {
       if (!hasSucceeded('start', result)) return void fail(result.text);
       report = (cause) => this.dependencies.failed(name, life, cause);
+      this.isHealthy = true;
       this.monitor(result.pid, fail);
       done(true);
     };
-    this.guard = this.dependencies.runner.guard(this.callOf('stop', cleanupTimeout), {
+    this.guard = this.dependencies.runner.guard(this.callOf('stop', this.timeoutOf('cleanupTimeout')), {
       ready: this.current(() => {
         this.timer.stop();
         this.run(this.callOf('start', instantiateTimeout), started);
@@ -76,9 +92,9 @@ export class AgentResource extends Resource {
 
   /** A gentle stop waits for the action in progress; any other kills it and its processes. Those that the agent leaves are killed too. */
   stop(isGentle: boolean, done: ActionDone): void {
-    const { terminateTimeout, cleanupTimeout } = this.definition.configuration;
+    this.isHealthy = false;
     const run = (action: string, then: (result: ActionResult) => unknown): void =>
-      this.run(this.callOf(action, isGentle ? terminateTimeout : cleanupTimeout), then);
+      this.run(this.callOf(action, this.timeoutOf(isGentle ? 'terminateTimeout' : 'cleanupTimeout')), then);
     const stopped = (): void =>
       this.endProcesses(done, () => {
         this.guard?.cancel();
@@ -95,7 +111,8 @@ export class AgentResource extends Resource {
         run('monitor', (check) => (resourceStateOf(check) === 'stopped' ? stopped() : done(false, result.text)));
       });
     const probe = (): void => run('monitor', (result) => (this.needsStop(result) ? stop() : stopped()));
-    const begin = (): void => (this.evidence === 'recorded' && !this.wasRefused ? stop() : probe());
+    const begin = (): void =>
+      this.withAdvice(() => (this.evidence === 'recorded' && !this.wasRefused ? stop() : probe()));
     if (isGentle) return begin();
     this.action?.running.kill();
     this.endProcesses(done, begin);
@@ -120,6 +137,20 @@ export class AgentResource extends Resource {
     this.next = undefined;
     this.watch?.stop();
     if (this.action?.name === 'monitor') this.action.running.kill();
+  }
+
+  private withAdvice(then: () => void): void {
+    const { name, advised } = this.definition.configuration.agent!;
+    if (advised === undefined || this.advice !== undefined) return then();
+    const proceed = this.current(then);
+    this.dependencies.advice.read(parseResourceAgent(name), (advice) => {
+      this.advice = advice;
+      proceed();
+    });
+  }
+
+  private timeoutOf(key: AgentTimeout): number {
+    return timeoutIn(this.definition.configuration, key, this.advice);
   }
 
   private needsStop(probe: ActionResult): boolean {
@@ -147,12 +178,12 @@ export class AgentResource extends Resource {
 
   /** `pid` is the main process of a systemd unit, whose exit needs no check to be noticed. */
   private monitor(pid: number | undefined, fail: (cause: string) => void): void {
-    const { monitorInterval: intervalMs, monitorTimeout } = this.definition.configuration.agent!;
+    const { monitorInterval: intervalMs } = this.definition.configuration.agent!;
     if (intervalMs === 0) return;
     const check = (): void => {
       this.timer.stop();
       this.watch?.stop();
-      this.run({ ...this.callOf('monitor', monitorTimeout), intervalMs }, (result) => {
+      this.run({ ...this.callOf('monitor', this.timeoutOf('monitorTimeout')), intervalMs }, (result) => {
         const isDegraded = resourceStateOf(result) === 'degraded';
         if (isDegraded && !this.isDegraded)
           this.dependencies.log.log('warning', `${this.definition.name}: ${result.text}`);
@@ -167,12 +198,12 @@ export class AgentResource extends Resource {
       hasExited = true;
       check();
     };
-    this.after(intervalMs, check);
+    this.after(intervalMs, () => this.withAdvice(check));
     if (pid !== undefined) this.watch = this.dependencies.processes.watch(pid, 0, this.current(exited));
   }
 
   private endProcesses(done: ActionDone, then: () => void): void {
-    const timeoutMs = Math.max(this.definition.configuration.cleanupTimeout, HELPER_TIMEOUT_MS);
+    const timeoutMs = Math.max(this.timeoutOf('cleanupTimeout'), HELPER_TIMEOUT_MS);
     const fail = this.current((cause: string) => {
       this.interrupt();
       done(false, cause);

@@ -18,7 +18,7 @@ import type { Callback, LeftoverReport } from '../messages.proto.js';
 import type { Application, Cluster, Component } from '../model/entities.js';
 import type { AmfModel } from '../model/index.js';
 import { Operations } from '../operations.js';
-import { isSameJson } from '../reconfiguration.js';
+import { isAdded, isSameJson } from '../reconfiguration.js';
 import { RecommendedRecovery } from '../states.js';
 import { Backoff } from './backoff.js';
 import { Callbacks } from './callbacks.js';
@@ -144,7 +144,7 @@ export class NodeDuty {
       followQuorum: (listener) => context.cluster?.followQuorum(listener),
       isExclusive: () =>
         !this.isWithdrawn && dependencies.isReady() && this.isExclusive && this.isClean() && !this.awaitsServices,
-      delaysTakeover: () => (this.cluster?.configuration.takeoverDelay ?? 0) > 0,
+      delaysTakeover: () => (this.cluster?.takeoverDelay ?? 0) > 0,
       announce: (on, life) => {
         this.reportLeftovers();
         this.hasAnnounced = true;
@@ -178,6 +178,7 @@ export class NodeDuty {
     const isNew = cluster !== this.cluster;
     if (isNew) this.pending.clear();
     if (isNew) this.leftoversChanged();
+    if (isNew && !this.dependencies.isServing()) this.probeAdded(cluster);
     this.cluster = cluster;
     for (const { groups } of isNew ? cluster.applications : changed) {
       for (const { units } of groups)
@@ -236,6 +237,14 @@ export class NodeDuty {
     return true;
   }
 
+  /** A node that does not serve, such as a drained one, gets no orders. The others wait for its report instead. */
+  private probeAdded(cluster: Cluster): void {
+    if (this.dependencies.leftovers()?.isPartial) this.reported = undefined;
+    if (!this.hasProbed && !this.hasAnnounced) return;
+    const added = this.ownComponents(cluster).filter((one) => isAdded(one, this.cluster));
+    this.resources.suspect(added, []);
+  }
+
   private leftoversChanged(): void {
     if (!this.leftoversTimer.running) this.leftoversTimer.start(LEFTOVERS_MS + (this.reported?.groups.length ?? 0));
   }
@@ -250,7 +259,7 @@ export class NodeDuty {
 
   /** An absent node stops its components when its lease ends, so the time for that counts from there. */
   private get isExclusive(): boolean {
-    return this.dependencies.quorum.isExclusive(this.cluster?.configuration.takeoverDelay);
+    return this.dependencies.quorum.isExclusive(this.cluster?.takeoverDelay);
   }
 
   private get areCallsDelayed(): boolean {

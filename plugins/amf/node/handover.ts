@@ -1,4 +1,6 @@
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
+import { timeoutIn } from '../configuration/agents.js';
+import type { AgentTimeout } from '../configuration/types.js';
 import type { Cluster, Component, Group, Unit } from '../model/entities.js';
 import type { AmfModel } from '../model/index.js';
 import { isAlive } from '../model/stop-order.js';
@@ -201,9 +203,11 @@ function activityOf({ name, state: { order, calls, attempts } }: Component): str
 }
 
 /** The time after which any order or call of the component has timed out. */
-function timeoutOf({ configuration: of }: Component): number {
-  const twoPhases = [of.terminateCallbackTimeout + of.terminateTimeout, of.setTimeout + of.quiescingTimeout];
+function timeoutOf({ configuration: of, state }: Component): number {
+  const limit = (key: AgentTimeout): number => timeoutIn(of, key, state.advice);
+  const twoPhases = [of.terminateCallbackTimeout + limit('terminateTimeout'), of.setTimeout + of.quiescingTimeout];
   return (
-    MARGIN_MS + Math.max(of.instantiateTimeout, of.cleanupTimeout, of.removeTimeout, of.attemptDelay, ...twoPhases)
+    MARGIN_MS +
+    Math.max(limit('instantiateTimeout'), limit('cleanupTimeout'), of.removeTimeout, of.attemptDelay, ...twoPhases)
   );
 }

@@ -1,5 +1,6 @@
 import type { ActionDone, Clock, Processes, ProgramSupervisor, SupervisedProgram } from 'chorale/sdk/engine';
-import { Resource, outlastsProcesses } from './resource.js';
+import { outlastsProcesses } from '../configuration/agents.js';
+import { Resource } from './resource.js';
 import type { Definition } from './resource.js';
 
 interface Dependencies {

@@ -1,3 +1,4 @@
+import type { AdvisedTimeouts } from 'chorale/sdk/agents';
 import type { ActionDone, Clock, Timer } from 'chorale/sdk/engine';
 import type { ComponentConfiguration } from '../configuration/types.js';
 import type { Component } from '../model/entities.js';
@@ -32,6 +33,10 @@ export abstract class Resource {
   isDraining = false;
   /** The reason why the last such stop has failed. */
   failure: string | undefined;
+  /** Its agent has started it, and has found no fault since. */
+  isHealthy = false;
+  /** Its agent's advice, if a timeout is not written. */
+  advice: AdvisedTimeouts | undefined;
   protected readonly timer: Timer;
   private expired: () => void = () => undefined;
   /** Changes with each interruption, after which the callbacks of earlier work do nothing. */
@@ -91,11 +96,6 @@ export function definitionOf(component: Component, folder: string): Definition {
     directory: directory.startsWith('/') ? directory : `${folder}/${directory}`,
     life: state.life ?? 0,
   };
-}
-
-/** Whether the component may be active without any process, as an address is. */
-export function outlastsProcesses({ agent, category, command, cleanup }: ComponentConfiguration): boolean {
-  return agent !== undefined || (category === 'local' && command.length === 0 && cleanup.length > 0);
 }
 
 /** Programs without callbacks get their CSI attributes as environment variables: the first value of each. */

@@ -1,5 +1,5 @@
-import { AgentRunner, StartRecords } from 'chorale/sdk/agents';
-import type { RecordDisk } from 'chorale/sdk/agents';
+import { AgentAdvice, AgentRunner, StartRecords } from 'chorale/sdk/agents';
+import type { AdvisedTimeouts, RecordDisk } from 'chorale/sdk/agents';
 import { ProgramSupervisor } from 'chorale/sdk/engine';
 import type { ActionDone, Clock, Logger, Processes, Store } from 'chorale/sdk/engine';
 import type { Component } from '../model/entities.js';
@@ -29,6 +29,9 @@ export interface ResourcesDependencies {
   changed(): void;
 }
 
+/** Returns false if the order is stale. */
+type OrderDone = (ok: boolean, cause: string, advice: AdvisedTimeouts | undefined) => boolean;
+
 /** A component that may be active here, although the model does not say so. */
 export interface Leftover {
   readonly name: string;
@@ -41,6 +44,7 @@ export interface Leftover {
 export class Resources {
   readonly records: StartRecords<Definition>;
   private readonly runner: AgentRunner;
+  private readonly advice: AgentAdvice;
   private readonly programs: ProgramSupervisor;
   private readonly resources = new Map<string, Resource>();
   /** By SU: the resources that are being drained. The last one stops first. */
@@ -52,6 +56,7 @@ export class Resources {
   constructor(private readonly dependencies: ResourcesDependencies) {
     const { processes, clock, log, disk, store } = dependencies;
     this.runner = new AgentRunner(processes, clock, store);
+    this.advice = new AgentAdvice(this.runner);
     this.programs = new ProgramSupervisor(processes, clock, log, (...exit) => dependencies.failed(...exit));
     this.records = new StartRecords<Definition>({
       disk,
@@ -128,17 +133,25 @@ export class Resources {
     if (this.records.has(name) && !isSameJson(before, configuration)) this.records.save(name, resource.definition);
   }
 
-  carryOut(component: Component, kind: Order['kind'], done: ActionDone): void {
+  carryOut(component: Component, kind: Order['kind'], report: OrderDone): void {
     const known = this.resources.get(component.name);
     const isRecorded = known?.evidence === 'recorded' && kind !== 'instantiate';
     const resource = isRecorded ? known : this.add(definitionOf(component, this.dependencies.folder), 'none');
     resource.interrupt();
+    const done: ActionDone = (ok, cause = '') => report(ok, cause, resource.advice);
     if (kind === 'instantiate') return this.start(resource, done);
     this.dequeue(resource);
-    resource.stop(kind === 'terminate', (ok, cause) => {
+    const stopped: ActionDone = (ok, cause) => {
       if (ok || resource.evidence === 'none') this.remove(resource);
       else if (resource.isInherited) this.drain([resource]);
       return done(ok, cause);
+    };
+    if (kind === 'terminate' || !resource.isHealthy) return resource.stop(kind === 'terminate', stopped);
+    // It is restarted by an operator or for another component's failure, which is no reason to kill a database.
+    resource.stop(true, (ok) => {
+      if (ok) return stopped(true);
+      resource.stop(false, stopped);
+      return true;
     });
   }
 
@@ -232,7 +245,7 @@ export class Resources {
 
   private add(definition: Definition, evidence: Evidence): Resource {
     const { name, configuration } = definition;
-    const { dependencies, runner, programs } = this;
+    const { dependencies, runner, advice, programs } = this;
     const known = this.resources.get(name);
     known?.interrupt();
     if (known !== undefined) this.dequeue(known);
@@ -243,7 +256,7 @@ export class Resources {
     const resource: Resource =
       configuration.agent === undefined
         ? new ProgramResource(definition, { ...dependencies, programs })
-        : new AgentResource(definition, { ...dependencies, runner, probed });
+        : new AgentResource(definition, { ...dependencies, runner, advice, probed });
     resource.evidence = evidence;
     resource.isInherited = evidence !== 'none';
     this.resources.delete(name);

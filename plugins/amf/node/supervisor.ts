@@ -2,6 +2,7 @@ import type { Report } from '../messages.proto.js';
 import type { Component } from '../model/entities.js';
 import { proxyOf } from '../model/proxies.js';
 import type { Order } from '../model/records.js';
+import { awaitsStopsAbove } from '../model/stop-order.js';
 import { Presence } from '../states.js';
 import type { Backoff } from './backoff.js';
 import { Resources } from './resources.js';
@@ -38,6 +39,7 @@ export class Supervisor {
     }
     if (order === undefined || this.hasBegun(component) || !isOurs(component, order)) return;
     if (order.kind === 'instantiate' && !this.dependencies.backoff.admits(component, order.id)) return;
+    if (order.kind !== 'instantiate' && awaitsStopsAbove(component)) return;
     this.begun.set(component.name, order.id);
     this.carryOut(component, order);
   }
@@ -55,13 +57,21 @@ export class Supervisor {
   private carryOut(component: Component, { id, kind }: Order): void {
     const { name, configuration } = component;
     if (kind === 'cleanup') this.dependencies.forget(name);
-    this.resources.carryOut(component, kind, (ok, cause = '') => {
+    this.resources.carryOut(component, kind, (ok, cause, advice) => {
       // A program may exit long after its start order completed.
       if (component.state.order?.id !== id) return false;
       if (!ok) this.dependencies.log.log('warning', `${name}: ${kind} has failed: ${cause}`);
       const isAbsent = configuration.agent !== undefined && !this.resources.records.has(name);
       const ineligible = !ok && kind === 'cleanup' && isAbsent;
-      this.dependencies.report({ component: name, order: id, ok, cause, cancelled: false, ineligible });
+      this.dependencies.report({
+        component: name,
+        order: id,
+        ok,
+        cause,
+        cancelled: false,
+        ineligible,
+        ...(advice && { advice }),
+      });
       return true;
     });
   }

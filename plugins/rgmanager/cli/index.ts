@@ -1,5 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CommandError, CommandExit, countOption, plainJson, show, withExamples, withJson } from 'chorale/sdk/cli';
+import {
+  CommandError,
+  CommandExit,
+  countOption,
+  outageWarning,
+  plainJson,
+  show,
+  withExamples,
+  withJson,
+} from 'chorale/sdk/cli';
 import type { Command, CommandContext, CommandFamily, CountOption, JsonOption } from 'chorale/sdk/cli';
 import { problemText } from '../configuration/types.js';
 import { fullNameOf } from '../types.js';
@@ -43,7 +52,9 @@ function addStatus(family: Command, context: CommandContext): void {
     .argument('[service]', 'show only this service')
     .action(async (name: string | undefined, json: JsonOption) => {
       const all = await query(context, (client) => client.status());
-      const status = name === undefined ? all : { ...all, services: [serviceOf(all, name)] };
+      const services = name === undefined ? all.services : [serviceOf(all, name)];
+      const outages = services.flatMap((one) => (one.outage ? outageWarning(one.name, one.outage) : []));
+      const status = { ...all, services, warnings: [...outages, ...all.warnings] };
       show(io, json, status, () => statusText(status, io.style));
       const isWell =
         name === undefined

@@ -102,7 +102,7 @@ export class Definitions {
       return findings.error(element, 'its agent marks no parameter as primary: correct the metadata');
     const known = [...type.parameters.map((parameter) => parameter.name), ...PLACE_ATTRIBUTES];
     if (name === 'ocf') known.push('agent');
-    if (name === 'service' || name === 'vm') known.push(...POLICY_ATTRIBUTES);
+    if (name === 'service' || name === 'vm') known.push(...POLICY_ATTRIBUTES, 'retry', 'fence_on_stop_failure');
     findings.warnOfUnknown(element, known);
     if (findings.errorCount > errors) return undefined;
     const definition = {

@@ -108,6 +108,8 @@ function serviceOf(place: Place, trees: Trees, domains: Domains, findings: Findi
     ...(depend !== '' && { depend: { service: depend.includes(':') ? depend : `service:${depend}`, mode } }),
     priority: values.count('priority', 0, 100) ?? 0,
     hardRecovery: values.flag('hardrecovery') ?? false,
+    retries: values.flag('retry') ?? true,
+    fencesOnStopFailure: values.flag('fence_on_stop_failure') ?? false,
     canMigrate: root.children.length === 0 && root.actions.some(({ name }) => name === 'migrate'),
     initOnAdd: type.initOnAdd ?? true,
     destroyOnDelete: type.destroyOnDelete ?? true,

@@ -61,6 +61,10 @@ export interface Service {
   readonly priority: number;
   /** The node reboots if the service fails to stop. */
   readonly hardRecovery: boolean;
+  /** If no node can start it, all are tried again with growing pauses. */
+  readonly retries: boolean;
+  /** A node that fails to stop it is fenced. */
+  readonly fencesOnStopFailure: boolean;
   /** Its agent has the action `migrate`, and it has no children. */
   readonly canMigrate: boolean;
   /** When an update adds it, it is stopped on every node first. */

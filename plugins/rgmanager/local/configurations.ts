@@ -127,7 +127,8 @@ function policyOf(root: ClusterElement, { domains, services }: RmConfiguration, 
   return { hash, version, nodes, domains, services: services.map((service) => servicePolicyOf(service, isOlder)) };
 }
 
-function servicePolicyOf({ root, domain, ...rest }: Service, isOlder: boolean): ServicePolicy {
+function servicePolicyOf(service: Service, isOlder: boolean): ServicePolicy {
+  const { root, domain, retries: _retries, fencesOnStopFailure: _fences, ...rest } = service;
   return {
     ...rest,
     ...(domain && { domain: domain.name }),

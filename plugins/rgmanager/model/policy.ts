@@ -1,7 +1,10 @@
 import type { FailoverDomain, Service } from '../configuration/types.js';
 
-/** The replicated part of a service's definition. Its tree stays on each node, because it may hold passwords. */
-export interface ServicePolicy extends Omit<Service, 'root' | 'domain'> {
+/**
+ * The replicated part of a service's definition. Its tree stays on each node, because it may hold passwords. So do the settings that
+ * earlier releases lack, whose policy for the same file is thus the same.
+ */
+export interface ServicePolicy extends Omit<Service, 'root' | 'domain' | 'retries' | 'fencesOnStopFailure'> {
   readonly domain?: string;
   /** It changes with the tree. */
   readonly digest: string;

@@ -77,7 +77,7 @@ export interface ServiceRecord {
   readonly copies: Record<number, Copy>;
   plan?: Plan;
   waiter?: Waiter;
-  /** It stays stopped until it is enabled, or a node comes or goes: an operator has stopped it, or no node could start it. */
+  /** It stays stopped until it is enabled, or a node comes or goes: an operator has stopped it, or no node could start it. The end of a pause also ends the latter. */
   held?: 'stopped' | 'exhausted';
   /** It has not run or been enabled yet, so `autostart` decides. */
   isNew?: boolean;

@@ -4,6 +4,10 @@ import { AmfMachine } from './machine.js';
 
 type User = Parameters<SimulatedProcesses['capability']>[0];
 
+const METADATA = `<resource-agent><actions>
+<action name="start" timeout="60s"/><action name="stop" timeout="1m"/><action name="monitor" timeout="5"/>
+</actions></resource-agent>`;
+
 /** A machine with resources that, like addresses, stay active until their agent stops them. */
 export class AgentMachine {
   /** By the parameter `name`. */
@@ -11,13 +15,18 @@ export class AgentMachine {
   /** `start a` */
   readonly calls: string[] = [];
   /** An exit code instead of the action's effect. With 0, the action reports success wrongly. */
-  fault: (action: string) => number | 'hang' | undefined = () => undefined;
+  fault: (action: string, name: string) => number | 'hang' | undefined = () => undefined;
   delayMs: (action: string) => number = () => 20;
   /** False: they were killed with the daemon. */
   hasGuards = true;
   /** A start leaves its work to a detached process, which completes it even if the agent is killed. */
   detachesStart = false;
   activated: (name: string) => void = () => undefined;
+  began: (action: string, name: string) => void = () => undefined;
+  /** A check finds only what was started under the same OCF_RESOURCE_INSTANCE, as with a pid file of that name. */
+  knowsInstances = false;
+  /** By resource: the instance that has started it last. */
+  private readonly instances = new Map<string, string | undefined>();
   readonly capabilities;
   private readonly machine: AmfMachine;
   private readonly due = new Map<() => void, number>();
@@ -38,6 +47,12 @@ export class AgentMachine {
 
   get runningStart(): SimulatedProcess | undefined {
     return this.machine.processes.running.find(({ command }) => command.arguments![0] === 'start');
+  }
+
+  /** The starts and stops that have got a signal. */
+  get killedActions(): string[] {
+    const killed = this.machine.processes.started.filter(({ signals }) => signals.length > 0);
+    return killed.flatMap(({ command }) => command.arguments!.filter((word, at) => at === 0 && /^st/.test(word)));
   }
 
   powerOff(): void {
@@ -72,6 +87,8 @@ export class AgentMachine {
         const running = processes.start(command, listener);
         const process = this.machine.processes.started.at(-1)!;
         if (command.holdsInput) queueMicrotask(() => process.print('ready\n'));
+        else if (command.arguments![0] === 'meta-data')
+          queueMicrotask(() => (process.print(METADATA), process.exit(0)));
         else this.act(command.arguments![0]!, process, () => process.running);
         return running;
       },
@@ -80,8 +97,11 @@ export class AgentMachine {
 
   private act(action: string, process: SimulatedProcess, isAlive: () => boolean): void {
     const name = process.command.environment!['OCF_RESKEY_name']!;
+    const instance = process.command.environment!['OCF_RESOURCE_INSTANCE'];
     this.calls.push(`${action} ${name}`);
-    const fault = this.fault(action);
+    this.began(action, name);
+    if (action === 'start') this.instances.set(name, instance);
+    const fault = this.fault(action, name);
     const at = this.cluster().now + this.delayMs(action);
     // A start that fails, hangs or is killed may have had its effect.
     if (action === 'start' && fault !== 5) {
@@ -98,7 +118,8 @@ export class AgentMachine {
     const complete = (): void => {
       if (!isAlive()) return;
       if (action === 'stop' && fault === undefined) this.active.delete(name);
-      process.exit(fault ?? (action === 'monitor' && !this.active.has(name) ? 7 : 0));
+      const isFound = this.active.has(name) && (!this.knowsInstances || this.instances.get(name) === instance);
+      process.exit(fault ?? (action === 'monitor' && !isFound ? 7 : 0));
     };
     this.due.set(complete, at);
   }

@@ -99,6 +99,29 @@ describe('AMF components with an agent', () => {
     expect(holders()).to.deep.equal([2]);
   });
 
+  it('wait as long as the agent advises for that stop, unless takeoverDelay is written', async () => {
+    const advised = await threeNodes({ file: fileOf({ commandTimeout: undefined }) });
+    advised.first.delayMs = () => 50_000;
+    advised.kill(1);
+    await advised.run(70_000);
+    expect(advised.holders()).to.deep.equal([2]);
+    const written = await threeNodes({ file: fileOf({ commandTimeout: undefined }, { takeoverDelay: 1000 }) });
+    written.kill(1);
+    await written.run(15_000);
+    expect(written.holders()).to.deep.equal([2]);
+  });
+
+  it('take advice only for the timeouts that are not written', () => {
+    const advisedIn = (settings: object) =>
+      readConfiguration(fileOf(settings), 'amf.json').applications[0]!.groups[0]!.units[0]!.components[0]!.agent!
+        .advised;
+    expect(advisedIn({})).to.equal(undefined);
+    expect(advisedIn({ commandTimeout: undefined, instantiateTimeout: 10_000, monitorTimeout: 1 })).to.deep.equal([
+      'terminateTimeout',
+      'cleanupTimeout',
+    ]);
+  });
+
   it('are stopped by a restarted daemon before its node serves, if the guard has died too', async () => {
     const { ais, first, holders, run, kill } = await threeNodes({ file: fileOf({ cleanupTimeout: 12_000 }) });
     first.hasGuards = false;

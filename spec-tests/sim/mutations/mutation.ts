@@ -25,6 +25,8 @@ export interface Mutation {
     | 'restarts'
     | 'applications'
     | 'agents'
+    | 'stacks'
+    | 'service-recovery'
     | 'handover'
     | 'cman'
     | 'votes'

@@ -35,6 +35,8 @@ const SCENARIOS: Record<
   restarts: async (seed) => (await import('./restart-run.js')).runRestarts(seed),
   applications: async (seed) => (await import('./application-run.js')).runApplications(seed),
   handover: async (seed) => (await import('./handover-run.js')).runHandover(seed),
+  stacks: async (seed) => (await import('./stack-run.js')).runStacks(seed),
+  'service-recovery': async (seed) => (await import('./service-recovery-run.js')).runServiceRecovery(seed),
   agents: async (seed) => (await import('./agent-run.js')).runAgents(seed),
   cman: async (seed) => (await import('./cman-run.js')).runCman(seed),
   rgmanager: async (seed) => (await import('./rgmanager-run.js')).runManager(seed),

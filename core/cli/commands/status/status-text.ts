@@ -1,5 +1,6 @@
 import { printable } from '../../../base/printable.js';
 import { duration } from '../../../base/duration.js';
+import { sum } from '../../../base/sum.js';
 import type { ParentView, PluginView } from '../../../protocol/control.proto.js';
 import type { NodeState } from '../../../protocol/node-status.js';
 import { quorumPluginOf } from '../../../protocol/overview.js';
@@ -7,10 +8,12 @@ import type { Overview } from '../../../protocol/overview.js';
 import { formatTime } from '../../../log/line.js';
 import { ringsField } from '../../../command/rings-field.js';
 import { short, shortBytes } from '../../../command/short-number.js';
+import { plainStyle } from '../../../command/style.js';
 import type { Style } from '../../../command/style.js';
 import { fieldLines, right, tableLines, tableOf } from '../../../command/table.js';
 import { failoverField } from './failover-text.js';
 import { linkTable } from './link-table.js';
+import { groupedWorkloadFields, workloadFields } from './workload-text.js';
 import { waitingFeaturesOf } from '../../../protocol/node-versions.js';
 import { waitingNodes, warningsOf } from '../../../protocol/node-warnings.js';
 
@@ -32,47 +35,102 @@ const MAX_ROWS = 8;
 /** A member with such a round trip slows the token noticeably. It may be meant to be far away, so this is no warning. */
 const DISTANT_MS = 40;
 
+/** The rows of a standard terminal, less one for the prompt. */
+const SCREEN_ROWS = 23;
+const SCREEN_COLUMNS = 80;
+
+/**
+ * The parts that are left out, in this order, until the text fits the screen: fields by their name, and tables. A part that shows a
+ * fault stays. `sections` are those of services without workloads, and `workload lines` become one line for each place.
+ */
+const DETAILS = [
+  ...[
+    'totals',
+    'window',
+    'rates',
+    'losses',
+    'link table',
+    'client table',
+    'group table',
+    'token',
+    'change',
+    'failover',
+  ],
+  ...['ring', 'clients', 'services', 'versions', 'daemon', 'encryption', 'links', 'members', 'node table'],
+  ...['sections', 'workload lines'],
+];
+
 export interface StatusOptions {
-  /** Show all clients and groups. */
+  /** Show everything, however long it is. */
   readonly all?: true;
 }
 
 /** The output of `chorale status --json`. */
 export function statusData(overview: Overview): unknown {
   const { status, ...rest } = overview;
-  return { ...status, ...rest, waitingFeatures: waitingFeaturesOf(overview), warnings: warningsOf(overview) };
+  const plugins = overview.plugins
+    .map(({ workloads: _, ...view }) => view)
+    .filter((view) => view.fields.length + view.warnings.length + view.commands.length > 0 || view.notifications);
+  return { ...status, ...rest, plugins, waitingFeatures: waitingFeaturesOf(overview), warnings: warningsOf(overview) };
 }
 
+/** The warnings come last, so that they stay on the screen whatever precedes them. */
 export function statusText(overview: Overview, style: Style, { all }: StatusOptions = {}): string {
-  const warnings = warningsOf(overview);
-  const limit = all ? Infinity : MAX_ROWS;
-  const [heading, ...fields] = fieldLines(fieldsOf(overview, style), style);
-  const first = [
-    warnings.map((text) => `${style.yellow('!')} ${text}`),
-    ...overview.plugins.map((plugin) => pluginSection(plugin, style)),
-  ].filter((block) => block.length > 0);
+  const hidden = new Set<string>();
+  const render = (withStyle: Style): string[] => statusLines(overview, withStyle, hidden, all ? Infinity : MAX_ROWS);
+  const faults = faultyParts(overview);
+  for (const part of all ? [] : DETAILS.filter((one) => !faults.includes(one))) {
+    const rows = render(plainStyle).map(({ length }) => Math.ceil(length / SCREEN_COLUMNS) || 1);
+    if (sum(rows) <= SCREEN_ROWS) break;
+    hidden.add(part);
+  }
+  return render(style).join('\n');
+}
+
+function faultyParts({ nodes, links, status, failover, keys }: Overview): string[] {
+  const isFaulty = {
+    'node table': nodes.some(({ member }) => !member),
+    'link table': links.some(({ hosts }) => hosts.some(({ up, nodeId }) => !up && status.members.includes(nodeId))),
+    services: status.services.some(({ state, transferring }) => state !== 'running' || transferring),
+    versions: new Set(nodes.flatMap(({ version }) => version ?? [])).size > 1,
+    failover: failover?.refusal !== undefined,
+    encryption: keys !== undefined && keys.accepted.length > 1,
+  };
+  return Object.entries(isFaulty).flatMap(([part, holds]) => (holds ? part : []));
+}
+
+function statusLines(overview: Overview, style: Style, hidden: ReadonlySet<string>, limit: number): string[] {
+  const unless = (part: string, lines: () => string[]): string[] => (hidden.has(part) ? [] : lines());
+  const fields = fieldsOf(overview, style).filter(([name]) => !hidden.has(name.replace(/^link \d+$/, 'links')));
+  const hint = hidden.size > 0 ? [style.dim('chorale status --all shows more')] : [];
   const blocks = [
-    ...(first.length === 0 ? [[heading!, ...fields]] : [[heading!], ...first, fields]),
-    nodeTable(overview, style),
+    fieldLines(fields, style),
+    unless('node table', () => nodeTable(overview, style)),
     waitingFeaturesOf(overview).map(
       ({ features, version, nodes }) =>
         `waiting for Chorale ${version} on node ${nodes.join(', ')}: ${features.join(', ')}`,
     ),
-    linkTable(overview, style),
-    clientTable(overview, style, limit),
-    groupTable(overview, style, limit),
-    fieldLines([['services', servicesText(overview, style)]], style),
+    unless('link table', () => linkTable(overview, style)),
+    unless('client table', () => clientTable(overview, style, limit)),
+    unless('group table', () => groupTable(overview, style, limit)),
+    [
+      ...unless('services', () => fieldLines([['services', servicesText(overview, style)]], style)),
+      ...overview.plugins.flatMap((plugin) => pluginSection(plugin, style, hidden)),
+      ...hint,
+    ],
+    warningsOf(overview).map((text) => `${style.yellow('!')} ${text}`),
   ];
-  return blocks
-    .filter((block) => block.length > 0)
-    .map((block) => block.join('\n'))
-    .join('\n\n');
+  return blocks.filter((block) => block.length > 0).flatMap((block, at) => (at === 0 ? block : ['', ...block]));
 }
 
-function pluginSection({ service, fields }: PluginView, style: Style): string[] {
-  if (fields.length === 0) return [];
-  const pairs = fields.map(({ name, value }) => [name, value] as const);
-  return [style.bold(service), ...fieldLines(pairs, style).map((line) => `  ${line}`)];
+function pluginSection(plugin: PluginView, style: Style, hidden: ReadonlySet<string>): string[] {
+  const names = new Set(plugin.workloads?.shown.map(({ name }) => name));
+  const others = hidden.has('sections') ? [] : plugin.fields.filter(({ name }) => !names.has(name));
+  const pairs = [
+    ...(hidden.has('workload lines') ? groupedWorkloadFields : workloadFields)(plugin, style),
+    ...others.map(({ name, value }) => [name, value] as const),
+  ];
+  return pairs.length === 0 ? [] : [style.bold(plugin.service), ...fieldLines(pairs, style).map((line) => `  ${line}`)];
 }
 
 function fieldsOf(overview: Overview, style: Style): [string, string][] {

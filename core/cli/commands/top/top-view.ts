@@ -1,5 +1,6 @@
 import { printable } from '../../../base/printable.js';
 import { duration } from '../../../base/duration.js';
+import { workloadsOf } from '../../../protocol/overview.js';
 import type { Overview } from '../../../protocol/overview.js';
 import { formatTime } from '../../../log/line.js';
 import { short } from '../../../command/short-number.js';
@@ -50,6 +51,7 @@ export function topView(model: TopModel, width: number, height: number, style: S
 /** One line, for pipes and files. */
 export function topLine(overview: Overview, rates: Rates): string {
   const { status, quorum, nowMs, clients } = overview;
+  const outages = workloadsOf(overview).filter(({ outage }) => outage !== '');
   return [
     formatTime(nowMs, 'on'),
     status.state,
@@ -61,6 +63,7 @@ export function topLine(overview: Overview, rates: Rates): string {
     `delivered ${Math.round(rates.delivered)}/s`,
     `retransmitted ${Math.round(rates.retransmitted)}/s`,
     `clients ${clients.length}`,
+    ...outages.slice(0, 1).map(({ outage }) => `! ${outage}`),
   ].join('  ');
 }
 
@@ -69,12 +72,21 @@ function bodyOf({ overview, rates, problem, sort }: TopModel, width: number, roo
   if (overview === undefined || rates === undefined)
     return trouble.length > 0 ? trouble : [' waiting for the daemon ...'];
   const head = [...trouble, ...headLines(overview, rates, width, style)];
-  const warnings = warningsOf(overview).map((text) => ` ${style.yellow('!')} ${text}`);
   const roomy = room >= 16;
+  const warnings = warningLines(warningsOf(overview), width, Math.max(1, Math.floor(room / (roomy ? 2 : 3))), style);
   const gap = roomy ? [''] : [];
   const links = linkTable(overview, style);
   const nodes = roomy ? indented([...nodeLines(overview, style), ...(links.length > 0 ? ['', ...links] : [])]) : [];
-  const top = [...head, ...warnings.slice(0, roomy ? 4 : 1), ...gap, ...nodes, ...(nodes.length > 0 ? gap : [])];
+  const workloads = indented(workloadLines(overview, Math.floor(room / 4), style));
+  const top = [
+    ...head,
+    ...warnings,
+    ...gap,
+    ...workloads,
+    ...(workloads.length > 0 ? gap : []),
+    ...nodes,
+    ...(nodes.length > 0 ? gap : []),
+  ];
   const left = Math.max(0, room - top.length);
   const groups = indented(groupLines(overview, rates, sort, style));
   // Groups get at most half of the remaining lines, unless clients need less.
@@ -82,6 +94,33 @@ function bodyOf({ overview, rates, problem, sort }: TopModel, width: number, roo
   const forGroups = Math.min(groups.length, Math.max(Math.floor(left / 2), left - clients.length - 1));
   const shownGroups = groups.slice(0, forGroups);
   return [...top, ...shownGroups, ...(shownGroups.length > 0 ? gap : []), ...clients];
+}
+
+/** Wraps the warnings, so that their remedies are visible. Those after the first are shown only if they fit whole. */
+function warningLines(warnings: readonly string[], width: number, room: number, style: Style): string[] {
+  const lines: string[] = [];
+  for (const [at, text] of warnings.entries()) {
+    const own = wrapped(text, Math.max(1, width - 3)).map(
+      (line, row) => ` ${row === 0 ? style.yellow('!') : ' '} ${line}`,
+    );
+    if (at > 0 && lines.length + own.length > room)
+      return [...lines, style.dim(`   and ${warnings.length - at} more: see chorale status`)];
+    lines.push(...own);
+  }
+  return lines;
+}
+
+function wrapped(text: string, width: number): string[] {
+  return (text.match(new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S{${width}}`, 'g')) ?? []).map((line) => line.trimEnd());
+}
+
+function workloadLines(overview: Overview, room: number, style: Style): string[] {
+  const all = workloadsOf(overview).sort((a, b) => Number(b.outage !== '') - Number(a.outage !== ''));
+  const lines = tableOf(all.slice(0, room), style, [
+    ['application', ({ name }) => name],
+    ['state', ({ state, outage }) => (outage === '' ? state : style.red(state))],
+  ]);
+  return all.length > room && room > 0 ? [...lines, style.dim(`and ${all.length - room} more`)] : lines;
 }
 
 function headLines(overview: Overview, rates: Rates, width: number, style: Style): string[] {

@@ -1,6 +1,7 @@
 import { sum } from '../../../base/sum.js';
 import type { NodeState } from '../../../protocol/node-status.js';
 import { waitingNodes } from '../../../protocol/node-warnings.js';
+import { workloadsOf } from '../../../protocol/overview.js';
 import type { Overview } from '../../../protocol/overview.js';
 import type { NodeSnapshot } from '../queries.js';
 import type { Metric } from './exposition.js';
@@ -152,8 +153,25 @@ const SERVICES: readonly Metric<NodeSnapshot>[] = [
   ),
 ];
 
+const WORKLOADS: readonly Metric<NodeSnapshot>[] = [
+  gauge('workload_down', 'Whether an application or service is wanted, but running nowhere', (it) =>
+    workloadsOf(it).map(({ service, name, outage }) => [{ service, name }, Number(outage !== '')]),
+  ),
+  gauge('workload_error_info', 'The last error of a workload that is down, as a label; always 1', (it) =>
+    workloadsOf(it)
+      .filter(({ lastError }) => lastError !== '')
+      .map(({ service, name, lastError }) => [{ service, name, error: lastError }, 1]),
+  ),
+];
+
 function votes({ provider }: Overview['quorum'], count: number): number | undefined {
   return provider === 'none' ? undefined : count;
 }
 
-export const NODE_METRICS: readonly Metric<NodeSnapshot>[] = [...RING, ...TRAFFIC, ...HEALTH, ...SERVICES];
+export const NODE_METRICS: readonly Metric<NodeSnapshot>[] = [
+  ...WORKLOADS,
+  ...RING,
+  ...TRAFFIC,
+  ...HEALTH,
+  ...SERVICES,
+];

@@ -15,7 +15,10 @@ export function summary({ overview }) {
   const { quorum, status, nodes } = overview;
   const [kind, text] = STATES[status.state] ?? ['bad', `is looking for other nodes (${status.state})`];
   const there = nodes.filter(({ member }) => member).length;
+  const down = overview.plugins.flatMap(({ workloads }) => workloads?.shown.filter(({ outage }) => outage) ?? []);
+  const subject = down.length === 1 ? `${down[0].name} is` : `${down.length} applications are`;
   return [
+    ...(down.length === 0 ? [] : [state('bad', `${subject} running nowhere`)]),
     state(kind, `${nameOf({ overview }, status.nodeId)} ${text}`),
     state(quorum.quorate ? 'good' : 'bad', quorum.quorate ? 'quorate' : 'not quorate'),
     state(there === nodes.length ? 'good' : 'warning', `${there} of ${nodes.length} nodes`),

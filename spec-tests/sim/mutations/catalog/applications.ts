@@ -56,7 +56,7 @@ export const applicationMutations: readonly Mutation[] = [
     id: 'lost-node-not-waited-for',
     breaks: 'the work of a lost node waits for as long as that may not know it (takeoverDelay)',
     file: 'plugins/amf/model/index.ts',
-    find: 'if (takeoverDelay === 0) return;',
+    find: 'if (takeoverDelay <= waitedMs) return;',
     replace: 'if (takeoverDelay >= 0) return;',
     properties: ONE_OWNER,
     runs: 'applications',

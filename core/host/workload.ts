@@ -1,0 +1,23 @@
+/** An application or a service that a manager keeps running. */
+export interface Workload {
+  readonly name: string;
+  /** With its nodes: `running on n2`. */
+  readonly state: string;
+  /** It is wanted, but running nowhere. That becomes the node's first warning, a metric and a notification. */
+  readonly outage?: WorkloadOutage;
+}
+
+export interface WorkloadOutage {
+  /** The part of the workload that is down, if it has several. */
+  readonly part?: string;
+  /** What it waits for. */
+  readonly cause: string;
+  readonly lastError?: string;
+  readonly remedy: string;
+}
+
+export function outageWarning(name: string, { part, cause, lastError, remedy }: WorkloadOutage): string {
+  const subject = part === undefined ? name : `${part} of ${name}`;
+  const error = lastError === undefined ? '' : `. Last error: ${lastError}`;
+  return `${subject} is wanted, but running nowhere: ${cause}${error}; ${remedy}`;
+}

@@ -1,0 +1,27 @@
+import { outageWarning } from '../../host/workload.js';
+import type { Workload, WorkloadOutage } from '../../host/workload.js';
+import type { Workloads } from '../../protocol/control.proto.js';
+
+const MAX_WORKLOADS = 200;
+/** More outages than these would hide the warnings that name their common cause. */
+const MAX_OUTAGES = 10;
+
+/** `line` makes a plugin's text printable, and limits its length. */
+export function workloadViews(workloads: readonly Workload[], line: (text: string) => string): Workloads {
+  const sorted = [...workloads.filter(({ outage }) => outage), ...workloads.filter(({ outage }) => !outage)];
+  const shown = sorted.slice(0, MAX_WORKLOADS).map(({ name, state, outage: full }, at) => {
+    const outage = full && (at < MAX_OUTAGES ? full : withoutError(full));
+    const warning = outage === undefined ? '' : outageWarning(name, outage);
+    return { name: line(name), state: line(state), outage: line(warning), lastError: line(outage?.lastError ?? '') };
+  });
+  return { shown, omitted: sorted.length - shown.length };
+}
+
+export function outageWarnings({ shown }: Workloads): string[] {
+  return shown.slice(0, MAX_OUTAGES).flatMap(({ outage }) => outage || []);
+}
+
+/** Errors are long, and the overview has to fit into a response. */
+function withoutError({ cause, remedy }: WorkloadOutage): WorkloadOutage {
+  return { cause, remedy };
+}

@@ -1,0 +1,44 @@
+import { workloadsOf } from '../protocol/overview.js';
+import type { Overview } from '../protocol/overview.js';
+import type { ServiceEvent } from './events.js';
+
+/** An outage without an error is reported at this poll, so that a quick switchover alarms nobody. */
+const PATIENT_POLLS = 3;
+
+type Found = Pick<ServiceEvent, 'service' | 'state' | 'nodeId' | 'name' | 'cause'>;
+
+interface Outage {
+  polls: number;
+  reported?: 'plain' | 'with error';
+}
+
+/** Reports the workloads that are wanted, but running nowhere, and their return. */
+export class Outages {
+  /** By service and name. */
+  private readonly known = new Map<string, Outage>();
+
+  constructor(private readonly report: (event: Found) => void) {}
+
+  update(plugins: Overview['plugins']): void {
+    const workloads = new Map(workloadsOf({ plugins }).map((one) => [`${one.service} ${one.name}`, one]));
+    for (const [key, { service, name, outage, lastError }] of workloads) {
+      if (outage === '') continue;
+      const known = this.known.get(key) ?? { polls: 0 };
+      this.known.set(key, known);
+      const kind = lastError === '' ? 'plain' : 'with error';
+      const isDue = kind === 'plain' ? ++known.polls >= PATIENT_POLLS && !known.reported : known.reported !== kind;
+      if (!isDue) continue;
+      known.reported = kind;
+      this.report({ service, state: 'running nowhere', nodeId: 0, name, cause: outage });
+    }
+    for (const [key, { reported }] of this.known) {
+      const [service, name] = [key.slice(0, key.indexOf(' ')), key.slice(key.indexOf(' ') + 1)];
+      const now = workloads.get(key);
+      // A service that is starting lists nothing yet, which does not end an outage.
+      const isListed = plugins.some((one) => one.service === service && one.workloads?.shown.length);
+      if (now?.outage || !isListed) continue;
+      this.known.delete(key);
+      if (reported) this.report({ service, state: 'outage ended', nodeId: 0, name, ...(now && { cause: now.state }) });
+    }
+  }
+}

@@ -1,0 +1,76 @@
+import type { Instance, Unit } from './model/entities.js';
+import { hasFailedToStop, isFailed } from './model/life-cycle.js';
+import { workersOf } from './model/work-state.js';
+import { AdminState, HaState } from './states.js';
+
+/** What the model does not know about an outage. */
+export interface Circumstances {
+  readonly quorate: boolean;
+  /** The lost nodes that keep their assignments until they are fenced. */
+  readonly awaitingFence: readonly number[];
+  hasLeftovers(instance: Instance): boolean;
+}
+
+/** The SUs that do the work of an SI, as far as this node knows. */
+export function runningUnitsOf(instance: Instance, { quorate, awaitingFence }: Circumstances): Unit[] {
+  return quorate ? workersOf(instance).filter(({ node }) => !awaitingFence.includes(node.state.member!)) : [];
+}
+
+/** A lock of an SU or a node says where an SI must not run, and not that it should run nowhere. */
+export function isWanted(instance: Instance): boolean {
+  const { works, group, application } = instance;
+  const owners = [instance, group, application, ...application.above];
+  return works.length > 0 && owners.every(({ state }) => state.admin === AdminState.UNLOCKED);
+}
+
+/** Why an SI that is wanted runs nowhere; undefined if it runs, is locked, or is being removed. */
+export function outageOf(instance: Instance, circumstances: Circumstances): string | undefined {
+  if (!isWanted(instance) || instance.state.leaves || runningUnitsOf(instance, circumstances).length > 0)
+    return undefined;
+  if (!circumstances.quorate) return 'this node is not quorate, and knows nothing of the other partitions';
+  const { units } = instance.group;
+  const lost = units.find(({ node }) => circumstances.awaitingFence.includes(node.state.member!));
+  if (lost !== undefined) return `it waits until ${hostOf(lost)} is fenced`;
+  const stuck = units.find(({ components }) => components.some(hasFailedToStop));
+  if (stuck !== undefined)
+    return `it has failed to stop on ${hostOf(stuck)}, and waits for a stop or for chorale fence node ${hostOf(stuck)}`;
+  if (circumstances.hasLeftovers(instance)) return 'a node has yet to confirm that it is stopped there';
+  return waitOf(instance) ?? unavailabilityOf(units);
+}
+
+function waitOf(instance: Instance): string | undefined {
+  const { units } = instance.group;
+  const lingering = units.find(({ node }) => node.state.lingers);
+  if (lingering !== undefined)
+    return `it waits for takeoverDelay, because ${hostOf(lingering)} may still be stopping it`;
+  if (units[0]?.cluster.state.started !== true) return 'it waits for the other nodes, or for startupTimeout';
+  const awaited = units.find(({ state }) => state.awaits)?.state.awaits;
+  if (awaited !== undefined) return `it waits until ${awaited} has stopped, which may have the same resources`;
+  const sponsor = instance.sponsors.find((one) => workersOf(one).length === 0);
+  if (sponsor !== undefined) return `it depends on ${sponsor.name}, which does not run`;
+  const [active] = instance.holders(HaState.ACTIVE);
+  if (active !== undefined) return `it is being started on ${hostOf(active)}`;
+  const busy = units.find(({ components }) => components.some(({ state }) => state.order !== undefined));
+  return busy && `it is being probed or stopped on ${hostOf(busy)}`;
+}
+
+function unavailabilityOf(units: readonly Unit[]): string {
+  const stateOf = (unit: Unit): string => {
+    if (!unit.node.isUp || unit.node.departs) return 'is down or drained';
+    if (unit.isLockedByOperator) return 'is locked';
+    if (unit.state.pauses) return 'is tried again after a pause';
+    if (unit.state.disabled || unit.node.state.disabled || unit.components.some(isFailed))
+      return 'waits for chorale amf repaired';
+    return 'is not ready or has no room';
+  };
+  const hosts = new Map<string, string[]>();
+  for (const unit of units) hosts.set(stateOf(unit), [...(hosts.get(stateOf(unit)) ?? []), hostOf(unit)]);
+  const states = [...hosts].map(
+    ([state, names]) => `${names.length > 1 ? 'each of ' : ''}${names.join(', ')} ${state}`,
+  );
+  return states.join(', and ') || 'it has no node';
+}
+
+export function hostOf({ node }: Unit): string {
+  return node.configuration.host;
+}
