@@ -37,7 +37,7 @@ describe('cli: three daemons on one machine', function () {
     expect(status).to.include({ nodeId: 2, state: 'operational' });
     expect(status['ringId']).to.match(/^1\.[0-9a-f]+$/);
     expect(status['members']).to.deep.equal([1, 2, 3]);
-    const text = (await cluster.command(2, 'status')).stdout;
+    const text = (await cluster.command(2, 'status', '--all')).stdout;
     expect(text).to.match(/^node +2 \(n2\) of cluster test$/m);
     expect(text).to.match(/^state +operational \(on a ring\)$/m);
     expect(text).to.match(/^members +1 2 3$/m);

@@ -24,7 +24,7 @@ describe('cli: chorale status', () => {
   });
 
   it('names node, ring, members, votes, quorum, links, clients and groups', () => {
-    const text = statusText(overview(), plainStyle);
+    const text = statusText(overview(), plainStyle, { all: true });
     expect(text).to.match(/^node +2 \(n2\) of cluster home$/m);
     expect(text).to.match(/^daemon +Chorale 0\.1\.0, up 1 h 1 min$/m);
     expect(text).to.match(/^state +operational \(on a ring\)$/m);
@@ -57,17 +57,32 @@ describe('cli: chorale status', () => {
     expect(text).to.match(/^token +not seen yet$/m);
   });
 
-  it('shows the first clients, and all if asked', () => {
+  it('leaves out many clients to fit the screen, and shows all if asked', () => {
     const clients = Array.from({ length: 50 }, (_, i) => client(i, 'g', i, i));
     const text = statusText(overview({ clients }), plainStyle);
-    expect(text.match(/^cpg +\d+ +app/gm)).to.have.length(8);
-    expect(text).to.contain('and 42 more clients (--all shows them)');
+    expect(text.split('\n')).to.have.length.below(24);
+    expect(text).to.contain('chorale status --all shows more');
     expect(statusText(overview({ clients }), plainStyle, { all: true }).match(/^cpg +\d+ +app/gm)).to.have.length(50);
   });
 
   it('lets no program name move the cursor', () => {
     const clients = [{ ...client(1, 'g', 1, 1), program: 'a\u001b[2Jb' }];
-    expect(statusText(overview({ clients }), plainStyle)).to.contain('a\\x1b[2Jb');
+    expect(statusText(overview({ clients }), plainStyle, { all: true })).to.contain('a\\x1b[2Jb');
+  });
+
+  it('says where applications run, puts an outage first, and adds nothing to the JSON', () => {
+    const outage = 'mail is wanted, but running nowhere: it is being started on n1; see chorale amf';
+    const shown = [
+      { name: 'mail', state: 'not running', outage, lastError: '' },
+      { name: 'shop', state: 'running on n2', outage: '', lastError: '' },
+    ];
+    const view = { service: 'amf', fields: [], commands: [], warnings: [outage] };
+    const seen = { ...withQuorum({ quorate: false }), plugins: [{ ...view, workloads: { shown, omitted: 0 } }] };
+    expect(warningsOf(seen)[0]).to.equal(outage);
+    expect(statusText(seen, plainStyle))
+      .to.match(/^ +shop +running on n2$/m)
+      .and.match(/\n! not quorate.*$/);
+    expect(statusData(seen)).to.deep.include({ plugins: [view] });
   });
 
   it('gives programs the status flat, with everything else and the warnings', () => {

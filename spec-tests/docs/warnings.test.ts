@@ -12,6 +12,7 @@ const ROWS = [...PAGE.matchAll(/^\| `(.*?)` \|/gm)].map(([, row]) => row!);
 const SOURCES = [
   'core/protocol/node-warnings.ts',
   'core/host/name-warnings.ts',
+  'core/host/workload.ts',
   'core/management/engine/index.ts',
   'core/rings/backbone/view.ts',
   'core/rings/wide/status.ts',

@@ -171,12 +171,12 @@ describe('the Debian package, on Debian 12', function () {
       const [second, third] = printed.match(/chorale join .*/g)!;
       await hosts.exec(2, second!);
       await hosts.exec(3, `${third} --force`);
-      const status = await run('chorale status');
+      const status = await run('chorale status --all');
       expect(performance.now() - began).to.be.below(60_000);
       expect(status)
         .to.include('quorate: 3 of 3 votes')
         .and.match(/^encryption +aes/m);
-      await hosts.untilShown(1, 'chorale status | grep -c "^link [01] .* 2 of 2 other nodes reached"', '2\n');
+      await hosts.untilShown(1, 'chorale status --all | grep -c "^link [01] .* 2 of 2 other nodes reached"', '2\n');
     });
 
     it('runs on Chorale after a restart of the hosts, also where Corosync is installed', async () => {

@@ -20,6 +20,7 @@ import { openFence } from '../client.js';
 import type { FenceClient, FenceStatus, PortStatus } from '../client.js';
 import { isUnprotected, warningsOf } from '../warnings.js';
 import { addAgents } from './agent-commands.js';
+import { addDeviceCommands } from './device-commands.js';
 import { awaitFencing, parseDlmRequest } from './dlm.js';
 import { historyLines, statusLines } from './lines.js';
 
@@ -35,6 +36,7 @@ const fenceFamily: CommandFamily = (program, context) => {
     ['Let the cluster go on after you have switched a node off by hand:', ['chorale fence ack n3']],
   ]);
   addShowing(fence, context);
+  addDeviceCommands(fence, context);
   addSwitching(fence, context);
   addDevices(fence, context);
   addAgents(fence, context);
