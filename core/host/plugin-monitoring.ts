@@ -26,7 +26,7 @@ export interface StatusSection {
   readonly warnings?: readonly string[];
   /** For `chorale notify`, which reports each id once. Of more than 100, the last count. */
   readonly events?: readonly PluginEvent[];
-  /** What the service keeps running. `chorale status` shows a field of the same name on the workload's line. */
+  /** The work that the service keeps running. `chorale status` shows a field of the same name on the workload's line. */
   readonly workloads?: readonly Workload[];
 }
 

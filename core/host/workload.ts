@@ -10,7 +10,7 @@ export interface Workload {
 export interface WorkloadOutage {
   /** The part of the workload that is down, if it has several. */
   readonly part?: string;
-  /** What it waits for. */
+  /** The event that it waits for. */
   readonly cause: string;
   readonly lastError?: string;
   readonly remedy: string;

@@ -3,7 +3,7 @@ import { hasFailedToStop, isFailed } from './model/life-cycle.js';
 import { workersOf } from './model/work-state.js';
 import { AdminState, HaState } from './states.js';
 
-/** What the model does not know about an outage. */
+/** The facts about an outage that the model lacks. */
 export interface Circumstances {
   readonly quorate: boolean;
   /** The lost nodes that keep their assignments until they are fenced. */

@@ -100,9 +100,7 @@ function assertStopped(application: Application): void {
 
 export function reasonOf({ groups, instances }: Application): string {
   const errors = groups.map((one) => one.lastError);
-  return printable(
-    [...errors, ...instances.map((one) => one.outage)].find(Boolean) ?? 'see the log',
-  );
+  return printable([...errors, ...instances.map((one) => one.outage)].find(Boolean) ?? 'see the log');
 }
 
 function stateOf(application: Application | undefined): string {

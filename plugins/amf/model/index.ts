@@ -22,7 +22,7 @@ const MAX_ROUNDS = 10_000;
 /** These timers only reset an error counter, which triggers nothing. */
 const COUNTER_TIMERS = ['node', 'unit', 'restarts'];
 
-/** What a node reports with the result of an order. `Report` describes the fields. */
+/** The details that a node reports with the result of an order. `Report` describes the fields. */
 interface OrderDetails {
   readonly cancelled?: boolean;
   readonly ineligible?: boolean;

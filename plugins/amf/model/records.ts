@@ -46,7 +46,7 @@ export interface ComponentRecord {
   proxy?: string;
   /** The library handle that asked for one callback per CSI. It applies while that handle is the owner. */
   namedFor?: string;
-  /** What its agent advises on its node, if a timeout is not written. */
+  /** Its agent's advice on its node, if a timeout is not written. */
   advice?: AdvisedTimeouts;
   /** By CSI: the accepted HA state. */
   held: Record<string, HaState>;

@@ -128,7 +128,8 @@ function policyOf(root: ClusterElement, { domains, services }: RmConfiguration, 
 }
 
 function servicePolicyOf(service: Service, isOlder: boolean): ServicePolicy {
-  const { root, domain, retries: _retries, fencesOnStopFailure: _fences, ...rest } = service;
+  const { root, domain, ...rest } = service;
+  for (const key of ['retries', 'fencesOnStopFailure']) Reflect.deleteProperty(rest, key);
   return {
     ...rest,
     ...(domain && { domain: domain.name }),

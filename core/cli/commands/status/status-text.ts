@@ -69,7 +69,13 @@ export interface StatusOptions {
 export function statusData(overview: Overview): unknown {
   const { status, ...rest } = overview;
   const plugins = overview.plugins
-    .map(({ workloads: _, ...view }) => view)
+    .map(({ service, fields, warnings, commands, notifications }) => ({
+      service,
+      fields,
+      warnings,
+      commands,
+      ...(notifications && { notifications }),
+    }))
     .filter((view) => view.fields.length + view.warnings.length + view.commands.length > 0 || view.notifications);
   return { ...status, ...rest, plugins, waitingFeatures: waitingFeaturesOf(overview), warnings: warningsOf(overview) };
 }
