@@ -67,8 +67,8 @@ export interface StatusOptions {
 
 /** The output of `chorale status --json`. */
 export function statusData(overview: Overview): unknown {
-  const { status, ...rest } = overview;
-  const plugins = overview.plugins
+  const { status, plugins: views, ...rest } = overview;
+  const plugins = views
     .map(({ service, fields, warnings, commands, notifications }) => ({
       service,
       fields,

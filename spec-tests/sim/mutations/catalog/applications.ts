@@ -65,8 +65,8 @@ export const applicationMutations: readonly Mutation[] = [
     'leftovers-ignored',
     'an SG waits for what a restarted node has not stopped',
     'engine.ts',
-    'state.leftovers.blocks(group)',
-    'false',
+    '(group) => state.leftovers.blocks(group)',
+    '() => false',
   ),
   ofAgents(
     'record-has-no-definition',
