@@ -8,9 +8,23 @@ type ErrorClass = new (error: 'ERR_INVALID_PARAM', advice: string) => Error;
 
 const encoder = new TextEncoder();
 
+/** V8 keeps arrays up to this length in its heap, so they cost a twentieth of a call of the encoder. */
+const SHORT_TEXT = 64;
+
+function utf8(text: string): Uint8Array {
+  if (text.length > SHORT_TEXT) return encoder.encode(text);
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < text.length; i++) {
+    const code = text.charCodeAt(i);
+    if (code > 0x7f) return encoder.encode(text);
+    bytes[i] = code;
+  }
+  return bytes;
+}
+
 /** The bytes of an argument; binary data is not copied. Throws ERR_INVALID_PARAM, naming `what`, unless it is `Bytes`. */
 export function toBytes(value: unknown, what: string, Failure: ErrorClass = CsError): Uint8Array {
-  const bytes = typeof value === 'string' ? encoder.encode(value) : byteView(value);
+  const bytes = typeof value === 'string' ? utf8(value) : byteView(value);
   if (bytes !== undefined) return bytes;
   const advice = `${what} must be a string, an ArrayBuffer or a view such as a Uint8Array, not ${typeName(value)}`;
   throw new Failure('ERR_INVALID_PARAM', advice);

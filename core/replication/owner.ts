@@ -36,7 +36,15 @@ export class OwnerNames {
   }
 }
 
+/** Consecutive calls often name the same object, and V8 would build and hash its key for each. */
+const lastOpen = { owner: '', handle: NaN, key: '' };
+
 /** The cluster-wide key of an object that a client has open under this number. */
 export function openKey(owner: OwnerId, handle: number): string {
-  return `${owner}/${handle}`;
+  if (owner !== lastOpen.owner || handle !== lastOpen.handle) {
+    lastOpen.owner = owner;
+    lastOpen.handle = handle;
+    lastOpen.key = `${owner}/${handle}`;
+  }
+  return lastOpen.key;
 }

@@ -249,12 +249,16 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   /**
    * Like `serve`, for a handler that may take long. The event loop can run at each `yield`, and the engine gets its next message or
    * request after the last step: see `Turns.inOrder`. The bytes of an `inPlace` request are valid only until the first `yield`.
+   * `atOnce` spares short requests the cost of a generator: it does what `handle` would, or returns undefined and changes nothing.
    */
   protected serveInSteps<Q, R>(
     operation: Operation<Q, R>,
     handle: (request: Q, context: OrderedContext) => Steps<R | typeof LATER>,
+    atOnce?: (request: Q, context: OrderedContext) => R | typeof LATER | undefined,
   ): void {
     this.serve(operation, (request, context) => {
+      const reply = atOnce?.(request, context);
+      if (reply !== undefined) return reply;
       this.#turns.inOrder(this.#answerAfter(handle(request, context), operation, context));
       return LATER;
     });

@@ -152,6 +152,15 @@ export class Checkpoint {
     }
   }
 
+  /** The common write, which neither fails nor grows its section. Returns false, and changes nothing, for any other. */
+  writeInPlace({ id, offset, data }: WriteElement, time: SaTime): boolean {
+    const isAllowed = offset + data.length <= this.created.maxSectionSize && this.hasRoom(this.bytes);
+    const section = isAllowed && data.length > 0 ? this.sections.get(idKey(id)) : undefined;
+    if (section?.writeInPlace(offset, data) !== true) return false;
+    section.lastUpdate = time;
+    return true;
+  }
+
   /** Writes all elements or none. Throws ElementError. */
   *write(elements: readonly WriteElement[], time: SaTime): Steps {
     const { maxSectionSize } = this.created;
@@ -285,7 +294,7 @@ export class Checkpoint {
 /** A section id as a key, one character per byte. Throws ERR_INVALID_PARAM if it is too long. */
 export function idKey(bytes: Uint8Array): string {
   if (bytes.length > MAX_ID_BYTES) throw invalid(`a section id of ${bytes.length} bytes is too long`);
-  return Reflect.apply(String.fromCharCode, undefined, bytes) as string;
+  return bytes.length === 0 ? '' : (Reflect.apply(String.fromCharCode, undefined, bytes) as string);
 }
 
 function noSpace(advice: string): SaError {

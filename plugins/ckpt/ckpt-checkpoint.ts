@@ -183,7 +183,7 @@ export class CkptCheckpoint {
     const whole = rest === 0 ? data : await this.rest(data, sizes, rest);
     let at = 0;
     return sizes.map((size, index) => {
-      const part = whole.subarray(at, (at += size));
+      const part = sizes.length === 1 ? whole : whole.subarray(at, (at += size));
       const dataBuffer = byteView(ioVector[index]!.dataBuffer);
       if (dataBuffer === undefined) return part;
       dataBuffer.set(part);

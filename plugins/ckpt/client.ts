@@ -131,8 +131,11 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
   }
 
   /** @internal Sends a request, in parts if its size `bytes` exceeds one message. */
-  async request<Q, R>(operation: Operation<Q, R>, request: Q, bytes = 0, options?: CallOptions<R>): Promise<R> {
-    if (bytes <= PART_BYTES) return this.call(operation, request, options);
+  request<Q, R>(operation: Operation<Q, R>, request: Q, bytes = 0, options?: CallOptions<R>): Promise<R> {
+    return bytes <= PART_BYTES ? this.call(operation, request, options) : this.#requestInParts(operation, request);
+  }
+
+  async #requestInParts<Q, R>(operation: Operation<Q, R>, request: Q): Promise<R> {
     const body = operation.request.encode(request);
     const transfer = this.number();
     for (let at = 0; at < body.length; at += PART_BYTES) {

@@ -231,6 +231,14 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     if (this.followers.has(checkpoint)) yield* this.followers.written(checkpoint, elements, { owner, handle });
   }
 
+  private writeInPlace({ handle, elements }: proto.WriteRequest, to: OrderedContext): proto.WriteReply | undefined {
+    const checkpoint = this.state.activeAt(to.owner, handle, OpenFlags.WRITE);
+    if (elements.length !== 1 || this.followers.has(checkpoint)) return undefined;
+    if (!checkpoint.writeInPlace(elements[0]!, to.time)) return undefined;
+    checkpoint.history.changed(this.state.ring, to.node);
+    return DONE;
+  }
+
   private *writeActive(request: proto.WriteRequest, to: OrderedContext): Steps<proto.WriteReply | typeof LATER> {
     return this.afterActiveHasIt(Operations.writeActive, request, to, yield* elementwise(this.write(request, to)));
   }
@@ -287,6 +295,23 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     });
   }
 
+  private serveWrites(): void {
+    const { write, writeActive } = Operations;
+    // The ring's memory is valid only until the first step.
+    const copied = (request: proto.WriteRequest) => write.request.decode(write.request.encode(request));
+    this.serveInSteps(
+      write,
+      (request, to) => elementwise(this.write(copied(request), to)),
+      (request, to) => this.writeInPlace(request, to),
+    );
+    this.serveReassembledVector(write, (request, to) => elementwise(this.write(request, to)));
+    this.serveInSteps(
+      writeActive,
+      (request, to) => this.writeActive(copied(request), to),
+      (request, to) => this.writeInPlace(request, to) && this.afterActiveHasIt(writeActive, request, to, DONE),
+    );
+  }
+
   private serveSections(): void {
     this.serveLong(Operations.sectionCreate, ({ handle, id, expiration, data }, { owner, node, time }) => {
       const checkpoint = this.state.activeAt(owner, handle, OpenFlags.WRITE);
@@ -309,10 +334,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
       return !checkpoint.sections.has(section.id);
     });
     this.serve(Operations.expirationSet, expire);
-    const write: LongHandler<proto.WriteRequest, proto.WriteReply> = (request, to) =>
-      elementwise(this.write(request, to));
-    this.serveVector(Operations.write, write);
-    this.serveInSteps(Operations.writeActive, (request, to) => this.writeActive(request, to));
+    this.serveWrites();
     const overwrite = this.changing<proto.OverwriteRequest>((checkpoint, { id, data }, time) => {
       checkpoint.overwrite(idKey(id), data, time);
       return true;
@@ -338,7 +360,9 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
 
   private serveQueries(): void {
     const { queries } = this;
-    this.serveVector(Operations.read, (request, { owner }) => queries.read(request, owner));
+    const read: LongHandler<proto.ReadRequest, proto.ReadReply> = (request, { owner }) => queries.read(request, owner);
+    this.serveInSteps(Operations.read, read);
+    this.serveReassembledVector(Operations.read, read);
     this.serveLocal(Operations.readRest, ({ rest, offset }, { owner }) => ({
       data: queries.reads.rest(owner, rest, offset),
     }));
@@ -378,9 +402,8 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     });
   }
 
-  /** The same for a handler with steps. */
-  private serveVector<Q extends Vector, R>(operation: Operation<Q, R>, handle: LongHandler<Q, R>): void {
-    this.serveInSteps(operation, handle);
+  /** Serves a vector that has arrived in parts. */
+  private serveReassembledVector<Q extends Vector, R>(operation: Operation<Q, R>, handle: LongHandler<Q, R>): void {
     this.serveReassembled(operation, function* (body, context) {
       return yield* handle(wellFormed(yield* viewInSteps(operation.request, body)), context);
     });

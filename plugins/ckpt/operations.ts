@@ -61,10 +61,10 @@ export const Operations = {
   sectionDelete: ordered(7, SectionRequest, Nothing, safe),
   expirationSet: ordered(8, ExpirationRequest, Nothing, safe),
   /** For checkpoints with WR_ALL_REPLICAS. */
-  write: ordered(9, WriteRequest, WriteReply, safe),
+  write: ordered(9, WriteRequest, WriteReply, { safe: true, inPlace: true }),
   overwrite: ordered(10, OverwriteRequest, Nothing, safe),
   /** For the other checkpoints: answered when the local replica has the data, and the active one. */
-  writeActive: ordered(11, WriteRequest, WriteReply),
+  writeActive: ordered(11, WriteRequest, WriteReply, { inPlace: true }),
   overwriteActive: ordered(12, OverwriteRequest, Nothing),
   read: ordered(13, ReadRequest, ReadReply),
   /** Fetches the data that did not fit in a read's reply. */

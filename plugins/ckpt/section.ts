@@ -52,6 +52,13 @@ export class Section {
     this.isShared = false;
   }
 
+  /** Writes within the present content. Returns false, and changes nothing, if that needs new memory. */
+  writeInPlace(offset: number, data: Uint8Array): boolean {
+    if (this.isShared || offset + data.length > this.size) return false;
+    this.bytes.set(data, offset);
+    return true;
+  }
+
   /** Grows the section as needed, and fills gaps with zeros. */
   *write(offset: number, data: Uint8Array): Steps {
     if (data.length === 0) return;

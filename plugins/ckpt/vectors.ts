@@ -65,7 +65,7 @@ export function writeElements(vector: readonly WriteVectorInput[]): WriteElement
     const bytes = dataBuffer === null ? undefined : toBytes(dataBuffer, 'dataBuffer', SaError);
     const size = dataSize === undefined ? bytes?.length : dataSize;
     if (!isSize(dataOffset) || !isSize(size) || size > (bytes?.length ?? 0)) return undefined;
-    const data = bytes?.subarray(0, size) ?? new Uint8Array(0);
+    const data = size === bytes?.length ? bytes : (bytes?.subarray(0, size) ?? new Uint8Array(0));
     return { id: sectionIdBytes(sectionId), offset: dataOffset, data };
   });
 }
@@ -79,7 +79,7 @@ export function readElements(vector: readonly ReadVectorElement[]): ReadElement[
     const element = { id: sectionIdBytes(sectionId), offset: dataOffset };
     if (size === undefined) return element;
     if (!isSize(size) || size > (target?.length ?? size)) return undefined;
-    return { ...element, size };
+    return { id: element.id, offset: dataOffset, size };
   });
 }
 

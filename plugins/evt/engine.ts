@@ -44,10 +44,11 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
     });
     this.serveInSteps(Operations.close, ({ channel }, { owner }) => this.close(owner, channel));
     this.serveInSteps(Operations.unlink, ({ name }) => this.unlink(name));
-    this.serveInSteps(Operations.publish, (request, context) => {
-      if (request.retention !== 0n) throw invalid('an event with a retention time requires the retain operation');
-      return this.publish(request, context);
-    });
+    this.serveInSteps(
+      Operations.publish,
+      (request, context) => this.publish(request, context),
+      (request, context) => this.publishAtOnce(request, context),
+    );
     this.serveInSteps(Operations.retain, (request, context) => this.publish(request, context));
     this.serveInSteps(Operations.subscribe, (request, { owner }) => this.subscribe(owner, request));
     this.serveInSteps(Operations.unsubscribe, ({ subscription }, { owner }) => this.unsubscribe(owner, subscription));
@@ -127,6 +128,15 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
   private *unlink(name: Uint8Array): Steps<Nothing> {
     yield* this.state.unlink(name);
     return {};
+  }
+
+  private publishAtOnce(request: PublishRequest, { owner, time }: OrderedContext): PublishReply | undefined {
+    if (request.retention !== 0n) throw invalid('an event with a retention time requires the retain operation');
+    const channel = this.state.channelOf(owner, request.channel);
+    if (!this.subscribers.hasFew(channel)) return undefined;
+    const event = this.state.publish(owner, request, time);
+    finishSteps(this.subscribers.published(channel, event));
+    return { id: event.id, time };
   }
 
   private *publish(request: PublishRequest, { owner, time }: OrderedContext): Steps<PublishReply> {

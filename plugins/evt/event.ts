@@ -177,7 +177,7 @@ export class EvtEvent {
     if (this.data !== undefined) throw new SaError('ERR_ACCESS', 'a delivered event cannot be published');
     if (!this.channel.isPublisher) throw new SaError('ERR_ACCESS', 'the channel was not opened with PUBLISHER');
     const { patterns, priority, retentionTime: retention, publisherName: publisher } = this.attributes;
-    const data = bytes.subarray(0, eventDataSize);
+    const data = eventDataSize === bytes.length ? bytes : bytes.subarray(0, eventDataSize);
     const request = { channel: this.channel.number, patterns: [...patterns], priority, retention, publisher, data };
     try {
       const { id: eventId, time: publishTime } = await this.evt.publish(request);

@@ -110,6 +110,14 @@ export class Subscribers {
     for (const open of opens) yield* this.catchUp(open);
   }
 
+  /** The channel has so few local subscriptions that `published` takes one step. */
+  hasFew(channel: Channel): boolean {
+    let count = 0;
+    for (const { subscriptions } of this.byChannel.get(channel) ?? [])
+      if ((count += 1 + subscriptions.size) >= MATCHES_PER_STEP) return false;
+    return true;
+  }
+
   /** Delivers an event to every matching subscription. */
   *published(channel: Channel, event: PublishedEvent): Steps {
     const opens = this.byChannel.get(channel);

@@ -253,7 +253,7 @@ export class Lck extends AisHandle<LckCallbacks> {
     if (mode !== LockMode.PR && mode !== LockMode.EX) {
       throw invalid(`${String(mode)} is not a lock mode: use PR (1) or EX (2)`);
     }
-    if (typeof signal !== 'bigint' || signal < 0n || signal >= 2n ** 64n) {
+    if (typeof signal !== 'bigint' || BigInt.asUintN(64, signal) !== signal) {
       throw invalid('the waiter signal must be an unsigned 64-bit bigint');
     }
     checkFlags(flags, LockFlags.NO_QUEUE | LockFlags.ORPHAN);

@@ -52,7 +52,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     });
     this.serve(Operations.lock, (request, to) => {
       const patient = request.patient && this.generation >= PATIENT_REQUESTS;
-      const status = this.state.lock({ owner: to.owner, call: to.call }, { ...request, patient });
+      const status = this.state.lock(to, patient === request.patient ? request : { ...request, patient });
       return status === undefined ? LATER : { status };
     });
     this.serve(Operations.unlock, ({ lock }, { owner }) => {

@@ -66,11 +66,11 @@ export class LockSpace {
 
   /** Returns the status, or undefined if the request is queued. Throws ERR_BAD_HANDLE, or ERR_INVALID_PARAM if it is malformed. */
   lock(to: ReplyTo, asked: LockRequest): LockStatus | undefined {
-    const { resource: handle, mode, flags, patient } = asked;
+    const { resource: handle, lock, mode, flags, signal, patient } = asked;
     const { owner, call } = to;
     const resource = this.resourceOf(owner, handle);
     const { process } = resource.opens.get(openKey(owner, handle))!;
-    const request: Lock = { ...asked, owner, call, orphan: false, process };
+    const request: Lock = { resource: handle, lock, mode, flags, signal, patient, owner, call, orphan: false, process };
     if ((mode !== LockMode.PR && mode !== LockMode.EX) || flags > 3 || this.locks.has(lockKey(request))) {
       throw invalid('invalid lock mode, flags or lock number');
     }
@@ -87,7 +87,7 @@ export class LockSpace {
     if (first === undefined && (resource.queue.size === 0 || this.holds(resource, process))) {
       resource.granted.add(request);
       this.enter({ resource, lock: request });
-      this.effects?.waiting([request], resource.queue);
+      if (resource.queue.size > 0) this.effects?.waiting([request], resource.queue);
       return LockStatus.GRANTED;
     }
     if ((flags & LockFlags.NO_QUEUE) !== 0) return LockStatus.NOT_QUEUED;

@@ -30,8 +30,9 @@ export class Resource {
 
   /** The granted locks that block a request of this mode. */
   blocking(mode: number): ReadonlySet<Lock> {
+    if (this.granted.size === 0) return nothing;
     const [one] = this.granted;
-    return one !== undefined && conflict(one.mode, mode) ? this.granted : nothing;
+    return conflict(one!.mode, mode) ? this.granted : nothing;
   }
 
   encode(): Uint8Array {

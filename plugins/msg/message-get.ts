@@ -208,7 +208,9 @@ export class MessageGets {
   private async answered(getter: Getter): Promise<Answer | undefined> {
     if (!getter.isAwake) await new Promise<void>((resolve) => (getter.wake = resolve));
     const { answer, wait } = getter;
-    Object.assign(getter, { answer: undefined, wait: 0, isAwake: false });
+    getter.answer = undefined;
+    getter.wait = 0;
+    getter.isAwake = false;
     if (answer === 'came') this.coming--;
     if (wait !== 0) this.port.unwait(wait, true);
     return answer;

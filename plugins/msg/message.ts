@@ -118,9 +118,11 @@ export function checkRetention(time: SaTime): void {
   if (!isTime(time) || time < 0n) throw invalid('the retention time must be a non-negative bigint, in nanoseconds');
 }
 
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
 /** Decodes a name as a string, or returns its bytes if it is not valid UTF-8. */
 export function nameOf(bytes: Uint8Array): SaName {
-  const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+  if (bytes.length === 0) return '';
   return attempt(() => decoder.decode(bytes)) ?? Uint8Array.from(bytes);
 }
 

@@ -117,8 +117,10 @@ export class Queue {
 
   /** Stops retaining a message that the owner has confirmed or returned. Returns undefined if it was not retained. */
   settle({ owner, call }: Pick<Message, 'owner' | 'call'>): TakenMessage | undefined {
-    const found = this.taken.find(({ message }) => message.call === call && message.owner === owner);
-    if (found !== undefined) this.taken = this.taken.filter((one) => one !== found);
+    const at = this.taken.findIndex(({ message }) => message.call === call && message.owner === owner);
+    if (at < 0) return undefined;
+    const found = this.taken[at];
+    this.taken = this.taken.toSpliced(at, 1);
     return found;
   }
 

@@ -74,7 +74,8 @@ export class CallbackQueue implements SelectionObject {
     if (this.ended) return;
     let at = this.pending.length;
     while (at > 0 && this.pending[at - 1]!.priority > priority) at--;
-    this.pending.splice(at, 0, { run, priority, valid });
+    if (at === this.pending.length) this.pending.push({ run, priority, valid });
+    else this.pending.splice(at, 0, { run, priority, valid });
     if (this.automatic) this.schedule();
     this.change?.resolve(true);
     this.change = undefined;

@@ -25,7 +25,7 @@ export function nameBytes(name: SaName | null | undefined, tooLong: SaErrorName 
  */
 export function nameKey(bytes: Uint8Array): string {
   if (bytes.length > SA_MAX_NAME_LENGTH) throw new SaError('ERR_INVALID_PARAM', `a name of ${bytes.length} bytes`);
-  return String.fromCharCode(...bytes);
+  return Reflect.apply(String.fromCharCode, undefined, bytes) as string;
 }
 
 /** The bytes of a name's key. */
