@@ -1,3 +1,5 @@
+import type { Steps } from '../base/turns.js';
+
 /** Encodes each item only when it is read, so that a large snapshot does not block the event loop. */
 export function* encodeEach<T>(items: Iterable<T>, encode: (item: T) => Uint8Array): Generator<Uint8Array, void> {
   for (const item of items) yield encode(item);
@@ -5,4 +7,16 @@ export function* encodeEach<T>(items: Iterable<T>, encode: (item: T) => Uint8Arr
 
 export function* concatenated(...lists: Iterable<Uint8Array>[]): Generator<Uint8Array, void> {
   for (const list of lists) yield* list;
+}
+
+/** For `stableSnapshotInSteps`: takes one list of records in each step. Later changes of the state must not affect a list. */
+export function* collectRecords<R>(lists: Iterable<Iterable<R>>): Steps<Iterable<R>> {
+  const collected: Iterable<R>[] = [];
+  for (const list of lists) {
+    collected.push(list);
+    yield;
+  }
+  return (function* () {
+    for (const list of collected) yield* list;
+  })();
 }

@@ -1,4 +1,12 @@
-import { AgreedLimits, ReplicatedEngine, first, nodeOfOwner, turnsOf, finishSteps } from 'chorale/sdk/engine';
+import {
+  AgreedLimits,
+  ReplicatedEngine,
+  collectRecords,
+  first,
+  nodeOfOwner,
+  turnsOf,
+  finishSteps,
+} from 'chorale/sdk/engine';
 import { SaError, fromMilliseconds, invalid, printableName } from 'chorale/sdk/library';
 import type { Activation, Branch, OwnerId, PluginContext, Steps, Turns, OrderedContext } from 'chorale/sdk/engine';
 import type { Nothing } from 'chorale/sdk/library';
@@ -7,6 +15,7 @@ import type { RetentionEffects } from './event-space.js';
 import { mergeSpaces } from './merge.js';
 import { ChannelOpenFlags, FilterType, Limits, Operations, SERVICE, delivery, lost } from './operations.js';
 import type { PublishReply, PublishRequest, SubscribeRequest } from './messages.proto.js';
+import { recordListsOf } from './records.js';
 import { Subscribers } from './subscribers.js';
 
 /** An event's expiry is never rescheduled, so one stamp serves all. */
@@ -84,8 +93,12 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
     return new EventSpace();
   }
 
-  protected override snapshot(space: EventSpace): Iterable<Uint8Array> {
-    return space.records();
+  protected override *snapshot(space: EventSpace): Iterable<Uint8Array> {
+    for (const list of recordListsOf(space)) yield* list;
+  }
+
+  protected override stableSnapshotInSteps(space: EventSpace): Steps<Iterable<Uint8Array>> {
+    return collectRecords(recordListsOf(space));
   }
 
   protected override load(stage: EventSpace, record: Uint8Array): void {

@@ -145,19 +145,6 @@ export class EventSpace {
     });
   }
 
-  /** Serializes the space as synchronization records, one per event. */
-  *records(): Iterable<Uint8Array> {
-    const record = (some: Partial<StateRecord>): Uint8Array =>
-      StateRecord.encode({ issued: [], channels: [], retained: [], ...some });
-    for (const [prefix, last] of this.ids.last) yield record({ issued: [{ prefix, last }] });
-    for (const channel of this.channels) {
-      yield record({ channels: [channel.record()] });
-      for (const { event } of channel.retained.values()) {
-        yield record({ retained: [{ channel: channel.ids[0]!, event: PublishedEvent.encode(event) }] });
-      }
-    }
-  }
-
   /** Loads a synchronization record. A channel precedes its events. */
   load(bytes: Uint8Array): void {
     const { issued, channels, retained } = StateRecord.decode(bytes);

@@ -1,4 +1,13 @@
-import { AgreedLimits, LATER, ReplicatedEngine, first, nodeOfOwner, turnsOf, finishSteps } from 'chorale/sdk/engine';
+import {
+  AgreedLimits,
+  LATER,
+  ReplicatedEngine,
+  collectRecords,
+  first,
+  nodeOfOwner,
+  turnsOf,
+  finishSteps,
+} from 'chorale/sdk/engine';
 import { printableName } from 'chorale/sdk/library';
 import type { Activation, Branch, Client, OwnerId, PluginContext, Steps, Turns } from 'chorale/sdk/engine';
 import { LockSpace } from './lock-space.js';
@@ -7,6 +16,7 @@ import { mergeSpaces } from './merge.js';
 import type { MergedSpace } from './merge.js';
 import { OpenerField } from './messages.proto.js';
 import { Operations, PATIENT_REQUESTS, SERVICE, stripped, waiter } from './operations.js';
+import { recordListsOf } from './records.js';
 import { Resource } from './resource.js';
 import type { Lock } from './resource.js';
 import { WaiterNotices } from './waiter-notices.js';
@@ -102,7 +112,11 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   }
 
   protected override *snapshot(space: LockSpace): Iterable<Uint8Array> {
-    for (const resource of space.resources.values()) yield resource.encode();
+    for (const list of recordListsOf(space)) yield* list;
+  }
+
+  protected override stableSnapshotInSteps(space: LockSpace): Steps<Iterable<Uint8Array>> {
+    return collectRecords(recordListsOf(space));
   }
 
   protected override load(stage: LockSpace, record: Uint8Array): void {

@@ -1,5 +1,5 @@
 import { openKey } from 'chorale/sdk/engine';
-import { keyBytes, nameKey } from 'chorale/sdk/library';
+import { nameKey } from 'chorale/sdk/library';
 import { ResourceRecord } from './messages.proto.js';
 import type { LockRecord, OpenRecord } from './messages.proto.js';
 import { LockFlags, LockMode } from './operations.js';
@@ -33,11 +33,6 @@ export class Resource {
     if (this.granted.size === 0) return nothing;
     const [one] = this.granted;
     return conflict(one!.mode, mode) ? this.granted : nothing;
-  }
-
-  encode(): Uint8Array {
-    const [opens, granted, queue] = [[...this.opens.values()], [...this.granted], [...this.queue]];
-    return ResourceRecord.encode({ name: keyBytes(this.name), opens, granted, queue });
   }
 
   static decode(bytes: Uint8Array): Resource {

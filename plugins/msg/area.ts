@@ -70,6 +70,11 @@ export class Area {
     Object.assign(this, { blocks, length, used });
   }
 
+  /** The messages in short lists, each unaffected by later changes. */
+  *copies(): Iterable<Iterable<Message>> {
+    if (this.length > 0) for (const block of this.blocks) yield block.copy();
+  }
+
   *[Symbol.iterator](): Iterator<Message, undefined> {
     for (const block of this.blocks) yield* block;
   }

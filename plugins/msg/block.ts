@@ -70,6 +70,11 @@ export class Block {
     if (this.end < this.bytes.length) this.resize(this.end);
   }
 
+  /** The present messages, unaffected by later changes. It shares the buffer, which is only appended to or replaced. */
+  copy(): Iterable<Message> {
+    return Object.assign(new Block(), { entries: this.entries.slice(), bytes: this.bytes });
+  }
+
   *[Symbol.iterator](): Iterator<Message, undefined> {
     for (const entry of this.entries) yield this.messageOf(entry);
   }

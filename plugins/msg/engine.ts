@@ -1,4 +1,13 @@
-import { AgreedLimits, LATER, ReplicatedEngine, first, nodeOfOwner, turnsOf, oneStep } from 'chorale/sdk/engine';
+import {
+  AgreedLimits,
+  LATER,
+  ReplicatedEngine,
+  collectRecords,
+  first,
+  nodeOfOwner,
+  turnsOf,
+  oneStep,
+} from 'chorale/sdk/engine';
 import { SaError, invalid, keyBytes, nameKey, printableName } from 'chorale/sdk/library';
 import type {
   Activation,
@@ -34,6 +43,7 @@ import type { GroupPolicy } from './operations.js';
 import { Queue } from './queue.js';
 import { Readers } from './readers.js';
 import type { Waiter } from './readers.js';
+import { recordListsOf } from './records.js';
 import { MsgSpace, checkedMessage } from './space.js';
 import type { MsgEffects } from './space.js';
 
@@ -219,17 +229,11 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   }
 
   protected override *snapshot(space: MsgSpace): Iterable<Uint8Array> {
-    yield StateRecord.encode({ stamps: space.stamps });
-    for (const queue of space.queues.values()) {
-      yield StateRecord.encode({ queue: queue.encode() });
-      for (const area of queue.areas) for (const message of area) yield StateRecord.encode({ message });
-      for (const taken of queue.taken) yield StateRecord.encode({ taken });
-    }
-    for (const { name, policy, members, cursor } of space.groups.values()) {
-      const group = { name: keyBytes(name), policy, members: [...members].map(keyBytes), cursor };
-      yield StateRecord.encode({ group });
-    }
-    for (const request of space.requests.values()) yield StateRecord.encode({ request });
+    for (const list of recordListsOf(space)) yield* list;
+  }
+
+  protected override stableSnapshotInSteps(space: MsgSpace): Steps<Iterable<Uint8Array>> {
+    return collectRecords(recordListsOf(space));
   }
 
   protected override load(stage: MsgSpace, record: Uint8Array): void {

@@ -56,6 +56,7 @@ export { LeasedQuorum } from '../../replication/durable/leased-quorum.js';
 export type { ClusterView, DeviceVote, QuorumRules } from '../../host/durability.js';
 export type { Branch, Participant } from '../../replication/state-transfer.js';
 export type { LazyRecord, SnapshotRecord } from '../../replication/snapshot-blocks.js';
+export { collectRecords } from '../../replication/records.js';
 export { nodeOfOwner, openKey, runOfOwner } from '../../replication/owner.js';
 export type { OwnerId } from '../../replication/owner.js';
 export { assertFromNode, assertPrivileged, isFromNode, isPrivileged } from '../../replication/access.js';
