@@ -92,11 +92,11 @@ export class Backlog {
     this.listener.fullChanged();
   }
 
-  /** Runs `first`, and then the held messages, in turns. */
-  drain(first: Steps): void {
+  /** Runs `first`, which the other members have run at `delivery`, and then the held messages, in turns. */
+  drain(first: Steps, delivery: Delivery): void {
     this.phase = 'draining';
     this.room = Math.min(this.room, MAX_GROWTH_BYTES);
-    this.delivery = undefined;
+    this.delivery = delivery;
     this.unfinished.push(first);
     this.task.schedule();
   }

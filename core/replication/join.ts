@@ -186,7 +186,7 @@ export class Join<S> {
 
   private proceed(): void {
     this.isPreparing = false;
-    this.options.backlog.drain(this.options.adoption());
+    this.options.backlog.drain(this.options.adoption(), { at: this.beganAt, synchronizing: true });
   }
 
   private onProgress(node: number, progress: JoinProgress): void {
