@@ -1,6 +1,7 @@
 import { keyBytes } from 'chorale/sdk/library';
 import type { LockSpace } from './lock-space.js';
 import { ResourceRecord } from './messages.proto.js';
+import { mayBeOrphan } from './resource.js';
 import type { Lock, Resource } from './resource.js';
 
 /** A list ends when it has this many handles, locks and requests. */
@@ -22,9 +23,9 @@ export function* recordListsOf(space: LockSpace): Iterable<Iterable<Uint8Array>>
   yield encoded(copies);
 }
 
-/** A lock changes when it becomes an orphan. */
+/** A lock changes only when it becomes an orphan. */
 function copyOf(locks: Iterable<Lock>): Lock[] {
-  return [...locks].map((lock) => ({ ...lock }));
+  return [...locks].map((lock) => (mayBeOrphan(lock) ? { ...lock } : lock));
 }
 
 function* encoded(copies: readonly ResourceCopy[]): Iterable<Uint8Array> {
