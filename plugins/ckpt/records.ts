@@ -6,6 +6,7 @@ import type { Attributes, SectionRecord } from './messages.proto.js';
 import { StateRecord } from './messages.proto.js';
 import type { CreationAttributes } from './attributes.js';
 import { PART_BYTES } from './operations.js';
+import { SavedSections } from './saved-sections.js';
 import { Section } from './section.js';
 import type { CheckpointSpace } from './space.js';
 import type { Transfer } from './transfers.js';
@@ -42,9 +43,11 @@ export function* recordsOf(space: CheckpointSpace, loaderOf: LoaderOf): Records 
 export function* stableRecordsOf(space: CheckpointSpace, loaderOf: LoaderOf): Steps<Records> {
   const lists: Iterable<SnapshotRecord<CheckpointSpace>>[] = [[spaceRecord(space)]];
   for (const checkpoint of space.checkpoints.values()) {
-    const sections: Section[] = [];
-    for (const section of checkpoint.sections.values())
-      if (sections.push(section.copy()) % COPIES_PER_STEP === 0) yield;
+    const sections = new SavedSections(checkpoint.sections.size);
+    for (const section of checkpoint.sections.values()) {
+      sections.add(section);
+      if (sections.length % COPIES_PER_STEP === 0) yield;
+    }
     lists.push([checkpointRecord(checkpoint)], sectionRecords(checkpoint, sections, loaderOf));
     yield;
   }

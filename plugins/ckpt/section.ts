@@ -15,7 +15,7 @@ export class Section {
   /** At least `size` bytes; the excess is undefined. */
   private bytes: Uint8Array = EMPTY;
   size = 0;
-  /** A copy has the same `bytes`, so a write must not change them. */
+  /** A snapshot has the same `bytes`, so a write must not change them. */
   private isShared = false;
 
   constructor(
@@ -34,15 +34,10 @@ export class Section {
     return offset === 0 && end === this.bytes.length ? this.bytes : this.bytes.subarray(offset, end);
   }
 
-  /** A copy for reading, which shares the content until that changes. */
-  copy(): Section {
-    const copy = new Section(this.id, this.expiration);
-    copy.lastUpdate = this.lastUpdate;
-    copy.made = this.made;
-    copy.bytes = this.bytes;
-    copy.size = this.size;
+  /** Returns the memory of the content, which later writes leave as it is. */
+  share(): Uint8Array {
     this.isShared = true;
-    return copy;
+    return this.bytes;
   }
 
   /** Replaces the content and takes ownership of `data`. */
