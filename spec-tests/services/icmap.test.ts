@@ -8,7 +8,7 @@ import { Icmap } from '../../core/services/cmap/icmap.js';
 import { numberValue, stringValue, TrackEvent, ValueType } from '../../core/protocol/cmap.js';
 import type { KeyChange } from '../../core/services/cmap/key-trackers.js';
 import { typeOfKey } from '../../core/config/cmap-keys.js';
-import { markReadOnlyKeys, requireTypes, setEntries } from '../../core/services/cmap/configuration.js';
+import { markReadOnlyKeys, replaceEntries, requireTypes, setEntries } from '../../core/services/cmap/configuration.js';
 import { StatisticsMap } from '../../core/services/cmap/statistics.js';
 import type { NumericType } from '../../core/protocol/cmap.js';
 import { request } from '../../core/protocol/packet.js';
@@ -325,5 +325,18 @@ describe('cmap: the statistics map', () => {
     // A key that exists is read-only, which is looked at first; what could be cleared has to be one of the kinds.
     expect([map.set('stats.clear.nothing'), map.delete(), map.adjust()]).to.deep.equal([19, 19, 19]);
     expect(cleared).to.deep.equal(['totem']);
+  });
+});
+
+describe('a reload', () => {
+  it('deletes the limits that the file no longer sets, and keeps the keys of programs', () => {
+    const map = new Icmap();
+    const paths = ['ckpt.max_bytes', 'evt.max_channels', 'lck.max_resource_locks', 'msg.max_queues', 'shop.mode'];
+    setEntries(
+      map,
+      paths.map((path) => ({ path, type: 'u32', value: 7 })),
+    );
+    replaceEntries(map, []);
+    expect([...map.keys('')]).to.deep.equal(['shop.mode']);
   });
 });
