@@ -1,14 +1,30 @@
 import { spawn } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { MAX_COMPONENTS } from '../../plugins/amf/configuration/limits.js';
-import { Operations as Amf } from '../../plugins/amf/operations.js';
+import { Operations as Amf, change } from '../../plugins/amf/operations.js';
 import { AdminOperation } from '../../plugins/amf/states.js';
 import type { Caller } from './caller.js';
-import { DUMP, MEMBERSHIP, STATUS, atOnce, drainAndLeave, fill, ignored, range, row, times } from './row.js';
+import { fenceDevice } from './fence.js';
+import {
+  DUMP,
+  MEMBERSHIP,
+  STATUS,
+  atOnce,
+  drainAndLeave,
+  fill,
+  ignored,
+  range,
+  row,
+  succeeds,
+  times,
+  until,
+} from './row.js';
 import type { Scenario } from './row.js';
 
 /** The others are on absent nodes, so that the machine need not run thousands of processes. */
 const RUNNING = 50;
+
+const workOf = (i: number): string => `safCsi=w,safSi=a${i},safApp=a${i}`;
 
 function source(seconds: number): { file: string; text: string } {
   const applications = range(MAX_COMPONENTS / 2).map((i) => [
@@ -22,6 +38,17 @@ function source(seconds: number): { file: string; text: string } {
     file: 'amf.json',
     text: JSON.stringify({ startupTimeout: 0, applications: Object.fromEntries(applications) }),
   };
+}
+
+/** Puts these applications in the place of the last ones, with the requests of `chorale amf add`. */
+async function replaceLast(caller: Caller, added: readonly [name: string, application: object][]): Promise<void> {
+  const { file, text, version } = await caller.call(Amf.editable);
+  const document = JSON.parse(text) as { applications: object };
+  const kept = Object.entries(document.applications).slice(0, -added.length);
+  document.applications = Object.fromEntries([...kept, ...added]);
+  const { notStored } = await caller.call(Amf.configure, { file, text: JSON.stringify(document), base: version });
+  if (notStored !== undefined) throw new Error(notStored);
+  await until(async () => (await caller.call(Amf.settled, { application: `safApp=${added[0]![0]}` })).done);
 }
 
 export const amf: Scenario = {
@@ -50,12 +77,15 @@ export const amf: Scenario = {
       ),
       row('editable, settled, inspect, inspected, move; the requests of a command, 10 times', () =>
         times(10, async (i) => {
-          await ignored(one.call(Amf.editable));
+          await one.call(Amf.editable);
           await one.call(Amf.inspect, { agents: [] });
           const unit = `safSu=n2,safSg=a${i},safApp=a${i}`;
           await ignored(one.call(Amf.move, { instance: `safSi=a${i},safApp=a${i}`, unit }));
           await one.call(Amf.settled, { application: `safApp=a${i}` });
         }),
+      ),
+      row('editable, configure, settled; an application is added and stored', () =>
+        replaceLast(one, [['added', { nodes: ['n1', 'n2'], components: { w: { command: '/bin/sleep 900' } } }]]),
       ),
       row('failed; a process that 40 components monitor exits', async () => {
         const child = spawn('/bin/sleep', ['60']);
@@ -74,7 +104,7 @@ export const amf: Scenario = {
       ),
       row('track, haStateGet, trackStop; 300 protection groups', () =>
         atOnce(async (i) => {
-          const work = `safCsi=w,safSi=a${i},safApp=a${i}`;
+          const work = workOf(i);
           await one.call(Amf.track, { work, changes: true });
           await ignored(one.call(Amf.haStateGet, { ...component(i), work }));
           await one.call(Amf.trackStop, { work });
@@ -98,6 +128,55 @@ export const amf: Scenario = {
       MEMBERSHIP,
       row('departing, control.MAINTAIN, control.LEAVE; a node is drained, resumes, and leaves', drainAndLeave),
       row('tree; 30 of all components', () => times(30, () => one.call(Amf.tree))),
+      row('restore; AMF restarts, and takes its configuration from the store', async (rig) => {
+        await (await rig.control()).restart('amf');
+        [one] = (await rig.callers(1)) as [Caller];
+        await until(() => succeeds(one.call(Amf.haStateGet, { ...component(0), work: workOf(0) })));
+      }),
+      row('register, late; 30 components do not answer their callbacks', async () => {
+        const names = range(30).map((i) => `silent${i}`);
+        const w = { command: '/bin/sleep 900', category: 'sa_aware', callbackTimeout: 500, commandTimeout: 60_000 };
+        await replaceLast(
+          one,
+          names.map((name) => [name, { nodes: ['n1', 'n2'], components: { w } }]),
+        );
+        let late = 0;
+        one.onNotice = (id, body) => {
+          if (id === change.id && change.body.decode(body).text.includes('callback failed or timed out')) late++;
+        };
+        await one.call(Amf.follow);
+        for (const name of names) {
+          const registration = { component: `safComp=w,safSu=n1,safSg=${name},safApp=${name}` };
+          await until(() => succeeds(one.call(Amf.register, registration)));
+        }
+        await until(async () => late >= names.length);
+      }),
+    ];
+  },
+};
+
+export const amfWithFencing: Scenario = {
+  name: 'amf with fencing',
+  service: 'amf',
+  plugins: ['chorale/amf'],
+  clusterConf: (directory) => `${fenceDevice(directory, 0)}<fence_daemon clean_start="1"/>`,
+  rows() {
+    let one: Caller;
+    const isAssignedOnNode2 = () =>
+      succeeds(one.call(Amf.haStateGet, { component: 'safComp=w,safSu=n2,safSg=a0,safApp=a0', work: workOf(0) }));
+    return [
+      fill('configure; 5000 components on two nodes', async (rig) => {
+        await rig.start(2);
+        [one] = (await rig.callers(1)) as [Caller];
+        await one.call(Amf.configure, source(900));
+        await until(isAssignedOnNode2);
+      }),
+      row('fenced, fence.demand; a node outside the fence domain is lost with its components', async (rig) => {
+        await (await rig.control(2)).unload('fence');
+        await rig.keepLongestTurn();
+        await rig.stop(2);
+        await until(async () => !(await isAssignedOnNode2()));
+      }),
     ];
   },
 };

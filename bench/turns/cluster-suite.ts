@@ -1,10 +1,9 @@
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { CmanClient } from '../../plugins/cman/client.js';
 import { Operations as Fence } from '../../plugins/fence/operations.js';
 import { Operations as Manager } from '../../plugins/rgmanager/operations.js';
 import type { RequestResult } from '../../plugins/rgmanager/types.js';
 import type { Caller } from './caller.js';
+import { fenceDevice } from './fence.js';
 import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, fill, ignored, range, row, times, until } from './row.js';
 import type { Scenario } from './row.js';
 
@@ -15,12 +14,8 @@ const names = range(SERVICES).map((i) => `s${i}`);
 export const clusterSuite: Scenario = {
   name: 'cluster suite',
   service: 'rgmanager',
-  clusterConf(directory) {
-    const agent = join(directory, 'agent');
-    writeFileSync(agent, '#!/bin/sh\ncat >/dev/null\n', { mode: 0o755 });
-    return `<fencedevices><fencedevice name="pdu" agent="${agent}"/></fencedevices><fence_daemon post_join_delay="0"/>
-      <rm>${names.map((name) => `<service name="${name}"/>`).join('')}</rm>`;
-  },
+  clusterConf: (directory) => `${fenceDevice(directory, 0)}<fence_daemon post_join_delay="0"/>
+    <rm>${names.map((name) => `<service name="${name}"/>`).join('')}</rm>`,
   rows() {
     let one: Caller;
     return [

@@ -23,6 +23,15 @@ export function call<Q, R>(
   return client.call(operation, filled(operation.request, request));
 }
 
+/** Sets as many keys as the map can hold. */
+export function writeAll(client: SessionClient, fields: Partial<Step> = {}): Promise<unknown> {
+  return times(MAX_KEYS / MAX_STEPS, (i) =>
+    call(client, Keys.transact, {
+      steps: range(MAX_STEPS).map((at) => filled(Step, { key: `k${at}/${i}`, value, ...fields })),
+    }),
+  );
+}
+
 export const map: Scenario = {
   name: 'map',
   service: 'map',
@@ -30,12 +39,6 @@ export const map: Scenario = {
     let one: SessionClient;
     let all: SessionClient[];
     const prefix = { key: 'k', prefix: true };
-    const write = (client: SessionClient, fields: Partial<Step>) =>
-      times(MAX_KEYS / MAX_STEPS, (i) =>
-        call(client, Keys.transact, {
-          steps: range(MAX_STEPS).map((at) => filled(Step, { key: `k${at}/${i}`, value, ...fields })),
-        }),
-      );
     const emptied = () => until(async () => (await call(all[0]!, Keys.read, prefix)).items.length === 0);
     return [
       fill(
@@ -53,9 +56,9 @@ export const map: Scenario = {
         await atOnce((i) => call(all[i]!, Keys.read, { key: 'large' }));
         await call(one, Keys.transact, { steps: [filled(Step, { key: 'large', action: Action.DELETE })] });
       }),
-      row('100,000 keys expire', () => write(one, { ttlMs: 2000 }).then(emptied)),
+      row('100,000 keys expire', () => writeAll(one, { ttlMs: 2000 }).then(emptied)),
       fill('transact, sessions.attach, sessions.changes; 100,000 keys of one session', () =>
-        write(one, { session: true }),
+        writeAll(one, { session: true }),
       ),
       row('read, readStale, sessions.read, sessions.query; 300 full pages', () =>
         atOnce((i) => Promise.all([call(one, Keys.read, prefix), call(all[i]!, Keys.readStale, prefix)])),
@@ -72,7 +75,7 @@ export const map: Scenario = {
         await Promise.all([
           atOnce((i) => watch(i, 'k')),
           times(4000, (i) => watch(0, `k${i % MAX_STEPS}/`)),
-          write(one, { session: true }),
+          writeAll(one, { session: true }),
         ]);
       }),
       STATUS,

@@ -17,8 +17,15 @@ export const KNOWN_TURNS: readonly KnownTurn[] = [
   known(/^(map|msg|ckpt): an operator/, 40, "a daemon's first status runs code that is not compiled yet"),
   known(/^(amf|lck|locks|evt|msg|ckpt): control\.DUMP/, 100, "the services' dumps are built in one step"),
   known(/^cluster suite/, 50, 'placing, starting, listing and transferring all services take one step each'),
-  known(/^amf: (configure|preview)/, 85, 'Node.js copies the parsed configuration from its thread in one step'),
+  known(
+    /^amf( with fencing)?: (configure|preview)/,
+    85,
+    'Node.js copies the parsed configuration from its thread in one step',
+  ),
   known(/^map: a node/, 65, 'a joining node loads the parts of a snapshot as they arrive, several in one turn'),
+  known(/^recovery: REPAIR/, 55, "a repair copies the snapshot's references, and loads several parts, in one turn"),
+  known(/^amf: restore/, 105, 'AMF stops, restarts and restores its stored configuration'),
+  known(/^upgrade: import/, 85, 'the shared keys of an earlier release are encoded and sent in one step'),
   known(/^cpg: a node/, 190, 'the shared memory of 300 clients grows for the same event'),
   known(
     /^(locks: (acquire|holder|a node)|lck: open|ckpt: (open, a|100,000)|defined: change)/,

@@ -36,7 +36,7 @@ export const managed: Scenario = {
   rows: () => [
     row('MANAGE; a push, its rollback, and 64 tokens', async (rig) => {
       const control = await rig.control();
-      const file = readFileSync(join(rig.directory, 'n1', 'corosync.conf'), 'utf8');
+      const file = readFileSync(join(rig.homeOf(1), 'corosync.conf'), 'utf8');
       const text = Buffer.from(file.replace('to_stderr', 'timestamp: hires\nto_stderr')).toString('base64');
       for (const kind of ['check', 'push'] as const) await control.manage({ kind, text, allowDown: false });
       await control.manage({ kind: 'rollback', allowDown: false });

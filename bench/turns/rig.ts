@@ -25,13 +25,25 @@ const votesOf = (node: number): number => (node === 1 ? 2 : 1);
 const NO_TURN: LongestTurn = { ms: 0, stacks: [] };
 const TOKEN_MS = 5000;
 const PATIENCE_MS = 120_000;
+const SYNCHRONIZED = 'Completed service synchronization';
+
+/** Whether the last ring in a daemon's log has this size, is synchronized, and has no transfer of state left. */
+function isFormed(output: string, size: number): boolean {
+  const ring = output.slice(output.lastIndexOf('Sync members['));
+  const count = (words: string): number => ring.split(words).length - 1;
+  return (
+    ring.startsWith(`Sync members[${size}]`) &&
+    ring.includes(SYNCHRONIZED) &&
+    count('has transferred its state') >= count('transfers its state in the background')
+  );
+}
 
 /** Daemons on 127.0.0.1 and 127.0.0.2 whose turns are measured, and clients of the first. It needs no root. */
 export class Rig {
   private readonly daemons = new Map<number, ChildProcess>();
   private readonly clients: { close(): unknown }[] = [];
-  /** That of node 1, since the last change of the ring that the rig has made. */
-  private output = '';
+  /** By node, since the last change of the ring that the rig has made. */
+  private readonly outputs = new Map<number, string>();
   /** The longest turn of the row so far. */
   private longest = NO_TURN;
 
@@ -59,11 +71,15 @@ export class Rig {
   }
 
   get log(): string {
-    return this.output.slice(-1000);
+    return [...this.outputs.values()].map((output) => output.slice(-1000)).join('\n');
+  }
+
+  homeOf(node: number): string {
+    return join(this.directory, `n${node}`);
   }
 
   async start(node: number): Promise<void> {
-    const home = join(this.directory, `n${node}`);
+    const home = this.homeOf(node);
     const { clusterConf } = this.scenario;
     const file = join(home, clusterConf ? 'cluster.conf' : 'corosync.conf');
     mkdirSync(join(home, 'state'), { recursive: true });
@@ -75,22 +91,22 @@ export class Rig {
     this.daemons.set(node, daemon);
     let hasStarted = false;
     daemon.stderr!.on('data', (chunk: Buffer) => {
-      if (node === 1) this.output += chunk.toString();
-      if (hasStarted || !chunk.includes('Completed service synchronization')) return;
+      this.outputs.set(node, (this.outputs.get(node) ?? '') + chunk.toString());
+      if (hasStarted || !chunk.includes(SYNCHRONIZED)) return;
       hasStarted = true;
       daemon.send('reset');
     });
-    await this.formed(this.daemons.size);
+    await this.formed();
     await this.keepLongestTurn();
   }
 
   /** `meanwhile` runs while node 1 is alone. */
   async splitAndMerge(meanwhile?: () => Promise<unknown>): Promise<void> {
     this.daemons.get(2)!.kill('SIGSTOP');
-    await this.formed(1);
+    await this.formed([1]);
     await meanwhile?.();
     this.daemons.get(2)!.kill('SIGCONT');
-    await this.formed(2);
+    await this.formed();
     await this.keepLongestTurn();
   }
 
@@ -98,13 +114,13 @@ export class Rig {
   async reformDuring(work: () => Promise<unknown>): Promise<void> {
     const control = await this.control();
     const ended = work().then(() => true);
-    do await Promise.all([this.formed(this.daemons.size), control.restart('clm')]);
+    do await Promise.all([this.formed(), control.restart('clm')]);
     while (!(await Promise.race([ended, delay(0, false)])));
   }
 
   /** `end` makes the daemon exit by itself. */
   async stop(node: number, end?: () => Promise<unknown>): Promise<void> {
-    const formed = this.formed(this.daemons.size - 1);
+    const formed = this.formed(this.nodes.filter((other) => other !== node));
     if (end !== undefined) await Promise.all([end(), formed]);
     await Promise.all([this.kill(node), formed]);
   }
@@ -163,16 +179,17 @@ export class Rig {
     if (daemon.kill('SIGKILL')) await once(daemon, 'close');
   }
 
-  /** Also waits for the transfers of state. */
-  private async formed(size: number): Promise<void> {
-    this.output = '';
-    const synchronized = new RegExp(String.raw`Sync members\[${size}\][^]*Completed service synchronization`);
+  private get nodes(): number[] {
+    return [...this.daemons.keys()];
+  }
+
+  /** Reads the log of each member, because only the node that fetches a state logs that. */
+  private async formed(members = this.nodes): Promise<void> {
+    this.outputs.clear();
     await until(async () => {
-      if (this.daemons.get(1)?.exitCode !== null) throw new Error(`the daemon has ended:\n${this.log}`);
-      const { output } = this;
-      return (
-        synchronized.test(output) && output.lastIndexOf('has transferred') >= output.lastIndexOf('in the background')
-      );
+      const ended = members.find((node) => this.daemons.get(node)?.exitCode !== null);
+      if (ended !== undefined) throw new Error(`the daemon of node ${ended} has ended:\n${this.log}`);
+      return members.every((node) => isFormed(this.outputs.get(node) ?? '', members.length));
     });
   }
 
@@ -210,6 +227,7 @@ export class Rig {
       <service name="chorale/cman" run_dir="${home}"/>
       <service name="chorale/fence" run_dir="${home}" socket_prefix="${home}/fenced"/>
       <service name="chorale/rgmanager" run_dir="${home}"/>
+      ${(this.scenario.plugins ?? []).map((name) => `<service name="${name}"/>`).join('')}
       <system state_dir="${home}/state" sched_rr="no"/>
       ${this.scenario.clusterConf!(this.directory)}
     </cluster>`;

@@ -89,6 +89,13 @@ export function ignored(call: Promise<unknown>): Promise<unknown> {
   return call.catch(() => undefined);
 }
 
+export function succeeds(call: Promise<unknown>): Promise<boolean> {
+  return call.then(
+    () => true,
+    () => false,
+  );
+}
+
 export const STATUS = row('an operator asks for the status, and searches the lists', async (rig) => {
   const control = await rig.control();
   await control.overview();

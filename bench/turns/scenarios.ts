@@ -1,13 +1,15 @@
-import { amf } from './amf.js';
+import { amf, amfWithFencing } from './amf.js';
 import { ckpt } from './ckpt.js';
 import { clusterSuite } from './cluster-suite.js';
 import { locks, map, queues, topics } from './coordination.js';
 import { CORE_SERVICES } from './core-services.js';
 import { defined } from './defined.js';
 import { evt } from './evt.js';
+import { fence } from './fence.js';
 import { lck } from './lck.js';
 import { managed } from './managed.js';
 import { msg } from './msg.js';
+import { recovery, upgrade } from './recovery.js';
 import type { Scenario } from './row.js';
 
 export const SCENARIOS: readonly Scenario[] = [
@@ -16,12 +18,16 @@ export const SCENARIOS: readonly Scenario[] = [
   queues,
   topics,
   defined,
+  recovery,
+  upgrade,
   lck,
   evt,
   msg,
   ckpt,
   amf,
+  amfWithFencing,
   ...CORE_SERVICES,
   managed,
   clusterSuite,
+  fence,
 ];

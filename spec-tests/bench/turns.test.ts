@@ -2,7 +2,6 @@ import { existsSync, readdirSync } from 'node:fs';
 import { expect } from 'chai';
 import { selectRows } from '../../bench/turns/row.js';
 import { SCENARIOS } from '../../bench/turns/scenarios.js';
-import { UNMEASURED } from '../../bench/turns/unmeasured.js';
 import { DefinedOperations } from '../../core/coordination/protocol/defined.js';
 import { LockOperations } from '../../core/coordination/protocol/locks.js';
 import { MapOperations } from '../../core/coordination/protocol/map.js';
@@ -43,14 +42,14 @@ async function tables(): Promise<Record<string, object>> {
 }
 
 describe('the benchmark of turns', () => {
-  it('has a row for every operation of every service, or names why not', async () => {
+  it('has a row for every operation of every service', async () => {
     const all = Object.entries(await tables()).flatMap(([service, table]) =>
       Object.keys(table).map((name) => `${service}.${name}`),
     );
     const covered = SCENARIOS.flatMap(({ service, rows }) =>
       rows().flatMap(({ covers }) => covers.map((name) => (name.includes('.') ? name : `${service}.${name}`))),
     );
-    expect([...new Set(covered), ...Object.values(UNMEASURED).flat()].sort()).to.deep.equal(all.sort());
+    expect([...new Set(covered)].sort()).to.deep.equal(all.sort());
   });
 
   it('runs a selected row after those that prepare it, and no other', () => {

@@ -1,0 +1,66 @@
+import { execFile } from 'node:child_process';
+import { existsSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { Operations as Fence } from '../../plugins/fence/operations.js';
+import type { FencedBy } from '../../plugins/fence/state.js';
+import type { FenceStatus } from '../../plugins/fence/status.js';
+import type { Caller } from './caller.js';
+import type { Rig } from './rig.js';
+import { AT_ONCE, fill, row, until } from './row.js';
+import type { Scenario } from './row.js';
+
+/** fence_node's report that it has fenced n2. Node.js 20 cannot connect to an abstract address without padding. */
+const REPORT_EXTERNAL = String.raw`
+import socket, struct, sys
+for _ in range(${AT_ONCE}):
+    with socket.socket(socket.AF_UNIX) as s:
+        s.connect('\0' + sys.argv[1])
+        s.sendall(struct.pack('8i256s', 0x0fe11ced, 0x10001, 4, 0, 288, 0, 0, 0, b'n2'))
+`;
+
+/** The element of cluster.conf for a device whose agent switches nothing. */
+export function fenceDevice(directory: string, exitCode: number): string {
+  const agent = join(directory, 'agent');
+  writeFileSync(agent, `#!/bin/sh\ncat >/dev/null\nexit ${exitCode}\n`, { mode: 0o755 });
+  return `<fencedevices><fencedevice name="pdu" agent="${agent}"/></fencedevices>`;
+}
+
+/** The device fails, so node 2 is fenced in the other ways. The watchdog does not exist, and is never armed. */
+export const fence: Scenario = {
+  name: 'fence',
+  service: 'fence',
+  clusterConf: (directory) => `${fenceDevice(directory, 1)}
+    <fence_daemon post_join_delay="0" watchdog_timeout="2" watchdog_device="${join(directory, 'no-watchdog')}"/>`,
+  rows() {
+    let one: Caller;
+    const status = async () => JSON.parse((await one.call(Fence.status)).json) as FenceStatus;
+    const second = async () => (await status()).nodes.find(({ nodeId }) => nodeId === 2)!;
+    const fencedBy = (how: FencedBy) => until(async () => (await second()).lastFence?.how === how);
+    const joinAndFail = async (rig: Rig): Promise<void> => {
+      await rig.start(2);
+      await until(async () => (await second()).state === 'member');
+      await rig.stop(2);
+    };
+    return [
+      fill('monitored; a device fails', async (rig) => {
+        [one] = (await rig.callers(1)) as [Caller];
+        await until(async () => (await status()).devices[0]!.error !== '');
+      }),
+      row('expired; the watchdog of a node that has never joined', () => fencedBy('watchdog')),
+      row('override; fence_ack_manual', async (rig) => {
+        await joinAndFail(rig);
+        const fifo = join(rig.homeOf(1), 'cluster', 'fenced_override');
+        await until(async () => existsSync(fifo));
+        await writeFile(fifo, 'n2\n');
+        await fencedBy('operator');
+      }),
+      row('external; 300 reports of fence_node', async (rig) => {
+        await joinAndFail(rig);
+        await promisify(execFile)('python3', ['-c', REPORT_EXTERNAL, join(rig.homeOf(1), 'fenced_sock')]);
+        await fencedBy('external');
+      }),
+    ];
+  },
+};
