@@ -5,6 +5,7 @@ import { locks, map, queues, topics } from './coordination.js';
 import { CORE_SERVICES } from './core-services.js';
 import { defined } from './defined.js';
 import { evt } from './evt.js';
+import { failingServices } from './failing-services.js';
 import { fence } from './fence.js';
 import { lck } from './lck.js';
 import { managed } from './managed.js';
@@ -29,5 +30,6 @@ export const SCENARIOS: readonly Scenario[] = [
   ...CORE_SERVICES,
   managed,
   clusterSuite,
+  failingServices,
   fence,
 ];
