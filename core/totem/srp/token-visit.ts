@@ -9,7 +9,7 @@ import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 import { before, distance, earlier, next, notAfter } from './sequence.js';
 import { WINDOW } from './sort-queue.js';
-import { ACKNOWLEDGE_MS, TokenDemand } from './token-demand.js';
+import { ACKNOWLEDGE_MS, STREAK, TokenDemand } from './token-demand.js';
 import type { ReceiveStall } from './receive-stall.js';
 
 /** Token events that the rest of the state machine acts on. */
@@ -57,8 +57,8 @@ export class TokenVisit {
   private resumeTimer: Timer | undefined;
   /** The `seq` of the stored token. */
   private passedSeq = 0;
-  /** The last safe messages made this node send. The next are then delivered before a visit, whose frames can carry the answer. */
-  private answersSafeMessages = false;
+  /** The consecutive deliveries that made this node send. After a streak it delivers before a visit, whose frames can carry the answer. */
+  private answers = 0;
   private hasQueued = false;
   private readonly holdTimer: Timer;
   private readonly retransmission: Retransmission;
@@ -81,7 +81,7 @@ export class TokenVisit {
     this.myTokenSeq = (this.ring.firstTokenSeq - 1) >>> 0;
     this.stall.reset();
     this.retransmission.reset();
-    this.ring.seqUnchanged = 0;
+    this.ring.seqUnchanged = this.answers = 0;
     this.ring.statistics.lastTokenAt = 0;
     this.token.hasTrailer = this.ring.isOnDemand;
     this.stopTimers();
@@ -130,7 +130,7 @@ export class TokenVisit {
       if (before(order.queue.lastReleased, releasable)) order.queue.releaseTo(releasable);
     } else this.recovery.release(everywhere);
     order.safeThrough = everywhere;
-    if (this.answersSafeMessages && ring.isOnDemand && ring.phase === 'operational') {
+    if (this.answers >= STREAK && ring.isOnDemand && ring.phase === 'operational') {
       this.deliver();
       if (ring.stopped || ring.discardTokens) return;
     }
@@ -177,8 +177,8 @@ export class TokenVisit {
     const { highDelivered } = order;
     this.hasQueued = false;
     deliverInOrder(this.ring, order);
-    if (this.hasQueued) this.answersSafeMessages = true;
-    else if (order.highDelivered !== highDelivered && !this.demand.hasReleased) this.answersSafeMessages = false;
+    if (this.hasQueued) this.answers++;
+    else if (order.highDelivered !== highDelivered && !this.demand.hasReleased) this.answers = 0;
   }
 
   /** Resumes at the end of this turn: its messages share a frame, and none is delivered inside the call that sends it. */

@@ -77,8 +77,8 @@ export const tokenMutations: readonly Mutation[] = [
     'answered-a-rotation-later',
     'the answer to a safe message leaves with the visit that delivers it',
     VISIT,
-    'this.answersSafeMessages = true',
-    'this.answersSafeMessages = false',
+    'this.answers++',
+    'this.answers = 0',
   ),
   mutation('requested-once', 'a lost request is repeated', TIMERS, 'this.sendRequest(lastSender);', ''),
   mutation(
