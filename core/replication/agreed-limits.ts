@@ -90,7 +90,9 @@ export class AgreedLimits<S extends LimitedService> implements ServiceCapacity<S
     const { clock, log, nodeId } = this.context;
     const { released, values } = this.agreed;
     const [, setting] = limitSettingsOf(this.service).find(([key]) => key === name)!;
-    const remedy = this.isFixed ? `it is fixed until ${nodeList(released)} is upgraded` : 'raise it on all nodes';
+    const remedy = this.isFixed
+      ? `it is fixed until ${nodeList(released)} is upgraded`
+      : 'raise it on each node that has this value';
     const text = `the limit ${this.service}.${name}, ${textOf(setting, values[name])}, is reached; ${remedy}`;
     if (clock.now() - (this.refusalLoggedAt.get(name) ?? -Infinity) >= LOG_INTERVAL_MS) {
       this.refusalLoggedAt.set(name, clock.now());

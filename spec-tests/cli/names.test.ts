@@ -29,7 +29,7 @@ describe('a name that is not ASCII', () => {
 
     const output = async (...words: string[]): Promise<string> => (await cluster.command(1, ...words)).stdout;
     const [status, groups, keys, dump] = await Promise.all(
-      ['status', 'cpg groups', 'cmap list test.', 'dump'].map((line) => output(...line.split(' '))),
+      ['status --all', 'cpg groups', 'cmap list test.', 'dump'].map((line) => output(...line.split(' '))),
     );
     for (const text of [status, groups]) expect(text).to.contain(shown);
     expect(keys).to.contain(String.raw`Größe\xe2\x80\xae`);

@@ -79,6 +79,7 @@ const RELOADED_PREFIXES = [
   ...['logging.', 'totem.', 'nodelist.', 'quorum.', 'uidgid.config.', 'nozzle.'],
   'satellites.',
   'rings.',
+  ...['ckpt.', 'evt.', 'lck.', 'msg.'],
   FENCING_DOCUMENT_KEY,
   CLUSTER_LINES_KEY,
 ];

@@ -11,6 +11,8 @@ export const CATCH_UP_MS = 30_000;
 /** The amount that a catch-up transfers in that time. */
 export const BALLAST_BYTES = 256 * 1024;
 const RETRY_MS = 1000;
+/** A merge sends this much in synchronization, and a join sends it with the rest. It is fast in both. */
+const FIRST_PART_BYTES = 128 * 1024;
 
 type Room = Pick<ServiceRing, 'whenRoom'>;
 
@@ -19,6 +21,7 @@ class Stream {
   private readonly waiting: Uint8Array[] = [];
   private readonly timer: Timer;
   private transfer = 0;
+  private fastBytes = 0;
 
   constructor({ ring, clock }: PluginContext, fn: number) {
     this.timer = clock.timer(() => {
@@ -26,13 +29,16 @@ class Stream {
       if (next === undefined) return;
       if (ring.synchronizing || !ring.multicast(fn, [next])) return this.timer.start(RETRY_MS);
       this.waiting.shift();
-      this.timer.start((CATCH_UP_MS * next.length) / BALLAST_BYTES);
+      const fast = Math.min(this.fastBytes, next.length);
+      this.fastBytes -= fast;
+      this.timer.start((CATCH_UP_MS * (next.length - fast)) / BALLAST_BYTES);
     });
   }
 
   /** `transfer` is the epoch or the ring. Receivers ignore the messages of an earlier one. */
-  send(transfer: number, body: Uint8Array): void {
+  send(transfer: number, body: Uint8Array, isJoin: boolean): void {
     if (transfer !== this.transfer) {
+      this.fastBytes = isJoin ? FIRST_PART_BYTES : 0;
       this.waiting.length = 0;
       this.timer.stop();
     }
@@ -52,7 +58,8 @@ export function withSlowTransfers(plugin: Plugin): Plugin {
       const body = concat(parts).slice();
       const receiver = fn === Fn.CHUNK ? 0 : doubleAt(body, EPOCH_BYTES);
       if (!streams.has(receiver)) streams.set(receiver, new Stream(context, fn));
-      streams.get(receiver)!.send(fn === Fn.CHUNK ? Chunk.decode(body).seq : doubleAt(body, 0), body);
+      const chunk = fn === Fn.CHUNK ? Chunk.decode(body) : undefined;
+      streams.get(receiver)!.send(chunk?.seq ?? doubleAt(body, 0), body, chunk?.join !== undefined);
       return true;
     };
     const isFetch = (fn: number): boolean => plugin.service.name === 'ckpt' && fn === Fn.CHUNK;
