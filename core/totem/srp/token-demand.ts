@@ -7,8 +7,8 @@ import { before, distance } from './sequence.js';
 const SEVERAL = -1;
 /** A resting token follows a message after this time, like a delayed acknowledgement: one rotation serves all messages until then. */
 export const ACKNOWLEDGE_MS = 2;
-/** After this many safe messages in quick succession, or answers to such messages, another is expected. */
-export const STREAK = 4;
+/** After this many safe messages in quick succession, another is expected. */
+const STREAK = 4;
 
 /** Decides whether the token of a ring with `Feature.TOKEN_ON_DEMAND` moves on. core/totem/README.md has the rules. */
 export class TokenDemand {

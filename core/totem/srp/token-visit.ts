@@ -9,7 +9,7 @@ import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
 import { before, distance, earlier, next, notAfter } from './sequence.js';
 import { WINDOW } from './sort-queue.js';
-import { ACKNOWLEDGE_MS, STREAK, TokenDemand } from './token-demand.js';
+import { ACKNOWLEDGE_MS, TokenDemand } from './token-demand.js';
 import type { ReceiveStall } from './receive-stall.js';
 
 /** Token events that the rest of the state machine acts on. */
@@ -39,6 +39,8 @@ export interface TokenVisitListener {
 
 /** Rotations without a message after which the transport no longer expects the token. */
 const QUIET_ROTATIONS = 4;
+/** After this many answers in a row, another is expected. The exchanges of a membership change are shorter. */
+const ANSWER_STREAK = 16;
 const ROTATION_SMOOTHING = 0.1;
 /** One in this many visits is measured. */
 const WORKLOAD_SAMPLES = 16;
@@ -130,7 +132,7 @@ export class TokenVisit {
       if (before(order.queue.lastReleased, releasable)) order.queue.releaseTo(releasable);
     } else this.recovery.release(everywhere);
     order.safeThrough = everywhere;
-    if (this.answers >= STREAK && ring.isOnDemand && ring.phase === 'operational') {
+    if (this.answers >= ANSWER_STREAK && ring.isOnDemand && ring.phase === 'operational') {
       this.deliver();
       if (ring.stopped || ring.discardTokens) return;
     }

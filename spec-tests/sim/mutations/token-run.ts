@@ -102,6 +102,7 @@ class TokenRun extends ClusterRun {
     await row();
     await this.takes('an agreed message after a row', () => send(1, 3, Guarantee.AGREED), 3 * HOP_MS);
     const exchange = (): Promise<void> => call(2, 2);
+    for (let i = 0; i < 16; i++) await exchange();
     await this.costs('an answered one', exchange, exchange, 11, { packets: 17, tokens: 12, wakeups: 17, syncs: 0 });
   }
 
