@@ -7,7 +7,7 @@ import {
   randomBytes,
 } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
-import type * as Blake2 from '@noble/hashes/blake2';
+import type * as Blake2 from '@noble/hashes/blake2.js';
 import { attempt } from '../base/errors.js';
 import { concat } from '../base/bytes.js';
 import { KEY_BYTES, TAG_BYTES } from '../base/cipher.js';
@@ -30,7 +30,7 @@ let blake2: typeof Blake2 | undefined;
 /** The Cipher of node:crypto. It computes the same bytes as libsodium's. */
 export const nodeCipher: Cipher = {
   hash(key, ...parts) {
-    blake2 ??= requireInPackage('@noble/hashes/blake2') as typeof Blake2;
+    blake2 ??= requireInPackage('@noble/hashes/blake2.js') as typeof Blake2;
     const hash = blake2.blake2b.create({ dkLen: KEY_BYTES, ...(key && { key }) });
     for (const part of parts) hash.update(part);
     return Buffer.from(hash.digest().buffer);
