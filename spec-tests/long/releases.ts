@@ -65,6 +65,9 @@ function build(commit: string, directory: string): string {
   // The build bundles a benchmark, and the benchmarks import from the tests.
   run('tar', '-xf', 'sources.tar');
   symlinkSync(join(CHECKOUT, 'node_modules'), join(directory, 'node_modules'));
+  // A release is built with today's dependencies, and @noble/hashes 2 exports its modules only with their extension.
+  const cipher = 'core/platform/node-cipher.ts';
+  if (existsSync(join(directory, cipher))) run('sed', '-i', "s#hashes/blake2'#hashes/blake2.js'#", cipher);
   run('npm', 'run', 'build');
   return directory;
 }
