@@ -84,6 +84,19 @@ describe('defineService', () => {
     expect(cluster.service(counter(1)).other).to.equal(undefined);
   });
 
+  it('calls changes and reads by name, without the definition', async () => {
+    await start(() => counter(1), [1, 2]);
+    const call = (operation: string, ...args: unknown[]) => done(cluster.call('counter', operation, args));
+    expect(await call('add')).to.include({ value: 1 });
+    expect(await call('add', 'x'.repeat(MIB))).to.include({ value: 2, length: MIB });
+    await rejects(call('add', '', true), { name: 'RangeError', message: 'as asked' });
+    expect(await call('count')).to.equal(2);
+    await rejects(call('fire'), { code: 'NOT_SUPPORTED', message: /"fire"; its operations are add, count, fired/ });
+    await rejects(done(cluster.call('counter', 'add', 'x' as never)), /must be an array/);
+    for (const service of ['none', 'coordination'])
+      await rejects(done(cluster.call(service, 'add')), { code: 'NOT_SUPPORTED' });
+  });
+
   it('undoes a change that throws, and gives the caller its error', async () => {
     const run = await scripted();
     await run(({ state }) => ['a', 'b'].forEach((key) => state.set(key, [1])));

@@ -8,13 +8,13 @@ import { Locks } from './locks.js';
 import type { Election, Lock, LockOptions, LockStatus, Work, WorkArguments } from './locks.js';
 import { DurableMap } from './map.js';
 import { Members } from './members.js';
-import { checkName, checkOptions } from './options.js';
+import { WAIT_OPTIONS, checkName, checkOptions } from './options.js';
 import { Subscriptions, Topic } from './topics.js';
 import type { WaitOptions } from './options.js';
 import { Queue, listQueues } from './queue.js';
 import type { QueueStats, RetryOptions } from './queue.js';
 import type { Defined } from '../protocol/definition.js';
-import { Services } from './services.js';
+import { Services, callByName } from './services.js';
 import type { ServiceClient } from './services.js';
 import { Shutdown } from './shutdown.js';
 import { Workers } from './workers.js';
@@ -95,6 +95,21 @@ export class Cluster extends Emitter implements AsyncDisposable {
   /** The client of a service from `defineService` that the nodes have loaded. `options` apply to each of its calls and watches. */
   service<Changes, Reads>(service: Defined<Changes, Reads>, options?: WaitOptions): ServiceClient<Changes, Reads> {
     return this.#services.clientOf(service, options) as ServiceClient<Changes, Reads>;
+  }
+
+  /**
+   * Calls a change or a read of a defined service by their names, for a program that lacks the definition. The node runs the
+   * validators. Nothing checks `T`. Calls that the program does not await in turn may take effect in any order.
+   */
+  async call<T = Value | undefined>(
+    service: string,
+    operation: string,
+    args: readonly unknown[] = [],
+    options: WaitOptions = {},
+  ): Promise<T> {
+    checkName('the name of a service', service);
+    checkOptions('cluster.call', options, WAIT_OPTIONS);
+    return (await callByName(this.#link.clientOf(service), service, operation, args, options)) as T;
   }
 
   /** The timers of the defined service of this name that have no attempt left. */

@@ -1,6 +1,6 @@
 import { typeName } from '../../base/bytes.js';
 import type { SessionClient } from '../../client/session/session-client.js';
-import { ClusterError, DEFINITION } from '../../protocol/sessions.js';
+import { ClusterError, DEFINITION, MAX_REQUEST_BYTES } from '../../protocol/sessions.js';
 import {
   DefinedOperations,
   NOT_HERE,
@@ -12,10 +12,10 @@ import {
   validatorsOf,
 } from '../protocol/defined.js';
 import type { Thrown } from '../protocol/defined.js';
-import type { Invocation } from '../protocol/defined.proto.js';
+import { Invocation } from '../protocol/defined.proto.js';
 import type { Defined, ServiceDefinition } from '../protocol/definition.js';
 import { invalid } from '../protocol/values.js';
-import { WAIT_OPTIONS, checkOptions } from './options.js';
+import { WAIT_OPTIONS, checkName, checkOptions } from './options.js';
 import type { WaitOptions } from './options.js';
 import { untilStopped } from './until-stopped.js';
 
@@ -56,19 +56,19 @@ export class Services {
         try {
           return decodeOptional(await this.change(link, prepare(code, name, args), options));
         } catch (error) {
-          throw rebuilt(error, code, name);
+          throw rebuilt(error, code.name, name);
         }
       };
     }
     for (const name of Object.keys(code.reads ?? {})) {
       const call = async (...args: unknown[]) =>
-        decodeOptional(await read(link, code, await prepare(code, name, args), options));
+        decodeOptional(await read(link, code.name, await prepare(code, name, args), options));
       const watch = (...args: unknown[]) =>
         untilStopped(link, options.signal, async function* (signal) {
           const invocation = await prepare(code, name, args);
           // Only the first read has a timeout, so that a service which cannot serve at all is reported.
           for (let { timeoutMs } = options, known = -1; ; timeoutMs = Infinity) {
-            const result = await read(link, code, invocation, { signal, timeoutMs });
+            const result = await read(link, code.name, invocation, { signal, timeoutMs });
             const hash = hashOf(result);
             if (hash !== known) yield decodeOptional(result);
             known = hash;
@@ -98,6 +98,27 @@ export class Services {
   }
 }
 
+/**
+ * Calls a change or a read without the service's definition. `link` is a client of that service.
+ *
+ * The call is first sent as a read. Only a defined service answers that with NOT_HERE, so no other kind of service gets a change.
+ */
+export async function callByName(
+  link: SessionClient,
+  service: string,
+  operation: string,
+  args: readonly unknown[],
+  options: WaitOptions,
+): Promise<unknown> {
+  checkName('the name of an operation', operation);
+  if (!Array.isArray(args))
+    throw invalid(`the arguments of ${service}.${operation} must be an array, not ${typeName(args)}`);
+  const invocation = invocationOf(operation, args);
+  // A change may be larger than a read. No service has an operation "then", so that one stands in for it.
+  const first = Invocation.encode(invocation).length > MAX_REQUEST_BYTES.read ? invocationOf('then', []) : invocation;
+  return decodeOptional(await read(link, service, invocation, options, first));
+}
+
 /** The node runs the validators again. It cannot await an asynchronous one, so it gets that one's output. */
 function prepare(code: ServiceDefinition, name: string, given: unknown[]): Invocation | Promise<Invocation> {
   const invocation = invocationOf(name, given);
@@ -117,22 +138,23 @@ function prepare(code: ServiceDefinition, name: string, given: unknown[]): Invoc
 
 async function read(
   link: SessionClient,
-  code: ServiceDefinition,
+  service: string,
   invocation: Invocation,
   options: WaitOptions,
+  first = invocation,
 ): Promise<Uint8Array> {
   try {
-    return await link.call(DefinedOperations.read, invocation, options).catch((error: unknown) => {
+    return await link.call(DefinedOperations.read, first, options).catch((error: unknown) => {
       if (!(error instanceof ClusterError) || error.code !== NOT_HERE) throw error;
       return link.call(DefinedOperations.change, invocation, options);
     });
   } catch (error) {
-    throw rebuilt(error, code, invocation.name);
+    throw rebuilt(error, service, invocation.name);
   }
 }
 
 /** The error that a handler has thrown, with its place on top of the caller's stack. */
-function rebuilt(error: unknown, service: ServiceDefinition, operation: string): unknown {
+function rebuilt(error: unknown, service: string, operation: string): unknown {
   if (!(error instanceof ClusterError) || error.code !== THROWN) return error;
   const { name, message, code, at } = JSON.parse(error.message) as Thrown;
   const Class = ERROR_CLASSES.find((one) => one.name === name) ?? Error;
@@ -140,7 +162,7 @@ function rebuilt(error: unknown, service: ServiceDefinition, operation: string):
   Object.assign(copy, copy.name !== name && { name }, code !== undefined && { code });
   copy.stack = String(copy.stack).replace(
     /\n +at .*/,
-    () => `\n    at ${service.name}.${operation} (${at ?? 'in the node'})`,
+    () => `\n    at ${service}.${operation} (${at ?? 'in the node'})`,
   );
   return copy;
 }

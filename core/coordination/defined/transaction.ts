@@ -109,7 +109,7 @@ export class Transaction {
       const validation = run();
       if (!isAbandoned(validation)) return accept(validation, args);
       throw invalid(
-        `${this.name} has an asynchronous validator, which runs in the client: update the client's copy of the service`,
+        `${this.name} has an asynchronous validator, which only a client with the service's present definition can run: call it through cluster.service, or make the validator synchronous`,
       );
     });
   }

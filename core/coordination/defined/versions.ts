@@ -16,6 +16,11 @@ export function nodesText(voters: readonly NodeCode[]): string {
 export function checkAgreed(service: string, operation: string, voters: readonly NodeCode[], version: number): void {
   const lacks = (voter: NodeCode): boolean => voter.version <= version && !voter.operations.includes(operation);
   if (!voters.some(lacks)) return;
+  if (voters.every((voter) => voter.version === version && lacks(voter))) {
+    const known = `its operations are ${voters[0]!.operations.join(', ') || 'none'}`;
+    const remedy = 'Correct the name, or upgrade the service';
+    throw new ClusterError('NOT_SUPPORTED', `service ${service} has no operation "${operation}"; ${known}. ${remedy}`);
+  }
   const text = `service ${service} has no operation "${operation}" on ${nodesText(voters.filter(lacks))}`;
   throw new ClusterError(
     'NOT_SUPPORTED',
