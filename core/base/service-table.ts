@@ -29,6 +29,12 @@ export const SERVICE_IDS = {
   satellites: 50,
 } as const;
 
+/** The service that stores deployments. Chorale has no other id left, so this one and the next are from the end of Corosync's range. */
+export const DEPLOYMENTS_SERVICE_ID = 30;
+
+/** Any number of services may have this id, and are routed by their names. Deployed services have it, and defined ones without an `id`. */
+export const SHARED_SERVICE_ID = 31;
+
 /** Services from this id on are told apart by their names. Corosync implements those below, and knows no names. */
 export const FIRST_NAMED_SERVICE_ID = 8;
 

@@ -23,7 +23,7 @@ export interface CallWatch {
   /** Call it before the plugin's first `siteOf`. */
   add(plugin: Plugin): void;
   /** The number of one hook of a service. */
-  siteOf(serviceId: number, hook: string): number;
+  siteOf(service: string, hook: string): number;
   /** A call begins. Pass the result to `leave`, also after an exception. Calls may be nested. */
   enter(site: number): number;
   leave(outer: number): void;
@@ -37,8 +37,8 @@ export function callWatch(node: Dependencies): CallWatch {
   return node.stopwatch === undefined ? UNWATCHED : new TimedCalls(node, node.stopwatch);
 }
 
-export function watched<T>(watch: CallWatch, serviceId: number, hook: string, call: () => T): T {
-  const outer = watch.enter(watch.siteOf(serviceId, hook));
+export function watched<T>(watch: CallWatch, service: string, hook: string, call: () => T): T {
+  const outer = watch.enter(watch.siteOf(service, hook));
   try {
     return call();
   } finally {
@@ -46,33 +46,35 @@ export function watched<T>(watch: CallWatch, serviceId: number, hook: string, ca
   }
 }
 
-const serviceBitsOf = (serviceId: number): number => (serviceId + 1) << HOOK_BITS;
-
-/** Numbers the hooks, and names them in the log. */
+/** Numbers the services and the hooks, and names them in the log. */
 class Sites {
   private readonly plugins = new Map<number, Plugin>();
+  /** By name, because services may share an id. */
+  private readonly serviceBits = new Map<string, number>();
   private readonly hooks = new Map<string, number>();
 
   constructor(private readonly node: Dependencies) {}
 
   add(plugin: Plugin): void {
-    const { id, name } = plugin.service;
-    this.plugins.set(serviceBitsOf(id), plugin);
+    const { name } = plugin.service;
+    const bits = this.serviceBits.get(name) ?? (this.serviceBits.size + 1) << HOOK_BITS;
+    this.serviceBits.set(name, bits);
+    this.plugins.set(bits, plugin);
     this.node.sampler?.setText(
-      serviceBitsOf(id),
+      bits,
       `service ${name} has been blocking the event loop of node ${this.node.ring.nodeId} for {ms} ms, in {hook}. If that does not ` +
         `end, kill the process with SIGKILL, and start it without plugin ${printable(plugin.name)} or with a corrected one`,
     );
   }
 
-  siteOf(serviceId: number, hook: string): number {
+  siteOf(service: string, hook: string): number {
     let number = this.hooks.get(hook);
     if (number === undefined) {
-      if (this.hooks.size >= MAX_HOOKS && hook !== OTHER_HOOK) return this.siteOf(serviceId, OTHER_HOOK);
+      if (this.hooks.size >= MAX_HOOKS && hook !== OTHER_HOOK) return this.siteOf(service, OTHER_HOOK);
       this.hooks.set(hook, (number = this.hooks.size));
       this.node.sampler?.setText(number, printable(String(hook)));
     }
-    return serviceBitsOf(serviceId) | number;
+    return this.serviceBits.get(service)! | number;
   }
 
   protected get limitMs(): number {

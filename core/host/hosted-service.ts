@@ -90,9 +90,9 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.functions = engine.messages.length;
     this.counters = { rx: new Float64Array(this.functions), tx: new Float64Array(this.functions) };
     this.requests = [...(engine.requests ?? [])];
-    this.messageSites = Int32Array.from(this.messages, (_, fn) => watch.siteOf(this.id, `message handler ${fn}`));
+    this.messageSites = Int32Array.from(this.messages, (_, fn) => watch.siteOf(this.name, `message handler ${fn}`));
     this.requestSites = Int32Array.from(this.requests, (handler, id) =>
-      handler ? watch.siteOf(this.id, `request handler ${id}`) : 0,
+      handler ? watch.siteOf(this.name, `request handler ${id}`) : 0,
     );
     this.flowControlled = engine.flowControlled ?? NONE;
     this.unanswered = engine.unanswered ?? NONE;
@@ -374,7 +374,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   /** @internal Calls the plugin's code, so that the log names `hook` if it blocks the event loop. Exceptions pass. */
   watched<T>(hook: string, call: () => T): T {
-    return watched(this.watch, this.id, hook, call);
+    return watched(this.watch, this.name, hook, call);
   }
 
   /** @internal Isolates an engine that must not run with the members of this ring. */

@@ -2,7 +2,8 @@ import { isAbsolute } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { PluginError } from './errors.js';
 import { messageOf } from '../base/errors.js';
-import { USER_SERVICE_IDS_TEXT } from '../base/service-table.js';
+import { SHARED_SERVICE_ID, USER_SERVICE_IDS_TEXT } from '../base/service-table.js';
+import { DEFINITION } from '../protocol/sessions.js';
 import { withoutMarks } from './fresh-url.js';
 import { importFresh, importOnce } from './import-module.js';
 import { locatePlugin } from './locate-plugin.js';
@@ -44,7 +45,8 @@ export async function importPlugin(named: string, options: ImportOptions): Promi
     );
   }
   checkManifest(manifest, where);
-  if (manifest.service.id < FIRST_OWN_SERVICE_ID) {
+  const hasNoId = manifest.service.id === SHARED_SERVICE_ID && DEFINITION in manifest;
+  if (manifest.service.id < FIRST_OWN_SERVICE_ID && !hasNoId) {
     throw new PluginError(
       'PLUGIN_ID_OUT_OF_RANGE',
       `${where}: service.id is ${manifest.service.id}; 0 to ${FIRST_OWN_SERVICE_ID - 1} are Corosync's. Give one from ` +

@@ -1,6 +1,7 @@
-import { USER_SERVICE_IDS_TEXT } from '../base/service-table.js';
+import { SHARED_SERVICE_ID, USER_SERVICE_IDS_TEXT } from '../base/service-table.js';
 import { PluginError } from './errors.js';
 import type { Plugin } from './plugin.js';
+import { tagOf } from './router.js';
 
 /** The capabilities a plugin provides: its service by name, and what its manifest lists. */
 export function provided(plugin: Plugin): readonly string[] {
@@ -67,6 +68,7 @@ export function checkRingExtensions({ name, ringExtensions = [] }: Plugin, avail
 
 function checkConflicts(plugins: readonly Plugin[]): void {
   const ids = new Map<number, Plugin>();
+  const tags = new Map<number, string>();
   const names = new Map<string, Plugin>();
   const capabilities = new Map<string, Plugin>();
   for (const plugin of plugins) {
@@ -79,7 +81,7 @@ function checkConflicts(plugins: readonly Plugin[]): void {
           `Change the id of one of them on all nodes, or load only one. Ids ${USER_SERVICE_IDS_TEXT} are free for third-party plugins.`,
       );
     }
-    ids.set(id, plugin);
+    if (id !== SHARED_SERVICE_ID) ids.set(id, plugin);
     const sameName = names.get(name);
     if (sameName !== undefined) {
       throw new PluginError(
@@ -88,6 +90,14 @@ function checkConflicts(plugins: readonly Plugin[]): void {
       );
     }
     names.set(name, plugin);
+    const sameTag = id === SHARED_SERVICE_ID ? tags.get(tagOf(id, name)) : undefined;
+    if (sameTag !== undefined) {
+      throw new PluginError(
+        'PLUGIN_NAME_TAKEN',
+        `the names of the services ${sameTag} and ${name} have the same hash, by which their messages are routed. Rename one.`,
+      );
+    }
+    if (id === SHARED_SERVICE_ID) tags.set(tagOf(id, name), name);
     for (const capability of provided(plugin)) {
       const sameCapability = capabilities.get(capability);
       if (sameCapability !== undefined) {

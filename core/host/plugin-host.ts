@@ -18,6 +18,7 @@ import { checkManifest } from './plugin.js';
 import type { Plugin } from './plugin.js';
 import { createInstance, describePlugin, dryRunOf, publish, withdraw } from './plugin-instance.js';
 import type { LoadRequest, PluginEnvironment, PluginInstance } from './plugin-instance.js';
+import { SharedPhase } from './shared-phase.js';
 
 /**
  * The lifecycle of a node's services: load, start, stop, unload.
@@ -33,16 +34,19 @@ export class PluginHost {
   private started = false;
   /** A service was isolated, or removed during a state transfer, since the ring formed. The other nodes do not know yet. */
   private hasUnannouncedChange = false;
+  private readonly sync: SharedPhase;
   private readonly changeListeners: (() => void)[] = [];
 
   /** @param reformNeeded the ring must be re-formed with the same members: see `needsReform` */
   constructor(
     private readonly node: PluginEnvironment,
     private readonly hub: ClientHub,
-    private readonly sync: SyncEngine,
+    sync: SyncEngine,
     private readonly log: Logger,
     private readonly reformNeeded: () => void,
-  ) {}
+  ) {
+    this.sync = new SharedPhase(sync);
+  }
 
   /** All services, in the order of starting. */
   get services(): HostedService[] {
@@ -255,7 +259,7 @@ export class PluginHost {
     service.onSkipped = () => this.restartLater(service);
     if (!service.synchronizes || !this.started) return;
     // Otherwise the other members would expect its hello, and send their whole state at every membership change.
-    this.sync.remove(service.id);
+    this.sync.remove(service);
     this.announceChange();
   };
 
@@ -366,8 +370,8 @@ export class PluginHost {
     const transfers = service.engine.isTransferring === true || inMemoryReplicaOf(service.engine)?.isDonor === true;
     const isAwaited = service.running && (transfers || service.durability !== undefined);
     service.stop();
-    this.node.router.detach(service.id);
-    if (service.synchronizes) this.sync.remove(service.id);
+    this.node.router.detach(service.id, service.name);
+    if (service.synchronizes) this.sync.remove(service);
     withdraw(this.node.container, instance);
     this.loaded.delete(service.name);
     for (const listener of this.changeListeners) listener();

@@ -8,6 +8,7 @@ import { ClockScope } from './clock-scope.js';
 import { subsystemKey } from '../base/subsystems.js';
 import type { Timer } from '../base/clock.js';
 import { IDLE_DISK } from '../base/service-disk.js';
+import { DEPLOYMENTS_SERVICE_ID } from '../base/service-table.js';
 import type { ServiceDisk } from '../base/service-disk.js';
 import type { ClusterView } from './durability.js';
 import { checkEngine } from './engine-check.js';
@@ -20,7 +21,6 @@ import { HostedService } from './hosted-service.js';
 import type { Plugin, PluginContext, PluginSettings, QuorumView } from './plugin.js';
 import type { RingGate, Router } from './router.js';
 import { StoredPluginMachine } from './plugin-machine.js';
-import { FIRST_OWN_SERVICE_ID } from './service-engine.js';
 import type { ServiceEngine } from './service-engine.js';
 import type { ServiceHostDependencies } from './service-host.js';
 import { capability, tokens } from './tokens.js';
@@ -105,7 +105,7 @@ export function createInstance(
       clock,
       turns,
       entropy,
-      store: id < FIRST_OWN_SERVICE_ID ? store : scopedStore(store, name),
+      store: id < DEPLOYMENTS_SERVICE_ID ? store : scopedStore(store, name),
       ...(disk && { disk }),
       machine,
       log,
@@ -127,7 +127,7 @@ export function createInstance(
         container.isBound(capability(wanted)) ? container.get(capability<T>(wanted)) : undefined,
     };
     node.watch.add(plugin);
-    const engine = watched(node.watch, id, 'create', () =>
+    const engine = watched(node.watch, name, 'create', () =>
       plugin.module === undefined ? plugin.create!(context) : inject(container, plugin.module, context),
     );
     checkEngine(plugin, engine, request.serviceVersion);

@@ -7,7 +7,7 @@ import type { Logger } from '../base/logger.js';
 import type { MessageView } from '../base/message-view.js';
 import { Guarantee } from '../base/ring.js';
 import type { GroupAppender, GroupProxy, Position, ReadBarrier, Ring, RingGroup } from '../base/ring.js';
-import { FIRST_NAMED_SERVICE_ID } from '../base/service-table.js';
+import { FIRST_NAMED_SERVICE_ID, SHARED_SERVICE_ID } from '../base/service-table.js';
 import { SERVICE_ID_LIMIT, ringExtension } from './service-engine.js';
 import type { ServiceRing, ServiceRingExtensions } from './service-engine.js';
 import type { Inbox, RingView } from './turns/inbox.js';
@@ -74,6 +74,8 @@ export class Router {
   readonly counters: RouterCounters = { unknownService: 0, unknownFunction: 0, badHeader: 0, malformed: 0 };
   private readonly routes = new Array<MessageTarget | undefined>(SERVICE_ID_LIMIT).fill(undefined);
   private readonly tags = new Int32Array(SERVICE_ID_LIMIT);
+  /** The services with the shared id, by tag. */
+  private readonly shared = new Map<number, MessageTarget>();
   /** The services are being synchronized; the host sets it. */
   synchronizing = false;
   /** The services of each member; the host sets it. */
@@ -102,12 +104,16 @@ export class Router {
   }
 
   attach(target: MessageTarget): void {
+    const tag = tagOf(target.id, target.name);
+    if (target.id === SHARED_SERVICE_ID) return void this.shared.set(tag, target);
     this.routes[target.id] = target;
-    this.tags[target.id] = tagOf(target.id, target.name);
+    this.tags[target.id] = tag;
   }
 
-  detach(id: number): void {
-    this.routes[id] = undefined;
+  /** @param name needed for the shared id */
+  detach(id: number, name?: string): void {
+    if (id === SHARED_SERVICE_ID) this.shared.delete(tagOf(id, name));
+    else this.routes[id] = undefined;
   }
 
   /** Creates the sending interface of service `id`. Without a name, any service with that id takes its messages. */
@@ -146,14 +152,8 @@ export class Router {
       this.badHeader(sender, `the header declares ${size} bytes, the message has ${message.length}`);
       return;
     }
-    const service = id >>> 16;
-    const target = service < SERVICE_ID_LIMIT ? this.routes[service] : undefined;
+    const target = this.targetOf(id >>> 16, message);
     if (target === undefined) {
-      this.counters.unknownService++;
-      return;
-    }
-    const tag = service < FIRST_NAMED_SERVICE_ID ? 0 : message.i32(TAG_AT);
-    if (tag !== 0 && tag !== this.tags[service]) {
       this.counters.unknownService++;
       return;
     }
@@ -166,6 +166,13 @@ export class Router {
       rethrowViolation(error);
       this.malformed(target, fn, sender, error as Error);
     }
+  }
+
+  private targetOf(service: number, message: MessageView): MessageTarget | undefined {
+    if (service >= SERVICE_ID_LIMIT) return undefined;
+    const tag = service < FIRST_NAMED_SERVICE_ID ? 0 : message.i32(TAG_AT);
+    if (service === SHARED_SERVICE_ID) return this.shared.get(tag);
+    return tag !== 0 && tag !== this.tags[service] ? undefined : this.routes[service];
   }
 
   private unknownFunction({ id, name, functions }: MessageTarget, fn: number, sender: number): void {
@@ -197,7 +204,7 @@ export class Router {
 }
 
 /** The FNV-1a hash of the name, or 0 for none. It is part of the protocol. */
-function tagOf(id: number, name: string | undefined): number {
+export function tagOf(id: number, name: string | undefined): number {
   if (id < FIRST_NAMED_SERVICE_ID || name === undefined) return 0;
   let hash = 0x811c_9dc5;
   for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x0100_0193);

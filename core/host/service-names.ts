@@ -1,6 +1,6 @@
 import type { Logger } from '../base/logger.js';
 import { nodeList } from '../base/node-list.js';
-import { FIRST_NAMED_SERVICE_ID, SERVICE_IDS } from '../base/service-table.js';
+import { FIRST_NAMED_SERVICE_ID, SERVICE_IDS, SHARED_SERVICE_ID } from '../base/service-table.js';
 import type { ServiceList } from '../sync/messages.js';
 import type { HostedService } from './hosted-service.js';
 import { SHARED_ID_REMEDY, otherIdWarning, sharedIdWarning } from './name-warnings.js';
@@ -65,7 +65,9 @@ export class ServiceNames {
   }
 
   private get named(): HostedService[] {
-    return this.services().filter(({ id, running }) => running && id >= FIRST_NAMED_SERVICE_ID);
+    return this.services().filter(
+      ({ id, running }) => running && id >= FIRST_NAMED_SERVICE_ID && id !== SHARED_SERVICE_ID,
+    );
   }
 }
 

@@ -20,7 +20,7 @@ export const tokens = {
   NodeId: token<number>('plugin:NodeId'),
   Clock: token<Clock>('plugin:Clock'),
   Entropy: token<Entropy>('plugin:Entropy'),
-  /** The plugin's own keys of the state directory (services 0 to 31: the plain keys, as Corosync names them). */
+  /** The plugin's own keys of the state directory (services 0 to 29: the plain keys, as Corosync names them). */
   Store: token<Store>('plugin:Store'),
   /** The machine's name, address and wall clock. */
   Machine: token<PluginMachine>('plugin:Machine'),

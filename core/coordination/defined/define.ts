@@ -1,4 +1,4 @@
-import { USER_SERVICE_IDS, USER_SERVICE_IDS_TEXT } from '../../base/service-table.js';
+import { SHARED_SERVICE_ID, USER_SERVICE_IDS, USER_SERVICE_IDS_TEXT } from '../../base/service-table.js';
 import { PluginError } from '../../host/errors.js';
 import { SERVICE_NAME, describe, isRecord } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
@@ -18,7 +18,7 @@ export function defineService<Changes, Reads>(
   definition: ServiceDefinition<Changes, Reads>,
 ): NoInfer<Service<Changes, Reads>> {
   check(definition);
-  return pluginOf({ ...definition, version: definition.version ?? 1 });
+  return pluginOf({ ...definition, id: definition.id ?? SHARED_SERVICE_ID, version: definition.version ?? 1 });
 }
 
 function check(definition: ServiceDefinition): void {
@@ -27,8 +27,8 @@ function check(definition: ServiceDefinition): void {
   const { name, id, version = 1, changes, reads, migrate } = definition;
   if (typeof name !== 'string' || !SERVICE_NAME.test(name))
     bad('name', name, 'up to 32 of a-z, 0-9, _ and -, a letter first');
-  if (!Number.isInteger(id) || id < USER_SERVICE_IDS.first || id > USER_SERVICE_IDS.last)
-    bad('id', id, `a whole number from ${USER_SERVICE_IDS_TEXT} that no other service of the cluster has`);
+  if (id !== undefined && (!Number.isInteger(id) || id < USER_SERVICE_IDS.first || id > USER_SERVICE_IDS.last))
+    bad('id', id, `a whole number from ${USER_SERVICE_IDS_TEXT} that no other service of the cluster has, or none`);
   if (!Number.isInteger(version) || version < 1 || version >= 2 ** 32) bad('version', version, 'a whole number from 1');
   if (migrate !== undefined) checkHandler('migrate', migrate);
   if (migrate !== undefined && definition.version === undefined) refuse('migrate would never run: add "version: 2"');

@@ -87,8 +87,8 @@ export interface Validation {
 
 export interface ServiceDefinition<Changes = unknown, Reads = unknown> {
   readonly name: string;
-  /** From 51 to 63, and unique in the cluster. */
-  readonly id: number;
+  /** Needed only to share a ring with release 0.4.0: from 51 to 63, and unique in the cluster. A deployment ignores it. */
+  readonly id?: number;
   /** Each call is a transaction: if the handler throws, nothing changes. */
   readonly changes?: Changes & Handlers<ServiceContext>;
   readonly reads?: Reads & Handlers<ServiceReadContext>;
@@ -105,6 +105,7 @@ export interface ServiceDefinition<Changes = unknown, Reads = unknown> {
 
 export interface Defined<Changes = unknown, Reads = unknown> {
   readonly [DEFINITION]: ServiceDefinition & {
+    readonly id: number;
     readonly version: number;
     /** Never set. Types that are inferred from `changes` and `reads` would accept any name of an operation. */
     readonly types?: readonly [Changes, Reads];

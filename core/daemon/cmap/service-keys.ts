@@ -1,6 +1,6 @@
+import { DEPLOYMENTS_SERVICE_ID, SHARED_SERVICE_ID } from '../../base/service-table.js';
 import type { PluginHost } from '../../host/plugin-host.js';
 import type { HostedService } from '../../host/hosted-service.js';
-import { FIRST_OWN_SERVICE_ID } from '../../host/service-engine.js';
 import { ValueType } from '../../services/cmap/index.js';
 import type { Icmap } from '../../services/cmap/index.js';
 
@@ -8,9 +8,9 @@ import type { Icmap } from '../../services/cmap/index.js';
 export function publishServices(map: Icmap, host: PluginHost): void {
   const published = new Map<HostedService, () => void>();
   const refresh = (): void => {
-    for (const [service, remove] of published)
-      if (!host.services.includes(service) && published.delete(service)) remove();
-    for (const service of host.services) if (!published.has(service)) published.set(service, publish(map, service));
+    const loaded = new Set(host.services);
+    for (const [service, remove] of published) if (!loaded.has(service) && published.delete(service)) remove();
+    for (const service of loaded) if (!published.has(service)) published.set(service, publish(map, service));
   };
   host.onServicesChanged(refresh);
   refresh();
@@ -19,8 +19,8 @@ export function publishServices(map: Icmap, host: PluginHost): void {
 /** Returns the function that removes the service's keys. */
 function publish(map: Icmap, service: HostedService): () => void {
   const { id, name, counters } = service;
-  const own = id >= FIRST_OWN_SERVICE_ID;
-  const configuration = `internal_configuration.service.${id}`;
+  const own = id >= DEPLOYMENTS_SERVICE_ID;
+  const configuration = `internal_configuration.service.${id === SHARED_SERVICE_ID ? `${id}.${name}` : id}`;
   const runtime = `runtime.services.${name}`;
   map.setString(`${configuration}.name`, own ? name : `corosync_${name}`);
   map.setNumber(`${configuration}.ver`, ValueType.U32, own ? service.engine.version : 0);
