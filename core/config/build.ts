@@ -1,5 +1,5 @@
 import { dirname, isAbsolute, resolve } from 'node:path';
-import { parseInteger } from './values.js';
+import { accessOf } from './access.js';
 import { entriesOf } from './entries.js';
 import { encryptionOf } from './encryption.js';
 import { isFenceService, storeFencing } from './fencing.js';
@@ -16,10 +16,11 @@ import { satelliteNodeList, satelliteOf, satellitesOf } from './satellites.js';
 import { SectionReader } from './section-reader.js';
 import { systemOf } from './system.js';
 import { countForToken, tuningOf } from './tuning.js';
-import type { Collected, NamedId, ServiceSection } from './collect.js';
+import { resolveIds } from './users.js';
+import type { Collected, ServiceSection } from './collect.js';
 import type { Environment } from './environment.js';
 import type { Origin, Report } from './errors.js';
-import type { ClusterConfig, IpVersion, ServiceConfig, TotemConfig, TransportName, UidGidConfig } from './model.js';
+import type { ClusterConfig, IpVersion, ServiceConfig, TotemConfig, TransportName } from './model.js';
 import type { ConfigStore } from './store.js';
 
 /** knet fragments frames itself, so it accepts the maximum frame size. */
@@ -55,7 +56,10 @@ export async function buildConfig(
     const text = 'is missing; add "version: 2" to the totem section';
     report.missing('totem', 'totem.version', { origin: whole, key: 'totem.version' }, text);
   }
-  const uidgid = await uidGidOf(collected.namedIds, environment, report);
+  const [uidgid, access] = await Promise.all([
+    resolveIds('uidgid', collected.namedIds, environment, report),
+    accessOf(collected.access, store, environment, report),
+  ]);
   const reading = { store, report, transport, ipVersion, resolver, environment: host, file: whole };
   const list = satellite ? satelliteNodeList(satellite) : await nodeListOf(reading, collected.nodes);
   // The system section is needed to find the local node, so it is read again with that node's overrides.
@@ -107,6 +111,7 @@ export async function buildConfig(
     logging,
     system,
     uidgid,
+    ...(access.length > 0 && { access }),
     services,
     ...(satellites && { satellites }),
     ...(satellite && { satellite }),
@@ -122,33 +127,6 @@ function transportOf(store: ConfigStore): TransportName {
 
 function ipVersionOf(store: ConfigStore, transport: TransportName): IpVersion {
   return (store.string('totem.ip_version') as IpVersion | undefined) ?? (transport === 'udp' ? 'ipv4' : 'ipv6-4');
-}
-
-async function numberOf({ kind, value }: NamedId, environment: Environment): Promise<number | undefined> {
-  const number = parseInteger(value);
-  if (number !== undefined && number >= 0n && number <= 4294967295n) return Number(number);
-  if (value === '') return undefined;
-  return kind === 'uid' ? environment.userId(value) : environment.groupId(value);
-}
-
-async function uidGidOf(ids: readonly NamedId[], environment: Environment, report: Report): Promise<UidGidConfig> {
-  const uids = new Set<number>();
-  const gids = new Set<number>();
-  const unknown = { uid: [] as string[], gid: [] as string[] };
-  // In parallel, so that an unresponsive LDAP server costs one timeout.
-  const numbers = await Promise.all(ids.map((id) => numberOf(id, environment)));
-  for (const [place, { kind, value, origin }] of ids.entries()) {
-    const user = kind === 'uid';
-    const number = numbers[place];
-    if (number === undefined && environment.anyHost === true && value !== '') {
-      report.warn({ origin, key: `uidgid.${kind}`, value }, 'does not exist on this host; it must exist on the nodes');
-      unknown[kind].push(value);
-    } else if (number === undefined) {
-      const text = `there is no such ${user ? 'user' : 'group'} on this host; create it, correct the name or write a number`;
-      report.problem('parse', { origin, key: `uidgid.${kind}`, value }, text);
-    } else (user ? uids : gids).add(number);
-  }
-  return { uids: [...uids], gids: [...gids], ...(unknown.uid.length + unknown.gid.length > 0 && { unknown }) };
 }
 
 function serviceOf({ name, version, settings }: ServiceSection, file: string): ServiceConfig {

@@ -1,3 +1,4 @@
+import { isAccessSection } from './access.js';
 import { findDirective, isInFreeSection, isSection, nearestDirective, nearestSection } from './directives/index.js';
 import { assignmentsIn, joinPath, sectionsIn } from './directive-tree.js';
 import { isCmapKey } from '../base/cmap-key.js';
@@ -78,7 +79,7 @@ function sectionsOfPlugins(root: Section): ReadonlySet<string> {
   const services = sectionsIn(root.items, 'service').flatMap(({ items }) => items);
   const names = services.flatMap((item) => (item.kind === 'assignment' && item.key === 'name' ? [item.value] : []));
   const own = names.map((name) => /[a-z][a-z0-9-]*$/.exec(name)?.[0] ?? '');
-  return new Set(own.filter((name) => !isSection(name)));
+  return new Set(own.filter((name) => name === 'access' || !isSection(name)));
 }
 
 class Collector {
@@ -89,6 +90,7 @@ class Collector {
   readonly services: ServiceSection[] = [];
   /** The origins of the sections whose mere presence matters, by name. */
   readonly sections = new Map<string, Origin>();
+  readonly access: Section[] = [];
   /** They are read when the nodes are known. */
   readonly fencing: Section[] = [];
   /** Where each `ring` section of `rings` starts, by position. */
@@ -117,6 +119,9 @@ class Collector {
         return this.daemonSection(section);
       case 'uidgid':
         return this.uidGidSection(section);
+      case 'access':
+        if (this.ofPlugins.has(path) || !isAccessSection(section)) return this.generic(section, path, path);
+        return void this.access.push(section);
       case 'service':
         return this.serviceSection(section);
       case 'fencing':

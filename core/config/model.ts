@@ -1,3 +1,4 @@
+import type { AccessRule } from '../base/grant.js';
 import type { Severity } from '../base/logger.js';
 import type { ConfigurationEntry } from '../services/cmap/configuration.js';
 import type { FieldsOf } from './directives/fields.js';
@@ -24,8 +25,10 @@ export interface ClusterConfig {
   readonly quorum: QuorumConfig;
   readonly logging: LoggingConfig;
   readonly system: SystemConfig;
-  /** Users and groups that may connect, besides root and the daemon's own user. */
+  /** The users and groups that are operators, besides root and the daemon's own user. */
   readonly uidgid: UidGidConfig;
+  /** The grants of applications, in file order. Missing if there is none. */
+  readonly access?: readonly AccessConfig[];
   /** Third-party service engines to load, in file order. */
   readonly services: readonly ServiceConfig[];
   /** Present if this ring node accepts satellites. */
@@ -174,6 +177,14 @@ export interface UidGidConfig {
   readonly gids: readonly number[];
   /** Names that this host does not know, in a file that is read for another one. */
   readonly unknown?: Readonly<Record<'uid' | 'gid', readonly string[]>>;
+}
+
+/** One `access` section, names resolved: who gets the rule. */
+export interface AccessConfig extends AccessRule {
+  readonly uids: readonly number[];
+  readonly gids: readonly number[];
+  /** Absolute path. */
+  readonly tokenFile?: string;
 }
 
 /** One `service` section: a plugin to load. */

@@ -7,14 +7,14 @@ import type { ChoraleNode } from '../node/node.js';
 import { cpus } from '../platform/cpus.js';
 import { CONTROL_SERVICE } from '../protocol/control.js';
 import { socketName } from '../protocol/libqb/names.js';
+import type { AuthorizationRules } from '../ipc/authorization.js';
 import { LibqbServer, NAME_IN_USE } from '../ipc/server.js';
 import { prepareDirectory } from '../protocol/socket-path.js';
 import { backlogPoolOf } from './backlog-limits.js';
-import type { Icmap } from '../services/cmap/index.js';
 
 export interface LibqbDependencies {
   readonly node: ChoraleNode;
-  readonly map: Icmap;
+  readonly rules: AuthorizationRules;
   readonly config: ClusterConfig;
   readonly log: Logger;
   /** The daemon's `socketPath`. */
@@ -25,14 +25,14 @@ export interface LibqbDependencies {
  * Serves Corosync's client libraries: one socket for each loaded service that takes requests, including services loaded later. Throws
  * an Error that includes the remedy if a socket name is in use.
  */
-export function openLibqbServer({ node, map, config, log, path }: LibqbDependencies): LibqbServer {
+export function openLibqbServer({ node, rules, config, log, path }: LibqbDependencies): LibqbServer {
   const { qbIpcType, schedRr } = config.system;
   prepareDirectory(path);
   const server = new LibqbServer({
     gate: node.clients,
     log,
     nameOf: (service) => socketName(service, { path }),
-    rules: { u8: (key) => map.u8(key), ownUid: process.getuid?.() ?? 0 },
+    rules,
     restricted: new Set([CONTROL_SERVICE]),
     isReady: (service) => node.hub.ready || service === CONTROL_SERVICE,
     queueUsed: () => {

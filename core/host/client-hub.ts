@@ -7,8 +7,11 @@ import {
   RESPONSE_HEADER_BYTES,
   responseMessage,
 } from '../protocol/client-message.js';
+import { SERVICE_BY_NAME } from '../protocol/sessions.js';
 import { lengthOf } from '../protocol/operations.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
+import { grantFor } from '../base/grant.js';
+import type { Grant } from '../base/grant.js';
 import { MessageView } from '../base/message-view.js';
 import type { Ring } from '../base/ring.js';
 import { MERGED_AT, aligned } from '../protocol/list.js';
@@ -74,6 +77,10 @@ export interface Credentials {
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
+  /** The supplementary groups. Only a client that the kernel has identified has them, and a reload reviews its rights. */
+  readonly groups?: readonly number[];
+  /** Limits the client. Without it, the client is an operator. */
+  readonly grant?: Grant;
   /** See `Client.satellite`. */
   readonly satellite?: number;
 }
@@ -234,6 +241,7 @@ export class ClientHub implements ClientGate {
   }
 
   open(name: string, credentials: Credentials, channel: ClientChannel): ClientSession {
+    if (credentials.grant !== undefined && rulesOf(credentials.grant, name).length === 0) throw notGranted(name);
     const failure = this.failed.get(name);
     if (failure !== undefined) throw failure;
     const service = this.services.get(name);
@@ -302,6 +310,19 @@ export class ClientHub implements ClientGate {
   }
 }
 
+/** The refusal of a client whose grant lacks the service. */
+export function notGranted(service: string): CsError {
+  return new CsError(
+    'ERR_ACCESS',
+    `no access section grants service "${service}" to this client: add it to "services"`,
+  );
+}
+
+/** The satellite learns the name of a defined service only from the first request. */
+function rulesOf(grant: Grant, service: string): Grant {
+  return service === SERVICE_BY_NAME ? grant : grantFor(grant, service);
+}
+
 /** One client of one service. */
 export class ClientSession implements Client, ClientPort {
   /** One of its requests waits for room on the ring, rather than in a queue of its service. */
@@ -321,6 +342,7 @@ export class ClientSession implements Client, ClientPort {
   readonly uid: number;
   readonly gid: number;
   readonly satellite: number | undefined;
+  grant: Grant | undefined;
   private open = true;
   private batching: 'no' | 'offered' | 'used' = 'no';
   /** The offset of the next request in a batch that is held. */
@@ -330,10 +352,11 @@ export class ClientSession implements Client, ClientPort {
     private readonly hub: ClientHub,
     readonly service: ClientService,
     readonly id: number,
-    credentials: Credentials,
+    readonly credentials: Credentials,
     private readonly channel: ClientChannel,
   ) {
     ({ pid: this.pid, uid: this.uid, gid: this.gid, satellite: this.satellite } = credentials);
+    this.grant = credentials.grant && rulesOf(credentials.grant, service.name);
   }
 
   get merging(): RequestMerging | undefined {

@@ -1,4 +1,5 @@
 import { CsError } from '../base/errors.js';
+import type { Grant } from '../base/grant.js';
 import type { Ballot } from '../base/leases.js';
 import type { MessageView } from '../base/message-view.js';
 import type { MessageReceiver, Configuration, Position, ReadBarrier, RingContact } from '../base/ring.js';
@@ -141,6 +142,8 @@ export interface Client {
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
+  /** The `access` sections that grant it this service. Missing for an operator, whom they do not limit. */
+  readonly grant?: Grant | undefined;
   /** The node id of the satellite on which the program runs. Missing for a program on this node. */
   readonly satellite?: number | undefined;
   /** In `clientDisconnected`: the node closed the connection or lost the satellite, so the program may still be running. */

@@ -12,7 +12,7 @@ import { loadNative } from '../platform/native.js';
 import { ACCEPT_NONE, ACCEPT_REJECTED, IPC_READY, READY_FIELDS } from '../platform/native-ipc.js';
 import type { NativeIpcPoller } from '../platform/native-ipc.js';
 import { descriptorLimit, errnoOf, grantedSize, procnameOf } from './admission.js';
-import { mayConnect } from './authorization.js';
+import { authorize } from './authorization.js';
 import type { AuthorizationRules } from './authorization.js';
 import { Wakeups } from '../protocol/libqb/wakeups.js';
 import { requestBuffer } from './carrier.js';
@@ -349,14 +349,15 @@ export class LibqbServer implements ConnectionHost {
 
   private admit(socket: number, { service, maxMessage, credentials }: ConnectionRequest): void {
     this.poller.passCredentials(socket, false);
-    const { log, gate } = this.options;
+    const { log, gate, rules, restricted } = this.options;
     const connection = new Connection(this, service, socket, credentials, procnameOf(credentials.pid));
     let port: ClientPort | undefined;
     let directory: string | undefined;
     let carrier: Carrier | undefined;
     try {
-      this.check(socket, service, credentials);
-      port = gate.open(service, credentials, connection);
+      this.check(socket, service);
+      const peer = { ...credentials, groups: this.groupsOf(socket, credentials) };
+      port = gate.open(service, authorize(peer, rules, restricted?.has(service)), connection);
       directory = makeDirectory(credentials.pid, this.poller.descriptor(socket));
       const own = { service, directory, socket, maxMessage: grantedSize(maxMessage), scratch: this.scratch };
       const Type = this.options.type === 'socket' ? SocketCarrier : ShmCarrier;
@@ -383,10 +384,9 @@ export class LibqbServer implements ConnectionHost {
     connection.attach(port, carrier);
   }
 
-  /** Corosync's checks in the same order, except those that the gate makes. Throws a CsError. */
-  private check(socket: number, service: string, credentials: Credentials): void {
-    const { isReady, rules, restricted } = this.options;
-    if (!isReady(service)) {
+  /** Corosync's checks in the same order, except for the authorization and those that the gate makes. Throws a CsError. */
+  private check(socket: number, service: string): void {
+    if (!this.options.isReady(service)) {
       throw new CsError('ERR_TRY_AGAIN', 'the node has not joined a ring and synchronized yet');
     }
     if (this.poller.descriptor(socket) >= this.descriptorLimit - SPARE_DESCRIPTORS) {
@@ -398,9 +398,12 @@ export class LibqbServer implements ConnectionHost {
     if (freemem() < totalmem() * SPARE_MEMORY) {
       throw new CsError('ERR_NO_MEMORY', 'this machine is almost out of memory');
     }
-    if (!mayConnect(credentials, rules, restricted?.has(service))) {
-      throw new CsError('ERR_ACCESS', 'neither uid nor gid is allowed by uidgid in the configuration or cmap');
-    }
+  }
+
+  /** The kernel reports the groups of the process that has connected, which count only if the same user has sent the request. */
+  private groupsOf(socket: number, { uid }: Credentials): readonly number[] {
+    const peer = (this.native as Partial<typeof this.native>).socketPeer?.(this.poller.descriptor(socket));
+    return peer?.uid === uid ? peer.groups : [];
   }
 
   private refuse(socket: number, error: unknown): void {

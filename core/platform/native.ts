@@ -292,6 +292,8 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   hasAttribute(path: string, name: string): boolean;
   /** The user at the other end of a Unix socket (SO_PEERCRED); undefined if that is unknown. */
   peerUser(fd: number): number | undefined;
+  /** The same with the process and its groups (SO_PEERGROUPS), as they were when it connected. */
+  socketPeer(fd: number): { pid: number; uid: number; gid: number; groups: number[] } | undefined;
   /** The descriptor of a stream socket whose abstract address is exactly as long as the name. */
   bindAbstract(name: string): number;
   /** Creates a FIFO with mode 0600. */

@@ -20,6 +20,7 @@ const SECTIONS: readonly (readonly [heading: string, path: RegExp])[] = [
   ['logging { logging_daemon { } }', /^logging\.logging_daemon\./],
   ['system { }', /^system\./],
   ['uidgid { }', /^uidgid\./],
+  ['access { }', /^access\./],
   ['service { }', /^service\./],
   ...['ckpt', 'evt', 'lck', 'msg'].map((service) => [`${service} { }`, new RegExp(`^${service}\\.`)] as const),
   ['resources { }', /^resources\./],

@@ -1,3 +1,4 @@
+import { ACCESS_DIRECTIVES } from './access.js';
 import { AIS_DIRECTIVES } from './ais.js';
 import { INTERFACE_DIRECTIVES } from './interface.js';
 import { LOGGING_DIRECTIVES } from './logging.js';
@@ -22,6 +23,7 @@ export const DIRECTIVES: readonly Directive[] = [
   ...SATELLITE_DIRECTIVES,
   ...RINGS_DIRECTIVES,
   ...AIS_DIRECTIVES,
+  ...ACCESS_DIRECTIVES,
 ];
 
 const byPath = new Map(DIRECTIVES.map((directive) => [directive.path, directive]));

@@ -141,12 +141,14 @@ export const OTHER_DIRECTIVES: readonly Directive[] = [
     uid: {
       form: 'name',
       default: '-',
-      meaning: 'A user, by name or number, whose programs may connect. Stored as `uidgid.config.uid.NUMBER`.',
+      meaning:
+        'A user, by name or number, who is an [operator](../operating/access.md#operators). Stored as `uidgid.config.uid.NUMBER`.',
     },
     gid: {
       form: 'name',
       default: '-',
-      meaning: 'A group, by name or number, whose programs may connect. Stored as `uidgid.config.gid.NUMBER`.',
+      meaning:
+        'A group, by name or number. Programs with this primary group are operators. Stored as `uidgid.config.gid.NUMBER`.',
     },
   }),
   ...directivesOf('service', {

@@ -18,6 +18,7 @@ import { currentIndices } from '../durable-state.js';
 import type { CurrentIndices } from '../durable-state.js';
 import { openLibqbServer } from '../libqb-server.js';
 import { LocalMachine } from '../machine/local-machine.js';
+import { accessRules } from './access.js';
 import { ipcKey, dependencies } from './dependencies.js';
 import { definePart } from './part.js';
 import type { Part } from './part.js';
@@ -31,8 +32,8 @@ export const ipcPart = definePart(ipcKey, (daemon): Part & { readonly serveEarly
   return {
     serveEarly: () => server?.serveEarly(),
     start: () => {
-      const { node, map, config } = daemon;
-      server = openLibqbServer({ node, map, config, log: daemon.loggerOf('IPC'), path });
+      const { node, config } = daemon;
+      server = openLibqbServer({ node, rules: accessRules(daemon), config, log: daemon.loggerOf('IPC'), path });
     },
     stop: () => server?.close(),
   };

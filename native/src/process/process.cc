@@ -146,6 +146,26 @@ Napi::Value PeerUser(Napi::Env env, int fd) {
   return Napi::Number::New(env, credentials.uid);
 }
 
+Napi::Value SocketPeer(Napi::Env env, int fd) {
+  ucred credentials = {};
+  socklen_t length = sizeof credentials;
+  if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &length) != 0)
+    return env.Undefined();
+  // The first call fails with ERANGE and reports the size. Linux before 4.13 lacks the option.
+  length = 0;
+  getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, nullptr, &length);
+  std::vector<gid_t> ids(length / sizeof(gid_t));
+  if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, ids.data(), &length) != 0) ids.clear();
+  Napi::Array groups = Napi::Array::New(env, ids.size());
+  for (uint32_t i = 0; i < ids.size(); i++) groups.Set(i, ids[i]);
+  Napi::Object peer = Napi::Object::New(env);
+  peer.Set("pid", credentials.pid);
+  peer.Set("uid", credentials.uid);
+  peer.Set("gid", credentials.gid);
+  peer.Set("groups", groups);
+  return peer;
+}
+
 }  // namespace
 
 /** Process control for the daemon: scheduling, readiness notification and the pid file lock. */
@@ -161,6 +181,7 @@ static const Exports kExports([](Napi::Object exports) {
   Export<Reap>(exports, "reap");
   Export<HasAttribute>(exports, "hasAttribute");
   Export<PeerUser>(exports, "peerUser");
+  Export<SocketPeer>(exports, "socketPeer");
   Export<LockPidFile>(exports, "lockPidFile");
 });
 
