@@ -1,6 +1,5 @@
-// Builds the addon with the node-gyp that npm brings: `node native/build.js`, or `npm run build:native`.
+// Builds the addon with the node-gyp that npm brings: `npm run build:native`, or `chorale build-addon`.
 //   --cross       for the other architecture, if its cross compiler is installed; used by `npm pack`. `npm publish` requires it
-//   --installed   only if the prebuilt addon does not load; used when the package is installed
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -37,7 +36,7 @@ function nodeGyp() {
 /** Compiles in `folder` and copies the result to prebuilt/. Returns an error message, or undefined. */
 function build(folder, arch, compilers = {}) {
   const env = { ...process.env, ...compilers };
-  // Other compilers and C libraries raise other warnings (musl's CMSG_NXTHDR), which must not fail an installation.
+  // Other compilers and C libraries raise other warnings (musl's CMSG_NXTHDR), which must not fail a user's build.
   if (IS_CHECKOUT) env.CXXFLAGS = `${env.CXXFLAGS ?? ''} -Werror`;
   const headers = headersBesideNode();
   const [program, ...words] = [...nodeGyp(), 'configure', 'build', '-C', folder, '--jobs=max', '--loglevel=error'];
@@ -47,11 +46,12 @@ function build(folder, arch, compilers = {}) {
   if (error) return 'There is no node-gyp: it comes with npm; install that, or node-gyp itself.';
   if (status !== 0) return `The native addon for ${arch} was not built. ${NEEDS}`;
   mkdirSync(join(HERE, 'prebuilt'), { recursive: true });
-  copyFileSync(join(folder, 'build/Release/chorale.node'), join(HERE, `prebuilt/linux-${arch}.node`));
-  // A running program cannot be overwritten.
-  const subreaper = join(HERE, `prebuilt/linux-${arch}.subreaper`);
-  rmSync(subreaper, { force: true });
-  copyFileSync(join(folder, 'build/Release/chorale-subreaper'), subreaper);
+  for (const [suffix, built] of Object.entries({ node: 'chorale.node', subreaper: 'chorale-subreaper' })) {
+    const prebuilt = join(HERE, `prebuilt/linux-${arch}.${suffix}`);
+    // The old file may be running, or be a hard link into the store of pnpm.
+    rmSync(prebuilt, { force: true });
+    copyFileSync(join(folder, 'build/Release', built), prebuilt);
+  }
   return undefined;
 }
 
@@ -71,31 +71,17 @@ function crossBuild(arch) {
   return build(folder, arch, { CC: `${compilers}gcc`, CXX: `${compilers}g++` });
 }
 
-/** Whether the prebuilt addon loads. Prints the outcome. */
-async function cameWithPackage() {
-  // A checkout's "prepare" script builds everything.
-  if (IS_CHECKOUT) return true;
-  const { loadNative } = await import('../dist/core/platform/native.js');
-  try {
-    loadNative();
-    console.log(`Chorale's native addon for ${process.arch} came with the package.`);
-    return true;
-  } catch (error) {
-    console.log(`Chorale's native addon is being built, because no prebuilt one is usable: ${error.message}`);
-    return false;
-  }
-}
-
 /** Returns an error message, or undefined on success. */
-async function run() {
+function run() {
   if (process.argv.includes('--cross')) {
     const others = Object.keys(COMPILERS).filter((arch) => arch !== process.arch);
     return others.map(crossBuild).find((wrong) => wrong);
   }
-  if (process.argv.includes('--installed') && (await cameWithPackage())) return undefined;
-  return build(HERE, process.arch);
+  if (process.platform === 'linux' && process.arch in COMPILERS) return build(HERE, process.arch);
+  console.warn(`The native addon is for Linux on x86-64 and arm64, so this build lacks it: see docs/operating/installing.md.`);
+  return undefined;
 }
 
-const wrong = await run();
+const wrong = run();
 if (wrong) console.error(wrong);
 process.exitCode = wrong ? 1 : 0;

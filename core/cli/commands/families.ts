@@ -71,6 +71,7 @@ const FAMILIES: readonly Family[] = [
   family(OFFLINE, 'dev', async () => (await import('./dev.js')).devFamily),
   family(OFFLINE, 'demo replay proto', async () => (await import('./offline.js')).offlineFamily),
   family(OFFLINE, 'systemd', async () => (await import('./systemd.js')).systemdFamily),
+  family(OFFLINE, 'build-addon', async () => (await import('./build-addon.js')).buildAddonFamily),
   family(OFFLINE, 'completion complete', async () => (await import('./completion.js')).completionFamily),
 ];
 

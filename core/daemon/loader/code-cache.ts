@@ -1,11 +1,13 @@
 /** Compiles a script from V8's code cache, which is kept in a file beside it. */
 
+import { dirname } from 'node:path';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
 import { attempt } from '../../base/errors.js';
 
 // An `import` of node:fs reads all its exports, which loads its streams and promises at every start.
-const { readFileSync, renameSync, statSync, writeFileSync } = process.getBuiltinModule('fs');
+const { accessSync, constants, readFileSync, renameSync, rmSync, statSync, writeFileSync } =
+  process.getBuiltinModule('fs');
 
 const CHECKSUM_BYTES = 4;
 
@@ -17,10 +19,15 @@ const nodeBuild = (): string => `${process.version} ${process.arch} ${statSync(p
 /** V8 checks its version and flags, but only the length of the source, and would run a damaged cache. */
 const checksumOf = (source: Buffer, cache: Buffer): number => crc32(cache, crc32(source, crc32(nodeBuild())));
 
-/** Compiles from the source if the cache is missing, damaged, or from another source or build of Node.js. */
-export function compileScript(file: string): Script {
+/**
+ * Compiles from the source if the cache is missing, damaged, or from another source or build of Node.js.
+ * @param renew is tried first in that case
+ */
+export function compileScript(file: string, renew?: () => Script): Script {
   const source = readFileSync(file);
   const cachedData = attempt(() => readCache(cacheFileOf(file), source));
+  const renewed = cachedData === undefined && renew !== undefined ? attempt(renew) : undefined;
+  if (renewed !== undefined) return renewed;
   return new Script(source.toString(), { filename: file, ...(cachedData !== undefined && { cachedData }) });
 }
 
@@ -31,10 +38,12 @@ function readCache(file: string, source: Buffer): Buffer | undefined {
 }
 
 /**
- * Caches the script for the running version of Node.js.
+ * Compiles the script, and caches it for the running version of Node.js.
  * @param isEager caches all functions. A process that calls few of them compiles those faster than it reads all.
  */
-export function writeCodeCache(file: string, isEager = true): void {
+export function writeCodeCache(file: string, isEager = true): Script {
+  // Before the work of compiling.
+  accessSync(dirname(file), constants.W_OK);
   const source = readFileSync(file);
   const { setFlagsFromString } = process.getBuiltinModule('v8');
   if (isEager) setFlagsFromString('--no-lazy');
@@ -45,6 +54,11 @@ export function writeCodeCache(file: string, isEager = true): void {
   const checksum = Buffer.alloc(CHECKSUM_BYTES);
   checksum.writeUInt32LE(checksumOf(source, cache));
   const temporary = `${cacheFileOf(file)}.${process.pid}`;
-  writeFileSync(temporary, Buffer.concat([checksum, cache]));
-  renameSync(temporary, cacheFileOf(file));
+  try {
+    writeFileSync(temporary, Buffer.concat([checksum, cache]));
+    renameSync(temporary, cacheFileOf(file));
+  } finally {
+    rmSync(temporary, { force: true });
+  }
+  return script;
 }

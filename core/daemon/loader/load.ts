@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module';
+import type { Script } from 'node:vm';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { compileScript } from './code-cache.js';
+import { compileScript, writeCodeCache } from './code-cache.js';
 import type * as Entries from './entries.js';
 
 export const HAS_BUNDLES = !import.meta.url.endsWith('.ts');
@@ -10,12 +11,25 @@ type BundleName = 'daemon' | 'commands';
 type Bundle<Exports> = (require: (name: string) => unknown, url: string, load: (url: string) => unknown) => Exports;
 
 /** Written by esbuild.config.js. A bundle is a script, because Node.js has no API for the code cache of a module. */
-export const bundleFile = (name: BundleName): string => fileURLToPath(new URL(`../bundle/${name}.js`, import.meta.url));
+const bundleFile = (name: BundleName): string => fileURLToPath(new URL(`../bundle/${name}.js`, import.meta.url));
+
+/** The daemon calls most of its functions, and a command only a few. */
+export const cacheBundle = (name: BundleName): Script => writeCodeCache(bundleFile(name), name === 'daemon');
+
+/**
+ * The npm package has no install script, so the first start writes the cache. A build and the Debian package bring their own. V8
+ * accepts a cache only with the flags that it was written with, so a start with other flags, or on a program's thread, writes none.
+ */
+function mayWriteCache(file: string): boolean {
+  const hasFlags = process.execArgv.length > 0 || Boolean(process.env['NODE_OPTIONS']);
+  return file.includes('/node_modules/') && !hasFlags && process.getBuiltinModule('worker_threads').isMainThread;
+}
 
 /** @param shared the modules that the bundle uses and does not contain */
 export function runBundle<Exports>(name: BundleName, shared: Record<string, object> = {}): Exports {
   const file = bundleFile(name);
-  const bundle = compileScript(file).runInThisContext() as Bundle<Exports>;
+  const renew = mayWriteCache(file) ? () => cacheBundle(name) : undefined;
+  const bundle = compileScript(file, renew).runInThisContext() as Bundle<Exports>;
   const require = createRequire(file);
   return bundle(
     (specifier) => shared[specifier] ?? require(specifier),

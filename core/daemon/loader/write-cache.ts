@@ -1,9 +1,8 @@
-/** Run by the build, and when the package is installed. */
+/** Run by the build, and for the Debian package. */
 import { setV8Flags } from '../process/v8-flags.js';
-import { writeCodeCache } from './code-cache.js';
-import { bundleFile } from './load.js';
+import { cacheBundle } from './load.js';
 
-writeCodeCache(bundleFile('commands'), false);
+cacheBundle('commands');
 // V8 accepts a cache only with the flags that it was written with. An embedded node therefore compiles the source.
 setV8Flags();
-writeCodeCache(bundleFile('daemon'));
+cacheBundle('daemon');
