@@ -1,9 +1,11 @@
 import { existsSync, statSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { isAbsolute, join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import type * as ImportMetaResolve from 'import-meta-resolve';
 import { PLUGIN_ALIASES } from '../base/service-table.js';
 import { PluginError } from './errors.js';
-import { messageOf } from '../base/errors.js';
+import { attempt, messageOf } from '../base/errors.js';
 import { findUp, readPackageJson } from './fresh-url.js';
 import { describe } from './plugin.js';
 
@@ -16,6 +18,9 @@ export interface PluginSearchPaths {
 
 /** Service names in openais configurations: `openais_x` means `chorale/x`. */
 const OPENAIS_NAME = /^openais_([a-z]+)$/;
+
+/** The conditions of `exports` that apply to an import by Node.js. */
+const CONDITIONS = ['import', 'node', 'default', 'module-sync'];
 
 const PATH = /^(\.{1,2}(\/|$)|file:)/;
 
@@ -55,18 +60,22 @@ function locatePackage(specifier: string, folders: readonly string[]): string | 
   const name = parts.splice(0, specifier.startsWith('@') ? 2 : 1).join('/');
   for (const start of folders) {
     const found = findUp(resolve(start), join('node_modules', name));
-    if (found !== undefined) return entryOf(found, ['.', ...parts].join('/'));
+    if (found !== undefined) return entryOf(found, ['.', ...parts].join('/'), name);
+    // Yarn's Plug'n'Play has no node_modules, and answers through `require`.
+    const managed = process.versions['pnp'] === undefined ? undefined : required(specifier, start);
+    if (managed !== undefined) return managed;
   }
   return undefined;
 }
 
 interface PackageJson {
+  readonly name?: unknown;
   readonly exports?: unknown;
   readonly main?: unknown;
 }
 
 /** Resolves a package's `subpath` (`.` or `./x`) like `import`: by `exports`, then `main`, then index.js. */
-function entryOf(folder: string, subpath: string): string {
+function entryOf(folder: string, subpath: string, installedAs?: string): string {
   const manifest = join(folder, 'package.json');
   let json: PackageJson = {};
   try {
@@ -74,19 +83,35 @@ function entryOf(folder: string, subpath: string): string {
   } catch (error) {
     throw new PluginError('PLUGIN_IMPORT_FAILED', `${manifest} cannot be read: ${messageOf(error)}. Correct it.`);
   }
-  const target =
-    json.exports === undefined || json.exports === null
-      ? withoutExports(json, subpath)
-      : conditional(subpathOf(json.exports, subpath));
-  const file = target === undefined ? undefined : join(folder, target);
-  if (file === undefined || !existsSync(file)) {
-    const tried = file ?? `"${subpath}" in the exports of ${manifest}`;
-    throw new PluginError(
-      'PLUGIN_NOT_FOUND',
-      `the folder ${folder} has no plugin: ${tried} does not exist. Build it, or correct main or exports in its package.json.`,
-    );
-  }
-  return file;
+  const hasExports = json.exports !== undefined && json.exports !== null;
+  const target = hasExports ? conditional(subpathOf(json.exports, subpath)) : withoutExports(json, subpath);
+  const named = target === undefined ? undefined : join(folder, target);
+  // The resolvers of Node.js and import-meta-resolve read a package.json only once, and a daemon outlives its plugins' upgrades.
+  if (named !== undefined && attempt(() => statSync(named).isFile())) return named;
+  const name = typeof json.name === 'string' ? json.name : installedAs;
+  const file = hasExports
+    ? name && imported(name + subpath.slice(1), folder)
+    : (required(named!, folder) ?? (subpath === '.' ? required('./index.js', folder) : undefined));
+  if (file) return file;
+  const tried = named ?? `"${subpath}" in the exports of ${manifest}`;
+  throw new PluginError(
+    'PLUGIN_NOT_FOUND',
+    `the folder ${folder} has no plugin: ${tried} does not exist. Build it, or correct main or exports in its package.json.`,
+  );
+}
+
+/** The file that `import` finds from a module in `folder`, also through patterns and lists in `exports`. */
+function imported(specifier: string, folder: string): string | undefined {
+  return attempt(() => {
+    // Loaded here, because few plugins need it and it would slow down every start.
+    const { moduleResolve } = createRequire(import.meta.url)('import-meta-resolve') as typeof ImportMetaResolve;
+    return fileURLToPath(moduleResolve(specifier, pathToFileURL(`${folder}/`), new Set(CONDITIONS), true));
+  });
+}
+
+/** The file that `require` finds, which adds an extension or index.js as `import` does for `main`. */
+function required(specifier: string, folder: string): string | undefined {
+  return attempt(() => createRequire(`${resolve(folder)}/`).resolve(specifier));
 }
 
 function withoutExports(json: PackageJson, subpath: string): string {
@@ -106,7 +131,7 @@ function conditional(target: unknown): string | undefined {
   if (typeof target === 'string') return target;
   if (typeof target !== 'object' || target === null) return undefined;
   for (const [condition, value] of Object.entries(target)) {
-    if (!['import', 'node', 'default', 'module-sync'].includes(condition)) continue;
+    if (!CONDITIONS.includes(condition)) continue;
     const found = conditional(value);
     if (found !== undefined) return found;
   }

@@ -211,6 +211,29 @@ describe('import of plugins', () => {
     );
   });
 
+  it('finds what Node.js imports: a main without an extension, and patterns and lists in exports', async () => {
+    const install = (name: string, fields: object, file: string): void => {
+      write(`node_modules/${name}/package.json`, JSON.stringify({ name, type: 'module', ...fields }));
+      write(`node_modules/${name}/${file}`, source(name));
+    };
+    install('bare', { main: 'dist/index' }, 'dist/index.js');
+    install('directory', { main: 'lib' }, 'lib/index.js');
+    install('stale', { main: 'gone.js' }, 'index.js');
+    install('list', { exports: [{ import: './a.js' }, './b.js'] }, 'a.js');
+    install('pattern', { exports: { './*': { import: './dist/*.js' }, './private': null } }, 'dist/one.js');
+    write('node_modules/pattern/dist/private.js', source('private'));
+    for (const name of ['bare', 'directory', 'stale', 'list']) {
+      expect(await load(name)).to.equal(name);
+      expect(await load(`./node_modules/${name}`)).to.equal(name);
+    }
+    expect(await load('pattern/one')).to.equal('pattern');
+    for (const name of ['pattern/two', 'pattern/private'])
+      expect((await refused(name)).code).to.equal('PLUGIN_NOT_FOUND');
+    install('pattern', { exports: { './one': './next.js' } }, 'next.js');
+    write('node_modules/pattern/next.js', source('upgraded'));
+    expect(await load('pattern/one')).to.equal('upgraded');
+  });
+
   it('says where it looked for what is not there', async () => {
     const file = await refused('./missing.js');
     expect(file.code).to.equal('PLUGIN_NOT_FOUND');
