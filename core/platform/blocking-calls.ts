@@ -1,7 +1,9 @@
 import { constants } from 'node:os';
 import { getSystemErrorMap } from 'node:util';
 import type { BlockingCalls, NativeCalls } from './native-calls.js';
-import { loadNative } from './native.js';
+import { loadNative, optionalNative } from './native.js';
+import { portableCalls } from './portable-calls.js';
+import type { CallResult } from './portable-calls.js';
 
 /** These are no part of `NativeAddon`, whose type is public. */
 export const nativeCalls = (): NativeCalls => loadNative() as unknown as NativeCalls;
@@ -13,7 +15,8 @@ export const nativeCalls = (): NativeCalls => loadNative() as unknown as NativeC
 export function blockingCall<Name extends keyof BlockingCalls>(
   name: Name,
   ...args: BlockingCalls[Name]
-): Promise<{ result: number; fields: string[] }> {
+): Promise<CallResult> {
+  if (optionalNative() === undefined) return portableCalls[name](...args);
   return new Promise((resolve, reject) => {
     const done = (result: number, fields: string): void => {
       if (result >= 0) resolve({ result, fields: fields.split('\0').slice(0, -1) });

@@ -309,7 +309,12 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   configureWatchdog(fd: number, seconds: number): { seconds: number; hasMagicClose: boolean };
 }
 
+/** The command that compiles the addon. */
+const BUILD_ADDON =
+  '"chorale build-addon", which needs a C++ compiler, make and Python 3 (Alpine: apk add g++ make python3 linux-headers)';
+
 let loaded: NativeAddon | undefined;
+let isMissing = false;
 
 /** Loads the addon once. Throws an Error that includes the remedy if it cannot. */
 export function loadNative(): NativeAddon {
@@ -317,27 +322,41 @@ export function loadNative(): NativeAddon {
   return loaded;
 }
 
+/** For code that also works without the addon. */
+export function optionalNative(): NativeAddon | undefined {
+  try {
+    return isMissing ? loaded : loadNative();
+  } catch {
+    isMissing = true;
+    return undefined;
+  }
+}
+
+/** Whether the addon and the subreaper can be built for this machine. */
+export function isSupportedPlatform(): boolean {
+  return process.platform === 'linux' && (process.arch === 'x64' || process.arch === 'arm64');
+}
+
 function load(): NativeAddon {
-  if (process.platform !== 'linux' || (process.arch !== 'x64' && process.arch !== 'arm64')) {
+  if (!isSupportedPlatform()) {
     throw new Error(
-      `Chorale runs on Linux x86-64 and arm64 only, and this is ${process.platform} ${process.arch}; ` +
-        'run it on one of those (a container or a virtual machine will do).',
+      `this part of Chorale needs Linux on x86-64 or arm64, not ${process.platform} ${process.arch}: ` +
+        'use a container or a virtual machine, or "chorale dev" and connect() for development.',
     );
   }
+  // Bun loads the addon, and crashes at its first call of libuv.
+  if (process.versions['bun'] !== undefined)
+    throw new Error(
+      'this part of Chorale needs Node.js on Linux, because Bun cannot run its addon: start it with "node".',
+    );
   const folder = packageFolder();
   // A locally built addon takes precedence over the prebuilt one.
   const paths = [
     `${folder}native/build/Release/chorale.node`,
     `${folder}native/prebuilt/linux-${process.arch}.node`,
   ].filter((path) => existsSync(path));
-  const buildCommand =
-    `\`npm run build:native\` in ${folder}, which needs a C++ compiler, make and Python 3 ` +
-    '(Alpine: apk add g++ make python3 linux-headers)';
-  if (paths.length === 0) {
-    throw new Error(
-      'The native addon (native/build/Release/chorale.node) has not been built; ' + `run ${buildCommand}.`,
-    );
-  }
+  const needs = 'this part of Chorale needs its native addon for Linux';
+  if (paths.length === 0) throw new Error(`${needs}, which has not been built in ${folder}: run ${BUILD_ADDON}.`);
   const failures: unknown[] = [];
   for (const path of paths) {
     try {
@@ -347,8 +366,8 @@ function load(): NativeAddon {
     }
   }
   throw new Error(
-    `The native addon ${paths[0]} does not load on this ${process.arch} machine with Node ${process.versions.node} ` +
-      `(${(failures[0] as Error).message}); build it here with ${buildCommand}.`,
+    `${needs}, and ${paths[0]} does not load on this ${process.arch} machine with Node ${process.versions.node} ` +
+      `(${(failures[0] as Error).message}): run ${BUILD_ADDON}.`,
     { cause: failures[0] },
   );
 }

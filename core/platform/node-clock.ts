@@ -1,7 +1,8 @@
 import { performance } from 'node:perf_hooks';
 import type { Clock, Timer } from '../base/clock.js';
-import { loadNative } from './native.js';
+import { optionalNative } from './native.js';
 import type { NativeAlarm } from './native.js';
+import { TimeoutAlarm } from './timeout-alarm.js';
 
 /** An alarm that is this late indicates that the process was paused. */
 const PAUSE_MS = 20;
@@ -25,7 +26,9 @@ export class NodeClock implements Clock {
   /** A scan of all timers is pending, which will set the alarm. */
   private isScanPending = false;
 
-  constructor(private readonly makeAlarm = (ring: () => void): NativeAlarm => new (loadNative().Alarm)(ring)) {}
+  constructor(
+    private readonly makeAlarm = (ring: () => void): NativeAlarm => new (optionalNative()?.Alarm ?? TimeoutAlarm)(ring),
+  ) {}
 
   now(): number {
     return performance.now();

@@ -1,6 +1,6 @@
 import type { Worker } from 'node:worker_threads';
-import type { NativeAddon } from './native.js';
 import { atOrdinaryPriority } from './ordinary-priority.js';
+import type { PriorityControl } from './ordinary-priority.js';
 
 export const RESTART_SECONDS = 5;
 
@@ -11,7 +11,7 @@ export class RestartingThread {
   private isReleased = false;
 
   constructor(
-    private readonly native: Pick<NativeAddon, 'setChildrenOrdinary'>,
+    private readonly native: PriorityControl,
     private readonly create: () => Worker,
     private readonly onError: (error: unknown) => void,
   ) {

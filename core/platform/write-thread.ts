@@ -1,7 +1,7 @@
 import { attempt, messageOf } from '../base/errors.js';
 import { systemError } from './blocking-calls.js';
 import type { OpenFile } from './file-system.js';
-import { loadNative } from './native.js';
+import { optionalNative } from './native.js';
 import type { NativeFileWriter } from './native.js';
 
 /** A longer write takes so long that the handover to the node's pool of threads does not matter. */
@@ -42,9 +42,11 @@ export function writeParts(
 }
 
 export function startWriteThread(): void {
-  // The pool does the writes of a process that has reached its limit of threads.
+  // The pool does the writes of a process that has no addon, or has reached its limit of threads.
+  const addon = optionalNative();
+  if (addon === undefined) return;
   thread ??= attempt(() => {
     const buffer = new Uint8Array(BUFFER_BYTES);
-    return { buffer, native: new (loadNative().FileWriter)(buffer.buffer, written) };
+    return { buffer, native: new addon.FileWriter(buffer.buffer, written) };
   });
 }

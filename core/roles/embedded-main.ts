@@ -14,6 +14,7 @@ import { createLogging } from '../log/logging.js';
 import type { Logging } from '../log/logging.js';
 import { RecentLines } from '../log/recent-lines.js';
 import type { Sink } from '../log/sink.js';
+import { loadNative } from '../platform/native.js';
 import type { EmbeddedSettings, FromNode, StartFailure, ToNode } from '../protocol/embedded.js';
 import { claimStateDirectory } from '../state/claim.js';
 import { StateDirectoryInUse } from '../state/lock.js';
@@ -39,6 +40,8 @@ const ports = new Set<MessagePort>();
 let logging: Logging | undefined;
 
 async function start(): Promise<Daemon> {
+  // Only the development node may do without the addon, even if it fails to load on this thread alone.
+  if (settings.socketPath === undefined) loadNative();
   const { config, warnings } = await embeddedConfig(settings);
   const sink: Sink = {
     write: async (lines) => post({ kind: 'log', lines }),
@@ -54,7 +57,7 @@ async function start(): Promise<Daemon> {
   );
   if (config.nodes.length > 1) requireOwnAddress(config.localNode.address);
   for (const warning of warnings) logging.loggerOf('MAIN').log('warning', warning);
-  await lockStateDirectory(settings.stateDir);
+  if (process.platform === 'linux') await lockStateDirectory(settings.stateDir);
   const role = embeddedNode(config, settings);
   const stateLock = await claimStateDirectory({ ...claimantOf(config), kind: 'embedded' }, logging.loggerOf('MAIN'));
   const reads = { readConfig: async () => config, readEncryption: async () => config.totem };

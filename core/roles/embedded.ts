@@ -1,12 +1,14 @@
 import type { ClusterConfig } from '../config/model.js';
 import { expectedVotesPart } from '../daemon/embedded/expected-votes.js';
 import { openAloneTransport } from '../daemon/node-transport.js';
+import { callSamplerPart } from '../daemon/parts/call-sampler.js';
 import { ipcPart } from '../daemon/parts/clients.js';
 import { clusterLabel, clusterLabelPart } from '../daemon/parts/cluster-label.js';
 import { failureDetectorPart } from '../daemon/parts/network.js';
 import { definePart } from '../daemon/parts/part.js';
 import type { PartDefinition } from '../daemon/parts/part.js';
 import { peerStatesPart } from '../daemon/parts/peer-states.js';
+import { optionalNative } from '../platform/native.js';
 import type { EmbeddedSettings } from '../protocol/embedded.js';
 import { encryptionNoticePart, ringNode, ringServices, ringServicesPart } from './ring-node.js';
 import type { Role } from '../daemon/parts/role.js';
@@ -30,6 +32,7 @@ export function embeddedNode(
     ...((system.instance ?? socketPath) === undefined ? [ipcPart] : []),
     ...(isAlone ? [encryptionNoticePart] : []),
     ...(hasAddress ? [] : [failureDetectorPart, peerStatesPart]),
+    ...(optionalNative() === undefined ? [callSamplerPart, ipcPart] : []),
   ];
   return {
     ...ringNode,

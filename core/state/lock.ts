@@ -5,7 +5,8 @@ import { messageOf } from '../base/errors.js';
 import { checkMounted } from '../platform/file-disk.js';
 import { open, stat } from '../platform/file-system.js';
 import type { OpenFile } from '../platform/file-system.js';
-import { loadNative } from '../platform/native.js';
+import { loadNative, optionalNative } from '../platform/native.js';
+import { SocketLock } from './socket-lock.js';
 
 const { O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_RDWR } = constants;
 /** A probe holds a lock for a moment, and so does a process that is exiting. */
@@ -82,7 +83,7 @@ class LockFile {
 
 /** The right to write to a state directory, until `release` or the end of the thread. */
 export class StateLock {
-  private readonly files: readonly LockFile[];
+  private readonly files: readonly (LockFile | SocketLock)[];
   private taking: Promise<void> | undefined;
   private isLost = false;
 
@@ -92,7 +93,8 @@ export class StateLock {
     nodeId?: number,
   ) {
     const whole = new LockFile(join(directory, 'lock'), nodeId !== undefined);
-    this.files = nodeId === undefined ? [whole] : [whole, new LockFile(join(directory, lockNameOf(nodeId)), false)];
+    if (nodeId !== undefined) this.files = [whole, new LockFile(join(directory, lockNameOf(nodeId)), false)];
+    else this.files = [optionalNative() === undefined ? new SocketLock(directory) : whole];
   }
 
   /** The reason why the file system cannot lock. The directory is then used without a lock. */

@@ -2,7 +2,6 @@ import type { ProcessCommand } from '../../core/base/processes.js';
 import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
 import { LocalProcesses } from '../../core/daemon/capabilities/local-processes.js';
 import { ProcessHelper } from '../../core/daemon/process-helper/helper.js';
-import { loadNative } from '../../core/platform/native.js';
 import { EngineUser } from './engine-user.js';
 
 /*
@@ -11,7 +10,7 @@ import { EngineUser } from './engine-user.js';
  * A message that is a list of commands starts those instead.
  */
 const [socket = `test-${process.pid}`, json] = process.argv.slice(2);
-const helper = new ProcessHelper(socket, loadNative());
+const helper = new ProcessHelper(socket);
 const processes = new LocalProcesses(new EngineUser(), new EventPorts((_event, happen) => happen()), helper);
 const command = json === undefined ? { program: 'sleep', arguments: ['1000'] } : (JSON.parse(json) as ProcessCommand);
 processes.start({ ...command, name: 'one' }, (event) => {

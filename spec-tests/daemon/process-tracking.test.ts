@@ -13,7 +13,6 @@ import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
 import { LocalProcesses } from '../../core/daemon/capabilities/local-processes.js';
 import { ProcessHelper } from '../../core/daemon/process-helper/helper.js';
 import { Programs } from '../../core/daemon/process-helper/programs.js';
-import { loadNative } from '../../core/platform/native.js';
 import { execFileSync } from '../support/commands.js';
 import { EngineUser } from './engine-user.js';
 
@@ -47,7 +46,7 @@ describe('tracking of programs that engines start', () => {
   beforeEach(() => {
     user = new EngineUser();
     socket = `tracking-${process.pid}-${++sockets}`;
-    const helper = new ProcessHelper(socket, loadNative());
+    const helper = new ProcessHelper(socket);
     processes = new LocalProcesses(user, new EventPorts((_event, happen) => happen()), helper);
   });
   afterEach(() => {

@@ -8,7 +8,6 @@ import { expect } from 'chai';
 import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
 import { LocalProcesses } from '../../core/daemon/capabilities/local-processes.js';
 import { ProcessHelper } from '../../core/daemon/process-helper/helper.js';
-import { loadNative } from '../../core/platform/native.js';
 import type { ProcessCommand, ProcessEvent, WatchedEnd } from '../../core/base/processes.js';
 import { EngineUser } from './engine-user.js';
 
@@ -19,7 +18,7 @@ describe('processes of service engines', () => {
   let processes: LocalProcesses;
   beforeEach(() => {
     user = new EngineUser();
-    const helper = new ProcessHelper(`test-${process.pid}-${++helpers}`, loadNative());
+    const helper = new ProcessHelper(`test-${process.pid}-${++helpers}`);
     processes = new LocalProcesses(user, new EventPorts((_event, happen) => happen()), helper);
   });
   afterEach(() => user.end());

@@ -63,12 +63,12 @@ describe('net: finding the native addon', () => {
   });
 
   it('says how to build it where it is missing', () => {
-    expect(load('core/platform/native.ts')).to.match(/has not been built; run `npm run build:native`/);
+    expect(load('core/platform/native.ts')).to.match(/has not been built in .*: run "chorale build-addon"/);
   });
 
   it('says what is wrong with one that does not load', () => {
     placeAddon('not a library');
-    expect(load('core/platform/native.ts')).to.match(/does not load on this \w+ machine .*build it here/);
+    expect(load('core/platform/native.ts')).to.match(/does not load on this \w+ machine .*run "chorale build-addon"/);
   });
 
   for (const [key, value] of [
@@ -79,10 +79,15 @@ describe('net: finding the native addon', () => {
       placeAddon();
       const foreign = `Object.defineProperty(process, '${key}', { value: '${value}' });`;
       expect(load('core/platform/native.ts', foreign)).to.match(
-        new RegExp(`Linux x86-64 and arm64 only, and this is .*${value}`),
+        new RegExp(`needs Linux on x86-64 or arm64, not .*${value}`),
       );
     });
   }
+
+  it('refuses Bun, which the addon would crash', () => {
+    placeAddon();
+    expect(load('core/platform/native.ts', "process.versions.bun = '1.5.0';")).to.match(/needs Node\.js .*Bun/);
+  });
 
   it('is refused by its build, too', () => {
     for (const name of ['binding.gyp', 'build.js']) copyFileSync(join(ROOT, 'native', name), join(directory, name));

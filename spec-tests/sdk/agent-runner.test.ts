@@ -9,7 +9,6 @@ import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
 import { LocalProcesses } from '../../core/daemon/capabilities/local-processes.js';
 import { ProcessHelper } from '../../core/daemon/process-helper/helper.js';
 import { processTable } from '../../core/daemon/process-helper/process-table.js';
-import { loadNative } from '../../core/platform/native.js';
 import { nodeClock } from '../../core/platform/node-clock.js';
 import { EngineUser } from '../daemon/engine-user.js';
 import { execFileSync } from '../support/commands.js';
@@ -19,7 +18,7 @@ const TIMEOUT_MS = 60_000;
 const SOCKET = `agents-${process.pid}`;
 
 describe('the runner of resource agents', () => {
-  const helper = new ProcessHelper(SOCKET, loadNative());
+  const helper = new ProcessHelper(SOCKET);
   let user: EngineUser;
   let runner: AgentRunner;
   let folder: string;
@@ -109,7 +108,7 @@ describe('the runner of resource agents', () => {
       const alive = (): number[] => processTable([...own, ...others]).flatMap((one) => (one.isZombie ? [] : one.pid));
       try {
         await eventually('rpcbind', () => readFileSync(`/proc/${own[0]}/comm`, 'utf8') === 'rpcbind\n');
-        if (situation === 'the next daemon') runner = runnerOn(new ProcessHelper(SOCKET, loadNative()));
+        if (situation === 'the next daemon') runner = runnerOn(new ProcessHelper(SOCKET));
         await run({ ...call, action: 'stop', keepsProcesses: true });
         expect(alive()).to.have.length(6);
         expect((await run({ ...call, action: 'stop' })).code).to.equal(OcfCode.Success);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { messageOf } from '../../base/errors.js';
 import { createDirectory } from '../../platform/create-directory.js';
+import { optionalNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
 import { packageFolder } from '../../platform/package-folder.js';
@@ -105,13 +106,14 @@ export class EmbeddedNode implements LibraryBindings {
     const settings = settingsOf(options);
     const file = threadFile();
     const { log = (line: string) => void process.stderr.write(`chorale ${settings.self.name}: ${line}\n`) } = options;
-    const pipe = openLogPipe(log);
+    // Only the development node runs without the addon. It then has no native thread that logs.
+    const pipe = socketPath !== undefined && optionalNative() === undefined ? undefined : openLogPipe(log);
     const stateDir = await createStateDirectory(settings.stateDir).catch((error: unknown) => {
-      pipe.close();
+      pipe?.close();
       throw error;
     });
     const cleanUp = async (): Promise<void> => {
-      pipe.close();
+      pipe?.close();
       if (settings.stateDir === undefined) await rm(stateDir, { recursive: true, force: true }).catch(() => undefined);
     };
     const node = new EmbeddedNode(
@@ -120,7 +122,7 @@ export class EmbeddedNode implements LibraryBindings {
         ...settings,
         stateDir,
         isTemporary: settings.stateDir === undefined,
-        logFd: pipe.fd,
+        ...(pipe && { logFd: pipe.fd }),
         ...(socketPath && { socketPath }),
       },
       log,

@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import type { WorkerResult, Workers, WorkerTask } from '../../base/workers.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
-import { loadNative } from '../../platform/native.js';
+import { optionalNative } from '../../platform/native.js';
 import { atOrdinaryPriority } from '../../platform/ordinary-priority.js';
 import type { EventPorts } from './event-ports.js';
 
@@ -60,7 +60,7 @@ export class LocalWorkers implements Workers {
   }
 
   private startThread(): Worker {
-    return atOrdinaryPriority(loadNative(), () => {
+    return atOrdinaryPriority(optionalNative(), () => {
       const thread = new Worker(MAIN, { resourceLimits: MEMORY, name: 'tasks' });
       thread.on('message', (result: WorkerResult<unknown>) => thread === this.thread && this.finish(result));
       thread.on('error', (error) => thread === this.thread && this.failed(error));

@@ -3,6 +3,7 @@ import { isOwnCipher } from '../../config/encryption.js';
 import type { Encryption } from '../../config/encryption.js';
 import type { CipherOverhead } from '../../knet/sizes.js';
 import { KEY_SLOTS, loadNative } from '../../platform/native.js';
+import type { NativeCryptor } from '../../platform/native.js';
 import { NO_KEY } from '../../services/cfg/key-store.js';
 import type { KeyId, KeyStore } from '../../services/cfg/key-store.js';
 import { keyIdOf, leaseKeyOf, withSecret } from './secret.js';
@@ -26,15 +27,20 @@ const CLEAR: Key = { slot: null, name: 'none', overhead: { isEncrypted: false, d
 export class KeyRing implements KeyStore {
   wanted = NO_KEY;
   sending = NO_KEY;
-  /** The keys in the addon, for the transport driver. */
-  readonly cryptor = new (loadNative().Cryptor)();
   /** Called when `leaseKeys` has changed. */
   keysChanged: () => void = () => undefined;
   /** Called when `overhead` has changed. */
   overheadChanged: () => void = () => undefined;
   private readonly keys = new Map<KeyId, Key>([[NO_KEY, CLEAR]]);
+  /** A new one sends and accepts cleartext, so a node without keys and sockets needs none, and no addon. */
+  private native: NativeCryptor | undefined;
 
   constructor(private readonly log: Logger) {}
+
+  /** The keys in the addon, for the transport driver. */
+  get cryptor(): NativeCryptor {
+    return (this.native ??= new (loadNative().Cryptor)());
+  }
 
   get accepted(): KeyId[] {
     return [...this.keys.keys()];
@@ -128,7 +134,7 @@ export class KeyRing implements KeyStore {
   }
 
   private select(id: KeyId): void {
-    this.cryptor.sendWith(this.keys.get(id)!.slot);
+    this.native?.sendWith(this.keys.get(id)!.slot);
     this.sending = id;
     this.overheadChanged();
     this.keysChanged();
@@ -142,7 +148,7 @@ export class KeyRing implements KeyStore {
   }
 
   private acceptedChanged(): void {
-    this.cryptor.acceptClear(this.keys.has(NO_KEY));
+    this.native?.acceptClear(this.keys.has(NO_KEY));
     this.keysChanged();
   }
 }

@@ -2,7 +2,6 @@ import { IDLE_DISK } from '../../base/service-disk.js';
 import { WriteBehindStore } from '../../host/write-behind-store.js';
 import { tryLogFiles } from '../../log/logging.js';
 import { FileDisk } from '../../platform/file-disk.js';
-import { loadNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
 import { EventPorts } from '../capabilities/event-ports.js';
@@ -58,7 +57,7 @@ export const portsPart = definePurePart('ports', (daemon): Part & { readonly por
 /** The process that starts programs for the daemon. */
 export const helperPart = definePart('process helper', (daemon): Part & { readonly helper: ProcessHelper } => {
   const { socketPath } = daemon.get(dependencies.options);
-  return { helper: new ProcessHelper(socketPath, loadNative(), daemon.get(peersPart).bindings.leases) };
+  return { helper: new ProcessHelper(socketPath, daemon.get(peersPart).bindings.leases) };
 });
 
 /** The capabilities that plugins may require. */

@@ -2,6 +2,7 @@ import { loadEncryption } from '../../config/load.js';
 import type { Answers } from '../../net/failure-detector/liveness-connections.js';
 import { AloneTransport } from '../../net/alone-transport.js';
 import { TcpFailureDetector } from '../../net/failure-detector/tcp-failure-detector.js';
+import { optionalNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import type { CfgEngine, KeyId } from '../../services/cfg/index.js';
 import type { CpgEngine } from '../../services/cpg/index.js';
@@ -102,13 +103,16 @@ export const peersPart = definePart('peers', (daemon) => {
     keys: keys.leaseKeys,
     routes: links?.relay.routes,
   });
-  const leases = new LeaseThread(daemon.config.localNode.nodeId, leaseNetwork, daemon.loggerOf('TOTEM'), (nodeId) =>
-    links?.relay.suspect(nodeId),
-  );
-  keys.keysChanged = () => leases.reconfigure();
+  // A node without the addon never has peers.
+  const leases =
+    optionalNative() &&
+    new LeaseThread(daemon.config.localNode.nodeId, leaseNetwork, daemon.loggerOf('TOTEM'), (nodeId) =>
+      links?.relay.suspect(nodeId),
+    );
+  keys.keysChanged = () => leases?.reconfigure();
   const peers = () => unlisted.peersWith(daemon.config);
   const reconfigureRing = (): void => {
-    leases.reconfigure();
+    leases?.reconfigure();
     daemon.node.reconfigure(peers(), ringParametersOf(daemon.config.totem));
   };
   return {
@@ -121,7 +125,7 @@ export const peersPart = definePart('peers', (daemon) => {
         members: () => node.members,
         obstacle: () => relayObstacle(daemon),
         routesChanged: (routes) => {
-          leases.reconfigure();
+          leases?.reconfigure();
           const relays = routes ? [...routes] : null;
           // The transport may be inside a call of the node, and recorded inputs do not nest.
           queueMicrotask(() => daemon.get(recorderKey).command('relays', relays, () => node.relaysChanged(relays)));

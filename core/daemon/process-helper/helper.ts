@@ -1,7 +1,7 @@
 import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { statSync } from 'node:fs';
-import type { NativeAddon } from '../../platform/native.js';
+import { loadNative } from '../../platform/native.js';
 import { atOrdinaryPriority } from '../../platform/ordinary-priority.js';
 import type { HelperAnswer, HelperRequest } from './messages.js';
 import { abort } from './messages.js';
@@ -17,20 +17,22 @@ export class ProcessHelper {
   private child: ChildProcess | undefined;
   private readonly listeners = new Map<number, Listener>();
   private lastId = 0;
+  private ownMark: string | undefined;
+
+  /** `socket`: the daemon's socket path. `leases`: the helper kills its programs when the node's lease expires. */
+  constructor(
+    private readonly socket: string,
+    private readonly leases?: { readonly tableFd: number | undefined },
+  ) {}
 
   /**
    * Identifies this daemon's processes across restarts. It includes the network namespace, because daemons in containers may share a
    * socket path and see each other's processes.
    */
-  readonly mark: string;
-
-  /** `socket`: the daemon's socket path. `leases`: the helper kills its programs when the node's lease expires. */
-  constructor(
-    private readonly socket: string,
-    private readonly native: Pick<NativeAddon, 'setChildrenOrdinary'>,
-    private readonly leases?: { readonly tableFd: number | undefined },
-  ) {
-    this.mark = `${socket}@${statSync('/proc/self/ns/net').ino}`;
+  get mark(): string {
+    // Without the addon, its error is the one to report.
+    loadNative();
+    return (this.ownMark ??= `${this.socket}@${statSync('/proc/self/ns/net').ino}`);
   }
 
   /** Starts the helper now. Resolves when it answers or has died, and after `limitMs` at the latest. */
@@ -62,7 +64,7 @@ export class ProcessHelper {
   }
 
   private begin(): ChildProcess {
-    return atOrdinaryPriority(this.native, () => {
+    return atOrdinaryPriority(loadNative(), () => {
       const tableFd = this.leases?.tableFd;
       const stdio: (number | 'ignore' | 'inherit' | 'ipc')[] = ['ignore', 'ignore', 'inherit', 'ipc'];
       const table = tableFd === undefined ? [] : [String(stdio.push(tableFd) - 1)];

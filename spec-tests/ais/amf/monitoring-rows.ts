@@ -3,7 +3,6 @@ import type { ProcessEvent } from 'chorale/sdk';
 import { EventPorts } from '../../../core/daemon/capabilities/event-ports.js';
 import { LocalProcesses } from '../../../core/daemon/capabilities/local-processes.js';
 import { ProcessHelper } from '../../../core/daemon/process-helper/helper.js';
-import { loadNative } from '../../../core/platform/native.js';
 import { HealthCheckInvocation, PmErrors, PmStopQualifier, RecommendedRecovery } from '../../../plugins/amf/index.js';
 import type { Amf } from '../../../plugins/amf/index.js';
 import { Monitors } from '../../../plugins/amf/node/monitors.js';
@@ -222,7 +221,7 @@ export function monitoringRows(table: ConformanceTable): void {
   );
   table.row('AMF-PM-06', 'a child of a process ends, on a real machine', async () => {
     const user = new EngineUser();
-    const helper = new ProcessHelper(`test-${process.pid}`, loadNative());
+    const helper = new ProcessHelper(`test-${process.pid}`);
     const processes = new LocalProcesses(user, new EventPorts((_event, happen) => happen()), helper);
     const failures: string[] = [];
     const monitors = new Monitors(processes, (_component, _recovery, cause) => failures.push(cause));

@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import { attempt, messageOf } from '../../../base/errors.js';
 import { withLargerNewSpace } from '../../../daemon/process/v8-flags.js';
-import { loadNative } from '../../../platform/native.js';
+import { optionalNative } from '../../../platform/native.js';
 import { atOrdinaryPriority } from '../../../platform/ordinary-priority.js';
 import { packageFolder } from '../../../platform/package-folder.js';
 import { NO_TASK, SLOW_MS, timeoutCause } from '../../defined/thread.js';
@@ -82,7 +82,7 @@ export class ServiceWorker {
   private start(workerData: ThreadData): Worker {
     const resourceLimits = { maxOldGenerationSizeMb: this.limits.heapMb };
     const create = (): Worker => new Worker(packageFolder() + MAIN, { workerData, resourceLimits, name: 'service' });
-    const worker = atOrdinaryPriority(loadNative(), () => withLargerNewSpace(create));
+    const worker = atOrdinaryPriority(optionalNative(), () => withLargerNewSpace(create));
     let failure: string | undefined;
     worker.on('message', (message: FromThread) => this.onMessage(message));
     worker.on('error', (error: NodeJS.ErrnoException) => {
@@ -91,7 +91,7 @@ export class ServiceWorker {
     });
     worker.on('exit', (code) => this.die(failure ?? `has called process.exit(${code}): throw an error instead`));
     // The C heap would keep the memory of the thread's buffers. The trim holds locks of that heap, and so keeps this priority.
-    worker.on('exit', () => loadNative().trimHeap());
+    worker.on('exit', () => optionalNative()?.trimHeap());
     return worker;
   }
 
