@@ -1,6 +1,7 @@
 import { CLUSTER_DOCUMENT_KEY, FENCING_DOCUMENT_KEY, parseClusterDocument } from './cluster-document.js';
 import type { ClusterElement } from './cluster-document.js';
 import { attempt } from './errors.js';
+import { PARAMETER_SECTIONS } from './service-table.js';
 
 /** Replaces a password. Its length is fixed, so that a replay shows what the recorded node showed. */
 export const MASK = '***';
@@ -57,7 +58,7 @@ export function withoutPasswords(json: string): string {
 }
 
 /** A plugin's setting. Other keys stay as they are, because programs such as corosync-qdevice read their configuration from cmap. */
-const SETTING_KEY = /^service\.\d+\./;
+const SETTING_KEY = new RegExp(String.raw`^(service\.\d+|${PARAMETER_SECTIONS.join('|')})\.`);
 
 /** Whether `shownText` can differ from the value of this cmap key. */
 export function isMaskedKey(key: string): boolean {
@@ -77,21 +78,42 @@ export function maskedSetting(key: string, text: string): string {
   return isHarmless ? text : maskedValue(name, text);
 }
 
-/** An attribute of cluster.conf, a line of corosync.conf, and a member of a JSON object. */
-const ASSIGNMENTS = [
-  /\s([\w-]+)\s*=\s*(?:"([^"]*)"|'([^']*)')/g,
-  /^[ \t#]*([\w.-]+)[ \t]*:(.*)/gm,
-  /"([\w-]+)"\s*:\s*"([^"]*)"/g,
-];
+const XML_ATTRIBUTE = /\s([\w-]+)\s*=\s*(?:"([^"]*)"|'([^']*)')/g;
+const SETTING_LINE = /^[ \t#]*([\w.-]+)[ \t]*:(.*)/gm;
+const JSON_MEMBER = /"([\w-]+)"\s*:\s*"([^"]*)"/g;
 /** The minimum length of `totem.key`. */
 export const MIN_KEY_BYTES = 128;
 
 /** Whether the text of a configuration file has a password or an inline key, also in a comment or an unused section. */
 export function hasPasswords(text: string): boolean {
-  return ASSIGNMENTS.flatMap((pattern) => [...text.matchAll(pattern)]).some(([, name = '', first, second]) => {
-    const value = (first ?? second!).replaceAll('&amp;', '&').trim();
-    return maskedSetting(name, value) !== value || (name === 'key' && value.length >= MIN_KEY_BYTES);
+  return [XML_ATTRIBUTE, SETTING_LINE, JSON_MEMBER]
+    .flatMap((pattern) => [...text.matchAll(pattern)])
+    .some(([, name = '', first, second]) => isSecretSetting(name, first ?? second!));
+}
+
+/**
+ * The text of a corosync.conf or cluster.conf for a recording. The sections with programs' parameters stay, because their plugins
+ * multicast them, and a replay must send the same.
+ */
+export function fileWithoutPasswords(text: string): string {
+  const mask = (whole: string, name: string, first: string | undefined, second: string): string => {
+    const value = first ?? second;
+    return isSecretSetting(name, value) ? whole.split(value.trim()).join(MASK) : whole;
+  };
+  if (text.trimStart().startsWith('<')) return text.replace(XML_ATTRIBUTE, mask);
+  const open: string[] = [];
+  const lines = text.split('\n').map((line) => {
+    const [, section] = /^\s*([\w.-]+)\s*\{/.exec(line) ?? [];
+    if (section !== undefined) open.push(section);
+    else if (line.trim() === '}') open.pop();
+    return PARAMETER_SECTIONS.includes(open[0] ?? '') ? line : line.replace(SETTING_LINE, mask);
   });
+  return lines.join('\n');
+}
+
+function isSecretSetting(name: string, written: string): boolean {
+  const value = written.replaceAll('&amp;', '&').trim();
+  return maskedSetting(name, value) !== value || (name === 'key' && value.length >= MIN_KEY_BYTES);
 }
 
 function masked([name, attributes, children]: ClusterElement, isResource = false): ClusterElement {

@@ -50,6 +50,9 @@ export const PLUGIN_ALIASES: ReadonlyMap<string, string> = new Map([['corosync_c
 /** The bundled plugins that have a durable state, by the service that holds it. A restore onto new hosts loads them. */
 export const DURABLE_PLUGINS: ReadonlyMap<string, string> = new Map([['amf_store', 'chorale/amf']]);
 
+/** The sections of corosync.conf in which bundled plugins get their programs' parameters, which may be passwords. */
+export const PARAMETER_SECTIONS: readonly string[] = ['amf'];
+
 /** The commands of bundled plugins, in the order of the help text. They are available without a daemon or a configuration. */
 export const BUNDLED_COMMANDS: readonly (readonly [command: string, plugin: string])[] = [
   ['cman', 'chorale/cman'],

@@ -45,7 +45,7 @@ export function recordingStore(inner: Store, recorder: FlightRecorder): Store {
   return {
     load: (key) => {
       const bytes = orFailure(Tag.LOADED, 2, () => inner.load(key));
-      recorder.result(Tag.LOADED, bytes === undefined ? 0 : 1, bytes);
+      recorder.result(Tag.LOADED, bytes === undefined ? 0 : 1, bytes && (inner.withoutSecrets?.(key, bytes) ?? bytes));
       return bytes;
     },
     save: (key, bytes) => {

@@ -35,6 +35,7 @@ import type {
 } from 'chorale/sdk/engine';
 import { serveComponents } from './component-operations.js';
 import { digestOf, mayUseAllNodes, withoutOtherSections } from './configuration/text.js';
+import { applicationsWithPasswords } from './configuration/masks.js';
 import { withoutAdvice } from './configuration/agents.js';
 import type { ClusterConfiguration } from './configuration/types.js';
 import { Inspection } from './inspection.js';
@@ -51,7 +52,7 @@ import { treeOf } from './model/tree.js';
 import { CrashLoops } from './node/crash-loops.js';
 import { NodeDuty } from './node/duty.js';
 import { Handover } from './node/handover.js';
-import { nodelistOf } from './nodelist.js';
+import { isRecording, nodelistOf } from './nodelist.js';
 import { Operations, SERVICE, callback, change, protectionGroup } from './operations.js';
 import { serveOperators } from './operator-operations.js';
 import { outageOf } from './outages.js';
@@ -203,6 +204,12 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   /** The reason why this node cannot record a start. */
   get recordFailure(): string | undefined {
     return this.duty.resources.records.failure;
+  }
+
+  /** The applications whose passwords this node's flight recorder gets. */
+  get recordedPasswords(): readonly string[] {
+    const { configuration } = this.state;
+    return configuration !== undefined && isRecording(this.context) ? applicationsWithPasswords(configuration) : [];
   }
 
   get unsavedCause(): string | undefined {

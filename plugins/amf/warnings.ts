@@ -6,7 +6,7 @@ const MAX_NAMES = 3;
 /** Warnings about quorum, and about components that keep failing, or that AMF has given up. */
 export function warningsOf(
   applications: readonly ApplicationHealth[],
-  { quorum, recordFailure, unsavedCause, failedLeftovers = [] }: Partial<AmfEngine> = {},
+  { quorum, recordFailure, unsavedCause, failedLeftovers = [], recordedPasswords = [] }: Partial<AmfEngine> = {},
 ): string[] {
   const failed = applications.flatMap((one) => one.failed);
   const looping = applications.flatMap((one) => one.crashLooping);
@@ -27,6 +27,10 @@ export function warningsOf(
   const waiting = applications.flatMap((one) => one.withoutProxy);
   if (waiting.length > 0)
     warnings.push(`AMF has no proxy for ${listOf(waiting)}: start the proxy, or correct proxyWork`);
+  if (recordedPasswords.length > 0) {
+    const remedy = 'remove system.flight_recorder, or keep them in separate files';
+    warnings.push(`the flight recording has the passwords of ${listOf(recordedPasswords)}: ${remedy}`);
+  }
   return warnings;
 }
 

@@ -3,6 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { attempt, messageOf } from '../../base/errors.js';
 import type { Files } from '../../base/files.js';
 import type { Machine } from '../../base/machine.js';
+import { fileWithoutPasswords } from '../../base/passwords.js';
 import type { Kept, Store } from '../../base/store.js';
 import type { LinkStatistics, LinkStatus } from '../../knet/status.js';
 import { Handling } from '../../knet/traffic.js';
@@ -45,6 +46,13 @@ export class MachineStore implements Store {
 
   kept(key: string): Kept {
     return this.files.kept?.(key) ?? 'yes';
+  }
+
+  /** A plugin that looks for its section reads the whole configuration file, with its passwords and its inline key. */
+  withoutSecrets(key: string, bytes: Uint8Array): Uint8Array {
+    if (key !== `${PREFIX}${FILE}${this.configuration}`) return bytes;
+    const { text } = JSON.parse(decoder.decode(bytes)) as FileReading;
+    return text === undefined ? bytes : encoder.encode(JSON.stringify({ text: fileWithoutPasswords(text) }));
   }
 
   private readEpoch(): Uint8Array {
