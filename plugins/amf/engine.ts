@@ -534,9 +534,11 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   private get readiness(): Readiness {
     const { state, clock, cachedReadiness } = this;
-    if (cachedReadiness !== undefined && clock.now() < cachedReadiness.until) return cachedReadiness.value;
+    // A status fills the cache without being recorded, so a replay needs the same readings of the clock with and without it.
+    const now = clock.now();
+    if (cachedReadiness !== undefined && now < cachedReadiness.until) return cachedReadiness.value;
     const value = new Readiness(state, this.model.cluster, this.hosts, nodelistOf(this.context));
-    this.cachedReadiness = { value, until: clock.now() + READINESS_MS };
+    this.cachedReadiness = { value, until: now + READINESS_MS };
     return value;
   }
 
