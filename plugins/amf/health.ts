@@ -1,7 +1,7 @@
 import type { Workload } from 'chorale/sdk/engine';
-import type { Application } from './model/entities.js';
+import type { Application, Component } from './model/entities.js';
 import type { AmfModel } from './model/index.js';
-import { isFailed } from './model/life-cycle.js';
+import { hasFailedToStop, isFailed } from './model/life-cycle.js';
 import { waitsForProxy } from './model/proxies.js';
 import type { CrashLoops } from './node/crash-loops.js';
 import { hostOf, isWanted, outageOf, runningUnitsOf } from './outages.js';
@@ -15,6 +15,7 @@ export interface ApplicationHealth {
   readonly assignedInstances: number;
   readonly failures: number;
   readonly crashLooping: string[];
+  /** Those that AMF will not retry by itself. */
   readonly failed: string[];
   readonly withoutProxy: string[];
 }
@@ -29,9 +30,13 @@ export function healthOf(model: AmfModel, crashLoops: CrashLoops): ApplicationHe
       failures: crashLoops.failures.get(name) ?? 0,
       crashLooping: components.filter((one) => !isFailed(one) && crashLoops.isLooping(one)).map((one) => one.name),
       withoutProxy: components.filter((one) => one.unit.isUnlocked && waitsForProxy(one)).map((one) => one.name),
-      failed: components.filter(isFailed).map((one) => one.name),
+      failed: components.filter(needsRepair).map((one) => one.name),
     };
   });
+}
+
+function needsRepair(component: Component): boolean {
+  return hasFailedToStop(component) || (isFailed(component) && !component.unit.state.pauses);
 }
 
 /** An application is down if any SI that is wanted runs nowhere. */

@@ -28,7 +28,12 @@ export const monitoring: PluginMonitoring<AmfEngine> = {
       (it) => it.failures,
     ),
     metric('gauge', 'components_crash_looping', 'Components in a crash loop', (it) => it.crashLooping.length),
-    metric('gauge', 'components_failed', 'Components that could not be started or stopped', (it) => it.failed.length),
+    metric(
+      'gauge',
+      'components_failed',
+      'Components that could not be started or stopped, and need a repair',
+      (it) => it.failed.length,
+    ),
   ],
   operations: Object.fromEntries(Object.entries(AdminOperation).map(([name, code]) => [name, administer(code)])),
   page: moduleFile('./page.js', import.meta.url),

@@ -34,7 +34,8 @@ export function warningsOf(
   return warnings;
 }
 
+/** A name has commas, and a semicolon would begin the warning's remedy. */
 function listOf(names: readonly string[]): string {
   const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : '';
-  return `${names.slice(0, MAX_NAMES).join('; ')}${more}`;
+  return `${names.slice(0, MAX_NAMES).join(' and ')}${more}`;
 }

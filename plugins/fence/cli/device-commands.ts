@@ -12,7 +12,8 @@ import {
 } from 'chorale/sdk/cli';
 import type { Command, CommandContext, JsonOption } from 'chorale/sdk/cli';
 import { FencingText } from './fencing-text.js';
-import type { FencedNode } from './fencing-text.js';
+import type { FencedNode, PlugKey } from './fencing-text.js';
+import { readMetadata } from './metadata.js';
 
 interface PushOptions extends JsonOption {
   readonly allowDown?: true;
@@ -104,6 +105,7 @@ async function add(
   });
   if (new Set(plugs.map(([{ nodeId }]) => nodeId)).size < plugs.length)
     throw usage('--plug names a node twice: keep one');
+  const agentsKey = agent === undefined ? undefined : await plugKeyOf(agent);
   await push(context, options, (file) => {
     const known = file.agentOf(name);
     if (known === undefined && (agent === undefined || plugs.length === 0))
@@ -111,9 +113,16 @@ async function add(
     if (known !== undefined && agent !== undefined && known !== agent)
       throw usage(`${name} has the agent ${known}: remove it first, or choose another name`);
     file.setDevice(name, fields);
-    for (const [node, plug] of plugs) file.setPlug(name, node, plug);
+    const plugKey = file.plugKeyOf(name) ?? agentsKey ?? 'plug';
+    for (const [node, plug] of plugs) file.setPlug(name, node, plug, plugKey);
   });
   done(context.io, options, `${name} is configured on all nodes; test it with "chorale fence check"`);
+}
+
+/** Older agents know only `port`, and would ignore `plug`. The push reports an agent that is missing. */
+async function plugKeyOf(agent: string): Promise<PlugKey | undefined> {
+  const names = (await readMetadata(agent).catch(() => undefined))?.parameters.map(({ name }) => name);
+  return names?.includes('port') && !names.includes('plug') ? 'port' : undefined;
 }
 
 async function push(context: CommandContext, options: PushOptions, edit: (file: FencingText) => void): Promise<void> {

@@ -2,6 +2,9 @@ import { CommandError, CommandExit } from 'chorale/sdk/cli';
 
 const SERVICE = 'chorale/fence';
 
+const PLUG_KEYS = ['port', 'plug'] as const;
+
+export type PlugKey = (typeof PLUG_KEYS)[number];
 type Fields = readonly (readonly [key: string, value: string])[];
 
 /** A section of corosync.conf. The numbers are the indexes of its lines. */
@@ -43,8 +46,14 @@ export class FencingText {
     for (const [key, value] of fields) this.set(this.device(name)!, key, value);
   }
 
+  /** The parameter in which the nodes give their plugs of a device. */
+  plugKeyOf(device: string): PlugKey | undefined {
+    const uses = this.at('fencing', 'node').flatMap((node) => usesIn(node, device));
+    return PLUG_KEYS.find((key) => uses.some((use) => use.keys.has(key)));
+  }
+
   /** Gives a node a method with the device, after its other methods, or changes its plug. */
-  setPlug(device: string, node: FencedNode, plug: string): void {
+  setPlug(device: string, node: FencedNode, plug: string, plugKey: PlugKey): void {
     if (this.node(node) === undefined) {
       const key = node.name === '' ? `nodeid: ${node.nodeId}` : `name: ${node.name}`;
       this.append(this.at('fencing').at(-1)!, block('node', [key]));
@@ -56,7 +65,7 @@ export class FencingText {
     }
     for (let at = 0; plug !== '' && at < uses().length; at++) {
       const use = uses()[at]!;
-      this.set(use, use.keys.has('port') ? 'port' : 'plug', plug);
+      this.set(use, PLUG_KEYS.find((key) => use.keys.has(key)) ?? plugKey, plug);
     }
   }
 
