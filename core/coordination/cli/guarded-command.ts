@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { constants } from 'node:os';
@@ -6,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { getSystemErrorName } from 'node:util';
 import type { Command } from 'commander';
 import { attempt } from '../../base/errors.js';
+import { isSupportedPlatform } from '../../platform/native.js';
 import { subreaperPath, subreaperRequest } from '../../platform/subreaper.js';
 import { CommandError, failed, usage } from '../../command/context.js';
 
@@ -31,6 +33,7 @@ export interface GuardOptions {
  * dies. Resolves to the exit code as a shell gives it, when none of those processes is left.
  */
 export async function runGuarded(words: readonly string[], options: GuardOptions): Promise<number> {
+  if (!isSupportedPlatform()) return runAsChild(words, options);
   const { environment, input, stop, graceMs } = options;
   const request = subreaperRequest({ words, environment, mode: 'foreground' });
   stop.throwIfAborted();
@@ -82,7 +85,9 @@ export async function runGuarded(words: readonly string[], options: GuardOptions
   try {
     await new Promise<void>((resolve) => {
       subreaper.on('close', resolve).on('error', (error) => {
-        result = failed(`cannot start ${subreaperPath()}: ${error.message}; reinstall Chorale`);
+        result = failed(
+          `cannot start ${subreaperPath()}: ${error.message}; run "chorale build-addon", or reinstall Chorale`,
+        );
         resolve();
       });
       control.on('error', () => undefined).write(request);
@@ -98,6 +103,40 @@ export async function runGuarded(words: readonly string[], options: GuardOptions
   if (result instanceof CommandError) throw result;
   // Without a report the subreaper was killed, and the kernel has killed the command with it.
   return result ?? SIGNAL_BASE + constants.signals.SIGKILL;
+}
+
+let hasWarned = false;
+
+/** For development on a system without the subreaper, where only the command's own process can be ended. */
+async function runAsChild(words: readonly string[], options: GuardOptions): Promise<number> {
+  const { environment: env, input, stop, graceMs } = options;
+  stop.throwIfAborted();
+  if (!hasWarned)
+    options.warn(
+      `on ${process.platform} ${process.arch} the command outlives a kill of this process, and its children are not ended: production needs Linux`,
+    );
+  hasWarned = true;
+  const child = spawn(words[0]!, words.slice(1), {
+    env,
+    stdio: [input === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'],
+  });
+  child.stdin?.on('error', () => undefined).end(input);
+  const forward = (signal: NodeJS.Signals): void => void child.kill(signal);
+  const end = (): void => {
+    child.kill('SIGTERM');
+    setTimeout(forward, graceMs, 'SIGKILL').unref();
+  };
+  for (const signal of FORWARDED) process.on(signal, forward);
+  stop.addEventListener('abort', end);
+  try {
+    const [code, signal] = (await once(child, 'close')) as [number | null, NodeJS.Signals];
+    return code ?? SIGNAL_BASE + constants.signals[signal];
+  } catch (error) {
+    throw launchError(words[0]!, -(error as NodeJS.ErrnoException).errno!, 'spawn');
+  } finally {
+    stop.removeEventListener('abort', end);
+    for (const signal of FORWARDED) process.off(signal, forward);
+  }
 }
 
 /** Throws unless `words` follow `--`. Otherwise their options, such as the -i of sed, could have been taken for ours. */
