@@ -3,8 +3,10 @@ import { ClusterError } from '../../protocol/sessions.js';
 import { DISKS_NEARLY_FULL } from '../../replication/sessions/admission.js';
 import { DONE, failureOf, unknownOperation } from '../../replication/sessions/client-end.js';
 import { Entry } from '../engine/map/entry.js';
+import { once } from '../idempotency/results.js';
 import { DefinedOperations, NO_BYTES, THROWN, hashOf, own } from '../protocol/defined.js';
 import { Effects, Invocation, NodeCode, TimerRepair } from '../protocol/defined.proto.js';
+import { KeyedOperations, RESULT_PREFIX } from '../protocol/idempotency.js';
 import { encodeValue } from '../protocol/values.js';
 import { GroupKind, Job, Outcome } from './jobs.proto.js';
 import type { Caller, Group, GroupResult, Task, TaskResult } from './jobs.proto.js';
@@ -101,6 +103,7 @@ export class Interpreter {
       if (kind === GroupKind.WATCHES) return this.watch(Invocation.view(request), caller);
       if (kind === GroupKind.READS) return resultOf(this.transact('reads', Invocation.view(request), caller));
       if (operation === DefinedOperations.change.id) return this.change(Invocation.view(request), caller);
+      if (operation === KeyedOperations.change.id) return this.changeOnce(request, caller);
       if (operation === DefinedOperations.repairTimer.id) return this.repair(TimerRepair.view(request));
       throw unknownOperation(operation);
     } catch (thrown) {
@@ -115,6 +118,14 @@ export class Interpreter {
     if (this.exceedsQuota(transaction)) throw DISKS_NEARLY_FULL;
     for (const entry of transaction.writes.entries.values()) this.write(entry);
     return resultOf(transaction);
+  }
+
+  private changeOnce(request: Uint8Array, caller: Caller): TaskResult {
+    const { idempotency, ...invocation } = KeyedOperations.change.request.view!(request);
+    return once({ keys: this.draft, keep: (entry) => this.write(entry) }, idempotency, () => {
+      if (this.draft.storedBytes > (this.job.quota ?? Infinity)) throw DISKS_NEARLY_FULL;
+      return this.change(invocation, caller);
+    });
   }
 
   private watch(invocation: Invocation, caller: Caller): TaskResult {
@@ -133,6 +144,7 @@ export class Interpreter {
     if (this.draft.entries.has(key)) return DONE;
     const timer = this.draft.get(key)!;
     this.write(new Entry(key, NO_BYTES, 0));
+    if (key.startsWith(RESULT_PREFIX)) return DONE;
     const { result, writes } = this.transact('timers', Invocation.view(timer.value));
     if (result instanceof ClusterError) this.write(afterFailure(timer, errorText(result), this.code));
     for (const entry of writes.entries.values()) this.write(entry);

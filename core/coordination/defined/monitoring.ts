@@ -2,6 +2,7 @@ import { printable } from '../../base/printable.js';
 import type { PluginList, PluginMonitoring, StatusSection } from '../../host/plugin-monitoring.js';
 import { own, timerListTitle } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
+import { RESULT_PREFIX } from '../protocol/idempotency.js';
 import type { DefinedEngine } from './engine.js';
 import { MIGRATION_KEY, TIMER_PREFIX, hasFailed } from './timers.js';
 import { nodesText } from './versions.js';
@@ -14,7 +15,7 @@ export function monitoringOf(name: string): PluginMonitoring<DefinedEngine> {
     size: ({ current }) => current.timers.size,
     *entries(engine) {
       // The keys may change at each step.
-      for (let key = MIGRATION_KEY; ;) {
+      for (let key = `${RESULT_PREFIX}\uffff`; ;) {
         const { keys } = engine.current;
         key = keys.keysFrom(`${key}\0`).next().value ?? '';
         if (!key.startsWith(TIMER_PREFIX)) return;

@@ -2,6 +2,7 @@ import { concatenated, encodeEach } from '../../replication/records.js';
 import { Entry, storedSize } from '../engine/map/entry.js';
 import { SortedKeys } from '../engine/map/sorted-keys.js';
 import { Header, Write } from '../protocol/defined.proto.js';
+import { RESULT_PREFIX } from '../protocol/idempotency.js';
 import { valueSize } from '../protocol/map.js';
 import { TIMER_PREFIX, TimerIndex } from './timers.js';
 
@@ -14,6 +15,9 @@ export class Layer {
   size: number;
   bytes: number;
   storedBytes: number;
+  /** The results that are kept for idempotency keys count here instead of in `size` and `bytes`. */
+  results: number;
+  resultBytes: number;
   /** Most transactions list nothing, so an upper layer sorts its keys on demand. */
   private sorted: SortedKeys | undefined;
 
@@ -21,6 +25,8 @@ export class Layer {
     this.size = below?.size ?? 0;
     this.bytes = below?.bytes ?? 0;
     this.storedBytes = below?.storedBytes ?? 0;
+    this.results = below?.results ?? 0;
+    this.resultBytes = below?.resultBytes ?? 0;
     if (below === undefined) this.sorted = new SortedKeys();
   }
 
@@ -33,8 +39,9 @@ export class Layer {
     const { key, length } = entry;
     const old = this.get(key);
     if (length !== old?.length) {
-      this.size += Number(length > 0) - Number(old !== undefined);
-      this.bytes += valueSize(entry) - valueSize(old);
+      const isResult = key.startsWith(RESULT_PREFIX);
+      this[isResult ? 'results' : 'size'] += Number(length > 0) - Number(old !== undefined);
+      this[isResult ? 'resultBytes' : 'bytes'] += valueSize(entry) - valueSize(old);
       this.storedBytes += storedSize(key, length) - storedSize(key, old?.length ?? 0);
     }
     if (length === 0 && this.below === undefined) return this.forget(key);

@@ -1,6 +1,7 @@
 import { Entry } from '../engine/map/entry.js';
 import { SortedKeys } from '../engine/map/sorted-keys.js';
 import { Invocation } from '../protocol/defined.proto.js';
+import { RESULT_PREFIX } from '../protocol/idempotency.js';
 import { limitsOf } from './thread.js';
 import type { Outline } from './thread.js';
 
@@ -37,7 +38,7 @@ export class TimerIndex {
   size = 0;
 
   count({ key, value }: Entry, by: 1 | -1): void {
-    if (key === MIGRATION_KEY) return;
+    if (key === MIGRATION_KEY || key.startsWith(RESULT_PREFIX)) return;
     const timer = Invocation.view(value);
     const count = (this.handlers.get(timer.name) ?? 0) + by;
     if (count > 0) this.handlers.set(timer.name, count);

@@ -4,6 +4,7 @@ import { COORDINATION_SERVICE } from '../protocol/service.js';
 import type { PartFactory } from '../../replication/sessions/part.js';
 import { SessionEngine } from '../../replication/sessions/session-engine.js';
 import type { WideTopics } from '../../rings/wide/topics.js';
+import { KeyedMapPart } from '../idempotency/map-part.js';
 import { lockList } from './locks/list.js';
 import { LockPart } from './locks/lock-part.js';
 import { mapList } from './map/list.js';
@@ -23,12 +24,15 @@ class CoordinationEngine extends SessionEngine {
 
 /** The plugin that serves `connect()`. */
 export function coordinationPlugin(nodes: NodeLookup = () => undefined): Plugin {
+  // An engine creates its parts in this order.
+  let map: MapPart;
   const parts: PartFactory[] = [
-    (host) => new MapPart(host),
+    (host) => (map = new MapPart(host)),
     (host) => new LockPart(host),
     (host) => new QueuePart(host),
     (host) => new MembersPart(host, nodes),
     (host) => new TopicsPart(host),
+    (host) => new KeyedMapPart(host, map),
   ];
   return definePlugin({
     name: COORDINATION_SERVICE.name,

@@ -159,8 +159,9 @@ export interface Part<S> extends LocalPart {
    * The records are read while later changes are applied: copy the references before returning, not in a generator.
    *
    * @param spareBytes the room on the disk for records that no change depends on
+   * @param isForDigest the records are only compared with those of other nodes, and may omit texts that vary between releases
    */
-  snapshot(state: S, spareBytes?: number): Iterable<Uint8Array>;
+  snapshot(state: S, spareBytes?: number, isForDigest?: boolean): Iterable<Uint8Array>;
   load(stage: S, record: Uint8Array): void;
   /** @internal */
   readonly [FOOTPRINT]?: Footprint;

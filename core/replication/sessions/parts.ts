@@ -159,7 +159,7 @@ export class Parts {
     return concatenated(
       tagged(Tag.COUNTERS, [Counters.encode(counters)]),
       tagged(Tag.SESSION, sessions.snapshot(isForDigest)),
-      ...this.all.map((part, at) => tagged(part.id!, part.snapshot?.(parts[at], spareBytes) ?? [])),
+      ...this.all.map((part, at) => tagged(part.id!, part.snapshot?.(parts[at], spareBytes, isForDigest) ?? [])),
     );
   }
 

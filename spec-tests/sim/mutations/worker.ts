@@ -66,6 +66,7 @@ const SCENARIOS: Record<
   authority: async (seed) => (await import('./authority-run.js')).runAuthority(seed),
   liveness: async (seed) => (await import('./authority-run.js')).runAuthority(seed, true),
   defined: async (seed) => (await import('./defined-run.js')).runDefined(seed),
+  idempotency: async (seed) => (await import('./idempotency-run.js')).runIdempotency(seed),
   handlers: async (seed) => (await import('./handlers-run.js')).runHandlers(seed),
   flapping: async (seed) => (await import('./flapping-run.js')).runFlapping(seed),
   diagnosis: async (seed) => (await import('./diagnosis-run.js')).runDiagnosis(seed),

@@ -94,7 +94,7 @@ export class MapPart implements Part<MapState> {
     };
   }
 
-  private transact(steps: readonly Step[], session: Session): Outcome {
+  transact(steps: readonly Step[], session: Session): Outcome {
     const { host } = this;
     const cmapValues = checkTransaction(host.state, steps);
     let revision = 0;

@@ -1,0 +1,85 @@
+import { ClusterError } from '../../protocol/sessions.js';
+import { encodeEach } from '../../replication/records.js';
+import { failureOf } from '../../replication/sessions/client-end.js';
+import { FOOTPRINT } from '../../replication/sessions/footprint.js';
+import type { Footprint } from '../../replication/sessions/footprint.js';
+import type { Part, PartHost, Session } from '../../replication/sessions/part.js';
+import { Layer } from '../defined/state.js';
+import { Entry } from '../engine/map/entry.js';
+import type { MapPart } from '../engine/map/part.js';
+import { NO_BYTES } from '../protocol/defined.js';
+import { Write } from '../protocol/defined.proto.js';
+import { KeyedOperations } from '../protocol/idempotency.js';
+import type { Keyed } from '../protocol/idempotency.js';
+import { MapOperations } from '../protocol/map.js';
+import { Outcome } from '../protocol/map.proto.js';
+import type { Transaction } from '../protocol/map.proto.js';
+import { findResult, once, withoutErrorText } from './results.js';
+
+/** The size of a usual result in a snapshot. */
+const RESULT_BYTES = 256;
+const decoder = new TextDecoder();
+
+/** Applies the map's transactions that have an idempotency key, and keeps their results. */
+export class KeyedMapPart implements Part<Layer> {
+  readonly id = 4;
+  readonly name = 'idempotency';
+  readonly [FOOTPRINT]: Footprint = {
+    size: () => this.host.state.storedBytes,
+    growth: (operation, request) => (operation === KeyedOperations.transact.id ? this.growth(request) : 0),
+  };
+
+  constructor(
+    private readonly host: PartHost<Layer>,
+    private readonly map: MapPart,
+  ) {
+    host.serveChange(KeyedOperations.transact, (request, { session }) => this.transact(request, session));
+  }
+
+  stage(): Layer {
+    return new Layer();
+  }
+
+  snapshot(state: Layer, _spareBytes?: number, isForDigest = false): Iterable<Uint8Array> {
+    return encodeEach([...state.entries.values()], ({ key, value }) =>
+      Write.encode({ key, value: isForDigest ? withoutErrorText(value) : value }),
+    );
+  }
+
+  load(stage: Layer, record: Uint8Array): void {
+    const { key, value } = Write.view(record);
+    stage.put(new Entry(key, value, 0));
+  }
+
+  expired(key: string): void {
+    this.host.state.put(new Entry(key, NO_BYTES, 0));
+  }
+
+  dump(): unknown {
+    return { results: this.host.state.results };
+  }
+
+  private transact({ steps, idempotency }: Keyed<Transaction>, session: Session): Outcome {
+    const { host } = this;
+    const keep = (entry: Entry): void => {
+      host.state.put(entry);
+      host.startTimer(entry.key, idempotency.retentionMs);
+    };
+    const { error, body } = once({ keys: host.state, keep }, idempotency, () => {
+      try {
+        return { error: '', body: Outcome.encode(this.map.transact(steps, session)) };
+      } catch (thrown) {
+        return failureOf(thrown);
+      }
+    });
+    if (error !== '') throw new ClusterError(error, decoder.decode(body));
+    return Outcome.decode(body);
+  }
+
+  /** A repetition gets its result also when the disks are nearly full. */
+  private growth(request: Uint8Array): number {
+    const { idempotency } = KeyedOperations.transact.request.view!(request);
+    if (findResult(this.host.state, idempotency) !== undefined) return 0;
+    return RESULT_BYTES + this.map[FOOTPRINT].growth(MapOperations.transact.id, request);
+  }
+}

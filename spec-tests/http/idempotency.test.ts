@@ -1,0 +1,99 @@
+// @simulation
+import { expect } from 'chai';
+import type { SessionClient } from '../../core/client/session/session-client.js';
+import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
+import { Layer } from '../../core/coordination/defined/state.js';
+import { KeyedMapPart } from '../../core/coordination/idempotency/map-part.js';
+import { once } from '../../core/coordination/idempotency/results.js';
+import { MAX_KEPT_RESULTS } from '../../core/coordination/protocol/idempotency.js';
+import { DONE } from '../../core/replication/sessions/client-end.js';
+import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
+import { SimulatedCluster } from '../../core/sim/cluster.js';
+import { runIdempotency } from '../sim/mutations/idempotency-run.js';
+import { seeds } from '../support/effort.js';
+import { TALLY, clientOf, count, idempotencyOf, setKey } from './keyed-calls.js';
+
+describe('changes with an idempotency key', () => {
+  for (const seed of seeds(32)) {
+    it(`take effect once under faults, seed ${seed}`, async () => {
+      expect((await runIdempotency(seed)).violations).to.deep.equal([]);
+    });
+  }
+
+  describe('on three nodes', () => {
+    let cluster: SimulatedCluster;
+    let map: SessionClient;
+    let tally: SessionClient;
+    const engine = (name: string) => cluster.node(3).host.service(name)!.engine as SessionEngine;
+
+    beforeEach(async () => {
+      cluster = new SimulatedCluster({ nodes: [1, 2, 3], plugins: () => [TALLY] });
+      cluster.start();
+      await cluster.formed(1, 2, 3);
+      map = await cluster.settled(clientOf(cluster, 1, 'coordination'));
+      tally = await cluster.settled(clientOf(cluster, 1, 'tally'));
+    });
+    afterEach(() => cluster.close());
+
+    it('keep their results for the retention time, where no handler or status counts them', async () => {
+      const idempotency = { ...idempotencyOf({ key: 'a' }), retentionMs: 5000 };
+      const both = () => cluster.settled(Promise.all([setKey(map, idempotency), count(tally, idempotency)]));
+      const first = await both();
+      await cluster.run(4500);
+      expect(await both()).to.deep.equal(first);
+      const { keys, timers } = (engine('tally') as DefinedEngine).current;
+      expect([keys.size, keys.results, timers.size]).to.deep.equal([1, 1, 0]);
+      await cluster.run(1500);
+      expect([keys.results, keys.resultBytes, timers.failedCount]).to.deep.equal([0, 0, 0]);
+      expect(engine('coordination').dump!()).to.deep.include({ idempotency: { results: 0 } });
+      const later = await both();
+      expect(later[0]).not.to.equal(first[0]);
+      expect(later[1]).to.equal('count 2');
+    });
+
+    it("keep the map's results in a snapshot, and the text of an error out of its digest", async () => {
+      const idempotency = idempotencyOf({ key: 'a' });
+      expect(await cluster.settled(setKey(map, idempotency, 99))).to.match(/^CONFLICT/);
+      await cluster.run(100);
+      const part = engine('coordination').part(KeyedMapPart);
+      const state = part['host'].state;
+      const copy = part.stage();
+      for (const record of part.snapshot(state)) part.load(copy, record);
+      const kept = once({ keys: copy, keep: () => expect.fail('it has run again') }, idempotency, () => DONE);
+      expect(Buffer.from(kept.body).toString()).to.contain('revision 99 was expected');
+      const digested = Buffer.concat([...part.snapshot(state, 0, true)]).toString();
+      expect(digested).to.contain('CONFLICT').and.not.contain('expected');
+    });
+
+    it('keep the failure of a handler that has cost a thread, unless the key has a result', async () => {
+      const [a, b] = [idempotencyOf({ key: 'a' }), idempotencyOf({ key: 'b' })];
+      const calls = [a, { ...a, failure: 'late' }, { ...b, failure: 'late' }, b].map((one) => count(tally, one));
+      const failed = 'HANDLER_FAILED: late';
+      expect(await cluster.settled(Promise.all(calls))).to.deep.equal(['count 1', 'count 1', failed, failed]);
+    });
+
+    it('are refused if their hashes are malformed', async () => {
+      const idempotency = { ...idempotencyOf({ key: 'a' }), token: '' };
+      const answers = await cluster.settled(Promise.all([setKey(map, idempotency), count(tally, idempotency)]));
+      for (const answer of answers) expect(answer).to.match(/^INVALID_ARGUMENT: .* malformed token/);
+    });
+  });
+
+  it('refuse new keys at either limit, and forget no old one', () => {
+    for (const [bytes, room] of [
+      [0, MAX_KEPT_RESULTS],
+      [1024 * 1024, 64],
+    ] as const) {
+      const keys = new Layer();
+      const base = idempotencyOf({ key: 'a' });
+      const send = (at: number, body = new Uint8Array(bytes)) =>
+        once({ keys, keep: (entry) => keys.put(entry) }, { ...base, key: `${at}`.padStart(22, '0') }, () => ({
+          error: '',
+          body,
+        }));
+      for (let at = 0; at < room; at++) send(at);
+      expect(() => send(room)).to.throw('takes no further key');
+      expect(send(0, Uint8Array.of(1)).body).to.have.length(bytes);
+    }
+  });
+});
