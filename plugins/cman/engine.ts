@@ -126,7 +126,12 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       mayLeave: () => [...this.portHolders].every((mayLeave) => mayLeave()),
       timeoutMs: () => this.configuration.shutdownTimeoutMs,
       stopDaemon: () => this.control.leave('a program asked cman to leave the cluster'),
-      announce: (reason) => send(encodeLeave(reason)),
+      announce: (reason, done) => {
+        send(encodeLeave(reason));
+        // A member that lacked the LEAVE when this node goes would lose its quorum. This message has no effect, but confirms the receipt.
+        this.link.sendSafe(Uint8Array.of(Notice.PORT_STATUS, ...this.ports.bitmap));
+        this.link.whenDone(done);
+      },
     });
     this.updates = new ConfigurationUpdates({
       nodeId,
@@ -341,7 +346,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
         return;
       case Notice.LEAVE:
         membership.leaves(sender, message.u16(at + 2));
-        if (sender === this.context.nodeId) this.shutdown.left();
+        if (sender === this.context.nodeId) this.shutdown.hasLeft = true;
         return;
       case Notice.RECONFIGURE:
         if (message.u32(at + 12) !== membership.messageRing) return;

@@ -127,6 +127,30 @@ describe('cman: votes and quorum', () => {
     });
   }
 
+  it('the last node keeps its quorum although the LEAVE of a removed one is lost at first', async () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      let losses = 0;
+      const service = { id: 60, name: 'work' };
+      const work = definePlugin({
+        ...{ name: 'work', version: '1', sdk: 1, service },
+        create: ({ nodeId, quorum, cluster }) => {
+          cluster!.followQuorum(() => quorum.quorate || nodeId !== 2 || losses++);
+          return { ...service, priority: 10, version: 0, messages: [] };
+        },
+      });
+      const cluster = new CmanCluster([1, 2], {}, { seed }, [work]);
+      cluster.simulated.start();
+      await cluster.simulated.formed(1, 2);
+      losses = 0;
+      cluster.simulated.lose(0.2);
+      await cluster.settled(cluster.client(1).leave({ isRemoved: true }));
+      cluster.simulated.lose(0);
+      await cluster.simulated.leave(1);
+      await cluster.simulated.formed(2);
+      expect(losses, `seed ${seed}`).to.equal(0);
+    }
+  });
+
   it('a partition during a removal leaves at most one side quorate', async () => {
     const cluster = await CmanCluster.formed([1, 2, 3, 4, 5]);
     await cluster.settled(cluster.client(5).leave({ isRemoved: true }));

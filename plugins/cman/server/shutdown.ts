@@ -13,8 +13,8 @@ export interface ShutdownDependencies {
   timeoutMs(): number;
   /** Begins the daemon's planned stop. */
   stopDaemon(): void;
-  /** Multicasts that this node is leaving. */
-  announce(reason: number): void;
+  /** Multicasts that this node is leaving, and calls `done` when all members know it. */
+  announce(reason: number, done: () => void): void;
 }
 
 interface Question {
@@ -25,6 +25,7 @@ interface Question {
 
 /** Asks the clients whether the node may leave. It keeps its votes until it has handed its work over. */
 export class Shutdown {
+  /** This node's LEAVE has been delivered. */
   hasLeft = false;
   private question: Question | undefined;
   /** The client that waits for the leave to complete. */
@@ -32,7 +33,6 @@ export class Shutdown {
   private readonly timeout: Timer;
   /** Set once the node is leaving. */
   private reason: number | undefined;
-  private whenLeft: (() => void) | undefined;
 
   constructor(private readonly dependencies: ShutdownDependencies) {
     this.timeout = dependencies.clock.timer(() => this.decide());
@@ -81,16 +81,11 @@ export class Shutdown {
   /** The handover is complete. */
   finish(done: () => void): void {
     if (this.reason === undefined) return done();
-    this.whenLeft = done;
-    this.dependencies.announce(this.reason);
-  }
-
-  /** This node's LEAVE has been delivered. */
-  left(): void {
-    this.hasLeft = true;
-    this.waiting?.write(reply(Command.TRY_SHUTDOWN, 0));
-    this.waiting = undefined;
-    this.whenLeft?.();
+    this.dependencies.announce(this.reason, () => {
+      this.waiting?.write(reply(Command.TRY_SHUTDOWN, 0));
+      this.waiting = undefined;
+      done();
+    });
   }
 
   close(): void {
