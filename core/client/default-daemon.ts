@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
-import { developmentPath, socketName } from '../protocol/libqb/names.js';
+import { basename, join } from 'node:path';
+import { DEFAULT_RUN_DIRECTORY, developmentPath, hasHostNames, socketName } from '../protocol/libqb/names.js';
 import { instancePath } from '../protocol/socket-path.js';
 import { hasReached, userAt } from './libqb/connect.js';
 
@@ -10,10 +11,24 @@ import { hasReached, userAt } from './libqb/connect.js';
  */
 export function defaultDaemonPath(instance?: string): string {
   const path = instancePath(instance);
+  const development = standIn(path, instance);
+  if (development === undefined || !existsSync(development)) return path;
+  return isOwn(development) && !runsOwnDaemon(path) ? development : path;
+}
+
+/** The same order for stream sockets, which have no host-wide names: the control sockets of the daemons to try. */
+export function daemonCandidates(instance?: string, given?: string): string[] {
+  const path = given ?? instancePath(instance);
+  const development = given === undefined ? standIn(path, instance) : undefined;
+  const ofHost = hasHostNames(path) ? join(DEFAULT_RUN_DIRECTORY, basename(path)) : path;
+  return [...new Set([path, development ?? path, ofHost])];
+}
+
+/** The development node that may take the place of the daemon with this path. */
+function standIn(path: string, instance: string | undefined): string | undefined {
   const development = developmentPath(path);
   const isNamed = instance === undefined && Boolean(process.env['CHORALE_SOCKET']);
-  if (isNamed || development === path || hasReached(path) || !existsSync(development)) return path;
-  return isOwn(development) && !runsOwnDaemon(path) ? development : path;
+  return isNamed || development === path || hasReached(path) ? undefined : development;
 }
 
 /** Whether this user runs Chorale or Corosync under this path's names. */

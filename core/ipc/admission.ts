@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { constants } from 'node:os';
+import { constants, freemem, totalmem } from 'node:os';
 import { CsError, CsErrorCode, attempt } from '../base/errors.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../protocol/client-message.js';
 import { CONNECTION_RESPONSE_BYTES } from '../protocol/libqb/handshake.js';
@@ -12,6 +12,19 @@ const ERRNOS = new Map<number, number>([
   [CsErrorCode.ERR_NO_RESOURCES, EMFILE],
   [CsErrorCode.ERR_NO_MEMORY, ENOMEM],
 ]);
+
+/** File descriptors reserved for the daemon itself. */
+const SPARE_DESCRIPTORS = 32;
+/** Clients are refused when less than this fraction of memory is free, since the OOM killer might pick the daemon. */
+const SPARE_MEMORY = 1 / 50;
+
+/** Throws a CsError if the daemon cannot afford the client whose socket has this descriptor. */
+export function checkResources(descriptor: number, limit: number): void {
+  if (descriptor >= limit - SPARE_DESCRIPTORS) {
+    throw new CsError('ERR_NO_RESOURCES', `all but ${SPARE_DESCRIPTORS} file descriptors are in use (see LimitNOFILE)`);
+  }
+  if (freemem() < totalmem() * SPARE_MEMORY) throw new CsError('ERR_NO_MEMORY', 'this machine is almost out of memory');
+}
 
 /** Limits the message size that a client requests to the maximum of Corosync's libraries. */
 export function grantedSize(requested: number): number {

@@ -1,5 +1,4 @@
 import { unlinkSync } from 'node:fs';
-import { freemem, totalmem } from 'node:os';
 import { CsError, attempt, isStarting, messageOf } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import type { ClientGate, ClientPort, Credentials } from '../host/client-hub.js';
@@ -11,7 +10,7 @@ import { MAX_CLIENT_MESSAGE_BYTES } from '../protocol/client-message.js';
 import { loadNative } from '../platform/native.js';
 import { ACCEPT_NONE, ACCEPT_REJECTED, IPC_READY, READY_FIELDS } from '../platform/native-ipc.js';
 import type { NativeIpcPoller } from '../platform/native-ipc.js';
-import { descriptorLimit, errnoOf, grantedSize, procnameOf } from './admission.js';
+import { checkResources, descriptorLimit, errnoOf, grantedSize, procnameOf } from './admission.js';
 import { authorize } from './authorization.js';
 import type { AuthorizationRules } from './authorization.js';
 import { Wakeups } from '../protocol/libqb/wakeups.js';
@@ -65,10 +64,6 @@ const MAX_LAST_ROUNDS = 2000;
 /** How long the multicasts of a disconnected client may wait for the ring, which delays the news of its exit. */
 const LINGER_MS = 2000;
 const LOST_MULTICASTS = `it has exited, and the ring did not accept its last requests within ${LINGER_MS} ms, so they are lost`;
-/** File descriptors reserved for the daemon itself. */
-const SPARE_DESCRIPTORS = 32;
-/** Clients are refused when less than this fraction of memory is free, since the OOM killer might pick the daemon. */
-const SPARE_MEMORY = 1 / 50;
 /** Polling interval for a full send queue. */
 const RETRY_MS = 1;
 
@@ -389,15 +384,7 @@ export class LibqbServer implements ConnectionHost {
     if (!this.options.isReady(service)) {
       throw new CsError('ERR_TRY_AGAIN', 'the node has not joined a ring and synchronized yet');
     }
-    if (this.poller.descriptor(socket) >= this.descriptorLimit - SPARE_DESCRIPTORS) {
-      throw new CsError(
-        'ERR_NO_RESOURCES',
-        `all but ${SPARE_DESCRIPTORS} file descriptors are in use (see LimitNOFILE)`,
-      );
-    }
-    if (freemem() < totalmem() * SPARE_MEMORY) {
-      throw new CsError('ERR_NO_MEMORY', 'this machine is almost out of memory');
-    }
+    checkResources(this.poller.descriptor(socket), this.descriptorLimit);
   }
 
   /** The kernel reports the groups of the process that has connected, which count only if the same user has sent the request. */

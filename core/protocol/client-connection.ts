@@ -43,6 +43,8 @@ interface Waiting {
  * waiting callers on close. The wire calls `responded`, `occurred`, `drained` and `ended`.
  */
 export class ClientConnection implements ServiceConnection {
+  /** @internal */
+  isStream = false;
   private wire: Wire | undefined;
   private readonly waiting: Waiting[] = [];
   private waitingBytes = 0;

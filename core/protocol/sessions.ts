@@ -18,6 +18,8 @@ export type CallKind = 'change' | 'read' | 'query' | 'broadcast';
 
 /** The key of the definition in a plugin of `defineService`. It marks that plugin's engine too. */
 export const DEFINITION = Symbol.for('chorale.definition');
+/** The key of a session engine's internals. A symbol cannot collide with a member of a subclass. */
+export const SESSIONS = Symbol.for('chorale.sessions');
 /** A satellite's socket for all defined services of its parent. The first request is the name of one. No plugin can have this name. */
 export const SERVICE_BY_NAME = '_defined';
 

@@ -8,6 +8,7 @@ import { failureDetectorPart } from '../daemon/parts/network.js';
 import { definePart } from '../daemon/parts/part.js';
 import type { PartDefinition } from '../daemon/parts/part.js';
 import { peerStatesPart } from '../daemon/parts/peer-states.js';
+import { streamPart } from '../daemon/parts/stream.js';
 import { optionalNative } from '../platform/native.js';
 import type { EmbeddedSettings } from '../protocol/embedded.js';
 import { encryptionNoticePart, ringNode, ringServices, ringServicesPart } from './ring-node.js';
@@ -29,7 +30,7 @@ export function embeddedNode(
 ): Role {
   const isAlone = nodes.length === 1;
   const omitted: PartDefinition[] = [
-    ...((system.instance ?? socketPath) === undefined ? [ipcPart] : []),
+    ...((system.instance ?? socketPath) === undefined ? [streamPart, ipcPart] : []),
     ...(isAlone ? [encryptionNoticePart] : []),
     ...(hasAddress ? [] : [failureDetectorPart, peerStatesPart]),
     ...(optionalNative() === undefined ? [callSamplerPart, ipcPart] : []),

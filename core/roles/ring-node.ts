@@ -34,6 +34,7 @@ import { ringsPart } from '../rings/daemon/part.js';
 import { satelliteServerPart } from '../satellites/daemon/server-part.js';
 import { cmapPart } from '../daemon/parts/cmap.js';
 import { effectsPart, nodePart } from '../daemon/parts/services.js';
+import { streamPart } from '../daemon/parts/stream.js';
 import { storedServicesPart } from '../daemon/parts/stored-services.js';
 import { validationPart } from '../daemon/parts/validation.js';
 import type { Role } from '../daemon/parts/role.js';
@@ -85,7 +86,7 @@ export const ringNode: Role = {
       clusterLabelPart,
       storedServicesPart,
     ],
-    ...[callSamplerPart, controlPart, ipcPart, nodePart, hostNamesPart, encryptionNoticePart, httpPart],
+    ...[callSamplerPart, controlPart, streamPart, ipcPart, nodePart, hostNamesPart, encryptionNoticePart, httpPart],
   ],
   openTransport: openNodeTransport,
   isLatencyCritical: true,

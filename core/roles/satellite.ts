@@ -10,6 +10,7 @@ import { recorderPart } from '../daemon/parts/recorder.js';
 import { pluginsPart, reloadPart } from '../daemon/parts/reload.js';
 import { cmapPart } from '../daemon/parts/cmap.js';
 import { effectsPart, nodePart } from '../daemon/parts/services.js';
+import { streamPart } from '../daemon/parts/stream.js';
 import type { Role } from '../daemon/parts/role.js';
 
 export const isSatellite = (config: ClusterConfig): boolean => config.satellite !== undefined;
@@ -19,7 +20,7 @@ export const satellite: Role = {
   parts: [
     ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, reloadPart, peersPart],
     ...[effectsPart, portsPart, satellitePart, cmapPart, helperPart, capabilitiesPart, serviceThreadsPart],
-    ...[callSamplerPart, controlPart, ipcPart, nodePart, httpPart],
+    ...[callSamplerPart, controlPart, streamPart, ipcPart, nodePart, httpPart],
   ],
   openTransport: openAloneTransport,
   isLatencyCritical: false,

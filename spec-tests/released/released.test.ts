@@ -41,6 +41,7 @@ export type Proofs =
 
 /** Types of arguments that were replaced by one that accepts more. */
 const WIDER: Readonly<Record<string, string>> = {
+  '?{ readonly instance?: string | undefined; readonly path?: string | undefined; }': '?DaemonAddress',
   '?OrderedOptions': "?OrderedOptions & Pick<Operation<Q, R>, 'validate'>",
   LibraryBindings: 'LibraryOptions',
   ConnectOptions: 'LibraryOptions',

@@ -5,7 +5,7 @@ import type { CsErrorName } from '../../base/errors.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../../protocol/client-message.js';
 import { hasHostNames } from '../../protocol/libqb/names.js';
-import { foreignDaemon, mayRunDaemon } from './daemon-user.js';
+import { absentDaemon, foreignDaemon, mayRunDaemon } from './daemon-user.js';
 import { clientPoller, isHungUp } from './poller.js';
 import type { ClientPoller } from './poller.js';
 import { ShmWire } from './shm-wire.js';
@@ -32,6 +32,10 @@ export interface LibqbConnectOptions {
 const reached = new Set<string>();
 
 export const hasReached = (daemon: string): boolean => reached.has(daemon);
+
+export function noteReached(daemon: string): void {
+  if (hasHostNames(daemon)) reached.add(daemon);
+}
 
 /** Connects to a service of Corosync or Chorale on this host by libqb's protocol. Rejects with a CsError; see `connect`. */
 export async function connectLibqb(
@@ -67,7 +71,7 @@ export async function connectLibqb(
     const connection = new ClientConnection(service);
     const Wire = offer.type === ConnectionType.SHM ? ShmWire : SocketWire;
     connection.attach(new Wire(connection, { poller, socket, offer, serverPid }));
-    if (hasHostNames(daemon)) reached.add(daemon);
+    noteReached(daemon);
     return connection;
   } catch (error) {
     poller.close(socket);
@@ -176,7 +180,7 @@ function connectError(name: string, error: unknown): CsError {
     return new CsError('ERR_ACCESS', `the daemon at ${name} belongs to another user: connect as that user or as root`);
   }
   if (code === 'ENOENT' || code === 'ECONNREFUSED') {
-    return new CsError('ERR_LIBRARY', `no daemon listens at ${name}: start choraled or corosync`);
+    return absentDaemon(`no daemon listens at ${name}: start choraled or corosync`);
   }
   return new CsError('ERR_LIBRARY', `cannot connect to ${name}: ${messageOf(error)}`);
 }

@@ -37,6 +37,10 @@ export class Channel {
     return this.unsent.length === 0 && !this.isClosed;
   }
 
+  get isStream(): boolean {
+    return this.connection.isStream === true;
+  }
+
   open(): void {
     this.connection.onClose((reason) => this.lost(reason ?? new Error('the connection was closed')));
     this.connection.onEvent((message) => this.received(message));

@@ -1,14 +1,11 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
-import { socketName } from '../../protocol/libqb/names.js';
-import { defaultDaemonPath } from '../default-daemon.js';
-import { connectLibqb } from '../libqb/connect.js';
 import type { SessionBindings } from './bindings.js';
+import { DaemonRoute } from './daemon-route.js';
+import type { DaemonAddress } from './daemon-route.js';
 
 /** The longest delay of Node's timers. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
-
-const HANDSHAKE_MS = 5000;
 
 /** A clock whose timers do not keep the process alive. */
 export const backgroundClock: Clock = {
@@ -46,19 +43,11 @@ class BackgroundTimer implements Timer {
 }
 
 /** The bindings for the daemon on this host. The process may exit while the client waits for nothing. */
-export function sessionBindings(
-  daemon: { readonly instance?: string | undefined; readonly path?: string | undefined } = {},
-): SessionBindings {
+export function sessionBindings(daemon: DaemonAddress = {}): SessionBindings {
   const anchor = setInterval(() => undefined, MAX_DELAY_MS).unref();
-  let chosen = daemon.path;
+  const route = new DaemonRoute(daemon);
   return {
-    connect: async (service) => {
-      const path = chosen ?? defaultDaemonPath(daemon.instance);
-      const name = socketName(service, { path });
-      const connection = await connectLibqb(service, { name, daemon: path, timeoutMs: HANDSHAKE_MS, background: true });
-      chosen = path;
-      return connection;
-    },
+    connect: (service) => route.connect(service),
     clock: backgroundClock,
     entropy: new NodeEntropy(),
     keepAlive: (wanted) => void (wanted ? anchor.ref() : anchor.unref()),

@@ -326,8 +326,9 @@ export class SessionClient {
     const { name: program = '', sessionTimeoutMs: timeoutMs = DEFAULT_SESSION_TIMEOUT_MS } = this.options;
     const { acknowledged, sent } = this.changes;
     const { id: session, attachment } = this;
-    const request = { session, attachment, acknowledged, sent, timeoutMs, program, pid: 0, satellite: 0 };
-    this.connector.channel?.send(Requests.attach, request);
+    const { channel } = this.connector;
+    const satellite = channel?.isStream ? this.nodeId : 0;
+    channel?.send(Requests.attach, { session, attachment, acknowledged, sent, timeoutMs, program, pid: 0, satellite });
   }
 
   private resend(): void {

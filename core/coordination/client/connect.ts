@@ -12,6 +12,8 @@ export interface ConnectOptions extends SessionOptions {
   readonly instance?: string;
   /** The daemon's socket path; overrides `instance`. */
   readonly path?: string;
+  /** The daemon's stream socket or its directory, as mounted into a container; overrides `path`. Default: `CHORALE_STREAM`. */
+  readonly stream?: string;
 }
 
 const SESSION_OPTIONS = { ...WAIT_OPTIONS, name: 'string', sessionTimeoutMs: 'count' } as const;
@@ -27,13 +29,16 @@ export async function connect(bindings: SessionBindings, options?: SessionOption
 export async function connect(first?: ConnectOptions | SessionBindings, second?: SessionOptions): Promise<Cluster> {
   const given = typeof first === 'object' && first !== null && 'connect' in first ? first : undefined;
   const options = given === undefined ? (first as ConnectOptions | undefined) : second;
-  checkOptions('connect', options, { ...SESSION_OPTIONS, ...(given ? {} : { instance: 'string', path: 'string' }) });
-  const { instance, path, ...session }: ConnectOptions = options ?? {};
+  checkOptions('connect', options, {
+    ...SESSION_OPTIONS,
+    ...(given ? {} : { instance: 'string', path: 'string', stream: 'string' }),
+  });
+  const { instance, path, stream, ...session }: ConnectOptions = options ?? {};
   if (session.name !== undefined) checkName('the option name of connect', session.name);
   if ((session.sessionTimeoutMs ?? 0) > MAX_SESSION_TIMEOUT_MS) {
     throw invalid(`the option sessionTimeoutMs of connect may be ${MAX_SESSION_TIMEOUT_MS} (a day) at most`);
   }
-  const bindings = given ?? sessionBindings({ instance, path });
+  const bindings = given ?? sessionBindings({ instance, path, stream });
   // A simulated run must not depend on how its process was started.
   const name = session.name ?? (bindings.keepAlive ? basename(process.argv[1] ?? process.title) : 'program');
   const link = new SessionClient(COORDINATION_SERVICE.name, bindings, { ...session, name });

@@ -18,7 +18,7 @@ export interface Session {
   readonly id: string;
   /** The ring node to which it is attached, or was last. */
   readonly node: number;
-  /** The node id of the satellite on which the program runs; 0 on a ring node. */
+  /** The node id of the satellite on which the program runs. On a ring node it is 0, or `node` for a client on the stream socket. */
   readonly satellite: number;
   readonly pid: number;
   readonly program: string;
@@ -31,7 +31,7 @@ export interface Session {
  * Why an attachment ended.
  * - `exited`: the program has ended, or has closed the client.
  * - `disconnected`: the node has closed the connection, or the client has attached again.
- * - `unreachable`: the node or the link to the satellite is lost. The program may run and not know of it yet.
+ * - `unreachable`: the node, the link to the satellite or the client's stream is lost. The program may run and not know of it yet.
  */
 export type DetachCause = 'exited' | 'disconnected' | 'unreachable';
 

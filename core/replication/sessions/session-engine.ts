@@ -6,7 +6,7 @@ import type { Client } from '../../host/service-engine.js';
 import { SaError } from '../../protocol/ais/error.js';
 import { Nothing, ordered } from '../../protocol/operations.js';
 import type { Operation } from '../../protocol/operations.js';
-import { Notices, Raw, Requests } from '../../protocol/sessions.js';
+import { Notices, Raw, Requests, SESSIONS } from '../../protocol/sessions.js';
 import { AttachRequest, CallBatch, ChangeBatch } from '../../protocol/sessions.proto.js';
 import { DurableEngine } from '../durable/durable-engine.js';
 import { DURABLE } from '../durable/mode.js';
@@ -43,8 +43,7 @@ const REQUEST_BYTES = 1024;
 /** The prefix of the sessions' timers. Those of a part begin with its id. */
 const SESSION_TIMER = '0:';
 
-/** The key of an engine's internals. A symbol cannot collide with a member of a subclass. */
-export const SESSIONS = Symbol.for('chorale.sessions');
+export { SESSIONS };
 
 /** Brings the clients' changes into the log in its own way. */
 interface Delegate {
@@ -223,7 +222,8 @@ export class SessionEngine extends DurableEngine<SessionState> {
       checkAttach(request);
       end.hasAttached = true;
       this.#admission.onAttach(end, request.sent);
-      this.forward(end, Ordered.attach, { ...request, pid: end.pid, satellite: end.satellite });
+      const satellite = end.satellite || (request.satellite === 0 ? 0 : this.nodeId);
+      this.forward(end, Ordered.attach, { ...request, pid: end.pid, satellite });
     });
     // A malformed batch is refused here, so that it never reaches the ring.
     serve(Requests.changes, (batch, end) => this.forward(end, Ordered.changes, batch, ChangeBatch.view(batch)));

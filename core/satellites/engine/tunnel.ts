@@ -58,7 +58,8 @@ export class Tunnel {
     const stream = this.streams.get(client);
     if (stream === undefined) return;
     this.forget(stream, client);
-    this.send({ stream, op: TunnelOp.END, bytes: new Uint8Array(0) });
+    // END says that the program has exited. A parent of any release drops the sender of an empty request, as one that may still run.
+    this.send({ stream, op: client.dropped === true ? TunnelOp.REQUEST : TunnelOp.END, bytes: new Uint8Array(0) });
   }
 
   came({ stream, op, bytes }: TunnelEntry): void {

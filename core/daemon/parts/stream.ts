@@ -1,0 +1,58 @@
+import { CsError, messageOf } from '../../base/errors.js';
+import { checkResources, descriptorLimit } from '../../ipc/admission.js';
+import { authorize } from '../../ipc/authorization.js';
+import { StreamServer } from '../../ipc/stream/server.js';
+import type { StreamAccess } from '../../ipc/stream/server.js';
+import { optionalNative } from '../../platform/native.js';
+import type { NativeAddon } from '../../platform/native.js';
+import { SERVICE_BY_NAME, SESSIONS } from '../../protocol/sessions.js';
+import { prepareDirectory } from '../../protocol/socket-path.js';
+import { streamPath } from '../../protocol/stream.js';
+import { accessRules } from './access.js';
+import { dependencies } from './dependencies.js';
+import { definePart } from './part.js';
+import type { Composition, Part } from './part.js';
+
+/** A satellite has no engines for these: it passes them to its parent. */
+const TUNNELLED_SESSIONS = ['coordination', SERVICE_BY_NAME];
+
+/** The stream socket. Without the addon it is the node's only socket, and serves everything to the node's own user. */
+export const streamPart = definePart('stream socket', (daemon): Part => {
+  const { socketPath } = daemon.get(dependencies.options);
+  let server: StreamServer | undefined;
+  return {
+    start: async () => {
+      const [native, log, path] = [optionalNative(), daemon.loggerOf('IPC'), streamPath(socketPath)];
+      prepareDirectory(socketPath);
+      server = new StreamServer({ gate: daemon.node.clients, log, access: native && accessOf(daemon, native) });
+      try {
+        await server.listen(path);
+      } catch (error) {
+        const text = `clients cannot be served at ${path}: ${messageOf(error)}`;
+        if (native === undefined) throw new Error(text, { cause: error });
+        log.log(
+          'warning',
+          `${text}. Containers need that socket: give its directory to the daemon's user, and restart`,
+        );
+      }
+    },
+    stop: () => server?.close(),
+  };
+});
+
+function accessOf(daemon: Composition, native: NativeAddon): StreamAccess {
+  const { hub, host } = daemon.node;
+  const [rules, limit] = [accessRules(daemon), descriptorLimit()];
+  // The other services trust a client's pid, or control the host.
+  const hasSessions = (service: string): boolean =>
+    TUNNELLED_SESSIONS.includes(service) || SESSIONS in (host.service(service)?.engine ?? {});
+  return {
+    identify: (descriptor) => native.socketPeer(descriptor),
+    admit: (service, peer, descriptor) => {
+      const credentials = authorize(peer, rules);
+      checkResources(descriptor, limit);
+      if (hasSessions(service) || !hub.serviceNames.includes(service)) return credentials;
+      throw new CsError('ERR_NOT_SUPPORTED', `the stream socket serves only connect(), and not service "${service}"`);
+    },
+  };
+}
