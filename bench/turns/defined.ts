@@ -34,6 +34,11 @@ export const defined: Scenario = {
           await call(one, Defined.repairTimer, { key: `k${i}`, drops: true });
         }),
       ),
+      row('inspect; 300 pages of keys', () =>
+        atOnce((i) =>
+          call(one, Defined.inspect, { prefix: '', after: `k${i % 88}`, limit: 0, timers: false, omitsValues: false }),
+        ),
+      ),
       STATUS,
       DUMP,
       MEMBERSHIP,

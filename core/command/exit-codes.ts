@@ -24,5 +24,5 @@ export const EXIT_MEANINGS: readonly (readonly [code: number, meaning: string])[
     'the node is not quorate, a backup lacks a service, or a status command or "doctor" found a warning',
   ],
   [CommandExit.REVERTED, 'the nodes tried a pushed file, and returned to the previous one'],
-  [CommandExit.UNKNOWN, 'the result of a push is not known yet'],
+  [CommandExit.UNKNOWN, "the result of a push, or of a service's change, is not known yet"],
 ];

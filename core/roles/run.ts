@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
+import { setEnvironmentData } from 'node:worker_threads';
 import { silentLogger } from '../base/logger.js';
 import type { Logger } from '../base/logger.js';
 import { ConfigError } from '../config/errors.js';
@@ -10,6 +11,7 @@ import type { LoadedConfig } from '../config/load.js';
 import type { ClusterConfig } from '../config/model.js';
 import { runningHost } from '../config/running-host.js';
 import { sourceOf } from '../config/sources/choose.js';
+import { CONSOLE_TO_LOG } from '../coordination/daemon/threads/messages.js';
 import { lockPidFile } from '../daemon/process/pid-file.js';
 import { StartError } from '../host/errors.js';
 import { messageOf } from '../base/errors.js';
@@ -55,6 +57,7 @@ const END_DEADLINE_MS = 10_000;
 /** Runs the daemon in this process until it ends; resolves to its exit code. */
 export async function runDaemon(options: RunOptions): Promise<number> {
   releaseStandardError(process.env);
+  setEnvironmentData(CONSOLE_TO_LOG, true);
   const report = startReport(options.background, process.env);
   const program = new DaemonProcess(options);
   try {

@@ -23,6 +23,7 @@ export type {
   ServiceContext,
   ServiceDefinition,
   ServiceLimits,
+  ServiceLog,
   ServiceReadContext,
   ServiceStore,
   ServiceTimer,

@@ -42,6 +42,8 @@ export interface SimulatedClusterOptions {
   readonly checkServices?: boolean;
   /** Makes the handlers of defined services slow, or ends their threads. Without it they take no time. */
   readonly handlerFaults?: HandlerFaults;
+  /** Gets each line of the nodes' logs, which includes those of handlers: time, node, subsystem, severity and text. */
+  readonly log?: (line: string) => void;
   /** The same seed gives the same run; 1 if not given. */
   readonly seed?: number;
   /** Missing: Corosync's defaults for three nodes. With `hostTimeoutMs` the ring has leases, and notices a killed node at once. */
@@ -88,6 +90,7 @@ export class SimulatedCluster {
   /** By node. Only those of nodes with the core services: tests from before them expect that a crash leaves connections open. */
   private readonly connections: ReadonlyMap<number, ServiceConnection[]>;
   private readonly lines: string[] = [];
+  readonly #onLine: SimulatedClusterOptions['log'];
   private cut: NetworkFault | undefined;
   private loss: NetworkFault | undefined;
   private readonly programs: Random;
@@ -100,6 +103,7 @@ export class SimulatedCluster {
   constructor(options: Omit<SimulatedClusterOptions, 'plugins'> & Partial<SimulatedClusterOptions>);
   constructor(options: SimulatedClusterOptions) {
     this.streams = new VirtualStreams(this.scheduler, options.latencyMs);
+    this.#onLine = options.log;
     this.hasCapabilities = options.capabilities !== undefined;
     this.programs = new Random(options.seed ?? 1, 'programs');
     const { latencyMs = 0.2, parameters = DEFAULT_RING_PARAMETERS } = options;
@@ -325,6 +329,7 @@ export class SimulatedCluster {
 
   private log(node: number, severity: string, subsystem: string, text: string): void {
     this.lines.push(`${this.now.toFixed(1)} ${node} ${subsystem} ${severity} ${text}`);
+    this.#onLine?.(this.lines.at(-1)!);
     if (this.lines.length > LOG_LINES) this.lines.shift();
   }
 

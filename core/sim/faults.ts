@@ -11,6 +11,8 @@ export interface FaultRunOptions<T> {
   readonly nodes?: readonly number[];
   /** A number of runs, or their seeds. Default: 10. */
   readonly seeds?: number | readonly number[];
+  /** Gets each line of the nodes' logs, as in `SimulatedCluster`. */
+  readonly log?: (line: string) => void;
   /** Runs once for each node, all at the same time. Its calls wait through outages, and `sleep` takes virtual time. */
   workload(cluster: Cluster, tools: { seed: number; random(): number; sleep(ms: number): Promise<void> }): Promise<T>;
   /** Runs for each node after the workloads and a restart of all nodes, with the results of the workloads. */
@@ -22,14 +24,20 @@ const LIMIT_MS = 600_000;
 
 /** Runs a workload on simulated clusters under crashes, partitions, pauses and packet loss. Rejects with the seed and its faults. */
 export async function runWithFaults<T>(options: FaultRunOptions<T>): Promise<void> {
-  const { services = [], nodes = [1, 2, 3], seeds = 10, workload, check, ...unknown } = options;
+  const { services = [], nodes = [1, 2, 3], seeds = 10, workload, check, log, ...unknown } = options;
   const all = typeof seeds === 'number' ? Array.from({ length: seeds }, (_, at) => at + 1) : seeds;
   if (typeof workload !== 'function' || Object.keys(unknown).length > 0 || all.length === 0)
     throw new TypeError(
-      'runWithFaults takes { workload, check, services, nodes, seeds }, and needs a workload and a seed',
+      'runWithFaults takes { workload, check, services, nodes, seeds, log }, and needs a workload and a seed',
     );
   for (const seed of all) {
-    const simulated = new SimulatedCluster({ nodes, seed, plugins: () => services, coreServices: true });
+    const simulated = new SimulatedCluster({
+      nodes,
+      seed,
+      plugins: () => services,
+      coreServices: true,
+      ...(log && { log }),
+    });
     const random = new Random(seed, 'faults');
     const faults: string[] = [];
     try {

@@ -6,11 +6,14 @@ import { Transaction, errorText } from '../coordination/defined/transaction.js';
 import { decodeOptional, hashOf, own } from '../coordination/protocol/defined.js';
 import type { Plugin } from '../host/plugin.js';
 import { DEFINITION } from '../protocol/sessions.js';
+import { SeededUuids } from './seeded-uuids.js';
 
 /** Every field of a date differs after this time. */
 const LATER_MS = 401 * 86_400_000 + 3_661_001;
 /** A state is compared at every revision up to this size, and less often in proportion above. */
 const SMALL_STATE_BYTES = 4096;
+const ignore = (): void => undefined;
+const SILENT = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 
 /** Checks that the handlers of defined services depend only on their context, and that the replicas are equal. */
 export class ServiceChecks {
@@ -27,7 +30,12 @@ export class ServiceChecks {
       const engine = plugin.create!(context) as DefinedEngine;
       this.engines.set(`${engine.name} ${context.nodeId}`, engine);
       engine.observer = {
-        ran: (first) => this.runAgain(engine, first),
+        run: (handle) => {
+          const uuids = new SeededUuids(context.entropy);
+          const first = uuids.during(handle);
+          this.runAgain(engine, first, uuids);
+          return first;
+        },
         applied: (revision) => this.compare(engine, revision),
       };
       return engine;
@@ -35,15 +43,14 @@ export class ServiceChecks {
     return { ...plugin, create };
   }
 
-  private runAgain(engine: DefinedEngine, first: Transaction): void {
+  private runAgain(engine: DefinedEngine, first: Transaction, uuids: SeededUuids): void {
     const { kind, invocation } = first.input;
     const expected = outcomeOf(first);
     for (const { code, context } of this.engines.values()) {
       if ('open' in code || code.name !== engine.name || code.version !== engine.code.version) continue;
       if (kind !== 'migrate' && own<unknown>(code[kind], invocation.name) === undefined) continue;
-      const found = outcomeOf(
-        later(() => new Transaction(code, first.input, { entropy: engine.context.entropy, warn: () => undefined })),
-      );
+      const host = { entropy: engine.context.entropy, warn: ignore, logOf: () => SILENT };
+      const found = outcomeOf(later(() => uuids.during(() => new Transaction(code, first.input, host))));
       if (isDeepStrictEqual(found, expected)) continue;
       return this.report(
         `${first.name}(${invocation.args.map(decodeOptional).map(shown).join(', ')}) is not deterministic: node ${engine.context.nodeId} got ${shown(expected)}, ` +

@@ -50,7 +50,7 @@ describe('planned work on a defined service', () => {
     const during: unknown[] = [];
     for (const node of [1, 2, 3]) {
       const ran = (): unknown => during.push(engine(node).checkDeparture({ kind: 'stop', nodes: [2] }).obstacle);
-      engine(node).observer = { ran, applied: () => undefined };
+      engine(node).observer = { run: (handle) => (ran(), handle()), applied: () => undefined };
     }
     cluster.node(3).host.restart('counter', counter(2));
     await cluster.until(() => engine(1).current.header.version === 2, 'the migration');

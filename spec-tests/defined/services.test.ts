@@ -1,4 +1,5 @@
 import { rejects } from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
 import { connect } from 'chorale';
 import type { Cluster, ServiceClient } from 'chorale';
@@ -104,9 +105,23 @@ describe('defineService', () => {
       state.get('a').push(2);
       state.delete('b');
       timers.start('t', 0, 'set', 'c');
-      throw Object.assign(new RangeError('no'), { code: 'MINE' });
+      const others = { date: new Date(0), large: 'x'.repeat(20_000), ['__proto__']: { seat: 1 } };
+      throw Object.defineProperties(
+        Object.assign(new RangeError('no'), { code: 'MINE', free: ['A7'] }),
+        Object.getOwnPropertyDescriptors(others),
+      );
     });
-    await rejects(failed, { name: 'RangeError', message: 'no', code: 'MINE', stack: /at test.run \(services.test/ });
+    await rejects(
+      failed,
+      (error: Error) => error instanceof RangeError && `${Object.keys(error)}` === 'free,__proto__,code',
+    );
+    await rejects(failed, {
+      name: 'RangeError',
+      message: 'no',
+      code: 'MINE',
+      free: ['A7'],
+      stack: /at test.run \(services.test/,
+    });
     await rejects(
       run(async ({ state }) => state.set('d', 1)),
       /test.run has returned a promise/,
@@ -258,6 +273,30 @@ describe('defineService', () => {
       await rejects(done(call('x')), { code: 'INVALID_ARGUMENT', message: /argument 1 .* a.0: no number/ });
     await rejects(done(unchecked.later(1)), /asynchronous validator/);
     expect((await done(Promise.all([client.later(2), client.now(3), client.whole(9)])))[2]).to.deep.equal([4, 6, 1]);
+  });
+
+  it("blames an asynchronous validator for an output that is no value, and not the caller's argument", async () => {
+    const validate = { at: [schema(async (text) => ({ value: new Date(text as string) }))] };
+    const client = await served({ changes: { at: (_, time: unknown) => String(time) }, validate });
+    await rejects(client.at('2020-01-01'), {
+      code: 'INVALID_ARGUMENT',
+      message: /^the output of the asynchronous validator for argument 1 of test.at.* class Date/,
+    });
+  });
+
+  it('accepts randomUUID in the simulator, and seeds it', async () => {
+    const ids = async (): Promise<string[]> => {
+      const run = await scripted();
+      const add = ({ state }: ServiceContext) => {
+        for (const id of [randomUUID(), crypto.randomUUID()]) state.set(id, 1);
+        return state.keys();
+      };
+      return run(add).then(() => run(add).finally(() => simulated.close())) as Promise<string[]>;
+    };
+    const first = await ids();
+    expect(first.filter((id) => /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f-]{16}$/.test(id))).to.have.length(4);
+    expect(await ids()).to.deep.equal(first);
+    expect(first).not.to.include(randomUUID());
   });
 
   it('watches a read, and runs it only when its keys change', async () => {

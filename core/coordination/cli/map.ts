@@ -122,7 +122,7 @@ function addWriting(map: Command, { io, daemon }: CommandContext): void {
     });
 }
 
-async function readInput({ stdin }: CommandIo): Promise<Uint8Array> {
+export async function readInput({ stdin }: CommandIo): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let length = 0;
   for await (const chunk of stdin) {
@@ -158,13 +158,13 @@ function entryLine({ key, value }: MapEntry<Value | undefined>): string {
   return value === undefined ? `${word(key)} does not exist` : `${word(key)} = ${valueText(value)}`;
 }
 
-function valueText(value: Value): string {
+export function valueText(value: Value): string {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('base64');
   return typeof value === 'string' ? word(value) : plainJson(value);
 }
 
 /** Text with control characters is quoted, so that it stays on its line. */
-function word(text: string): string {
+export function word(text: string): string {
   return /[\p{Cc}\u2028\u2029\p{Bidi_Control}]/u.test(text) ? plainJson(text) : text;
 }
 

@@ -1,12 +1,13 @@
 import { printable } from '../../base/printable.js';
 import type { CommandFamily } from '../../command/command-io.js';
-import { failed, usage, withControl } from '../../command/context.js';
+import { failed, usage } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
 import { done, show, withExamples, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import type { FailedTimers } from '../client/failed-timers.js';
-import { timerListTitle } from '../protocol/defined.js';
-import { withCluster } from './with-cluster.js';
+import { addCall } from './service-call.js';
+import { addContents } from './service-contents.js';
+import { withDefinedService } from './with-service.js';
 
 const REPAIRS = [
   [
@@ -23,34 +24,29 @@ const REPAIRS = [
   ],
 ] as const;
 
-/** Another kind of service would take the requests for its own. A satellite lists no defined service, so an unknown name passes. */
-async function withTimers<T>(
-  choice: DaemonChoice,
-  name: string,
-  work: (timers: FailedTimers) => Promise<T>,
-): Promise<T> {
-  await withControl(choice, async (control) => {
-    const hosted = (await control.status()).services.find(({ service }) => service === name);
-    if (hosted?.state !== 'running') return;
-    const lists = await control.lists({ service: name, search: '', skip: 0, limit: 1 });
-    if (!lists.some(({ title }) => title === timerListTitle(name)))
-      throw usage(`service ${name} is not one that defineService has created, and only those have failed timers`);
-  });
-  return withCluster(choice, (cluster) => work(cluster.failedTimers(name)));
+function withTimers<T>(choice: DaemonChoice, name: string, work: (timers: FailedTimers) => Promise<T>): Promise<T> {
+  return withDefinedService(choice, name, (cluster) => work(cluster.failedTimers(name)));
 }
 
 /** `chorale service`. */
-export const serviceFamily: CommandFamily = (program, { io, daemon }) => {
+export const serviceFamily: CommandFamily = (program, context) => {
+  const { io, daemon } = context;
   const service = program
     .command('service')
     .summary('inspect and repair the timers of defined services')
     .description('Works with the services that defineService creates. "chorale list timers" shows all their timers.');
   withExamples(service, [
     [
+      'Call an operation, and look at the keys and timers that it has written:',
+      [`chorale service call seats hold '"A7"'`, 'chorale service keys seats', 'chorale service timers seats'],
+    ],
+    [
       'Look at the timers that were set aside, and try them again:',
       ['chorale service failed seats', 'chorale service retry seats --all'],
     ],
   ]);
+  addCall(service, context);
+  addContents(service, context);
   withJson(service.command('failed'))
     .summary('list the timers that were set aside')
     .description('Lists the timers that have no attempt left, each with its handler and the error of its last attempt.')

@@ -48,6 +48,9 @@ export interface CloseOptions {
 /** With the end of the session, this fits into the 10 s after which container runtimes kill a program. */
 const DEFAULT_GRACE_MS = 5000;
 
+/** For commands, which send operations that are no part of the public interface. */
+export const LINKS = new WeakMap<Cluster, SessionClient>();
+
 const Emitter: new () => ClusterEmitter = EventEmitter;
 
 /** A program's client of the cluster; see `connect`. */
@@ -66,6 +69,7 @@ export class Cluster extends Emitter implements AsyncDisposable {
   constructor(link: SessionClient) {
     super();
     this.#link = link;
+    LINKS.set(this, link);
     this.map = new DurableMap(link);
     this.members = new Members(link);
     this.#subscriptions = new Subscriptions(link);

@@ -6,6 +6,7 @@ import {
   NOT_HERE,
   THROWN,
   decodeOptional,
+  encodeOptional,
   hashOf,
   invocationOf,
   isThenable,
@@ -133,7 +134,13 @@ function prepare(code: ServiceDefinition, name: string, given: unknown[]): Invoc
     pending.at(-1)!.catch(() => undefined);
   });
   if (pending.length === 0) return invocation;
-  return Promise.all(pending).then((validated) => ({ ...invocationOf(name, Array.from(args)), validated }));
+  const describe = (at: number): string =>
+    `the output of the asynchronous validator for argument ${at + 1} of ${code.name}.${name}, which travels to the node,`;
+  return Promise.all(pending).then((validated) => ({
+    ...invocation,
+    args: Array.from(args, (value, at) => encodeOptional(value, describe(at))),
+    validated,
+  }));
 }
 
 async function read(
@@ -156,9 +163,11 @@ async function read(
 /** The error that a handler has thrown, with its place on top of the caller's stack. */
 function rebuilt(error: unknown, service: string, operation: string): unknown {
   if (!(error instanceof ClusterError) || error.code !== THROWN) return error;
-  const { name, message, code, at } = JSON.parse(error.message) as Thrown;
+  const { name, message, code, at, fields = {} } = JSON.parse(error.message) as Thrown;
   const Class = ERROR_CLASSES.find((one) => one.name === name) ?? Error;
   const copy: Error = name === 'ClusterError' ? new ClusterError(String(code), message) : new Class(message);
+  // An assignment to "__proto__" would replace the prototype.
+  Object.defineProperties(copy, Object.getOwnPropertyDescriptors(fields));
   Object.assign(copy, copy.name !== name && { name }, code !== undefined && { code });
   copy.stack = String(copy.stack).replace(
     /\n +at .*/,

@@ -38,7 +38,8 @@ export class BatchPlan {
     verdicts: ReadonlyMap<string, string>,
   ) {
     const { satellite, node, pid, program, id } = session;
-    const caller = { nodeId: satellite || node, pid, name: program, session: id };
+    const { uid } = submission;
+    const caller = { nodeId: satellite || node, pid, name: program, session: id, ...(uid !== undefined && { uid }) };
     this.group = { kind: GroupKind.CHANGES, serial: 0, caller, tasks: [] };
     const progress = (this.progress = { next: before.next, fragments: [...before.fragments] });
     const handle = (operation: number, request: Uint8Array, fragments: Uint8Array[]): Uint8Array => {

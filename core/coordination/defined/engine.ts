@@ -17,11 +17,14 @@ import { SESSIONS, SessionEngine } from '../../replication/sessions/session-engi
 import { lastNumber } from '../../replication/sessions/table.js';
 import type { SessionEntry } from '../../replication/sessions/table.js';
 import { Entry } from '../engine/map/entry.js';
-import { DefinedOperations, NO_BYTES } from '../protocol/defined.js';
+import { DefinedOperations, NO_BYTES, hasFailed } from '../protocol/defined.js';
 import { Effects, Invocation, NodeCode, Piece, RetryRequest, Submission } from '../protocol/defined.proto.js';
 import type { Write } from '../protocol/defined.proto.js';
 import type { Defined } from '../protocol/definition.js';
+import { contentsPage } from './contents.js';
 import { Executor } from './executor.js';
+import { HandlerLog } from './handler-log.js';
+import type { HandlerLine } from './handler-log.js';
 import { Incidents } from './incidents.js';
 import { Interpreter } from './interpreter.js';
 import type { InterpreterHost } from './interpreter.js';
@@ -30,11 +33,12 @@ import { missingHandlers } from './monitoring.js';
 import { Reads } from './reads.js';
 import { StagedEffects } from './staged-effects.js';
 import { DefinedState } from './state.js';
-import { Submissions } from './submissions.js';
+import { Submissions, uidOf } from './submissions.js';
 import { SERVICE_THREADS, inlineThread } from './thread.js';
 import type { Code, OpenThread, Thread, ThreadListener } from './thread.js';
-import { TIMER_PREFIX, hasFailed } from './timers.js';
+import { TIMER_PREFIX } from './timers.js';
 import type { Transaction } from './transaction.js';
+import { UsageTable } from './usage.js';
 import { canRun, checkRemainingCode, failureOf, obstacleOf } from './versions.js';
 
 const SUBMIT = ordered(32, Submission, Nothing);
@@ -62,13 +66,18 @@ export class DefinedEngine extends SessionEngine {
   candidates: readonly number[] = [];
   obstacle: string | undefined;
   /** For the simulator's checks. */
-  observer: { ran(transaction: Transaction): void; applied(revision: number): void } | undefined;
+  observer: { run(handle: () => Transaction): Transaction; applied(revision: number): void } | undefined;
   readonly incidents: Incidents;
+  readonly usage = new UsageTable();
   readonly attempts: MigrationAttempts;
   private readonly host = this.part(StatePart).host;
   private readonly replica = this[DURABLE]!.replica;
   private readonly reads: Reads = new Reads(this.host, this);
   private readonly submissions: Submissions = new Submissions(this.nodeId, this.clock, this);
+  private readonly inlineLog = new HandlerLog(
+    () => this.clock.now(),
+    (line) => this.writeLine(line),
+  );
   private readonly executor: Executor;
   private readonly earlier: readonly Code[];
   private staged: StagedEffects | undefined;
@@ -87,6 +96,7 @@ export class DefinedEngine extends SessionEngine {
       this.command(SUBMIT, { executor: 0, owner: '', tag: 0, batch: NO_BYTES, incident }),
     );
     this.host.serveRead(DefinedOperations.failedTimers, ({ after }) => ({ timers: this.current.failedTimers(after) }));
+    this.host.serveRead(DefinedOperations.inspect, (range) => contentsPage(this.host, range));
     this.earlier = (context.replaced ?? [])
       .flatMap((plugin: Partial<Defined>) => plugin[DEFINITION] ?? [])
       // Only a plugin with threads of its own has the capability to open them.
@@ -176,12 +186,13 @@ export class DefinedEngine extends SessionEngine {
       entropy: this.context.entropy,
       now: () => this.clock.now(),
       warn: (text) => this.log.log('warning', text),
-      enter: (_task, _input, run) => {
-        const transaction = run();
-        this.observer?.ran(transaction);
-        return transaction;
-      },
+      logOf: (handler) => this.inlineLog.of(handler),
+      enter: (_task, _input, run) => this.observer?.run(run) ?? run(),
     };
+  }
+
+  writeLine({ severity, handler, text }: HandlerLine): void {
+    this.log.log(severity, `${this.name}${handler && `.${handler}`} on node ${this.nodeId}: ${text}`);
   }
 
   /** The simulator replaces it with a thread that fails. */
@@ -200,7 +211,7 @@ export class DefinedEngine extends SessionEngine {
     if (this.sessionOf(end.owner)?.attachment !== attachment) end.notify(Notices.detached, { attachment });
     else if (this.candidates.length > 0) {
       const tag = submissions.add(end, batch.length);
-      const submission = { executor: submissions.executor!, owner: end.owner, tag, batch };
+      const submission = { executor: submissions.executor!, owner: end.owner, tag, batch, ...uidOf(end) };
       if (this.isInCharge) this.executor.take(submission);
       else this.command(SUBMIT, submission);
     }

@@ -15,6 +15,7 @@ import type { Definition } from './thread.js';
 import { TIMER_PREFIX, afterFailure } from './timers.js';
 import { KEY_COST, Transaction, errorText } from './transaction.js';
 import type { Input, TransactionHost } from './transaction.js';
+import { UsageTable } from './usage.js';
 import { checkAgreed } from './versions.js';
 
 /** The size of a job or an outcome, with `KEY_COST` for each item. The engine handles one in a turn of its event loop. */
@@ -37,6 +38,8 @@ export class Interpreter {
   private draft = new Layer(this.committed);
   private readonly pending = new Fifo<{ readonly serial: number; readonly writes: readonly Entry[] }>();
   private voters: NodeCode[] = [];
+  private settings: Input['settings'] = {};
+  private readonly usage = new UsageTable();
   /** The writes of a migration that the engine has yet to fetch. */
   private migrated: Iterator<Entry, undefined> | undefined;
   private job!: Job;
@@ -59,10 +62,10 @@ export class Interpreter {
     this.endsAt = this.host.now() + JOB_MS;
     const groups: GroupResult[] = [];
     for (const group of job.groups) if (this.cost < JOB_COST) groups.push(this.runGroup(group));
-    return Outcome.encode({ groups });
+    return Outcome.encode({ groups, usage: this.usage.take() });
   }
 
-  private update({ clears, committed, dropsDraft, updates, voters }: Job): void {
+  private update({ clears, committed, dropsDraft, updates, voters, settings }: Job): void {
     const { pending, draft } = this;
     while (pending.length > 0 && pending.at(0)!.serial <= committed) {
       for (const entry of pending.shift()!.writes) {
@@ -75,6 +78,7 @@ export class Interpreter {
     for (const { key, value } of updates) this.committed.put(new Entry(key, value, 0));
     if (pending.length === 0) this.draft = new Layer(this.committed);
     if (voters.length > 0) this.voters = voters.map((voter) => NodeCode.decode(voter));
+    if (settings !== undefined) this.settings = Object.freeze(JSON.parse(settings) as Input['settings']);
   }
 
   private runGroup({ kind, serial, caller, tasks }: Group): GroupResult {
@@ -186,8 +190,14 @@ export class Interpreter {
   }
 
   private transact(kind: Input['kind'], invocation: Invocation, caller?: Caller): Transaction {
-    const input = { kind, invocation, keys: this.draft, now: this.job.now, caller, drawn: [] };
-    return this.host.enter(this.task, input, () => new Transaction(this.code, input, this.host));
+    const { code, host, settings } = this;
+    const input = { kind, invocation, keys: this.draft, now: this.job.now, caller, settings, drawn: [] };
+    const began = host.now();
+    const transaction = host.enter(this.task, input, () => new Transaction(code, input, host));
+    const micros = Math.round(1000 * (host.now() - began));
+    const errors = Number(transaction.result instanceof ClusterError);
+    this.usage.add(code, { kind, name: invocation.name, calls: 1, errors, micros });
+    return transaction;
   }
 
   private exceedsQuota({ writes: { storedBytes } }: Transaction): boolean {

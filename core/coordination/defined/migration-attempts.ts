@@ -1,11 +1,11 @@
 import { Entry } from '../engine/map/entry.js';
-import { NO_BYTES, hashOf, invocationOf } from '../protocol/defined.js';
+import { FAILED_MS, NO_BYTES, hashOf, invocationOf } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import { decodeValue, encodeValue } from '../protocol/values.js';
 import type { DefinedState } from './state.js';
 import { limitsOf } from './thread.js';
 import type { Code } from './thread.js';
-import { FAILED_MS, MIGRATION_KEY } from './timers.js';
+import { MIGRATION_KEY } from './timers.js';
 
 /** Members may have different code of one version. */
 const MAX_FINGERPRINTS = 32;

@@ -1,16 +1,17 @@
 import { printable } from '../../base/printable.js';
 import type { PluginList, PluginMonitoring, StatusSection } from '../../host/plugin-monitoring.js';
-import { own, timerListTitle } from '../protocol/defined.js';
+import { own, timerState } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import { RESULT_PREFIX } from '../protocol/idempotency.js';
 import type { DefinedEngine } from './engine.js';
-import { MIGRATION_KEY, TIMER_PREFIX, hasFailed } from './timers.js';
+import { MIGRATION_KEY, TIMER_PREFIX } from './timers.js';
+import { USAGE_METRICS } from './usage.js';
 import { nodesText } from './versions.js';
 
 export function monitoringOf(name: string): PluginMonitoring<DefinedEngine> {
   const timers: PluginList<DefinedEngine> = {
     name: 'timers',
-    title: timerListTitle(name),
+    title: `Timers of ${name}`,
     columns: ['Key', 'Handler', 'State', 'Attempts', 'Error'],
     size: ({ current }) => current.timers.size,
     *entries(engine) {
@@ -21,12 +22,11 @@ export function monitoringOf(name: string): PluginMonitoring<DefinedEngine> {
         if (!key.startsWith(TIMER_PREFIX)) return;
         const timer = Invocation.view(keys.get(key)!.value);
         const { name, attempts = 0, error = '' } = timer;
-        const state = hasFailed(timer) ? 'failed' : attempts > 0 ? 'retrying' : 'pending';
-        yield [key.slice(1), () => [name, state, attempts, error]];
+        yield [key.slice(1), () => [name, timerState(timer), attempts, error]];
       }
     },
   };
-  return { status: statusOf, lists: [timers] };
+  return { status: statusOf, lists: [timers], metrics: USAGE_METRICS };
 }
 
 /** Says so if the installed code cannot run some of the timers. */

@@ -13,6 +13,7 @@ import { GroupKind } from './jobs.proto.js';
 import type { Dependencies, Group, Task, TaskResult } from './jobs.proto.js';
 import { Runner } from './runner.js';
 import type { JobEnd } from './runner.js';
+import { uidOf } from './submissions.js';
 import { KEY_COST } from './transaction.js';
 import { Watches } from './watches.js';
 
@@ -82,8 +83,8 @@ export class Reads {
     this.running = host[SESSIONS].ends.isPaused ? [] : this.choose();
     if (this.running.length === 0) return queues.size > 0 ? this.timer.start(RETRY_MS) : undefined;
     const groups = this.running.map((read): Group => {
-      const { satellite, pid } = read.call.connection;
-      const caller = { nodeId: satellite || host.context.nodeId, pid };
+      const end = read.call.connection as ClientEnd;
+      const caller = { nodeId: end.satellite || host.context.nodeId, pid: end.pid, ...uidOf(end) };
       return { kind: read.isWatch ? GroupKind.WATCHES : GroupKind.READS, serial: 0, caller, tasks: [read] };
     });
     runner.run(groups, host.timeAfter(host.current.header.time));

@@ -1,6 +1,6 @@
 import { attempt } from '../../base/errors.js';
 import { Entry } from '../engine/map/entry.js';
-import { NO_BYTES } from '../protocol/defined.js';
+import { NO_BYTES, own } from '../protocol/defined.js';
 import { Invocation, NodeCode } from '../protocol/defined.proto.js';
 import type { DefinedEngine } from './engine.js';
 import { JOB_COST, costOf } from './interpreter.js';
@@ -15,7 +15,7 @@ const MAX_DEATHS = 3;
 const MAX_SURPLUS_UPDATES = 10_000;
 
 /** The end of a job. A task without a result that is not blamed has to be given again. */
-export interface JobEnd extends Outcome {
+export interface JobEnd extends Pick<Outcome, 'groups'> {
   /** The tasks that have to fail, because the thread has died, and the reason. */
   readonly blamed?: { readonly tasks: ReadonlySet<Task>; readonly text: string };
 }
@@ -40,6 +40,7 @@ export class Runner {
   /** The last task that has returned, which may have left work running. */
   private previous: Task | undefined;
   private deaths = 0;
+  private sentAt = 0;
 
   constructor(
     private readonly host: DefinedEngine,
@@ -65,7 +66,7 @@ export class Runner {
   run(groups: Group[], now: number): void {
     this.open();
     const { committed, dropsDraft } = this;
-    const { current, quota } = this.host;
+    const { current, quota, context } = this.host;
     const clears = !this.hasCopy;
     if (clears) this.uncopied = current.keys.entries.values();
     const updates = this.takeUpdates();
@@ -74,11 +75,13 @@ export class Runner {
     for (const group of groups) group.serial = ++this.lastSerial;
     const job: Job = { clears, committed, dropsDraft, updates, now, voters: [], groups: isCurrent ? groups : [] };
     if (clears || voters !== this.voters) job.voters = voters.map((voter) => NodeCode.encode(voter));
+    if (clears) job.settings = JSON.stringify(context.settings);
     if (quota < Number.MAX_SAFE_INTEGER) job.quota = Math.max(0, Math.floor(quota));
     this.voters = voters;
     this.hasCopy = true;
     this.dropsDraft = false;
     this.groups = groups;
+    this.sentAt = context.clock.now();
     this.thread!.send(Job.encode(job));
   }
 
@@ -141,10 +144,13 @@ export class Runner {
         return incidents.stray(event.origin, event.stack);
       case 'warning':
         return context.log.log('warning', event.text);
+      case 'handler-line':
+        return this.host.writeLine(event);
     }
   }
 
   private done(outcome: Outcome): void {
+    for (const usage of outcome.usage) this.host.usage.add(this.code!, usage);
     const last = outcome.groups.length - 1;
     if (last >= 0) {
       if (!outcome.groups[last]!.hasMore) this.deaths = 0;
@@ -168,6 +174,7 @@ export class Runner {
     const subject = culprit ? this.nameOf(culprit) : `code of service ${this.host.name} outside its handlers`;
     const text = `${subject}${!culprit && previous ? `, after ${this.nameOf(previous)},` : ''} ${cause}`;
     this.host.incidents.report(subject, text);
+    if (culprit !== undefined) this.countDeath(culprit);
     this.dropCopy();
     this.groups = this.previous = undefined;
     if (!isBusy) return;
@@ -175,11 +182,26 @@ export class Runner {
     this.ended({ groups: [], blamed: { tasks: new Set(culprit ? [culprit] : tasks), text } });
   }
 
+  /** The thread has taken its counts with it, so the whole time of the job is charged to the task that has ended it. */
+  private countDeath(culprit: Task): void {
+    const { usage, context } = this.host;
+    const name = handlerOf(culprit);
+    const group = this.groups!.find(({ tasks }) => tasks.includes(culprit))!;
+    const ofClients = own(this.code!.reads, name) === undefined ? 'changes' : 'reads';
+    const kind =
+      group.kind === GroupKind.MIGRATION ? 'migrate' : group.kind === GroupKind.TIMERS ? 'timers' : ofClients;
+    usage.add(this.code!, { kind, name, calls: 1, errors: 1, micros: 1000 * (context.clock.now() - this.sentAt) });
+  }
+
   private get tasks(): Task[] {
     return this.groups?.flatMap(({ tasks }) => tasks) ?? [];
   }
 
-  private nameOf({ request }: Task): string {
-    return `${this.host.name}.${attempt(() => Invocation.view(request).name.slice(0, 100)) ?? '?'}`;
+  private nameOf(task: Task): string {
+    return `${this.host.name}.${handlerOf(task).slice(0, 100)}`;
   }
+}
+
+function handlerOf({ request }: Task): string {
+  return attempt(() => Invocation.view(request).name) ?? '?';
 }

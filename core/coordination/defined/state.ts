@@ -6,7 +6,7 @@ import { RESULT_PREFIX } from '../protocol/idempotency.js';
 import { valueSize } from '../protocol/map.js';
 import { TIMER_PREFIX, TimerIndex } from './timers.js';
 
-const PAGE_BYTES = 128 * 1024;
+export const PAGE_BYTES = 128 * 1024;
 
 /** Keys and values, or changes on top of another layer. An empty entry hides the key below. */
 export class Layer {

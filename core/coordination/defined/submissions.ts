@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.js';
+import { NO_USER } from '../../base/grant.js';
 import type { ClientEnd } from '../../replication/sessions/client-end.js';
 import { SESSIONS } from '../../replication/sessions/session-engine.js';
 import type { Piece } from '../protocol/defined.proto.js';
@@ -11,6 +12,11 @@ const STALL_MS = 1000;
 const MAX_STALL_MS = 16_000;
 /** A node takes over after this many consecutive batches of its own clients, which saves them a message. */
 const TAKEOVER_BATCHES = 32;
+
+/** The client's user for a handler. Unknown must not look like root. */
+export function uidOf({ uid }: ClientEnd): { uid?: number } {
+  return uid === NO_USER ? {} : { uid };
+}
 
 /** Chooses the executor for this node's clients, and has them repeat the changes that it loses. The choice affects only speed. */
 export class Submissions {

@@ -1,6 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import type { DEFINITION } from '../../protocol/sessions.js';
 import type { Defined, ServiceLimits } from '../protocol/definition.js';
+import type { HandlerLine } from './handler-log.js';
 import type { Interpreter } from './interpreter.js';
 
 export type Definition = Defined[typeof DEFINITION];
@@ -39,7 +40,8 @@ export type ThreadEvent =
   | { readonly kind: 'slow'; readonly task: number }
   | { readonly kind: 'died'; readonly task: number; readonly cause: string }
   | { readonly kind: 'stray'; readonly origin: string; readonly stack: string }
-  | { readonly kind: 'warning'; readonly text: string };
+  | { readonly kind: 'warning'; readonly text: string }
+  | HandlerLine;
 
 export type ThreadListener = (event: ThreadEvent) => void;
 

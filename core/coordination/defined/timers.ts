@@ -1,5 +1,6 @@
 import { Entry } from '../engine/map/entry.js';
 import { SortedKeys } from '../engine/map/sorted-keys.js';
+import { FAILED_MS, hasFailed } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import { RESULT_PREFIX } from '../protocol/idempotency.js';
 import { limitsOf } from './thread.js';
@@ -9,14 +10,8 @@ import type { Outline } from './thread.js';
 export const TIMER_PREFIX = '\0';
 /** The stored failure of a migration. No handler can see or write this key. */
 export const MIGRATION_KEY = TIMER_PREFIX;
-/** A failed timer is one that is due in a century, so that a node of release 0.4.0 keeps it like any other. */
-export const FAILED_MS = 100 * 365 * 86_400_000;
 const MAX_BACKOFF_MS = 3_600_000;
 const MAX_ERROR_LENGTH = 300;
-
-export function hasFailed({ attempts, delayMs }: Invocation): boolean {
-  return attempts !== undefined && delayMs === FAILED_MS;
-}
 
 /** The timer after an attempt that has failed. */
 export function afterFailure({ key, value }: Entry, text: string, code: Outline): Entry {

@@ -8,6 +8,7 @@ import {
   THROWN,
   decodeOptional,
   encodeOptional,
+  hasFailed,
   invocationOf,
   isThenable,
   own,
@@ -19,19 +20,22 @@ import type {
   ServiceCaller,
   ServiceContext,
   ServiceDefinition,
+  ServiceLog,
   ServiceStore,
   ServiceTimer,
 } from '../protocol/definition.js';
 import { MAX_KEYS, MAX_STEPS, MAX_TOTAL_BYTES, checkSizes } from '../protocol/map.js';
 import { decodeValue, encodeValue, invalid, isWellFormed, limitExceeded } from '../protocol/values.js';
 import { Layer } from './state.js';
-import { TIMER_PREFIX, hasFailed } from './timers.js';
+import { TIMER_PREFIX } from './timers.js';
 
 export const SYNCHRONOUS =
   'a handler must be synchronous, because it is one transaction: do the waiting in the caller, and pass the result as an argument';
 /** The work of touching a key, as bytes of a value. */
 export const KEY_COST = 256;
 const MAX_MESSAGE_LENGTH = 4096;
+/** Of an error's other properties together. */
+const MAX_FIELD_BYTES = 16 * 1024;
 
 /** Everything that a handler may depend on. */
 export interface Input {
@@ -40,6 +44,7 @@ export interface Input {
   readonly keys: Layer;
   readonly now: number;
   readonly caller: ServiceCaller | undefined;
+  readonly settings: ServiceContext['settings'];
   /** The results of `random` so far. A second run gets the same ones. */
   readonly drawn: number[];
 }
@@ -47,6 +52,7 @@ export interface Input {
 export interface TransactionHost {
   readonly entropy: Entropy;
   warn(text: string): void;
+  logOf(handler: string): ServiceLog;
 }
 
 type Range = Parameters<ServiceStore['list']>[1];
@@ -115,7 +121,8 @@ export class Transaction {
   }
 
   private context(): ServiceContext {
-    const { kind, now, caller, drawn } = this.input;
+    const { kind, invocation, now, caller, settings, drawn } = this.input;
+    const log = this.node.logOf(invocation.name);
     const state: ServiceStore = {
       get: (key) => {
         checkedKey(key);
@@ -133,12 +140,17 @@ export class Transaction {
         this.usesTime = true;
         return now;
       };
-      return Object.defineProperty({ state, caller } as ServiceContext, 'now', { get, enumerable: true });
+      return Object.defineProperty({ state, caller, log, settings } as ServiceContext, 'now', {
+        get,
+        enumerable: true,
+      });
     }
     const { entropy } = this.node;
     return {
       state,
       now,
+      log,
+      settings,
       caller: caller as ServiceContext['caller'],
       random: () => (drawn[this.draws++] ??= (entropy.below(2 ** 26) * 2 ** 27 + entropy.below(2 ** 27)) / 2 ** 53),
       timers: {
@@ -230,8 +242,22 @@ function errorOf(thrown: unknown): ClusterError {
     message: text.slice(0, MAX_MESSAGE_LENGTH),
     code: typeof code === 'string' || typeof code === 'number' ? code : undefined,
     at: place && name !== 'ClusterError' ? place[1]! + place[2]! : undefined,
+    ...(typeof message === 'string' && { fields: fieldsOf(thrown as object) }),
   };
   return new ClusterError(THROWN, JSON.stringify(described));
+}
+
+/** Leaves out a property that is no JSON value, or does not fit. */
+function fieldsOf(error: object): Record<string, unknown> {
+  let room = MAX_FIELD_BYTES;
+  const fields = Object.keys(error).flatMap((field) => {
+    if (['name', 'message', 'code', 'stack'].includes(field)) return [];
+    const encoded = attempt(() => encodeValue([field, Reflect.get(error, field)]));
+    if (encoded === undefined || encoded.length > room) return [];
+    room -= encoded.length;
+    return [decodeValue(encoded) as [string, unknown]];
+  });
+  return Object.fromEntries(fields);
 }
 
 /** The error of a transaction, for a log. */

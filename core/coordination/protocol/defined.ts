@@ -1,5 +1,5 @@
 import { Nothing, Raw, change, query, read } from '../../protocol/sessions.js';
-import { Invocation, TimerCursor, TimerPage, TimerRepair } from './defined.proto.js';
+import { ContentsPage, ContentsRange, Invocation, TimerCursor, TimerPage, TimerRepair } from './defined.proto.js';
 import type { ServiceDefinition, StandardSchema, Validation } from './definition.js';
 import { decodeValue, encodeValue, invalid } from './values.js';
 
@@ -11,6 +11,7 @@ export const DefinedOperations = {
   failedTimers: read(11, TimerCursor, TimerPage),
   /** The reply is a value: whether the timer had failed. */
   repairTimer: change(12, TimerRepair, Raw),
+  inspect: read(13, ContentsRange, ContentsPage),
 } as const;
 
 /** The error of a read whose node lacks the code for the state. The client then sends it as a change, which reaches the executor. */
@@ -26,10 +27,20 @@ export interface Thrown {
   readonly code: string | number | undefined;
   /** The file, line and column. */
   readonly at: string | undefined;
+  /** The error's other own properties that are JSON values. Release 0.4.0 does not send them. */
+  readonly fields?: Readonly<Record<string, unknown>>;
 }
 
-/** Commands tell a defined service from others by this list. */
-export const timerListTitle = (service: string): string => `Timers of ${service}`;
+/** A failed timer is one that is due in a century, so that a node of release 0.4.0 keeps it like any other. */
+export const FAILED_MS = 100 * 365 * 86_400_000;
+
+export function hasFailed({ attempts, delayMs }: Invocation): boolean {
+  return attempts !== undefined && delayMs === FAILED_MS;
+}
+
+export function timerState(timer: Invocation): 'pending' | 'retrying' | 'failed' {
+  return hasFailed(timer) ? 'failed' : timer.attempts === undefined ? 'pending' : 'retrying';
+}
 
 export const NO_BYTES = new Uint8Array(0);
 

@@ -23,6 +23,16 @@ export interface ServiceCaller {
   /** The node or satellite on which the program runs. */
   readonly nodeId: number;
   readonly pid: number;
+  /** The user on that host. It is undefined for an HTTP token without a user, and while a node of release 0.4.0 takes part in the call. */
+  readonly uid?: number | undefined;
+}
+
+/** Writes to the log of the node that runs the handler. Values are joined by spaces, and objects become JSON. */
+export interface ServiceLog {
+  debug(...values: unknown[]): void;
+  info(...values: unknown[]): void;
+  warn(...values: unknown[]): void;
+  error(...values: unknown[]): void;
 }
 
 export interface ServiceReadContext {
@@ -30,6 +40,10 @@ export interface ServiceReadContext {
   /** The cluster's time in milliseconds since 1970. */
   readonly now: number;
   readonly caller: ServiceCaller;
+  /** Its lines remain if the handler throws, and appear again if the handler runs again. */
+  readonly log: ServiceLog;
+  /** The keys of the `service` section, besides `name` and `ver`, on the node that runs the handler. */
+  readonly settings: Readonly<Record<string, string>>;
 }
 
 export interface ServiceContext extends ServiceReadContext {

@@ -52,7 +52,7 @@ async function importInThread(place: string, { settings = {} }: ImportOptions): 
   const result = await new Promise<WorkerEvent>((resolve) => {
     worker.listener = (event) => {
       events.push(event);
-      if (event.kind !== 'stray') resolve(event);
+      if (event.kind !== 'stray' && event.kind !== 'handler-line') resolve(event);
     };
   });
   if (result.kind !== 'imported' || problem !== undefined) worker.close();

@@ -1,27 +1,35 @@
 // The thread that runs a defined service's code.
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { parentPort, workerData } from 'node:worker_threads';
+import { format } from 'node:util';
+import { getEnvironmentData, parentPort, workerData } from 'node:worker_threads';
 import { attempt, messageOf } from '../../../base/errors.js';
 import { defaultExport } from '../../../host/import-plugin.js';
 import { loadNative } from '../../../platform/native.js';
 import { NodeEntropy } from '../../../platform/node-entropy.js';
 import { DEFINITION } from '../../../protocol/sessions.js';
+import { HandlerLog } from '../../defined/handler-log.js';
 import { Interpreter } from '../../defined/interpreter.js';
 import { ONLY_DEFINITION } from '../../defined/plugin.js';
 import { NO_TASK } from '../../defined/thread.js';
 import type { Definition, Outline } from '../../defined/thread.js';
-import { Field, IDLE_STEP_MS, Phase, postBytes } from './messages.js';
+import { CONSOLE_TO_LOG, Field, IDLE_STEP_MS, Phase, postBytes } from './messages.js';
 import type { FromThread, ImportResult, ThreadData } from './messages.js';
 import { importPinned } from './pinned-import.js';
 
 /** Stray errors and warnings: this many at once, and then one for each idle step. */
 const MAX_REPORTS = 10;
 const MAX_STACK_LENGTH = 4096;
+const CONSOLE = { debug: 'debug', log: 'info', info: 'info', warn: 'warning', error: 'error' } as const;
 
 const { url, sources, progress } = workerData as ThreadData;
 const port = parentPort!;
 /** The handler that has started the running code. */
 const origin = new AsyncLocalStorage<string>();
+/** Each line leaves at once, so that it arrives even if the handler then hangs. */
+const log = new HandlerLog(
+  () => performance.now(),
+  (line) => port.postMessage(line),
+);
 let reports = 0;
 
 function step(phase: number, task = NO_TASK): void {
@@ -46,6 +54,7 @@ function serve(code: Definition): void {
     entropy: new NodeEntropy(),
     now: () => performance.now(),
     warn: (text) => report({ kind: 'warning', text }),
+    logOf: (handler) => log.of(handler),
     enter(task, { kind, invocation }, run) {
       step(kind === 'migrate' ? Phase.MIGRATING : Phase.SERVING, task);
       return origin.run(invocation.name, run);
@@ -85,6 +94,10 @@ function failureOf(error: unknown): ImportResult {
 }
 
 attempt(() => loadNative().guardHeap(new Uint8Array(progress.buffer, 4 * Field.HEAP, 1)));
+if (getEnvironmentData(CONSOLE_TO_LOG) === true) {
+  for (const [method, severity] of Object.entries(CONSOLE))
+    console[method as 'log'] = (...values) => log.write(severity, origin.getStore() ?? '', () => format(...values));
+}
 process.on('uncaughtException', onStrayError).on('unhandledRejection', onStrayError);
 setInterval(() => {
   reports = Math.max(0, reports - 1);

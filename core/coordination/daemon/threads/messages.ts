@@ -18,6 +18,9 @@ export const Phase = { STARTING: 0, IMPORTING: 1, SERVING: 2, MIGRATING: 3 } as 
 /** An idle thread makes a step at this interval. */
 export const IDLE_STEP_MS = 1000;
 
+/** The environment data by which a daemon has its threads write the console to the log. */
+export const CONSOLE_TO_LOG = 'chorale.consoleToLog';
+
 export interface ThreadData {
   readonly url: string;
   /** The serialized `Sources` of the first import, in shared memory. */
@@ -38,7 +41,8 @@ export type ImportResult =
     };
 
 /** A buffer is an encoded `Outcome`. */
-export type FromThread = ArrayBuffer | ImportResult | Extract<ThreadEvent, { kind: 'stray' | 'warning' }>;
+export type FromThread =
+  ArrayBuffer | ImportResult | Extract<ThreadEvent, { kind: 'stray' | 'warning' | 'handler-line' }>;
 
 /** Posts only these bytes, and not the pool of which they may be a part. */
 export function postBytes(port: { postMessage(value: unknown, moved: ArrayBuffer[]): void }, bytes: Uint8Array): void {

@@ -1,0 +1,25 @@
+import { ClusterError } from '../../protocol/sessions.js';
+import { DefinedOperations } from '../protocol/defined.js';
+import type { ContentsPage, ContentsRange } from '../protocol/defined.proto.js';
+import { LINKS } from './cluster.js';
+import type { Cluster } from './cluster.js';
+
+/** The pages of a defined service's keys or timers. Each is a linearizable read of its own. A limit of 0 means all. */
+export async function* contentsOf(
+  cluster: Cluster,
+  service: string,
+  range: ContentsRange,
+): AsyncGenerator<ContentsPage> {
+  const link = LINKS.get(cluster)!.clientOf(service);
+  for (let { after, limit } = range; ;) {
+    const page = await link.call(DefinedOperations.inspect, { ...range, after, limit }).catch((error: unknown) => {
+      if (!(error instanceof ClusterError) || error.code !== 'NOT_SUPPORTED' || !link.isAvailable) throw error;
+      const text = `node ${link.nodeId} runs release 0.4.0, which cannot list the keys or timers of a service`;
+      throw new ClusterError('NOT_SUPPORTED', `${text}: upgrade it, or ask a node that is upgraded`);
+    });
+    yield page;
+    if (!page.more || page.entries.length === limit) return;
+    if (limit > 0) limit -= page.entries.length;
+    after = page.entries.at(-1)!.key;
+  }
+}
