@@ -104,6 +104,8 @@ const programs = {
   'cli/commands/families.ts': [...cli, ...ofAllFeatures('cli')],
   'cli/commands/edit-cluster-file.ts': [...cli, 'management/cli'],
   'cli/demo': [...cli, ...ofAllFeatures('cli'), ...ofAllFeatures('client')],
+  // The HTTP routes check their input as the client library does.
+  'coordination/daemon/http': [...upToLevel4, 'coordination/protocol', 'coordination/client'],
   // These files start or replay the daemon.
   'cli/choraled.ts': ['daemon'],
   'cli/chorale.ts': ['cli', 'daemon'],

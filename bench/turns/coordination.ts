@@ -1,5 +1,7 @@
 import { openCmap } from '../../core/client/cmap/index.js';
 import type { SessionClient } from '../../core/client/session/session-client.js';
+import { HASH_LENGTHS, KeyedOperations, MAX_KEPT_RESULTS } from '../../core/coordination/protocol/idempotency.js';
+import type { Idempotency } from '../../core/coordination/protocol/idempotency.proto.js';
 import { LockOperations as Locks, MAX_CLAIMS } from '../../core/coordination/protocol/locks.js';
 import { MAX_KEYS, MAX_STEPS, MapOperations as Keys } from '../../core/coordination/protocol/map.js';
 import { Action, Step } from '../../core/coordination/protocol/map.proto.js';
@@ -30,6 +32,17 @@ export function writeAll(client: SessionClient, fields: Partial<Step> = {}): Pro
       steps: range(MAX_STEPS).map((at) => filled(Step, { key: `k${at}/${i}`, value, ...fields })),
     }),
   );
+}
+
+/** Fills a service's table of idempotency keys, and waits until they have expired. */
+export async function useAllKeys(send: (idempotency: Idempotency) => Promise<unknown>): Promise<void> {
+  const use = (at: number, request: number) => {
+    const hash = (field: keyof typeof HASH_LENGTHS): string => `${at}`.padEnd(HASH_LENGTHS[field], '.');
+    const fingerprint = new Uint8Array(HASH_LENGTHS.fingerprint).fill(request);
+    return send({ key: hash('key'), grant: hash('grant'), token: hash('token'), fingerprint, retentionMs: 20_000 });
+  };
+  await times(MAX_KEPT_RESULTS, (at) => use(at, 0));
+  await until(() => use(MAX_KEPT_RESULTS - 1, 1).then(Boolean, () => false));
 }
 
 export const map: Scenario = {
@@ -82,6 +95,9 @@ export const map: Scenario = {
       DUMP,
       MEMBERSHIP,
       row('the session of 100,000 keys ends', () => one.close().then(emptied)),
+      row('keyed.transact; 100,000 idempotency keys come and expire', () =>
+        useAllKeys((idempotency) => all[0]!.call(KeyedOperations.transact, { steps: [], idempotency })),
+      ),
     ];
   },
 };

@@ -1,9 +1,10 @@
 import { fileURLToPath } from 'node:url';
 import type { SessionClient } from '../../core/client/session/session-client.js';
-import { DefinedOperations as Defined, hashOf } from '../../core/coordination/protocol/defined.js';
+import { DefinedOperations as Defined, hashOf, invocationOf } from '../../core/coordination/protocol/defined.js';
+import { KeyedOperations } from '../../core/coordination/protocol/idempotency.js';
 import { MAX_STEPS } from '../../core/coordination/protocol/map.js';
 import { decodeValue, encodeValue } from '../../core/coordination/protocol/values.js';
-import { call } from './coordination.js';
+import { call, useAllKeys } from './coordination.js';
 import { DUMP, MEMBERSHIP, STATUS, atOnce, fill, row, times, until } from './row.js';
 import type { Scenario } from './row.js';
 
@@ -46,6 +47,11 @@ export const defined: Scenario = {
         await times(10, (i) => call(one, Defined.change, invocation('expireLater', `k${i}/`, MAX_STEPS)));
         await until(async () => decodeValue(await call(one, Defined.read, invocation('count', 'k9/'))) === 0);
       }),
+      row('keyed.change; 100,000 idempotency keys come and expire', () =>
+        useAllKeys((idempotency) =>
+          one.call(KeyedOperations.change, { ...invocationOf('fill', ['', 0]), idempotency }),
+        ),
+      ),
     ];
   },
 };

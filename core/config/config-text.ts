@@ -39,6 +39,11 @@ export class ConfigText {
     return this.assignments(path).at(-1)?.value;
   }
 
+  /** The values of a key in all its sections. */
+  all(path: string): string[] {
+    return this.assignments(path).map(({ value }) => value);
+  }
+
   /** Equal for two files that differ only in comments, layout and `config_version`. */
   get settings(): string {
     const of = ({ name, items }: Section): unknown[] =>

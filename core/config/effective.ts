@@ -136,6 +136,8 @@ function httpSettings(http: HttpConfig | undefined): Record<string, SettingValue
     http_cert_file: http.tls?.certFile,
     http_key_file: http.tls?.keyFile,
     http_ca_file: http.tls?.caFile,
+    http_request_rate: http.requestRate,
+    http_idempotency_timeout: http.idempotencyTimeoutMs,
   };
 }
 

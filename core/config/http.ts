@@ -7,6 +7,8 @@ import type { ConfigStore } from './store.js';
 const PLACE = /^(?:\[([^\]]+)\]|([^:[\]]+)):(\d{1,5})$/;
 const KEY = 'system.http';
 
+export const HTTP_DEFAULTS = { requestRate: 1000, idempotencyTimeoutMs: 3_600_000 } as const;
+
 /** Reads and checks the HTTP settings. A non-loopback address requires authentication. */
 export function httpOf(store: ConfigStore, workingDirectory: string, report: Report): HttpConfig | undefined {
   const value = store.string(KEY);
@@ -39,9 +41,13 @@ export function httpOf(store: ConfigStore, workingDirectory: string, report: Rep
         'CA for client certificates (http_ca_file), or use 127.0.0.1',
     );
   }
+  const requestRate = store.number(`${KEY}_request_rate`);
+  const idempotencyTimeoutMs = store.number(`${KEY}_idempotency_timeout`);
   return {
     host,
     port,
+    ...(requestRate !== undefined && { requestRate }),
+    ...(idempotencyTimeoutMs !== undefined && { idempotencyTimeoutMs }),
     ...(tokenFile !== undefined && { tokenFile }),
     ...(adminTokenFile !== undefined && { adminTokenFile }),
     ...(tls !== undefined && { tls }),

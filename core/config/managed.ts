@@ -53,7 +53,8 @@ export function keepOwnSettings(text: ConfigText, own: (path: string) => string 
 
 /** Removes the listeners of another node's file for which a joining host lacks the address or a file. Returns a note for each. */
 export function dropUnusableListeners(text: ConfigText): string[] {
-  const missing = HTTP_FILES.flatMap((path) => text.get(path) ?? []).find((file) => !existsSync(file));
+  const files = [...HTTP_FILES.flatMap((path) => text.get(path) ?? []), ...text.all('access.token_file')];
+  const missing = files.find((file) => !existsSync(file));
   return LISTENERS.flatMap((path) => {
     const host = hostAddressIn(text.get(path));
     const lacked = host !== undefined && !isOfThisHost(host) ? host : path === 'system.http' && missing;

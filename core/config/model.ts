@@ -156,6 +156,9 @@ export interface HttpConfig {
   /** The file with the token that also allows operations. */
   readonly adminTokenFile?: string;
   readonly tls?: HttpTlsConfig;
+  /** These two apply to the tokens of `access` sections. Missing for the default. */
+  readonly requestRate?: number;
+  readonly idempotencyTimeoutMs?: number;
 }
 
 export interface HttpTlsConfig {

@@ -1,5 +1,6 @@
 import { clusterMapServices } from '../compat/daemon/services.js';
 import { coordinationServices } from '../coordination/daemon/services.js';
+import { httpApiPart } from '../coordination/daemon/http/part.js';
 import { serviceThreadsPart } from '../coordination/daemon/threads/part.js';
 import { loadNative } from '../platform/native.js';
 import { packageVersion } from '../platform/version.js';
@@ -86,7 +87,8 @@ export const ringNode: Role = {
       clusterLabelPart,
       storedServicesPart,
     ],
-    ...[callSamplerPart, controlPart, streamPart, ipcPart, nodePart, hostNamesPart, encryptionNoticePart, httpPart],
+    ...[callSamplerPart, controlPart, streamPart, ipcPart, nodePart, hostNamesPart, encryptionNoticePart],
+    ...[httpApiPart, httpPart],
   ],
   openTransport: openNodeTransport,
   isLatencyCritical: true,

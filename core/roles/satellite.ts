@@ -1,4 +1,5 @@
 import type { ClusterConfig } from '../config/model.js';
+import { httpApiPart } from '../coordination/daemon/http/part.js';
 import { serviceThreadsPart } from '../coordination/daemon/threads/part.js';
 import { satellitePart, sectionOf } from '../satellites/daemon/satellite-part.js';
 import { openAloneTransport } from '../daemon/node-transport.js';
@@ -20,7 +21,8 @@ export const satellite: Role = {
   parts: [
     ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, reloadPart, peersPart],
     ...[effectsPart, portsPart, satellitePart, cmapPart, helperPart, capabilitiesPart, serviceThreadsPart],
-    ...[callSamplerPart, controlPart, streamPart, ipcPart, nodePart, httpPart],
+    ...[callSamplerPart, controlPart, streamPart, ipcPart, nodePart],
+    ...[httpApiPart, httpPart],
   ],
   openTransport: openAloneTransport,
   isLatencyCritical: false,

@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import { selectRows } from '../../bench/turns/row.js';
 import { SCENARIOS } from '../../bench/turns/scenarios.js';
 import { DefinedOperations } from '../../core/coordination/protocol/defined.js';
+import { KeyedOperations } from '../../core/coordination/protocol/idempotency.js';
 import { LockOperations } from '../../core/coordination/protocol/locks.js';
 import { MapOperations } from '../../core/coordination/protocol/map.js';
 import { QueueOperations } from '../../core/coordination/protocol/queues.js';
@@ -25,7 +26,7 @@ async function tables(): Promise<Record<string, object>> {
   const found: Record<string, object> = {
     ...{ map: MapOperations, locks: LockOperations, queues: QueueOperations, topics: Topics, members: { next: 0 } },
     ...{ defined: DefinedOperations, sessions: Requests, cmap: Cmap, cpg: Cpg, evs: Evs, control: ControlRequest },
-    ...{ satellites: SatelliteRequest, rings: RingsRequest },
+    ...{ satellites: SatelliteRequest, rings: RingsRequest, keyed: KeyedOperations },
   };
   for (const name of readdirSync(PLUGINS).filter((one) => existsSync(new URL(`${one}/engine.ts`, PLUGINS)))) {
     // cman has one request, which carries libcman's commands.

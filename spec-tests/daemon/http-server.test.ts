@@ -134,6 +134,9 @@ describe('daemon: HTTP', () => {
     expect(daemon.asked.filter(([what]) => what === 'operate')).to.deep.equal([
       ['operate', { service: 'amf', request: { operation: 'LOCK', name: 'safSu=a' }, from: '127.0.0.1' }],
     ]);
+    const behindProxy = { origin: 'https://cluster.example', 'sec-fetch-site': 'same-origin' };
+    expect((await post(behindProxy)).status).to.equal(202);
+    expect((await post({ ...behindProxy, 'sec-fetch-site': 'same-site' })).status).to.equal(403);
   });
 
   it('does no operation where there is no admin token', async () => {
@@ -169,9 +172,9 @@ describe('daemon: HTTP', () => {
     socket.write('GET /cluster.json HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n');
     await once(socket, 'readable');
     expect(String(socket.read(15))).to.equal('HTTP/1.1 200 OK');
-    const [connection] = front.connections;
+    const [connection] = front.connections.open.keys();
     if (connection !== undefined) await once(connection, 'close');
-    expect(front.connections.size).to.equal(0);
+    expect(front.connections.open.size).to.equal(0);
     socket.destroy();
   });
 

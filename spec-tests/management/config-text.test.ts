@@ -101,5 +101,7 @@ describe('management: the listeners of a node', () => {
     const texts = ['203.0.113.1:9165', '0.0.0.0:9165\nhttp_token_file: /no/such/file', '127.0.0.1:9165'].map(fileWith);
     texts.forEach(dropUnusableListeners);
     expect(texts.map((text) => text.get('system.http'))).to.deep.equal([undefined, undefined, '127.0.0.1:9165']);
+    const withToken = fileWith('127.0.0.1:9165\n}\naccess {\ntoken_file: /no/such/file');
+    expect(dropUnusableListeners(withToken).join()).to.contain('system.http is omitted');
   });
 });

@@ -26,4 +26,11 @@ describe('management: the secrets that a joining host gets', () => {
     expect(paths.map((path) => readFileSync(path, 'utf8'))).to.deep.equal(['cluster', 'own', 'cluster']);
     expect(statSync(tokenFile).mode & 0o777).to.equal(0o400);
   });
+
+  it('include the tokens of access sections', async () => {
+    const tokenFile = join(directory, 'shop');
+    writeFileSync(tokenFile, 'shop');
+    const files = await sharedFiles({ system: {}, access: [{}, { tokenFile }] } as unknown as ClusterConfig);
+    expect(files).to.deep.equal([{ path: tokenFile, bytes: btoa('shop'), isKey: false }]);
+  });
 });

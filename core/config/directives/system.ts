@@ -165,4 +165,21 @@ export const SYSTEM_DIRECTIVES = directivesOf('system', {
     meaning: 'PEM file with the certificate authority that must have signed client certificates.',
     own: true,
   },
+  http_request_rate: {
+    type: 'u32',
+    min: 1,
+    max: 1000000,
+    default: '1000',
+    meaning:
+      'Requests per second that this node takes from each `access` section with a token. See docs/programming/http.md.',
+    own: true,
+  },
+  http_idempotency_timeout: {
+    type: 'u32',
+    min: 60000,
+    max: 604800000,
+    default: '3600000',
+    meaning: 'Milliseconds for which the cluster keeps the result of a request with an `Idempotency-Key`.',
+    own: true,
+  },
 });

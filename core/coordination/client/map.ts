@@ -171,7 +171,8 @@ function stepOf(action: Action, key: unknown, options: MapCondition & MapLifetim
   return step;
 }
 
-function transactionStep(step: MapStep): Step {
+/** @internal */
+export function transactionStep(step: MapStep): Step {
   const what = 'a step of map.transaction';
   if (typeof step !== 'object' || step === null) throw invalid(`${what} must be an object, not ${typeName(step)}`);
   if ('set' in step) {

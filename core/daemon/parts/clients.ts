@@ -109,7 +109,8 @@ export const httpPart = definePart('http', (daemon): Part => {
       rates = new RateHistory(node, new LocalMachine(), nodeClock);
       const metrics = daemon.parts.flatMap((part) => part.metrics ?? []);
       const answers = httpAnswers({ node, overview, rates, metrics, log, quorumConfig: () => daemon.config.quorum });
-      service = new HttpService(config.system.http, answers, loadNative(), log);
+      const mounts = daemon.parts.flatMap((part) => part.httpMount ?? []);
+      service = new HttpService(config.system.http, answers, loadNative(), log, mounts);
       service.start();
     },
     extendOverview: (overview) => (service?.failure ? { ...overview, httpFailure: service.failure } : overview),

@@ -8,6 +8,7 @@ import { importPlugin as importHere } from '../../host/import-plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { ServiceHostDependencies } from '../../host/service-host.js';
 import type { OverviewMetric } from '../../monitoring/http/metrics/overview-metric.js';
+import type { HttpMount } from '../../monitoring/http/mount.js';
 import type { OverviewDependencies } from '../../monitoring/overview/node-overview.js';
 import type { ChoraleNode, NodeBindings } from '../../node/node.js';
 import type { Overview } from '../../protocol/overview.js';
@@ -27,6 +28,8 @@ export interface Part<Prepared = unknown> {
   /** Adds the part's section to the node's status. */
   extendOverview?(overview: Overview): Overview;
   readonly metrics?: readonly OverviewMetric[];
+  /** The part's routes on the HTTP server. */
+  readonly httpMount?: HttpMount;
   /** The requests of `chorale` that the part answers. */
   readonly control?: Partial<ControlActions>;
   /** The node is built and not started. */

@@ -9,7 +9,7 @@ import { LARGE_FRAME_BYTES } from '../../net/frame-memory.js';
 import { framePoolOf } from '../../net/frame-pool.js';
 import { loadNative } from '../../platform/native.js';
 import { corosyncIsRunning, runningCorosync } from '../../platform/running-corosync.js';
-import { checkHttpFiles } from '../../monitoring/http/secrets.js';
+import { checkHttpFiles, readAccessTokens } from '../../monitoring/http/secrets.js';
 import { StateDirectoryInUse } from '../../state/lock.js';
 import { ForeignState } from '../../state/ownership.js';
 import type { Role } from '../parts/role.js';
@@ -32,7 +32,7 @@ export interface Call {
  * One error for each prerequisite that the host lacks. They are checked before the node creates anything, and by the validator.
  */
 export function missingOnHost(config: ClusterConfig, call: Call): StartError[] {
-  const { http, stateDir } = config.system;
+  const { stateDir } = config.system;
   const exitWith = (exitCode: number) => (cause: unknown) => new StartError(exitCode, messageOf(cause), { cause });
   const requirements: [check: () => unknown, errorOf: (cause: unknown) => StartError][] = [
     [() => instanceName(config, call), exitWith(DaemonExit.CONFIGURATION)],
@@ -40,7 +40,7 @@ export function missingOnHost(config: ClusterConfig, call: Call): StartError[] {
     [loadNative, exitWith(DaemonExit.TRANSPORT)],
     [() => runDirectory(config), (cause) => pidFileError(pidFilePath(config), cause)],
     [() => stateDirectory(config), (cause) => stateDirectoryError(stateDir, cause)],
-    [() => http && checkHttpFiles(http), exitWith(DaemonExit.CONFIGURATION)],
+    [() => httpFiles(config), exitWith(DaemonExit.CONFIGURATION)],
   ];
   return requirements.flatMap(([check, errorOf]) => failureOf(check).map(errorOf));
 }
@@ -86,6 +86,9 @@ export function hostWarnings(config: ClusterConfig, call: Call): string[] {
     warnings.push(
       'system.http: the token is sent unencrypted, so anyone on the network path can read it: set a certificate in http_cert_file and http_key_file',
     );
+  }
+  if (http === undefined && config.access?.some(({ tokenFile }) => tokenFile !== undefined)) {
+    warnings.push('access.token_file has no effect on this node, which does not serve HTTP: set system.http');
   }
   const { slotBytes, slots, largeSlots } = framePoolOf(totem);
   const frameBytes = slotBytes * slots + LARGE_FRAME_BYTES * largeSlots;
@@ -172,6 +175,11 @@ function instanceName({ nodes, file }: ClusterConfig, call: Call): void {
     `${file}: no node of the nodelist has the name "${instance}" that -i gives (${namesOf(nodes)}): correct it, or write "name: ${instance}" ` +
       'into the section of this node.',
   );
+}
+
+function httpFiles(config: ClusterConfig): void {
+  if (config.system.http !== undefined) checkHttpFiles(config.system.http);
+  readAccessTokens(config);
 }
 
 function logFiles({ logging }: ClusterConfig): void {

@@ -1,14 +1,15 @@
-import { Worker } from 'node:worker_threads';
+import { MessageChannel, Worker } from 'node:worker_threads';
 import type { Logger } from '../../base/logger.js';
 import { messageOf } from '../../base/errors.js';
 import type { HttpConfig } from '../../config/model.js';
 import type { NativeAddon } from '../../platform/native.js';
 import { RESTART_SECONDS, RestartingThread } from '../../platform/restarting-thread.js';
+import type { HttpMount, HttpThreadData } from './mount.js';
 import type { AnswerMessage, QueryMessage, Queries, QueryName } from './queries.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './thread/main.ts' : './thread/main.js', import.meta.url);
-/** The thread holds only responses of a few hundred kilobytes. */
-const MEMORY = { maxOldGenerationSizeMb: 64, maxYoungGenerationSizeMb: 4 };
+/** Parsing the largest body of a mounted route can take 50 MiB. */
+const MEMORY = { maxOldGenerationSizeMb: 512, maxYoungGenerationSizeMb: 4 };
 
 export type HttpAnswers = {
   readonly [Name in QueryName]: (
@@ -38,6 +39,7 @@ export class HttpService {
     private readonly answers: HttpAnswers,
     private readonly native: Pick<NativeAddon, 'setChildrenOrdinary'>,
     private readonly log: Logger,
+    private readonly mounts: readonly HttpMount[] = [],
   ) {}
 
   /** Never throws: on failure the node runs without HTTP and retries. */
@@ -54,7 +56,14 @@ export class HttpService {
   }
 
   private readonly createWorker = (): Worker => {
-    const worker = new Worker(MAIN, { workerData: this.config, resourceLimits: MEMORY, name: 'http' });
+    const mounts = this.mounts.map((mount) => {
+      const { port1, port2 } = new MessageChannel();
+      mount.connect(port1);
+      return { prefix: mount.prefix, module: mount.module.href, port: port2 };
+    });
+    const workerData: HttpThreadData = { config: this.config, mounts };
+    const transferList = mounts.map(({ port }) => port);
+    const worker = new Worker(MAIN, { workerData, transferList, resourceLimits: MEMORY, name: 'http' });
     worker.unref();
     return worker.on('message', (message: QueryMessage | ThreadLogLine) => {
       if (!('severity' in message)) return void this.answer(worker, message);

@@ -1,9 +1,9 @@
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { timingSafeEqual } from 'node:crypto';
 import { statSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { ipBytes } from '../../../base/ip-address.js';
 import type { HttpConfig } from '../../../config/model.js';
-import { readToken } from '../secrets.js';
+import { digestOf, readToken } from '../secrets.js';
 import { textReply } from './replies.js';
 import type { Reply } from './replies.js';
 
@@ -17,32 +17,33 @@ export class Access {
   constructor(private readonly config: HttpConfig) {}
 
   /** Undefined if the request may read. The TLS handshake has already rejected a client without a required certificate. */
-  checkRead({ headers }: IncomingMessage): Reply | undefined {
+  checkRead(request: IncomingMessage): Reply | undefined {
     const { tokenFile, adminTokenFile, tls } = this.config;
     if (tokenFile !== undefined) {
-      if (this.hasToken(headers, tokenFile) || this.hasToken(headers, adminTokenFile)) return undefined;
+      if (this.hasToken(request, tokenFile) || this.hasToken(request, adminTokenFile)) return undefined;
       return textReply(401, 'this needs the token of system.http_token_file: "Authorization: Bearer TOKEN"', CHALLENGE);
     }
-    if (tls?.caFile !== undefined || isAddressOrLocalhost(headers.host)) return undefined;
+    if (tls?.caFile !== undefined || isAddressOrLocalhost(request.headers.host)) return undefined;
     // DNS rebinding: any web site could point its own name at this address and read it through the browser.
     return textReply(403, 'request this page by IP address or as localhost');
+  }
+
+  /** Undefined if the request may read the names of keys, locks and queues while applications have tokens. */
+  checkNames(): Reply | undefined {
+    if (this.config.tokenFile !== undefined || this.config.tls?.caFile !== undefined) return undefined;
+    return textReply(403, "the lists would show the applications each other's names: set system.http_token_file");
   }
 
   checkWrite(request: IncomingMessage): Reply | undefined {
     if (this.config.adminTokenFile === undefined) {
       return textReply(403, 'operations need a token: set system.http_admin_token_file');
     }
-    const { headers } = request;
-    const own = `${this.config.tls === undefined ? 'http' : 'https'}://${headers.host}`;
-    const isForeign = headers.origin !== undefined && headers.origin !== own;
-    if (isForeign || !['same-origin', undefined].includes(headers['sec-fetch-site'] as string | undefined)) {
-      return textReply(403, 'cross-origin requests may not start operations');
-    }
+    if (isCrossOrigin(request, this.config)) return textReply(403, 'cross-origin requests may not start operations');
     // Checked first, so that the same token in both files allows no operations.
-    if (this.hasToken(headers, this.config.tokenFile)) {
+    if (this.hasToken(request, this.config.tokenFile)) {
       return textReply(403, 'this token allows reading only: operations need that of system.http_admin_token_file');
     }
-    if (this.hasToken(headers, this.config.adminTokenFile)) return undefined;
+    if (this.hasToken(request, this.config.adminTokenFile)) return undefined;
     return textReply(
       401,
       'this needs the token of system.http_admin_token_file: "Authorization: Bearer TOKEN"',
@@ -51,20 +52,27 @@ export class Access {
   }
 
   /** Checks the file on every request, so that a new token takes effect at once. */
-  private hasToken({ authorization = '' }: IncomingMessage['headers'], file: string | undefined): boolean {
+  private hasToken(request: IncomingMessage, file: string | undefined): boolean {
     if (file === undefined) return false;
     const changedMs = statSync(file).mtimeMs;
     if (this.tokens.get(file)?.changedMs !== changedMs) {
       const directive = file === this.config.tokenFile ? 'http_token_file' : 'http_admin_token_file';
       this.tokens.set(file, { changedMs, digest: digestOf(readToken(file, directive)) });
     }
-    const [, token = ''] = /^Bearer +(\S+) *$/i.exec(authorization) ?? [];
-    return timingSafeEqual(digestOf(token), this.tokens.get(file)!.digest);
+    return timingSafeEqual(digestOf(bearerToken(request)), this.tokens.get(file)!.digest);
   }
 }
 
-function digestOf(text: string): Buffer {
-  return createHash('sha256').update(text).digest();
+/** Empty if the request has none. */
+export function bearerToken({ headers }: IncomingMessage): string {
+  return /^Bearer +(\S+) *$/i.exec(headers.authorization ?? '')?.[1] ?? '';
+}
+
+/** Whether a browser has sent the request for a page of another origin. Behind a proxy, only the browser knows the server's origin. */
+export function isCrossOrigin({ headers }: IncomingMessage, { tls }: HttpConfig): boolean {
+  const { origin, host, 'sec-fetch-site': site } = headers;
+  if (site !== undefined) return site !== 'same-origin';
+  return origin !== undefined && origin !== `${tls === undefined ? 'http' : 'https'}://${host}`;
 }
 
 /** Whether a Host header is an IP address or localhost. */

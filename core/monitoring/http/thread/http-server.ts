@@ -6,10 +6,12 @@ import { messageOf } from '../../../base/errors.js';
 import type { HttpConfig, HttpTlsConfig } from '../../../config/model.js';
 import { http } from '../../../platform/http.js';
 import type { ThreadLogLine } from '../http-service.js';
+import type { MountedRoutes } from '../mount.js';
 import { readTls } from '../secrets.js';
 import { Access } from './access.js';
 import { RateLimiter } from './rate-limiter.js';
 import { followCertificates } from './certificates.js';
+import { Connections } from './connections.js';
 import type { Daemon } from './daemon-port.js';
 import { routesTo, textReply } from './replies.js';
 import type { Reply, RouteOf } from './replies.js';
@@ -23,8 +25,8 @@ const LIMITS: ServerOptions = {
   keepAliveTimeout: KEEP_ALIVE_MS,
   connectionsCheckingInterval: 1000,
 };
-/** Beyond this limit, the oldest connection is closed. */
 const MAX_CONNECTIONS = 100;
+const MAX_CONNECTIONS_WITH_APPLICATIONS = 1000;
 const MAX_BODY_BYTES = 4096;
 const TIMES = {
   /** Time for a client to read its response. */
@@ -49,8 +51,11 @@ const HEADERS = {
 
 /** Serves metrics, health checks and the web page. A slow, idle or flooding client holds only its connection, for a bounded time. */
 export class HttpServer {
-  /** Oldest first. */
-  readonly connections = new Set<Socket>();
+  /** The routes of features, by the prefix of their paths. */
+  readonly mounts = new Map<string, MountedRoutes>();
+  readonly connections = new Connections(() =>
+    this.hasApplications ? MAX_CONNECTIONS_WITH_APPLICATIONS : MAX_CONNECTIONS,
+  );
   private readonly access: Access;
   private readonly rateLimiter = new RateLimiter();
   private readonly routeOf: RouteOf;
@@ -88,7 +93,11 @@ export class HttpServer {
 
   close(): void {
     this.server?.close();
-    for (const socket of this.connections) socket.destroy();
+    this.connections.closeAll();
+  }
+
+  private get hasApplications(): boolean {
+    return [...this.mounts.values()].some(({ isOn }) => isOn);
   }
 
   private async attempt(): Promise<void> {
@@ -97,7 +106,7 @@ export class HttpServer {
       void this.handleRequest(request, response);
     const server = tls === undefined ? http.createServer(LIMITS, handleRequest) : this.secureServer(tls, handleRequest);
     this.server = server;
-    server.on('connection', (socket: Socket) => this.connected(socket));
+    server.on('connection', (socket: Socket) => this.connections.add(socket));
     await once(server.listen(port, host), 'listening');
     // An error of one connection does not affect the others.
     server.on('error', () => undefined);
@@ -110,31 +119,33 @@ export class HttpServer {
     return server;
   }
 
-  private connected(socket: Socket): void {
-    const { connections } = this;
-    if (connections.size >= MAX_CONNECTIONS) {
-      const [oldest] = connections;
-      oldest!.destroy();
-      connections.delete(oldest!);
+  private async handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    // A request whose body is abandoned loses this property.
+    const { socket } = request;
+    const routes = [...this.mounts].find(([prefix]) => request.url!.startsWith(prefix))?.[1];
+    if (routes === undefined) {
+      const reply = await this.replyTo(request).catch((error: unknown) => textReply(503, messageOf(error)));
+      return this.send(socket, response, reply);
     }
-    connections.add(socket);
-    socket.once('close', () => connections.delete(socket));
+    let markSent!: () => void;
+    const sent = new Promise<void>((resolve) => (markSent = resolve));
+    const reply = await this.connections.awaiting(socket, routes.reply(request, sent));
+    await this.send(socket, response, reply);
+    markSent();
   }
 
-  private async handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const late = setTimeout(() => request.socket.destroy(), this.times.answerMs);
-    response.once('close', () => clearTimeout(late));
-    const { status, type, body, headers } = await this.replyTo(request).catch((error: unknown) =>
-      textReply(503, messageOf(error)),
-    );
+  /** Resolves when the client has taken the reply, or has lost its connection for being slow. */
+  private async send(socket: Socket, response: ServerResponse, reply: Reply): Promise<void> {
+    if (socket.destroyed) return;
+    const { status, type, body, headers } = reply;
     if (status === 429 || status === 503) response.setHeader('retry-after', 1);
-    response.writeHead(status, {
-      ...HEADERS,
-      'content-type': type,
-      'content-length': body.length,
-      ...headers,
+    response.writeHead(status, { ...HEADERS, 'content-type': type, 'content-length': body.length, ...headers });
+    response.end(response.req.method === 'HEAD' ? undefined : body);
+    // A pipelined response gets no event when its connection closes.
+    return new Promise((resolve) => {
+      const late = setTimeout(() => resolve(void socket.destroy()), this.times.answerMs).unref();
+      response.once('close', () => resolve(clearTimeout(late)));
     });
-    response.end(request.method === 'HEAD' ? undefined : body);
   }
 
   private async replyTo(request: IncomingMessage): Promise<Reply> {
@@ -149,6 +160,8 @@ export class HttpServer {
     const from = request.socket.remoteAddress ?? '';
     const refusal = route.isOpen ? undefined : this.refusalOf(request, from);
     if (refusal !== undefined) return refusal;
+    const secrecy = route.showsNames && this.hasApplications ? this.access.checkNames() : undefined;
+    if (secrecy !== undefined) return secrecy;
     const body = method === 'POST' ? await bodyOf(request) : '';
     return body === undefined
       ? textReply(413, `the request body exceeds ${MAX_BODY_BYTES} bytes`)

@@ -1,7 +1,13 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import type { HttpConfig } from '../../../config/model.js';
+import type { HttpThreadData, OpenMount } from '../mount.js';
 import { DaemonPort } from './daemon-port.js';
 import { HttpServer } from './http-server.js';
 
-const port = parentPort!;
-await new HttpServer(workerData as HttpConfig, new DaemonPort(port), (line) => port.postMessage(line)).listen();
+const daemon = parentPort!;
+const { config, mounts } = workerData as HttpThreadData;
+const server = new HttpServer(config, new DaemonPort(daemon), (line) => daemon.postMessage(line));
+for (const { prefix, module, port } of mounts) {
+  const { default: open } = (await import(module)) as { default: OpenMount };
+  server.mounts.set(prefix, await open(port, config));
+}
+await server.listen();

@@ -7,7 +7,7 @@ const TOTAL_BURST = 200;
 /** Addresses tracked at a time. */
 const MAX_ADDRESSES = 1000;
 
-class TokenBucket {
+export class TokenBucket {
   private left: number;
 
   constructor(

@@ -26,6 +26,8 @@ export interface Route {
   readonly method: 'GET' | 'POST';
   /** Exempt from authorization and rate limits, because it reveals next to nothing about the cluster. */
   readonly isOpen: boolean;
+  /** It shows names that applications have chosen. */
+  readonly showsNames?: boolean;
   /** Rejects if the daemon does not answer. */
   reply(body: string, from: string, query: URLSearchParams): Promise<Reply>;
 }
@@ -76,7 +78,7 @@ export function routesTo(daemon: Daemon): RouteOf {
   const own = new Map<string, Route>([
     ['/metrics', get(false, metrics)],
     ['/cluster.json', get(false, cluster)],
-    ['/lists.json', get(false, (_body, _from, query) => lists(query.get('search') ?? ''))],
+    ['/lists.json', { ...get(false, (_body, _from, query) => lists(query.get('search') ?? '')), showsNames: true }],
     ['/healthz', get(true, alive)],
     ['/readyz', get(true, ready)],
     ...FILES.map(([path, file, type]): [string, Route] => {

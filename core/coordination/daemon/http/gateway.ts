@@ -1,0 +1,109 @@
+import type { MessagePort } from 'node:worker_threads';
+import { CsErrorCode, messageOf } from '../../../base/errors.js';
+import type { CsError } from '../../../base/errors.js';
+import { rethrowViolation } from '../../../base/invariant.js';
+import { serviceError } from '../../../client/session/errors.js';
+import type { SessionBindings } from '../../../client/session/session-client.js';
+import type { AccessConfig } from '../../../config/model.js';
+import { tokenCredentials } from '../../../ipc/authorization.js';
+import type { ChoraleNode } from '../../../node/node.js';
+import { requestMessage } from '../../../protocol/client-message.js';
+import type { ServiceConnection } from '../../../protocol/service-connection.js';
+import { ClusterError, DEFINITION, SERVICE_BY_NAME } from '../../../protocol/sessions.js';
+import { COORDINATION_SERVICE } from '../../protocol/service.js';
+import { Link } from './link.js';
+import type { CallMessage, CallOutcome, EncodedCall, GatewayMessage, GrantTokens } from './messages.js';
+
+export interface GatewayHost extends Omit<SessionBindings, 'connect'> {
+  readonly node: ChoraleNode;
+  readonly isSatellite: boolean;
+}
+
+interface Caller {
+  readonly section: AccessConfig;
+  /** By service. */
+  readonly links: Map<string, Link>;
+}
+
+/** Passes the HTTP thread's calls to the node, as a client that has the grant of the caller's token. */
+export class Gateway {
+  /** By token file. */
+  private readonly callers = new Map<string, Caller>();
+  private tokens: readonly GrantTokens[] = [];
+  private port: MessagePort | undefined;
+
+  constructor(private readonly host: GatewayHost) {}
+
+  connect(port: MessagePort): void {
+    this.port = port;
+    port.postMessage({ tokens: this.tokens } satisfies GatewayMessage);
+    port.on('message', async ({ id, ...call }: CallMessage) =>
+      port.postMessage({ id, ...(await this.outcomeOf(call)) } satisfies GatewayMessage),
+    );
+    port.unref();
+  }
+
+  /** The sessions of an unchanged section go on, also with new tokens. */
+  configure(sections: readonly AccessConfig[], tokens: readonly GrantTokens[]): void {
+    const { callers } = this;
+    for (const [file, { section, links }] of callers) {
+      if (sections.some((next) => JSON.stringify(next) === JSON.stringify(section))) continue;
+      for (const link of links.values()) link.close();
+      callers.delete(file);
+    }
+    for (const section of sections) {
+      const file = section.tokenFile;
+      if (file !== undefined && !callers.has(file)) callers.set(file, { section, links: new Map() });
+    }
+    this.tokens = tokens;
+    this.port?.postMessage({ tokens } satisfies GatewayMessage);
+  }
+
+  close(): void {
+    this.configure([], this.tokens);
+    this.port?.close();
+  }
+
+  private async outcomeOf(call: EncodedCall): Promise<CallOutcome> {
+    try {
+      return { reply: await this.linkOf(call).call(call) };
+    } catch (error) {
+      rethrowViolation(error);
+      return { code: error instanceof ClusterError ? error.code : 'OUTCOME_UNKNOWN', message: messageOf(error) };
+    }
+  }
+
+  private linkOf({ file, service }: EncodedCall): Link {
+    const caller = this.callers.get(file);
+    // The hub checks this too, but a link for every name that a caller makes up would fill the memory.
+    if (caller?.section.services.includes(service) !== true) {
+      const remedy = 'add it to "services" in the access section';
+      throw new ClusterError('ACCESS_DENIED', `the grant of this token lacks service "${service}": ${remedy}`);
+    }
+    const { section, links } = caller;
+    const connect = async () => this.connectTo(service, section);
+    if (!links.has(service)) links.set(service, new Link(service, { ...this.host, connect }));
+    return links.get(service)!;
+  }
+
+  private connectTo(service: string, section: AccessConfig): ServiceConnection {
+    const { node, isSatellite } = this.host;
+    const credentials = tokenCredentials(section);
+    if (service === COORDINATION_SERVICE.name) return node.connect(service, credentials);
+    if (isSatellite) {
+      const connection = node.connect(SERVICE_BY_NAME, credentials);
+      connection.send(requestMessage(0, new TextEncoder().encode(service)));
+      return connection;
+    }
+    // Any other service would read the requests as some of its own.
+    const plugin = node.host.service(service)?.plugin;
+    if (plugin !== undefined && !(DEFINITION in plugin))
+      throw new ClusterError('NOT_SUPPORTED', `service "${service}" is not from defineService, so HTTP cannot call it`);
+    try {
+      return node.connect(service, credentials);
+    } catch (error) {
+      // The hub's message lists the services of other applications.
+      throw (error as CsError).code === CsErrorCode.ERR_NOT_SUPPORTED ? serviceError(service, error) : error;
+    }
+  }
+}

@@ -1,0 +1,120 @@
+import { timingSafeEqual } from 'node:crypto';
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { HTTP_DEFAULTS } from '../../../../config/http.js';
+import type { HttpConfig } from '../../../../config/model.js';
+import type { MountedRoutes, OpenMount } from '../../../../monitoring/http/mount.js';
+import { digestOf } from '../../../../monitoring/http/secrets.js';
+import { bearerToken, isCrossOrigin } from '../../../../monitoring/http/thread/access.js';
+import { RateLimiter } from '../../../../monitoring/http/thread/rate-limiter.js';
+import type { Reply } from '../../../../monitoring/http/thread/replies.js';
+import { ClusterError } from '../../../../protocol/cluster-error.js';
+import { invalid } from '../../../protocol/values.js';
+import { announcedBytes, readBody } from './body.js';
+import { HttpError, errorReply, jsonReply } from './errors.js';
+import { execute } from './execute.js';
+import type { Caller } from './execute.js';
+import { GatewayPort } from './gateway-port.js';
+import { parseRequest } from './parse.js';
+import { Quota } from './quota.js';
+
+const IDEMPOTENCY_KEY = /^[\x20-\x7e]{1,255}$/;
+
+/** The sender of a request. */
+interface Holder {
+  readonly file: string;
+  readonly token: string;
+}
+
+/** Serves the paths below /v1/. All parsing and encoding happens here, in the HTTP thread. */
+class Api implements MountedRoutes {
+  /** By token file. */
+  private readonly quotas = new Map<string, Quota>();
+  /** For requests without a valid token, which therefore use up no grant's quota. */
+  private readonly unauthenticated = new RateLimiter();
+
+  constructor(
+    private readonly gateway: GatewayPort,
+    private readonly config: HttpConfig,
+  ) {}
+
+  get isOn(): boolean {
+    return this.gateway.tokens.length > 0;
+  }
+
+  async reply(request: IncomingMessage, sent: Promise<void>): Promise<Reply> {
+    try {
+      const holder = this.authenticate(request);
+      const open = this.quotaOf(holder).begin(announcedBytes(request));
+      void sent.then(open.end);
+      const reply = await this.answer(request, holder).catch(errorReply);
+      open.hold(reply.body.length);
+      return reply;
+    } catch (error) {
+      return errorReply(error);
+    }
+  }
+
+  private authenticate(request: IncomingMessage): Holder {
+    if (!this.isOn) {
+      throw new ClusterError('NO_SUCH_ROUTE', 'these routes are off, because no access section has a token_file');
+    }
+    if (isCrossOrigin(request, this.config)) {
+      throw new ClusterError('ACCESS_DENIED', 'a page of another origin may not use these routes');
+    }
+    const token = bearerToken(request);
+    const digest = digestOf(token);
+    // Every token is compared, so that the time does not tell which one fits.
+    const [grant] = this.gateway.tokens.filter(
+      ({ digests }) => digests.filter((known) => timingSafeEqual(known, digest)).length > 0,
+    );
+    if (grant !== undefined) return { file: grant.file, token };
+    if (this.unauthenticated.refusal(request.socket.remoteAddress ?? '') !== undefined) {
+      throw new ClusterError('TOO_MANY_REQUESTS', 'too many requests had no valid token: correct the token');
+    }
+    const text = 'this needs a token from the token_file of an access section: "Authorization: Bearer TOKEN"';
+    throw new HttpError('UNAUTHENTICATED', text, { 'www-authenticate': 'Bearer' });
+  }
+
+  private quotaOf({ file }: Holder): Quota {
+    if (!this.quotas.has(file)) this.quotas.set(file, new Quota(this.config.requestRate ?? HTTP_DEFAULTS.requestRate));
+    return this.quotas.get(file)!;
+  }
+
+  private async answer(request: IncomingMessage, holder: Holder): Promise<Reply> {
+    const { method = '', url = '', headers } = request;
+    checkHeaders(request);
+    const caller = this.callerOf(holder, headers['idempotency-key'] as string | undefined);
+    const command = parseRequest({ method, url, contentType: headers['content-type'], body: await readBody(request) });
+    return jsonReply(200, await execute(command, caller));
+  }
+
+  private callerOf({ file, token }: Holder, key: string | undefined): Caller {
+    const { idempotencyTimeoutMs: retentionMs = HTTP_DEFAULTS.idempotencyTimeoutMs } = this.config;
+    return {
+      key: key === undefined ? undefined : { key, file, token, retentionMs },
+      call: async (service, { id: operation, kind, request, reply }, given) =>
+        reply.decode(await this.gateway.call({ file, service, operation, kind, body: request.encode(given) })),
+    };
+  }
+}
+
+/** Refuses the headers whose sender would rely on something that does not happen. */
+function checkHeaders({ method, headers, headersDistinct }: IncomingMessage): void {
+  const [key, second] = headersDistinct['idempotency-key'] ?? [];
+  if (key !== undefined && (second !== undefined || !IDEMPOTENCY_KEY.test(key)))
+    throw invalid('give one Idempotency-Key of 1 to 255 printable ASCII characters, such as a UUID');
+  if (method !== 'GET' && (headers['if-match'] ?? headers['if-none-match']) !== undefined)
+    throw invalid('If-Match and If-None-Match are not supported: use the parameter ifRevision');
+  if ((headers['content-encoding'] ?? 'identity') !== 'identity')
+    throw new ClusterError('UNSUPPORTED_MEDIA_TYPE', 'the body has a Content-Encoding: send it uncompressed');
+}
+
+const open: OpenMount = async (port, config) => {
+  const gateway = new GatewayPort(port);
+  // The first message has the tokens.
+  await once(port, 'message');
+  return new Api(gateway, config);
+};
+
+export default open;

@@ -1,0 +1,95 @@
+import { ClusterError, MAX_REQUEST_BYTES } from '../../../../protocol/sessions.js';
+import type { SessionOperation } from '../../../../protocol/sessions.js';
+import { DefinedOperations, HANDLER_FAILED, NOT_HERE, decodeOptional } from '../../../protocol/defined.js';
+import { Invocation } from '../../../protocol/defined.proto.js';
+import { KeyedOperations } from '../../../protocol/idempotency.js';
+import { MapOperations, quoted } from '../../../protocol/map.js';
+import { Transaction } from '../../../protocol/map.proto.js';
+import type { Item, Outcome, Page, Range, Step } from '../../../protocol/map.proto.js';
+import { COORDINATION_SERVICE } from '../../../protocol/service.js';
+import { idempotencyOf } from './idempotency.js';
+import type { IdempotencyKey } from './idempotency.js';
+import type { Command } from './parse.js';
+
+/** The cluster as the sender of one request reaches it. */
+export interface Caller {
+  readonly key: IdempotencyKey | undefined;
+  call<Q, R>(service: string, operation: SessionOperation<Q, R, 'change' | 'read' | 'query'>, request: Q): Promise<R>;
+}
+
+const MAP = COORDINATION_SERVICE.name;
+
+/** Resolves to the body of the answer. */
+export async function execute(command: Command, caller: Caller): Promise<object> {
+  switch (command.kind) {
+    case 'get': {
+      const [item] = (await read(command, caller)).items;
+      if (item === undefined) throw new ClusterError('NOT_FOUND', `the map has no key ${quoted(command.range.key)}`);
+      return entryOf(item);
+    }
+    case 'list': {
+      const { items, revision, more } = await read(command, caller);
+      const entries = items.slice(0, command.limit).map(entryOf);
+      return { entries, revision, more: more || entries.length < items.length };
+    }
+    case 'call':
+      return jsonOf('result', await invoke(command.service, command.invocation, caller).catch(unknownOperation));
+    default: {
+      const { revision, deleted } = await transact(command.steps, caller);
+      return command.kind === 'delete' ? { deleted: deleted > 0, revision } : { revision };
+    }
+  }
+}
+
+function read({ range, stale }: { range: Range; stale: boolean }, caller: Caller): Promise<Page> {
+  return caller.call(MAP, stale ? MapOperations.readStale : MapOperations.read, range);
+}
+
+function transact(steps: Step[], caller: Caller): Promise<Outcome> {
+  if (caller.key === undefined) return caller.call(MAP, MapOperations.transact, { steps });
+  const idempotency = idempotencyOf(caller.key, Transaction.encode({ steps }));
+  return caller.call(MAP, KeyedOperations.transact, { steps, idempotency }).catch(explainRelease);
+}
+
+/** Only the service knows whether an operation is a read, and it runs a read also when that comes as a change. */
+async function invoke(service: string, invocation: Invocation, caller: Caller): Promise<Uint8Array> {
+  const encoded = Invocation.encode(invocation);
+  if (caller.key !== undefined) {
+    const idempotency = idempotencyOf(caller.key, encoded);
+    const send = (more: { failure?: string }): Promise<Uint8Array> =>
+      caller.call(service, KeyedOperations.change, { ...invocation, idempotency: { ...idempotency, ...more } });
+    // The thread that would have kept the result is dead. Without a result, every repetition would cost another.
+    const keepFailure = (error: ClusterError) =>
+      error.code === HANDLER_FAILED ? send({ failure: error.message }) : Promise.reject(error);
+    return send({}).catch(keepFailure).catch(explainRelease);
+  }
+  const change = (): Promise<Uint8Array> => caller.call(service, DefinedOperations.change, invocation);
+  if (encoded.length > MAX_REQUEST_BYTES.read) return change();
+  return caller
+    .call(service, DefinedOperations.read, invocation)
+    .catch((error: ClusterError) => (error.code === NOT_HERE ? change() : Promise.reject(error)));
+}
+
+const NEWER_RELEASE = 'an Idempotency-Key needs a release after 0.4.0 on all nodes';
+
+/** Nodes refuse an operation of the protocol by its number, and one of a service by its name. */
+function explainRelease(error: ClusterError): never {
+  if (error.code !== 'NOT_SUPPORTED' || !/^(the node does not know |a node lacked )?operation \d/.test(error.message))
+    throw error;
+  throw new ClusterError(error.code, `${NEWER_RELEASE}: ${error.message}`);
+}
+
+function unknownOperation(error: ClusterError): never {
+  if (error.code !== 'NOT_SUPPORTED' || error.message.startsWith(NEWER_RELEASE)) throw error;
+  throw new ClusterError('NO_SUCH_OPERATION', error.message);
+}
+
+function entryOf({ key, value, revision }: Item): object {
+  return { key, ...jsonOf('value', value), revision };
+}
+
+/** Bytes get a member of their own, so that no JSON value is mistaken for them. */
+function jsonOf(member: string, encoded: Uint8Array): object {
+  const value = decodeOptional(encoded);
+  return value instanceof Uint8Array ? { base64: Buffer.from(value).toString('base64') } : { [member]: value ?? null };
+}
