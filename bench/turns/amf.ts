@@ -78,7 +78,7 @@ export const amf: Scenario = {
       row('editable, settled, inspect, inspected, move; the requests of a command, 10 times', () =>
         times(10, async (i) => {
           await one.call(Amf.editable);
-          await one.call(Amf.inspect, { agents: [] });
+          await one.call(Amf.inspect, { agents: [], checks: [] });
           const unit = `safSu=n2,safSg=a${i},safApp=a${i}`;
           await ignored(one.call(Amf.move, { instance: `safSi=a${i},safApp=a${i}`, unit }));
           await one.call(Amf.settled, { application: `safApp=a${i}` });

@@ -1,12 +1,19 @@
-import { AgentRunner, OcfCode, parseResourceAgent, readAgentMetadata } from 'chorale/sdk/agents';
+import {
+  AgentRunner,
+  OcfCode,
+  hasSucceeded,
+  parseResourceAgent,
+  readAgentMetadata,
+  resourceStateOf,
+} from 'chorale/sdk/agents';
 import type { AgentMetadata, ResourceAgent } from 'chorale/sdk/agents';
 import type { Files, PluginContext, Processes, ReplyTo, Timer } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
-import type { AgentFindings, Inspected, NodeFindings } from './messages.proto.js';
+import type { AgentFindings, Check, Inspect, Inspected, NodeFindings } from './messages.proto.js';
 import { isRecording } from './nodelist.js';
 import type { OwnFile } from './storage/own-file.js';
 
-const MAX_AGENTS = 64;
+export const MAX_AGENTS = 64;
 const PROBE_MS = 20_000;
 /** Above the timeouts of the agents. */
 const ANSWER_MS = 60_000;
@@ -25,7 +32,7 @@ interface Pending extends ReplyTo {
   readonly timer: Timer;
 }
 
-/** Has every member read the metadata of agents, and collects the answers on the client's node. It changes no replicated state. */
+/** Has every member examine agents and resources, and collects the answers on the client's node. It changes no replicated state. */
 export class Inspection {
   private readonly runner: AgentRunner;
   private readonly pending = new Set<Pending>();
@@ -38,23 +45,26 @@ export class Inspection {
   }
 
   /** Throws an SaError for an invalid name. */
-  delivered(names: readonly string[], { owner, call }: ReplyTo): void {
-    if (names.length > MAX_AGENTS) throw new SaError('ERR_INVALID_PARAM', `give at most ${MAX_AGENTS} agents`);
-    const agents = names.map(agentOf);
+  delivered({ agents, checks }: Inspect, { owner, call }: ReplyTo): void {
+    if (agents.length + checks.length > MAX_AGENTS)
+      throw new SaError('ERR_INVALID_PARAM', `give at most ${MAX_AGENTS} agents`);
+    const inspected = agents.map(agentOf);
+    const checked = checks.map(({ agent }) => agentOf(agent));
     if (this.dependencies.isLocal(owner)) this.await({ owner, call });
-    const found = new Map<ResourceAgent, AgentFindings>();
+    const found = { agents: new Array<AgentFindings>(agents.length), objections: checks.map(() => '') };
+    let left = agents.length + checks.length + 1;
     const announceIfComplete = (): void => {
-      if (found.size < agents.length) return;
-      const findings = { ...this.ownFindings, agents: agents.map((agent) => found.get(agent)!) };
-      this.dependencies.announce({ owner, call, findings });
+      if (--left === 0) this.dependencies.announce({ owner, call, findings: { ...this.ownFindings, ...found } });
     };
-    for (const agent of agents) {
-      this.inspect(agent, (findings) => {
-        found.set(agent, findings);
+    const into =
+      <T>(results: T[], at: number) =>
+      (result: T): void => {
+        results[at] = result;
         announceIfComplete();
-      });
-    }
-    if (agents.length === 0) announceIfComplete();
+      };
+    inspected.forEach((agent, at) => this.inspect(agent, into(found.agents, at)));
+    checked.forEach((agent, at) => this.check(agent, checks[at]!, into(found.objections, at)));
+    announceIfComplete();
   }
 
   answered(node: number, { owner, call, findings }: Inspected): void {
@@ -86,7 +96,7 @@ export class Inspection {
     this.dependencies.answer(pending, result);
   }
 
-  private get ownFindings(): Omit<NodeFindings, 'agents'> {
+  private get ownFindings(): Omit<NodeFindings, 'agents' | 'objections'> {
     const { context } = this;
     const file = this.dependencies.ownFile.current?.file;
     const hasSection = file === context.capability<Files>('files').configuration;
@@ -97,8 +107,24 @@ export class Inspection {
   private inspect(agent: ResourceAgent, done: (findings: AgentFindings) => void): void {
     if (agent.kind === 'ocf') return readAgentMetadata(this.runner, agent, (result) => done(findingsOf(result)));
     this.runner.run({ agent, instance: 'inspection', action: 'monitor', timeoutMs: PROBE_MS }, ({ code, text }) =>
-      done({ ...(code === OcfCode.NotInstalled && { problem: text }), parameters: [] }),
+      done({ ...(code === OcfCode.NotInstalled && { problem: text }), parameters: [], canValidate: false }),
     );
+  }
+
+  private check(agent: ResourceAgent, check: Check, done: (objection: string) => void): void {
+    const { machine, nodeId } = this.context;
+    const { hosts, isProbe } = check;
+    const isHost = hosts.includes(machine.name) || hosts.includes(`${nodeId}`);
+    if (isHost === isProbe) return done('');
+    const parameters = Object.fromEntries(check.parameters.map(({ name, value }) => [name, value]));
+    const action = isProbe ? 'monitor' : 'validate-all';
+    this.runner.run({ agent, instance: 'inspection', action, parameters, timeoutMs: PROBE_MS }, (result) => {
+      // A node that is not meant to run a resource often lacks its programs, so an error there counts for nothing.
+      const objects = isProbe
+        ? hasSucceeded(action, result) || resourceStateOf(result) === 'partial'
+        : result.code !== OcfCode.Success && result.code !== OcfCode.Unimplemented;
+      done(objects ? result.text : '');
+    });
   }
 }
 
@@ -111,12 +137,14 @@ function agentOf(name: string): ResourceAgent {
 }
 
 export function findingsOf(metadata: AgentMetadata | Error): AgentFindings {
-  if (metadata instanceof Error) return { problem: metadata.message, parameters: [] };
+  if (metadata instanceof Error) return { problem: metadata.message, parameters: [], canValidate: false };
   return {
     parameters: metadata.parameters.map((one) => ({
       ...one,
       isRequired: one.required && !one.default,
       isUnique: one.unique,
+      ...(one.default !== undefined && { defaultValue: one.default }),
     })),
+    canValidate: metadata.actions.some(({ name }) => name === 'validate-all'),
   };
 }

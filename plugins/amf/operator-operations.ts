@@ -73,9 +73,9 @@ export function serveOperators(dependencies: Dependencies): void {
     settle();
     return LATER;
   });
-  serve(Operations.inspect, ({ agents }, context) => {
+  serve(Operations.inspect, (request, context) => {
     assertUpgraded(dependencies);
-    inspection.delivered(agents, context);
+    inspection.delivered(request, context);
     return LATER;
   });
 }

@@ -1,11 +1,12 @@
 // @slow
 // @needs /usr/lib/ocf/resource.d/heartbeat/Dummy
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { TestCluster } from './processes.js';
 
 const DUMMY = 'ocf:heartbeat:Dummy';
+const PGSQL = 'ocf:heartbeat:pgsql';
 
 describe("cli: chorale amf add, with Debian's agent", function () {
   this.timeout(180_000);
@@ -41,5 +42,58 @@ describe("cli: chorale amf add, with Debian's agent", function () {
     expect([path('a'), path('b')].map(existsSync)).to.deep.equal([false, true]);
     expect((await amf('remove', 'shop')).code).to.equal(0);
     expect(existsSync(path('b'))).to.equal(false);
+  });
+});
+
+// The nodes share this machine's files, so each of them finds a Dummy whose state file exists.
+describe('cli: the checks before a change of AMF, on two nodes', function () {
+  this.timeout(180_000);
+  let cluster: TestCluster;
+  const path = (name: string): string => join(cluster.directory, name);
+  const amf = (...words: string[]) => cluster.command(1, 'amf', ...words);
+
+  before(async () => {
+    cluster = await TestCluster.make({ nodes: 2, services: ['chorale/amf'] });
+    await cluster.formed();
+  });
+  after(() => cluster.close());
+
+  it('names the parameter for a missing program, and where that program is', async () => {
+    const { code, stderr } = await amf('add', 'db', PGSQL, 'pgdata=/none', 'pgctl=/none/env');
+    expect(stderr).to.match(
+      /n1, n2: \S+ needs the program \/none\/env, which is missing: give it pgctl=\/usr\/bin\/env/,
+    );
+    expect(code).to.equal(1);
+  });
+
+  it("refuses what the agent's validation rejects, unless an earlier component could provide it", async () => {
+    const database = [PGSQL, 'pgdata=/none', 'pgctl=/bin/true', 'psql=/bin/true', '--dry-run'];
+    expect((await amf('add', 'db', ...database)).stderr).to.match(/n1, n2: .*\/none\/postgresql.conf doesn't exist/);
+    expect((await amf('add', 'db', DUMMY, ...database)).code).to.equal(0);
+  });
+
+  it('refuses a first start while the resource is active on a node that would not be probed', async () => {
+    const parameters = { state: path('stray') };
+    const components = { one: { agent: DUMMY, parameters } };
+    writeFileSync(path('stray'), '');
+    writeFileSync(path('in.json'), JSON.stringify({ applications: { shop: { nodes: ['n1'], components } } }));
+    const add = ['add', 'shop', '--nodes', 'n1', DUMMY, `state=${path('stray')}`];
+    for (const words of [add, ['load', path('in.json')]])
+      expect((await amf(...words)).stderr).to.match(/n2: \w+ is active there, outside the nodes of shop/);
+    rmSync(path('stray'));
+    expect((await amf(...add)).stdout).to.include('shop runs on n1.');
+    expect((await amf('set', 'shop', 'fake=1')).stdout).to.include('shop runs on n1.');
+  });
+
+  it('knows a resource of another application by another spelling of its path', async () => {
+    const { stderr } = await amf('add', 'other', DUMMY, `state=${cluster.directory}//./stray`);
+    expect(stderr).to.include(`application shop has ${DUMMY} with the same state already`);
+  });
+
+  it('moves and locks an application that the command before is still starting or stopping', async () => {
+    await amf('add', 'slow', '--no-wait', 'ocf:heartbeat:Delay', 'startdelay=1', 'stopdelay=1', 'mondelay=0');
+    expect((await amf('move', 'slow')).stdout).to.include('slow runs on n2.');
+    await amf('set', 'slow', '--no-wait', 'stopdelay=0');
+    expect((await amf('lock', 'safApp=slow')).stdout).to.include('safApp=slow is locked');
   });
 });

@@ -1,19 +1,22 @@
 import { done, followService, printable, withJson, withService } from 'chorale/sdk/cli';
 import type { Command, CommandContext, JsonOption } from 'chorale/sdk/cli';
-import { maskedValue } from 'chorale/sdk/engine';
+import { maskedValue, secretsIn } from 'chorale/sdk/engine';
 import { Document } from '../configuration/document.js';
 import { ALL_NODES } from '../configuration/short-forms.js';
 import type { NodeFindings } from '../messages.proto.js';
 import { without } from '../model/records.js';
 import { Operations } from '../operations.js';
 import { isSameJson } from '../reconfiguration.js';
+import { validationProblems } from './checks.js';
 import { editConfiguration } from './edit.js';
 import type { Current, Edit, EditOptions } from './edit.js';
 import { shortOf } from './names.js';
 import { openAmf, retried } from './open.js';
+import type { OpenAmf } from './open.js';
 import { applicationIn, nodesOf, reasonOf, unitsOf, untilGone, untilRunning } from './outcome.js';
-import { inspectHere, isLoaded, loadForGood } from './service.js';
-import { clausesOf, duplicatesOf, failed, problemsOf, resourcesOf, stackOf, usage } from './stack.js';
+import type { Application } from './outcome.js';
+import { inspectHere, isLoaded, loadForGood, validateHere } from './service.js';
+import { clausesOf, duplicatesOf, failed, problemsOf, refuse, resourcesOf, stackOf, usage } from './stack.js';
 import type { Resource } from './stack.js';
 
 interface AddOptions extends EditOptions {
@@ -32,7 +35,7 @@ export function addApplicationCommands(amf: Command, context: CommandContext): v
     withJson(amf.command(name).summary(summary).description(description).argument('<name>', 'the application'))
       .option('--dry-run', 'only check the change, and say what would start, stop or restart')
       .option('--no-wait', 'return when the change is stored');
-  const FORCE = "ignore the agents' metadata, and the same resource in another application";
+  const FORCE = 'skip the checks of agents, parameters and resources that exist already';
   editing(
     'add',
     'make a stack of agents highly available',
@@ -71,7 +74,9 @@ async function add(name: string, words: string[], options: AddOptions, context: 
     throw usage("give the application's name first: up to 100 letters, digits, dots, dashes or underscores");
   const resources = stackOf(words);
   if (options.dryRun && !(await isLoaded(context))) {
-    refuse(problemsOf(resources, await inspectHere(resources.map(({ agent }) => agent))), options);
+    const findings = await inspectHere(resources.map(({ agent }) => agent));
+    refuse(problemsOf(resources, [findings]), options);
+    refuse(await validationProblems(resources, findings.agents, [], validateHere), options);
     const lines = [
       ...summaryOf(name, resources),
       'AMF would be loaded. Without it, only this node has checked the agents.',
@@ -98,7 +103,7 @@ async function added(name: string, resources: Resource[], options: AddOptions, c
   const unknown = chosen?.find((node, at) => !all.includes(node) || chosen.indexOf(node) < at);
   if (unknown !== undefined || chosen?.length === 0) throw usage(`--nodes takes some of ${all.join(',')}, each once`);
   const nodes = chosen ?? candidates;
-  const warnings = await check(name, resources, nodes, options, current);
+  const warnings = await check(name, resources, resources, nodes, options, current);
   const risky = unfenced.filter((node) => (chosen ?? all).includes(node));
   if (unfenced.length === all.length) warnings.push(NO_FENCING);
   else if (risky.length > 0) {
@@ -121,7 +126,6 @@ async function added(name: string, resources: Resource[], options: AddOptions, c
     document: document.with(['applications', name], application),
     summary: summaryOf(name, resources),
     warnings,
-    resources,
   };
 }
 
@@ -150,10 +154,12 @@ async function set(name: string, words: string[], options: EditOptions, current:
     }
   }
   if (changed.size === 0) return { document: current.document, summary: ['No parameter differs.'] };
-  const resources = [...changed].map(([resource, parameters]) => ({ ...resource, parameters }));
+  const stack = before.map((one) => (changed.has(one) ? { ...one, parameters: changed.get(one)! } : one));
+  const resources = stack.filter((one) => !before.includes(one));
   const [group] = current.configuration.applications.find((one) => one.name === name)!.groups;
   const warnings = await check(
     name,
+    stack,
     resources,
     group!.units.map(({ node }) => node),
     options,
@@ -164,7 +170,7 @@ async function set(name: string, words: string[], options: EditOptions, current:
       edited.with(['applications', name, 'components', own, 'parameters'], parameters),
     current.document,
   );
-  return { document, summary, warnings, resources };
+  return { document, summary, warnings };
 }
 
 /** The component that is named, or else the one that has this parameter: set, or only in its metadata. */
@@ -204,27 +210,37 @@ function noApplication(name: string, known: readonly string[]): never {
   throw failed(printable(`there is no application "${name}"; there are ${known.join(', ') || 'none'}`));
 }
 
-/** Throws if the resources cannot run on one of these nodes. Returns the warnings. */
+/** Throws if the changed resources of a stack cannot run on one of these nodes. Returns the warnings. */
 async function check(
   name: string,
-  resources: readonly Resource[],
+  stack: readonly Resource[],
+  changed: readonly Resource[],
   nodes: readonly string[],
   options: EditOptions,
   current: Current,
 ): Promise<string[]> {
-  const members = await current.inspect(resources.map(({ agent }) => agent));
+  const members = await current.inspect(stack.map(({ agent }) => agent));
+  assertNotRecorded(changed, members);
   const hosts = nodes.map((node) => current.configuration.nodes.find((one) => one.name === node)?.host ?? node);
   const findings = members.filter(({ node }) => hosts.includes(node));
   const others = resourcesOf(current.configuration);
   others.delete(name);
-  refuse([...problemsOf(resources, findings), ...duplicatesOf(resources, others, findings)], options);
+  const ofChanged = findings.map((one) => ({ ...one, agents: changed.map((it) => one.agents[stack.indexOf(it)]!) }));
+  refuse([...problemsOf(changed, ofChanged), ...duplicatesOf(changed, others, ofChanged)], options);
+  if (!options.force && findings.length > 0) {
+    const isChanged = (resource: Resource): boolean => changed.includes(resource);
+    refuse(await validationProblems(stack, findings[0]!.agents, hosts, current.runChecks, isChanged), options);
+  }
   const absent = hosts.filter((host) => !members.some(({ node }) => node === host));
   return absent.length === 0 ? [] : [`${absent.join(', ')} is down or lacks AMF, and has not checked the agents`];
 }
 
-function refuse(problems: readonly string[], { force }: EditOptions): void {
-  if (problems.length > 0 && !force)
-    throw failed([...problems.map(printable), 'Nothing was changed. --force skips these checks.'].join('\n'));
+function assertNotRecorded(resources: readonly Resource[], members: readonly NodeFindings[]): void {
+  const recording = members.flatMap(({ node, isRecording }) => (isRecording ? node : [])).join(', ');
+  const values = resources.flatMap(({ parameters }) => Object.entries(parameters));
+  const [secret] = values.find(([key, value]) => secretsIn(key, value).length > 0) ?? [];
+  if (secret !== undefined && recording !== '')
+    throw failed(`${secret} has a password, which ${recording} would record: remove system.flight_recorder first`);
 }
 
 async function move(
@@ -235,20 +251,18 @@ async function move(
 ): Promise<void> {
   const { io, daemon } = context;
   await followService(daemon(), openAmf, async (amf) => {
-    const tree = await amf.tree();
-    const application =
-      applicationIn(tree, name) ?? noApplication(name, tree.applications?.map((one) => shortOf(one.name)) ?? []);
-    const [instance] = application.instances;
-    if (instance === undefined || application.groups.length > 1)
-      throw failed(`${name} does not have exactly one SG with work: move its SIs with "chorale amf swap"`);
+    await movableOf(amf, name);
+    // An earlier command may still be starting or moving it.
+    await untilRunning(amf, name, context);
+    const application = await movableOf(amf, name);
+    const instance = application.instances[0]!;
     const [from] = nodesOf(application);
     if (from === undefined) throw failed(`${name} does not run: see "chorale status"`);
     const units = unitsOf(application);
-    const target = units.find((unit) =>
-      node === undefined ? unit.name === instance.standby[0] : shortOf(unit.node) === node,
-    );
     const usable = units.flatMap((unit) => (unit.readiness === 'IN_SERVICE' ? shortOf(unit.node) : []));
-    const to = target && shortOf(target.node);
+    const standby = units.find((unit) => unit.name === instance.standby[0]);
+    const to = node ?? (standby ? shortOf(standby.node) : usable.find((one) => one !== from));
+    const target = units.find((unit) => shortOf(unit.node) === to);
     if (to === undefined || !usable.includes(to)) {
       const what = node === undefined ? 'has no standby' : `cannot run on ${printable(node)} now`;
       throw failed(`${name} ${what}; it can run on ${usable.join(', ')}: see "chorale amf"`);
@@ -260,9 +274,18 @@ async function move(
     const text = await untilRunning(amf, name, context);
     const after = applicationIn(await amf.tree(), name);
     if (after !== undefined && !nodesOf(after).includes(to))
-      throw failed(`${name} has not started on ${to}: ${reasonOf(after)}\n${text}`);
+      throw failed(`${name} has not started on ${to}, or was moved again: ${reasonOf(after)}\n${text}`);
     done(io, options, text, { name, node: to });
   });
+}
+
+async function movableOf(amf: OpenAmf, name: string): Promise<Application> {
+  const tree = await amf.tree();
+  const application =
+    applicationIn(tree, name) ?? noApplication(name, tree.applications?.map((one) => shortOf(one.name)) ?? []);
+  if (application.instances.length === 0 || application.groups.length > 1)
+    throw failed(`${name} does not have exactly one SG with work: move its SIs with "chorale amf swap"`);
+  return application;
 }
 
 async function exportFile(

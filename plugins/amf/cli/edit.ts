@@ -1,15 +1,15 @@
 import { done, followService, printable } from 'chorale/sdk/cli';
 import type { CommandContext, JsonOption } from 'chorale/sdk/cli';
-import { secretsIn } from 'chorale/sdk/engine';
 import { Document } from '../configuration/document.js';
 import { readForNodes } from '../configuration/index.js';
 import type { ClusterConfiguration } from '../configuration/types.js';
 import type { Editable, NodeFindings } from '../messages.proto.js';
 import { Operations } from '../operations.js';
+import { activeElsewhere } from './checks.js';
+import type { RunChecks } from './checks.js';
 import { openAmf, retried } from './open.js';
 import type { OpenAmf } from './open.js';
-import { failed } from './stack.js';
-import type { Resource } from './stack.js';
+import { failed, refuse } from './stack.js';
 
 /** The name of a configuration that a command has edited, in messages. */
 const FILE = 'the stored configuration';
@@ -26,6 +26,7 @@ export interface Current extends Editable {
   readonly configuration: ClusterConfiguration;
   /** Asks every member about these agents. */
   inspect(agents: readonly string[]): Promise<NodeFindings[]>;
+  readonly runChecks: RunChecks;
 }
 
 export interface Edit {
@@ -33,8 +34,6 @@ export interface Edit {
   /** One line for each difference, without passwords. */
   readonly summary: readonly string[];
   readonly warnings?: readonly string[];
-  /** The components that it adds or changes. */
-  readonly resources?: readonly Resource[];
 }
 
 /**
@@ -57,7 +56,8 @@ export async function editConfiguration(
       const { edit, plan, notes } = await retried(async () => {
         const current = await currentOf(amf, inspect);
         const edit = await change(current);
-        const notes = checkMembers(edit, await inspect([]));
+        const notes = checkMembers(await inspect([]));
+        if (!options.force) await assertInactiveElsewhere(amf, current, edit.document.text, FILE);
         const source = { file: FILE, text: edit.document.text, base: current.version };
         return {
           edit,
@@ -88,7 +88,20 @@ async function currentOf(amf: OpenAmf, inspect: Current['inspect']): Promise<Cur
   const editable = await amf.perform(Operations.editable, {});
   if (!editable.hasQuorum) throw failed('this node has no quorum: see "chorale status"');
   const document = Document.of(editable.text, editable.file);
-  return { ...editable, document, configuration: readForNodes(document.text, FILE, editable.candidates), inspect };
+  const configuration = readForNodes(document.text, FILE, editable.candidates);
+  return { ...editable, document, configuration, inspect, runChecks: checker(amf) };
+}
+
+/** Throws if a resource that this text adds is active on a node that AMF would not probe. */
+export async function assertInactiveElsewhere(amf: OpenAmf, current: Editable, text: string, file: string) {
+  const { candidates, unfenced } = current;
+  const before = current.text === '' ? undefined : readForNodes(current.text, current.file, candidates);
+  const next = readForNodes(text, file, candidates);
+  refuse(await activeElsewhere(before, next, [...candidates, ...unfenced], checker(amf), inspector(amf)), {});
+}
+
+function checker(amf: OpenAmf): RunChecks {
+  return async (checks) => (await amf.perform(Operations.inspect, { agents: [], checks })).nodes;
 }
 
 /** Asks once for each list of agents. */
@@ -96,28 +109,21 @@ function inspector(amf: OpenAmf): Current['inspect'] {
   const known = new Map<string, NodeFindings[]>();
   return async (agents) => {
     const key = agents.join(' ');
-    if (!known.has(key)) known.set(key, (await amf.perform(Operations.inspect, { agents: [...agents] })).nodes);
+    if (!known.has(key))
+      known.set(key, (await amf.perform(Operations.inspect, { agents: [...agents], checks: [] })).nodes);
     return known.get(key)!;
   };
 }
 
 /** Returns the warnings about the members' own files. Throws if the change must not be sent. */
-function checkMembers({ resources = [] }: Edit, members: readonly NodeFindings[]): string[] {
+function checkMembers(members: readonly NodeFindings[]): string[] {
   const namesOf = (has: (member: NodeFindings) => unknown): string =>
     members.flatMap((member) => (has(member) ? member.node : [])).join(', ');
-  const [sections, recording, files] = [
-    namesOf((it) => it.hasSection),
-    namesOf((it) => it.isRecording),
-    namesOf((it) => it.file),
-  ];
+  const [sections, files] = [namesOf((it) => it.hasSection), namesOf((it) => it.file)];
   if (sections !== '') {
     const remedy = 'edit and push that section, or delete it: the stored applications stay';
     throw failed(`corosync.conf has an "amf" section on ${sections}, whose next change would undo this one: ${remedy}`);
   }
-  const values = resources.flatMap(({ parameters }) => Object.entries(parameters));
-  const [secret] = values.find(([key, value]) => secretsIn(key, value).length > 0) ?? [];
-  if (secret !== undefined && recording !== '')
-    throw failed(`${secret} has a password, which ${recording} would record: remove system.flight_recorder first`);
   if (files === '') return [];
   const remedy = 'delete it, or replace it with the output of "chorale amf export --passwords"';
   return [

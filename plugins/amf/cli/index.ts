@@ -2,18 +2,26 @@ import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { countOption, done, show, withExamples, withJson, withService } from 'chorale/sdk/cli';
 import type { Command, CommandContext, CommandFamily, CountOption, JsonOption } from 'chorale/sdk/cli';
+import { usesAgents } from '../configuration/agents.js';
 import { Document } from '../configuration/document.js';
 import { checkConfiguration, readConfiguration } from '../configuration/index.js';
 import { hasMaskedPassword } from '../configuration/masks.js';
 import { AdminOperation, configurationSchema } from '../index.js';
+import type { Editable } from '../messages.proto.js';
 import { Operations } from '../operations.js';
 import { addApplicationCommands } from './applications.js';
-import { notStored } from './edit.js';
+import { assertInactiveElsewhere, notStored } from './edit.js';
 import { entityOf } from './names.js';
-import { openAmf } from './open.js';
+import { openAmf, retried } from './open.js';
 import type { OpenAmf } from './open.js';
 import { treeLines } from './tree-lines.js';
 import { watchAmf } from './watch.js';
+
+interface LoadOptions extends JsonOption {
+  readonly preview?: true;
+  readonly dryRun?: true;
+  readonly force?: true;
+}
 
 const POLL_MS = 50;
 const NAME = 'as "safSu=a,safSg=web,safApp=shop", or the end of its path: "web/a" or "a"';
@@ -103,7 +111,7 @@ function addOperations(amf: Command, { io, daemon }: CommandContext): void {
         const entity = await withService(daemon(), open, async (amf) => {
           const found = entityOf(await amf.tree(), text, kind);
           await amf.follow();
-          warn(io, await amf.perform(Operations.administer, { operation, name: found }));
+          warn(io, await retried(() => amf.perform(Operations.administer, { operation, name: found })));
           while (!(await amf.isDone(operation, found))) await sleep(POLL_MS);
           return found;
         });
@@ -124,13 +132,15 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
       )
       .argument('<file>', 'the configuration')
       .option('--dry-run', 'only show the planned changes')
-      .option('--preview', 'the same as --dry-run'),
-  ).action(async (file: string, options: JsonOption & { readonly preview?: true; readonly dryRun?: true }) => {
+      .option('--preview', 'the same as --dry-run')
+      .option('--force', 'go on although a new resource is active on a node that is not configured to run it'),
+  ).action(async (file: string, options: LoadOptions) => {
     const preview = options.preview ?? options.dryRun;
     const text = await readFile(file, 'utf8');
-    const plan = await withService(daemon(), openAmf, async (amf) =>
-      amf.perform(preview ? Operations.preview : Operations.configure, await sourceOf(amf, text, file)),
-    );
+    const plan = await withService(daemon(), openAmf, async (amf) => {
+      const source = await sourceOf(amf, text, file, options);
+      return amf.perform(preview ? Operations.preview : Operations.configure, source);
+    });
     warn(io, plan);
     show(io, options, { done: !preview, changes: plan.lines }, () => plan.lines.join('\n'));
   });
@@ -160,11 +170,17 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
 }
 
 /** Throws if the file is invalid, so that it costs the daemons no time. */
-async function sourceOf(amf: OpenAmf, text: string, file: string) {
-  readConfiguration(text, file);
-  if (!hasMaskedPassword(text)) return { file, text };
-  const current = await amf.perform(Operations.editable, {});
-  return { file, text: Document.of(text, file).withPasswordsOf(Document.of(current.text, current.file), file).text };
+async function sourceOf(amf: OpenAmf, text: string, file: string, { force }: LoadOptions) {
+  const hasAgents = usesAgents(readConfiguration(text, file));
+  const editable = (): Promise<Editable> => amf.perform(Operations.editable, {});
+  if (hasMaskedPassword(text)) {
+    const current = await editable();
+    text = Document.of(text, file).withPasswordsOf(Document.of(current.text, current.file), file).text;
+  }
+  // The configuration in use is not known beside an earlier release, or without quorum. A load must work there too.
+  const current = hasAgents && !force ? await editable().catch(() => undefined) : undefined;
+  if (current?.hasQuorum) await retried(() => assertInactiveElsewhere(amf, current, text, file));
+  return { file, text };
 }
 
 function warn(io: CommandContext['io'], reply: Parameters<typeof notStored>[0]): void {

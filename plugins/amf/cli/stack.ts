@@ -1,5 +1,6 @@
+import { posix } from 'node:path';
 import { parseResourceAgent } from 'chorale/sdk/agents';
-import { CommandError, CommandExit, messageOf } from 'chorale/sdk/cli';
+import { CommandError, CommandExit, messageOf, printable } from 'chorale/sdk/cli';
 import type { ClusterConfiguration } from '../configuration/types.js';
 import type { NodeFindings, Parameter } from '../messages.proto.js';
 
@@ -77,17 +78,27 @@ export function resourcesOf({ applications }: ClusterConfiguration): Map<string,
   );
 }
 
-/** Each problem once, with the nodes that have it. `findings` are for these resources, in their order. */
+/** What the agents' metadata objects to. `findings` are for these resources, in their order. */
 export function problemsOf(resources: readonly Resource[], findings: readonly NodeFindings[]): string[] {
-  const nodes = new Map<string, string[]>();
-  for (const { node, agents } of findings) {
-    const problems = resources.flatMap((resource, at) => {
+  const problemsOn = ({ agents }: NodeFindings): string[] =>
+    resources.flatMap((resource, at) => {
       const { problem, parameters } = agents[at]!;
       return problem === undefined ? parameterProblems(resource, parameters) : `${resource.agent}: ${problem}`;
     });
-    for (const problem of new Set(problems)) nodes.set(problem, [...(nodes.get(problem) ?? []), node]);
-  }
-  return [...nodes].map(([problem, names]) => `${names.join(', ')}: ${problem}`);
+  return byNodes(findings.flatMap((one) => problemsOn(one).map((problem) => [one.node, problem] as const)));
+}
+
+/** Each problem once, after the nodes that have it. */
+export function byNodes(problems: readonly (readonly [node: string, problem: string])[]): string[] {
+  const nodes = new Map<string, Set<string>>();
+  for (const [node, problem] of problems) nodes.set(problem, (nodes.get(problem) ?? new Set<string>()).add(node));
+  return [...nodes].map(([problem, names]) => `${[...names].join(', ')}: ${problem}`);
+}
+
+/** Throws if there are problems, unless the operator has given --force. */
+export function refuse(problems: readonly string[], { force }: { readonly force?: true }): void {
+  if (problems.length > 0 && !force)
+    throw failed([...problems.map(printable), 'Nothing was changed. --force skips these checks.'].join('\n'));
 }
 
 /** It quotes no value, which could be a password. */
@@ -109,15 +120,25 @@ export function duplicatesOf(
   others: ReadonlyMap<string, readonly Resource[]>,
   [findings]: readonly NodeFindings[],
 ): string[] {
-  return resources.flatMap(({ agent, parameters }, at) => {
-    const known = findings?.agents[at]?.parameters ?? [];
-    const unique = known.filter(({ name, isUnique }) => isUnique && parameters[name]).map(({ name }) => name);
-    const identifying = [...unique, ...Object.keys(parameters).filter((name) => IDENTIFYING.includes(name))];
+  return resources.flatMap((resource, at) => {
+    const { agent } = resource;
+    const identifying = identifyingOf(resource, findings?.agents[at]?.parameters ?? []);
     // Without such parameters, an OCF agent tells its resources apart by their names.
     if (agent.startsWith('ocf:') && identifying.length === 0) return [];
-    const isSame = (other: Resource): boolean =>
-      other.agent === agent && identifying.every((name) => other.parameters[name] === parameters[name]);
-    const what = identifying.length === 0 ? agent : `${agent} with the same ${[...new Set(identifying)].join(' and ')}`;
-    return [...others].flatMap(([name, own]) => (own.some(isSame) ? `application ${name} has ${what} already` : []));
+    const what = identifying.length === 0 ? agent : `${agent} with the same ${identifying.join(' and ')}`;
+    const hasIt = (own: readonly Resource[]): boolean => own.some((one) => isSameResource(resource, one, identifying));
+    return [...others].flatMap(([name, own]) => (hasIt(own) ? `application ${name} has ${what} already` : []));
   });
+}
+
+/** The given parameters that tell a resource from others of its agent. */
+export function identifyingOf({ parameters }: Resource, known: readonly Parameter[]): string[] {
+  const isUnique = (key: string): boolean => known.some((one) => one.name === key && one.isUnique);
+  return Object.keys(parameters).filter((key) => IDENTIFYING.includes(key) || (parameters[key] && isUnique(key)));
+}
+
+export function isSameResource(one: Resource, other: Resource, identifying: readonly string[]): boolean {
+  const valueOf = ({ parameters }: Resource, key: string): string | undefined =>
+    parameters[key]?.startsWith('/') ? posix.resolve(parameters[key]) : parameters[key];
+  return one.agent === other.agent && identifying.every((key) => valueOf(one, key) === valueOf(other, key));
 }
