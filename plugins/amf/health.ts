@@ -15,7 +15,7 @@ export interface ApplicationHealth {
   readonly assignedInstances: number;
   readonly failures: number;
   readonly crashLooping: string[];
-  /** Those that AMF will not retry by itself. */
+  /** The failed components that AMF will not retry by itself. */
   readonly failed: string[];
   readonly withoutProxy: string[];
 }

@@ -1,5 +1,5 @@
 import { execFile, spawn } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { chmodSync, cpSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -21,7 +21,7 @@ export function blocksOf(page: string, heading: string): string[] {
   const text = readFileSync(resolve(import.meta.dirname, '../../docs/operating', page), 'utf8');
   const [, section] = text.split(new RegExp(`^#+ ${heading}\n`, 'm'));
   expect(section, `"${heading}" in ${page}`).not.to.equal(undefined);
-  const blocks = section!.split('\n## ')[0]!.matchAll(/^( *)```\n([^]*?)\n *```$/gm);
+  const blocks = section!.split('\n## ')[0]!.matchAll(/^( *)```(?:sh)?\n([^]*?)\n *```$/gm);
   return [...blocks].map(([, indent, block]) => block!.replaceAll(new RegExp(`^${indent}`, 'gm'), ''));
 }
 
@@ -29,6 +29,8 @@ export function blocksOf(page: string, heading: string): string[] {
 export class DebianHosts {
   /** The folder that the hosts have, read-only, as /mnt. */
   readonly files = mkdtempSync(join(tmpdir(), 'chorale-debian-'));
+  /** The folder that all hosts have as /srv, like a network file system. */
+  readonly shared = mkdtempSync(join(tmpdir(), 'chorale-shared-'));
   private readonly env: NodeJS.ProcessEnv;
 
   /** `root` returns the folder with their system; / is a copy of this machine's. `buildEnv` has variables for the package's build. */
@@ -37,8 +39,10 @@ export class DebianHosts {
     private readonly root = (): string => '/',
     private readonly buildEnv: NodeJS.ProcessEnv = {},
   ) {
+    chmodSync(this.shared, 0o755);
+    const folders = { DEBIAN_LAB_FILES: this.files, DEBIAN_LAB_SHARED: this.shared };
     // Compressing the runtime would take a minute.
-    this.env = { ...process.env, DEBIAN_LAB_FILES: this.files, DPKG_DEB_COMPRESSOR_TYPE: 'none', ...buildEnv };
+    this.env = { ...process.env, ...folders, DPKG_DEB_COMPRESSOR_TYPE: 'none', ...buildEnv };
   }
 
   /** Builds the Debian package from what `npm run build` has made, and boots the hosts; the package is in their /mnt. */
@@ -95,6 +99,16 @@ export class DebianHosts {
     await this.lab('stop', ...hosts.map(String));
   }
 
+  /** Unlike `powerOff`, it keeps their files for `restorePower`. */
+  async cutPower(...hosts: number[]): Promise<void> {
+    await this.lab('off', ...hosts.map(String));
+  }
+
+  /** Returns when they have begun to boot, with all enabled services. */
+  async restorePower(...hosts: number[]): Promise<void> {
+    await this.lab('on', ...hosts.map(String));
+  }
+
   /** Writes a file on a host; the text has no apostrophe. */
   async write(host: number, path: string, text: string): Promise<void> {
     await this.exec(host, `printf %s '${text}' > ${path}`);
@@ -145,7 +159,7 @@ export class DebianHosts {
   async close(): Promise<void> {
     await this.powerOff(...this.hosts);
     execFileSync(join(CHECKOUT, 'spec-tests/lab/netlab'), ['down']);
-    rmSync(this.files, { recursive: true });
+    for (const folder of [this.files, this.shared]) rmSync(folder, { recursive: true });
   }
 
   private lab(...words: string[]): Promise<{ stdout: string; stderr: string }> {

@@ -21,7 +21,7 @@ const ADDRESS_AGENT = /:(IPaddr2?|IPv6addr)$/;
 const MISSING_PROGRAM = /couldn't find command: (\S+)/;
 
 /**
- * What the agents object to on these hosts.
+ * The agents' objections to these resources on these hosts.
  * @param stack in the order of its start
  * @param metadata of the agents in `stack`
  * @param isChanged selects the resources to validate

@@ -78,7 +78,7 @@ export function resourcesOf({ applications }: ClusterConfiguration): Map<string,
   );
 }
 
-/** What the agents' metadata objects to. `findings` are for these resources, in their order. */
+/** The problems that the agents' metadata shows. `findings` are for these resources, in their order. */
 export function problemsOf(resources: readonly Resource[], findings: readonly NodeFindings[]): string[] {
   const problemsOn = ({ agents }: NodeFindings): string[] =>
     resources.flatMap((resource, at) => {
