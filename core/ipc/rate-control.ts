@@ -3,8 +3,11 @@ import { FlowControl } from '../protocol/libqb/layout.js';
 /** The fill level of the ring's send queue, with Corosync's thresholds. */
 export type QueueLevel = 'low' | 'good' | 'high' | 'critical';
 
-/** Served even during synchronization, because a quorum device must be able to vote then. */
-const SERVED_IN_SYNCHRONIZATION = 'votequorum';
+/**
+ * Synchronization waits for the quorum device's vote. corosync-qdevice reads cmap after a reload, which may load a plugin
+ * and so start a synchronization, and it cannot vote while that read blocks.
+ */
+const SERVED_IN_SYNCHRONIZATION: ReadonlySet<string> = new Set(['votequorum', 'cmap']);
 
 /** Its clients limit themselves, and must be able to renew their locks however busy the ring is. */
 const NEVER_LIMITED = 'coordination';
@@ -32,7 +35,7 @@ export class RateControl {
   valueFor(service: string): number {
     if (service === NEVER_LIMITED) return FlowControl.OPEN;
     if (this.level === 'critical') return FlowControl.LIMITED;
-    return this.synchronizing && service !== SERVED_IN_SYNCHRONIZATION ? FlowControl.LIMITED : FlowControl.OPEN;
+    return this.synchronizing && !SERVED_IN_SYNCHRONIZATION.has(service) ? FlowControl.LIMITED : FlowControl.OPEN;
   }
 
   get budget(): number {

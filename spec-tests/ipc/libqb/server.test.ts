@@ -243,6 +243,11 @@ describe("libqb's server", function () {
     expect(u32(await cpg.response(), 24)).to.equal(1);
   });
 
+  it('serves cmap during synchronization, which would otherwise wait for a quorum device that waits for cmap', () => {
+    const rate = Object.assign(new RateControl(), { synchronizing: true });
+    expect(['cmap', 'cfg'].map((service) => rate.valueFor(service))).to.deep.equal([0, 2]);
+  });
+
   it('tells all clients to wait while the queue to the ring is critical', async () => {
     const client = await connect('votequorum');
     fixture.ring.used = 80;
