@@ -113,6 +113,7 @@ describe('management: init, join, node and config push on real daemons', () => {
     expect(code, stderr).to.equal(0);
     ({ tokens } = JSON.parse(stdout) as { tokens: string[] });
     expect(tokens).to.have.length(2);
+    expect(stdout).to.match(/Leases are on \(host_timeout: 20000\).* over 10000 ms .*VM snapshots/);
     expect(statSync(join(directory, 'n1/authkey')).mode & 0o777).to.equal(0o400);
     expect(readdirSync(join(directory, 'n1')).join()).to.match(/corosync\.conf\..*\.bak/);
     expect(existsSync(join(directory, 'n1/state/old.durable'))).to.equal(false);

@@ -24,7 +24,8 @@ export function addSetupCommands(program: Command, context: CommandContext, open
     .description(
       'Writes the configuration and the key of a new encrypted cluster, starts the daemon, and prints the commands with which ' +
         'other hosts join. Under systemd it enables and starts the unit; with --config or --instance, or without systemd, it ' +
-        'starts choraled in the background.',
+        'starts choraled in the background. It turns leases on (host_timeout: 500), which do not suit VM snapshots, live ' +
+        'migration or a network that pauses.',
     )
     .argument('[cluster]', 'the name of the cluster', 'chorale')
     .option('--link <address>', "this host's address; repeat it for each further link (default: its only one)", collect)

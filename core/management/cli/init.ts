@@ -53,11 +53,22 @@ export async function init(
     const invitation = options.start ? await invite(node, options) : undefined;
     const created = `Created the cluster ${cluster}, with ${node.name} (${links.join(', ')}) as node 1.`;
     const next = invitation === undefined ? '"chorale node token" prints a join command.' : invitationText(invitation);
-    done(context.io, options, `${created}\n${next}`, { cluster, nodeId: 1, name: node.name, links, ...invitation });
+    const lines = [created, ...leaseNotice(config.totem.hostTimeoutMs, node.file), next];
+    done(context.io, options, lines.join('\n'), { cluster, nodeId: 1, name: node.name, links, ...invitation });
   } catch (error) {
     await node.undo();
     throw failed(`${messageOf(error)}\nNo cluster was created.`);
   }
+}
+
+/** Leases turn outages that Corosync would tolerate into failures, so the operator must know that they are on. */
+function leaseNotice(hostTimeoutMs: number, file: string): string[] {
+  if (hostTimeoutMs === 0) return [];
+  return [
+    `Leases are on (host_timeout: ${hostTimeoutMs}): a node that is cut off or paused for over ${hostTimeoutMs / 2} ms can be excluded.`,
+    'Do not use them with VM snapshots, spanning tree, switch restarts or an LACP bond as the only link. Live migration',
+    `needs 1000 or more. To turn them off, delete that line from ${file}, and run "chorale config push".`,
+  ];
 }
 
 async function invite({ daemon }: LocalNode, { tokens: count, ttl }: InitOptions) {
@@ -88,7 +99,8 @@ totem {
   config_version: 1
   transport: knet
   secauth: on
-  # A node that is silent for this many milliseconds has failed.
+  # Leases: a node that is silent for this many milliseconds has failed. Delete this line if nodes or
+  # the network can pause for half as long, as with VM snapshots, spanning tree or switch restarts.
   host_timeout: 500
   # Nodes that lose each other send through a third one. Turn this off if you use DRBD.
   relay: yes
