@@ -1,6 +1,10 @@
 import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { cpus, release, totalmem } from 'node:os';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { packageFolder } from '../../core/platform/package-folder.js';
+import { packageVersion } from '../../core/platform/version.js';
 
 /** The compared versions and the hardware. */
 export interface Machine {
@@ -8,8 +12,10 @@ export interface Machine {
   readonly memoryGigabytes: number;
   readonly linux: string;
   readonly node: string;
-  /** The commit; `+` if there were changes, `unknown` outside a checkout. */
+  /** The version, as the tables name it. */
   readonly chorale: string;
+  /** It ends in `+` if there were changes, and is missing outside a checkout. */
+  readonly commit?: string;
   readonly corosync: string;
   readonly knet: string;
   /** Missing where it is not installed. */
@@ -32,7 +38,8 @@ export function thisMachine(): Machine {
     memoryGigabytes: Math.round(totalmem() / 1e9),
     linux: release(),
     node: process.version.slice(1),
-    chorale: commit ?? 'unknown',
+    chorale: ownVersion(),
+    ...(commit === undefined ? {} : { commit }),
     corosync: /version '([^']+)'/.exec(said('corosync', '-v') ?? '')?.[1] ?? 'unknown',
     knet: versionOf('libknet1') ?? 'unknown',
     ...(jgroups === undefined ? {} : { jgroups }),
@@ -40,6 +47,12 @@ export function thisMachine(): Machine {
     ...(nats === undefined ? {} : { nats }),
     ...(redis === undefined ? {} : { redis }),
   };
+}
+
+/** Between two releases, the package still has the number of the earlier one. */
+function ownVersion(): string {
+  const hasChanges = /^## Unreleased$/m.test(readFileSync(join(packageFolder(), 'CHANGELOG.md'), 'utf8'));
+  return hasChanges ? `${packageVersion()} with later changes` : packageVersion();
 }
 
 /** The version of a Debian package; undefined if it is not installed. */

@@ -10,6 +10,7 @@ export type FenceState = 'member' | 'outside' | 'victim' | 'fenced';
 
 /** The fence service as other engines see it: `context.service<Fencing>('fence')`. Its answers are those of this node's partition. */
 export interface Fencing {
+  /** Whether a node is a member of the fence domain, outside it, a victim, or fenced. */
   stateOf(nodeId: number): FenceState;
   /** This node may begin to take work: it is an unfenced member, and startup fencing is complete. */
   readonly mayStartWork: boolean;

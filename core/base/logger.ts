@@ -7,7 +7,9 @@ export type Severity = (typeof SEVERITIES)[number];
  * before building an expensive text.
  */
 export interface Logger {
+  /** Whether lines of this severity are logged anywhere, so that a caller can skip building them. */
   enabled(severity: Severity): boolean;
+  /** Logs one line. It never blocks. */
   log(severity: Severity, text: string): void;
 }
 

@@ -54,22 +54,27 @@ export class MessageView {
     return new MessageView().set(bytes, data, 0, bytes.length, littleEndian);
   }
 
+  /** The byte at this offset. Like the other reads, it throws `MalformedMessage` beyond the end. */
   u8(at: number): number {
     return this.data.getUint8(this.check(at, 1));
   }
 
+  /** The unsigned 16-bit number at this offset, in the sender's byte order. */
   u16(at: number): number {
     return this.data.getUint16(this.check(at, 2), this.littleEndian);
   }
 
+  /** The unsigned 32-bit number at this offset, in the sender's byte order. */
   u32(at: number): number {
     return this.data.getUint32(this.check(at, 4), this.littleEndian);
   }
 
+  /** The signed 32-bit number at this offset, in the sender's byte order. */
   i32(at: number): number {
     return this.data.getInt32(this.check(at, 4), this.littleEndian);
   }
 
+  /** The unsigned 64-bit number at this offset, in the sender's byte order. */
   u64(at: number): bigint {
     return this.data.getBigUint64(this.check(at, 8), this.littleEndian);
   }

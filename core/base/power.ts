@@ -1,5 +1,6 @@
 /** An open watchdog: restarts the machine if it is not kept alive. */
 export interface Watchdog {
+  /** Feeds the watchdog, which restarts its timeout. */
   keepAlive(): void;
   /** Requests a timeout in seconds; returns the one that the device will use. */
   setTimeout(seconds: number): number;
@@ -21,5 +22,6 @@ export interface Power {
   arm?(device: string, seconds: number, listener: (outcome: Arming) => void): Pick<Watchdog, 'keepAlive' | 'close'>;
   /** Reboots at once, without a shutdown. */
   restartMachine(): void;
+  /** Switches the machine off. */
   powerOff(): void;
 }

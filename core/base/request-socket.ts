@@ -7,14 +7,18 @@ const MAX_UNPRIVILEGED_CONNECTIONS = 64;
 export interface SocketPeer {
   /** Undefined without the option `identify`. */
   readonly uid: number | undefined;
+  /** Sends bytes to the client. */
   write(bytes: Uint8Array): void;
+  /** Sends `last`, if it is given, and closes the connection. */
   end(last?: Uint8Array): void;
 }
 
 export interface RequestServer<Request> extends ListenOptions {
+  /** Called if the socket cannot be served. */
   failed(why: string): void;
   /** Gets all bytes so far, and must limit their number. Undefined: the request is incomplete. `invalid` closes the connection. */
   parse(bytes: Uint8Array): Request | 'invalid' | undefined;
+  /** Handles a complete request, and answers through `peer`. */
   serve(request: Request, peer: SocketPeer): void;
   /** Other users keep only their 64 newest connections, so that they cannot use up the daemon's file descriptors. */
   isPrivileged?(uid: number | undefined): boolean;

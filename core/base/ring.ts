@@ -12,6 +12,7 @@ export function formatRingId(ringId: RingId): string {
   return `${ringId.representative}.${ringId.seq.toString(16)}`;
 }
 
+/** Whether two ids name the same ring. */
 export function sameRing(a: RingId, b: RingId): boolean {
   return a.representative === b.representative && a.seq === b.seq;
 }

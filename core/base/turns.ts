@@ -9,6 +9,7 @@ export interface TurnTask {
   run(): void;
   /** Takes no step before the present work has returned. */
   schedule(): void;
+  /** Drops the pending steps, until the next `run` or `schedule`. */
   cancel(): void;
 }
 
@@ -31,6 +32,7 @@ export interface TurnQueue {
 export interface Turns {
   /** `step` returns true while there is more to do. */
   task(step: () => boolean): TurnTask;
+  /** Creates a queue for node-local work, whose generators run one after the other. */
   queue(): TurnQueue;
   /**
    * Continues the handler of an ordered message in steps, which may change replicated state. The engine gets its next message, request

@@ -36,10 +36,12 @@ import type { LogPage, Overview } from '../protocol/overview.js';
 export class ControlClient {
   private constructor(private readonly connection: ServiceConnection) {}
 
+  /** Connects to a daemon's control service. */
   static async connect(options: ConnectOptions = {}): Promise<ControlClient> {
     return new ControlClient(await connect(CONTROL_SERVICE, options));
   }
 
+  /** The node's state, ring, services and counters. */
   async status(): Promise<NodeStatus> {
     return nodeStatus(StatusReply.decode(await this.ask(ControlRequest.STATUS)));
   }
@@ -69,6 +71,7 @@ export class ControlClient {
     return JSON.parse(await this.command(ControlRequest.LISTS, ListsRequest.encode(query))) as ListView[];
   }
 
+  /** Makes this daemon read its configuration again, and returns its report. */
   reload(): Promise<string> {
     return this.command(ControlRequest.RELOAD);
   }
@@ -81,6 +84,7 @@ export class ControlClient {
     );
   }
 
+  /** Unloads a service on this node, and returns the daemon's report. */
   unload(service: string): Promise<string> {
     return this.command(ControlRequest.UNLOAD, ServiceRequest.encode({ service, fresh: false }));
   }
@@ -130,6 +134,7 @@ export class ControlClient {
     );
   }
 
+  /** A text that identifies the daemon's state directory, to tell whether a path leads to the same one. */
   stateDirIdentity(): Promise<string> {
     return this.command(ControlRequest.STATE_DIR);
   }
@@ -140,6 +145,7 @@ export class ControlClient {
     return JSON.parse(await this.command(ControlRequest.DURABLE_STATE, request)) as DurableState;
   }
 
+  /** Ends the connection. */
   close(): void {
     this.connection.close();
   }

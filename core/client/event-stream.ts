@@ -48,6 +48,7 @@ export class EventStream<E> implements AsyncIterableIterator<E>, AsyncDisposable
     void this.leave();
   }
 
+  /** Waits for the next event. Rejects if the stream has failed. */
   next(): Promise<IteratorResult<E>> {
     const event = this.waiting.shift();
     if (event !== undefined) {
@@ -60,6 +61,7 @@ export class EventStream<E> implements AsyncIterableIterator<E>, AsyncDisposable
     });
   }
 
+  /** Ends the stream, and discards the events that were not read. Leaving a `for await` loop calls it. */
   async return(): Promise<IteratorResult<E>> {
     this.waiting.length = 0;
     this.failure = undefined;

@@ -155,6 +155,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
     }
   };
 
+  /** Passes an event to the listener and to all open streams. */
   protected emit(event: E): void {
     if (this.streams.size > 0) for (const stream of [...this.streams]) stream.push(event);
     this.listener?.(event);
@@ -231,12 +232,14 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
     return answer;
   }
 
+  /** Returns a successful answer, and throws the `refusal` for any other. */
   protected check(answer: MessageView, what: string): MessageView {
     const error = answer.i32(16);
     if (error === CsErrorCode.OK) return answer;
     throw this.refusal(error, what);
   }
 
+  /** The error for a request that the service has refused. `what` completes "the service would not". */
   protected refusal(error: number, what: string): CsError {
     return new CsError(error, `the service would not ${what}${this.hints.get(error) ?? '.'}`);
   }

@@ -18,7 +18,9 @@ export interface DaemonChoice {
 
 /** Each call writes one or more lines and adds the final newline. */
 export interface Output {
+  /** Writes to standard output. */
   out(text: string): void;
+  /** Writes to standard error. */
   err(text: string): void;
 }
 
@@ -41,6 +43,7 @@ export const usage = (text: string): CommandError => new CommandError(CommandExi
 const DEFAULT_TIMEOUT_S = 10;
 const UNREACHABLE: readonly number[] = [CsErrorCode.ERR_LIBRARY, CsErrorCode.ERR_ACCESS, CsErrorCode.ERR_TIMEOUT];
 
+/** The control socket of the daemon that the options `--socket` and `--instance` select. */
 export function socketOf(choice: DaemonChoice): string {
   return choice.socket ?? defaultDaemonPath(choice.instance);
 }

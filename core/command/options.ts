@@ -56,6 +56,7 @@ export function countOption(what: string): Option {
   return new Option('-n, --count <number>', what).argParser(positive);
 }
 
+/** Parses an option's value as an integer from 1 to 2^32 - 1. */
 export function positive(text: string): number {
   return between(1, 0xffff_ffff, 'It must be a positive integer.')(text);
 }

@@ -28,6 +28,7 @@ export class Screen {
     return this.terminal.rows || 24;
   }
 
+  /** Takes the terminal over. It is restored when the process exits. */
   enter(): void {
     if (!this.active) process.on('exit', this.restoreTerminal);
     this.active = true;

@@ -1,10 +1,16 @@
 /** Text colors and weights. They have no effect when colors are off. */
 export interface Style {
+  /** The text in bold. Like the other styles, it changes nothing where colors are off. */
   bold(text: string): string;
+  /** The text in a faint color. */
   dim(text: string): string;
+  /** The text in red. */
   red(text: string): string;
+  /** The text in green. */
   green(text: string): string;
+  /** The text in yellow. */
   yellow(text: string): string;
+  /** The text in cyan. */
   cyan(text: string): string;
 }
 

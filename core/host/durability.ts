@@ -132,7 +132,7 @@ export interface Durability {
    * @param keep among states of different clusters, none of which can serve, chooses that of this node
    */
   acceptLoss(done: (error?: string) => void, keep?: boolean): void;
-  /** The optional members are missing in a plugin that brings the SDK of release 9951e65b. */
+  /** The optional members are missing in a plugin that brings the SDK of release 0.3. */
   readonly lease?: AuthorityLease;
   prepareStop?(done: () => void): void;
   /** Missing in a plugin that brings the SDK of release 0.4.0. */

@@ -10,6 +10,7 @@ import type { Workload } from './workload.js';
  * must be quick and synchronous, and change nothing. If one throws, the status shows a warning and the engine keeps running.
  */
 export interface PluginMonitoring<Engine = ServiceEngine> {
+  /** The plugin's section of `chorale status`. It must be synchronous and fast. */
   status?(engine: Engine): StatusSection;
   readonly metrics?: readonly PluginMetric<Engine>[];
   readonly lists?: readonly PluginList<Engine>[];
@@ -51,6 +52,7 @@ export interface PluginMetric<Engine = ServiceEngine> {
   readonly name: string;
   readonly type: 'counter' | 'gauge';
   readonly help: string;
+  /** The present values, each with or without labels. */
   samples(engine: Engine): readonly (number | readonly [labels: Readonly<Record<string, string>>, value: number])[];
 }
 
@@ -61,6 +63,7 @@ export interface PluginList<Engine = ServiceEngine> {
   readonly title: string;
   /** The first column has the entry's name. */
   readonly columns: readonly string[];
+  /** The number of entries. */
   size(engine: Engine): number;
   /** The iteration pauses for other work, during which the state may change. `cells` is called only for an entry that is shown. */
   entries(engine: Engine): Iterable<readonly [name: string, cells: () => readonly ListCell[]]>;

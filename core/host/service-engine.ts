@@ -61,6 +61,7 @@ export interface ServiceEngine {
    * requests and configurations, but not with other services' messages. Their handlers must not read another service or `position`.
    */
   readonly defersMessages?: boolean;
+  /** Called before a new client's first request. An exception disconnects the client. */
   clientConnected?(client: Client): void;
   /** Called when the connection has closed for any reason. Nothing may be sent to the client afterwards. */
   clientDisconnected?(client: Client): void;
@@ -196,6 +197,7 @@ export interface ServiceRing {
    * and queues nothing, if the send queue is full.
    */
   multicast(fn: number, parts: readonly Uint8Array[], guarantee?: 0 | 1): boolean;
+  /** Whether the send queue has room for a message of this length now. */
   canMulticast(length: number): boolean;
   /**
    * True from a regular configuration until all services are synchronized. Messages multicast meanwhile overtake those still queued

@@ -316,6 +316,7 @@ export class ChoraleNode {
     this.ring.promised(ringId, nodeId, hostTimeoutMs);
   }
 
+  /** Applies the flow control that the members of this ring have agreed on. */
   tune(ringId: RingId, tuning: RingTuning): void {
     this.ring.tune(ringId, tuning);
   }

@@ -8,6 +8,7 @@ export type ProcessControl = Pick<
   'lockPidFile' | 'lockMemory' | 'setRoundRobin' | 'setChildrenOrdinary' | 'endWithin'
 >;
 
+/** The addon's calls for processes. It loads the addon at first use. */
 export const processControl: () => ProcessControl = loadNative;
 
 /** Reboots at once, without a shutdown. Throws if this process is not allowed to. */

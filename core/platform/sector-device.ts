@@ -55,6 +55,7 @@ export class SectorDevice implements AsyncDisposable {
     }
   }
 
+  /** Reads from the offset `at`. The next read reuses the result's memory. */
   async read(at: number, length: number): Promise<Uint8Array> {
     this.readMemory = roomFor(length, this.readMemory);
     const { bytesRead } = await this.file.read(this.readMemory, 0, length, at);
@@ -71,6 +72,7 @@ export class SectorDevice implements AsyncDisposable {
       throw new Error(`${bytesWritten} of ${bytes.length} bytes were written at ${at}`);
   }
 
+  /** Closes the device. */
   close(): Promise<void> {
     return this.file.close();
   }

@@ -20,6 +20,7 @@ import type { MessageView } from '../base/message-view.js';
 
 /** The codec of a message type, as `chorale proto` generates it. */
 export interface Codec<T> {
+  /** The message as bytes. */
   encode(message: T): Uint8Array;
   /** The result does not share memory with `bytes`. Throws an error named MalformedMessage. */
   decode(bytes: Uint8Array): T;
@@ -83,6 +84,7 @@ export interface Operation<Q, R> {
 
 export type OrderedOptions = Pick<Operation<unknown, unknown>, 'safe' | 'inPlace'>;
 
+/** Declares an operation that every node handles, in the same order. */
 export function ordered<Q, R>(
   id: number,
   request: Codec<Q>,
@@ -92,6 +94,7 @@ export function ordered<Q, R>(
   return { id, kind: 'ordered', request, reply, safe, inPlace, ...(validate && { validate }) };
 }
 
+/** Declares an operation that only the client's node handles. It must not change the replicated state. */
 export function local<Q, R>(id: number, request: Codec<Q>, reply: Codec<R>): Operation<Q, R> {
   return { id, kind: 'local', request, reply };
 }
@@ -103,6 +106,7 @@ export interface Notice<B> {
   readonly body: Codec<B>;
 }
 
+/** Declares an event that an engine sends to one client, with `notify`. */
 export function notice<B>(id: number, body: Codec<B>): Notice<B> {
   return { id, body };
 }

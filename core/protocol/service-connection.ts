@@ -55,6 +55,7 @@ export interface ServiceConnection {
    * may still be delivered. Calls do not nest.
    */
   pauseEvents(): void;
+  /** Delivers events again after `pauseEvents`. */
   resumeEvents(): void;
   /** Delivers events that have arrived, without waiting for the event loop. Missing if the connection cannot. */
   pollEvents?(): void;

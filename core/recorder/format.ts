@@ -49,7 +49,7 @@ export const Tag = {
   COMMAND: 14,
   /** Id of a node that the failure detector reports as exited. */
   ENDED: 15,
-  /** Only in recordings of 4eb924b: a probed host has not answered. One number. */
+  /** Only in recordings of release 0.2: a probed host has not answered. One number. */
   DISTURBED: 16,
   /** Number of the connection, and its ReaderState. */
   BACKLOG: 17,
@@ -72,7 +72,7 @@ export const Tag = {
   OUT_END: 39,
   /** Whether a saved value is durable, as an index into KEPT. Without this record, as in older recordings, it is. */
   KEPT: 40,
-  /** Only in recordings of 4eb924b: how many probed hosts have answered, then two numbers for each. */
+  /** Only in recordings of release 0.2: how many probed hosts have answered, then two numbers for each. */
   ANSWERS: 41,
   /** Count and 32-bit digest of all outputs so far, for each kind in OUTPUTS. */
   DIGEST: 48,

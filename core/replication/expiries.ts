@@ -106,6 +106,7 @@ export class Expiries {
     this.arm();
   }
 
+  /** Cancels the key's expiry, if it has one. Call it on every node. */
   stop(key: string): void {
     if (!this.deadlines.delete(key)) return;
     this.ended(key);
@@ -119,6 +120,7 @@ export class Expiries {
     return deadline && Math.max(0, deadline.due - this.handlerTime());
   }
 
+  /** Cancels all expiries. */
   clear(): void {
     this.deadlines.clear();
     this.announced.clear();

@@ -186,6 +186,7 @@ export class SimulatedCluster {
     this.simulated(nodeId).pause(true);
   }
 
+  /** Lets a node go on after `pause`. */
   resume(nodeId: number): void {
     this.simulated(nodeId).resume(true);
   }

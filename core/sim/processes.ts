@@ -25,6 +25,7 @@ export class SimulatedProcess {
     private readonly emit: (event: ProcessEvent) => void,
   ) {}
 
+  /** Makes the program write to its output. */
   print(text: string): void {
     if (this.running && this.command.output) this.emit({ kind: 'output', bytes: new TextEncoder().encode(text) });
   }
@@ -42,6 +43,7 @@ export class SimulatedProcess {
     this.signal('SIGKILL');
   }
 
+  /** Makes the program exit with this code. */
   exit(exitCode = 0): void {
     this.end({ kind: 'ended', exitCode });
   }

@@ -13,10 +13,12 @@ export class SimulatedConnection {
     private readonly emit: (event: SocketEvent) => void,
   ) {}
 
+  /** Sends bytes to the engine, as the socket's client. */
   write(bytes: Uint8Array): void {
     if (this.open) this.emit({ kind: 'received', connection: this.id, bytes: new Uint8Array(bytes) });
   }
 
+  /** Closes the connection from the client's side. */
   close(): void {
     if (!this.open) return;
     this.open = false;

@@ -59,6 +59,7 @@ export class ProgramSupervisor {
     private readonly exited: (name: string, runId: number, cause: string) => void,
   ) {}
 
+  /** Starts a program, and tells `done` whether that succeeded within its timeout. `runId` comes back with its exit. */
   start(program: SupervisedProgram, runId: number, done: ActionDone): void {
     const { name, reportsReady } = program;
     const isForeground = program.command.length > 0;

@@ -88,6 +88,7 @@ export class StartRecords<Definition> {
     this.write(name, done);
   }
 
+  /** Ends the record of something that has stopped. */
   remove(name: string): void {
     if (this.records.delete(name)) this.write(name);
   }

@@ -80,17 +80,24 @@ export type ProtectionGroupBuffer = TrackBuffer<ProtectionGroupNotification>;
 
 /** SaAmfCallbacksT. A callback with an invocation must be answered with `response`. */
 export interface AmfCallbacks {
+  /** `SaAmfHealthcheckCallbackT`: check the component, and answer with `response`. */
   healthcheck(invocation: bigint, compName: string, healthcheckKey: string): void;
+  /** `SaAmfComponentTerminateCallbackT`: release all resources, answer with `response`, and exit. */
   componentTerminate(invocation: bigint, compName: string): void;
+  /** `SaAmfCSISetCallbackT`: take this HA state for the described CSIs, and answer with `response`. */
   csiSet(invocation: bigint, compName: string, haState: HaState, csiDescriptor: CsiDescriptor): void;
+  /** `SaAmfCSIRemoveCallbackT`: give up this CSI, or all without a name, and answer with `response`. */
   csiRemove(invocation: bigint, compName: string, csiName: string | undefined, csiFlags: CsiFlags): void;
+  /** `SaAmfProtectionGroupTrackCallbackT`: the members of a tracked CSI's protection group, or their changes. */
   protectionGroupTrack(
     csiName: string,
     buffer: ProtectionGroupBuffer,
     numberOfMembers: number,
     error: SaError | undefined,
   ): void;
+  /** `SaAmfProxiedComponentInstantiateCallbackT`: start the proxied component, and answer with `response`. */
   proxiedComponentInstantiate(invocation: bigint, proxiedCompName: string): void;
+  /** `SaAmfProxiedComponentCleanupCallbackT`: end the proxied component by force, and answer with `response`. */
   proxiedComponentCleanup(invocation: bigint, proxiedCompName: string): void;
   /** A Chorale extension: reports a state change or an error. See `follow`. */
   changed(severity: string, text: string): void;
@@ -283,6 +290,7 @@ export class Amf extends AisHandle<AmfCallbacks> {
     await this.call(Operations.administer, { operation, name });
   }
 
+  /** Whether an operation that `administer` has started is complete. */
   async isDone(operation: AdminOperation, name: string): Promise<boolean> {
     return (await this.call(Operations.progress, { operation, name })).done;
   }

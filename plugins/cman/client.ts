@@ -87,14 +87,17 @@ export class CmanClient {
     return new CmanClient(await connect('cman', options));
   }
 
+  /** Ends the connection, like `cman_finish`. */
   close(): void {
     this.connection.close();
   }
 
+  /** Calls `listener` when the connection has ended. */
   onClose(listener: (reason?: Error) => void): void {
     this.connection.onClose(listener);
   }
 
+  /** Whether this node has quorum, like `cman_is_quorate`. */
   async isQuorate(): Promise<boolean> {
     return (await this.ask(Command.IS_QUORATE)).status === 1;
   }
@@ -118,14 +121,17 @@ export class CmanClient {
     return this.node(DEVICE_ID);
   }
 
+  /** The cluster's name, id and generation, like `cman_get_cluster`. */
   async cluster(): Promise<ClusterRecord> {
     return decodeCluster((await this.ask(Command.GET_CLUSTER)).body);
   }
 
+  /** The votes, flags and addresses, like `cman_get_extra_info`. */
   async extra(): Promise<ExtraRecord> {
     return decodeExtra((await this.ask(Command.GET_EXTRA_INFO)).body);
   }
 
+  /** The versions of the protocol and the configuration, like `cman_get_version`. */
   async version(): Promise<VersionRecord> {
     const fields = new Fields(16, (await this.ask(Command.GET_VERSION)).body);
     return { protocol: `${fields.u32(0)}.${fields.u32(4)}.${fields.u32(8)}`, configuration: fields.u32(12) };
@@ -145,6 +151,7 @@ export class CmanClient {
     });
   }
 
+  /** Changes the expected votes, and so the quorum, like `cman_set_expected_votes`. */
   async expectVotes(votes: number): Promise<void> {
     await this.ask(Command.SET_EXPECTED_VOTES, numbers(votes));
   }
@@ -154,6 +161,7 @@ export class CmanClient {
     await this.ask(Command.SET_VOTES, numbers(nodeId, votes));
   }
 
+  /** Tells a node's daemon to exit, like `cman_kill_node`. This is not fencing. */
   async killNode(nodeId: number): Promise<void> {
     await this.ask(Command.KILL_NODE, numbers(nodeId));
   }
@@ -164,14 +172,17 @@ export class CmanClient {
     await this.ask(Command.TRY_SHUTDOWN, numbers(flags));
   }
 
+  /** Allows or vetoes a requested shutdown, like `cman_replyto_shutdown`. */
   replyToShutdown(isAgreed: boolean): void {
     this.send(Command.SHUTDOWN_REPLY, numbers(Number(isAgreed)));
   }
 
+  /** Makes this program the node's quorum device, like `cman_register_quorum_device`. */
   async registerQuorumDevice(name: string, votes: number): Promise<void> {
     await this.ask(Command.REGISTER_DEVICE, device(name, votes));
   }
 
+  /** Changes the votes of the registered device, like `cman_update_quorum_device`. */
   async updateQuorumDevice(name: string, votes: number): Promise<void> {
     await this.ask(Command.UPDATE_DEVICE, device(name, votes));
   }
@@ -181,6 +192,7 @@ export class CmanClient {
     await this.ask(Command.POLL_DEVICE, numbers(Number(isAvailable)));
   }
 
+  /** Removes the device and its votes, like `cman_unregister_quorum_device`. */
   async unregisterQuorumDevice(): Promise<void> {
     await this.ask(Command.UNREGISTER_DEVICE);
   }
@@ -192,6 +204,7 @@ export class CmanClient {
     await this.ask(Command.START_CONFCHG);
   }
 
+  /** Receives the messages that are sent to this port, like `cman_start_recv_data`. */
   async bind(port: number): Promise<void> {
     await this.ask(Command.BIND, numbers(port));
   }

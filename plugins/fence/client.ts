@@ -42,6 +42,7 @@ export class FenceClient extends AisHandle<object> {
     });
   }
 
+  /** The state of each node and device, as `chorale fence status --json` prints it. */
   async status(): Promise<FenceStatus> {
     return JSON.parse((await this.call(Operations.status, {})).json) as FenceStatus;
   }
@@ -88,6 +89,7 @@ export class FenceClient extends AisHandle<object> {
     return JSON.parse((await this.call(Operations.ports, { name: device })).json) as Port[];
   }
 
+  /** Ends the connection without waiting. */
   close(): void {
     this.finalize().catch(() => undefined);
   }

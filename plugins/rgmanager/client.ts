@@ -49,6 +49,7 @@ export class ResourceManagerClient extends AisHandle<object> {
     });
   }
 
+  /** The state and owner of each service, as `chorale rgmanager status --json` prints them. */
   async status(): Promise<ManagerStatus> {
     return JSON.parse((await this.call(Operations.status, {})).json) as ManagerStatus;
   }
@@ -92,6 +93,7 @@ export class ResourceManagerClient extends AisHandle<object> {
     }
   }
 
+  /** Ends the connection without waiting. */
   close(): void {
     this.finalize().catch(() => undefined);
   }

@@ -126,7 +126,7 @@ describe('a rolling upgrade of two rings from release 9951e65b, under traffic', 
       }
       await listIs('news');
       for (const host of order.slice(0, -1)) {
-        const isWarned = async () => (await viewOf(daemonOf(host)))?.warnings.join().includes('release 9951e65b');
+        const isWarned = async () => (await viewOf(daemonOf(host)))?.warnings.join().includes('release 0.3');
         await eventually(`the warning at node ${host}`, isWarned);
       }
       daemonOf(last).program = today;

@@ -1,4 +1,6 @@
 export interface Release {
+  /** The name that users read, in the changelog, the manual and messages. */
+  readonly version: string;
   /** Also the name of the folder with its `.proto` files, and with `state.tar.gz`, which write-node-state.ts writes. */
   readonly commit: string;
   /** The record of its interface, which write.ts prints. */
@@ -13,8 +15,15 @@ export interface Release {
 
 /** Oldest first. Their programs and files must keep working, and their daemons must be able to share a ring with today's. */
 export const RELEASES: readonly Release[] = [
-  { commit: '93b2798', report: '0.1.0.json', hasClusterMap: false, hasDurableState: false },
-  { commit: '4eb924b', report: '4eb924b.json', hasClusterMap: true, hasDurableState: false },
-  { commit: '9951e65b', report: '9951e65b.json', hasClusterMap: true, hasDurableState: true },
-  { commit: '2106772f', report: '2106772f.json', hasClusterMap: true, hasDurableState: true, hasServiceState: true },
+  { version: '0.1', commit: '93b2798', report: '0.1.0.json', hasClusterMap: false, hasDurableState: false },
+  { version: '0.2', commit: '4eb924b', report: '4eb924b.json', hasClusterMap: true, hasDurableState: false },
+  { version: '0.3', commit: '9951e65b', report: '9951e65b.json', hasClusterMap: true, hasDurableState: true },
+  {
+    version: '0.4.0',
+    commit: '2106772f',
+    report: '2106772f.json',
+    hasClusterMap: true,
+    hasDurableState: true,
+    hasServiceState: true,
+  },
 ];

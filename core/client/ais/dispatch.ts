@@ -70,6 +70,7 @@ export class CallbackQueue implements SelectionObject {
     while (await this.ready()) yield;
   }
 
+  /** Queues a callback for the program's next dispatch. */
   add(run: () => void, { priority = 0, valid }: QueueOptions = {}): void {
     if (this.ended) return;
     let at = this.pending.length;

@@ -28,6 +28,7 @@ export class HandleDatabase {
     return this.entries.size;
   }
 
+  /** Registers an object, and returns its new handle. */
   create<T extends object>(type: HandleType<T>, object: T): bigint {
     const index = this.free.pop() ?? BigInt(this.size);
     const handle = (BigInt(1 + this.entropy.below(2 ** 32 - 1)) << INDEX_BITS) | index;

@@ -43,7 +43,7 @@ export interface ClusterMapDependencies {
   /** Clients read and change the keys through cmap. */
   readonly cmap: { readonly map: Icmap; share(keys: SharedKeys): void };
   readonly quorum: { readonly quorate: boolean; onReport(listener: () => void): void };
-  /** The same keys in the durable map. Without it the node behaves like one of release 4eb924b. */
+  /** The same keys in the durable map. Without it the node behaves like one of release 0.2. */
   readonly durable?: DurableKeys | undefined;
   /** The size of the nodelist if there is no quorum provider, otherwise 0. */
   listedNodes(): number;

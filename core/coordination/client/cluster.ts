@@ -34,9 +34,13 @@ export interface ClusterEvents {
 
 /** The methods of Node's EventEmitter, declared here so that these types do not depend on Node's. */
 export interface ClusterEmitter {
+  /** Calls `listener` at each such event. */
   on<E extends keyof ClusterEvents>(event: E, listener: (...values: ClusterEvents[E]) => void): this;
+  /** Calls `listener` at the next such event only. */
   once<E extends keyof ClusterEvents>(event: E, listener: (...values: ClusterEvents[E]) => void): this;
+  /** Removes a listener that `on` or `once` has added. */
   off<E extends keyof ClusterEvents>(event: E, listener: (...values: ClusterEvents[E]) => void): this;
+  /** Calls the event's listeners, and returns whether there were any. */
   emit<E extends keyof ClusterEvents>(event: E, ...values: ClusterEvents[E]): boolean;
 }
 

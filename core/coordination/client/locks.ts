@@ -65,6 +65,7 @@ export interface LockStatus {
 
 /** Await it for the present leader, or undefined if there is none. */
 export interface Election extends PromiseLike<Leader | undefined> {
+  /** The present leader, or undefined if there is none. */
   get(options?: WaitOptions): Promise<Leader | undefined>;
   /** Yields the present leader, and then each change. A slow reader gets the latest. */
   watch(options?: Pick<WaitOptions, 'signal'>): AsyncIterableIterator<Leader | undefined> & AsyncDisposable;

@@ -21,6 +21,7 @@ export class Members {
     this.#link = link;
   }
 
+  /** The nodes on the ring now. */
   async get(options?: WaitOptions): Promise<Member[]> {
     checkOptions('members.get', options, WAIT_OPTIONS);
     return (await this.#link.call(NEXT_MEMBERS, { members: [] }, options)).members;

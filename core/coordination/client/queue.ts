@@ -108,6 +108,7 @@ export class Queue<T = Value> {
     return this.#workers.take(this.name, options?.isolationMs ?? DEFAULT_ISOLATION_MS, options?.signal);
   }
 
+  /** Counts the queue's jobs in each state. */
   async stats(options?: WaitOptions): Promise<QueueStats> {
     checkOptions('stats', options, WAIT_OPTIONS);
     return (await this.#link.call(QueueOperations.list, { queue: this.name }, options)).queues[0]!;

@@ -14,6 +14,7 @@ export interface ReadonlyServiceStore {
 
 /** A service's keys, with the values and limits of the map. */
 export interface ServiceStore extends ReadonlyServiceStore {
+  /** Stores a value under the key, in place of any earlier one. */
   set(key: string, value: unknown): void;
   /** Returns whether the key existed. */
   delete(key: string): boolean;
@@ -29,9 +30,13 @@ export interface ServiceCaller {
 
 /** Writes to the log of the node that runs the handler. Values are joined by spaces, and objects become JSON. */
 export interface ServiceLog {
+  /** Logs a line with the severity `debug`. */
   debug(...values: unknown[]): void;
+  /** Logs a line with the severity `info`. */
   info(...values: unknown[]): void;
+  /** Logs a line with the severity `warning`. */
   warn(...values: unknown[]): void;
+  /** Logs a line with the severity `error`. */
   error(...values: unknown[]): void;
 }
 

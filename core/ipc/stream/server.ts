@@ -23,7 +23,7 @@ export const STREAM_LIMITS = {
   lingerMs: 1000,
 };
 
-/** What a daemon with the addon knows about its clients. */
+/** The facts about its clients that only a daemon with the addon has. */
 export interface StreamAccess {
   /** The kernel's record of the peer of a socket. */
   identify(descriptor: number): Credentials | undefined;

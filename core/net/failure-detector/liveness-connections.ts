@@ -4,14 +4,14 @@ import { connectOn, mark } from './marked-sockets.js';
 import { canonicalAddress } from './options.js';
 import type { FailureDetectorLink } from './options.js';
 
-/** The banner that a daemon sends on an accepted connection. 4eb924b sends the old one, and never a goodbye. */
+/** The banner that a daemon sends on an accepted connection. Release 0.2 sends the old one, and never a goodbye. */
 export const OLD_BANNER = 'chorale\n';
 export const BANNER = 'chorale 2\n';
 /** Sent by `chorale doctor`. The answer is one line, and ends the connection. */
 export const REPORT_REQUEST = 'report\n';
-/** Sent by an empty node, with the name of a durable service and a newline. Releases up to 9951e65b do not answer. */
+/** Sent by an empty node, with the name of a durable service and a newline. Releases up to 0.3 do not answer. */
 export const STATE_REQUEST = 'state ';
-/** Sent by the coordinator of a key rotation, before a TLS handshake. Releases up to 9951e65b do not answer. */
+/** Sent by the coordinator of a key rotation, before a TLS handshake. Releases up to 0.3 do not answer. */
 export const KEY_REQUEST = 'key\n';
 const MAX_REQUEST = 512;
 /** Sent before a running daemon closes a connection, so that its peer does not mistake the close for a process exit. */
@@ -206,7 +206,7 @@ function isBanner(received: string | undefined): boolean {
   return received === BANNER || received === OLD_BANNER;
 }
 
-/** Closes with a reset: 4eb924b reads no goodbye, and treats only a graceful close as a process exit. */
+/** Closes with a reset: release 0.2 reads no goodbye, and treats only a graceful close as a process exit. */
 function sayGoodbye(socket: Socket): void {
   socket.write(GOODBYE, () => {
     if (!socket.destroyed) socket.resetAndDestroy();

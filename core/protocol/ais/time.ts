@@ -26,10 +26,12 @@ export function toMilliseconds(time: SaTime): number {
   return time >= SA_TIME_END ? Infinity : Number(time) / 1e6;
 }
 
+/** The date as an absolute time in nanoseconds. */
 export function fromDate(date: Date): SaTime {
   return BigInt(date.getTime()) * SA_TIME_ONE_MILLISECOND;
 }
 
+/** An absolute time as a date, without its fraction of a millisecond. */
 export function toDate(time: SaTime): Date {
   return new Date(Number(time / SA_TIME_ONE_MILLISECOND));
 }

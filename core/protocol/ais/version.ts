@@ -17,6 +17,7 @@ export class SaVersionError extends SaError {
   }
 }
 
+/** The version as the specification writes it, such as `B.01.01`. */
 export function formatVersion({ releaseCode, majorVersion, minorVersion }: SaVersion): string {
   const two = (number: number): string => String(number).padStart(2, '0');
   return `${releaseCode}.${two(majorVersion)}.${two(minorVersion)}`;

@@ -34,7 +34,7 @@ export class DeadlineImport {
   begin({ epoch, start: { members } }: Plan): void {
     this.epoch = epoch;
     this.sources.clear();
-    // Release 9951e65b would answer the requests that are meant for others.
+    // Release 0.3 would answer the requests that are meant for others.
     if (this.isDone || this.timekeeper.expiries.size === 0 || members.some(({ code }) => code === undefined)) return;
     for (const { node, run, code } of members) {
       if (code!.marksTime === true || run === STOPPED_RUN || node === this.nodeId) continue;

@@ -90,12 +90,12 @@ export function isUnsucceeded({ voters, last, history }: Report, members: readon
   return voters.length > 0 && voters.every(({ nodes }) => nodes.every(isWitness));
 }
 
-/** Whether any voter that stays quorate may go on alone: with `two_node`, or in an epoch with a node of release 9951e65b. */
+/** Whether any voter that stays quorate may go on alone: with `two_node`, or in an epoch with a node of release 0.3. */
 export function trustsQuorum({ unanimous, tieRule = TieRule.fencing }: Voters): boolean {
   return unanimous && tieRule === TieRule.fencing;
 }
 
-/** All members must compute the same election, so a ring with a node of release 9951e65b elects as that release does. */
+/** All members must compute the same election, so a ring with a node of release 0.3 elects as that release does. */
 export function knowRule(members: readonly Report[]): boolean {
   return members.every(({ tieRule }) => tieRule !== undefined);
 }

@@ -21,7 +21,7 @@ export interface ComparisonsOptions<S> {
 
 /** Compares the states of an epoch's members. A request's place in the total order defines the entry at which all take a digest. */
 export class Comparisons<S> {
-  /** By node. Release 9951e65b reports no code, and takes no part. */
+  /** By node. Release 0.3 reports no code, and takes no part. */
   private readonly codes: Map<number, string>;
   private number = 0;
   /** Set while a comparison runs. */

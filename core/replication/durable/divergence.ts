@@ -162,7 +162,7 @@ export class Divergence<S> {
 
   private fetch(): void {
     const { epoch, source: elected } = this.plan!;
-    // A node of release 9951e65b answers only if its log was adopted.
+    // A node of release 0.3 answers only if its log was adopted.
     const able = this.others.filter(({ node, run, code }) => run !== STOPPED_RUN && (code ?? node === elected));
     const nodes = able.map(({ node }) => node);
     const isAmbiguous = this.difference !== undefined && nodes.length > 1;

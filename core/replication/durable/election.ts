@@ -245,7 +245,7 @@ function planOf(ring: ElectingRing, succession: Succession): Plan {
   };
 }
 
-/** A member that has diverged leaves the catch-ups to one with the same log. Release 9951e65b would not know that it was chosen. */
+/** A member that has diverged leaves the catch-ups to one with the same log. Release 0.3 would not know that it was chosen. */
 function sourceOf(holder: Report, members: readonly Report[]): Report {
   const canReplace = ({ member, last }: Report): boolean =>
     member.run !== STOPPED_RUN && member.code !== undefined && comparePositions(last, holder.last) === 0;

@@ -43,7 +43,7 @@ export class Founding {
   }
 
   /**
-   * The fields for this node's report. Release 9951e65b knows only `damaged`, whose one effect on an election is that empty members
+   * The fields for this node's report. Release 0.3 knows only `damaged`, whose one effect on an election is that empty members
    * found no cluster.
    */
   report(): Objection & { damaged?: true } {

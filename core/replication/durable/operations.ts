@@ -70,7 +70,7 @@ export class Operations implements AgreedOperations {
   }
 
   private explain(kind: 'operations' | 'calls', id: number): string | undefined {
-    // Release 9951e65b reports only its generation, so the log has to show that an operation is not new.
+    // Release 0.3 reports only its generation, so the log has to show that an operation is not new.
     const mayBeNew = this.isAhead && !this.earlier.has(id);
     const lacking = this.others.filter(({ code }) => (code === undefined ? mayBeNew : !code[kind].includes(id)));
     if (lacking.length === 0) return undefined;

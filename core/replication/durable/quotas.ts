@@ -3,7 +3,7 @@ import { informsElections } from './voters.js';
 import { PAIR_BYTES } from './wire.js';
 import type { EpochStart } from './wire.js';
 
-/** An acknowledgement ends with its sender's quota as a u16, which release 9951e65b neither sends nor reads. 0 is no limit. */
+/** An acknowledgement ends with its sender's quota as a u16, which release 0.3 neither sends nor reads. 0 is no limit. */
 const QUOTA = PAIR_BYTES + 1;
 
 /** The sizes up to which the disks of an epoch's members let the state grow. */

@@ -380,7 +380,7 @@ export class Replica<S> implements Durability {
     };
   }
 
-  /** A node of release 9951e65b does not resign before it stops, so its exit has to do. */
+  /** A node of release 0.3 does not resign before it stops, so its exit has to do. */
   private get hasOnlyLostEndedVoters(): boolean {
     const voters = this.copy.machine.start?.voters;
     const absent = voters?.nodes.filter((node) => !this.rounds.ringMembers.includes(node)) ?? [];

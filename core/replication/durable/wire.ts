@@ -26,7 +26,7 @@ export const Fn = {
   PART: 12,
 } as const;
 
-/** Release 9951e65b ignores the barriers of other nodes, whereas it would warn of a new function. */
+/** Release 0.3 ignores the barriers of other nodes, whereas it would warn of a new function. */
 export const COMPARISON = -1;
 /** All members must compute the same election, so a new rule applies only when each of them reports its version. */
 export const ELECTION_VERSION = 1;

@@ -65,9 +65,11 @@ export interface OpenCall<R> {
   readonly connection: Connection;
   /** Called if the call ends without an answer: the client has cancelled it, has sent it again, or is gone. */
   onCancel: (() => void) | undefined;
+  /** Answers the call. */
   reply(reply: R): void;
   /** @internal For the handler itself. It takes one part in each step, and joins them as Protobuf joins repeated fields. */
   replyInSteps?(parts: ReplyParts<R>): void;
+  /** Ends the call with this error. */
   fail(error: ClusterError): void;
 }
 
@@ -99,10 +101,13 @@ export interface PartHost<S> {
   readonly status: Availability;
   /** Leases for clients run from its `confirmedAt`. */
   readonly lease?: AuthorityLease;
+  /** Takes a new revision for a change. One entry of the log holds many changes. */
   nextRevision(): number;
   /** The reply is kept in the replicated state until the client has it, so it should be small. */
   serveChange<Q, R>(operation: SessionOperation<Q, R, 'change'>, handle: ChangeHandler<Q, R>): void;
+  /** Registers the handler of a linearizable read, which runs on the client's node. */
   serveRead<Q, R>(operation: SessionOperation<Q, R, 'read'>, handle: CallHandler<Q, R>): void;
+  /** Registers the handler of a query, which the client's node answers at once, also without quorum. */
   serveQuery<Q, R>(operation: SessionOperation<Q, R, 'query'>, handle: CallHandler<Q, R>): void;
   /** @internal A short query that does not wait for its turn, nor for the client's other calls. */
   serveUrgentQuery?<Q, R>(operation: SessionOperation<Q, R, 'query'>, handle: (request: Q) => R): void;
@@ -128,6 +133,7 @@ export interface PartHost<S> {
   session(id: string): Session | undefined;
   /** Sets or moves a replicated timer. All nodes call `expired` at the same revision, no sooner than after `delayMs` of service. */
   startTimer(key: string, delayMs: number): void;
+  /** Cancels the part's timer with this key, if there is one. */
   stopTimer(key: string): void;
   /** This node's estimate of the time until the timer expires; undefined if there is none. */
   timerRemaining(key: string): number | undefined;
@@ -141,11 +147,15 @@ export interface LocalPart {
   replaced?(): void;
   /** `status` has changed. */
   statusChanged?(): void;
+  /** A client's connection to this node has ended. Its session may go on. */
   connectionClosed?(connection: Connection): void;
   /** See `ServiceEngine`. */
   configurationChanged?(configuration: Configuration): void;
+  /** See `ServiceEngine.ringLeft`. */
   ringLeft?(survivors: readonly number[]): void;
+  /** The engine stops or has failed, so the part must cancel its timers. */
   stop?(): void;
+  /** The part's state for `chorale dump`, with at most `maxEntries` in each list. */
   dump?(maxEntries: number): unknown;
 }
 
@@ -162,17 +172,20 @@ export interface Part<S> extends LocalPart {
    * @param isForDigest the records are only compared with those of other nodes, and may omit texts that vary between releases
    */
   snapshot(state: S, spareBytes?: number, isForDigest?: boolean): Iterable<Uint8Array>;
+  /** Adds one record of a snapshot to a stage. */
   load(stage: S, record: Uint8Array): void;
   /** @internal */
   readonly [FOOTPRINT]?: Footprint;
 
   // Replicated hooks: every node calls them at the same revision.
 
+  /** A client has opened its session, or has returned to it. */
   attached?(session: Session): void;
   /** Follows each `attached`, before the next. */
   detached?(session: Session, cause: DetachCause): void;
   /** The program has exited, or the session was detached for longer than its timeout. A client that returns attaches the same id again. */
   sessionEnded?(session: Session): void;
+  /** The timer with this key has expired. */
   expired?(key: string): void;
   /** After a restore or an accepted loss the revision has jumped from `last`. Clients may have seen lost changes beyond that. */
   revisionsSkipped?(last: number): void;

@@ -111,10 +111,12 @@ export class SessionEngine extends DurableEngine<SessionState> {
     return found as P;
   }
 
+  /** Passes the new configuration on to the parts, in order with the broadcasts. */
   configurationChanged(configuration: Configuration): void {
     this.#broadcasts.afterDelivery(() => this.each((part) => part.configurationChanged?.(configuration)));
   }
 
+  /** Tells the parts that this node has left its ring. */
   ringLeft(survivors: readonly number[]): void {
     this.each((part) => part.ringLeft?.(survivors));
   }
@@ -125,10 +127,12 @@ export class SessionEngine extends DurableEngine<SessionState> {
     super.stop();
   }
 
+  /** Stops the parts after a failure of the engine. */
   isolated(): void {
     this.each((part) => part.stop?.());
   }
 
+  /** The sessions and each part's dump, with at most `maxEntries` in each list. */
   dump(maxEntries = Infinity): unknown {
     const { counters, sessions } = this.state;
     const shown = [...sessions.byId.values()].slice(0, maxEntries);

@@ -51,7 +51,7 @@ export function mismatchOf(own: RingIdentity, other: RingIdentity, needsOneList:
   if (other.wide === own.wide || !needsOneList) return undefined;
   return {
     cause: 'wide groups',
-    text: 'the lists of wide groups differ: set the same rings.wide on all nodes, until none runs release 9951e65b',
+    text: 'the lists of wide groups differ: set the same rings.wide on all nodes, until none runs release 0.3',
   };
 }
 

@@ -12,7 +12,7 @@ export interface Heard {
 
 /** The events of this node's backbone node, in the backbone's order. */
 export type BackboneEvent =
-  /** A recording of release 9951e65b lacks `members`. `hasGap` is that of `Configuration`. */
+  /** A recording of release 0.3 lacks `members`. `hasGap` is that of `Configuration`. */
   | { readonly kind: 'transitional'; readonly members?: readonly number[]; readonly hasGap?: boolean }
   | { readonly kind: 'regular'; readonly ringId: RingId; readonly members: readonly number[] }
   /** `bytes` is valid only during the call. */

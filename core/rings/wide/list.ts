@@ -7,7 +7,7 @@ import { WideNames } from './names.js';
 /** The capability under which the node provides `ListHost`. */
 export const WIDE_LIST = 'wide list';
 
-/** Discovery refuses rings with different lists until it has forgotten the last node of release 9951e65b, which takes less than this. */
+/** Discovery refuses rings with different lists until it has forgotten the last node of release 0.3, which takes less than this. */
 const HOLD_MS = 30_000;
 
 /** The node's side of `rings.wide`. */
@@ -58,7 +58,7 @@ export class WideList {
   get obstacle(): string | undefined {
     const { configured } = this;
     if (sameList(configured, this.names.patterns)) return undefined;
-    if (this.isFixed) return `upgrade the nodes of release 9951e65b in all rings, and wait ${HOLD_MS / 1000} s`;
+    if (this.isFixed) return `upgrade the nodes of release 0.3 in all rings, and wait ${HOLD_MS / 1000} s`;
     const others = [...this.members.reports].flatMap(([nodeId, { wide }]) =>
       sameList(wide, configured) ? [] : nodeId,
     );
@@ -85,7 +85,7 @@ export class WideList {
     this.use(this.agreed ?? this.names.patterns);
   }
 
-  /** Release 9951e65b would deliver the messages of a further wide group to its local group of that name. */
+  /** Release 0.3 would deliver the messages of a further wide group to its local group of that name. */
   private get isFixed(): boolean {
     return this.seesOldRelease || [...this.members.reports.values()].some(({ holdsList }) => holdsList);
   }

@@ -15,7 +15,7 @@ export class Members {
   roles: Roles = NO_ROLES;
   /** Members whose `rings` section differs from this node's. */
   excluded: { readonly nodeId: number; readonly reason: string }[] = [];
-  /** A member runs release 9951e65b, which refuses those with another list of wide groups. */
+  /** A member runs release 0.3, which refuses those with another list of wide groups. */
   hasOldRelease = false;
   excludesOldRelease = false;
   private joining: readonly number[] = [];

@@ -38,7 +38,7 @@ export class RingVote {
 
   private obstacleUnder(rules: QuorumRules): string | undefined {
     const { all, hellos, excluded, excludesOldRelease } = this.members;
-    if (excludesOldRelease) return 'a member of release 9951e65b with another rings section counts it';
+    if (excludesOldRelease) return 'a member of release 0.3 with another rings section counts it';
     const isLeased = hasDisjointQuorums(rules) && this.leased.warning === undefined;
     if (isLeased && !this.leased.quorate) return 'service coordination cannot rule out another active part of the ring';
     // Members without wide groups, such as Corosync nodes, count only while they cannot count for two sides.

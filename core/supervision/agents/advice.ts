@@ -38,6 +38,7 @@ export function readAgentMetadata(
   });
 }
 
+/** The timeout in milliseconds that an agent's metadata advises for an action, or the default. */
 export function advisedTimeoutOf(actions: readonly AdvisedAction[], name: string, depth = 0): number {
   const advised = actions.find((action) => action.name === name && action.depth === depth)?.timeoutMs;
   return Math.min(advised || DEFAULT_TIMEOUT_MS, MAX_TIMEOUT_MS);

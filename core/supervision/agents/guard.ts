@@ -13,6 +13,7 @@ echo ready; exec >/dev/null 2>&1
 `;
 
 export interface GuardEvents {
+  /** The guard is in place, so the resource may start. */
   ready(): void;
   /** The guard has run `stop`, was killed, or could not start. */
   ended(): void;

@@ -10,11 +10,13 @@ import { MAX_NODES, minDiskBytes, slotOffset } from './layout.js';
 export interface Device {
   readonly sectorBytes: number;
   readonly bytes: number;
+  /** Reads `length` bytes from the offset `at`. */
   read(at: number, length: number): Promise<Uint8Array>;
   /** Whole sectors. */
   write(at: number, bytes: Uint8Array): Promise<void>;
 }
 
+/** Reads the label in the device's first sector, or says why that is none. */
 export async function labelOf(device: Device): Promise<DiskLabel | Damage> {
   return readLabel(await device.read(0, device.sectorBytes));
 }

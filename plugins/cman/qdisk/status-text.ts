@@ -1,6 +1,7 @@
 import type { Report } from './engine/report.js';
 import { DiskState } from './layout-status.js';
 
+/** The state as a capitalized word, for status output. */
 export function stateName(state: DiskState): string {
   const [name] = Object.entries(DiskState).find(([, value]) => value === state)!;
   return name[0] + name.slice(1).toLowerCase();

@@ -18,7 +18,7 @@ export interface KnownConfiguration {
 }
 
 /**
- * Release 9951e65b hashes the passwords inside values, such as mount options. A configuration with any therefore has an `older` form
+ * Release 0.3 hashes the passwords inside values, such as mount options. A configuration with any therefore has an `older` form
  * with other hashes, which this node multicasts only as long as the cluster needs it.
  */
 interface Forms {

@@ -12,7 +12,7 @@ export function fencedAt(cluster: Cluster, nodeId: number): number {
   return entryOf(cluster, `fenced ${nodeId}`)[1];
 }
 
-/** The service is frozen, and its owner at that time was not stored: release 9951e65b did not do that. */
+/** The service is frozen, and its owner at that time was not stored: release 0.3 did not do that. */
 export function hasUnknownOwner(cluster: Cluster, name: string): boolean {
   const [isFrozen, stamp] = entryOf(cluster, `frozen ${name}`);
   return isFrozen !== 0 && entryOf(cluster, `owner ${name}`)[1] < stamp;
@@ -27,7 +27,7 @@ export interface DerivedFlagsDependencies {
 
 /**
  * The flags that follow from fencing and from the start records: `fenced NODE`, `owner SERVICE` for a frozen service, and the end of
- * `failed`. They travel in introductions, which release 9951e65b merges and stores in the same way, so a mixed ring keeps one state.
+ * `failed`. They travel in introductions, which release 0.3 merges and stores in the same way, so a mixed ring keeps one state.
  */
 export class DerivedFlags {
   /** By node that is fenced: its stamp before. */

@@ -20,7 +20,7 @@ type Stored = Partial<Holding> & { readonly isComplete?: boolean; readonly ended
 
 /** The services that this node has started or found since it booted, and has not stopped. Each has a start record. */
 export class Holdings {
-  /** The start records cover the whole boot. Otherwise release 9951e65b, which wrote none, may have started services. */
+  /** The start records cover the whole boot. Otherwise release 0.3, which wrote none, may have started services. */
   isComplete = false;
   /** An earlier engine of this boot kept start records. */
   isContinued = false;

@@ -15,7 +15,7 @@ export class ProbeRules {
   /** Services for which the start records are complete, because this engine has had them, or has seen another owner. */
   private readonly recorded = new Set<string>();
   private readonly examined = new Set<string>();
-  /** Services that release 9951e65b froze on an unknown node, and whose probe here was unclear. */
+  /** Services that release 0.3 froze on an unknown node, and whose probe here was unclear. */
   private readonly suspected = new Set<string>();
   /** By service that may run without a record: the digest of the definition that started it. */
   private readonly digests = new Map<string, string>();

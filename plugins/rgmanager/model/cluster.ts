@@ -20,7 +20,7 @@ export class Cluster {
   constructor(
     readonly state: ManagerState,
     readonly effects: Effects,
-    /** A member runs release 9951e65b, so all follow its rules. */
+    /** A member runs release 0.3, so all follow its rules. */
     readonly hasOlderMembers = false,
   ) {}
 

@@ -120,7 +120,7 @@ export interface Presence {
   readonly offer: Offer;
   /** By the hash of each configuration that it has: the services that it cannot run. */
   readonly configurations: Readonly<Record<string, readonly string[]>>;
-  /** By reason: the services that it cannot run although they are valid. Release 9951e65b ignores it, so no decision may depend on it. */
+  /** By reason: the services that it cannot run although they are valid. Release 0.3 ignores it, so no decision may depend on it. */
   readonly ineligible?: Readonly<Record<string, readonly string[]>>;
   /** The resources that may run on it although the configuration no longer has them. Likewise only for display. */
   readonly unmanaged?: readonly (readonly [what: string, reason: string])[];

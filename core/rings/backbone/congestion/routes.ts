@@ -10,7 +10,7 @@ export interface Routes {
   readonly relays: readonly number[];
   /** Gateways that are not members. */
   readonly outsiders: readonly number[];
-  /** All members acknowledge and relay frames, which release 9951e65b does not. */
+  /** All members acknowledge and relay frames, which release 0.3 does not. */
   readonly isPaced: boolean;
 }
 
