@@ -80,7 +80,7 @@ class Costs {
 
 const attributes = { creationFlags: 0, size: [65536, 65536, 65536, 65536], retentionTime: 0n };
 
-/** The costs of the services' common calls. bench/RESULTS.md has the same figures. */
+/** The costs of the services' common calls. `npm run bench` measures them on real daemons. */
 export function costRows(): void {
   it('a message, sent on one node and got on another', async () => {
     const ais = await AisCluster.of([1, 2, 3], [msgPlugin]);

@@ -9,7 +9,7 @@ const SEARCHES: readonly (readonly [words: string, page: string])[] = [
   ['split brain', 'concepts/quorum.md'],
   ['STONITH', 'operating/fencing.md'],
   ['two-node', 'concepts/quorum.md'],
-  ['qdevice', 'concepts/quorum.md'],
+  ['qdevice', 'operating/two-nodes.md'],
   ['failure detection', 'concepts/failure-detection.md'],
   ['sbd', 'concepts/failure-detection.md'],
   ['rolling upgrade', 'operating/rolling-upgrade.md'],

@@ -10,7 +10,8 @@ import { PLUGIN_ERROR_CODES } from '../../core/host/errors.js';
 import { importPlugin } from '../../core/host/import-plugin.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const TEXT = ['plugin-tutorial', 'services', 'plugins']
+const ENGINES = ['low-level', 'replicated', 'durable', 'session'].map((kind) => `${kind}-engine`);
+const TEXT = ['plugin-tutorial', 'services', 'plugins', 'plugin-integration', ...ENGINES]
   .map((page) => readFileSync(join(ROOT, `docs/programming/${page}.md`), 'utf8'))
   .join('\n');
 
