@@ -102,8 +102,7 @@ function hintsFor(file: ConfigText, nodes: number): string[] {
     hints.push('Two nodes need each other for quorum: add a third to tolerate a failure.');
   if (nodes > 2 && isTwoNode)
     hints.push('quorum.two_node is deleted: set it again if the cluster returns to two nodes.');
-  if (file.hasSection('fencing'))
-    hints.push('The cluster has fencing: add this node with "chorale fence add DEVICE --plug NODE=PLUG".');
+  if (file.hasSection('fencing')) hints.push('Add this node to the fencing section, and run "chorale config push".');
   return hints;
 }
 
