@@ -60,6 +60,25 @@ const HOST_CHECK =
 const SERVICE_TIMERS =
   '{ start(key: string, delayMs: number, handler: string, ...args: unknown[]): void; stop(key: string): boolean;';
 
+const CHECKED_TIMERS = SERVICE_TIMERS.replace('start', 'start<Name extends string>').replace(
+  'handler: string',
+  'handler: TimerName<Name, Timer>',
+);
+
+/** Types that let the compiler check a service's definition. spec-tests/defined/types.ts shows that released programs compile. */
+const CHECKED: Readonly<Record<string, string>> = {
+  'Readonly<Record<string, (context: Context, ...args: any[]) => unknown>>':
+    'Readonly<Record<Name, (context: Context, ...args: any[]) => unknown>>',
+  '?Changes & Handlers<ServiceContext>': '?Changes & Handlers<ServiceContext<NoInfer<Timer>>>',
+  "?Handlers<Omit<ServiceContext, 'caller'>>": "?Handlers<Omit<ServiceContext<NoInfer<Timer>>, 'caller'>, Timer>",
+  "?(context: Omit<ServiceContext, 'caller'>, from: number) => void":
+    "?(context: Omit<ServiceContext<NoInfer<Timer>>, 'caller'>, from: number) => void",
+  'ServiceDefinition<Changes, Reads>':
+    'ServiceDefinition<Changes, Reads, Timer> & Checked<KnownChanges, KnownReads, Timers, Migrate, Validators>',
+  'NoInfer<Service<Changes, Reads>>':
+    'NoInfer<Service<WithInputs<Changes, KnownChanges, Validators>, WithInputs<Reads, KnownReads, Validators>>>',
+};
+
 /** Types of properties that were replaced by one that promises more. */
 const NARROWER: Readonly<Record<string, string>> = {
   '?RingTuning & { readonly agreed: boolean; }':
@@ -67,7 +86,7 @@ const NARROWER: Readonly<Record<string, string>> = {
   '{ readonly version: number; readonly isLocal: boolean; }':
     '{ readonly version: number; readonly isLocal: boolean; readonly notes?: readonly string[]; }',
   [`${HOST_CHECK} readonly warnings: readonly string[]; }>`]: `${HOST_CHECK} readonly hazards?: readonly string[]; readonly warnings: readonly string[]; }>`,
-  [`${SERVICE_TIMERS} }`]: `${SERVICE_TIMERS} list(prefix?: string, options?: { after?: string; limit?: number; }): ServiceTimer[]; }`,
+  [`${SERVICE_TIMERS} }`]: `${CHECKED_TIMERS} list(prefix?: string, options?: { after?: string; limit?: number; }): ServiceTimer[]; }`,
   RingTuning: 'Required<RingTuning>',
   'TuningLimits | undefined': 'Required<TuningLimits> | undefined',
   '{ readonly isSated: boolean; }': 'SendQueue',
@@ -118,7 +137,7 @@ function missing(name: string, released: Shape, today: Shape): string[] {
     if (UNREACHABLE.test(`${name} ${part}`)) return false;
     if (NO_LONGER_CALLED.test(`${name} ${part}`)) return today[part.replace('(', '?(')] !== type;
     if (now === undefined) return !((REDECLARED[part] ?? '') in today);
-    if (now === type) return false;
+    if (now === type || now === CHECKED[type]) return false;
     if (!isArgument(part)) {
       return now !== NARROWER[type] && !(now === `?${type}` && NOW_OPTIONAL.includes(`${name} ${part}`));
     }

@@ -4,6 +4,7 @@ import { SERVICE_NAME, describe, isRecord } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import { own } from '../protocol/defined.js';
 import type { Defined, ServiceDefinition } from '../protocol/definition.js';
+import type { Checked, WithInputs } from '../protocol/definition-checks.js';
 import { pluginOf } from './plugin.js';
 import { DEFAULT_LIMITS, checkLimit } from './thread.js';
 import { SYNCHRONOUS } from './transaction.js';
@@ -13,10 +14,23 @@ export interface Service<Changes = unknown, Reads = unknown> extends Plugin, Def
 
 const FIELDS = ['name', 'id', 'changes', 'reads', 'timers', 'validate', 'version', 'migrate', 'limits'];
 
-/** Creates a durable, replicated service from its handlers. Export it as the default of its module. Throws a PluginError. */
-export function defineService<Changes, Reads>(
-  definition: ServiceDefinition<Changes, Reads>,
-): NoInfer<Service<Changes, Reads>> {
+/**
+ * Creates a durable, replicated service from its handlers. Export it as the default of its module. Throws a PluginError.
+ *
+ * Leave the type parameters to the compiler. It then refuses an `async` handler, a misspelt timer and a validator of another type.
+ */
+export function defineService<
+  Changes,
+  Reads,
+  Timer extends string = string,
+  KnownChanges = unknown,
+  KnownReads = unknown,
+  Timers = unknown,
+  Migrate = unknown,
+  Validators = unknown,
+>(
+  definition: ServiceDefinition<Changes, Reads, Timer> & Checked<KnownChanges, KnownReads, Timers, Migrate, Validators>,
+): NoInfer<Service<WithInputs<Changes, KnownChanges, Validators>, WithInputs<Reads, KnownReads, Validators>>> {
   check(definition);
   return pluginOf({ ...definition, id: definition.id ?? SHARED_SERVICE_ID, version: definition.version ?? 1 });
 }

@@ -51,7 +51,8 @@ export interface ServiceReadContext {
   readonly settings: Readonly<Record<string, string>>;
 }
 
-export interface ServiceContext extends ServiceReadContext {
+/** `Timer` has the names of the service's `timers`. */
+export interface ServiceContext<Timer extends string = string> extends ServiceReadContext {
   readonly state: ServiceStore;
   /** With the `name` of its `connect`, and the id of its session. */
   readonly caller: ServiceCaller & { readonly name: string; readonly session: string };
@@ -59,13 +60,16 @@ export interface ServiceContext extends ServiceReadContext {
   readonly random: () => number;
   readonly timers: {
     /** Sets or moves the timer `key`, which calls a handler of the service's `timers` once. A negative delay means now. */
-    start(key: string, delayMs: number, handler: string, ...args: unknown[]): void;
+    start<Name extends string>(key: string, delayMs: number, handler: TimerName<Name, Timer>, ...args: unknown[]): void;
     /** Returns whether the timer existed. */
     stop(key: string): boolean;
     /** The timers whose keys begin with the prefix, in order, including failed ones. */
     list(prefix?: string, options?: { after?: string; limit?: number }): ServiceTimer[];
   };
 }
+
+/** A name that is known at compile time has to be that of a timer. */
+type TimerName<Name extends string, Timer> = Record<never, never> extends Record<Name, true> ? Name : Timer;
 
 export interface ServiceTimer {
   readonly key: string;
@@ -92,7 +96,9 @@ export interface ServiceLimits {
   readonly timerBackoffMs?: number;
 }
 
-export type Handlers<Context> = Readonly<Record<string, (context: Context, ...args: any[]) => unknown>>;
+export type Handlers<Context, Name extends string = string> = Readonly<
+  Record<Name, (context: Context, ...args: any[]) => unknown>
+>;
 
 /** A validator of Zod, Valibot, ArkType or any other library that implements Standard Schema. */
 export interface StandardSchema {
@@ -104,21 +110,21 @@ export interface Validation {
   readonly issues?: readonly { readonly message: string; readonly path?: readonly unknown[] | undefined }[] | undefined;
 }
 
-export interface ServiceDefinition<Changes = unknown, Reads = unknown> {
+export interface ServiceDefinition<Changes = unknown, Reads = unknown, Timer extends string = string> {
   readonly name: string;
   /** Needed only to share a ring with release 0.4.0: from 51 to 63, and unique in the cluster. A deployment ignores it. */
   readonly id?: number;
   /** Each call is a transaction: if the handler throws, nothing changes. */
-  readonly changes?: Changes & Handlers<ServiceContext>;
+  readonly changes?: Changes & Handlers<ServiceContext<NoInfer<Timer>>>;
   readonly reads?: Reads & Handlers<ServiceReadContext>;
   /** Changes that only timers call. */
-  readonly timers?: Handlers<Omit<ServiceContext, 'caller'>>;
+  readonly timers?: Handlers<Omit<ServiceContext<NoInfer<Timer>>, 'caller'>, Timer>;
   /** By operation: a validator for each argument, or one for the array of them. The handler gets their output. */
   readonly validate?: Readonly<Record<string, StandardSchema | readonly StandardSchema[]>>;
   /** The handlers of a higher version take over when all listed nodes have it. Default: 1. */
   readonly version?: number;
   /** Converts the state of the version `from`, in one transaction. */
-  readonly migrate?: (context: Omit<ServiceContext, 'caller'>, from: number) => void;
+  readonly migrate?: (context: Omit<ServiceContext<NoInfer<Timer>>, 'caller'>, from: number) => void;
   readonly limits?: ServiceLimits;
 }
 

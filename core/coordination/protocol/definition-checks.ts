@@ -1,0 +1,93 @@
+// What the compiler derives from a definition. A type that it cannot judge, such as `any` or a type parameter, passes the checks.
+import type { StandardSchema } from './definition.js';
+
+/**
+ * `unknown` for a correct definition, and otherwise a type that it lacks. The parameters are inferred from the fields once more, because
+ * no conditional type is ever decided for a table whose own type is a type parameter.
+ */
+export type Checked<Changes, Reads, Timers, Migrate, Validators> = {
+  readonly changes?: Members<Changes>;
+  readonly reads?: Members<Reads>;
+  readonly timers?: Members<Timers>;
+  /** The empty tuple makes the compiler infer each list as a tuple. */
+  readonly validate?: Members<Validators> &
+    Readonly<Record<string, StandardSchema | readonly StandardSchema[] | readonly []>>;
+  readonly migrate?: Migrate;
+} & NoInfer<
+  Refuse<
+    'a handler must be synchronous',
+    Asynchronous<Changes> | Asynchronous<Reads> | Asynchronous<Timers> | Asynchronous<{ migrate: Migrate }>
+  > &
+    Refuse<"a validator's output must fit the handler's parameter", Unfit<Validators, Changes & Reads>>
+>;
+
+/** Infers the known members of a table. It is always `unknown`, so that the handlers keep the types of their contexts. */
+type Members<Table> = Table extends unknown ? unknown : Readonly<Table>;
+
+type Refuse<Rule extends string, Names> = [Names] extends [never] ? unknown : Record<Rule, Names>;
+
+/** Every result matches the union, so this is decided for a generic one too. Only a promise gives `Then` a type. */
+type Asynchronous<Table> = {
+  [Name in keyof Table]-?: Table[Name] extends (
+    ...args: never
+  ) => { then: infer Then } | NonNullable<unknown> | null | undefined | void
+    ? unknown extends Then
+      ? never
+      : Name
+    : never;
+}[keyof Table];
+
+type Unfit<Validators, Handlers> = {
+  [Name in keyof Validators & keyof Handlers]: Handlers[Name] extends (context: never, ...args: infer Args) => unknown
+    ? false extends AllFit<Validators[Name], Args>
+      ? Name
+      : never
+    : never;
+}[keyof Validators & keyof Handlers];
+
+/** In an array that is no tuple, the place of each validator is unknown. */
+type AllFit<Given, Args> = Given extends readonly unknown[]
+  ? { [At in keyof Given & keyof Args & `${number}`]: Fits<Given[At], Args[At]> }[keyof Given &
+      keyof Args &
+      `${number}`]
+  : Fits<Given, Args>;
+
+/** Methods compare their parameters in both directions: a handler may declare more than its validator proves, as it may without one. */
+type Fits<Schema, Parameter> = { take(value: TypeOf<Schema, 'output'>): void } extends { take(value: Parameter): void }
+  ? true
+  : false;
+
+type TypeOf<Schema, Side extends 'input' | 'output'> = Schema extends {
+  readonly '~standard': { readonly types?: infer Types };
+}
+  ? NonNullable<Types> extends infer Known
+    ? Side extends keyof Known
+      ? Known[Side]
+      : unknown
+    : unknown
+  : unknown;
+
+/** The handlers as a client calls them: it may also pass the input of their validators, and leave out an argument with a default. */
+export type WithInputs<Table, Known, Validators> = [keyof Known & keyof Validators] extends [never]
+  ? Table
+  : string extends keyof Validators
+    ? Table
+    : Omit<Table, keyof Validators> & {
+        [Name in keyof Known as Name & keyof Validators]: Widened<Known[Name], Validators[Name & keyof Validators]>;
+      };
+
+type Widened<Handler, Given> = Handler extends (context: infer Context, ...args: infer Args) => infer Result
+  ? (context: Context, ...args: Args | Extract<Inputs<Given, Args>, unknown[]>) => Result
+  : Handler;
+
+type Inputs<Given, Args> = Given extends readonly unknown[]
+  ? WithoutDefaults<{ [At in keyof Args]: At extends keyof Given ? InputOf<Given[At], Args[At]> : Args[At] }>
+  : InputOf<Given, Args>;
+
+/** A validator that takes anything leaves the handler's type in force. */
+type InputOf<Schema, Parameter> = unknown extends TypeOf<Schema, 'input'> ? Parameter : TypeOf<Schema, 'input'>;
+
+/** Each last argument that may be undefined may also be missing. */
+type WithoutDefaults<Args> = Args extends [...infer First, infer Last]
+  ? Args | (unknown extends Last ? never : undefined extends Last ? WithoutDefaults<First> : never)
+  : Args;
