@@ -16,7 +16,8 @@ export default defineService({
   id: 51,
   changes: { add: ({ state }) => (state.set('sum', (state.get('sum') ?? 0) + step), state.get('sum')) },
   reads: {
-    stray() {
+    stray({ log }) {
+      log.info('about to stray');
       Promise.reject(new Error('not awaited'));
       setTimeout(() => missing);
     },
@@ -48,6 +49,8 @@ describe('chorale dev', () => {
       );
       expect(await sum.add()).to.equal(1);
       await sum.stray();
+      await err.find(/sum.stray on node 1: about to stray/);
+      expect(err.text).not.to.match(/^notice/m);
       await err.find(/is ignored.* service sum.*not awaited/);
       await err.find(/is ignored.*missing is not defined/);
       save('step.mjs', 'export default (;');

@@ -17,6 +17,8 @@ import { restartService } from './plugin.js';
 
 /** Polling also notices a file that an editor replaces, or that a container shares with its host. */
 const POLL_MS = 250;
+/** A line of the node's log that is below a warning, and does not come from a handler's `log`. */
+const ROUTINE_LINE = /^(notice|info) +\[.*?\] (?![a-z][\w-]*(\.\S+)? on node \d+: )/;
 const RELATIVE_IMPORT = /\b(?:from|import|require)\s*\(?\s*['"](\.\.?\/[^'"]+)['"]/g;
 
 export const devFamily: CommandFamily = (program, { io, daemon }) => {
@@ -47,7 +49,8 @@ async function develop(
     services.push({ place, sources, name: (await importContained(place, { directory })).service.name });
   }
   const interrupted = io.untilInterrupted();
-  const node = await EmbeddedNode.start({ ...options, services: places, log: io.err }, path);
+  const log = (line: string): void => void (ROUTINE_LINE.test(line) || io.err(line));
+  const node = await EmbeddedNode.start({ ...options, services: places, log, logLevel: 'info' }, path);
   let isRunning = true;
   void node.ended.then(() => (isRunning = false));
   process.once('SIGHUP', () => (isRunning = false));
