@@ -34,7 +34,7 @@ export const serviceFamily: CommandFamily = (program, context) => {
   const service = program
     .command('service')
     .summary('inspect and repair the timers of defined services')
-    .description('Works with the services that defineService creates. "chorale list timers" shows all their timers.');
+    .description('Works with the services that defineService creates.');
   withExamples(service, [
     [
       'Call an operation, and look at the keys and timers that it has written:',
@@ -72,7 +72,7 @@ export const serviceFamily: CommandFamily = (program, context) => {
         const count = await withTimers(daemon(), name, (timers) => timers[action](keys));
         if (count === 0 && key !== undefined)
           throw failed(
-            printable(`service ${name} has no failed timer "${key}": see "chorale list timers"`),
+            printable(`service ${name} has no failed timer "${key}": see "chorale service timers ${name}"`),
             'NOT_FOUND',
           );
         done(io, options, `${count} ${count === 1 ? 'timer' : 'timers'} ${result}`, { count });
