@@ -87,4 +87,5 @@ export function passed<C, R>(definition: ServiceDefinition<C, R>): [Service<C, R
   return [defineService(definition), cluster.service(defineService<C, R>(definition))];
 }
 
-export const start: ServiceContext['timers']['start'] = (_key: string, _delayMs: number, _handler: string) => undefined;
+export const start: ServiceContext['timers']['start'] = (key: string, ms: number, handler: string) =>
+  void [key, ms, handler];

@@ -30,7 +30,7 @@ type Refuse<Rule extends string, Names> = [Names] extends [never] ? unknown : Re
 type Asynchronous<Table> = {
   [Name in keyof Table]-?: Table[Name] extends (
     ...args: never
-  ) => { then: infer Then } | NonNullable<unknown> | null | undefined | void
+  ) => { then: infer Then } | NonNullable<unknown> | null | undefined
     ? unknown extends Then
       ? never
       : Name
