@@ -127,6 +127,11 @@ export class ControlClient {
     return JSON.parse(await this.command(ControlRequest.MAINTAIN, TextReply.encode({ text: JSON.stringify(request) })));
   }
 
+  /** @internal See `askDeployments`. */
+  deploy(json: string): Promise<string> {
+    return this.command(ControlRequest.DEPLOY, TextReply.encode({ text: json }));
+  }
+
   /** Replaces a key on all nodes. */
   async rotateKey(request: RotationRequest): Promise<RotationReply> {
     return JSON.parse(

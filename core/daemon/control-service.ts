@@ -31,11 +31,17 @@ import {
   StatusReply,
   TextReply,
 } from '../protocol/control.proto.js';
+import type { DeploymentReply, DeploymentRequest } from '../protocol/deployment.js';
 import type { ListQuery, ListView } from '../protocol/lists.js';
 import type { MaintenanceReply, MaintenanceRequest } from '../protocol/maintenance.js';
 import type { ManageRequest, RotationReply, RotationRequest } from '../protocol/management.js';
 import type { LogPage, Overview } from '../protocol/overview.js';
 import { LongResponses } from './long-responses.js';
+
+export interface ControlCaller extends Pick<Client, 'uid' | 'pid'> {
+  /** The same for all requests of a connection. */
+  readonly closed: AbortSignal;
+}
 
 /** Operator commands. The asynchronous ones resolve to a message for the operator, or reject with the reason. */
 export interface ControlActions {
@@ -60,6 +66,7 @@ export interface ControlActions {
   rotateKey?(request: RotationRequest): Promise<RotationReply>;
   /** @param closed is the same for all requests of a connection */
   maintain?(request: MaintenanceRequest, closed: AbortSignal): Promise<MaintenanceReply>;
+  deploy?(request: DeploymentRequest, caller: ControlCaller): Promise<DeploymentReply>;
   /** Leaves the ring gracefully and exits. Resolves before the shutdown begins. */
   leave(warns: boolean): Promise<string>;
   stateDirIdentity(): Promise<string>;
@@ -129,6 +136,8 @@ export class ControlService extends LocalService {
         return this.answer(client, id, this.rotateKey(decode(TextReply, request).text));
       case ControlRequest.MAINTAIN:
         return this.answer(client, id, this.maintain(decode(TextReply, request).text, client));
+      case ControlRequest.DEPLOY:
+        return this.answer(client, id, this.deploy(decode(TextReply, request).text, client));
       case ControlRequest.DURABLE_STATE:
         return this.answer(
           client,
@@ -168,6 +177,12 @@ export class ControlService extends LocalService {
   private async maintain(json: string, client: Client): Promise<string> {
     if (this.actions.maintain === undefined) throw new Error('only the daemon of a ring node drains nodes: ask one');
     return JSON.stringify(await this.actions.maintain(JSON.parse(json) as MaintenanceRequest, this.closed(client)));
+  }
+
+  private async deploy(json: string, client: Client): Promise<string> {
+    if (this.actions.deploy === undefined) throw new Error('only ring nodes store deployed services: ask one');
+    const caller = { uid: client.uid, pid: client.pid, closed: this.closed(client) };
+    return JSON.stringify(await this.actions.deploy(JSON.parse(json) as DeploymentRequest, caller));
   }
 
   private closed(client: Client): AbortSignal {

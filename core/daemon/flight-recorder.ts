@@ -7,6 +7,7 @@ import { nodeClock } from '../platform/node-clock.js';
 import { messageOf } from '../base/errors.js';
 import { FlightRecorder } from '../recorder/flight-recorder.js';
 import { RINGS_SERVICE, CONTROL_SERVICE } from '../protocol/control.js';
+import type { DeploymentCommand } from '../protocol/deployment.js';
 import type { NodeOptions } from '../node/node-options.js';
 import type { OutsideEvent } from './capabilities/event-ports.js';
 import type { KeyId } from '../services/cfg/index.js';
@@ -72,6 +73,7 @@ export interface DaemonCommands {
   drain: { readonly id: number; readonly nodeId: number };
   cancelDrain: { readonly id: number };
   resume: { readonly nodeId: number };
+  deployment: DeploymentCommand;
   /** A backup asks the durable services for a barrier. */
   backup: null;
   /** An event from a process or socket of a service engine. */

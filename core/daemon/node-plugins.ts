@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterConfig, ServiceConfig } from '../config/model.js';
+import { DEPLOYMENTS } from '../protocol/deployment.js';
 import { DEFINITION } from '../protocol/sessions.js';
 import type { RepairOptions, Upgrade } from '../host/durability.js';
 import { ExitCode, StartError } from '../host/errors.js';
@@ -97,6 +98,7 @@ export class NodePlugins {
     const plugin = await importAgain(this.daemon, place);
     const { id, name } = plugin.service;
     const { host } = this.daemon.node;
+    this.refuseIfDeployed(name);
     if (host.service(name) !== undefined) {
       const runs = this.plugins.find(({ service }) => service === name)?.place;
       const how =
@@ -117,9 +119,10 @@ export class NodePlugins {
   }
 
   async unload(service: string): Promise<string> {
+    this.refuseIfDeployed(service);
     // A plugin may have taken the place of a built-in service that is younger than it.
     const isPlugin = this.plugins.some((plugin) => plugin.service === service);
-    if (!isPlugin && CORE_SERVICE_NAMES.some((core) => core === service)) {
+    if (!isPlugin && [...CORE_SERVICE_NAMES, DEPLOYMENTS].includes(service)) {
       throw new Error(`service ${service} is built in and cannot be unloaded; it can be restarted`);
     }
     this.daemon.node.host.rehearse([service], []);
@@ -143,6 +146,7 @@ export class NodePlugins {
         waitMs > 0,
       );
     }
+    this.refuseIfDeployed(service);
     const place = this.plugins.find((one) => one.service === service)?.place;
     if (place === undefined) {
       if (host.service(service) === undefined) host.restart(service);
@@ -196,6 +200,11 @@ export class NodePlugins {
 
   /** Computes the changes for the next configuration without applying them. Rejects if any would fail. */
   async changesFor(next: ClusterConfig): Promise<PluginChanges> {
+    const { host } = this.daemon.node;
+    // A deployment takes the place of a plugin with its name, and may have been removed since.
+    this.plugins = this.plugins.filter(
+      ({ service }) => host.service(service) !== undefined && !this.isDeployed(service),
+    );
     const gone = this.plugins.filter(
       ({ section }) => section !== undefined && !next.services.some((other) => sameService(section, other)),
     );
@@ -207,12 +216,13 @@ export class NodePlugins {
       if (loaded !== undefined && this.versionOf(loaded) === section.version) adopted.push({ ...loaded, section });
       else wanted.push(section);
     }
-    const added = await importServices(this.daemon.importPlugin, next, wanted, true);
+    const imported = await importServices(this.daemon.importPlugin, next, wanted, true);
+    const added = imported.filter(({ plugin }) => !this.isDeployed(plugin.service));
     for (const { plugin } of added) {
       const other = this.plugins.find((one) => one.section === undefined && one.service === plugin.service);
       if (other !== undefined) gone.push(other);
     }
-    this.daemon.node.host.rehearse(
+    host.rehearse(
       gone.map(({ service }) => service),
       added.map(({ request }) => request),
     );
@@ -254,6 +264,15 @@ export class NodePlugins {
 
   private get directory(): string {
     return dirname(this.daemon.config.file);
+  }
+
+  private isDeployed(service: string): boolean {
+    return this.daemon.node.host.deploymentOf(service) !== undefined;
+  }
+
+  private refuseIfDeployed(service: string): void {
+    if (this.isDeployed(service))
+      throw new Error(`service ${service} is deployed: use "chorale service deploy", "rollback" or "remove"`);
   }
 
   private placeOf(section: ServiceConfig): string | undefined {

@@ -12,6 +12,7 @@ import { inMemoryReplicaOf } from './in-memory-replica.js';
 import type { PluginStatus } from '../protocol/node-status.js';
 import type { SyncEngine } from '../sync/sync-engine.js';
 import { checkRingExtensions, loadOrder, provided } from './load-order.js';
+import { LocalService } from './local-service.js';
 import { PlannedStop } from './planned-stop.js';
 import type { StoppingNode } from './planned-stop.js';
 import { checkManifest } from './plugin.js';
@@ -55,6 +56,23 @@ export class PluginHost {
 
   service(name: string): HostedService | undefined {
     return this.loaded.get(name)?.service;
+  }
+
+  /** @internal See `LoadRequest.deployment`. */
+  deploymentOf(name: string): number | undefined {
+    return this.loaded.get(name)?.request.deployment;
+  }
+
+  /** @internal See `ServiceRing.servicesOf`. */
+  servicesOf(member: number): ReadonlySet<number> | undefined {
+    return this.node.router.servicesOf(member);
+  }
+
+  /** @internal Refuses the clients of a service that is not loaded with `reason`, until it is loaded or the reason is undefined. */
+  reserve(name: string, reason: CsError | undefined): void {
+    if (reason === undefined) this.hub.unregister(new LocalService(name), new CsError('ERR_LIBRARY', 'it is removed'));
+    else this.hub.fail(new LocalService(name), reason);
+    for (const listener of this.changeListeners) listener();
   }
 
   /** Calls `listener` whenever a service is added or removed. */

@@ -36,6 +36,8 @@ export interface LoadRequest {
   readonly withAuxiliaries?: true;
   /** The plugin that this one replaced. */
   readonly before?: Plugin;
+  /** @internal The revision of the deployment from which the plugin comes. */
+  readonly deployment?: number;
   /** See `PluginContext.replaced`. */
   readonly replaced?: readonly Plugin[];
 }

@@ -31,6 +31,8 @@ export const ControlRequest = {
   ROTATE_KEY: 24,
   /** A `MaintenanceRequest` (maintenance.ts) and its reply, as for MANAGE. */
   MAINTAIN: 30,
+  /** A `DeploymentRequest` (deployment.ts) and its reply, as for MANAGE. */
+  DEPLOY: 32,
   /** AcceptLossRequest; TextReply. */
   ACCEPT_LOSS: 13,
   /** SkipRequest; TextReply. */

@@ -1,4 +1,5 @@
 import type { ClusterConfig } from '../config/model.js';
+import { deploymentPart, developmentDeploymentPart } from '../coordination/daemon/deployment/part.js';
 import { expectedVotesPart } from '../daemon/embedded/expected-votes.js';
 import { openAloneTransport } from '../daemon/node-transport.js';
 import { callSamplerPart } from '../daemon/parts/call-sampler.js';
@@ -40,6 +41,7 @@ export function embeddedNode(
     parts: [...ringNode.parts, expectedVotesPart]
       .filter((part) => !omitted.includes(part))
       .map((part) => (part === ringServicesPart ? servicesPart : part))
+      .map((part) => (part === deploymentPart && socketPath !== undefined ? developmentDeploymentPart : part))
       .map((part) => (part === clusterLabelPart && isTemporary ? temporaryLabelPart : part)),
     ...(isAlone && { openTransport: openAloneTransport }),
     isLatencyCritical: false,

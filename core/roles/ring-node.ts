@@ -1,6 +1,7 @@
 import { clusterMapServices } from '../compat/daemon/services.js';
 import { coordinationServices } from '../coordination/daemon/services.js';
 import { httpApiPart } from '../coordination/daemon/http/part.js';
+import { deploymentPart } from '../coordination/daemon/deployment/part.js';
 import { serviceThreadsPart } from '../coordination/daemon/threads/part.js';
 import { loadNative } from '../platform/native.js';
 import { packageVersion } from '../platform/version.js';
@@ -82,6 +83,7 @@ export const ringNode: Role = {
       helperPart,
       capabilitiesPart,
       serviceThreadsPart,
+      deploymentPart,
       validationPart,
       peerStatesPart,
       clusterLabelPart,

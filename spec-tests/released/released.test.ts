@@ -114,9 +114,10 @@ const REDECLARED: Readonly<Record<string, string>> = {
 
 /**
  * Properties that were released both as required and as optional. Programs pass these types in, so they stay optional, and
- * Chorale returns them as `Required`. No other property may become optional: that breaks the programs that read it.
+ * Chorale returns them as `Required`; programs only pass the id of a defined service in. No other property may become
+ * optional: that breaks the programs that read it.
  */
-const NOW_OPTIONAL = ['RingTuning accelerated', 'TuningLimits accelerated'];
+const NOW_OPTIONAL = ['RingTuning accelerated', 'TuningLimits accelerated', 'ServiceDefinition id'];
 
 /** Methods of interfaces that programs implement and Chorale no longer calls. They are optional now, so old implementations still fit. */
 const NO_LONGER_CALLED = /^Witness (ask|answers|watch)\(/;

@@ -8,6 +8,7 @@ import { DURABLE_PLUGINS } from '../../base/service-table.js';
 import { DirectoryDisk } from '../../platform/directory-disk.js';
 import { syncDirectory } from '../../platform/durable-file.js';
 import type { DurableState } from '../../protocol/control.js';
+import { DEPLOYMENTS } from '../../protocol/deployment.js';
 import { restoredMetadata } from '../../replication/durable/metadata.js';
 import { NO_SNAPSHOT } from '../../replication/storage/format.js';
 import { Recovery } from '../../replication/storage/recovery.js';
@@ -55,8 +56,9 @@ export async function openBackup(name: string, say: (line: string) => void) {
     const restored = await restoreBackup({ file, stateDir, nodeId, replace: false, progress: progressOf(say) });
     const names = restored.services.map(({ service }) => service);
     say(`Restored the backup of ${printable(restored.takenAt)}: ${names.join(', ')}.`);
-    if (names.some((name) => name !== 'coordination' && !DURABLE_PLUGINS.has(name)))
-      say('Before other hosts join, add the "service" sections of its plugins with "chorale config push".');
+    const except = names.includes(DEPLOYMENTS) ? ' Deployed services need none.' : '';
+    if (names.some((name) => name !== 'coordination' && name !== DEPLOYMENTS && !DURABLE_PLUGINS.has(name)))
+      say(`Before other hosts join, add the "service" sections of its plugins with "chorale config push".${except}`);
     return names.map((name) => join(stateDir, diskDirectoryOf(name, nodeId)));
   };
   return { plugins: services.flatMap(({ service }) => DURABLE_PLUGINS.get(service) ?? []), restore };

@@ -5,8 +5,10 @@ import type { DaemonChoice } from '../../command/context.js';
 import { done, show, withExamples, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import type { FailedTimers } from '../client/failed-timers.js';
+import { addDeployment } from './deploy.js';
 import { addCall } from './service-call.js';
 import { addContents } from './service-contents.js';
+import { addList } from './service-list.js';
 import { withDefinedService } from './with-service.js';
 
 const REPAIRS = [
@@ -33,9 +35,13 @@ export const serviceFamily: CommandFamily = (program, context) => {
   const { io, daemon } = context;
   const service = program
     .command('service')
-    .summary('inspect and repair the timers of defined services')
+    .summary('deploy, call and inspect defined services')
     .description('Works with the services that defineService creates.');
   withExamples(service, [
+    [
+      'Deploy a service or its next version, and return to the code before:',
+      ['chorale service deploy seats.ts', 'chorale service list', 'chorale service rollback seats'],
+    ],
     [
       'Call an operation, and look at the keys and timers that it has written:',
       [`chorale service call seats hold '"A7"'`, 'chorale service keys seats', 'chorale service timers seats'],
@@ -45,6 +51,8 @@ export const serviceFamily: CommandFamily = (program, context) => {
       ['chorale service failed seats', 'chorale service retry seats --all'],
     ],
   ]);
+  addDeployment(service, context);
+  addList(service, context);
   addCall(service, context);
   addContents(service, context);
   withJson(service.command('failed'))

@@ -1,4 +1,4 @@
-import { SHARED_SERVICE_ID, USER_SERVICE_IDS, USER_SERVICE_IDS_TEXT } from '../../base/service-table.js';
+import { USER_SERVICE_IDS, USER_SERVICE_IDS_TEXT } from '../../base/service-table.js';
 import { PluginError } from '../../host/errors.js';
 import { SERVICE_NAME, describe, isRecord } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
@@ -32,7 +32,7 @@ export function defineService<
   definition: ServiceDefinition<Changes, Reads, Timer> & Checked<KnownChanges, KnownReads, Timers, Migrate, Validators>,
 ): NoInfer<Service<WithInputs<Changes, KnownChanges, Validators>, WithInputs<Reads, KnownReads, Validators>>> {
   check(definition);
-  return pluginOf({ ...definition, id: definition.id ?? SHARED_SERVICE_ID, version: definition.version ?? 1 });
+  return pluginOf({ ...definition, version: definition.version ?? 1 });
 }
 
 function check(definition: ServiceDefinition): void {

@@ -1,4 +1,5 @@
 import { concat } from '../../base/bytes.js';
+import { SHARED_SERVICE_ID } from '../../base/service-table.js';
 import type { Steps } from '../../base/turns.js';
 import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import type { Upgrade } from '../../host/durability.js';
@@ -89,9 +90,11 @@ export class DefinedEngine extends SessionEngine {
     readonly installed: Code,
     logLimits: EngineIdentity['logLimits'] = {},
   ) {
-    super(context, { id: installed.id, name: installed.name, logLimits }, [(host) => new StatePart(host)]);
+    super(context, { id: installed.id ?? SHARED_SERVICE_ID, name: installed.name, logLimits }, [
+      (host) => new StatePart(host),
+    ]);
     this.executor = new Executor(this);
-    this.attempts = new MigrationAttempts(installed, context.replaced !== undefined);
+    this.attempts = new MigrationAttempts(installed, context.replaced !== undefined && !installed.isDeployed);
     this.incidents = new Incidents(this.name, context, (incident) =>
       this.command(SUBMIT, { executor: 0, owner: '', tag: 0, batch: NO_BYTES, incident }),
     );
@@ -152,6 +155,11 @@ export class DefinedEngine extends SessionEngine {
       problem,
       warning: isOutdated ? undefined : missingHandlers(this),
     };
+  }
+
+  /** Each member loads it by itself. */
+  get isDeployed(): boolean {
+    return this.installed.isDeployed === true;
   }
 
   /** The size up to which the disks let the state grow. */
@@ -227,7 +235,8 @@ export class DefinedEngine extends SessionEngine {
   protected override announcement(): Uint8Array {
     const { version, changes, reads } = this.installed;
     const previous = (this.earlierCode(this.current.header.version) ?? this.earlier[0])?.version ?? 0;
-    const code = { node: this.nodeId, version, previous, operations: Object.keys({ ...changes, ...reads }) };
+    const operations = Object.keys({ ...changes, ...reads });
+    const code = { node: this.nodeId, version, previous, operations, ...(this.isDeployed && { isDeployed: true }) };
     return concat([NodeCode.encode(code), RetryRequest.encode({ fingerprint: this.attempts.request(this.current) })]);
   }
 
@@ -239,7 +248,8 @@ export class DefinedEngine extends SessionEngine {
     const present = Array.from(participants.values(), ({ announcement }) => NodeCode.decode(announcement));
     for (const { announcement } of participants.values())
       this.attempts.requested(RetryRequest.decode(announcement).fingerprint);
-    header.voters = [...present, ...absent];
+    // An absent node gets the current deployment when it returns, so an upgrade need not wait for it.
+    header.voters = present.some(({ isDeployed }) => isDeployed) ? present : [...present, ...absent];
     header.failure = '';
     header.version ||= this.current.agreedVersion;
     this.restart();

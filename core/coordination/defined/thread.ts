@@ -22,7 +22,7 @@ export interface ThreadedCode extends Outline {
   open(listener: ThreadListener): Thread;
 }
 
-export type Code = Definition | ThreadedCode;
+export type Code = (Definition | ThreadedCode) & { readonly isDeployed?: true };
 
 /** The capability through which an engine opens a thread, so that its events are recorded, and it ends with the engine. */
 export const SERVICE_THREADS = 'serviceThreads';

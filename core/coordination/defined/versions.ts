@@ -22,10 +22,13 @@ export function checkAgreed(service: string, operation: string, voters: readonly
     throw new ClusterError('NOT_SUPPORTED', `service ${service} has no operation "${operation}"; ${known}. ${remedy}`);
   }
   const text = `service ${service} has no operation "${operation}" on ${nodesText(voters.filter(lacks))}`;
-  throw new ClusterError(
-    'NOT_SUPPORTED',
-    `${text}: upgrade it there, with "chorale plugin restart ${service} --fresh"`,
-  );
+  throw new ClusterError('NOT_SUPPORTED', `${text}: upgrade it there, with ${upgradeCommand(service, voters)}`);
+}
+
+function upgradeCommand(service: string, voters: readonly NodeCode[]): string {
+  return voters.some(({ isDeployed }) => isDeployed)
+    ? '"chorale service deploy"'
+    : `"chorale plugin restart ${service} --fresh"`;
 }
 
 export function canRun(code: NodeCode, version: number): boolean {
@@ -56,8 +59,12 @@ export function checkRemainingCode(
 }
 
 /** The failure of the migration, with its consequence and its remedy. */
-export function failureOf(service: string, { header: { version, failure } }: DefinedState, serves: boolean): string {
-  const command = `"chorale plugin restart ${service} --fresh"`;
+export function failureOf(
+  service: string,
+  { header: { version, failure, voters } }: DefinedState,
+  serves: boolean,
+): string {
+  const command = upgradeCommand(service, voters);
   const consequence = serves
     ? `version ${version} still serves`
     : `calls wait, because no member runs version ${version}: return a node to it, or complete the migration`;

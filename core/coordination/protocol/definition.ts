@@ -130,7 +130,6 @@ export interface ServiceDefinition<Changes = unknown, Reads = unknown, Timer ext
 
 export interface Defined<Changes = unknown, Reads = unknown> {
   readonly [DEFINITION]: ServiceDefinition & {
-    readonly id: number;
     readonly version: number;
     /** Never set. Types that are inferred from `changes` and `reads` would accept any name of an operation. */
     readonly types?: readonly [Changes, Reads];

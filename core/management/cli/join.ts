@@ -9,7 +9,7 @@ import type { CommandContext, StandardInput } from '../../command/command-io.js'
 import { failed, followService, timeoutOf, usage } from '../../command/context.js';
 import { done } from '../../command/options.js';
 import { addressesFor, localAddressOf } from './addresses.js';
-import { readLine } from './input.js';
+import { readLine } from '../../command/input.js';
 import { POLL_MS, isRunning } from './local-daemon.js';
 import { LocalNode } from './local-node.js';
 import type { HostOptions } from './local-node.js';

@@ -5,8 +5,8 @@ import { ENDED } from '../../base/witness.js';
 import { openCmap } from '../../client/cmap/index.js';
 import { openVotequorum } from '../../client/votequorum/index.js';
 import { nodeIdOf, readNodes } from '../../command/cluster-nodes.js';
-import type { CommandContext, CommandIo } from '../../command/command-io.js';
-import { failed, usage, withControl, withService } from '../../command/context.js';
+import type { CommandContext } from '../../command/command-io.js';
+import { failed, withControl, withService } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
 import { done } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
@@ -16,7 +16,7 @@ import { isBefore } from '../../protocol/node-versions.js';
 import { waitingNodes, warningsOf } from '../../protocol/node-warnings.js';
 import { quorumPluginOf } from '../../protocol/overview.js';
 import type { NodeView, Overview, QuorumView } from '../../protocol/overview.js';
-import { readLine } from './input.js';
+import { confirm } from '../../command/input.js';
 import { POLL_MS } from './local-daemon.js';
 
 /** For each step. Longer than the daemon takes to give up a change. */
@@ -51,7 +51,7 @@ export async function recover(names: string[], options: RecoverOptions, { io, da
     io.err(
       `- There is no answer from ${namesOf(silent)}. A network fault looks the same, and would end in a split brain.`,
     );
-  if (!options.yes) await confirm(io).then(() => refuseListeners(before));
+  if (!options.yes) await confirm(io, 'Are they off for good?').then(() => refuseListeners(before));
   try {
     await survivors.forceQuorum();
     if (isManaged) await survivors.removeOthers();
@@ -94,12 +94,6 @@ function consequences(overview: Overview, members: string, isManaged: boolean): 
     '- Their locks and their work pass to the survivors, and finished jobs may run again.',
     '- If they still run, or start again with their old files, two clusters change the same data. Power them off first.',
   ].join('\n');
-}
-
-async function confirm(io: CommandIo): Promise<void> {
-  if (!io.stdin.isTTY) throw usage('nothing was changed: confirm on a terminal, or with --yes');
-  io.err('Are they off for good? Type "yes":');
-  if ((await readLine(io.stdin)).trim() !== 'yes') throw failed('nothing was changed');
 }
 
 class Survivors {

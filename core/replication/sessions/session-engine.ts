@@ -49,6 +49,8 @@ export { SESSIONS };
 interface Delegate {
   /** Why it cannot, although the service is available. */
   readonly obstacle: string | undefined;
+  /** A member that lacks the service is about to load it, so calls wait for that. */
+  readonly isDeployed: boolean;
   /** Returns false if the batch has to wait. */
   takeChanges(end: ClientEnd, batch: Uint8Array, attachment: number): boolean;
 }
@@ -326,7 +328,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
       ...(cluster && { cluster }),
       ...{ available, resend, nodeId: this.nodeId, satellite: end.satellite },
       reason: available || text !== '' ? text : 'the node has fallen behind, and has caught up from a snapshot',
-      unsupported: reason === 'too-few-members',
+      unsupported: reason === 'too-few-members' && this[SESSIONS].delegate?.isDeployed !== true,
       ...(obstacle !== undefined && { available: false, reason: obstacle }),
     });
   }

@@ -2,6 +2,7 @@ import { CsErrorCode, messageOf } from '../../base/errors.js';
 import type { LoggerOf } from '../../base/logger.js';
 import { withAddress } from '../../config/host-names.js';
 import type { ClusterConfig, ServiceConfig } from '../../config/model.js';
+import { deploymentPart } from '../../coordination/daemon/deployment/part.js';
 import { importContained } from '../../coordination/daemon/threads/import.js';
 import type { Plugin } from '../../host/plugin.js';
 import { RecordingError } from '../../recorder/recording.js';
@@ -154,6 +155,7 @@ export class ReplayedDaemon {
     },
     cancelDrain: ({ id }) => this.drains.get(id)?.(),
     resume: ({ nodeId }) => maintenanceOf(this.replay.node.host)!.resume(nodeId, () => undefined),
+    deployment: async (command) => (await this.daemon.get(deploymentPart).deployments()).perform(command),
     backup: () => void currentIndices(this.replay.node.host).catch(() => undefined),
     outside: (event) => this.daemon.get(portsPart).ports.dispatch(event),
   };

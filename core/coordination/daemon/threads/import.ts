@@ -12,8 +12,9 @@ import { DEFINITION } from '../../../protocol/sessions.js';
 import { checkLimit, limitsOf } from '../../defined/thread.js';
 import type { ThreadListener } from '../../defined/thread.js';
 import type { ServiceLimits } from '../../protocol/definition.js';
+import type { ThreadData } from './messages.js';
 import { ServiceWorker } from './service-worker.js';
-import type { WorkerEvent } from './service-worker.js';
+import type { WorkerEvent, WorkerLimits } from './service-worker.js';
 import { ThreadedModule } from './threaded-module.js';
 
 /** The keys of a `service` section that override a definition's limits. */
@@ -42,19 +43,8 @@ function looksLikeEngine(file: string): boolean {
 async function importInThread(place: string, { settings = {} }: ImportOptions): Promise<Plugin | undefined> {
   const { pluginOf } = await import('../../defined/plugin.js');
   const { overrides, problem } = readSettings(settings);
-  const limitsWith = (own: ServiceLimits = {}) => {
-    const limits = limitsOf({ limits: { ...own, ...overrides } });
-    return { ...limits, importMs: Math.max(IMPORT_MS, limits.timeoutMs) };
-  };
   const url = pathToFileURL(place).href;
-  const events: WorkerEvent[] = [];
-  const worker = new ServiceWorker({ url, sources: undefined }, limitsWith(), () => undefined);
-  const result = await new Promise<WorkerEvent>((resolve) => {
-    worker.listener = (event) => {
-      events.push(event);
-      if (event.kind !== 'stray' && event.kind !== 'handler-line') resolve(event);
-    };
-  });
+  const { worker, events, result } = await firstImport({ url, sources: undefined }, workerLimits(overrides));
   if (result.kind !== 'imported' || problem !== undefined) worker.close();
   if (result.kind === 'died') throw await importError(place, new Error(`it ${result.cause}`));
   if (result.kind === 'threw' && !NEEDS_OWN_THREAD.test(result.code))
@@ -64,10 +54,31 @@ async function importInThread(place: string, { settings = {} }: ImportOptions): 
     );
   if (result.kind !== 'imported') return undefined;
   if (problem !== undefined) throw new PluginError('PLUGIN_IMPORT_FAILED', `${place}: ${problem}.`);
-  const module = new ThreadedModule({ url, sources: result.sources }, limitsWith(result.outline.limits));
+  const module = new ThreadedModule(
+    { url, sources: result.sources },
+    workerLimits({ ...result.outline.limits, ...overrides }),
+  );
   module.keep(worker, events);
   const fingerprint = JSON.stringify([result.hash, overrides]);
   return pluginOf({ ...result.outline, fingerprint, open: (listener: ThreadListener) => module.open(listener) });
+}
+
+export function workerLimits(own: ServiceLimits = {}): WorkerLimits {
+  const limits = limitsOf({ limits: own });
+  return { ...limits, importMs: Math.max(IMPORT_MS, limits.timeoutMs) };
+}
+
+/** Starts a thread, and waits for the end of its import. The caller closes or keeps the thread. */
+export async function firstImport(module: Omit<ThreadData, 'progress'>, limits: WorkerLimits) {
+  const events: WorkerEvent[] = [];
+  const worker = new ServiceWorker(module, limits, () => undefined);
+  const result = await new Promise<WorkerEvent>((resolve) => {
+    worker.listener = (event) => {
+      events.push(event);
+      if (event.kind !== 'stray' && event.kind !== 'handler-line') resolve(event);
+    };
+  });
+  return { worker, events, result };
 }
 
 /** A problem counts only for a defined service, because another plugin may use these keys in its own way. */

@@ -21,7 +21,7 @@ const MAX_REPORTS = 10;
 const MAX_STACK_LENGTH = 4096;
 const CONSOLE = { debug: 'debug', log: 'info', info: 'info', warn: 'warning', error: 'error' } as const;
 
-const { url, sources, progress } = workerData as ThreadData;
+const { progress, ...module } = workerData as ThreadData;
 const port = parentPort!;
 /** The handler that has started the running code. */
 const origin = new AsyncLocalStorage<string>();
@@ -77,11 +77,19 @@ function serve(code: Definition): void {
 
 function outlineOf({ name, id, version, limits = {}, changes, reads, timers }: Definition): Outline {
   const names = (handlers = {}) => Object.fromEntries(Object.keys(handlers).map((handler) => [handler, true]));
-  return { name, id, version, limits, changes: names(changes), reads: names(reads), timers: names(timers) };
+  return {
+    name,
+    ...(id !== undefined && { id }),
+    version,
+    limits,
+    changes: names(changes),
+    reads: names(reads),
+    timers: names(timers),
+  };
 }
 
 async function load(): Promise<ImportResult> {
-  const imported = await importPinned(url, sources, () => step(Phase.IMPORTING));
+  const imported = await importPinned(module, () => step(Phase.IMPORTING));
   const plugin = Object(defaultExport(imported.namespace));
   if (!Object.hasOwn(plugin, ONLY_DEFINITION)) return { kind: 'other' };
   serve(plugin[DEFINITION]);

@@ -25,11 +25,18 @@ export interface ThreadData {
   readonly url: string;
   /** The serialized `Sources` of the first import, in shared memory. */
   readonly sources: Uint8Array | undefined;
+  /** The source of a deployed service, in shared memory. */
+  readonly bundle?: Uint8Array;
   readonly progress: Int32Array;
 }
 
 export type ImportResult =
-  | { readonly kind: 'imported'; readonly outline: Outline; readonly sources: Uint8Array; readonly hash: number }
+  | {
+      readonly kind: 'imported';
+      readonly outline: Outline;
+      readonly sources: Uint8Array | undefined;
+      readonly hash: number;
+    }
   /** The default export is not a plain result of `defineService`. */
   | { readonly kind: 'other' }
   | {

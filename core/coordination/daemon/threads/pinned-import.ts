@@ -5,7 +5,8 @@ import { deserialize, serialize } from 'node:v8';
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { toBytes } from '../../../base/bytes.js';
 import { hashOf } from '../../protocol/defined.js';
-import { initialize, load, resolve } from './source-hooks.js';
+import type { ThreadData } from './messages.js';
+import { BUNDLE_URL, initialize, load, notBundled, resolve } from './source-hooks.js';
 import type { Sources } from './source-hooks.js';
 
 const OWN_CODE = new URL('../../../', import.meta.url).href;
@@ -22,8 +23,13 @@ interface Loader {
  * Imports a module from the sources that an earlier thread has read, or else reads them and returns them with their hash. A service's files may
  * already be those of its next version when a thread starts. Call it once in a thread.
  */
-export async function importPinned(url: string, pinned: Uint8Array | undefined, beginning: () => void) {
+export async function importPinned(
+  { url, sources: pinned, bundle }: Omit<ThreadData, 'progress'>,
+  beginning: () => void,
+) {
   const sources: Sources = pinned === undefined ? new Map() : deserialize(Buffer.from(pinned));
+  if (bundle !== undefined)
+    sources.set(`load ${url}`, { format: 'module', source: new TextDecoder().decode(bundle.slice()) });
   // `require` refuses a module that is still being evaluated.
   await Promise.resolve();
   const collect = pinModules(sources);
@@ -33,7 +39,7 @@ export async function importPinned(url: string, pinned: Uint8Array | undefined, 
   beginning();
   const namespace = (await import(url).finally(() => (files.sources = undefined))) as Record<string, unknown>;
   collect();
-  if (pinned !== undefined) return { namespace, sources: pinned, hash: 0 };
+  if (pinned !== undefined || bundle !== undefined) return { namespace, sources: pinned, hash: 0 };
   return { namespace, sources: shared(serialize(sources)), hash: hashOfTexts(sources) };
 }
 
@@ -72,6 +78,7 @@ function pinCommonJs(sources: Sources): void {
   const find = loader._resolveFilename.bind(loader);
   loader._resolveFilename = (request, parent, ...rest) => {
     if (request === 'chorale/sdk') return fileURLToPath(SDK);
+    if (parent?.filename === fileURLToPath(BUNDLE_URL) && !module.isBuiltin(request)) throw notBundled(request);
     const question = `require ${request} ${parent?.filename} ${JSON.stringify(rest[1])}`;
     if (!sources.has(question)) sources.set(question, find(request, parent, ...rest));
     return sources.get(question) as string;

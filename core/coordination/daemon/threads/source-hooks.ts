@@ -1,4 +1,5 @@
 // Module hooks that remember what they find. Before Node.js 22.15 they run on a thread of their own, and return promises.
+import { isBuiltin } from 'node:module';
 import type { LoadFnOutput, ResolveFnOutput, ResolveHookContext } from 'node:module';
 import type { MessagePort } from 'node:worker_threads';
 
@@ -19,7 +20,16 @@ type Next<Context, Output> = (name: string, context: Context) => Output | Promis
 
 const CHORALE = /^chorale(\/|$)/;
 
+/** The name of a deployed service's module. There is no such file. */
+export const BUNDLE_URL = 'file:///deployed/bundle.mjs';
+
 let data: HookData;
+
+/** It has the code of a missing module, which a package may catch for an optional dependency. */
+export function notBundled(specifier: string): Error {
+  const text = `"${specifier}" is not in the bundle: import it by a constant name, and deploy where esbuild is installed`;
+  return Object.assign(new Error(text), { code: 'MODULE_NOT_FOUND' });
+}
 
 export function initialize(given: HookData): void {
   data = given;
@@ -33,6 +43,8 @@ export function resolve(
   // Another copy of Chorale beside the service may be of a release without threads.
   if (specifier === 'chorale/sdk') return { url: data.sdk, format: 'module', shortCircuit: true };
   if (CHORALE.test(specifier)) return next(specifier, { ...context, parentURL: data.sdk });
+  if (specifier === BUNDLE_URL) return { url: specifier, format: 'module', shortCircuit: true };
+  if (context.parentURL === BUNDLE_URL && !isBuiltin(specifier)) throw notBundled(specifier);
   if (context.parentURL !== data.sdk && context.parentURL?.startsWith(data.ownCode)) return next(specifier, context);
   return remembered(`resolve ${specifier} ${context.parentURL} ${[...context.conditions]}`, () =>
     next(specifier, context),

@@ -1,0 +1,66 @@
+import { readFile } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import { compileFunction } from 'node:vm';
+import type * as Esbuild from 'esbuild';
+import { attempt, messageOf } from '../../base/errors.js';
+import { failed } from '../../command/context.js';
+import { findEsbuild } from '../../platform/esbuild.js';
+
+export interface Bundle {
+  /** One ES module that imports only Chorale and Node.js. */
+  readonly code: Uint8Array;
+  /** The absolute paths of its sources. */
+  readonly inputs: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** CommonJS code needs it. A global cannot collide with the code's names, and Chorale's own build would replace the usual form of the URL. */
+const REQUIRE = `globalThis.require ??= process.getBuiltinModule('module').createRequire(import.meta['url']);`;
+const MAX_MESSAGES = 10;
+
+/** Bundles a service with its dependencies. Rejects with a CommandError. */
+export async function bundleService(named: string): Promise<Bundle> {
+  const file = resolve(named);
+  const text = await readFile(file, 'utf8').catch((error: unknown) => {
+    throw failed(`${named} cannot be read: ${messageOf(error)}`);
+  });
+  const esbuild = findEsbuild(file);
+  if (esbuild !== undefined) return build(esbuild, file);
+  if (!/\.[cm]?js$/.test(file))
+    throw failed(`${named} has to be compiled, which needs esbuild: run "npm install esbuild"`);
+  const isCommonJs = !file.endsWith('.mjs') && attempt(() => compileFunction(text)) !== undefined;
+  // The lines keep their numbers.
+  const code = isCommonJs
+    ? `${REQUIRE} const module = { exports: {} }; (function (exports) { ${text.replace(/^#!/, '//')}\n}).call(module.exports, module.exports); export default module.exports;`
+    : text;
+  return { code: Buffer.from(code), inputs: [file], warnings: [] };
+}
+
+async function build(esbuild: typeof Esbuild, file: string): Promise<Bundle> {
+  // The bundle names its sources relative to this, so its hash does not depend on the working directory.
+  const directory = dirname(file);
+  try {
+    const { outputFiles, metafile, warnings } = await esbuild.build({
+      ...{ entryPoints: [file], absWorkingDir: directory, bundle: true, write: false, metafile: true },
+      ...{ platform: 'node', format: 'esm', target: 'node20', logLevel: 'silent' },
+      // A node supplies its own copy.
+      external: ['chorale', 'chorale/*'],
+      banner: { js: REQUIRE },
+    });
+    const inputs = Object.keys(metafile.inputs).map((input) => resolve(directory, input));
+    return { code: outputFiles[0]!.contents, inputs, warnings: linesOf(warnings) };
+  } catch (error) {
+    const { errors } = error as Partial<Esbuild.BuildFailure>;
+    throw failed([`${file} cannot be bundled:`, ...(errors?.length ? linesOf(errors) : [messageOf(error)])].join('\n'));
+  }
+}
+
+function linesOf(messages: readonly Esbuild.Message[]): string[] {
+  return messages.slice(0, MAX_MESSAGES).map(({ location, text }) => {
+    const place = location === null ? '' : `${location.file}:${location.line}:${location.column + 1}: `;
+    return (
+      place +
+      (text.includes('".node" files') ? `${text}. A service with a native addon has to be loaded from files` : text)
+    );
+  });
+}

@@ -1,0 +1,39 @@
+import type { PluginHost } from '../../host/plugin-host.js';
+import type { MemberView, Release } from '../../protocol/deployment.js';
+import type { Code } from '../defined/thread.js';
+
+/** The capability that provides `DeploymentEffects`. */
+export const DEPLOYMENT_EFFECTS = 'deploymentEffects';
+
+/** The deployment service's use of the machine. No `done` is called from within a method. */
+export interface DeploymentEffects {
+  /** Imports the bundle once, and ends that thread. */
+  tryImport(release: Release, chunks: readonly Uint8Array[], done: (problem?: string) => void): void;
+  /** It imports nothing before a handler has to run. */
+  codeOf(release: Release, chunks: readonly Uint8Array[]): Code;
+  /** Durably deletes the files of a service that is not loaded. */
+  deleteState(service: string, done: (problem?: string) => void): void;
+}
+
+export interface DeploymentNode {
+  host(): PluginHost;
+  /** Why a member does not run deployed code. Call it only on a synchronized ring. */
+  refusalOf(member: number): string | undefined;
+}
+
+/** A member's news for the others. It is not logged. */
+export interface Report {
+  /** By the id of a proposal that it has tried. */
+  readonly trials: readonly { readonly id: number; readonly problem?: string }[];
+  /** The services that it has loaded, or has failed to load. */
+  readonly services: readonly ServiceReport[];
+  /** The removed services whose files it cannot delete. */
+  readonly undeleted: readonly { readonly name: string; readonly problem: string }[];
+}
+
+export interface ServiceReport extends Omit<MemberView, 'nodeId'> {
+  readonly name: string;
+  readonly revision: number;
+  /** The deployment has replaced a service from a file. */
+  readonly hasReplacedFile?: true;
+}

@@ -1,0 +1,70 @@
+import type { Release } from '../../protocol/deployment.js';
+import type { DeploymentEffects, Report } from './contract.js';
+import type { DeploymentEngine } from './engine.js';
+
+/** The interval at which a stored bundle that does not load is tried again. */
+const RETRY_MS = 60_000;
+
+/** Finds out whether proposed and stored bundles load on this node. It tries one at a time, to spare the machine. */
+export class Imports {
+  /** The problem, if any, by the id of a proposal. */
+  private readonly proposals = new Map<number, string | undefined>();
+  /** By the id of a release. */
+  private readonly releases = new Map<number, { readonly problem: string | undefined; readonly at: number }>();
+  private isTrying = false;
+
+  constructor(
+    private readonly engine: DeploymentEngine,
+    private readonly effects: DeploymentEffects,
+  ) {}
+
+  get trials(): Report['trials'] {
+    return [...this.engine.current.proposals.values()].flatMap(({ id, release }) => {
+      const problem = this.engine.loader.objectionTo(release) ?? this.proposals.get(id);
+      return problem !== undefined ? { id, problem } : this.proposals.has(id) ? { id } : [];
+    });
+  }
+
+  /** Undefined also while it is unknown. */
+  problemOf({ id }: Release): string | undefined {
+    return this.releases.get(id)?.problem;
+  }
+
+  /** The release of a proposal has loaded. */
+  passed(proposal: number, release: Release): void {
+    this.proposals.set(proposal, undefined);
+    this.releases.set(release.id, { problem: undefined, at: 0 });
+  }
+
+  proceed(): void {
+    const { current, context } = this.engine;
+    const proposals = [...current.proposals.values()];
+    const stored = Array.from(current.services.values(), (deployment) => deployment.current);
+    for (const id of this.proposals.keys()) if (!proposals.some((one) => one.id === id)) this.proposals.delete(id);
+    const used = new Set([...stored, ...proposals.map(({ release }) => release)].map(({ id }) => id));
+    for (const id of this.releases.keys()) if (!used.has(id)) this.releases.delete(id);
+    if (this.isTrying) return;
+
+    const proposal = proposals.find(({ id, release }) => !this.proposals.has(id) && current.isStored(release));
+    if (proposal !== undefined) {
+      return this.attempt(proposal.release, (problem) => {
+        if (problem === undefined) this.passed(proposal.id, proposal.release);
+        else this.proposals.set(proposal.id, `its bundle does not load: ${problem}`);
+      });
+    }
+    const isDue = (one: Release): boolean =>
+      this.problemOf(one) !== undefined && context.clock.now() - this.releases.get(one.id)!.at >= RETRY_MS;
+    const release = stored.find(({ id }) => !this.releases.has(id)) ?? stored.find(isDue);
+    if (release !== undefined)
+      this.attempt(release, (problem) => this.releases.set(release.id, { problem, at: context.clock.now() }));
+  }
+
+  private attempt(release: Release, done: (problem?: string) => void): void {
+    this.isTrying = true;
+    this.effects.tryImport(release, this.engine.current.chunksOf(release), (problem) => {
+      this.isTrying = false;
+      done(problem);
+      this.engine.wake();
+    });
+  }
+}

@@ -1,0 +1,25 @@
+import { printable } from '../../base/printable.js';
+import { DEPLOYMENTS_SERVICE_ID } from '../../base/service-table.js';
+import { definePlugin } from '../../host/plugin.js';
+import type { Plugin } from '../../host/plugin.js';
+import { DEPLOYMENTS } from '../../protocol/deployment.js';
+import { DEPLOYMENT_EFFECTS } from './contract.js';
+import type { DeploymentNode } from './contract.js';
+import { DeploymentEngine } from './engine.js';
+
+export function deploymentPlugin(node: DeploymentNode): Plugin {
+  return definePlugin({
+    name: DEPLOYMENTS,
+    version: '1.0.0',
+    sdk: 1,
+    service: { id: DEPLOYMENTS_SERVICE_ID, name: DEPLOYMENTS },
+    requires: [DEPLOYMENT_EFFECTS],
+    create: (context) => new DeploymentEngine(context, node),
+    monitoring: {
+      status: ({ current, loader }: DeploymentEngine) => ({
+        fields: { services: current.services.size },
+        warnings: loader.warnings.map((text) => printable(text)),
+      }),
+    },
+  });
+}

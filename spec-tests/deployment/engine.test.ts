@@ -1,0 +1,64 @@
+import { expect } from 'chai';
+import { DEPLOYMENTS } from '../../core/protocol/deployment.js';
+import { DeployingCluster, serviceOf } from './simulated.js';
+
+const NODES = [1, 2, 3];
+const FIRST = { name: 'a', version: 1, mark: 'first' };
+
+describe('the deployment service', () => {
+  let rig: DeployingCluster;
+  const settled = <T>(work: Promise<T>): Promise<T> => rig.sim.settled(work);
+  const start = async (files: ConstructorParameters<typeof DeployingCluster>[2] = []): Promise<void> => {
+    rig = new DeployingCluster(NODES, 1, files);
+    rig.sim.start();
+    await rig.sim.formed(...NODES);
+  };
+  afterEach(() => rig.sim.close());
+
+  it('takes over a service from a file with its state, also after a restart', async () => {
+    await start([serviceOf({ ...FIRST, mark: 'file' }, 56)]);
+    expect(await settled(rig.add(1, 'a'))).to.include({ count: 1, mark: 'file' });
+    expect(await settled(rig.deploy(2, FIRST))).to.deep.include({ nodes: NODES });
+    rig.sim.crash(3);
+    rig.sim.start(3);
+    expect(await settled(rig.add(3, 'a'))).to.include({ count: 2, mark: 'first' });
+  });
+
+  it('unloads a stored bundle that does not load on a node, warns, and tries it again', async () => {
+    await start();
+    await settled(rig.deploy(1, FIRST));
+    rig.sim.crash(3);
+    rig.broken.add(3);
+    rig.sim.start(3);
+    await rig.sim.until(() => rig.engine(3).loader.warnings.length > 0, 'the warning');
+    expect(rig.sim.node(3).host.service('a')).to.equal(undefined);
+    expect(await settled(rig.add(1, 'a'))).to.include({ count: 1 });
+    expect(rig.engine(1).views[0]!.members.map(({ state }) => state)).to.deep.equal(['serving', 'serving', 'failed']);
+    rig.broken.clear();
+    await rig.sim.until(() => rig.engine(3).loader.warnings.length === 0, 'the next attempt', 70_000);
+    expect(await settled(rig.add(3, 'a'))).to.include({ count: 2 });
+  });
+
+  it('counts a member as catching up until it has loaded the services', async () => {
+    await start();
+    await settled(rig.deploy(1, FIRST));
+    rig.sim.node(3).host.unload(DEPLOYMENTS);
+    rig.sim.node(3).host.unload('a');
+    rig.engine(1).reports.delete(3);
+    await rig.sim.run(2000);
+    const answers = rig.sim.node(1).host.checkDeparture({ nodes: [], kind: 'stop' });
+    expect(answers.find(({ service }) => service === DEPLOYMENTS)).to.deep.include({ catchingUp: [3] });
+  });
+
+  it('refuses a rollback without a previous release, and changes without quorum', async () => {
+    await start();
+    await settled(rig.deploy(1, FIRST));
+    expect(String(await settled(rig.change(1, { kind: 'rollback', service: 'a' })))).to.include(
+      'no previous deployment',
+    );
+    expect(String(await settled(rig.change(1, { kind: 'remove', service: 'b' })))).to.include('no service "b"');
+    rig.sim.partition([1], [2, 3]);
+    await rig.sim.formed(1);
+    expect(String(await settled(rig.deploy(1, { ...FIRST, mark: 'x' })))).to.match(/nothing was changed.*no quorum/);
+  });
+});
