@@ -1,10 +1,12 @@
 import { userInfo } from 'node:os';
-import { CsError, CsErrorCode } from '../base/errors.js';
+import { CsError, CsErrorCode, attempt } from '../base/errors.js';
 import type { ConnectOptions } from '../client/connect.js';
 import { ControlClient } from '../client/control-client.js';
 import { defaultDaemonPath } from '../client/default-daemon.js';
+import { userAt } from '../client/libqb/connect.js';
 import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync.js';
 import { SaError } from '../protocol/ais/error.js';
+import { hasHostNames, socketName } from '../protocol/libqb/names.js';
 import { CommandExit } from './exit-codes.js';
 
 /** Selects the daemon that a command connects to. */
@@ -123,8 +125,19 @@ export function explained(error: unknown, choice: DaemonChoice, connected: boole
   const text = error.message.replace(/^CS_\w+: /, '');
   if (connected || !UNREACHABLE.includes(error.code)) return failed(text, error.spec);
   if (error.code !== CsErrorCode.ERR_LIBRARY) return new CommandError(CommandExit.NO_DAEMON, text, error.spec);
+  const user = userOfHostDaemon(socketOf(choice));
+  if (user !== undefined) {
+    const denied = `this host's daemon runs as ${user === 0 ? 'root' : `uid ${user}`}, and does not offer this command to other users`;
+    return new CommandError(CommandExit.NO_DAEMON, `${denied}: run it with sudo`, 'CS_ERR_ACCESS');
+  }
   const absent = `no daemon listens at ${socketOf(choice)}. ${remedyForNoDaemon(choice)}`;
   return new CommandError(CommandExit.NO_DAEMON, absent, error.spec);
+}
+
+/** The user of another's daemon. Its control socket is in a directory of that user, but its services have the host's names. */
+function userOfHostDaemon(path: string): number | undefined {
+  const user = hasHostNames(path) ? attempt(() => userAt(socketName('cpg', { path }))) : undefined;
+  return user === process.getuid!() || process.getuid!() === 0 || runningCorosync() !== undefined ? undefined : user;
 }
 
 function remedyForNoDaemon({ instance, socket }: DaemonChoice): string {

@@ -11,7 +11,7 @@ const RUNTIME_TYPES: Readonly<Record<string, CmapType>> = {
 /** The directive for a cmap key, whose path may contain the number or name of a section. */
 export function directiveOfKey(path: string): Directive | undefined {
   const plain = path
-    .replace(/^(nodelist\.node|totem\.interface|service|rings\.ring)\.\d+\./, '$1.')
+    .replace(/^(nodelist\.node|totem\.interface|service|access|rings\.ring)\.\d+\./, '$1.')
     .replace(/^(logging\.logger_subsys)\.[^.]+\./, '$1.');
   return findDirective(plain);
 }

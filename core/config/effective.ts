@@ -243,7 +243,7 @@ function documentSettings(text: string): Record<string, string> {
 /** Whether plugins or other programs read the key from cmap; this includes every key that is not a directive. */
 function isForOthers({ path }: CmapEntry): boolean {
   if (
-    /^(?:resources|pload|ckpt|evt|lck|msg)\.|^quorum\.device\.(?:net|heuristics)\.|^logging\.logging_daemon\./.test(
+    /^(?:access|resources|pload|ckpt|evt|lck|msg)\.|^quorum\.device\.(?:net|heuristics)\.|^logging\.logging_daemon\./.test(
       path,
     )
   )

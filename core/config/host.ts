@@ -1,12 +1,13 @@
 import { execFile } from 'node:child_process';
 import { promises as dns } from 'node:dns';
-import { statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { homedir, hostname } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { domainToASCII } from 'node:url';
 import { promisify } from 'node:util';
+import { attempt } from '../base/errors.js';
 import { blockingCall } from '../platform/blocking-calls.js';
 import { interfaceEntries } from '../platform/interfaces.js';
 import type { Environment, LocalAddress, NumericAddress } from './environment.js';
@@ -81,13 +82,17 @@ async function reverseName(address: string): Promise<string | undefined> {
 /** The id of a user or group: from the file in /etc, otherwise through NSS (LDAP, sssd). */
 async function lookUp(database: 'passwd' | 'group', name: string): Promise<number | undefined> {
   if (/[^A-Za-z0-9_.@\\$-]|^-/.test(name)) return undefined;
-  const line = (text: string): string[] | undefined =>
-    text
-      .split('\n')
-      .map((entry) => entry.split(':'))
-      .find((fields) => fields[0] === name);
-  const local = line(await readFile(`/etc/${database}`, 'utf8').catch(() => ''));
-  const found = local ?? line((await run('getent', [database, name]).catch(() => ({ stdout: '' }))).stdout);
-  const number = Number(found?.[2]);
-  return found !== undefined && Number.isInteger(number) ? number : undefined;
+  const local = idIn(await readFile(`/etc/${database}`, 'utf8').catch(() => ''), name);
+  return local ?? idIn((await run('getent', [database, name]).catch(() => ({ stdout: '' }))).stdout, name);
+}
+
+/** The uid of a user in /etc/passwd, for a caller that cannot wait. */
+export function localUserId(name: string): number | undefined {
+  return idIn(attempt(() => readFileSync('/etc/passwd', 'utf8')) ?? '', name);
+}
+
+function idIn(database: string, name: string): number | undefined {
+  const entry = database.split('\n').find((line) => line.startsWith(`${name}:`));
+  const number = Number(entry?.split(':')[2]);
+  return Number.isInteger(number) ? number : undefined;
 }

@@ -7,6 +7,9 @@ import type { DurableState } from '../protocol/control.js';
 import { responseMessage } from '../protocol/client-message.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
+import type { Logger } from '../base/logger.js';
+import { printable } from '../base/printable.js';
+import { logAdministrative } from '../host/request-rights.js';
 import type { MessageView } from '../base/message-view.js';
 import type { RepairOptions } from '../host/durability.js';
 import { LocalService } from '../host/local-service.js';
@@ -73,6 +76,20 @@ export interface ControlActions {
   durableState(waitMs: number): Promise<DurableState>;
 }
 
+/** The requests that change something or hand out all data. Those with a JSON body are logged by their handlers. */
+const ADMINISTRATIVE: Readonly<Record<number, string>> = {
+  [ControlRequest.DUMP]: 'dump',
+  [ControlRequest.RELOAD]: 'reload',
+  [ControlRequest.LOAD]: 'load a plugin',
+  [ControlRequest.UNLOAD]: 'unload a service',
+  [ControlRequest.RESTART]: 'restart a service',
+  [ControlRequest.ACCEPT_LOSS]: 'accept a loss',
+  [ControlRequest.SKIP]: 'skip a log entry',
+  [ControlRequest.REPAIR]: 'repair a service',
+  [ControlRequest.LEAVE]: 'leave',
+  [ControlRequest.DURABLE_STATE]: 'back up',
+};
+
 /** The daemon's own service, for `chorale status` and the like. Only the socket's owner can connect to it. */
 export class ControlService extends LocalService {
   readonly requestTurns = new Inbox(operatorTurns, () => undefined);
@@ -80,13 +97,17 @@ export class ControlService extends LocalService {
   private readonly responses = new LongResponses();
   private readonly dumps = operatorTurns.queue();
 
-  constructor(private readonly actions: ControlActions) {
+  constructor(
+    private readonly actions: ControlActions,
+    private readonly log?: Logger,
+  ) {
     super(CONTROL_SERVICE);
   }
 
   override readonly clientDisconnected = (client: Client): void => this.connections.get(client)?.abort();
 
   override readonly request = (id: number, client: Client, request: MessageView): void => {
+    if (id in ADMINISTRATIVE) this.logCall(client, ADMINISTRATIVE[id]!);
     switch (id) {
       case ControlRequest.STATUS:
         return this.responses.send(client, id, StatusReply.encode(statusReply(this.actions.status())));
@@ -133,7 +154,7 @@ export class ControlService extends LocalService {
       case ControlRequest.MANAGE:
         return this.answer(client, id, this.manage(decode(TextReply, request).text, client));
       case ControlRequest.ROTATE_KEY:
-        return this.answer(client, id, this.rotateKey(decode(TextReply, request).text));
+        return this.answer(client, id, this.rotateKey(decode(TextReply, request).text, client));
       case ControlRequest.MAINTAIN:
         return this.answer(client, id, this.maintain(decode(TextReply, request).text, client));
       case ControlRequest.DEPLOY:
@@ -166,17 +187,28 @@ export class ControlService extends LocalService {
   }
 
   private async manage(json: string, client: Client): Promise<string> {
-    return JSON.stringify(await this.actions.manage(JSON.parse(json) as ManageRequest, this.closed(client)));
+    const request = JSON.parse(json) as ManageRequest;
+    if (!['progress', 'ready', 'check'].includes(request.kind)) this.logCall(client, request.kind);
+    return JSON.stringify(await this.actions.manage(request, this.closed(client)));
   }
 
-  private async rotateKey(json: string): Promise<string> {
+  private async rotateKey(json: string, client: Client): Promise<string> {
     if (this.actions.rotateKey === undefined) throw new Error('only the daemon of a ring node rotates keys: ask one');
-    return JSON.stringify(await this.actions.rotateKey(JSON.parse(json) as RotationRequest));
+    const request = JSON.parse(json) as RotationRequest;
+    this.logCall(client, `${request.action} a key rotation`);
+    return JSON.stringify(await this.actions.rotateKey(request));
   }
 
   private async maintain(json: string, client: Client): Promise<string> {
     if (this.actions.maintain === undefined) throw new Error('only the daemon of a ring node drains nodes: ask one');
-    return JSON.stringify(await this.actions.maintain(JSON.parse(json) as MaintenanceRequest, this.closed(client)));
+    const request = JSON.parse(json) as MaintenanceRequest;
+    // The command repeats its request to follow the progress.
+    if (!this.connections.has(client)) this.logCall(client, `${request.kind} node ${request.nodeId}`);
+    return JSON.stringify(await this.actions.maintain(request, this.closed(client)));
+  }
+
+  private logCall(client: Client, call: string): void {
+    if (this.log !== undefined) logAdministrative(this.log, client, this.name, printable(call));
   }
 
   private async deploy(json: string, client: Client): Promise<string> {

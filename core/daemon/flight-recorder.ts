@@ -1,3 +1,4 @@
+import type { Grant } from '../base/grant.js';
 import type { Logger } from '../base/logger.js';
 import { CLUSTER_DOCUMENT_KEY } from '../base/cluster-document.js';
 import { maskedSetting, shownText } from '../base/passwords.js';
@@ -53,6 +54,8 @@ export interface DaemonCommands {
   };
   reloadConfig: { readonly config: ClusterConfig };
   reloadFinished: { readonly error: number; readonly problem?: string };
+  /** A reload has extended the grants of these clients, or has disconnected those without one. */
+  accessChanged: readonly { readonly client: number; readonly grant?: Grant }[];
   /** Host names have resolved to other addresses. */
   addresses: readonly LinkAddress[];
   /** Packets have arrived with keys that this node does not send with. */

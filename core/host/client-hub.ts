@@ -10,7 +10,7 @@ import {
 import { SERVICE_BY_NAME } from '../protocol/sessions.js';
 import { lengthOf } from '../protocol/operations.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
-import { grantFor } from '../base/grant.js';
+import { grantFor, serviceDenial } from '../base/grant.js';
 import type { Grant } from '../base/grant.js';
 import { MessageView } from '../base/message-view.js';
 import type { Ring } from '../base/ring.js';
@@ -65,6 +65,8 @@ export interface ClientService {
   /** See `ServiceEngine`. */
   clientBacklog?(client: Client, state: number): void;
   clientExiting?(client: Client): void;
+  /** @internal A reload has added to the client's grant. */
+  grantExtended?(client: Client): void;
   /**
    * A thrown CsError becomes the response; a RequestFailure also closes the connection. On ERR_TRY_AGAIN, a flow-controlled request
    * that has no response is held.
@@ -127,6 +129,8 @@ export interface ClientPort {
   /** See `ServiceEngine.clientBacklog` and `clientExiting`. Call them only while the node handles nothing else. */
   backlog?(state: number): void;
   exiting?(): void;
+  /** @internal Replaces the client's grant by one that includes it. A reduced grant needs a new connection. */
+  extendGrant?(grant: Grant): void;
   /** The client is gone. For `dropped` see `Client.dropped`. */
   close(dropped?: boolean): void;
 }
@@ -241,7 +245,8 @@ export class ClientHub implements ClientGate {
   }
 
   open(name: string, credentials: Credentials, channel: ClientChannel): ClientSession {
-    if (credentials.grant !== undefined && rulesOf(credentials.grant, name).length === 0) throw notGranted(name);
+    if (credentials.grant !== undefined && rulesOf(credentials.grant, name).length === 0)
+      throw new CsError('ERR_ACCESS', serviceDenial(name));
     const failure = this.failed.get(name);
     if (failure !== undefined) throw failure;
     const service = this.services.get(name);
@@ -310,17 +315,11 @@ export class ClientHub implements ClientGate {
   }
 }
 
-/** The refusal of a client whose grant lacks the service. */
-export function notGranted(service: string): CsError {
-  return new CsError(
-    'ERR_ACCESS',
-    `no access section grants service "${service}" to this client: add it to "services"`,
-  );
-}
-
-/** The satellite learns the name of a defined service only from the first request. */
-function rulesOf(grant: Grant, service: string): Grant {
-  return service === SERVICE_BY_NAME ? grant : grantFor(grant, service);
+/** The part of a grant that concerns a connection. A satellite learns the name of a defined service only from the first request. */
+export function rulesOf(grant: Grant, service: string): Grant {
+  return service === SERVICE_BY_NAME
+    ? grant
+    : grantFor(grant, service).map((rule) => ({ ...rule, services: [service] }));
 }
 
 /** One client of one service. */
@@ -352,6 +351,7 @@ export class ClientSession implements Client, ClientPort {
     private readonly hub: ClientHub,
     readonly service: ClientService,
     readonly id: number,
+    /** @internal */
     readonly credentials: Credentials,
     private readonly channel: ClientChannel,
   ) {
@@ -472,6 +472,12 @@ export class ClientSession implements Client, ClientPort {
   retry(): void {
     this.waiting = this.awaitsTurn = false;
     if (this.open) this.channel.resume();
+  }
+
+  /** @internal */
+  extendGrant(grant: Grant): void {
+    this.grant = rulesOf(grant, this.service.name);
+    this.service.grantExtended?.(this);
   }
 
   /** The host disconnects the client. */

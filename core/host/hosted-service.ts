@@ -15,6 +15,7 @@ import { durabilityOf } from './durability.js';
 import type { Durability } from './durability.js';
 import { inMemoryReplicaOf } from './in-memory-replica.js';
 import type { Plugin } from './plugin.js';
+import { checkGrantable, guardedRequests } from './request-rights.js';
 import type { FunctionCounters, MessageTarget } from './router.js';
 import type { Client, RequestRoom, ServiceEngine } from './service-engine.js';
 import type { Inbox } from './turns/inbox.js';
@@ -89,7 +90,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.messages = [...engine.messages];
     this.functions = engine.messages.length;
     this.counters = { rx: new Float64Array(this.functions), tx: new Float64Array(this.functions) };
-    this.requests = [...(engine.requests ?? [])];
+    this.requests = guardedRequests(engine, log);
     this.messageSites = Int32Array.from(this.messages, (_, fn) => watch.siteOf(this.name, `message handler ${fn}`));
     this.requestSites = Int32Array.from(this.requests, (handler, id) =>
       handler ? watch.siteOf(this.name, `request handler ${id}`) : 0,
@@ -319,6 +320,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   clientConnected(client: Client): void {
+    checkGrantable(this.engine, client);
     try {
       this.watched('clientConnected', () => this.engine.clientConnected?.(client));
     } catch (error) {

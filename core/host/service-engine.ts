@@ -38,6 +38,15 @@ export interface ServiceEngine {
   readonly flowControlled?: ReadonlySet<number>;
   /** Ids of flow-controlled requests that are held although they have a response. Corosync's services have none. */
   readonly patient?: ReadonlySet<number>;
+  /**
+   * Ids of the requests that an `access` section grants with the service; the host refuses the others with ERR_ACCESS. Default: all
+   * for the service ids 51 to 63, and otherwise none.
+   */
+  readonly grantedRequests?: readonly number[] | 'all';
+  /** By id: the names of the requests that the host logs with the caller's uid and pid. */
+  readonly administrativeRequests?: Readonly<Record<number, string>>;
+  /** The users, by name or number, as whom it runs programs on this node. Each is granted the service, and writing below the prefix. */
+  programUsers?(): readonly (readonly [user: string, prefix: string])[];
   /** Ids of requests that never have a response. */
   readonly unanswered?: ReadonlySet<number>;
   /** The queue that flow-controlled requests wait for. Default: this node's ring. */
@@ -143,7 +152,7 @@ export interface Client {
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
-  /** The `access` sections that grant it this service. Missing for an operator, whom they do not limit. */
+  /** The `access` sections that grant it this service: see `allows`. Missing for an operator, whom they do not limit. */
   readonly grant?: Grant | undefined;
   /** The node id of the satellite on which the program runs. Missing for a program on this node. */
   readonly satellite?: number | undefined;

@@ -1,6 +1,6 @@
 import { CsError } from '../base/errors.js';
 import { NO_USER } from '../base/grant.js';
-import type { AccessRule } from '../base/grant.js';
+import type { AccessRule, Grant } from '../base/grant.js';
 import type { Credentials } from '../host/client-hub.js';
 
 /** An `access` section. */
@@ -16,6 +16,8 @@ export interface AuthorizationRules {
   readonly ownUid: number;
   /** The `access` sections in effect. Default: none. */
   sections?(): readonly AccessSection[];
+  /** The grant of the programs that a service runs as this user. Default: none. */
+  programGrant?(service: string, uid: number): Grant;
 }
 
 /**
@@ -34,15 +36,16 @@ export function mayConnect({ uid, gid }: Credentials, rules: AuthorizationRules,
  * The credentials with which a local process connects: unchanged for an operator, and otherwise with the rules of all sections that
  * name its user or one of its groups. The hub refuses a service that they do not grant. Throws ERR_ACCESS if there is none.
  */
-export function authorize(peer: Credentials, rules: AuthorizationRules, restricted = false): Credentials {
+export function authorize(peer: Credentials, rules: AuthorizationRules, restricted = false, service = ''): Credentials {
   const { pid, uid, gid, groups = [] } = peer;
   if (mayConnect(peer, rules, restricted)) return { pid, uid, gid, groups };
   if (restricted) throw new CsError('ERR_ACCESS', "only root and the daemon's user may use this service");
   const isMember = (id: number): boolean => id === gid || groups.includes(id);
   const sections = (rules.sections?.() ?? []).filter(({ uids, gids }) => uids.includes(uid) || gids.some(isMember));
-  if (sections.length === 0)
+  const grant = [...sections.map(ruleOf), ...(rules.programGrant?.(service, uid) ?? [])];
+  if (grant.length === 0)
     throw new CsError('ERR_ACCESS', 'no access section names its user or one of its groups, nor does uidgid');
-  return { pid, uid, gid, groups, grant: sections.map(ruleOf) };
+  return { pid, uid, gid, groups, grant };
 }
 
 /** The credentials of a client that has shown a section's token. It counts as the section's first user, if there is one. */

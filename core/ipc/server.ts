@@ -352,7 +352,7 @@ export class LibqbServer implements ConnectionHost {
     try {
       this.check(socket, service);
       const peer = { ...credentials, groups: this.groupsOf(socket, credentials) };
-      port = gate.open(service, authorize(peer, rules, restricted?.has(service)), connection);
+      port = gate.open(service, authorize(peer, rules, restricted?.has(service), service), connection);
       directory = makeDirectory(credentials.pid, this.poller.descriptor(socket));
       const own = { service, directory, socket, maxMessage: grantedSize(maxMessage), scratch: this.scratch };
       const Type = this.options.type === 'socket' ? SocketCarrier : ShmCarrier;
@@ -389,7 +389,7 @@ export class LibqbServer implements ConnectionHost {
 
   /** The kernel reports the groups of the process that has connected, which count only if the same user has sent the request. */
   private groupsOf(socket: number, { uid }: Credentials): readonly number[] {
-    const peer = (this.native as Partial<typeof this.native>).socketPeer?.(this.poller.descriptor(socket));
+    const peer = this.native.socketPeer(this.poller.descriptor(socket));
     return peer?.uid === uid ? peer.groups : [];
   }
 

@@ -55,6 +55,8 @@ export const Tag = {
   BACKLOG: 17,
   /** Number of a connection that has closed while requests of it wait. */
   EXITING: 18,
+  /** As OPEN, followed by the JSON of the client's grant. */
+  OPEN_GRANTED: 19,
 
   /** A reading of the clock: microseconds since the last input or reading. */
   NOW: 32,

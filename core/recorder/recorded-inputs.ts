@@ -69,10 +69,12 @@ class InputReader {
         return Array.from({ length: cursor.number() }, () => this.frame(cursor.field())).flat();
       case Tag.INTERFACE:
         return this.line('TOTEM', `The network interface is ${cursor.number() === 1 ? 'up' : 'down'}`);
-      case Tag.OPEN: {
+      case Tag.OPEN:
+      case Tag.OPEN_GRANTED: {
         const service = cursor.text();
         const pid = cursor.number();
         for (let i = 0; i < 2; i++) cursor.number();
+        if (tag === Tag.OPEN_GRANTED) cursor.text();
         this.programs.set(this.connections++, [service, pid]);
         return this.line(service.toUpperCase(), `Process ${pid} connects`);
       }

@@ -21,8 +21,12 @@ export class RecordingClients implements ClientGate {
     // The channel retries its requests synchronously.
     const resume = (): void => (isOutside ? channel.resume() : recorder.out(() => channel.resume()));
     const fields = [service, credentials.pid >>> 0, credentials.uid >>> 0, credentials.gid >>> 0];
+    const { grant } = credentials;
+    if (grant !== undefined) fields.push(JSON.stringify(grant));
     const open = (digesting: ClientChannel): ClientPort => gate.open(service, credentials, digesting);
-    const port = recorder.input(Tag.OPEN, fields, () => openDigesting(open, number, digest, resume, channel));
+    const port = recorder.input(grant ? Tag.OPEN_GRANTED : Tag.OPEN, fields, () =>
+      openDigesting(open, number, digest, resume, channel),
+    );
     return new (isOutside ? OutsidePort : RecordingPort)(port, recorder, number);
   }
 }

@@ -140,7 +140,7 @@ function scan(
 }
 
 export function isInput(tag: number): boolean {
-  return tag >= Tag.RECEIVE && tag <= Tag.EXITING;
+  return tag >= Tag.RECEIVE && tag <= Tag.OPEN_GRANTED;
 }
 
 /** Reads and checks one field. */
@@ -167,6 +167,7 @@ const LAYOUTS: readonly (readonly [tags: number[], fields: Field[]])[] = [
   ],
   [[Tag.RECEIVE], [listOf((cursor) => cursor.field(LARGE_FRAME_BYTES))]],
   [[Tag.OPEN], [text, u32, u32, u32]],
+  [[Tag.OPEN_GRANTED], [text, u32, u32, u32, checkJson]],
   [[Tag.REQUEST], [number, (cursor) => cursor.field()]],
   [[Tag.RECONFIGURE], [checkJson]],
   [[Tag.COMMAND], [text, checkJson]],

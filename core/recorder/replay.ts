@@ -1,3 +1,4 @@
+import type { Grant } from '../base/grant.js';
 import { silentLogger } from '../base/logger.js';
 import type { Logger, LoggerOf } from '../base/logger.js';
 import type { Witness } from '../base/witness.js';
@@ -191,7 +192,11 @@ export class Replay {
       case Tag.TIMER:
         return this.clock.expire(cursor.number());
       case Tag.OPEN:
-        return clients.open(cursor.text(), { pid: cursor.number(), uid: cursor.number(), gid: cursor.number() });
+      case Tag.OPEN_GRANTED:
+        return clients.open(cursor.text(), {
+          ...{ pid: cursor.number(), uid: cursor.number(), gid: cursor.number() },
+          ...(tag === Tag.OPEN_GRANTED && { grant: fromJson(cursor.text()) as Grant }),
+        });
       case Tag.REQUEST:
         return clients.request(cursor.number(), cursor.field());
       case Tag.REQUEST_AGAIN:

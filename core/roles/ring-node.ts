@@ -18,6 +18,7 @@ import { votequorumPlugin } from '../services/votequorum/index.js';
 import { wdPlugin } from '../services/wd/index.js';
 import { ZeroCopyFiles } from '../daemon/machine/zero-copy-files.js';
 import { openNodeTransport } from '../daemon/node-transport.js';
+import { accessPart } from '../daemon/parts/access.js';
 import { callSamplerPart } from '../daemon/parts/call-sampler.js';
 import { controlPart, httpPart, ipcPart } from '../daemon/parts/clients.js';
 import { clusterLabelPart } from '../daemon/parts/cluster-label.js';
@@ -89,7 +90,7 @@ export const ringNode: Role = {
       clusterLabelPart,
       storedServicesPart,
     ],
-    ...[callSamplerPart, controlPart, streamPart, ipcPart, nodePart, hostNamesPart, encryptionNoticePart],
+    ...[callSamplerPart, accessPart, controlPart, streamPart, ipcPart, nodePart, hostNamesPart, encryptionNoticePart],
     ...[httpApiPart, httpPart],
   ],
   openTransport: openNodeTransport,

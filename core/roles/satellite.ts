@@ -3,6 +3,7 @@ import { httpApiPart } from '../coordination/daemon/http/part.js';
 import { serviceThreadsPart } from '../coordination/daemon/threads/part.js';
 import { satellitePart, sectionOf } from '../satellites/daemon/satellite-part.js';
 import { openAloneTransport } from '../daemon/node-transport.js';
+import { accessPart } from '../daemon/parts/access.js';
 import { callSamplerPart } from '../daemon/parts/call-sampler.js';
 import { controlPart, httpPart, ipcPart } from '../daemon/parts/clients.js';
 import { capabilitiesPart, helperPart, loggingPart, machinePart, portsPart } from '../daemon/parts/machine.js';
@@ -21,7 +22,7 @@ export const satellite: Role = {
   parts: [
     ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, reloadPart, peersPart],
     ...[effectsPart, portsPart, satellitePart, cmapPart, helperPart, capabilitiesPart, serviceThreadsPart],
-    ...[callSamplerPart, controlPart, streamPart, ipcPart, nodePart],
+    ...[callSamplerPart, accessPart, controlPart, streamPart, ipcPart, nodePart],
     ...[httpApiPart, httpPart],
   ],
   openTransport: openAloneTransport,

@@ -1,6 +1,7 @@
 import type { Machine, OrderedContext, ReplyTo } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation } from 'chorale/sdk/library';
+import { notAsked } from './component-rights.js';
 import type { Component } from './model/entities.js';
 import type { AmfModel } from './model/index.js';
 import { registered, registrable } from './model/registration.js';
@@ -109,8 +110,4 @@ function componentOf({ cluster }: AmfModel, name: string): Component {
 function checkRecovery(recovery: number): void {
   if (recovery >= RecommendedRecovery.NO_RECOMMENDATION && recovery <= RecommendedRecovery.CLUSTER_RESET) return;
   throw new SaError('ERR_INVALID_PARAM', `${recovery} is not a valid recommended recovery: use 1 to 7`);
-}
-
-function notAsked(invocation: number): SaError {
-  return new SaError('ERR_INVALID_PARAM', `no callback with invocation ${invocation} expects this response`);
 }

@@ -34,6 +34,7 @@ import type {
   Turns,
 } from 'chorale/sdk/engine';
 import { serveComponents } from './component-operations.js';
+import { COMPONENT_REQUESTS, checkComponentCall, programUsersOf } from './component-rights.js';
 import { digestOf, mayUseAllNodes, withoutOtherSections } from './configuration/text.js';
 import { applicationsWithPasswords } from './configuration/masks.js';
 import { withoutAdvice } from './configuration/agents.js';
@@ -93,6 +94,14 @@ const decoder = new TextDecoder();
  */
 export class AmfEngine extends ReplicatedEngine<AmfState> {
   readonly defersMessages = true;
+  readonly grantedRequests = COMPONENT_REQUESTS;
+  readonly administrativeRequests = {
+    [Operations.configure.id]: 'load a configuration',
+    [Operations.administer.id]: 'change an administrative state',
+    [Operations.move.id]: 'move a service instance',
+    [Operations.errorReport.id]: 'report an error of a component',
+    [Operations.errorClear.id]: 'clear an error of a component',
+  };
   private readonly turns: Turns;
   private readonly files: Files;
   private readonly machineView: Machine;
@@ -151,7 +160,11 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       model: () => this.model,
       hasOlderMembers: () => this.generation === 0,
       change: (operation, handle) => this.change(operation, handle),
-      serveLocal: (operation, handle) => this.serveLocal(operation, handle),
+      serveLocal: (operation, handle) =>
+        this.serveLocal(operation, (request, to) => {
+          this.checkGrant(operation, request, to);
+          return handle(request, to);
+        }),
     });
     this.serveNodes();
     serveOperators({
@@ -177,6 +190,11 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   dump(): unknown {
     return finishSteps(this.tree());
+  }
+
+  programUsers(): [user: string, prefix: string][] {
+    const nodes = this.state.model?.cluster.nodes.filter(({ state }) => state.member === this.nodeId) ?? [];
+    return programUsersOf(nodes.flatMap(({ units }) => units.flatMap(({ components }) => components)));
   }
 
   /** For the daemon's status and metrics. */
@@ -270,6 +288,16 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   /** Components run with the daemon's privileges, so a less privileged user must not control what runs. */
   protected override allow({ uid }: Client, operation: number): void {
     if (COMMANDS.includes(operation)) assertPrivileged(uid, this.machineView);
+  }
+
+  protected override answersLocally<Q, R>(operation: Operation<Q, R>, request: Q, to: ReplyTo): boolean {
+    this.checkGrant(operation, request, to);
+    return false;
+  }
+
+  private checkGrant<Q>({ id }: Operation<Q, unknown>, request: Q, { owner }: ReplyTo): void {
+    const grant = this.clientOf(owner)?.grant;
+    if (grant !== undefined) checkComponentCall(grant, id, request as object, this.model.cluster, this.duty);
   }
 
   protected override orderedRequestSuffix(_client: Client, operation: number): Uint8Array | undefined {

@@ -58,6 +58,7 @@ type LongHandler<Q, R> = (request: Q, context: OrderedContext) => Steps<R | type
 
 /** The Checkpoint Service engine: applies client requests to the replicated checkpoints. */
 export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
+  readonly grantedRequests = 'all';
   readonly defersMessages = true;
   readonly limits: AgreedLimits<'ckpt'>;
   private readonly turns: Turns;

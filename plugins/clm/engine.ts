@@ -26,6 +26,7 @@ interface Side {
  * member has seen. The view is replicated for the sake of its numbers; trackers are local to their node.
  */
 export class ClmEngine extends ReplicatedEngine<State> {
+  readonly grantedRequests = 'all';
   private readonly trackers = new Set<OwnerId>();
   /** The members last reported to local clients. */
   private shown: Members = new Map();

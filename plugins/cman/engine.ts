@@ -144,6 +144,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     });
     this.commands = new Commands({
       clock,
+      log: context.log,
       membership: this.membership,
       ports: this.ports,
       barriers: this.barriers,
@@ -243,7 +244,12 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
 
   clientConnected(client: Client): void {
     const mayCommand = isPrivileged(client.uid, this.context.capability<Machine>('machine'));
-    const program = new Program(mayCommand, true, (bytes) => client.event([responseMessage(0, bytes)]));
+    const program = new Program(
+      mayCommand,
+      true,
+      (bytes) => client.event([responseMessage(0, bytes)]),
+      `uid ${client.uid}, pid ${client.pid}`,
+    );
     this.clients.set(client, program);
     this.programs.add(program);
   }

@@ -23,6 +23,7 @@ const STAMP = 1;
 
 /** The Event Service engine. Channels and retained events are replicated; each node delivers to its own clients. */
 export class EvtEngine extends ReplicatedEngine<EventSpace> {
+  readonly grantedRequests = 'all';
   readonly defersMessages = true;
   readonly limits: AgreedLimits<'evt'>;
   private readonly turns: Turns;

@@ -41,6 +41,12 @@ const decoder = new TextDecoder();
 /** The fence service. `Domain` has the replicated rules and `LocalNode` this node's part; this class connects them to the ring and the clients. */
 export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencing {
   readonly handoverStep = 'this node is leaving the fence domain';
+  readonly grantedRequests = OPEN_TO_ALL;
+  readonly administrativeRequests = {
+    [Operations.fence.id]: 'fence a node',
+    [Operations.acknowledge.id]: 'acknowledge that a node is off',
+    [Operations.unfence.id]: 'unfence',
+  };
   private readonly local: LocalNode;
   private readonly tools: FencedTools;
   private readonly followers = new Set<OwnerId>();

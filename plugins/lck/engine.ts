@@ -25,6 +25,7 @@ type Merge = MergedSpace & { readonly branchOf: ReadonlyMap<number, number> };
 
 /** The Lock Service engine: applies client requests to the replicated lock space. */
 export class LckEngine extends ReplicatedEngine<LockSpace> {
+  readonly grantedRequests = 'all';
   readonly defersMessages = true;
   readonly limits: AgreedLimits<'lck'>;
   private readonly turns: Turns;

@@ -58,6 +58,7 @@ const SINCE = new Map<number, number>([
 
 /** The Message Service engine: applies client requests to the replicated queues and queue groups. */
 export class MsgEngine extends ReplicatedEngine<MsgSpace> {
+  readonly grantedRequests = 'all';
   readonly defersMessages = true;
   readonly limits: AgreedLimits<'msg'>;
   private readonly turns: Turns;

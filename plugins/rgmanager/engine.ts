@@ -72,6 +72,7 @@ export interface Environment {
 
 /** The resource manager. `model/` has the replicated rules and `local/` this node's part; this class connects them to the ring and the clients. */
 export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Manager {
+  readonly administrativeRequests = { [Operations.request.id]: 'change a service' };
   readonly defersMessages = true;
   readonly history: ManagerEvent[] = [];
   private readonly configurations: Configurations = new Configurations(

@@ -13,6 +13,7 @@ export class TmrEngine implements ServiceEngine {
   readonly messages = [];
   /** The service accepts clients but defines no request. */
   readonly requests = [undefined];
+  readonly grantedRequests = 'all';
   private readonly clients = new Set<Client>();
 
   constructor(private readonly context: PluginContext) {}

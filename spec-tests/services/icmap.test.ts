@@ -248,7 +248,8 @@ describe('cmap: the type of a key', () => {
     expect(set('totem.token', ValueType.U16, [0, 32])).to.equal(CsErrorCode.ERR_INVALID_PARAM);
     expect(set('totem.token', ValueType.STRING, [0x39, 0])).to.equal(CsErrorCode.ERR_INVALID_PARAM);
     expect(map.u32('totem.token')).to.equal(4096);
-    expect(logged[0]).to.match(/process \d+ sets totem\.token as u16, and it has to be u32/);
+    expect(logged[0]).to.equal('Administrative call by uid 0, pid 7: cmap: set totem.token');
+    expect(logged[1]).to.match(/process \d+ sets totem\.token as u16, and it has to be u32/);
     expect(set('my.token', ValueType.U16, [0, 32])).to.equal(OK);
     expect(set('my.token', ValueType.U8, [0])).to.equal(OK);
   });

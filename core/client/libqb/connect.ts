@@ -67,7 +67,7 @@ export async function connectLibqb(
       if (background) timer.unref();
       handshake(poller, socket, resolve, () => reject(gone()));
     });
-    const offer = offerIn(answer);
+    const offer = offerIn(answer, service);
     const connection = new ClientConnection(service);
     const Wire = offer.type === ConnectionType.SHM ? ShmWire : SocketWire;
     connection.attach(new Wire(connection, { poller, socket, offer, serverPid }));
@@ -132,12 +132,12 @@ function handshake(poller: ClientPoller, socket: number, done: (answer: Answer) 
   if (native.send(socket, writeConnectionRequest(MAX_CLIENT_MESSAGE_BYTES)) < 0) ended();
 }
 
-function offerIn(answer: Uint8Array): ConnectionResponse {
+function offerIn(answer: Uint8Array, service: string): ConnectionResponse {
   const offer = readConnectionResponse(answer);
   if (offer === undefined)
     throw new CsError('ERR_MESSAGE_ERROR', 'the server on this socket does not speak the libqb protocol');
   const { error, type, maxMessage } = offer;
-  if (error !== 0) throw refusal(-error);
+  if (error !== 0) throw refusal(-error, service);
   if (type !== ConnectionType.SHM && type !== ConnectionType.SOCKET) {
     throw new CsError('ERR_NOT_SUPPORTED', `the daemon offers connections of type ${type}; set qb_ipc_type to shm`);
   }
@@ -156,13 +156,16 @@ function gone(): CsError {
 }
 
 /** Maps the errno of a refused handshake to an error. */
-function refusal(errno: number): CsError {
+function refusal(errno: number, service: string): CsError {
   const { EAGAIN, EACCES, ENOSYS, ENOMEM, EMFILE, EIO, ENOSPC } = constants.errno;
   const known = new Map<number, [CsErrorName, string]>([
     [EAGAIN, ['ERR_TRY_AGAIN', 'the node has not joined a ring and synchronized yet; try again in a second']],
     [
       EACCES,
-      ['ERR_ACCESS', 'this user may not connect: be root, or allow it by a uidgid section of the configuration'],
+      [
+        'ERR_ACCESS',
+        `this user may not use service "${service}": be root, or grant it in an access section of the configuration`,
+      ],
     ],
     [ENOSYS, ['ERR_NOT_SUPPORTED', 'this node does not have the service']],
     [ENOMEM, ['ERR_NO_MEMORY', 'the daemon has no memory left for another client']],

@@ -43,6 +43,8 @@ const DEFAULT_SESSION_TIMEOUT_MS = 10_000;
 const RETRY_MS = 100;
 /** The time for which `close` waits for the cluster to end the session. */
 const CLOSE_MS = 2000;
+/** Calls fail once the node has refused this user for so long. A script may admit the user just after the daemon's start. */
+const DENIAL_MS = 2000;
 const END = change(SessionChange.END, Nothing, Nothing);
 const NO_OPTIONS = {};
 
@@ -75,6 +77,8 @@ export class SessionClient {
   /** The client that this one was derived from, by `clientOf`. They share the pin. */
   #parent: SessionClient | undefined;
   #pin: ClusterPin;
+  /** The time since which the node has refused every connection of this user. */
+  #deniedSince: number | undefined;
   private lastNumber = 0;
   private waits = 0;
   private isFlushDue = false;
@@ -98,7 +102,10 @@ export class SessionClient {
         this.retryLater();
       },
       writable: () => this.flushSoon(),
-      lost: (reason) => this.lost(causeOf(reason)),
+      lost: (reason) => {
+        this.lost(causeOf(reason));
+        this.#followDenial(connectError(reason));
+      },
     });
     this.retryTimer = clock.timer(() => this.resend());
     bindings.onKill?.(() => {
@@ -356,6 +363,14 @@ export class SessionClient {
     this.emit('disconnected', reason);
   }
 
+  /** The client keeps trying to connect, because a reload may grant the service again. */
+  #followDenial({ code, message }: ClusterError): void {
+    if (code !== 'ACCESS_DENIED') return void (this.#deniedSince = undefined);
+    const now = this.clock.now();
+    if (now - (this.#deniedSince ??= now) >= DENIAL_MS)
+      for (const call of this.pending.calls) call.giveUp(code, message);
+  }
+
   private onEntries(entries: readonly OutputEntry[]): void {
     const { read, query, broadcast } = this.calls;
     for (const entry of entries) {
@@ -382,6 +397,7 @@ export class SessionClient {
     this.nodeId = nodeId;
     this.isConnected = true;
     this.localNodeId = satellite || nodeId;
+    this.#deniedSince = undefined;
     this.connector.established();
     if (available) this.isAvailable = true;
     else this.unavailable(reason);

@@ -1,3 +1,4 @@
+import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY } from '../../base/cluster-document.js';
 import type { ClusterConfig } from '../../config/model.js';
 import type { Plugin } from '../../host/plugin.js';
 import { CLUSTER_MAP_SERVICE_ID, clusterMapPlugin } from '../clustermap/index.js';
@@ -24,7 +25,8 @@ export function clusterMapServices(daemon: Composition, isDurable: boolean): Plu
     const { entries } = daemon.config;
     if (entries !== read) own = new Set(entries.map(({ path }) => path).filter((path) => path.startsWith('cluster.')));
     read = entries;
-    return own.has(key);
+    // The documents name the agents that root runs, so no write to the map may supply one.
+    return own.has(key) || key === CLUSTER_DOCUMENT_KEY || key === CLUSTER_LINES_KEY;
   };
   return [clusterMapPlugin({ clusterName: totem.clusterName, listedNodes, isConfigured, isDurable })];
 }

@@ -32,6 +32,7 @@ import type { InterpreterHost } from './interpreter.js';
 import { MigrationAttempts } from './migration-attempts.js';
 import { missingHandlers } from './monitoring.js';
 import { Reads } from './reads.js';
+import { definedRights } from './rights.js';
 import { StagedEffects } from './staged-effects.js';
 import { DefinedState } from './state.js';
 import { Submissions, uidOf } from './submissions.js';
@@ -63,6 +64,7 @@ class StatePart implements Part<DefinedState> {
 /** The sessions of a defined service, whose log has the effects of calls and not the calls. See README.md. */
 export class DefinedEngine extends SessionEngine {
   readonly [DEFINITION] = true;
+  readonly grantedRequests = 'all';
   /** The members whose code fits the state. */
   candidates: readonly number[] = [];
   obstacle: string | undefined;
@@ -105,6 +107,7 @@ export class DefinedEngine extends SessionEngine {
       // Only a plugin with threads of its own has the capability to open them.
       .filter((code) => code.version < installed.version && ('open' in installed || !('open' in code)));
     this[SESSIONS].delegate = this;
+    this[SESSIONS].parts.rights = definedRights(this.name, this.log);
     this.serveVolatile(SUBMIT, (submission, _to, node) => {
       if (submission.incident !== undefined && node !== this.nodeId) this.incidents.add(submission.incident, node);
       if (submission.executor === this.nodeId && this.availability.state !== 'unavailable')

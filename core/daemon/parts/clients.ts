@@ -14,6 +14,7 @@ import { nodeClock } from '../../platform/node-clock.js';
 import type { Overview } from '../../protocol/overview.js';
 import { acceptLoss } from '../accept-loss.js';
 import { ControlService } from '../control-service.js';
+import type { ControlActions } from '../control-service.js';
 import { currentIndices } from '../durable-state.js';
 import type { CurrentIndices } from '../durable-state.js';
 import { openLibqbServer } from '../libqb-server.js';
@@ -53,7 +54,7 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
     start: () => {
       const { node } = daemon;
       const { plugins } = daemon.get(pluginsPart);
-      const service = new ControlService({
+      const actions: ControlActions = {
         status: () => node.status,
         overview: () => overview.now,
         dump: () => node.dump(),
@@ -90,7 +91,8 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
           return obstacles ? `${text}\nthe other nodes cannot go on without it now: ${obstacles}` : text;
         },
         ...daemon.merged('control'),
-      });
+      };
+      const service = new ControlService(actions, daemon.log);
       node.hub.register(service);
     },
   };

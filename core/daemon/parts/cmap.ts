@@ -49,6 +49,7 @@ export const cmapPart = definePurePart('cmap', (daemon) => {
         entries: daemon.config.entries,
         addressOf: (nodeId) => network.textOf(nodeId),
         isRemote,
+        daemonUid: () => machine.userId(),
         begin: ({ store, clock }) => {
           machine = storedMachine(store);
           links = storedLinks(store);

@@ -68,7 +68,7 @@ export class ClientEnd implements Connection {
   constructor(
     readonly owner: OwnerId,
     readonly client: Client,
-    private readonly host: ClientEnds,
+    private readonly host: Pick<ClientEnds, 'wrote' | 'sessionOf'>,
   ) {
     ({ pid: this.pid, uid: this.uid, satellite: this.satellite = 0 } = client);
   }

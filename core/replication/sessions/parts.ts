@@ -8,6 +8,7 @@ import type { CallKind, SessionOperation } from '../../protocol/sessions.js';
 import type { Call } from '../../protocol/sessions.proto.js';
 import { concatenated, encodeEach } from '../records.js';
 import { LATER } from '../replicated-engine.js';
+import type { CallRights } from './call-rights.js';
 import { DONE, failureOf, unknownOperation } from './client-end.js';
 import type { ClientEnd } from './client-end.js';
 import { FOOTPRINT } from './footprint.js';
@@ -43,6 +44,8 @@ export class Parts {
   readonly urgent = new Set<number>();
   /** See `PartHost.inSteps`. */
   readonly unfinished: Steps[] = [];
+  /** Without them, a grant of the service covers all its operations. */
+  rights: CallRights | undefined;
   private readonly served = new Map<number, Served<unknown>>();
 
   add(part: Part<unknown> | LocalPart): void {
@@ -90,6 +93,15 @@ export class Parts {
     }
   }
 
+  /** Returns true if a local client may not make this read, query or broadcast, and answers it then. */
+  denies({ operation, number, body }: Call, end: ClientEnd): boolean {
+    const refusal = this.rights?.refusal(end, operation, body);
+    if (refusal === undefined) return false;
+    end.cancel(number);
+    end.callResult(number, refusal);
+    return true;
+  }
+
   /** Returns true if a part has taken over this broadcast of a local client. */
   diverts({ operation, number, body }: Call, end: ClientEnd): boolean {
     const take = this.diversions.get(operation);
@@ -113,7 +125,9 @@ export class Parts {
     }
   }
 
-  answer(kind: 'read' | 'query', end: ClientEnd, { operation, number, body }: Call): void {
+  answer(kind: 'read' | 'query', end: ClientEnd, asked: Call): void {
+    if (this.denies(asked, end)) return;
+    const { operation, number, body } = asked;
     try {
       const { request, reply, handle } = this.find<CallHandler<unknown, unknown>>(kind, operation);
       const call = end.open(number, reply);

@@ -18,6 +18,7 @@ import { Admission, explained } from './admission.js';
 import { BroadcastDelivery, BroadcastPieces } from './broadcasts.js';
 import type { ClientEnd } from './client-end.js';
 import { ClientEnds } from './client-ends.js';
+import { GrantedSession, explainedDenial } from './granted-session.js';
 import { LoggedCalls } from './logged-calls.js';
 import { Broadcast, Command, Exited } from './messages.proto.js';
 import type { Part, PartFactory, PartHost } from './part.js';
@@ -84,11 +85,14 @@ export class SessionEngine extends DurableEngine<SessionState> {
   private isWaitingForRoom = false;
   readonly #calls = new LoggedCalls(this[DURABLE]!, this.parts, this.nodeId);
   readonly #admission: Admission<SessionState>;
+  /** For the connections with a grant. */
+  readonly #granted = new WeakMap<ClientEnd, GrantedSession>();
   readonly #broadcasts = new BroadcastDelivery(this.parts, this.ends, this.#turns);
   /** @internal */
   readonly [SESSIONS] = {
     ends: this.ends,
     table: this.table,
+    parts: this.parts,
     sendState: (end: ClientEnd, resend: boolean): void => this.sendState(end, resend),
     sendForwarded: (): void => this.sendForwarded(),
     delegate: undefined as Delegate | undefined,
@@ -226,18 +230,31 @@ export class SessionEngine extends DurableEngine<SessionState> {
     serve(Requests.hello, (_request, end) => this.sendState(end));
     serve(Requests.attach, (request, end) => {
       checkAttach(request);
+      if (end.client.grant !== undefined) {
+        const granted = this.#grantedOf(end);
+        const { attachment } = request;
+        // The first request may have been lost. The client then attaches with the next number.
+        if (!granted.admitsAttachment(attachment))
+          return end.session?.attachment === attachment ? undefined : end.notify(Notices.detached, { attachment });
+        request = { ...request, session: granted.idOf(request.session) };
+      }
       end.hasAttached = true;
       this.#admission.onAttach(end, request.sent);
       const satellite = end.satellite || (request.satellite === 0 ? 0 : this.nodeId);
       this.forward(end, Ordered.attach, { ...request, pid: end.pid, satellite });
     });
     // A malformed batch is refused here, so that it never reaches the ring.
-    serve(Requests.changes, (batch, end) => this.forward(end, Ordered.changes, batch, ChangeBatch.view(batch)));
+    serve(Requests.changes, (encoded, end) => {
+      const batch = ChangeBatch.view(encoded);
+      if (end.client.grant !== undefined) return this.#forwardGranted(end, encoded, batch);
+      this.parts.rights?.logAdministrative(end, batch.calls);
+      this.forward(end, Ordered.changes, encoded, batch);
+    });
     serve(Requests.fragment, (bytes, end) => end.addFragment(bytes));
     serve(Requests.broadcast, (last, end) => {
       const whole = end.whole(last);
       const all = CallBatch.view(whole).calls;
-      const calls = all.filter((call) => !this.parts.diverts(call, end));
+      const calls = all.filter((call) => !this.parts.denies(call, end) && !this.parts.diverts(call, end));
       const batch = calls.length === all.length ? whole : CallBatch.encode({ calls });
       ends.charge(end, batch.length);
       for (const piece of this.pieces.split(end.owner, batch)) this.command(Ordered.broadcast, piece);
@@ -280,6 +297,21 @@ export class SessionEngine extends DurableEngine<SessionState> {
 
   #inOrder(steps: Steps): void {
     this.#turns.inOrder(this.ends.batchedSteps(steps));
+  }
+
+  #grantedOf(end: ClientEnd): GrantedSession {
+    if (!this.#granted.has(end)) this.#granted.set(end, new GrantedSession(end, this.parts.rights));
+    return this.#granted.get(end)!;
+  }
+
+  #forwardGranted(end: ClientEnd, encoded: Uint8Array, batch: ChangeBatch): void {
+    const { attachment } = batch;
+    const session = this.state.sessions.byOwner.get(end.owner);
+    if (session?.attachment !== attachment) return end.notify(Notices.detached, { attachment });
+    const calls = this.#grantedOf(end).check(batch, session);
+    if (calls === undefined) return this.sendState(end, true);
+    const checked = calls === batch.calls ? batch : { ...batch, calls: [...calls] };
+    this.forward(end, Ordered.changes, checked === batch ? encoded : ChangeBatch.encode(checked), checked);
   }
 
   private forward<Q>(end: ClientEnd, operation: Operation<Q, unknown>, request: Q, batch?: ChangeBatch): void {
@@ -351,8 +383,12 @@ export class SessionEngine extends DurableEngine<SessionState> {
       rest: () => this.parts.rest(),
       startTimer: (session, delayMs) => this.startTimer(SESSION_TIMER + session, delayMs),
       stopTimer: (session) => this.expiries.stop(SESSION_TIMER + session),
-      result: (owner, number, result) =>
-        this.ends.byOwner.get(owner)?.changeResult(number, this.#calls.explained(explained(result))),
+      result: (owner, number, result) => {
+        const end = this.ends.byOwner.get(owner);
+        if (end === undefined || result.error === '') return end?.changeResult(number, result);
+        const shown = explainedDenial(explained(result), number, this.#granted.get(end));
+        end.changeResult(number, this.#calls.explained(shown));
+      },
       notify: (owner, what, body) => this.ends.byOwner.get(owner)?.notify(what, body),
       resend: (owner) => {
         const end = this.ends.byOwner.get(owner);

@@ -18,6 +18,7 @@ import { currentIndices } from '../../daemon/durable-state.js';
 import type { DaemonCommands, DaemonComposition } from '../../daemon/flight-recorder.js';
 import { importAgain, importServices, sameService } from '../../daemon/node-plugins.js';
 import type { ImportedServices } from '../../daemon/node-plugins.js';
+import { changeAccess } from '../../daemon/parts/access.js';
 import { portsPart } from '../../daemon/parts/machine.js';
 import { maintenancePart } from '../../daemon/parts/maintenance.js';
 import { cfgOf } from '../../daemon/parts/network.js';
@@ -115,6 +116,7 @@ export class ReplayedDaemon {
       const plugin = specifier === undefined ? undefined : await this.import(specifier);
       this.replay.node.host.restart(service, plugin);
     },
+    accessChanged: (changes) => changeAccess(this.replay.node.hub, changes),
     nextRead: ({ config, problem }) => this.readers.shift()?.(config, problem),
     reloadHere: () => cfgOf(this.daemon)!.reloadHere(() => undefined),
     reloadKey: (key) => {

@@ -50,7 +50,8 @@ function servicesOf(daemon: Composition): Plugin[] {
     counted: quorum.provider === 'corosync_votequorum',
     times: () => linkTimesOf(daemon.config),
     isChorale: (member) => isChorale(daemon.node.host, member),
-    clients: () => daemon.node.clients,
+    // The reports of the links are recorded, so the requests in them are no inputs of their own.
+    clients: () => daemon.node.hub,
     address: `${satellites.host}:${satellites.port}`,
   });
   return [plugin];

@@ -1,5 +1,5 @@
 import { Nothing, ordered } from '../../protocol/operations.js';
-import { SATELLITES_SERVICE } from '../protocol/satellites.js';
+import { SATELLITES_SERVICE, SatelliteRequest } from '../protocol/satellites.js';
 import {
   AttachOrder,
   DetachOrder,
@@ -42,7 +42,7 @@ import type { VotequorumEngine } from '../../services/votequorum/engine.js';
 import { SatelliteGroups } from './groups.js';
 import { movesOf } from './moves.js';
 import type { Move } from './moves.js';
-import { SatelliteRequests, pageOf } from './requests.js';
+import { GRANTED_REQUESTS, SatelliteRequests, pageOf } from './requests.js';
 import { RingNews } from './ring-news.js';
 import { ProxyHandover } from './proxy-handover.js';
 import { SatelliteTable } from './table.js';
@@ -83,6 +83,8 @@ type OwnLink = Extract<ServerReport, { kind: 'attach' }>;
  * for its own satellites, which this engine keeps informed about the ring.
  */
 export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
+  readonly grantedRequests = GRANTED_REQUESTS;
+  readonly administrativeRequests = { [SatelliteRequest.MOVE]: 'move satellites' };
   private readonly map: Icmap;
   private readonly cpg: CpgEngine;
   private readonly quorum: QuorumEngine;

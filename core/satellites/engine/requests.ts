@@ -16,6 +16,8 @@ import type { SatelliteRecord } from '../protocol/satellites.proto.js';
 /** Satellites per reply. */
 const PAGE = 1000;
 
+export const GRANTED_REQUESTS = [SatelliteRequest.LIST, SatelliteRequest.FOLLOW];
+
 /** Reads a page of the list, possibly asynchronously. `error` is a cs_error_t. */
 export type ReadPage = (after: number, done: (error: number, reply: Uint8Array) => void) => void;
 

@@ -18,7 +18,7 @@ import type { Icmap } from '../../services/cmap/icmap.js';
 import type { QuorumEngine } from '../../services/quorum/engine.js';
 import type { VotequorumObserver } from '../../services/votequorum/observer.js';
 import type { SatelliteCpgEngine } from './cpg-engine.js';
-import { SatelliteRequests } from './requests.js';
+import { GRANTED_REQUESTS, SatelliteRequests } from './requests.js';
 import { RingCopy } from './ring-copy.js';
 import type { RingNode } from './ring-copy.js';
 import type { Tunnel } from './tunnel.js';
@@ -48,6 +48,7 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
   readonly version = 0;
   readonly messages: readonly MessageReceiver[] = [];
   readonly requests: readonly (RequestHandler | undefined)[];
+  readonly grantedRequests = GRANTED_REQUESTS;
   private readonly programs: SatelliteRequests;
   private readonly satellite: Satellite;
   private readonly map: Icmap;

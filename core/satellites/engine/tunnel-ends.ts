@@ -1,5 +1,6 @@
 import { concat, u32Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
+import { parseGrant } from '../../base/grant.js';
 import { MessageView } from '../../base/message-view.js';
 import type { ClientChannel, ClientGate, ClientPort } from '../../host/client-hub.js';
 import { DEFINITION } from '../../protocol/sessions.js';
@@ -39,6 +40,8 @@ export class TunnelEnds {
       // The service may have closed the connection without the program knowing yet.
       if (end === undefined) this.handled(tunnelled, bytes.length);
       else end.request(bytes);
+    } else if (op === TunnelOp.GRANT) {
+      ends.get(stream)?.port?.extendGrant?.(parseGrant(new TextDecoder().decode(bytes)));
     } else if (op === TunnelOp.END) {
       ends.get(stream)?.close();
       ends.delete(stream);
@@ -75,7 +78,14 @@ export class TunnelEnds {
     const { link, ends } = tunnelled;
     const view = MessageView.over(bytes);
     const [pid, uid, gid] = [view.u32(0), view.u32(4), view.u32(8)];
-    const service = new TextDecoder().decode(bytes.subarray(12));
+    const [service = '', json] = new TextDecoder().decode(bytes.subarray(12)).split('\0');
+    const credentials = {
+      pid,
+      uid,
+      gid,
+      satellite: link.nodeId,
+      ...(json !== undefined && { grant: parseGrant(json) }),
+    };
     const end = new TunnelEnd(
       (op, sent) => this.send(link, { stream, op, bytes: sent }),
       (count) => this.handled(tunnelled, count),
@@ -84,7 +94,7 @@ export class TunnelEnds {
     try {
       if (!allowed.has(service) && !(DEFINITION in (this.engineOf?.(service) ?? {})))
         throw new CsError('ERR_NOT_SUPPORTED', `the parent has no service "${service}" that satellites can use`);
-      end.port = this.gate().open(service, { pid, uid, gid, satellite: link.nodeId }, end);
+      end.port = this.gate().open(service, credentials, end);
       ends.set(stream, end);
     } catch (error) {
       if (!(error instanceof CsError)) throw error;

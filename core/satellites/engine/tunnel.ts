@@ -1,5 +1,6 @@
 import { u32Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
+import { grantFor } from '../../base/grant.js';
 import { MessageView } from '../../base/message-view.js';
 import type { ClientService } from '../../host/client-hub.js';
 import type { Client, RequestRoom } from '../../host/service-engine.js';
@@ -8,12 +9,15 @@ import { SERVICE_BY_NAME } from '../../protocol/sessions.js';
 import { Writer } from '../../base/writer.js';
 import { TunnelOp } from '../link/tunnel-entries.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
+import { DeniedService } from './denied-service.js';
 
 /** The parent's services that programs on satellites may use. Services that act on the client's machine are excluded. */
 export const TUNNELLED = ['clm', 'ckpt', 'evt', 'msg', 'lck', 'tmr', 'coordination'] as const;
 
 /** Programs wait while the parent has not acknowledged this many bytes of requests. */
 const MAX_UNHANDLED_BYTES = 256 << 10;
+
+const OLD_PARENT = "the satellite's parent cannot enforce access sections: upgrade the ring nodes";
 
 /** The satellite's end of the tunnel: offers the parent's services to local programs. Their connections end with the link. */
 export class Tunnel {
@@ -38,8 +42,9 @@ export class Tunnel {
 
   open(service: string, client: Client): void {
     const stream = ++this.last;
-    const { pid, uid, gid } = client;
-    const body = new Writer().u32(pid).u32(uid).u32(gid).put(new TextEncoder().encode(service));
+    const { pid, uid, gid, grant } = client;
+    const text = grant === undefined ? service : `${service}\0${JSON.stringify(grant)}`;
+    const body = new Writer().u32(pid).u32(uid).u32(gid).put(new TextEncoder().encode(text));
     if (!this.send({ stream, op: TunnelOp.OPEN, bytes: body.bytes })) {
       throw new CsError('ERR_TRY_AGAIN', 'this satellite has no parent at the moment; try again in a second');
     }
@@ -52,6 +57,12 @@ export class Tunnel {
     if (stream === undefined) return;
     this.unhandled += bytes.length;
     this.send({ stream, op: TunnelOp.REQUEST, bytes });
+  }
+
+  extendGrant(client: Client): void {
+    const stream = this.streams.get(client);
+    if (stream !== undefined)
+      this.send({ stream, op: TunnelOp.GRANT, bytes: new TextEncoder().encode(JSON.stringify(client.grant)) });
   }
 
   close(client: Client): void {
@@ -70,7 +81,9 @@ export class Tunnel {
     else if (op === TunnelOp.EVENT) client.event([bytes]);
     else if (op === TunnelOp.END) {
       this.forget(stream, client);
-      client.end?.(new CsError(MessageView.over(bytes).i32(0), new TextDecoder().decode(bytes.subarray(4))));
+      const why = new TextDecoder().decode(bytes.subarray(4));
+      // An earlier release quotes the grant as a part of the service's name.
+      client.end?.(new CsError(MessageView.over(bytes).i32(0), why.includes('\0') ? OLD_PARENT : why));
     }
   }
 
@@ -99,6 +112,7 @@ export class Tunnel {
 function tunnelledService(name: string, tunnel: Tunnel): ClientService {
   /** The clients that have yet to name their service. */
   const unnamed = new WeakSet<Client>();
+  const denied = new WeakMap<Client, DeniedService>();
   return {
     name,
     alwaysOpen: false,
@@ -108,11 +122,19 @@ function tunnelledService(name: string, tunnel: Tunnel): ClientService {
     isKept: () => true,
     clientConnected: (client) => (name === SERVICE_BY_NAME ? void unnamed.add(client) : tunnel.open(name, client)),
     clientDisconnected: (client) => tunnel.close(client),
-    request: (_id, client, request) => {
+    grantExtended: (client) =>
+      denied.has(client)
+        ? client.end?.(new CsError('ERR_TRY_AGAIN', 'its grant has changed'))
+        : tunnel.extendGrant(client),
+    request: (id, client, request) => {
+      if (denied.has(client)) return denied.get(client)!.request(id, request);
       const bytes = request.copy(0, request.length);
       if (!unnamed.delete(client)) return tunnel.request(client, bytes);
+      const service = new TextDecoder().decode(bytes.subarray(REQUEST_HEADER_BYTES));
+      if (client.grant !== undefined && grantFor(client.grant, service).length === 0)
+        return void denied.set(client, new DeniedService(service, client));
       try {
-        tunnel.open(new TextDecoder().decode(bytes.subarray(REQUEST_HEADER_BYTES)), client);
+        tunnel.open(service, client);
       } catch (error) {
         if (!(error instanceof CsError)) throw error;
         client.end?.(error);

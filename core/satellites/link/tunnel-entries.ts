@@ -7,7 +7,10 @@ import type { Writer } from '../../base/writer.js';
  */
 
 export const TunnelOp = {
-  /** To the parent: u32 pid, uid and gid, then the service's name. */
+  /**
+   * To the parent: u32 pid, uid and gid, then the service's name. A zero byte and the JSON of the client's grant may follow: a parent
+   * of release 0.4.0 or earlier knows no such service, and so refuses a client that it cannot limit.
+   */
   OPEN: 1,
   /** To the parent: a request. */
   REQUEST: 2,
@@ -18,6 +21,8 @@ export const TunnelOp = {
   EVENT: 5,
   /** To the satellite: u32 number of request bytes that the parent has handled. */
   HANDLED: 6,
+  /** To the parent: the JSON of the client's grant, which a reload has extended. */
+  GRANT: 7,
 } as const;
 export type TunnelOp = (typeof TunnelOp)[keyof typeof TunnelOp];
 

@@ -127,3 +127,5 @@ export type { WorkerResult, Workers, WorkerTask } from '../../base/workers.js';
 export type { NextConfiguration, NodeControl, ReloadOrder } from '../../services/cfg/control.js';
 export type { QuorumReport, QuorumSeat } from '../../services/quorum/engine.js';
 export type { Capabilities, CapabilityUser } from '../../host/capabilities.js';
+export { allows } from '../../base/grant.js';
+export type { AccessRule, Grant, NameRight } from '../../base/grant.js';

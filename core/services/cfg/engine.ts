@@ -14,7 +14,7 @@ import type { CfgEffects, CfgNetwork, NextKeys } from './effects.js';
 import { KeyRotation } from './key-rotation.js';
 import { KeyIds } from './key-store.js';
 import { REASON_BYTES, RingFn, Size, keyPhaseBody, keyReportOf, shutdownBody } from '../../protocol/cfg.js';
-import { CfgRequests, FLOW_CONTROLLED, ResponseId } from './requests.js';
+import { ADMINISTRATIVE, CfgRequests, FLOW_CONTROLLED, GRANTED, ResponseId } from './requests.js';
 import { ShutdownVote } from './shutdown-vote.js';
 
 export interface CfgDependencies {
@@ -45,6 +45,8 @@ export class CfgEngine implements ServiceEngine, NodeControl {
   readonly version = 1;
   readonly messages: readonly MessageReceiver[];
   readonly requests: readonly RequestHandler[];
+  readonly grantedRequests = GRANTED;
+  readonly administrativeRequests = ADMINISTRATIVE;
   readonly flowControlled: ReadonlySet<number> = FLOW_CONTROLLED;
   readonly keyRotation: KeyRotation;
   readonly refusals: Refusals;

@@ -30,6 +30,10 @@ export const ResponseId = {
 /** Requests that wait for room on the ring: all but those that only read. */
 export const FLOW_CONTROLLED: ReadonlySet<number> = new Set([0, 1, 2, 3, 4, 7, 10, 11]);
 
+/** The queries about nodes and links. Tracking is not among them, because a tracker can veto a shutdown. */
+export const GRANTED = [0, 5, 6, 9];
+export const ADMINISTRATIVE = { 2: 'kill a node', 3: 'shut down', 7: 'reload', 8: 'reopen the log files' };
+
 const RING_STATUS = 10272;
 const RING_STATUS_NAMES = 32;
 const RING_STATUS_NAME_ROOM = 128;

@@ -26,6 +26,7 @@ const READ_ONLY_PREFIXES = [
   'runtime.config.',
   'runtime.totem.',
   'uidgid.config.',
+  'access.',
   'system.',
   'nodelist.',
 ];
@@ -77,6 +78,7 @@ export function setEntries(map: Icmap, entries: Iterable<ConfigurationEntry>): v
 /** A reload deletes the unconfigured keys under these prefixes, including those set at run time, as Corosync does. */
 const RELOADED_PREFIXES = [
   ...['logging.', 'totem.', 'nodelist.', 'quorum.', 'uidgid.config.', 'nozzle.'],
+  'access.',
   'satellites.',
   'rings.',
   ...['ckpt.', 'evt.', 'lck.', 'msg.'],
@@ -85,7 +87,7 @@ const RELOADED_PREFIXES = [
 ];
 
 /** The same for a satellite, which gets the other keys from its parent. */
-export const SATELLITE_PREFIXES = ['logging.', 'uidgid.config.', 'satellite.'];
+export const SATELLITE_PREFIXES = ['logging.', 'uidgid.config.', 'access.', 'satellite.'];
 
 /** Replaces the configured keys with those of a new configuration. Trackers are notified of each change. */
 export function replaceEntries(

@@ -23,6 +23,8 @@ export interface CmapDependencies {
   addressOf(nodeId: number): string;
   /** The ring keys describe a remote ring, as on a satellite, and another service fills them. Default: false. */
   readonly isRemote?: boolean;
+  /** The user that the daemon runs as. Default: root. */
+  readonly daemonUid?: () => number;
   /** Stops the daemon gracefully. `reason` includes the remedy. */
   shutdown(reason: string): void;
 }
@@ -47,6 +49,8 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
   readonly version = 1;
   readonly messages: readonly MessageReceiver[];
   readonly requests: readonly RequestHandler[];
+  /** Each request checks its key. */
+  readonly grantedRequests = 'all';
   readonly sync?: SyncParticipant;
   readonly map: Icmap;
   private readonly ring: ServiceRing;
@@ -65,7 +69,7 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
     this.map = map;
     this.outbox = new Outbox(ring, false);
     this.refusals = new Refusals(logger);
-    this.clients = new CmapRequests(map, statistics, this.refusals);
+    this.clients = new CmapRequests(map, statistics, this.refusals, logger, dependencies.daemonUid ?? (() => 0));
     this.requests = this.clients.handlers;
     this.messages = ringHandlers(this.refusals, [[MESSAGE, (message, sender) => this.keysReceived(message, sender)]]);
   }

@@ -1,7 +1,10 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
+import type { Logger } from '../../base/logger.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
-import { isDocumentKey, isMaskedKey, shownText } from '../../base/passwords.js';
+import { isMaskedKey, shownText } from '../../base/passwords.js';
+import { printable } from '../../base/printable.js';
+import { describeClient, logAdministrative } from '../../host/request-rights.js';
 import type { Client, RequestHandler } from '../../host/service-engine.js';
 import { requestHandlers } from '../handlers.js';
 import type { Refusals } from '../handlers.js';
@@ -9,6 +12,7 @@ import { event, response, RESPONSE_HEADER, textAt } from '../../protocol/packet.
 import { ResponseId, VALUE_LIMIT, ValueType, stringValue, textOf, typeName } from '../../protocol/cmap.js';
 import type { Icmap, KeyMap } from './icmap.js';
 import type { KeyChange, Tracker } from './key-trackers.js';
+import { isLogged, mayRead, mayWrite } from './rights.js';
 import type { KeyUpdate, SharedKeys } from './shared-keys.js';
 import type { CmapValue } from '../../protocol/cmap.js';
 
@@ -42,6 +46,8 @@ export class CmapRequests {
     private readonly icmap: Icmap,
     private readonly statistics: KeyMap,
     private readonly refusals: Refusals,
+    private readonly log: Logger,
+    private readonly daemonUid: () => number,
   ) {
     const answer =
       (handle: (connection: CmapConnection, request: MessageView, client: Client) => Uint8Array | number | undefined) =>
@@ -54,14 +60,18 @@ export class CmapRequests {
     this.handlers = requestHandlers(refusals, [
       [296, ResponseId.SET, change(ResponseId.SET, setUpdateOf)],
       [280, ResponseId.DELETE, change(ResponseId.DELETE, (request) => ({ kind: 'delete', key: keyAt(request) }))],
-      [288, ResponseId.GET, answer((connection, request) => get(connection.map, request))],
+      [288, ResponseId.GET, answer((connection, request, client) => get(connection.map, request, client))],
       [288, ResponseId.ADJUST, change(ResponseId.ADJUST, adjustUpdateOf)],
-      [280, ResponseId.ITERATOR_INIT, answer((connection, request) => this.iterate(connection, request))],
+      [
+        280,
+        ResponseId.ITERATOR_INIT,
+        answer((connection, request, client) => this.iterate(connection, request, client)),
+      ],
       [24, ResponseId.ITERATOR_NEXT, answer(next)],
       [24, ResponseId.ITERATOR_FINALIZE, answer(finalize)],
       [296, ResponseId.TRACK_ADD, answer((connection, request, client) => this.track(connection, request, client))],
       [24, ResponseId.TRACK_DELETE, answer(untrack)],
-      [24, ResponseId.SET_MAP, answer((connection, request) => this.setMap(connection, request))],
+      [24, ResponseId.SET_MAP, answer((connection, request, client) => this.setMap(connection, request, client))],
     ]);
   }
 
@@ -79,9 +89,13 @@ export class CmapRequests {
   /** Responds at once for a local key, and for a replicated one when all nodes have the change. */
   private change(id: number, update: KeyUpdate, map: KeyMap, client: Client): number | undefined {
     const { key } = update;
-    // A document names the fence agents, which run as the daemon's user and get the passwords.
-    if (map.isReadOnly(key) || (isDocumentKey(key) && client.uid !== 0)) return ERR_ACCESS;
+    if (map.isReadOnly(key)) return ERR_ACCESS;
+    if (!mayWrite(client, key, this.daemonUid)) {
+      this.refusals.note(`${describeClient(client)} may not change ${printable(key)}`);
+      return ERR_ACCESS;
+    }
     if (update.kind === 'set' && map === this.icmap && !this.hasRightType(update, client)) return ERR_INVALID_PARAM;
+    if (isLogged(key)) logAdministrative(this.log, client, 'cmap', `${update.kind} ${printable(key)}`);
     if (map === this.icmap && this.shared?.owns(key) === true) {
       this.shared.change(update, (error) => client.respond([response(id, error).bytes]));
       return undefined;
@@ -99,8 +113,9 @@ export class CmapRequests {
     return false;
   }
 
-  private iterate(connection: CmapConnection, request: MessageView): Uint8Array {
+  private iterate(connection: CmapConnection, request: MessageView, client: Client): Uint8Array {
     const prefix = request.u16(16) === 0 ? '' : keyAt(request);
+    if (!mayRead(client, prefix)) return response(ResponseId.ITERATOR_INIT, ERR_ACCESS, 32).bytes;
     const handle = ++this.handle;
     connection.iterators.set(handle, { prefix, last: undefined, ended: false });
     return response(ResponseId.ITERATOR_INIT, OK, 32).u64(24, handle).bytes;
@@ -109,9 +124,10 @@ export class CmapRequests {
   private track(connection: CmapConnection, request: MessageView, client: Client): Uint8Array {
     const key = request.u16(16) === 0 ? '' : keyAt(request);
     const instance = request.u64(288);
+    if (!mayRead(client, key)) return response(ResponseId.TRACK_ADD, ERR_ACCESS, 32).bytes;
     try {
       const tracker = connection.map.track(key, request.u32(280), (change) => {
-        const shown = shownChange(change);
+        const shown = mayRead(client, change.key) ? shownChange(change) : undefined;
         if (shown !== undefined) client.event([notification(shown, instance)]);
       });
       const handle = ++this.handle;
@@ -123,10 +139,12 @@ export class CmapRequests {
     }
   }
 
-  private setMap(connection: CmapConnection, request: MessageView): number {
+  private setMap(connection: CmapConnection, request: MessageView, client: Client): number {
     const map = request.u32(16);
     if (connection.iterators.size > 0 || connection.trackers.size > 0) return ERR_BUSY;
     if (map > 1) return ERR_NOT_EXIST;
+    // The statistics describe all clients.
+    if (map === 1 && client.grant !== undefined) return ERR_ACCESS;
     connection.map = map === 0 ? this.icmap : this.statistics;
     return OK;
   }
@@ -172,9 +190,10 @@ function shownChange(change: KeyChange): KeyChange | undefined {
 }
 
 /** The response is as long as the client's buffer, and has no value if that length is 0. */
-function get(map: KeyMap, request: MessageView): Uint8Array {
+function get(map: KeyMap, request: MessageView, client: Client): Uint8Array {
   const room = request.u64(280);
   const key = keyAt(request);
+  if (!mayRead(client, key)) return response(ResponseId.GET, ERR_ACCESS, 40).bytes;
   const value = shownValue(key, map.get(key));
   if (!value) return response(ResponseId.GET, ERR_NOT_EXIST, 40).bytes;
   const tooShort = room > 0n && room < BigInt(value.bytes.length);
@@ -189,7 +208,7 @@ function get(map: KeyMap, request: MessageView): Uint8Array {
   return answer.bytes;
 }
 
-function next(connection: CmapConnection, request: MessageView): Uint8Array {
+function next(connection: CmapConnection, request: MessageView, client: Client): Uint8Array {
   const iterator = connection.iterators.get(request.u64(16));
   const size = RESPONSE_HEADER + KEY + 16;
   if (!iterator) return response(ResponseId.ITERATOR_NEXT, ERR_BAD_HANDLE, size).bytes;
@@ -200,6 +219,7 @@ function next(connection: CmapConnection, request: MessageView): Uint8Array {
     return response(ResponseId.ITERATOR_NEXT, ERR_NO_SECTIONS, size).bytes;
   }
   iterator.last = key;
+  if (!mayRead(client, key)) return next(connection, request, client);
   return response(ResponseId.ITERATOR_NEXT, OK, size)
     .u8(24, key.length)
     .text(32, key, KEY_ROOM)

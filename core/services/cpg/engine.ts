@@ -64,6 +64,8 @@ export class CpgEngine implements ServiceEngine {
   readonly version = 1;
   readonly messages: readonly MessageReceiver[];
   readonly requests: readonly RequestHandler[];
+  /** The requests that name a group check it. The others concern the group that the client has joined. */
+  readonly grantedRequests = 'all';
   readonly flowControlled: ReadonlySet<number> = new Set<number>([
     RequestId.JOIN,
     RequestId.LEAVE,

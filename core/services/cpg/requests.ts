@@ -1,5 +1,8 @@
 import { CsErrorCode } from '../../base/errors.js';
+import { allows, denial } from '../../base/grant.js';
+import type { NameRight } from '../../base/grant.js';
 import type { MessageView } from '../../base/message-view.js';
+import { describeClient } from '../../host/request-rights.js';
 import { RequestPostponed } from '../../host/service-engine.js';
 import type { Client, RequestHandler, ServiceRing } from '../../host/service-engine.js';
 import { Guarantee } from '../../base/ring.js';
@@ -40,6 +43,7 @@ import type { ZeroCopyBuffers } from './zero-copy.js';
 
 const {
   OK,
+  ERR_ACCESS,
   ERR_TRY_AGAIN,
   ERR_INVALID_PARAM,
   ERR_BUSY,
@@ -51,6 +55,8 @@ const {
 
 /** Makes the host dispatch the request again: the send queue is full, or the client's lists are still in flight. */
 const LATER = new RequestPostponed();
+
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** Looks up the processes of one group or of all. `found` may be called synchronously or later. */
 export type FindProcesses = (
@@ -117,6 +123,7 @@ export class CpgRequests {
     if (request.u32(16) > NAME_LIMIT) return ERR_NAME_TOO_LONG;
     const name = nameAt(request, 16);
     if (isCarrierGroup(name)) return ERR_INVALID_PARAM;
+    if (this.denies(connection.client, 'write', name)) return ERR_ACCESS;
     const key = keyOf(name);
     const pid = request.u32(152);
     const flags = request.u32(160);
@@ -134,6 +141,16 @@ export class CpgRequests {
     connection.enter(group, pid, flags, nodeId);
     this.holds.limit(connection);
     return OK;
+  }
+
+  /** @param group undefined for all groups */
+  private denies(client: Client, right: NameRight, group: Uint8Array | undefined): boolean {
+    const { grant } = client;
+    if (grant === undefined) return false;
+    const name = decoder.decode(group);
+    if (allows(grant, right, name)) return false;
+    this.refusals.note(`a request of ${describeClient(client)} is denied: ${denial(grant, right, name)}`);
+    return true;
   }
 
   private sendJoin(group: Group, pid: number): number {
@@ -274,9 +291,12 @@ export class CpgRequests {
 
   private members(client: Client, request: MessageView): void {
     const name = nameAt(request, 16);
+    const size = 32 + Size.ADDRESS * RESPONSE_MEMBERS_LIMIT;
+    if (this.denies(client, 'read', name))
+      return client.respond([response(ResponseId.MEMBERSHIP, ERR_ACCESS, size).bytes]);
     this.find(name, (error, table) => {
       const members = table.named(name)?.processes.slice(0, RESPONSE_MEMBERS_LIMIT) ?? [];
-      const answer = response(ResponseId.MEMBERSHIP, error, 32 + Size.ADDRESS * RESPONSE_MEMBERS_LIMIT);
+      const answer = response(ResponseId.MEMBERSHIP, error, size);
       answer.u32(24, members.length);
       members.forEach(({ nodeId, pid }, index) => {
         const at = 32 + Size.ADDRESS * index;
@@ -306,6 +326,7 @@ export class CpgRequests {
       client.respond([response(ResponseId.ITERATION_INITIALIZE, error, 32).u64(24, handle).bytes]);
     if (!known) return answer(ERR_INVALID_PARAM);
     const name = type === IterationType.ONE_GROUP ? nameAt(request, 16) : undefined;
+    if (this.denies(client, 'read', name)) return answer(ERR_ACCESS);
     this.find(name, (error, table) => {
       if (error !== OK) return answer(error);
       const handle = ++this.iterations;

@@ -52,6 +52,8 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
   readonly version = 1;
   readonly messages: readonly MessageReceiver[] = [];
   readonly requests: readonly RequestHandler[];
+  /** They only report the quorum and the members. */
+  readonly grantedRequests = 'all';
   readonly sync?: SyncParticipant;
   private readonly logger: Logger;
   private readonly refusals: Refusals;

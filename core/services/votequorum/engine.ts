@@ -46,7 +46,7 @@ import {
 } from './options.js';
 import type { FixedOptions, VotequorumOptions } from './options.js';
 import { DEVICE_FLAGS, Qdevice } from './qdevice.js';
-import { ResponseId, VotequorumRequests } from './requests.js';
+import { ADMINISTRATIVE, GRANTED, ResponseId, VotequorumRequests } from './requests.js';
 import { Trackers } from './trackers.js';
 
 export interface VotequorumDependencies {
@@ -72,6 +72,8 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   readonly version = 1;
   readonly messages: readonly MessageReceiver[];
   readonly requests: readonly RequestHandler[];
+  readonly grantedRequests = GRANTED;
+  readonly administrativeRequests = ADMINISTRATIVE;
   readonly sync: SyncParticipant = this;
   readonly electorate: Electorate;
   readonly qdevice: Qdevice;

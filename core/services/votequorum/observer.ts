@@ -6,7 +6,7 @@ import { REQUEST_HEADER } from '../../protocol/packet.js';
 import { InfoFlag, NodeState, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
 import { Refusals, requestHandlers } from '../handlers.js';
 import type { NodeRecord } from './electorate.js';
-import { NO_INFO, ResponseId, infoMessage } from './requests.js';
+import { GRANTED, NO_INFO, ResponseId, infoMessage } from './requests.js';
 import { Trackers } from './trackers.js';
 
 /** The vote count of a remote ring. */
@@ -32,6 +32,7 @@ export class VotequorumObserver implements ServiceEngine {
   readonly version = 1;
   readonly messages: readonly MessageReceiver[] = [];
   readonly requests: readonly RequestHandler[];
+  readonly grantedRequests = GRANTED;
   private readonly trackers: Trackers;
   private readonly us: NodeRecord;
   private nodes: NodeRecord[] = [];

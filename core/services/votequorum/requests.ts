@@ -24,6 +24,18 @@ const { OK, ERR_TRY_AGAIN, ERR_INVALID_PARAM, ERR_ACCESS, ERR_NOT_EXIST, ERR_EXI
 
 export const ResponseId = { STATUS: 0, GET_INFO: 1 } as const;
 
+/** The requests that read and track the votes. */
+export const GRANTED = [0, 3, 4];
+/** A quorum device polls all the time, so that request is not among them. */
+export const ADMINISTRATIVE = {
+  1: 'set the expected votes',
+  2: 'set the votes of a node',
+  5: 'register a quorum device',
+  6: 'unregister the quorum device',
+  7: 'rename the quorum device',
+  9: 'set master_wins',
+};
+
 /** The bits as corosync-quorumtool names them, in its order. */
 const FLAG_NAMES = [
   [InfoFlag.TWO_NODE, '2Node'],

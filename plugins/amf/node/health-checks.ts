@@ -48,6 +48,11 @@ export class HealthChecks {
     else this.fail(check, 'it reported a failed health check');
   }
 
+  /** The component that has been asked with this invocation. */
+  componentOf(invocation: number): string | undefined {
+    return [...this.checks.values()].find((one) => one.invocation === invocation)?.request.component;
+  }
+
   answer(invocation: number, ok: boolean): void {
     const check = [...this.checks.values()].find((one) => one.invocation === invocation);
     // A response to a stopped check is ignored.

@@ -1,4 +1,4 @@
-import type { Clock } from 'chorale/sdk/engine';
+import type { Clock, Logger } from 'chorale/sdk/engine';
 import { concat } from 'chorale/sdk/library';
 import { Fields, bitsOf, numbers } from '../libcman/fields.js';
 import { reply } from '../libcman/packet.js';
@@ -39,8 +39,16 @@ import type { Program } from './program.js';
 import { Refusal } from './refusal.js';
 import type { Shutdown } from './shutdown.js';
 
+/** The names of the privileged commands. A quorum device polls all the time, so that one is left out. */
+const LOGGED = new Map<number, string>(
+  Object.entries(Command).flatMap(([name, code]) =>
+    (code & PRIVILEGED) === 0 || code === Command.POLL_DEVICE ? [] : [[code, name.toLowerCase().replaceAll('_', ' ')]],
+  ),
+);
+
 export interface CommandDependencies {
   readonly clock: Clock;
+  readonly log: Logger;
   readonly membership: Membership;
   readonly link: RingLink;
   readonly updates: ConfigurationUpdates;
@@ -109,6 +117,8 @@ export class Commands {
     const { nodes, own } = membership;
     if (!isKnown || !COMMANDS.has(command)) throw new Refusal('EINVAL');
     if ((command & PRIVILEGED) !== 0 && !program.mayCommand) throw new Refusal('EPERM');
+    if (LOGGED.has(command))
+      this.dependencies.log.log('notice', `Administrative call by ${program.caller}: cman: ${LOGGED.get(command)!}`);
     const missing = this.onRing.get(command);
     if (missing !== undefined && !hasRing()) throw new Refusal(missing);
     const body = new Fields(BODY_BYTES, bytes);

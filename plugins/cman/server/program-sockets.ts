@@ -1,3 +1,4 @@
+import { peerUserOf } from 'chorale/sdk/engine';
 import type { Logger, Sockets } from 'chorale/sdk/engine';
 import { BrokenStream, reply } from '../libcman/packet.js';
 import type { Packet } from '../libcman/packet.js';
@@ -15,7 +16,7 @@ export function servePrograms(sockets: Sockets, directory: string, log: Logger, 
   for (const isAdmin of [false, true]) {
     const path = `${directory}/${isAdmin ? 'cman_admin' : 'cman_client'}`;
     const connected = new Map<number, Program>();
-    const socket = sockets.listen({ path, mode: isAdmin ? 0o600 : 0o660 }, (event) => {
+    const socket = sockets.listen({ path, mode: isAdmin ? 0o600 : 0o660, identify: isAdmin }, (event) => {
       if (event.kind === 'listening') return;
       if (event.kind === 'failed') {
         const advice = 'stop the other cman, or name a directory of this node in "run_dir" of its service section';
@@ -23,7 +24,12 @@ export function servePrograms(sockets: Sockets, directory: string, log: Logger, 
       }
       const { connection } = event;
       if (event.kind === 'connected') {
-        const program = new Program(isAdmin, !isAdmin, (bytes) => socket.write(connection, bytes));
+        const program = new Program(
+          isAdmin,
+          !isAdmin,
+          (bytes) => socket.write(connection, bytes),
+          `uid ${peerUserOf(event) ?? 'unknown'}`,
+        );
         connected.set(connection, program);
         return events.opened(program);
       }

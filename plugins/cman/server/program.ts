@@ -15,5 +15,7 @@ export class Program {
     readonly mayCommand: boolean,
     readonly mayListen: boolean,
     readonly write: (packet: Uint8Array) => void,
+    /** For the log of administrative calls. */
+    readonly caller = 'the daemon',
   ) {}
 }

@@ -56,6 +56,7 @@ export interface Mutation {
     | 'flapping'
     | 'diagnosis'
     | 'sessions'
+    | 'access'
     | 'idempotency'
     | 'defined'
     | 'handlers'

@@ -1,0 +1,13 @@
+import type { Logger } from '../../base/logger.js';
+import { CallRights, grantable } from '../../replication/sessions/call-rights.js';
+import { DefinedOperations } from '../protocol/defined.js';
+import { KeyedOperations } from '../protocol/idempotency.js';
+
+const { change, read, wait, repairTimer } = DefinedOperations;
+
+/** A grant covers the service's own operations, whose handlers decide about their data. All others bypass the handlers. */
+export function definedRights(service: string, log: Logger): CallRights {
+  const own = [change, read, wait].map((operation) => grantable(operation));
+  const keyed = { ...grantable(KeyedOperations.change), isForTokens: true } as const;
+  return new CallRights(service, log, [...own, keyed], [[repairTimer.id, 'retry or drop failed timers']]);
+}

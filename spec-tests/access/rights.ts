@@ -1,0 +1,85 @@
+/**
+ * - `service`: the grant of the service suffices.
+ * - `read`, `write`: that right to each name that the request touches.
+ * - `token`: as `write`, or `service` in a defined service, but only over HTTP.
+ * - `operator`: no grant covers it. `admin` is the same, and each call is logged.
+ */
+export type Right = 'service' | 'read' | 'write' | 'token' | 'operator' | 'admin';
+
+type Rows = Partial<Record<Right, string>>;
+
+/** The calls of services with sessions. */
+export const CALL_RIGHTS: Readonly<Record<string, Rows>> = {
+  map: { write: 'transact', read: 'read readStale poll pollCurrent', operator: 'cmapChange import' },
+  keyed: { token: 'transact' },
+  locks: { write: 'acquire', read: 'holder nextHolder list', service: 'release setLease renew', operator: 'expire' },
+  queues: { write: 'add take done data retry drop clear', read: 'list failed', service: 'giveBack', operator: 'due' },
+  topics: { write: 'publish', read: 'subscribe', service: 'unsubscribe' },
+  members: { service: 'next' },
+  defined: { service: 'change read wait', token: 'keyed', operator: 'failedTimers inspect', admin: 'repairTimer' },
+};
+
+/** The requests of all other services, by name, or by number where they have none. */
+export const REQUEST_RIGHTS: Readonly<Record<string, Rows>> = {
+  cpg: {
+    write: 'JOIN',
+    read: 'MEMBERSHIP ITERATION_INITIALIZE',
+    service:
+      'LEAVE MCAST MULTICASTS PARTIAL_MCAST LOCAL_GET ITERATION_NEXT ITERATION_FINALIZE FINALIZE ZERO_COPY_ALLOCATE ' +
+      'ZERO_COPY_FREE ZERO_COPY_EXECUTE',
+  },
+  cmap: {
+    write: 'SET DELETE ADJUST',
+    read: 'GET ITERATOR_INIT TRACK_ADD',
+    service: 'ITERATOR_NEXT ITERATOR_FINALIZE TRACK_DELETE SET_MAP',
+  },
+  quorum: { service: '0 1 2 3 4' },
+  votequorum: { service: '0 3 4', operator: '8', admin: '1 2 5 6 7 9' },
+  cfg: { service: '0 5 6 9', operator: '1 4 10 11', admin: '2 3 7 8' },
+  evs: { operator: '0 1 2 3' },
+  satellites: { service: 'LIST FOLLOW', admin: 'MOVE' },
+  rings: { service: 'STATUS' },
+  control: {
+    operator: 'STATUS OVERVIEW LOG LISTS STATE_DIR PART',
+    admin: 'DUMP RELOAD LOAD UNLOAD RESTART LEAVE MANAGE ROTATE_KEY MAINTAIN ACCEPT_LOSS SKIP REPAIR DURABLE_STATE',
+  },
+  clm: { service: 'track trackStop nodeGet' },
+  ckpt: {
+    service:
+      'open close unlink retentionSet activeSet status sectionCreate sectionDelete expirationSet write overwrite writeActive ' +
+      'overwriteActive read readRest synchronize iterate iterateNext iterateEnd part whole track trackStop changes',
+  },
+  evt: { service: 'open close unlink publish subscribe unsubscribe clear taken retain' },
+  lck: { service: 'open close lock unlock purge' },
+  msg: {
+    service:
+      'open close unlink send take giveBack sendReceive giveUp reply groupCreate groupInsert groupRemove groupDelete closedNow ' +
+      'wait unwait status track trackStop retentionSet deliver got',
+  },
+  tmr: {},
+  amf: {
+    write:
+      'register unregister respond quiescingComplete errorReport errorClear healthcheckStart healthcheckConfirm healthcheckStop ' +
+      'healthcheckAnswer pmStart pmStop',
+    read: 'haStateGet track',
+    service: 'trackStop',
+    operator:
+      'serving reported failed late tree progress preview follow checked fenced departing editable settled inspect inspected restore',
+    admin: 'administer configure move',
+  },
+  fence: {
+    service: 'status history follow',
+    operator: 'check ports confirm begin result demand membership readmit monitored expired external override',
+    admin: 'fence acknowledge unfence',
+  },
+  rgmanager: {
+    operator: 'status history follow explain preview introduce report release ordered saved settled retry',
+    admin: 'request',
+  },
+  cman: { operator: '0' },
+};
+
+export function rowsOf(rows: Rows): Record<string, Right> {
+  const pairs = Object.entries(rows).flatMap(([right, names]) => names.split(' ').map((name) => [name, right]));
+  return Object.fromEntries(pairs) as Record<string, Right>;
+}
