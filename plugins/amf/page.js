@@ -27,6 +27,12 @@ export default function draw(amf, page) {
       el('span', { class: 'thing' }, shortOf(thing.name), ' ', ...how, mayOperate ? operations(thing.name) : ''),
       inside.length === 0 ? '' : el('ul', {}, ...inside),
     );
+  // The model keeps a lost node's last states until it is fenced.
+  const isLost = (unit) => nodes.some(({ name, awaitsFencing }) => name === unit.node && awaitsFencing);
+  const unitItem = (unit) =>
+    isLost(unit)
+      ? item(unit, [el('small', {}, `SU on ${shortOf(unit.node)} `), state('bad', 'unknown'), ' ', ...adminOf(unit)])
+      : item(unit, unitOf(unit), ...unit.components.map((one) => item(one, presenceOf(one, unit))));
   return [
     title,
     el(
@@ -38,13 +44,7 @@ export default function draw(amf, page) {
           adminOf(application),
           ...application.instances.map((one) => item(one, workOf(one))),
           ...application.groups.map((group) =>
-            item(
-              group,
-              [el('small', {}, `SG, ${group.model} `), ...adminOf(group)],
-              ...group.units.map((unit) =>
-                item(unit, unitOf(unit), ...unit.components.map((one) => item(one, presenceOf(one, unit)))),
-              ),
-            ),
+            item(group, [el('small', {}, `SG, ${group.model} `), ...adminOf(group)], ...group.units.map(unitItem)),
           ),
         ),
       ),
@@ -71,7 +71,8 @@ function adminOf({ admin }) {
   return admin === 'UNLOCKED' ? [] : [state('warning', plain(admin))];
 }
 
-function workOf({ assignment, active, standby, admin }) {
+function workOf({ assignment, active, standby, admin, outage }) {
+  if (outage !== undefined) return [el('small', {}, 'SI '), state('bad', 'running nowhere'), ` ${outage} `];
   const kind = assignment === 'FULLY_ASSIGNED' ? 'good' : assignment === 'UNASSIGNED' ? 'bad' : 'warning';
   const roles = [
     ['active', active],

@@ -126,7 +126,8 @@ export const LISTS: readonly ListView[] = [
   },
 ];
 
-function amfTree(): unknown {
+/** @param isLost the active node is lost, and has yet to be fenced */
+export function amfTree(isLost = false): unknown {
   const group = 'safSg=web,safApp=shop';
   const unit = (name: string, node: string, ha: string): object => ({
     name: `safSu=${name},${group}`,
@@ -146,6 +147,7 @@ function amfTree(): unknown {
     admin: 'UNLOCKED',
     operational: 'ENABLED',
     isUp: true,
+    ...(isLost && host === 'berlin-1' && { awaitsFencing: true }),
   }));
   const instance = {
     name: 'safSi=site,safApp=shop',
@@ -154,6 +156,7 @@ function amfTree(): unknown {
     assignment: 'FULLY_ASSIGNED',
     active: [`safSu=a,${group}`],
     standby: [`safSu=b,${group}`],
+    ...(isLost && { outage: 'it waits until berlin-1 is fenced' }),
   };
   const units = [unit('a', 'berlin-1', 'ACTIVE'), unit('b', 'berlin-2', 'STANDBY')];
   return {

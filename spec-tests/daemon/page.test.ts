@@ -7,7 +7,7 @@ import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import type { HttpConfig } from '../../core/config/model.js';
 import { chromiumPath, startBrowser } from '../support/browser.js';
-import { LISTS, clusterPicture } from './cluster-snapshots.js';
+import { LISTS, amfTree, clusterPicture } from './cluster-snapshots.js';
 import { serve } from './http-server.js';
 import type { Served } from './http-server.js';
 
@@ -156,6 +156,14 @@ describe('daemon: the page (needs chromium)', () => {
     expect(await page.getByRole('row', { name: 'printer' }).innerText()).to.contain('berlin-1 spooler pid 4242');
     await page.getByRole('img', { name: 'Messages per second, at most 4500' }).waitFor();
     await page.getByRole('img', { name: 'Token rotation, at most 2.30 ms' }).waitFor();
+  });
+
+  it('shows nothing as running on a node that is lost and has yet to be fenced', async () => {
+    await open();
+    served.daemon.picture = { ...clusterPicture(), ...{ amf: amfTree(true) } };
+    await page.getByText('lost, not fenced yet').waitFor();
+    expect(await page.locator('#plugins .good').allInnerTexts()).to.deep.equal(['standby', 'up']);
+    expect(await page.locator('#plugins').innerText()).to.contain('running nowhere it waits until berlin-1 is fenced');
   });
 
   it('searches the lists, and keeps a list folded while others come and go', async () => {
