@@ -82,7 +82,7 @@ describe("a highly available database from the README's two commands, on Debian"
   });
 
   it('refuses an address outside its networks, and changes to another', async () => {
-    expect(await output(1, 'chorale amf set shop ip=198.51.100.1')).to.include('Nothing was changed');
+    expect(await output(1, 'chorale amf set shop ip=198.51.100.1')).to.include('No application was changed');
     address = '192.0.2.101';
     await survivesCleanly(() => hosts.exec(2, `chorale amf set shop ip=${address}`));
     for (const host of OLD_HOSTS) expect(await hosts.exec(host, 'ip address')).to.not.include('192.0.2.100');
