@@ -41,7 +41,8 @@ export const REQUEST_RIGHTS: Readonly<Record<string, Rows>> = {
   rings: { service: 'STATUS' },
   control: {
     operator: 'STATUS OVERVIEW LOG LISTS STATE_DIR PART',
-    admin: 'DUMP RELOAD LOAD UNLOAD RESTART LEAVE MANAGE ROTATE_KEY MAINTAIN ACCEPT_LOSS SKIP REPAIR DURABLE_STATE',
+    admin:
+      'DUMP RELOAD LOAD UNLOAD RESTART LEAVE MANAGE ROTATE_KEY MAINTAIN DEPLOY ACCEPT_LOSS SKIP REPAIR DURABLE_STATE',
   },
   clm: { service: 'track trackStop nodeGet' },
   ckpt: {

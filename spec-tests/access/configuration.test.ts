@@ -1,0 +1,105 @@
+import { expect } from 'chai';
+import { NO_USER, includes, parseGrant } from '../../core/base/grant.js';
+import { differentSettings, effectiveSettings } from '../../core/config/effective.js';
+import { authorize, tokenCredentials } from '../../core/ipc/authorization.js';
+import { FILE, failure, load } from '../config/host.js';
+import { rule } from './granted.js';
+
+const BASE = 'totem {\nversion: 2\ntransport: udpu\n}\nnodelist {\nnode {\nring0_addr: 10.0.0.1\nnodeid: 1\n}\n}\n';
+const section = (...lines: string[]): string => `access {\n${lines.join('\n')}\n}\n`;
+const SHOP = ['uid: 1001', 'services: coordination'];
+
+describe('access sections', () => {
+  it('take lists and repeated keys', async () => {
+    const text = section(
+      'uid: 1001, 1002',
+      'gid: 50',
+      'services: coordination',
+      'services: cpg',
+      'write: a/ b,c/',
+      'read: *',
+    );
+    const { config, warnings } = await load(BASE + text);
+    expect(warnings).to.deep.equal([]);
+    const rights = rule('coordination cpg', { write: ['a/', 'b,c/'], read: [''] });
+    expect(config.access).to.deep.equal([{ uids: [1001, 1002], gids: [50], ...rights }]);
+  });
+
+  for (const [lines, remedy] of [
+    [['services: cpg'], 'needs "uid: USER", "gid: GROUP" or "token_file: FILE"'],
+    [['uid: 1001'], 'needs "services: NAME ..."'],
+    [['uid: no-such-user', 'services: cpg'], 'no such user on this host'],
+    [[...SHOP, 'wirte: shop/'], 'did you mean "write"?'],
+    [[...SHOP, 'write:'], 'is empty'],
+    [[...SHOP, 'write: shop/*'], 'is a prefix, not a pattern'],
+    [[...SHOP, 'write: shop/, cart/'], 'separate the prefixes by spaces only'],
+    [[...SHOP, 'read: shop/ # the shop'], 'needs a line of its own'],
+    [[...SHOP, 'services: *'], 'list each by the name'],
+    [[...SHOP, 'services: control'], "only for root and the daemon's user"],
+  ] as const) {
+    it(`are refused with a remedy: ${lines.at(-1)}`, async () => {
+      expect((await failure(BASE + section(...lines))).message)
+        .to.include(remedy)
+        .and.include(FILE);
+    });
+  }
+
+  it('warn of a misspelled service, and of root', async () => {
+    const { warnings } = await load(BASE + section('uid: 0', 'services: cordination'));
+    expect(warnings.join()).to.include('did you mean "coordination"?').and.include('keeps all rights');
+  });
+
+  it('leave a section of that name to another program, or to a plugin', async () => {
+    for (const text of [section('colour: blue'), `service {\nname: ./access\n}\n${section('read: all')}`])
+      expect((await load(BASE + text)).config.access).to.equal(undefined);
+  });
+
+  it('appear in the comparison of two files', async () => {
+    const settings = async (prefix: string) => effectiveSettings((await load(BASE + section(...SHOP, prefix))).config);
+    const differences = differentSettings(await settings('write: a/'), await settings('write: b/'));
+    expect(differences).to.deep.equal([{ key: 'access.0.write', before: 'a/', after: 'b/' }]);
+  });
+});
+
+describe('a grant', () => {
+  const [shop, staff] = [rule('coordination', { write: ['shop/'] }), rule('cpg', { read: [''] })];
+  const sections = [
+    { uids: [5, 7], gids: [], ...shop },
+    { uids: [], gids: [60], ...staff },
+  ];
+  const rules = { u8: (key: string) => ({ 'uidgid.config.gid.70': 1 })[key], ownUid: 9, sections: () => sections };
+  const grantOf = (uid: number, gid: number, ...groups: number[]) =>
+    authorize({ pid: 1, uid, gid, groups }, rules).grant;
+
+  it('has the rules of the user and of all its groups, and does not limit an operator', () => {
+    expect(grantOf(5, 5)).to.deep.equal([shop]);
+    expect(grantOf(6, 60)).to.deep.equal([staff]);
+    expect(grantOf(5, 5, 60)).to.deep.equal([shop, staff]);
+    expect(grantOf(7, 70)).to.equal(undefined);
+  });
+
+  it('comes from no supplementary group of uidgid, and never opens a restricted service', () => {
+    expect(() => grantOf(6, 6, 70, 0)).to.throw('no access section');
+    expect(() => authorize({ pid: 1, uid: 5, gid: 5 }, rules, true)).to.throw('only root');
+  });
+
+  it('gives a token the first user of its section, if that is not root', () => {
+    expect(sections.map((one) => tokenCredentials(one).uid)).to.deep.equal([5, NO_USER]);
+    expect(tokenCredentials({ ...sections[1]!, uids: [0] }).uid).to.equal(NO_USER);
+  });
+
+  it('includes another only with all its services and rights', () => {
+    const narrow = [rule('coordination', { read: ['shop/a'] })];
+    expect([includes([shop], narrow), includes(narrow, [shop]), includes([staff], narrow)]).to.deep.equal([
+      true,
+      false,
+      false,
+    ]);
+  });
+
+  it('is empty if another node has sent something else', () => {
+    expect(parseGrant(JSON.stringify([shop]))).to.deep.equal([shop]);
+    for (const text of ['', '{}', '[null]', '[{"services":["a"],"read":[1],"write":[]}]'])
+      expect(parseGrant(text)).to.deep.equal([]);
+  });
+});
