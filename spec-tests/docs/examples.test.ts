@@ -8,6 +8,7 @@ import { expect } from 'chai';
 /** The pages whose example needs no daemon. */
 const PAGES = [
   'concepts/guarantees.md',
+  'programming/embedded.md',
   'programming/low-level-engine.md',
   'programming/replicated-engine.md',
   'programming/durable-engine.md',

@@ -19,17 +19,19 @@ interface Declared {
 /**
  * Reads the interface out of the sources at a root, without checking their types: that takes a second, not a minute.
  * Names of parameters, comments and private members are no part of it.
+ *
+ * @param hidesInternal leaves out what is marked `@internal`, as a new release does. Earlier ones have recorded such names.
  */
-export function readInterface(root: string): Interface {
-  const sources = new Sources();
-  return Object.fromEntries(entryPoints(root).map(([path, main]) => [path, shapes(sources, sources.exported(main))]));
+export function readInterface(root: string, hidesInternal = false): Interface {
+  const sources = new Sources(hidesInternal);
+  return Object.fromEntries(entryPoints(root).map(([path, main]) => [path, shapes(sources, sources.offered(main))]));
 }
 
 /** The names that a program can import from each path, separated by spaces. An `Interface` also has types that only signatures name. */
-export function readExports(root: string): Record<string, string> {
-  const sources = new Sources();
+export function readExports(root: string, hidesInternal = false): Record<string, string> {
+  const sources = new Sources(hidesInternal);
   return Object.fromEntries(
-    entryPoints(root).map(([path, main]) => [path, [...sources.exported(main).keys()].sort().join(' ')]),
+    entryPoints(root).map(([path, main]) => [path, [...sources.offered(main).keys()].sort().join(' ')]),
   );
 }
 
@@ -142,6 +144,7 @@ class ShapeReader {
         if (ts.isParameterPropertyDeclaration(parameter, member)) this.#member(file, parameter);
       }
     }
+    if (this.#sources.hides(member)) return;
     const hidden = ts.ModifierFlags.Private | (this.#isExtended ? 0 : ts.ModifierFlags.Protected);
     if (ts.getCombinedModifierFlags(member) & hidden || (member.name && ts.isPrivateIdentifier(member.name))) return;
     if (ts.isConstructorDeclaration(member) && !this.#isMade) return;
@@ -183,6 +186,20 @@ class ShapeReader {
 /** Parsed files, and where a name in one of them is declared. */
 class Sources {
   readonly #files = new Map<string, ts.SourceFile>();
+  readonly #hidesInternal: boolean;
+
+  constructor(hidesInternal: boolean) {
+    this.#hidesInternal = hidesInternal;
+  }
+
+  hides(node: ts.Node): boolean {
+    return this.#hidesInternal && ts.getJSDocTags(node).some(({ tagName }) => tagName.text === 'internal');
+  }
+
+  /** The exports of an entry point that are not hidden. */
+  offered(file: string): Map<string, Declared | undefined> {
+    return new Map([...this.exported(file)].filter(([, one]) => one === undefined || !this.hides(one.node)));
+  }
 
   /** What a file exports; a name of another package has no declaration here. */
   exported(file: string): Map<string, Declared | undefined> {

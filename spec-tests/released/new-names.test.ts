@@ -22,7 +22,7 @@ describe('the public interface', () => {
     const released = new Set(
       RELEASES.flatMap(({ report }) => namesOf((JSON.parse(read(report)) as { interface: Interface }).interface)),
     );
-    const today = new Set(namesOf(readInterface(resolve(import.meta.dirname, '../..'))));
+    const today = new Set(namesOf(readInterface(resolve(import.meta.dirname, '../..'), true)));
     const added = [...today].filter((name) => !released.has(name));
     const allowed: string[] = read('new-names.txt').match(/^[^#\n].*/gm) ?? [];
     const differences = [

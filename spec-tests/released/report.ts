@@ -20,11 +20,11 @@ export interface Report {
   readonly exports: Readonly<Record<string, string>>;
 }
 
-export async function readReport(): Promise<Report> {
+export async function readReport(hidesInternal = false): Promise<Report> {
   const none = { out: () => undefined, err: () => undefined } as never;
   const commandLines = {
     ...readCommandLines(daemonProgram()),
     ...readCommandLines(choraleProgram(none, () => undefined, families)),
   };
-  return { interface: readInterface(ROOT), values: await readValues(ROOT), commandLines, exports: readExports(ROOT) };
+  return { interface: readInterface(ROOT, hidesInternal), values: await readValues(ROOT), commandLines, exports: readExports(ROOT, hidesInternal) };
 }

@@ -1,7 +1,7 @@
 // Prints what a release offers, to be kept: npx tsx spec-tests/released/write.ts > spec-tests/released/VERSION.json
 import { readReport } from './report.js';
 
-const report = await readReport();
+const report = await readReport(true);
 const told = new Set<string>();
 /** Several paths lead to one type: its parts stand at the first. */
 const text = JSON.stringify(

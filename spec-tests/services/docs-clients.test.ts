@@ -20,9 +20,12 @@ const run = promisify(execFile);
 const examples = [...DOCS.matchAll(/^## (\S+)\n[^]*?```ts\n([^]*?)```\n\n```text\n([^]*?)```/gm)].map(
   ([, name, program, output]) => ({ name: name!, program: program!, output: output! }),
 );
-const SHARED_KEYS = readFileSync(join(ROOT, 'docs/programming/cluster-map.md'), 'utf8');
-const [, program, output] = /```ts\n([^]*?)```\n\n```text\n([^]*?)```/.exec(SHARED_KEYS)!;
-const shared = { name: 'keys that all nodes share', program: program!, output: output! };
+/** Other pages that begin with such a program. */
+const firstExamples = ['cluster-map', 'locks', 'queues'].map((page) => {
+  const text = readFileSync(join(ROOT, `docs/programming/${page}.md`), 'utf8');
+  const [, program, output] = /```[jt]s\n([^]*?)```\n\n```text\n([^]*?)```/.exec(text)!;
+  return { name: `${page}.md`, program: program!, output: output! };
+});
 
 describe('docs/programming/clients.md', () => {
   let directory: string;
@@ -59,7 +62,7 @@ describe('docs/programming/clients.md', () => {
     expect(Object.keys(manifest.exports)).to.include.members(names.map((name) => `./${name}`));
   });
 
-  for (const { name, program, output } of [...examples, shared]) {
+  for (const { name, program, output } of [...examples, ...firstExamples]) {
     it(`shows what the example of ${name} prints`, async () => {
       const file = join(ROOT, `.docs-${process.pid}-${name.replace(/\W/g, '-')}.mts`);
       writeFileSync(file, program);
