@@ -13,7 +13,7 @@ const KIB = 2 ** 10;
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;
 
-/** The memory that a queued message and a retained event are assumed to take besides their data. */
+/** @internal The memory that a queued message and a retained event are assumed to take besides their data. */
 export const OVERHEAD_BYTES = { message: 256, event: KIB } as const;
 
 const count = (value: number, meaning: string): LimitSetting => ({
@@ -73,6 +73,7 @@ export const AIS_LIMITS = {
 } as const satisfies Record<string, Record<string, LimitSetting>>;
 
 export type LimitedService = keyof typeof AIS_LIMITS;
+/** @internal */
 export type LimitName<S extends LimitedService> = keyof (typeof AIS_LIMITS)[S] & string;
 
 export function limitSettingsOf<S extends LimitedService>(service: S): [LimitName<S>, LimitSetting][] {

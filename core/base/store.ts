@@ -14,7 +14,7 @@ export interface Store {
    * failing. If the method is missing, a value is persistent when `save` returns.
    */
   kept?(key: string): Kept;
-  /** The bytes of a `load` as a recording gets them, if they can have secrets. */
+  /** @internal The bytes of a `load` as a recording gets them, if they can have secrets. */
   withoutSecrets?(key: string, bytes: Uint8Array): Uint8Array;
 }
 

@@ -341,6 +341,7 @@ export class ClientSession implements Client, ClientPort {
   readonly uid: number;
   readonly gid: number;
   readonly satellite: number | undefined;
+  /** @internal */
   grant: Grant | undefined;
   private open = true;
   private batching: 'no' | 'offered' | 'used' = 'no';

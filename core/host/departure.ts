@@ -29,7 +29,7 @@ export interface ServiceAnswer extends DepartureAnswer {
   readonly service: string;
 }
 
-/** Whether this member remains after the departure. */
+/** @internal Whether this member remains after the departure. */
 export function stays({ nodes, stopping }: Departure, nodeId: number): boolean {
   return !nodes.includes(nodeId) && stopping?.includes(nodeId) !== true;
 }

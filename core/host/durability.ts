@@ -14,9 +14,9 @@ export interface QuorumRules {
   readonly disjoint: boolean;
   /** With `disjoint`: what decides between two halves of the voters. Default: the node with the lowest id. */
   readonly tieBreaker?: TieBreaker;
-  /** With `disjoint`: the fewest votes of nodes with which this node can stay quorate when other members leave. Default: any. */
+  /** @internal With `disjoint`: the fewest votes of nodes with which this node can stay quorate when other members leave. Default: any. */
   readonly quorumVotes?: number;
-  /** The same after a restart of this node. */
+  /** @internal The same after a restart of this node. */
   readonly restartQuorumVotes?: number;
 }
 
@@ -135,7 +135,7 @@ export interface Durability {
   /** The optional members are missing in a plugin that brings the SDK of release 0.3. */
   readonly lease?: AuthorityLease;
   prepareStop?(done: () => void): void;
-  /** Missing in a plugin that brings the SDK of release 0.4.0. */
+  /** @internal Missing in a plugin that brings the SDK of release 0.4.0. */
   checkDeparture?(departure: Departure): DepartureAnswer;
   readonly failures?: EntryFailures;
   /** Stores a digest of the state, against which the next engine checks its replay. */

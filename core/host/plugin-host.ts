@@ -206,7 +206,7 @@ export class PluginHost {
     this.started = false;
   }
 
-  /** Asks this node's services whether the others can go on. The result has the answers that are not empty. */
+  /** @internal Asks this node's services whether the others can go on. The result has the answers that are not empty. */
   checkDeparture(departure: Departure): ServiceAnswer[] {
     return this.services.flatMap((service) => answersOf(service, this.node.identity.nodeId, departure));
   }

@@ -16,7 +16,7 @@ export interface WorkloadOutage {
   readonly remedy: string;
 }
 
-/** The status warning for a workload that is wanted, but runs nowhere. */
+/** @internal The status warning for a workload that is wanted, but runs nowhere. */
 export function outageWarning(name: string, { part, cause, lastError, remedy }: WorkloadOutage): string {
   const subject = part === undefined ? name : `${part} of ${name}`;
   const error = lastError === undefined ? '' : `. Last error: ${lastError}`;

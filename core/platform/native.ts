@@ -237,7 +237,7 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   decompress(arena: FrameBuffers, method: number, from: number, length: number, to: number, room: number): number;
   /** The interface that has a numeric address, or null. */
   interfaceOf(address: string): NativeInterface | null;
-  /** An entry for each interface, and one for each of its addresses. */
+  /** @internal An entry for each interface, and one for each of its addresses. */
   interfaceEntries(): { name: string; isUp: boolean; hasCarrier: boolean; address?: string; netmask?: string }[];
   /** Priorities that `setRoundRobin` takes. */
   roundRobinRange(): { min: number; max: number };
@@ -256,6 +256,8 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
    * For a worker thread, once. When its heap is full, `flag[0]` changes from 0 to 1, and the thread waits until its parent has terminated
    * it and changed the flag. Node.js alone would abort the process if the last allocation was large. Returns false if V8 lacks the hook.
    * After a fatal error of V8 the flag becomes 3, and the thread is suspended for good.
+   *
+   * @internal
    */
   guardHeap(flag: Uint8Array): boolean;
   /**
@@ -263,7 +265,7 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
    * in. Memory locked by `lockMemory` is not released. From then on, the C heap returns free memory promptly.
    */
   releaseMemory(): void;
-  /** Returns the free pages inside the C heap to the system, in the background. */
+  /** @internal Returns the free pages inside the C heap to the system, in the background. */
   trimHeap(): void;
   /** See `Cpus`. */
   areAllCpusBusy(): boolean;
@@ -292,7 +294,7 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   hasAttribute(path: string, name: string): boolean;
   /** The user at the other end of a Unix socket (SO_PEERCRED); undefined if that is unknown. */
   peerUser(fd: number): number | undefined;
-  /** The same with the process and its groups (SO_PEERGROUPS), as they were when it connected. */
+  /** @internal The same with the process and its groups (SO_PEERGROUPS), as they were when it connected. */
   socketPeer(fd: number): { pid: number; uid: number; gid: number; groups: number[] } | undefined;
   /** The descriptor of a stream socket whose abstract address is exactly as long as the name. */
   bindAbstract(name: string): number;

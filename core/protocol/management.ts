@@ -54,7 +54,9 @@ export interface ManageReplies {
   rollback: PushReply;
   check: PushReply;
   remove: { readonly version: number; readonly isLocal: boolean; readonly notes?: readonly string[] };
+  /** @internal */
   ready: { readonly version: number };
+  /** @internal */
   progress: { readonly text: string };
   tokens: { readonly tokens: readonly string[]; readonly address: string; readonly port: number };
   revoke: { readonly count: number };

@@ -5,7 +5,7 @@ import { nodeList } from '../base/node-list.js';
 import type { PluginContext } from '../host/plugin.js';
 import type { Participant } from './state-transfer.js';
 
-/** The limits in force, as a service's state reads them. */
+/** @internal The limits in force, as a service's state reads them. */
 export interface ServiceCapacity<S extends LimitedService> {
   readonly values: LimitValues<S>;
   /** A member runs 0.4.0 or older, so its fixed limits apply. */
@@ -19,7 +19,7 @@ type LimitValues<S extends LimitedService> = Readonly<Record<LimitName<S>, numbe
 /** A C program gets only the error code, so the log has the cause, at most this often for each limit. */
 const LOG_INTERVAL_MS = 60_000;
 
-/** The limits of a state that no engine has adopted yet. */
+/** @internal The limits of a state that no engine has adopted yet. */
 export function defaultCapacity<S extends LimitedService>(service: S): ServiceCapacity<S> {
   const values = valuesOf(service, (_name, setting) => setting.default);
   return { values, isFixed: false, reached: (name) => `the limit ${service}.${name} is reached` };
@@ -31,6 +31,8 @@ export function defaultCapacity<S extends LimitedService>(service: S): ServiceCa
  * the same position in the order on every node. A changed setting therefore takes effect with a new ring of the same members.
  *
  * A limit only refuses growth: nothing is removed when it is lowered, or when a merge exceeds it.
+ *
+ * @internal
  */
 export class AgreedLimits<S extends LimitedService> implements ServiceCapacity<S> {
   private own: LimitValues<S>;

@@ -37,10 +37,11 @@ export interface ExpiriesOptions {
   readonly rank: () => number;
   /** Multicasts that the deadline of `key` with this stamp has expired. */
   readonly announce: (key: string, stamp: number) => void;
-  /** Whether this node's announcements may still wait to be delivered. None is repeated meanwhile. */
+  /** @internal Whether this node's announcements may still wait to be delivered. None is repeated meanwhile. */
   readonly isQueued?: () => boolean;
+  /** @internal */
   readonly turns?: Turns | undefined;
-  /** While the handler of a held message runs: when the other members have handled it. */
+  /** @internal While the handler of a held message runs: when the other members have handled it. */
   readonly deliveredAt?: () => number | undefined;
 }
 

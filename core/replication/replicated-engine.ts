@@ -205,6 +205,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   /**
    * Sees each ordered request of a local client before it is multicast. Returns true if this node answers it from its own replica
    * instead: see `ReadBarrier`. The bytes of the request are valid only until this returns.
+   *
+   * @internal
    */
   protected answersLocally?<Q, R>(operation: Operation<Q, R>, request: Q, to: ReplyTo): boolean;
 

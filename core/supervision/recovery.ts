@@ -3,14 +3,15 @@ import type { Fencing } from '../base/fencing.js';
 
 const FIRST_PAUSE_MS = 5000;
 const MAX_PAUSE_MS = 30_000;
-/** A workload that has needed no retry for this long begins with the shortest pause again. */
+/** @internal A workload that has needed no retry for this long begins with the shortest pause again. */
 export const RETRY_MEMORY_MS = 600_000;
 
-/** The pause before the next attempt at work that has failed, after this many retries. */
+/** @internal The pause before the next attempt at work that has failed, after this many retries. */
 export function retryPauseMs(retries: number): number {
   return Math.min(FIRST_PAUSE_MS * 2 ** retries, MAX_PAUSE_MS);
 }
 
+/** @internal */
 export interface StopFailureFencingOptions {
   readonly clock: Clock;
   /** Undefined if this node does not run the fence service. */
@@ -19,7 +20,7 @@ export interface StopFailureFencingOptions {
   failures(): ReadonlyMap<number, string>;
 }
 
-/** Has nodes fenced that cannot stop a workload. A request that fails is repeated with growing pauses. */
+/** @internal Has nodes fenced that cannot stop a workload. A request that fails is repeated with growing pauses. */
 export class StopFailureFencing {
   private readonly timer: Timer;
   private readonly requests = new Map<number, { readonly count: number; readonly nextAt: number }>();

@@ -29,6 +29,7 @@ export class CkptChanges implements AsyncIterable<ChangeBatch> {
   private readonly waiting: { resolve(): void; reject(error: unknown): void }[] = [];
   private readonly batches = this.follow();
 
+  /** @internal */
   constructor(
     private readonly ckpt: Ckpt,
     private readonly checkpoint: CkptCheckpoint,

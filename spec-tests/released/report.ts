@@ -20,11 +20,18 @@ export interface Report {
   readonly exports: Readonly<Record<string, string>>;
 }
 
+/** @param hidesInternal leaves out what is marked `@internal`, which a new release does not promise */
 export async function readReport(hidesInternal = false): Promise<Report> {
   const none = { out: () => undefined, err: () => undefined } as never;
   const commandLines = {
     ...readCommandLines(daemonProgram()),
     ...readCommandLines(choraleProgram(none, () => undefined, families)),
   };
-  return { interface: readInterface(ROOT, hidesInternal), values: await readValues(ROOT), commandLines, exports: readExports(ROOT, hidesInternal) };
+  const exports = readExports(ROOT, hidesInternal);
+  const values = Object.entries(await readValues(ROOT)).map(([path, all]) => {
+    const names = [...exports[path]!.split(' '), 'default'];
+    const isKept = ([name]: [string, string]): boolean => !hidesInternal || names.includes(name.split('.')[0]!);
+    return [path, Object.fromEntries(Object.entries(all).filter(isKept))] as const;
+  });
+  return { interface: readInterface(ROOT, hidesInternal), values: Object.fromEntries(values), commandLines, exports };
 }

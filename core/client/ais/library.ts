@@ -422,7 +422,7 @@ class SendQueueFull extends SaError {
   }
 }
 
-/** An error from an event has that event's stack, and may be shared by many calls. A new one names the functions that await it. */
+/** @internal An error from an event has that event's stack, and may be shared by many calls. A new one names the functions that await it. */
 export function withCallerStack(error: unknown): unknown {
   if (!(error instanceof SaError) || error.constructor !== SaError) return error;
   const own = new SaError(error.code, error.advice);

@@ -11,17 +11,17 @@ const DEFAULT_TIMEOUT_MS = 20_000;
 /** The limit of Node's timers, less the time that a runner adds. */
 const MAX_TIMEOUT_MS = 2_000_000_000;
 
-/** The timeouts that apply to an agent's actions unless the configuration has its own. */
+/** @internal The timeouts that apply to an agent's actions unless the configuration has its own. */
 export interface AdvisedTimeouts {
   readonly startMs: number;
   readonly stopMs: number;
   readonly monitorMs: number;
 }
 
-/** systemd's own limit for a job is 90 s. */
+/** @internal systemd's own limit for a job is 90 s. */
 export const SYSTEMD_TIMEOUTS: AdvisedTimeouts = { startMs: 100_000, stopMs: 100_000, monitorMs: DEFAULT_TIMEOUT_MS };
 
-/** Runs the action `meta-data` of an OCF agent. The Error names the cause. */
+/** @internal Runs the action `meta-data` of an OCF agent. The Error names the cause. */
 export function readAgentMetadata(
   runner: AgentRunner,
   agent: ResourceAgent,
@@ -38,13 +38,13 @@ export function readAgentMetadata(
   });
 }
 
-/** The timeout in milliseconds that an agent's metadata advises for an action, or the default. */
+/** @internal The timeout in milliseconds that an agent's metadata advises for an action, or the default. */
 export function advisedTimeoutOf(actions: readonly AdvisedAction[], name: string, depth = 0): number {
   const advised = actions.find((action) => action.name === name && action.depth === depth)?.timeoutMs;
   return Math.min(advised || DEFAULT_TIMEOUT_MS, MAX_TIMEOUT_MS);
 }
 
-/** Asks each agent once for its timeouts. One that gives no metadata gets the defaults, and is asked again the next time. */
+/** @internal Asks each agent once for its timeouts. One that gives no metadata gets the defaults, and is asked again the next time. */
 export class AgentAdvice {
   /** By the agent's path. */
   private readonly known = new Map<string, AdvisedTimeouts>();

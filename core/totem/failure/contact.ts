@@ -7,7 +7,7 @@ import type { Leases } from './leases.js';
  * previous visit. It follows that no member can have confirmed this ring later than this node's last visit.
  */
 export class Contact implements RingContact {
-  /** Every member has passed the token on since this time. */
+  /** @internal Every member has passed the token on since this time. */
   tokenConfirmedAt = -Infinity;
   private visitAt = -Infinity;
   /** The ring of the last visit, which may not have been installed. */

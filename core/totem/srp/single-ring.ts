@@ -28,6 +28,7 @@ export class SingleRing implements RingPort, FrameReceiver {
   private readonly phases: RingPhases;
   private readonly dispatcher: FrameDispatcher;
   readonly contact: Contact;
+  /** @internal */
   readonly readBarrier: ReadBarrier;
   /** The transport's last report: the local address is on an interface that is up. */
   interfaceUp = false;

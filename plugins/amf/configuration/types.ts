@@ -36,7 +36,7 @@ export interface ClusterConfiguration {
   readonly name: string;
   readonly startupTimeout: number;
   readonly takeoverDelay: number;
-  /** `takeoverDelay` is not written, and grows to the stop timeouts that agents advise. */
+  /** @internal `takeoverDelay` is not written, and grows to the stop timeouts that agents advise. */
   readonly extendsTakeoverDelay?: true;
   readonly nodes: readonly NodeConfiguration[];
   readonly applications: readonly ApplicationConfiguration[];
@@ -135,7 +135,7 @@ export interface AgentConfiguration {
   /** 0: it is not monitored. */
   readonly monitorInterval: number;
   readonly monitorTimeout: number;
-  /** The timeouts that are not written. The agent's advice replaces their values, which are those of earlier releases. */
+  /** @internal The timeouts that are not written. The agent's advice replaces their values, which are those of earlier releases. */
   readonly advised?: readonly AgentTimeout[];
 }
 
