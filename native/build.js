@@ -39,6 +39,9 @@ function build(folder, arch, compilers = {}) {
   // Other compilers and C libraries raise other warnings (musl's CMSG_NXTHDR), which must not fail a user's build.
   if (IS_CHECKOUT) env.CXXFLAGS = `${env.CXXFLAGS ?? ''} -Werror`;
   const headers = headersBesideNode();
+  // A Node.js with a shared libuv, as from conda-forge, has uv.h outside include/node.
+  if (headers && !existsSync(join(headers, 'include/node/uv.h')))
+    env.CXXFLAGS = `${env.CXXFLAGS ?? ''} -idirafter "${join(headers, 'include')}"`;
   const [program, ...words] = [...nodeGyp(), 'configure', 'build', '-C', folder, '--jobs=max', '--loglevel=error'];
   if (arch !== process.arch) words.push(`--arch=${arch}`);
   if (headers) words.push(`--nodedir=${headers}`);
