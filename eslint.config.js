@@ -109,7 +109,7 @@ const programs = {
   // These files start or replay the daemon.
   'cli/choraled.ts': ['daemon'],
   'cli/chorale.ts': ['cli', 'daemon'],
-  'cli/commands/dev.ts': [...cli, 'coordination/daemon'],
+  'cli/commands/dev-service.ts': [...cli, 'coordination/cli', 'coordination/daemon'],
   'cli/commands/replay.ts': [...cli, 'roles/replay'],
   'daemon/loader/entries.ts': ['roles'],
 };

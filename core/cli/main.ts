@@ -2,7 +2,7 @@ import { CommanderError } from 'commander';
 import type { CommandIo } from '../command/command-io.js';
 import { CommandError } from '../command/context.js';
 import { CommandExit } from '../command/exit-codes.js';
-import { loadFamilies } from './commands/families.js';
+import { checkPlatform, loadFamilies } from './commands/families.js';
 import { choraleProgram } from './commands/program.js';
 import { styleFor } from '../command/style.js';
 import { messageOf } from '../base/errors.js';
@@ -30,7 +30,7 @@ export async function main(args: readonly string[]): Promise<void> {
 
   try {
     const program = choraleProgram(io, (exitCode) => (process.exitCode = exitCode), await loadFamilies(args));
-    await program.parseAsync(args, { from: 'user' });
+    await program.hook('preAction', () => checkPlatform(args)).parseAsync(args, { from: 'user' });
   } catch (error) {
     process.exitCode = endWith(error, args);
   }

@@ -1,10 +1,13 @@
 import type { Clock } from '../base/clock.js';
 import { CsError, isStarting } from '../base/errors.js';
+import { optionalNative } from '../platform/native.js';
 import { nodeClock } from '../platform/node-clock.js';
+import { CONTROL_SERVICE } from '../protocol/control.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import { connectLibqb } from './libqb/connect.js';
 import { socketName } from '../protocol/libqb/names.js';
 import { defaultDaemonPath } from './default-daemon.js';
+import { connectStream } from './stream/connect.js';
 
 export interface ConnectOptions {
   /** The daemon's socket path, from `socketPath`; overrides `instance`. Default: the standard socket, which may be Corosync's. */
@@ -36,7 +39,9 @@ export async function connect(service: string, options: ConnectOptions = {}): Pr
   checkOptions(options);
   const { instance, path = defaultDaemonPath(instance), timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   const name = socketName(service, { path });
-  const open = () => connectLibqb(service, { name, timeoutMs, daemon: path });
+  // A development node without the addon serves the commands on its stream socket.
+  const usesStream = service === CONTROL_SERVICE && optionalNative() === undefined;
+  const open = () => (usesStream ? connectStream : connectLibqb)(service, { name, timeoutMs, daemon: path });
   return connectThrough(open, service, options);
 }
 

@@ -1,7 +1,9 @@
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { optionalNative } from '../platform/native.js';
 import { DEFAULT_RUN_DIRECTORY, developmentPath, hasHostNames, socketName } from '../protocol/libqb/names.js';
 import { instancePath } from '../protocol/socket-path.js';
+import { streamPath } from '../protocol/stream.js';
 import { hasReached, userAt } from './libqb/connect.js';
 
 /**
@@ -12,7 +14,11 @@ import { hasReached, userAt } from './libqb/connect.js';
 export function defaultDaemonPath(instance?: string): string {
   const path = instancePath(instance);
   const development = standIn(path, instance);
-  if (development === undefined || !existsSync(development)) return path;
+  if (development === undefined) return path;
+  // Only the addon can probe a socket synchronously.
+  if (existsSync(streamPath(development)) && optionalNative() === undefined)
+    return existsSync(streamPath(path)) ? path : development;
+  if (!existsSync(development)) return path;
   return isOwn(development) && !runsOwnDaemon(path) ? development : path;
 }
 

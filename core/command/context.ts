@@ -4,6 +4,7 @@ import type { ConnectOptions } from '../client/connect.js';
 import { ControlClient } from '../client/control-client.js';
 import { defaultDaemonPath } from '../client/default-daemon.js';
 import { userAt } from '../client/libqb/connect.js';
+import { isSupportedPlatform } from '../platform/native.js';
 import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync.js';
 import { SaError } from '../protocol/ais/error.js';
 import { hasHostNames, socketName } from '../protocol/libqb/names.js';
@@ -137,10 +138,11 @@ export function explained(error: unknown, choice: DaemonChoice, connected: boole
 /** The user of another's daemon. Its control socket is in a directory of that user, but its services have the host's names. */
 function userOfHostDaemon(path: string): number | undefined {
   const user = hasHostNames(path) ? attempt(() => userAt(socketName('cpg', { path }))) : undefined;
-  return user === process.getuid!() || process.getuid!() === 0 || runningCorosync() !== undefined ? undefined : user;
+  return user === process.getuid?.() || process.getuid?.() === 0 || runningCorosync() !== undefined ? undefined : user;
 }
 
 function remedyForNoDaemon({ instance, socket }: DaemonChoice): string {
+  if (!isSupportedPlatform()) return 'Start a development node with "chorale dev"';
   const corosync = (instance ?? socket) === undefined ? runningCorosync() : undefined;
   if (corosync !== undefined) return corosyncIsRunning(corosync);
   return (

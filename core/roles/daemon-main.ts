@@ -1,10 +1,19 @@
+import { messageOf } from '../base/errors.js';
 import { startInBackground } from '../daemon/process/background.js';
 import { readDaemonArguments } from '../daemon/process/options.js';
+import { DaemonExit } from '../daemon/process/exit-codes.js';
+import { isSupportedPlatform, loadNative } from '../platform/native.js';
 
 /** Runs `choraled` and resolves to its exit code. Each mode imports lazily, so that the parent of a background daemon loads little. */
 export async function main(args: readonly string[]): Promise<number> {
   const call = readDaemonArguments(args, process.env);
   if ('variables' in call) Object.assign(process.env, call.variables);
+  try {
+    // Before the configuration, whose errors would hide this one.
+    if (!isSupportedPlatform() && (call.kind === 'run' || call.kind === 'check')) loadNative();
+  } catch (error) {
+    return print(process.stderr, `choraled: ${messageOf(error)}\n`, DaemonExit.TRANSPORT);
+  }
   switch (call.kind) {
     case 'text':
       return print(call.exitCode === 0 ? process.stdout : process.stderr, call.text, call.exitCode);

@@ -43,9 +43,10 @@ async function start(): Promise<Daemon> {
   // Only the development node may do without the addon, even if it fails to load on this thread alone.
   if (settings.socketPath === undefined) loadNative();
   const { config, warnings } = await embeddedConfig(settings);
+  const fd = settings.logFd;
   const sink: Sink = {
     write: async (lines) => post({ kind: 'log', lines }),
-    destination: (prefix) => ({ kind: 'descriptor', fd: settings.logFd!, prefix }),
+    ...(fd !== undefined && { destination: (prefix) => ({ kind: 'descriptor', fd, prefix }) }),
   };
   const recent = new RecentLines();
   const identity = { program: 'chorale', hostname: hostname(), pid: process.pid };

@@ -1,5 +1,6 @@
 import { BUNDLED_COMMANDS } from '../../base/service-table.js';
 import type { CommandFamily } from '../../command/command-io.js';
+import { isSupportedPlatform, loadNative } from '../../platform/native.js';
 import { bundledFamily } from './bundled-family.js';
 
 /** A family of commands and its heading in the help text. */
@@ -84,6 +85,17 @@ const isBuiltIn = (name: string): boolean => FAMILIES.some(({ commands }) => com
 export function needsModules(args: readonly string[]): boolean {
   const name = subjectOf(args);
   return name !== undefined && (UNBUNDLED.includes(name) || !isBuiltIn(name));
+}
+
+/** The commands for development, which also run on other systems than Linux. */
+const PORTABLE =
+  'dev map lock queue service plugin status top list dump log leave replay proto completion complete'.split(' ');
+
+/** Throws if the command cannot run on this system. */
+export function checkPlatform(args: readonly string[]): void {
+  const name = commandOf(args) ?? '';
+  // The error of the loader says what Chorale needs. The demonstration's daemons would only log it.
+  if (name === 'demo' || (!isSupportedPlatform() && isBuiltIn(name) && !PORTABLE.includes(name))) loadNative();
 }
 
 /** Global options that take a value. */

@@ -1,5 +1,6 @@
 import type { ProcessCommand, Processes, ProcessEvent, RunningProcess, WatchedEnd } from '../../base/processes.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
+import { loadNative } from '../../platform/native.js';
 import type { ProcessHelper } from '../process-helper/helper.js';
 import type { EndEvent } from '../process-helper/messages.js';
 import { signalGroup } from '../process-helper/signals.js';
@@ -17,6 +18,8 @@ export class LocalProcesses implements Processes {
     private readonly ports: EventPorts,
     private readonly helper: ProcessHelper,
   ) {
+    // Without the addon the plugin fails to load, instead of failing at its first program.
+    loadNative();
     user.onEnd(() => {
       if (!this.hasStarted) return;
       // Kill immediately: other nodes may take over their work.

@@ -21,7 +21,17 @@ export async function embeddedConfig(settings: EmbeddedSettings): Promise<Loaded
   };
 }
 
-function sectionsOf({ nodes, port, key, stateDir, totem, services, instance, logLevel }: EmbeddedSettings): Section {
+function sectionsOf({
+  nodes,
+  port,
+  key,
+  stateDir,
+  totem,
+  services,
+  instance,
+  logLevel,
+  http,
+}: EmbeddedSettings): Section {
   const choosesCipher = ['secauth', 'crypto_cipher', 'crypto_hash'].some((name) => name in totem);
   const encryption = key === undefined || choosesCipher ? {} : { crypto_cipher: 'aes256-gcm' };
   const links = nodes[0]!.addresses.map((_, link) => of('interface', { linknumber: link, mcastport: port + link }));
@@ -36,7 +46,13 @@ function sectionsOf({ nodes, port, key, stateDir, totem, services, instance, log
     of('nodelist', {}, nodelist),
     of('quorum', { provider: 'corosync_votequorum' }),
     of('logging', { to_stderr: 'yes', to_syslog: 'no', timestamp: 'off', logfile_priority: logLevel }),
-    of('system', { state_dir: stateDir, sched_rr: 'no', ...(instance !== undefined && { instance }) }),
+    of('system', {
+      state_dir: stateDir,
+      sched_rr: 'no',
+      ...(instance !== undefined && { instance }),
+      ...(http && { http: `127.0.0.1:${http.port}` }),
+    }),
+    ...(http ? [of('access', { token_file: http.tokenFile, services: http.services.join(' '), write: '*' })] : []),
     ...services.map((name) => of('service', { name })),
   ]);
 }

@@ -9,7 +9,7 @@ import type { OverviewDependencies } from '../../monitoring/overview/node-overvi
 import { searchLists } from '../../monitoring/overview/plugin-lists.js';
 import type { RateHistory } from '../../monitoring/overview/rate-history.js';
 import { identityOf } from '../../platform/directory-disk.js';
-import { loadNative } from '../../platform/native.js';
+import { optionalNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import type { Overview } from '../../protocol/overview.js';
 import { acceptLoss } from '../accept-loss.js';
@@ -112,7 +112,7 @@ export const httpPart = definePart('http', (daemon): Part => {
       const metrics = daemon.parts.flatMap((part) => part.metrics ?? []);
       const answers = httpAnswers({ node, overview, rates, metrics, log, quorumConfig: () => daemon.config.quorum });
       const mounts = daemon.parts.flatMap((part) => part.httpMount ?? []);
-      service = new HttpService(config.system.http, answers, loadNative(), log, mounts);
+      service = new HttpService(config.system.http, answers, optionalNative(), log, mounts);
       service.start();
     },
     extendOverview: (overview) => (service?.failure ? { ...overview, httpFailure: service.failure } : overview),

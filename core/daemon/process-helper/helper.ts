@@ -30,13 +30,13 @@ export class ProcessHelper {
    * socket path and see each other's processes.
    */
   get mark(): string {
-    // Without the addon, its error is the one to report.
-    loadNative();
     return (this.ownMark ??= `${this.socket}@${statSync('/proc/self/ns/net').ino}`);
   }
 
   /** Starts the helper now. Resolves when it answers or has died, and after `limitMs` at the latest. */
   start(limitMs: number): Promise<void> {
+    // Without the addon, its error is the one to report.
+    loadNative();
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, limitMs);
       // No program has this mark.

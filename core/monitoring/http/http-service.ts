@@ -2,7 +2,7 @@ import { MessageChannel, Worker } from 'node:worker_threads';
 import type { Logger } from '../../base/logger.js';
 import { messageOf } from '../../base/errors.js';
 import type { HttpConfig } from '../../config/model.js';
-import type { NativeAddon } from '../../platform/native.js';
+import type { PriorityControl } from '../../platform/ordinary-priority.js';
 import { RESTART_SECONDS, RestartingThread } from '../../platform/restarting-thread.js';
 import type { HttpMount, HttpThreadData } from './mount.js';
 import type { AnswerMessage, QueryMessage, Queries, QueryName } from './queries.js';
@@ -37,7 +37,7 @@ export class HttpService {
   constructor(
     private readonly config: HttpConfig,
     private readonly answers: HttpAnswers,
-    private readonly native: Pick<NativeAddon, 'setChildrenOrdinary'>,
+    private readonly native: PriorityControl,
     private readonly log: Logger,
     private readonly mounts: readonly HttpMount[] = [],
   ) {}
