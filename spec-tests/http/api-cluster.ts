@@ -51,7 +51,7 @@ export class ApiCluster {
     this.ports.set(node, this.ports.get(node) ?? (await freePort(['127.0.0.1'])));
     appendFileSync(file, `system {\nhttp: 127.0.0.1:${this.ports.get(node)!}\n}\n`);
     for (const [name, services] of [
-      ['shop', 'coordination tickets missing cpg'],
+      ['shop', 'coordination tickets missing cpg lck'],
       ['billing', 'coordination'],
     ] as const) {
       const tokenFile = this.tokenFile(node, name);

@@ -1,11 +1,13 @@
 // @slow
-// @needs curl python3
+// @needs curl openssl python3
 import { execFile } from 'node:child_process';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { CHORALED, run } from '../cli/processes.js';
+import { CHORALE, CHORALED, run } from '../cli/processes.js';
 import type { TestDaemon } from '../cli/processes.js';
 import { SATELLITE, configureSatellite, startSatellite } from '../coordination/satellite-daemon.js';
 import { sectionOf } from '../docs/pages.js';
@@ -96,12 +98,51 @@ describe('JSON over HTTP on real daemons', function () {
       expect([thrown.status, thrown.body.error.code]).to.deep.equal([422, 'THROWN']);
       expect(thrown.body.error.thrown).to.include({ name: 'RangeError', code: 'UNAVAILABLE' });
       expect(await refusal(TAKE, [17], { node })).to.equal('400 INVALID_ARGUMENT');
-      for (const name of ['tickets/none', 'tickets/constructor', 'missing/take', 'cpg/join', 'coordination/x']) {
+      for (const name of [
+        'tickets/none',
+        'tickets/constructor',
+        'missing/take',
+        'cpg/join',
+        'lck/lock',
+        'coordination/x',
+      ]) {
         for (const more of [{}, { key: name }])
           expect(await refusal(`POST /v1/services/${name}`, [], { node, ...more }), name).to.equal(
             '404 NO_SUCH_OPERATION',
           );
       }
+    });
+
+    it(`shows two applications nothing of each other on node ${node}`, async () => {
+      const billing = { node, token: TOKENS.billing };
+      for (const [line, body] of [
+        ['GET /v1/map/shop/hours'],
+        ['GET /v1/map/shop/none?stale=true'],
+        ['GET /v1/map'],
+        ['GET /v1/map?prefix=billing'],
+        ['PUT /v1/map/shop/hours', 1],
+        ['DELETE /v1/map/shop/hours'],
+        [
+          'POST /v1/transaction',
+          [
+            { set: 'billing/a', value: 1 },
+            { check: 'shop/hours', ifRevision: 1 },
+          ],
+        ],
+        [TAKE, ['Eve']],
+        [SOLD],
+        ['POST /v1/services/missing/take'],
+      ] as [string, unknown][]) {
+        for (const more of [{}, { key: 'order-17' }])
+          expect(await refusal(line, body, { ...billing, ...more }), line).to.equal('403 ACCESS_DENIED');
+      }
+      const key = `shared by ${node}`;
+      const first = await send('PUT /v1/map/shop/own', 1, { node, key });
+      const second = await send('PUT /v1/map/billing/own', 1, { ...billing, key });
+      expect(second.body.revision).to.be.above(first.body.revision);
+      const { entries } = (await send('GET /v1/map?prefix=billing/&after=a', undefined, billing)).body;
+      expect(entries).to.deep.equal([{ key: 'billing/own', value: 1, revision: second.body.revision }]);
+      expect((await send('GET /lists.json', undefined, billing)).status).to.equal(403);
     });
   }
 
@@ -145,7 +186,24 @@ describe('JSON over HTTP on real daemons', function () {
       daemons.get(1)!.log.all.join(),
       readFileSync(path('recording'), 'latin1'),
     ];
-    for (const text of texts) expect(text.includes('0123456789abcdef')).to.equal(false);
+    for (const one of texts) expect(one.includes('0123456789abcdef')).to.equal(false);
+  });
+
+  it('replays a recording of these requests', async () => {
+    const { code, stderr } = await run(CHORALE, ['replay', path('recording'), '--verify', '--plugins']);
+    expect(code, stderr).to.equal(0);
+  });
+
+  it('refuses a slow sender, long headers and what is not HTTP', async () => {
+    const statusOf = async (bytes: string): Promise<string> => {
+      const socket = connect(Number(new URL(api.url(2)).port), '127.0.0.1');
+      socket.write(bytes);
+      return (await text(socket)).split(' ')[1]!;
+    };
+    const head = `PUT /v1/map/shop/slow HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer ${TOKENS.shop}\r\n`;
+    const requests = [`${head}Content-Length: 3\r\n\r\n12`, `${head}A: ${'a'.repeat(9000)}\r\n\r\n`, '\0\r\n\r\n'];
+    expect(await Promise.all(requests.map(statusOf))).to.deep.equal(['408', '431', '400']);
+    expect(await refusal('GET /v1/map/shop/slow', undefined, { node: 2 })).to.equal('404 NOT_FOUND');
   });
 
   it('refuses a token file beyond loopback without TLS', async () => {
@@ -185,5 +243,55 @@ describe('JSON over HTTP on real daemons', function () {
     expect(await Promise.all(range(0, 100).map(take))).to.deep.equal(results);
     expect(await setOnce()).to.deep.equal(set);
     expect((await send(SOLD)).body.result).to.equal(before + 100);
+  });
+});
+
+describe('JSON over HTTPS beside the monitoring tokens', function () {
+  this.timeout(120_000);
+  let api: ApiCluster;
+  after(() => api.cluster.close());
+
+  it('gives each token only its own routes', async () => {
+    api = await ApiCluster.make(1);
+    const path = (name: string): string => join(api.cluster.directory, name);
+    await promisify(execFile)('openssl', [
+      ...'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=node'.split(' '),
+      ...['-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', path('key'), '-out', path('cert')],
+    ]);
+    const [reader, admin] = ['reader-0123456789abcdef', 'admin-0123456789abcdef'];
+    writeFileSync(path('token'), reader);
+    writeFileSync(path('admin_token'), admin);
+    const lines = ['token', 'admin_token', 'cert', 'key'].map((name) => `http_${name}_file: ${path(name)}\n`);
+    appendFileSync(api.cluster.configFile(1), `system {\n${lines.join('')}}\nservice {\nname: chorale/amf\n}\n`);
+    await api.cluster.start(1).log.find(/HTTPS is served/);
+    const statuses = async (route: string, ...more: string[]): Promise<string> => {
+      const curl = [
+        '-s',
+        '--noproxy',
+        '*',
+        '--cacert',
+        path('cert'),
+        '--retry',
+        '30',
+        '-o',
+        path('out'),
+        '-w',
+        '%{http_code}',
+      ];
+      const url = api.url(1).replace('http', 'https') + route;
+      const printed = [];
+      for (const token of [TOKENS.shop, reader, admin])
+        printed.push(
+          await promisify(execFile)('curl', [...curl, '-H', `Authorization: Bearer ${token}`, url, ...more]),
+        );
+      return printed.map(({ stdout }) => stdout).join(' ');
+    };
+    expect(await statuses('/v1/map/shop/a', '-X', 'PUT', '-d', '1')).to.equal('200 401 401');
+    expect(await statuses('/v1/map/shop/a')).to.equal('200 401 401');
+    expect(await statuses('/lists.json')).to.equal('401 200 200');
+    expect(await statuses('/amf', '-d', '?')).to.equal('401 403 400');
+
+    writeFileSync(api.tokenFile(1, 'shop'), admin);
+    expect((await api.cluster.command(1, 'reload')).stderr).to.contain(`has a token of ${path('admin_token')}`);
   });
 });

@@ -90,15 +90,16 @@ export class Gateway {
     const { node, isSatellite } = this.host;
     const credentials = tokenCredentials(section);
     if (service === COORDINATION_SERVICE.name) return node.connect(service, credentials);
+    const plugin = node.host.service(service)?.plugin;
+    const isOther = plugin ? !(DEFINITION in plugin) : isSatellite && node.hub.serviceNames.includes(service);
+    // It would read the requests as some of its own.
+    if (isOther)
+      throw new ClusterError('NOT_SUPPORTED', `service "${service}" is not from defineService, so HTTP cannot call it`);
     if (isSatellite) {
       const connection = node.connect(SERVICE_BY_NAME, credentials);
       connection.send(requestMessage(0, new TextEncoder().encode(service)));
       return connection;
     }
-    // Any other service would read the requests as some of its own.
-    const plugin = node.host.service(service)?.plugin;
-    if (plugin !== undefined && !(DEFINITION in plugin))
-      throw new ClusterError('NOT_SUPPORTED', `service "${service}" is not from defineService, so HTTP cannot call it`);
     try {
       return node.connect(service, credentials);
     } catch (error) {
