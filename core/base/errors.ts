@@ -60,6 +60,11 @@ export class CsError extends Error {
   }
 }
 
+/** The message without the code, from which the error can be made again. */
+export function adviceOf({ spec, message }: CsError): string {
+  return message.slice(`${spec}: `.length);
+}
+
 /** Whether a connection was refused because the node runs, and accepts no clients yet. */
 export function isStarting(thrown: unknown): boolean {
   return thrown instanceof CsError && thrown.code === CsErrorCode.ERR_TRY_AGAIN;

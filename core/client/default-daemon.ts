@@ -26,8 +26,12 @@ export function defaultDaemonPath(instance?: string): string {
 export function daemonCandidates(instance?: string, given?: string): string[] {
   const path = given ?? instancePath(instance);
   const development = given === undefined ? standIn(path, instance) : undefined;
-  const ofHost = hasHostNames(path) ? join(DEFAULT_RUN_DIRECTORY, basename(path)) : path;
-  return [...new Set([path, development ?? path, ofHost])];
+  return [...new Set([path, development ?? path, hostDaemonOf(path)])];
+}
+
+/** A path in the user's default run directory also stands for root's daemon of that name. */
+export function hostDaemonOf(path: string): string {
+  return hasHostNames(path) ? join(DEFAULT_RUN_DIRECTORY, basename(path)) : path;
 }
 
 /** The development node that may take the place of the daemon with this path. */

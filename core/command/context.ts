@@ -5,6 +5,7 @@ import { ControlClient } from '../client/control-client.js';
 import { defaultDaemonPath } from '../client/default-daemon.js';
 import { userAt } from '../client/libqb/connect.js';
 import { isSupportedPlatform } from '../platform/native.js';
+import { isOtherNamespace } from '../client/libqb/daemon-user.js';
 import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync.js';
 import { SaError } from '../protocol/ais/error.js';
 import { hasHostNames, socketName } from '../protocol/libqb/names.js';
@@ -125,7 +126,8 @@ export function explained(error: unknown, choice: DaemonChoice, connected: boole
   // Only scripts need the error code.
   const text = error.message.replace(/^CS_\w+: /, '');
   if (connected || !UNREACHABLE.includes(error.code)) return failed(text, error.spec);
-  if (error.code !== CsErrorCode.ERR_LIBRARY) return new CommandError(CommandExit.NO_DAEMON, text, error.spec);
+  if (error.code !== CsErrorCode.ERR_LIBRARY || isOtherNamespace(error))
+    return new CommandError(CommandExit.NO_DAEMON, text, error.spec);
   const user = userOfHostDaemon(socketOf(choice));
   if (user !== undefined) {
     const denied = `this host's daemon runs as ${user === 0 ? 'root' : `uid ${user}`}, and does not offer this command to other users`;

@@ -251,8 +251,9 @@ export class ClientHub implements ClientGate {
     if (failure !== undefined) throw failure;
     const service = this.services.get(name);
     if (service === undefined) {
-      const known = this.serviceNames.join(', ') || 'none';
-      throw new CsError('ERR_NOT_SUPPORTED', `this node has no service "${name}" for clients (it has: ${known})`);
+      // An application must not learn the services of others.
+      const known = credentials.grant === undefined ? ` (it has: ${this.serviceNames.join(', ') || 'none'})` : '';
+      throw new CsError('ERR_NOT_SUPPORTED', `this node has no service "${name}" for clients${known}`);
     }
     if (!this.ready && !service.alwaysOpen) {
       throw new CsError('ERR_TRY_AGAIN', 'the node has not joined a ring and synchronized yet; try again in a second');

@@ -266,7 +266,7 @@ export class Connection implements ClientChannel {
     clearTimeout(this.linger);
     this.backlog.clear();
     this.held = -1;
-    this.port?.close();
+    this.port?.close(this.cut && !this.dying);
     this.carrier?.close();
     this.carrier = undefined;
   }

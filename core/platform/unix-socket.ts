@@ -1,6 +1,8 @@
-import { closeSync, constants, openSync } from 'node:fs';
-import type { Socket } from 'node:net';
+import { closeSync, constants, openSync, readSync } from 'node:fs';
+import { Socket } from 'node:net';
+import type { OnReadOpts, SocketConstructorOpts } from 'node:net';
 import { basename, dirname } from 'node:path';
+import { attempt } from '../base/errors.js';
 
 /** The limit of macOS; Linux allows 107. Node.js silently truncates a longer path. */
 const MAX_PATH_BYTES = 103;
@@ -26,7 +28,29 @@ export function socketAddress(path: string): SocketAddress {
   );
 }
 
-/** Negative if the socket is closed. Node.js has no public way to get it. */
+/** Node.js has no public way to get the descriptor of a socket, or to give an accepted one the option `onread`. */
+type WithHandle = Socket & { _handle: { readonly fd: number } | null };
+
+/** Negative if the socket is closed. */
 export function descriptorOf(socket: Socket): number {
-  return (socket as { _handle?: { fd: number } | null })._handle?.fd ?? -1;
+  return (socket as WithHandle)._handle?.fd ?? -1;
+}
+
+/** Replaces a socket that was accepted with `pauseOnConnect` by one that reads into the given buffer. */
+export function withReader(accepted: Socket, onread: OnReadOpts): Socket {
+  const { _handle: handle } = accepted as WithHandle;
+  (accepted as WithHandle)._handle = null;
+  accepted.destroy();
+  return new Socket({ handle, onread, allowHalfOpen: true } as SocketConstructorOpts);
+}
+
+let scratch: Uint8Array | undefined;
+
+/**
+ * Reads up to 64 KiB without waiting: undefined if nothing has arrived, and empty at the end of the stream. The socket must have
+ * `onread`, or this would overtake the input that Node.js has buffered.
+ */
+export function readNow(socket: Socket): Uint8Array | undefined {
+  const buffer = (scratch ??= new Uint8Array(64 * 1024));
+  return attempt(() => buffer.slice(0, readSync(descriptorOf(socket), buffer)));
 }

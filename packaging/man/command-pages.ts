@@ -15,6 +15,7 @@ const ENVIRONMENT: readonly (readonly [name: string, text: string])[] = [
     'CHORALE_RUN_DIR',
     'The directory of the daemon sockets, instead of /run/chorale (for root) or $XDG_RUNTIME_DIR/chorale.',
   ],
+  ['CHORALE_STREAM', 'The stream socket or its directory, for the map, locks, queues and services in a container.'],
   ['CHORALE_DAEMON_UID', 'A user whose daemon is accepted, besides root, this user and the owner of /run/chorale.'],
   ['NO_COLOR', 'A non-empty value disables colors. Output to a pipe or a file never has colors.'],
 ];

@@ -37,6 +37,7 @@ const FILES: readonly (readonly [name: string, text: string])[] = [
     '/run/chorale/choraled.sock',
     'The socket for chorale(1) and other clients. With `-i NAME` it is choraled-NAME.sock.',
   ],
+  ['/run/chorale-stream/choraled.stream', 'The socket for applications in containers, which mount its directory.'],
   ['/run/chorale/choraled.pid', 'The process id; locked while the daemon runs.'],
   ['/var/lib/corosync', 'The state directory and the working directory: ring id, flight recorder file and blackbox.'],
 ];

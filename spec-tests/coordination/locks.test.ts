@@ -5,7 +5,7 @@ import type { VirtualClock } from '../../core/sim/virtual-clock.js';
 import { LockTable } from '../../core/coordination/engine/locks/lock-table.js';
 import { LockPart } from '../../core/coordination/engine/locks/lock-part.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
-import { runLocks } from '../sim/mutations/lock-run.js';
+import { runLocks, runStreamLocks } from '../sim/mutations/lock-run.js';
 import { seeds } from '../support/effort.js';
 import { SatelliteProgram } from './satellite-program.js';
 import { aborted, failure, scenario } from './scenario.js';
@@ -271,6 +271,12 @@ describe('locks and elections', () => {
   for (const seed of seeds(48)) {
     it(`keep their promises, and so do queues, under the faults of seed ${seed}`, async () => {
       expect((await runLocks(seed)).violations).to.deep.equal([]);
+    });
+  }
+
+  for (const seed of seeds(24)) {
+    it(`keep them when a client's stream breaks, under the faults of seed ${seed}`, async () => {
+      expect((await runStreamLocks(seed)).violations).to.deep.equal([]);
     });
   }
 });

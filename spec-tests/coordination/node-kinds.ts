@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,7 +30,12 @@ export interface Deployment {
   remove(): Promise<void>;
 }
 
-async function daemons(ring: readonly number[], here: number): Promise<Deployment> {
+export interface Daemons extends Deployment {
+  /** The control sockets. */
+  readonly paths: Record<'here' | 'elsewhere', string>;
+}
+
+export async function daemons(ring: readonly number[], here: number): Promise<Daemons> {
   const cluster = await TestCluster.make({
     nodes: ring.length,
     quorum: ['provider: corosync_votequorum'],
@@ -37,12 +43,14 @@ async function daemons(ring: readonly number[], here: number): Promise<Deploymen
   });
   for (const node of ring) cluster.configure(node, [`token: ${TOKEN_MS}`]);
   if (here === SATELLITE) await configureSatellite(cluster, ring);
+  const paths = { here: socketIn(cluster, here), elsewhere: socketIn(cluster, ring.at(-1)!) };
   return {
+    paths,
     async start() {
       await cluster.formed();
       if (here === SATELLITE) await startSatellite(cluster);
     },
-    connect: (where) => connect({ path: socketIn(cluster, where === 'here' ? here : ring.at(-1)!), ...PATIENT }),
+    connect: (where) => connect({ path: paths[where], ...PATIENT }),
     stop: () => Promise.all(cluster.daemons.map((daemon) => daemon.kill())),
     log: () => cluster.daemons.flatMap(({ log }) => log.all),
     remove: () => cluster.close(),
@@ -86,10 +94,30 @@ function embeddedCluster(): Deployment {
   return embedded(Object.keys(nodes).map((name) => ({ name, ...shared })));
 }
 
+/** The daemons outside of this container. spec-tests/stream/guarantees.test.ts starts and stops them on request, and checks their logs. */
+function outside(streams: Record<'here' | 'elsewhere', string>): Deployment {
+  const ask = async (action: string): Promise<void> => {
+    process.stderr.write(`please ${action}\n`);
+    await once(process.stdin.resume(), 'data');
+    process.stdin.pause();
+  };
+  return {
+    start: () => ask('start'),
+    connect: (where) => connect({ stream: streams[where], ...PATIENT }),
+    stop: () => ask('stop'),
+    log: () => [],
+    remove: async () => void process.stdin.destroy(),
+  };
+}
+
+const STREAMS = process.env['CHORALE_TEST_STREAMS'];
+
 /** Every kind of node that a program can use. */
-export const NODE_KINDS: Readonly<Record<string, () => Deployment | Promise<Deployment>>> = {
-  'a daemon': () => daemons([1, 2, 3], 1),
-  'a lone embedded node': () => embedded([{ totem: { token: TOKEN_MS } }]),
-  'an embedded cluster': embeddedCluster,
-  'a satellite': () => daemons([1, 2], SATELLITE),
-};
+export const NODE_KINDS: Readonly<Record<string, () => Deployment | Promise<Deployment>>> = STREAMS
+  ? { 'a stream socket': () => outside(JSON.parse(STREAMS)) }
+  : {
+      'a daemon': () => daemons([1, 2, 3], 1),
+      'a lone embedded node': () => embedded([{ totem: { token: TOKEN_MS } }]),
+      'an embedded cluster': embeddedCluster,
+      'a satellite': () => daemons([1, 2], SATELLITE),
+    };

@@ -7,7 +7,10 @@ import { connectLocally } from '../../core/host/local-connection.js';
 import type { ServiceConnection } from '../../core/protocol/service-connection.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 
-/** A program on a satellite, whose link to the parent can fail silently. The test decides when each end notices that. */
+/**
+ * A program on a satellite, whose link to the parent can fail silently. The test decides when each end notices that. With the `nodeId` 0
+ * it is a program on the parent's stream socket, behind a proxy.
+ */
 export class SatelliteProgram implements SessionBindings {
   readonly clock: Clock;
   readonly entropy: Entropy;
@@ -42,7 +45,13 @@ export class SatelliteProgram implements SessionBindings {
         close: () => link.isSilent || port.close(),
       };
     };
-    return connectLocally({ open }, service, { pid: 1, uid: 0, gid: 0, satellite: this.nodeId }, this.clock);
+    const connection = connectLocally(
+      { open },
+      service,
+      { pid: 1, uid: 0, gid: 0, satellite: this.nodeId },
+      this.clock,
+    );
+    return Object.assign(connection, { isStream: this.nodeId === 0 });
   };
 
   /** From now on the link drops all traffic. Returns the functions by which the parent and the satellite notice that. */

@@ -1,11 +1,12 @@
+import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { ClientConnection } from '../../protocol/client-connection.js';
-import { CsError, CsErrorCode, messageOf } from '../../base/errors.js';
+import { CsError, CsErrorCode, attempt, messageOf } from '../../base/errors.js';
 import type { CsErrorName } from '../../base/errors.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../../protocol/client-message.js';
 import { hasHostNames } from '../../protocol/libqb/names.js';
-import { absentDaemon, foreignDaemon, mayRunDaemon } from './daemon-user.js';
+import { absentDaemon, foreignDaemon, mayRunDaemon, otherNamespace } from './daemon-user.js';
 import { clientPoller, isHungUp } from './poller.js';
 import type { ClientPoller } from './poller.js';
 import { ShmWire } from './shm-wire.js';
@@ -50,7 +51,10 @@ export async function connectLibqb(
     poller.closeIfIdle();
     const refused = connectError(name, error);
     const withoutService = refused.code === CsErrorCode.ERR_LIBRARY && daemon !== name && answers(daemon);
-    throw withoutService ? missingService(service) : refused;
+    if (!withoutService) throw refused;
+    throw name.startsWith('@') && !listensInThisNetwork(daemon)
+      ? otherNamespace('network namespace', daemon)
+      : missingService(service);
   }
   const uid = userOf(poller, socket);
   // Any other socket is a file in a directory that the user has chosen.
@@ -74,8 +78,12 @@ export async function connectLibqb(
     noteReached(daemon);
     return connection;
   } catch (error) {
+    // The files exist for as long as the daemon keeps the socket open.
+    const isHidden =
+      (error as NodeJS.ErrnoException).code === 'ENOENT' && poller.native.receive(socket, new Uint8Array(1)) !== 0;
     poller.close(socket);
     if (error instanceof CsError) throw error;
+    if (isHidden) throw otherNamespace('/dev/shm', daemon);
     throw new CsError('ERR_LIBRARY', `the connection to ${service} cannot be set up: ${messageOf(error)}.`);
   } finally {
     clearTimeout(timer);
@@ -145,6 +153,12 @@ function offerIn(answer: Uint8Array, service: string): ConnectionResponse {
     throw new CsError('ERR_MESSAGE_ERROR', `the daemon offers messages of ${maxMessage} bytes`);
   }
   return offer;
+}
+
+/** The kernel lists a socket file only in the network namespace of its server. The flags tell that socket from its connections. */
+function listensInThisNetwork(path: string): boolean {
+  const lines = attempt(() => readFileSync('/proc/net/unix', 'utf8'))?.split('\n');
+  return lines?.some((line) => line.includes(' 00010000 ') && line.endsWith(` ${path}`)) ?? true;
 }
 
 function missingService(service: string): CsError {

@@ -1,6 +1,8 @@
 import { statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { CsError, attempt } from '../../base/errors.js';
 import { DEFAULT_RUN_DIRECTORY } from '../../protocol/libqb/names.js';
+import { streamPath } from '../../protocol/stream.js';
 
 /**
  * Any user can listen on an abstract socket while the daemon is stopped. Only root can give away /run/chorale, so its owner is the
@@ -31,4 +33,15 @@ export function absentDaemon(text: string): CsError {
 
 export function isAbsentDaemon(thrown: unknown): boolean {
   return thrown instanceof CsError && 'isAbsent' in thrown;
+}
+
+export function otherNamespace(what: 'network namespace' | '/dev/shm', daemon: string): CsError {
+  const text =
+    `the daemon runs, but this process has another ${what}: for connect(), mount ${dirname(streamPath(daemon))}, ` +
+    `which releases up to 0.4.0 lack; all other clients need the daemon's ${what}`;
+  return Object.assign(new CsError('ERR_LIBRARY', text), { isElsewhere: true });
+}
+
+export function isOtherNamespace(thrown: unknown): boolean {
+  return thrown instanceof CsError && 'isElsewhere' in thrown;
 }

@@ -1,16 +1,17 @@
 import { existsSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
-import { CsError, CsErrorCode } from '../../base/errors.js';
-import { namespaceId, sharedMemoryId } from '../../platform/namespaces.js';
+import { basename, dirname, join, resolve } from 'node:path';
+import { CsErrorCode, adviceOf } from '../../base/errors.js';
+import type { CsError } from '../../base/errors.js';
+import { networkId, sharedMemoryId } from '../../platform/namespaces.js';
 import { optionalNative } from '../../platform/native.js';
 import { hasHostNames, socketName } from '../../protocol/libqb/names.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { socketPath } from '../../protocol/socket-path.js';
 import { STREAM_SUFFIX, streamPath } from '../../protocol/stream.js';
 import type { Greeting } from '../../protocol/stream.proto.js';
-import { daemonCandidates, defaultDaemonPath } from '../default-daemon.js';
+import { daemonCandidates, defaultDaemonPath, hostDaemonOf } from '../default-daemon.js';
 import { connectLibqb, noteReached } from '../libqb/connect.js';
-import { isAbsentDaemon } from '../libqb/daemon-user.js';
+import { absentDaemon, isAbsentDaemon } from '../libqb/daemon-user.js';
 import { connectStream, reachStream } from '../stream/connect.js';
 
 export interface DaemonAddress {
@@ -21,6 +22,7 @@ export interface DaemonAddress {
 }
 
 const HANDSHAKE = { timeoutMs: 5000, background: true };
+const NO_ADDON = 'shared memory needs the native addon, which does not load here';
 
 /** Chooses a daemon, and between shared memory and the stream socket. The first connection that succeeds fixes both. */
 export class DaemonRoute {
@@ -43,11 +45,13 @@ export class DaemonRoute {
   private async choose(service: string): Promise<ServiceConnection> {
     const { path, instance } = this.choice;
     const candidates = daemonCandidates(instance, path);
-    const failures: CsError[] = [];
+    const failures = new Map<string, CsError>();
     for (const daemon of candidates) {
-      const wire = await reachStream({ daemon, ...HANDSHAKE }).catch((error: CsError) => void failures.push(error));
-      // A daemon that hangs would not answer over shared memory either.
-      if (failures.at(-1)?.code === CsErrorCode.ERR_TIMEOUT) throw failures.at(-1)!;
+      const wire = await reachStream({ daemon, ...HANDSHAKE }).catch((error: CsError) => {
+        // A daemon that hangs would not answer over shared memory either.
+        if (error.code === CsErrorCode.ERR_TIMEOUT) throw error;
+        failures.set(daemon, error);
+      });
       if (wire === undefined) continue;
       if (sharesMemory(await wire.greeting, daemon) && optionalNative() !== undefined) {
         wire.close();
@@ -58,11 +62,14 @@ export class DaemonRoute {
       if (hasHostNames(daemon)) noteReached(candidates[0]!);
       return connection;
     }
-    const trouble = failures.find((error) => !isAbsentDaemon(error));
-    if (optionalNative() === undefined) throw trouble ?? withoutAddon(failures.at(-1)!);
+    const ofHost = hostDaemonOf(candidates[0]!);
+    const trouble = [...failures.values()].find((error) => !isAbsentDaemon(error));
+    if (optionalNative() === undefined) throw trouble ?? withAdvice(failures.get(ofHost)!, NO_ADDON);
     const daemon = path ?? defaultDaemonPath(instance);
     const connection = await viaSharedMemory(service, daemon).catch((error: unknown) => {
-      throw isAbsentDaemon(error) ? (trouble ?? error) : error;
+      if (!isAbsentDaemon(error)) throw error;
+      const mount = dirname(streamPath(ofHost));
+      throw trouble ?? (path === undefined ? withAdvice(error as CsError, `in a container, mount ${mount}`) : error);
     });
     this.chosen = daemon;
     return connection;
@@ -80,16 +87,13 @@ function namedStream({ stream, path, instance }: DaemonAddress): string | undefi
 function sharesMemory({ network, sharedMemory }: Greeting, daemon: string): boolean {
   if (sharedMemory === '' || sharedMemory !== sharedMemoryId()) return false;
   const isAbstract = socketName('cmap', { path: daemon }).startsWith('@');
-  return isAbstract ? network === namespaceId('net') : existsSync(socketName('cmap', { path: daemon }));
+  return isAbstract ? network === networkId() : existsSync(daemon);
 }
 
 function viaSharedMemory(service: string, daemon: string): Promise<ServiceConnection> {
   return connectLibqb(service, { name: socketName(service, { path: daemon }), daemon, ...HANDSHAKE });
 }
 
-function withoutAddon({ code, spec, message }: CsError): CsError {
-  return new CsError(
-    code,
-    `${message.slice(`${spec}: `.length)}; shared memory needs the native addon, which does not load here`,
-  );
+function withAdvice(absent: CsError, advice: string): CsError {
+  return absentDaemon(`${adviceOf(absent)}; ${advice}`);
 }

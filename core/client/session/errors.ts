@@ -1,6 +1,6 @@
 import { CsError, CsErrorCode, messageOf } from '../../base/errors.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
-import { isForeignDaemon } from '../libqb/daemon-user.js';
+import { isAbsentDaemon, isForeignDaemon } from '../libqb/daemon-user.js';
 
 const CODES = new Map<number, string>([
   [CsErrorCode.ERR_ACCESS, 'ACCESS_DENIED'],
@@ -23,10 +23,17 @@ export function connectError(thrown: unknown): ClusterError {
   return new ClusterError(code ?? 'UNAVAILABLE', causeOf(thrown), { cause: thrown });
 }
 
-/** The error of a connection to one service of a node that is known to run. */
-export function serviceError(service: string, thrown: unknown): ClusterError {
+/**
+ * The error of a connection to one service of a node that is known to run. The daemon of another user cannot say that it lacks a
+ * service: it just has no socket for it.
+ *
+ * @param hangsUp the node refuses a service by closing the connection, as a satellite does over shared memory
+ */
+export function serviceError(service: string, thrown: unknown, hangsUp = false): ClusterError {
   const code = thrown instanceof CsError ? thrown.code : undefined;
-  if (code !== CsErrorCode.ERR_LIBRARY && code !== CsErrorCode.ERR_NOT_SUPPORTED) return connectError(thrown);
+  const isMissing =
+    code === CsErrorCode.ERR_NOT_SUPPORTED || isAbsentDaemon(thrown) || (hangsUp && code === CsErrorCode.ERR_LIBRARY);
+  if (!isMissing) return connectError(thrown);
   const remedy = 'load it with a "service" section, "chorale dev FILE" or the option "services" of startNode';
   return new ClusterError('NOT_SUPPORTED', `the node does not serve "${service}": ${remedy}, or see "chorale status"`);
 }

@@ -152,14 +152,22 @@ export class SessionClient {
     const { clock, entropy, afterMicrotasks, onKill } = this.bindings;
     let release: (() => void) | undefined;
     const keepAlive = (wanted: boolean): void => (wanted ? void (release = this.keepAlive()) : release?.());
-    const bindings = { connect: () => this.#connectTo(service), clock, entropy, afterMicrotasks, onKill, keepAlive };
+    let hangsUp = false;
+    const connect = async (): Promise<ServiceConnection> => {
+      hangsUp = false;
+      if (this.localNodeId === this.nodeId) return this.bindings.connect(service);
+      const connection = await this.bindings.connect(SERVICE_BY_NAME);
+      connection.send(requestMessage(0, new TextEncoder().encode(service)));
+      hangsUp = connection.isStream !== true;
+      return connection;
+    };
+    const bindings = { connect, clock, entropy, afterMicrotasks, onKill, keepAlive };
     const client = new SessionClient(service, bindings as SessionBindings, this.options);
     client.#parent = this;
     client.#pin = this.#pin;
     this.#others.set(service, client);
-    // Neither a satellite nor the daemon of another user can say that it lacks a service, but this client knows that the node runs.
     const errorOf = (thrown: unknown): ClusterError =>
-      this.isConnected ? serviceError(service, thrown) : connectError(thrown);
+      this.isConnected ? serviceError(service, thrown, hangsUp) : connectError(thrown);
     const open = (): void =>
       void client.connector.open(Infinity, undefined, errorOf).catch(({ code, message }: ClusterError) => {
         for (const call of client.pending.calls) call.giveUp(code, message);
@@ -167,13 +175,6 @@ export class SessionClient {
       });
     open();
     return client;
-  }
-
-  async #connectTo(service: string): Promise<ServiceConnection> {
-    const isSatellite = this.localNodeId !== this.nodeId;
-    const connection = await this.bindings.connect(isSatellite ? SERVICE_BY_NAME : service);
-    if (isSatellite) connection.send(requestMessage(0, new TextEncoder().encode(service)));
-    return connection;
   }
 
   /** Calls of one kind are sent in order. Rejects with a ClusterError, or with the signal's reason. */

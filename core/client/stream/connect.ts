@@ -55,11 +55,11 @@ function connectError(path: string, error: unknown): CsError {
   switch ((error as NodeJS.ErrnoException).code) {
     case 'ENOENT':
       return absentDaemon(
-        `there is no stream socket at ${path}: start choraled, and in a container mount that socket's directory. ` +
-          'Releases up to 0.4.0 have no such socket',
+        `no daemon listens at ${path}: start choraled, or "chorale dev" for development; in a container, mount that directory; ` +
+          'a daemon of release 0.4.0 or earlier has no stream socket, and must be upgraded',
       );
     case 'ECONNREFUSED':
-      return absentDaemon(`no daemon listens at ${path}: start choraled or corosync`);
+      return absentDaemon(`no daemon listens at ${path}: start choraled, or "chorale dev" for development`);
     case 'EAGAIN':
       return new CsError('ERR_TRY_AGAIN', `the daemon at ${path} is busy with other new clients`);
     // It is not the daemon's refusal: systemd closes the directory for a moment at each start.

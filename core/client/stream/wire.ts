@@ -1,10 +1,9 @@
-import { readSync } from 'node:fs';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { deferred } from '../../base/deferred.js';
-import { CsError, attempt } from '../../base/errors.js';
-import { namespaceId } from '../../platform/namespaces.js';
-import { descriptorOf } from '../../platform/unix-socket.js';
+import { CsError } from '../../base/errors.js';
+import { processId } from '../../platform/namespaces.js';
+import { readNow } from '../../platform/unix-socket.js';
 import { ClientConnection } from '../../protocol/client-connection.js';
 import type { Wire } from '../../protocol/client-connection.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../../protocol/client-message.js';
@@ -44,7 +43,6 @@ export class StreamWire implements Wire {
     address: string,
     { timeoutMs, background = false }: WireOptions,
   ) {
-    // With `onread` no input waits in Node's stream, so `pollEvents` cannot overtake any.
     const buffer = (readBuffer ??= new Uint8Array(64 * 1024));
     const callback = (length: number): boolean => {
       this.received(buffer.slice(0, length));
@@ -55,7 +53,7 @@ export class StreamWire implements Wire {
     this.socket.on('error', (error: NodeJS.ErrnoException) =>
       error.syscall === 'connect' ? this.fail(error) : this.hungUp(),
     );
-    this.socket.on('end', () => this.hungUp());
+    for (const event of ['end', 'close']) this.socket.on(event, () => this.hungUp());
     const late = `the daemon at ${path} did not answer within ${timeoutMs} ms; see its log`;
     this.timer = setTimeout(() => this.fail(new CsError('ERR_TIMEOUT', late)), timeoutMs);
     if (background) for (const handle of [this.socket, this.timer]) handle.unref();
@@ -72,7 +70,7 @@ export class StreamWire implements Wire {
   open(service: string): Promise<ServiceConnection> {
     this.connection = new ClientConnection(service);
     this.connection.isStream = true;
-    const request = Open.encode({ service, pid: process.pid, pidNamespace: namespaceId('pid') });
+    const request = Open.encode({ service, pid: process.pid, processId: processId('self') });
     if (!this.isClosed) this.socket.write(encodeFrame(FrameKind.OPEN, [request]));
     return this.opened.promise;
   }
@@ -95,11 +93,10 @@ export class StreamWire implements Wire {
   pollEvents(): void {
     this.handleFrames();
     for (let reads = 0; reads < POLL_READS && !this.isClosed && !this.isPaused; reads++) {
-      // The descriptor does not block, so this throws if nothing has arrived.
-      const length = attempt(() => readSync(descriptorOf(this.socket), readBuffer!));
-      if (length === undefined) return;
-      if (length === 0) return this.hungUp();
-      this.received(readBuffer!.slice(0, length));
+      const chunk = readNow(this.socket);
+      if (chunk === undefined) return;
+      if (chunk.length === 0) return this.hungUp();
+      this.received(chunk);
     }
   }
 

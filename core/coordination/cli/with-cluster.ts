@@ -1,6 +1,6 @@
 import { ClusterError, connect } from '../client/index.js';
 import type { Cluster } from '../client/index.js';
-import { CommandError, explained, socketOf, timeoutOf } from '../../command/context.js';
+import { CommandError, explained, timeoutOf } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 
@@ -12,7 +12,13 @@ export async function withCluster<T>(
 ): Promise<T> {
   let cluster: Cluster | undefined;
   try {
-    cluster = await connect({ path: socketOf(choice), timeoutMs: timeoutOf(choice), name });
+    const { socket: path, instance } = choice;
+    cluster = await connect({
+      ...(path && { path }),
+      ...(instance && { instance }),
+      timeoutMs: timeoutOf(choice),
+      name,
+    });
     return await work(cluster);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
@@ -23,7 +29,8 @@ export async function withCluster<T>(
         error.code,
       );
     }
-    const cause = explained(error.cause, choice, false);
+    const usesStream = choice.socket === undefined && Boolean(process.env['CHORALE_STREAM']);
+    const cause = usesStream ? undefined : explained(error.cause, choice, false);
     throw cause instanceof CommandError ? cause : new CommandError(CommandExit.NO_DAEMON, error.message, error.code);
   } finally {
     await cluster?.close();

@@ -1,6 +1,6 @@
 import type { MessagePort } from 'node:worker_threads';
 import { concat } from '../../base/bytes.js';
-import { CsError } from '../../base/errors.js';
+import { CsError, adviceOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { ClientChannel, ClientGate, ClientPort } from '../../host/client-hub.js';
 import { ClientBacklog } from '../../host/queues/client-backlog.js';
@@ -93,11 +93,11 @@ export class PortChannel implements ClientChannel {
     this.offer();
   }
 
-  end({ code, spec, message }: CsError): void {
+  end(reason: CsError): void {
     this.windowBytes = LAST_WINDOW_BYTES;
     this.backlog.events.flush(this.buffer);
     this.requests.length = 0;
-    this.queue({ kind: 'ended', code, advice: message.slice(`${spec}: `.length) });
+    this.queue({ kind: 'ended', code: reason.code, advice: adviceOf(reason) });
     this.isEnded = true;
   }
 

@@ -1,17 +1,18 @@
 import type { Socket } from 'node:net';
 import { viewOf } from '../../base/bytes.js';
-import { CsError } from '../../base/errors.js';
+import { CsError, adviceOf } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import type { ClientChannel, ClientPort, Credentials } from '../../host/client-hub.js';
-import { hasExited, isSameProcess } from '../../platform/namespaces.js';
+import { hasExited, processId } from '../../platform/namespaces.js';
+import { readNow, withReader } from '../../platform/unix-socket.js';
 import { EXPECTED, FrameKind, FrameReader, encodeFrame } from '../../protocol/stream.js';
 import { End, Open } from '../../protocol/stream.proto.js';
 import { Output } from './output.js';
 
 /** The requests that a client gets in one round. */
 const REQUESTS_AT_ONCE = 50;
-/** The socket is not read while this much input waits. */
-const INPUT_BYTES = 64 * 1024;
+/** Node.js reads all sockets that are ready in one turn. It therefore reads only this much of each, and the rounds read the rest. */
+const firstBytes = new Uint8Array(1024);
 /** A client's requests wait while this much output does. The window of a session keeps its client below that. */
 const OUTPUT_BYTES = 2 * 1024 * 1024;
 const MAX_OUTPUT_BYTES = 8 * 1024 * 1024;
@@ -31,6 +32,7 @@ export interface StreamHost {
 
 /** The server's side of one client's stream to one service. It never blocks on the client. */
 export class StreamConnection implements ClientChannel {
+  readonly socket: Socket;
   private service: string | undefined;
   private port: ClientPort | undefined;
   private readonly input = new FrameReader();
@@ -40,21 +42,25 @@ export class StreamConnection implements ClientChannel {
   private awaits: 'node' | 'output' | undefined;
   /** The client's process, if this one can watch it and no proxy is in between. */
   private watchedPid: number | undefined;
+  /** Node.js does not read the socket at present. */
+  private isPaused = false;
   private isEnded = false;
   private isHungUp = false;
 
   constructor(
     private readonly host: StreamHost,
-    private readonly socket: Socket,
+    accepted: Socket,
     readonly credentials: Credentials,
   ) {
+    const callback = (length: number): boolean => {
+      this.input.push(firstBytes.slice(0, length));
+      this.isPaused = this.input.unread >= firstBytes.length;
+      host.due(this);
+      return !this.isPaused;
+    };
+    const socket = (this.socket = withReader(accepted, { buffer: firstBytes, callback }));
     this.output = new Output(socket, () => {
       if (this.awaits === 'output') host.due(this);
-    });
-    socket.on('data', (chunk) => {
-      this.input.push(chunk);
-      if (this.input.unread >= INPUT_BYTES) socket.pause();
-      host.due(this);
     });
     const hungUp = (): void => {
       this.isHungUp = true;
@@ -119,7 +125,7 @@ export class StreamConnection implements ClientChannel {
       this.awaits = this.output.bytes >= OUTPUT_BYTES && !this.isHungUp ? 'output' : undefined;
       if (this.awaits !== undefined) return;
       const body = this.held ?? this.nextBody();
-      if (body === undefined) return this.inputHandled();
+      if (body === undefined) return this.readMore();
       if (this.port === undefined) this.open(body);
       else this.offer(body);
     }
@@ -135,11 +141,19 @@ export class StreamConnection implements ClientChannel {
     }
   }
 
-  /** The end of a stream does not show that its program has stopped: a proxy may have failed, and the program may still use its locks. */
-  private inputHandled(): void {
+  private readMore(): void {
     if (this.isEnded) return;
-    if (this.isHungUp) this.close(this.watchedPid === undefined || !hasExited(this.watchedPid));
-    else this.socket.resume();
+    const chunk = this.isPaused ? readNow(this.socket) : undefined;
+    if (chunk !== undefined && chunk.length > 0) {
+      this.input.push(chunk);
+      this.host.due(this);
+    } else if (this.isHungUp) {
+      // The end of a stream does not show that its program has stopped: a proxy may have failed, while the program uses its locks.
+      this.close(this.watchedPid === undefined || !hasExited(this.watchedPid));
+    } else if (this.isPaused) {
+      this.isPaused = false;
+      this.socket.resume();
+    }
   }
 
   private open(body: Uint8Array): void {
@@ -157,7 +171,7 @@ export class StreamConnection implements ClientChannel {
       return this.refuse(error);
     }
     const pid = this.credentials.pid || request.pid;
-    if (isSameProcess(pid, request.pidNamespace, request.pid)) this.watchedPid = pid;
+    if (request.processId !== '' && request.processId === processId(pid)) this.watchedPid = pid;
     this.send(FrameKind.OPENED, []);
   }
 
@@ -178,10 +192,10 @@ export class StreamConnection implements ClientChannel {
     }
   }
 
-  private finish({ code, spec, message }: CsError, fault?: CsError): void {
+  private finish(reason: CsError, fault?: CsError): void {
     if (this.isEnded) return;
     this.isEnded = true;
-    this.output.write(encodeFrame(FrameKind.END, [End.encode({ code, reason: message.slice(`${spec}: `.length) })]));
+    this.output.write(encodeFrame(FrameKind.END, [End.encode({ code: reason.code, reason: adviceOf(reason) })]));
     this.output.end();
     this.host.ended(this, fault);
     this.host.due(this);

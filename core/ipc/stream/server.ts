@@ -6,7 +6,7 @@ import type { Logger, Severity } from '../../base/logger.js';
 import { printable } from '../../base/printable.js';
 import type { ClientGate, ClientPort, Credentials } from '../../host/client-hub.js';
 import { TURN_MS } from '../../host/turns/budget.js';
-import { namespaceId, sharedMemoryId } from '../../platform/namespaces.js';
+import { networkId, sharedMemoryId } from '../../platform/namespaces.js';
 import { descriptorOf } from '../../platform/unix-socket.js';
 import { Greeting } from '../../protocol/stream.proto.js';
 import type { Open } from '../../protocol/stream.proto.js';
@@ -23,7 +23,7 @@ export const STREAM_LIMITS = {
   lingerMs: 1000,
 };
 
-/** The facts about its clients that only a daemon with the addon has. */
+/** The identification and admission of clients, which need the addon. */
 export interface StreamAccess {
   /** The kernel's record of the peer of a socket. */
   identify(descriptor: number): Credentials | undefined;
@@ -43,9 +43,9 @@ export interface StreamServerOptions {
 export class StreamServer implements StreamHost {
   handling = false;
   private readonly limits: typeof STREAM_LIMITS;
-  private readonly server = createServer({ allowHalfOpen: true }, (socket) => this.accept(socket));
+  private readonly server = createServer({ pauseOnConnect: true }, (socket) => this.accept(socket));
   private readonly greeting: Uint8Array;
-  private readonly sockets = new Map<StreamConnection, Socket>();
+  private readonly connections = new Set<StreamConnection>();
   /** With their time limits, the oldest first. */
   private readonly pending = new Map<StreamConnection, NodeJS.Timeout>();
   /** The admitted connections, by user. */
@@ -57,7 +57,7 @@ export class StreamServer implements StreamHost {
   constructor(private readonly options: StreamServerOptions) {
     this.limits = { ...STREAM_LIMITS, ...options.limits };
     const sharedMemory = options.access === undefined ? '' : sharedMemoryId();
-    this.greeting = Greeting.encode({ network: namespaceId('net'), sharedMemory });
+    this.greeting = Greeting.encode({ network: networkId(), sharedMemory });
   }
 
   /** Rejects with an Error that has the cause. */
@@ -71,7 +71,7 @@ export class StreamServer implements StreamHost {
   /** Disconnects all clients, and removes the socket file. */
   close(): void {
     this.server.close();
-    for (const connection of this.sockets.keys()) connection.close();
+    for (const connection of this.connections) connection.close();
     clearImmediate(this.nextRound);
   }
 
@@ -79,7 +79,7 @@ export class StreamServer implements StreamHost {
     const { gate, access } = this.options;
     const { credentials } = connection;
     const { uid } = credentials;
-    const descriptor = descriptorOf(this.sockets.get(connection)!);
+    const descriptor = descriptorOf(connection.socket);
     const admitted = access?.admit(service, credentials, descriptor) ?? { ...credentials, pid };
     const others = this.admitted.get(uid) ?? new Set();
     if (others.size >= this.limits.connectionsOfUser) {
@@ -93,7 +93,7 @@ export class StreamServer implements StreamHost {
   }
 
   due(connection: StreamConnection): void {
-    if (!this.sockets.has(connection)) return;
+    if (!this.connections.has(connection)) return;
     this.ready.add(connection);
     this.nextRound ??= setImmediate(this.round);
   }
@@ -111,7 +111,7 @@ export class StreamServer implements StreamHost {
     const others = this.admitted.get(uid);
     if (others?.delete(connection) === true && others.size === 0) this.admitted.delete(uid);
     this.stopTimer(connection);
-    this.sockets.delete(connection);
+    this.connections.delete(connection);
     this.ready.delete(connection);
   }
 
@@ -125,7 +125,7 @@ export class StreamServer implements StreamHost {
       oldest.close();
     }
     const connection = new StreamConnection(this, socket, credentials);
-    this.sockets.set(connection, socket);
+    this.connections.add(connection);
     this.startTimer(connection, handshakeMs, () =>
       connection.refuse(new CsError('ERR_TIMEOUT', `the client has named no service within ${handshakeMs} ms`)),
     );

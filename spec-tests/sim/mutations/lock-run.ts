@@ -49,12 +49,12 @@ class LockRun extends ClusterRun {
   private readonly jobs: JobRecord[] = [];
   private readonly stop = new AbortController();
 
-  constructor(seed: number) {
+  constructor(seed: number, satelliteId?: number) {
     super();
     this.random = new Random(seed, 'locks');
     this.nodeIds = seed % 5 === 0 ? [1, 2, 3, 4, 5] : [1, 2, 3];
     this.cluster = new SimulatedCluster({ nodes: this.nodeIds, seed, parameters: MODES[seed % MODES.length]! });
-    this.satellite = new SatelliteProgram(this.cluster, 1);
+    this.satellite = new SatelliteProgram(this.cluster, 1, satelliteId);
     setMaxListeners(0, this.stop.signal);
   }
 
@@ -279,4 +279,9 @@ class LockRun extends ClusterRun {
 
 export function runLocks(seed: number): Promise<ServiceRunResult> {
   return new LockRun(seed).play(PROGRESS);
+}
+
+/** The same with a program on a stream socket in the place of the satellite. */
+export function runStreamLocks(seed: number): Promise<ServiceRunResult> {
+  return new LockRun(seed, 0).play(PROGRESS);
 }

@@ -61,6 +61,7 @@ export interface Mutation {
     | 'defined'
     | 'handlers'
     | 'locks'
+    | 'stream locks'
     | 'programs'
     | 'procedures'
     | 'deadlines'

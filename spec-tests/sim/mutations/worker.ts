@@ -77,6 +77,7 @@ const SCENARIOS: Record<
   procedures: async (seed, { fault }) =>
     (await import('../../procedures/simulated/known-faults.js')).runKnownFault(fault!, seed),
   locks: async (seed) => (await import('./lock-run.js')).runLocks(seed),
+  'stream locks': async (seed) => (await import('./lock-run.js')).runStreamLocks(seed),
   satellites: async (seed) => (await import('./satellite-run.js')).runSatellites(seed),
   events: async (seed) => (await import('./event-run.js')).runEvents(seed),
   'ring-vote': async (seed) => (await import('./ring-vote-run.js')).runRingVote(seed),
