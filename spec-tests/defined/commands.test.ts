@@ -2,6 +2,7 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { freePort } from '../../core/platform/free-port.js';
 import { CHORALE, TestCluster, run } from '../cli/processes.js';
 import type { TestDaemon } from '../cli/processes.js';
 import { SATELLITE, configureSatellite, socketIn, startSatellite } from '../coordination/satellite-daemon.js';
@@ -12,6 +13,7 @@ const BUILT = new URL('../../dist/spec-tests/defined/seats.js', import.meta.url)
 describe('chorale service call, keys and timers', () => {
   let cluster: TestCluster;
   let daemon: TestDaemon;
+  let port: number;
   const service = (...args: string[]) => cluster.command(1, 'service', ...args);
   const output = async (...args: string[]): Promise<string> => {
     const { code, stdout, stderr } = await service(...args);
@@ -22,6 +24,8 @@ describe('chorale service call, keys and timers', () => {
   before(async () => {
     cluster = await TestCluster.make({ quorum: ['provider: corosync_votequorum'] });
     appendFileSync(cluster.configFile(1), `service {\nname: ${BUILT}\nhall: north\n}\n`);
+    port = await freePort(['127.0.0.1']);
+    appendFileSync(cluster.configFile(1), `system {\nhttp: 127.0.0.1:${port}\n}\n`);
     await configureSatellite(cluster, [1]);
     daemon = (await cluster.formed())[0]!;
   });
@@ -71,6 +75,21 @@ describe('chorale service call, keys and timers', () => {
       expect(stderr).to.match(text);
       expect([code, stdout], args.join(' ')).to.deep.equal([exitCode, '']);
     }
+  });
+
+  it('reads an argument from standard input, and exits with 6 if the outcome is unknown', async () => {
+    const get = ['-i', 'n1', 'service', 'call', 'seats', 'get', '-', '--json'];
+    expect((await run(CHORALE, get, cluster.env, '"A7"')).stdout).to.equal('{"result":{"held":true}}\n');
+    const { code, stderr } = await service('call', 'seats', 'block', '6000', '--timeout', '4', '--json');
+    expect(stderr).to.include('OUTCOME_UNKNOWN');
+    expect(code).to.equal(6);
+  });
+
+  it('exports the counts of the operations', async () => {
+    const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+    const labels = '{service="seats",kind="change",operation="hold"}';
+    expect(text).to.include(`chorale_seats_operation_calls_total${labels} 4\n`);
+    expect(text).to.include(`chorale_seats_operation_errors_total${labels} 3\n`);
   });
 
   it('logs the last lines of a thread that ends, and its console', async () => {

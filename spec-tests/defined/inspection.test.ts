@@ -24,7 +24,7 @@ describe('the inspection of a defined service', () => {
     simulated = new SimulatedCluster({ nodes, plugins: () => [seats], log, ...options });
     simulated.start();
     await simulated.formed(...nodes);
-    cluster = await done(connect(simulated.program(nodes.at(-1)!)));
+    cluster = await done(connect(simulated.program(nodes.at(-1)!), { timeoutMs: Infinity }));
   }
 
   async function pages(range: Partial<ContentsRange>): Promise<string[][]> {
@@ -35,7 +35,7 @@ describe('the inspection of a defined service', () => {
     return found;
   }
 
-  /** The sum of a metric's series for one operation on node 1. */
+  /** The calls, errors and seconds of one operation on node 1. */
   function measured(operation: string): number[] {
     const { plugin, engine } = simulated.node(1).host.service('seats')!;
     return plugin.monitoring!.metrics!.flatMap((metric) =>
@@ -68,7 +68,7 @@ describe('the inspection of a defined service', () => {
     await done(Promise.allSettled([client().hold('A7'), client().hold('A7'), cluster.call('seats', 'hold', [7])]));
     expect(measured('hold')).to.deep.equal([3, 2, 0.06]);
     await rejects(done(client().hold('loop')), { code: 'HANDLER_FAILED' });
-    expect(measured('hold').map(Math.round)).to.deep.equal([4, 3, 5]);
+    expect(measured('hold').map(Math.round)).to.deep.equal([4, 3, 20]);
     await done(Promise.allSettled([client().get('A7'), client().spoil(), cluster.call('seats', 'other')]));
     await simulated.run(1000);
     expect(['get', 'fail', 'other'].map(measured)).to.deep.equal([[1, 0, 0.02], [1, 1, 0.02], []]);

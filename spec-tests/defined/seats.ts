@@ -6,7 +6,7 @@ const text = (value: unknown) => (typeof value === 'string' ? { value } : { issu
 export default defineService({
   name: 'seats',
   id: 56,
-  limits: { timerAttempts: 1, timeoutMs: 5000 },
+  limits: { timerAttempts: 1, timeoutMs: 20_000 },
   validate: { hold: [{ '~standard': { validate: text } }] },
   changes: {
     hold({ state, timers, log }, seat: string) {
@@ -30,6 +30,7 @@ export default defineService({
       // eslint-disable-next-line chorale/no-lost-output -- the lines must arrive nevertheless
       process.exit(1);
     },
+    block: (_, ms: number) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
     changer: ({ caller }) => [caller.nodeId, caller.uid ?? 'unknown'],
   },
   timers: {
