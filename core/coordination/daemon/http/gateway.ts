@@ -103,7 +103,7 @@ export class Gateway {
     try {
       return node.connect(service, credentials);
     } catch (error) {
-      // The hub's message lists the services of other applications.
+      // The hub's message names no remedy.
       throw (error as CsError).code === CsErrorCode.ERR_NOT_SUPPORTED ? serviceError(service, error) : error;
     }
   }
