@@ -6,6 +6,7 @@ import type { Lines } from '../cli/lines.js';
 import { needsLab } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
 import type { Application } from './application.js';
+import { CALL_COUNT, callsOn, having } from './calls.js';
 import { CHORALE, Host, PROJECT, ROOT } from './host.js';
 import type { Remote } from './host.js';
 import { CALL_RIGHTS, REQUEST_RIGHTS } from './rights.js';
@@ -21,59 +22,6 @@ access {\nuid: ${SHOP.uid} ${OPERATOR.uid}\nservices: coordination counter cpg c
 access {\ngid: 61100\nservices: coordination cpg\nwrite: bank/\n}
 access {\nuid: ${BANK.uid}\nservices: cfg votequorum cmap cman\nread: *\nwrite: totem. shop/\n}\n`;
 const COMMON = 'logging {\nto_stderr: yes\nto_syslog: no\n}\n';
-
-/** Every call of `connect()` and CPG on a name below the prefix. */
-async function callsOn(
-  { cluster: connect, cpg, outcome }: Application,
-  prefix: string,
-): Promise<Record<string, string>> {
-  const cluster = await connect();
-  const { map } = cluster;
-  const name = `${prefix}name`;
-  const queue = cluster.queue(name);
-  const first = async (items: AsyncIterable<unknown>, cause?: () => unknown): Promise<void> => {
-    const iterator = items[Symbol.asyncIterator]();
-    await Promise.all([iterator.next(), cause?.()]);
-    await iterator.return!();
-  };
-  const group = await cpg();
-  const calls: Record<string, () => unknown> = {
-    set: () => map.set(name, 'changed'),
-    'set a large value': () => map.set(`${prefix}large`, new Uint8Array(700_000)),
-    'bind to the session': () => map.set(`${prefix}bound`, 1, { session: true }),
-    delete: () => map.delete(`${prefix}large`),
-    get: () => map.get(name),
-    list: () => map.list(prefix),
-    watch: () => first(map.watch(name)),
-    lock: async () => (await cluster.lock(name, { timeoutMs: 0 })).release(),
-    lead: () => cluster.lead(name, { timeoutMs: 0 }, () => undefined),
-    leader: () => cluster.leader(name).get(),
-    locks: () => cluster.locks({ prefix }),
-    add: () => queue.add(1),
-    take: () => first(queue.take()),
-    stats: () => queue.stats(),
-    failed: () => queue.failed(),
-    retry: () => queue.retry('all'),
-    drop: () => queue.drop('all'),
-    clear: () => queue.clear(),
-    publish: () => cluster.topic(name).publish(1),
-    subscribe: async () => {
-      const subscription = cluster.topic(name).subscribe();
-      await subscription.ready;
-      await subscription.return!();
-    },
-    'group members': () => group.members(name),
-    join: () => group.join(name),
-  };
-  const outcomes: Record<string, string> = {};
-  for (const [call, run] of Object.entries(calls))
-    outcomes[call] = (await outcome(run)).replace('CS_ERR_ACCESS', 'ACCESS_DENIED');
-  group.close();
-  return outcomes;
-}
-
-const having = (outcomes: Record<string, string>, wanted: string): string[] =>
-  Object.keys(outcomes).filter((call) => outcomes[call] === wanted);
 
 describe('access sections, with daemons and real users', function () {
   needsLab(this);
@@ -118,8 +66,8 @@ satellite {\nnodeid: 1001\nname: web\nkeyfile: ${file('keys/satellite-1001.key')
       let shop: Remote;
       let bank: Remote;
       before(() => {
-        shop = host.application(SHOP, instance, process.env['CLIENT_CHECKOUT']);
-        bank = host.application(BANK, instance, process.env['CLIENT_CHECKOUT']);
+        shop = host.application(SHOP, instance);
+        bank = host.application(BANK, instance);
       });
 
       it("keep two applications from each other's names", async () => {
@@ -128,10 +76,10 @@ satellite {\nnodeid: 1001\nname: web\nkeyfile: ${file('keys/satellite-1001.key')
           [bank, 'bank/', 'shop/'],
         ] as const) {
           const allowed = await application(callsOn, own);
-          expect(having(allowed, 'done'), JSON.stringify(allowed)).to.have.length(22);
+          expect(having(allowed, 'done'), JSON.stringify(allowed)).to.have.length(CALL_COUNT);
           await host.chorale('map', 'set', `${other}name`, 'secret');
           const denied = await application(callsOn, other);
-          expect(having(denied, 'ACCESS_DENIED'), JSON.stringify(denied)).to.have.length(22);
+          expect(having(denied, 'ACCESS_DENIED'), JSON.stringify(denied)).to.have.length(CALL_COUNT);
           expect(await host.chorale('map', 'get', `${other}name`)).to.include('secret');
         }
         await logs.get(undefined)!.find(/A call of uid 61001, pid \d+.* is denied .* may not write "bank\/name"/);

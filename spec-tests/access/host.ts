@@ -11,7 +11,6 @@ import type { Application } from './application.js';
 
 export const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 export const CHORALE = [process.execPath, join(PROJECT, 'dist/core/cli/chorale.js')];
-const CHORALED = [process.execPath, join(PROJECT, 'dist/core/cli/choraled.js')];
 
 export interface User {
   readonly uid: number;
@@ -72,8 +71,8 @@ export class Host {
     return text;
   }
 
-  async daemon(file: string, user = ROOT): Promise<Lines> {
-    const { err } = this.start(user, [...CHORALED, '-f', '-c', file]);
+  async daemon(file: string, checkout = PROJECT): Promise<Lines> {
+    const { err } = this.start(ROOT, [process.execPath, join(checkout, 'dist/core/cli/choraled.js'), '-f', '-c', file]);
     await err.find(/This node is within the primary component/);
     return err;
   }

@@ -55,6 +55,7 @@ class AccessRun extends ClusterRun {
     const bank = await cluster.settled(connect(programOf(cluster, 2, BANK), { timeoutMs: 60_000 }));
     await this.takeOver(bank);
     await this.sendFragments();
+    await this.loseFragment();
     await this.surviveFaults(bank);
     const operator = await cluster.settled(connect(cluster.program(1)));
     if ((await cluster.settled(operator.map.get('bank/raw'))).revision !== 0) this.violate(CONFINED, 'bank/raw is set');
@@ -110,13 +111,31 @@ class AccessRun extends ClusterRun {
     }
   }
 
+  /** The log loses a fragment, as at a membership change, and the client repeats that call as another. */
+  private async loseFragment(): Promise<void> {
+    const { cluster } = this;
+    const channel = this.rawChannel(1);
+    const send = (first: number, call: (typeof CALLS)[number]): Promise<void> => {
+      channel.send(Requests.changes, ChangeBatch.encode({ attachment: 1, acknowledged: 0, first, calls: [call] }));
+      return cluster.run(20);
+    };
+    this.attach(channel, 'loses', 1);
+    await cluster.run(100);
+    const engine = cluster.node(1).host.service('coordination')!.engine as { askFor?: () => boolean };
+    engine.askFor = () => true;
+    await send(1, CALLS[0]!);
+    delete engine.askFor;
+    await send(1, CALLS.at(-1)!);
+    await send(2, { ...CALLS[0]!, operation: MapOperations.transact.id, body: FOREIGN });
+  }
+
   private async surviveFaults(bank: Cluster): Promise<void> {
     const { cluster, random } = this;
     const large = new Uint8Array(300_000);
     const keys = ['bank/a', 'shop/b', 'bank/c', 'shop/d', 'bank/e'];
     const results = Promise.all(keys.map((key) => outcome(bank.map.set(key, large, { ifRevision: 0 }))));
     await cluster.run(random.below(150));
-    this.part([2]);
+    this.part([2 + random.below(2)]);
     await cluster.run(4000);
     cluster.partition();
     for (const [at, result] of (await cluster.settled(results)).entries()) {
