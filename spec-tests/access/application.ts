@@ -21,13 +21,18 @@ export interface Application {
   readonly kept: { lock?: Chorale.Lock; watch?: AsyncIterator<unknown> };
 }
 
-const { library, ...where } = JSON.parse(process.argv[2]!) as { library: string; instance?: string };
+const { library, stream, ...where } = JSON.parse(process.argv[2]!) as {
+  library: string;
+  instance?: string;
+  stream?: string;
+};
 const load = <T>(name: string): Promise<T> => import(`${library}/dist/core/${name}/index.js`) as Promise<T>;
 const codeOf = ({ code, spec }: { code: unknown; spec?: string }): string => spec ?? String(code);
 let cluster: Promise<Chorale.Cluster> | undefined;
 
 const application: Application = {
-  cluster: async () => (cluster ??= (await load<typeof Chorale>('coordination/client')).connect(where)),
+  cluster: async () =>
+    (cluster ??= (await load<typeof Chorale>('coordination/client')).connect(stream ? { stream } : where)),
   cpg: async () => (await load<typeof Cpg>('client/cpg')).openCpg(where),
   cmap: async () => (await load<typeof Cmap>('client/cmap')).openCmap(where),
   cfg: async () => (await load<typeof Cfg>('client/cfg')).openCfg(where),

@@ -58,16 +58,17 @@ satellite {\nnodeid: 1001\nname: web\nkeyfile: ${file('keys/satellite-1001.key')
   });
   after(() => host?.close());
 
-  for (const [where, instance] of [
-    ['a ring node', undefined],
-    ['a satellite', 'web'],
+  for (const [where, instance, stream] of [
+    ['a ring node', undefined, ''],
+    ["a ring node's stream socket", undefined, '/run/chorale-stream/choraled.stream'],
+    ['a satellite', 'web', ''],
   ] as const) {
     describe(`on ${where}`, () => {
       let shop: Remote;
       let bank: Remote;
       before(() => {
-        shop = host.application(SHOP, instance);
-        bank = host.application(BANK, instance);
+        shop = host.application(SHOP, instance, { stream });
+        bank = host.application(BANK, instance, { stream });
       });
 
       it("keep two applications from each other's names", async () => {

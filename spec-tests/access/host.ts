@@ -77,10 +77,10 @@ export class Host {
     return err;
   }
 
-  /** @param library the checkout whose client libraries it uses */
-  application(user: User, instance?: string, library = PROJECT): Remote {
+  /** `library` is the checkout whose clients it uses, and `stream` the socket for `connect()`. */
+  application(user: User, instance?: string, { library = PROJECT, stream = '' } = {}): Remote {
     const program = join(PROJECT, 'dist/spec-tests/access/application.js');
-    const { child, out } = this.start(user, [process.execPath, program, JSON.stringify({ library, instance })]);
+    const { child, out } = this.start(user, [process.execPath, program, JSON.stringify({ library, instance, stream })]);
     return async (work, argument) => {
       const from = out.all.length;
       child.stdin.write(`${JSON.stringify([work.toString(), argument])}\n`);

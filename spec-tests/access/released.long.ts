@@ -52,7 +52,7 @@ parents: 127.0.0.${parent}:${5410 + parent}\nprefer: yes\n}\n`;
 
   for (const instance of ['new', 'near']) {
     it(`confine the clients of that release, on the node "${instance}"`, async () => {
-      const shop = host.application(SHOP, instance, old);
+      const shop = host.application(SHOP, instance, { library: old });
       expect(having(await shop(callsOn, 'bank/'), 'ACCESS_DENIED')).to.have.length(CALL_COUNT);
       expect(having(await shop(callsOn, 'shop/'), 'done')).to.have.length(CALL_COUNT);
       const add = ({ cluster, counter, outcome }: Application) =>

@@ -1,7 +1,7 @@
 import { attempt, CsError } from '../../base/errors.js';
 import { includes } from '../../base/grant.js';
 import { rulesOf } from '../../host/client-hub.js';
-import type { ClientHub, ClientSession } from '../../host/client-hub.js';
+import type { ClientSession } from '../../host/client-hub.js';
 import { describeClient } from '../../host/request-rights.js';
 import { authorize } from '../../ipc/authorization.js';
 import type { AuthorizationRules } from '../../ipc/authorization.js';
@@ -29,26 +29,25 @@ export function accessRules(daemon: Composition): AuthorizationRules {
 /** Applies a reload to the clients that are connected. It follows `reloadPart` in a role's list. */
 export const accessPart = definePart('access', (daemon): Part => ({
   commitReload: () => {
-    const { hub } = daemon.node;
     const rules = accessRules(daemon);
-    const changes = [...hub.clients].flatMap((client) => changeOf(client, rules));
-    const closed = new Set(changes.flatMap(({ client, grant }) => (grant === undefined ? client : [])));
-    for (const { credentials, service } of [...hub.clients].filter(({ id }) => closed.has(id)))
-      daemon.log.log(
-        'notice',
-        `The client of ${service.name} with ${describeClient(credentials)} is disconnected: ${REVOKED}`,
-      );
+    const changes = [...daemon.node.hub.clients].flatMap((client) => changeOf(client, rules));
     if (changes.length > 0)
-      daemon.get(recorderPart).command('accessChanged', changes, () => changeAccess(hub, changes));
+      daemon.get(recorderPart).command('accessChanged', changes, () => changeAccess(daemon, changes));
   },
 }));
 
-export function changeAccess(hub: ClientHub, changes: Changes): void {
+export function changeAccess({ node: { hub }, log }: Composition, changes: Changes): void {
   const byId = new Map(changes.map(({ client, grant }) => [client, grant]));
   for (const client of [...hub.clients].filter(({ id }) => byId.has(id))) {
     const grant = byId.get(client.id);
-    if (grant === undefined) client.end(new CsError('ERR_ACCESS', REVOKED));
-    else client.extendGrant(grant);
+    if (grant !== undefined) client.extendGrant(grant);
+    else {
+      log.log(
+        'notice',
+        `The client of ${client.service.name} with ${describeClient(client)} is disconnected: ${REVOKED}`,
+      );
+      client.end(new CsError('ERR_ACCESS', REVOKED));
+    }
   }
 }
 

@@ -116,7 +116,7 @@ export class ReplayedDaemon {
       const plugin = specifier === undefined ? undefined : await this.import(specifier);
       this.replay.node.host.restart(service, plugin);
     },
-    accessChanged: (changes) => changeAccess(this.replay.node.hub, changes),
+    accessChanged: (changes) => changeAccess(this.daemon, changes),
     nextRead: ({ config, problem }) => this.readers.shift()?.(config, problem),
     reloadHere: () => cfgOf(this.daemon)!.reloadHere(() => undefined),
     reloadKey: (key) => {
