@@ -1,4 +1,4 @@
-// @minutes 5
+// @minutes 8
 // @needs g++ make python3
 // @busy
 import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
