@@ -1,5 +1,5 @@
-// @minutes 3
-// @needs root unshare setpriv ip
+// @minutes 7
+// @needs root unshare setpriv ip curl openssl
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chownSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
@@ -73,9 +73,14 @@ describe("the manual's first steps, from the tarball, in an empty folder, as an 
     expect(code, output).to.equal(0);
   }
 
-  for (const pages of [['README.md'], ['docs/programming/plugin-tutorial.md', 'docs/programming/services.md']]) {
+  const projects = [
+    ['README.md'],
+    ['docs/programming/plugin-tutorial.md', 'docs/programming/services.md'],
+    ['docs/programming/service-tutorial.md'],
+  ];
+  for (const [index, pages] of projects.entries()) {
     it(`runs ${pages.join(' and ')}`, async () => {
-      const folder = join(home, `project${pages.length}`);
+      const folder = join(home, `project${index}`);
       mkdirSync(folder);
       chownSync(folder, NOBODY, NOBODY);
       copyFileSync(join(home, tarball), join(folder, tarball));

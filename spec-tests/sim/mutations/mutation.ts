@@ -59,6 +59,7 @@ export interface Mutation {
     | 'access'
     | 'idempotency'
     | 'defined'
+    | 'deployment'
     | 'handlers'
     | 'locks'
     | 'stream locks'

@@ -66,6 +66,7 @@ const SCENARIOS: Record<
   authority: async (seed) => (await import('./authority-run.js')).runAuthority(seed),
   liveness: async (seed) => (await import('./authority-run.js')).runAuthority(seed, true),
   access: async (seed) => (await import('./access-run.js')).runAccess(seed),
+  deployment: async (seed) => (await import('./deployment-run.js')).runDeployment(seed),
   defined: async (seed) => (await import('./defined-run.js')).runDefined(seed),
   idempotency: async (seed) => (await import('./idempotency-run.js')).runIdempotency(seed),
   handlers: async (seed) => (await import('./handlers-run.js')).runHandlers(seed),

@@ -1,0 +1,66 @@
+import { mutationsOf } from '../mutation.js';
+import type { Mutation } from '../mutation.js';
+
+const mutation = mutationsOf('deployment', 'core', 'deployment', ['deployment: the deployed code serves']);
+const COORDINATOR = 'coordination/deployment/coordinator.ts';
+const STATE = 'coordination/deployment/state.ts';
+const LOADER = 'coordination/deployment/loader.ts';
+const UNCHANGED = ['deployment: a refused bundle'];
+const REMOVED = ['deployment: a removed state'];
+
+/** Bugs in the deployment of services (docs/programming/deploying.md). */
+export const deploymentMutations: readonly Mutation[] = [
+  mutation('commits-untried', 'every member tries a bundle', COORDINATOR, 'trying.length > 0', 'false', UNCHANGED),
+  mutation('accepts-lower-version', 'a state never goes back', LOADER, 'version >= needed', 'true', UNCHANGED),
+  mutation(
+    'returns-early',
+    'a deployment ends when it serves on all members',
+    COORDINATOR,
+    "states.every((state) => state === 'serving')",
+    'true',
+  ),
+  mutation(
+    'ignores-the-base',
+    'of two deployments at once, one is refused',
+    STATE,
+    '(this.services.get(name)?.revision ?? 0) !== base',
+    'false',
+  ),
+  mutation(
+    'drops-the-serving-code',
+    'the old version outlasts failed migrations',
+    COORDINATOR,
+    '(isSame || hasNeverServed)',
+    'isSame',
+  ),
+  mutation(
+    'waits-for-absent-nodes',
+    'an upgrade waits for no node that is down',
+    'coordination/defined/engine.ts',
+    'present.some(({ isDeployed }) => isDeployed)',
+    'false',
+  ),
+  mutation(
+    'reuses-a-removed-name',
+    'a name is free only when all nodes have deleted its state',
+    STATE,
+    'this.removals.set(name, this.listed);',
+    '',
+    REMOVED,
+  ),
+  mutation(
+    'refuses-clients-while-loading',
+    'clients wait for a service that is being loaded',
+    'replication/sessions/session-engine.ts',
+    ' && this[SESSIONS].delegate?.isDeployed !== true',
+    '',
+    ['deployment: a call', 'deployment: the deployed code serves'],
+  ),
+  mutation(
+    'omits-bundles-from-snapshots',
+    'a node that returns gets the code',
+    STATE,
+    '[{ bundle }, ...chunks]',
+    '[{ bundle }]',
+  ),
+];
