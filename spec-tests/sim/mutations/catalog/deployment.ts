@@ -16,8 +16,8 @@ export const deploymentMutations: readonly Mutation[] = [
     'returns-early',
     'a deployment ends when it serves on all members',
     COORDINATOR,
-    "states.every((state) => state === 'serving')",
-    'true',
+    'const nodes = engine.followers;',
+    'const nodes: number[] = [];',
   ),
   mutation(
     'ignores-the-base',
