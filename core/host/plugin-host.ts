@@ -36,6 +36,8 @@ export class PluginHost {
   /** A service was isolated, or removed during a state transfer, since the ring formed. The other nodes do not know yet. */
   private hasUnannouncedChange = false;
   private readonly sync: SharedPhase;
+  private readonly reserved = new Set<string>();
+  private defersReform = false;
   private readonly changeListeners: (() => void)[] = [];
 
   /** @param reformNeeded the ring must be re-formed with the same members: see `needsReform` */
@@ -70,9 +72,26 @@ export class PluginHost {
 
   /** @internal Refuses the clients of a service that is not loaded with `reason`, until it is loaded or the reason is undefined. */
   reserve(name: string, reason: CsError | undefined): void {
+    this.reserved[reason === undefined ? 'delete' : 'add'](name);
     if (reason === undefined) this.hub.unregister(new LocalService(name), new CsError('ERR_LIBRARY', 'it is removed'));
     else this.hub.fail(new LocalService(name), reason);
     for (const listener of this.changeListeners) listener();
+  }
+
+  /** @internal See `reserve`. */
+  isReserved(name: string): boolean {
+    return this.reserved.has(name);
+  }
+
+  /** @internal For services that are loaded over several turns: the ring is re-formed once, after the last batch. */
+  batch(work: () => void, isLast: boolean): void {
+    this.defersReform = true;
+    try {
+      work();
+    } finally {
+      this.defersReform = false;
+    }
+    if (isLast) this.reformNeeded();
   }
 
   /** Calls `listener` whenever a service is added or removed. */
@@ -127,7 +146,7 @@ export class PluginHost {
     for (const instance of made) this.add(instance);
     this.sort();
     for (const listener of this.changeListeners) listener();
-    if (this.started && made.length > 0) this.reformNeeded();
+    if (this.started && made.length > 0 && !this.defersReform) this.reformNeeded();
   }
 
   /**
@@ -283,7 +302,7 @@ export class PluginHost {
 
   private readonly announceChange = (): void => {
     this.hasUnannouncedChange = true;
-    this.reformNeeded();
+    if (!this.defersReform) this.reformNeeded();
   };
 
   /** Services cannot be exchanged while a message is delivered. */
@@ -341,6 +360,7 @@ export class PluginHost {
   private add(instance: PluginInstance): void {
     const { service } = instance;
     this.loaded.set(service.name, instance);
+    this.reserved.delete(service.name);
     if (this.started) service.state = 'waiting';
     this.node.router.attach(service);
     if (service.hasClients) this.hub.register(service);

@@ -50,6 +50,23 @@ describe('the deployment service', () => {
     expect(answers.find(({ service }) => service === DEPLOYMENTS)).to.deep.include({ catchingUp: [3] });
   });
 
+  it('reserves the names at once after a restart, and then loads all services with one more ring', async () => {
+    await start();
+    const names = [...'abcde'];
+    await settled(Promise.all(names.map((name) => rig.deploy(1, { ...FIRST, name }))));
+    rig.sim.crash(3);
+    await rig.sim.formed(1, 2);
+    rig.sim.disk(3).volume.latencyMs = 20;
+    rig.sim.start(3);
+    await rig.sim.run(1);
+    expect(names.filter((name) => rig.sim.node(3).host.isReserved(name))).to.deep.equal(names);
+    await rig.sim.until(() => rig.sim.node(1).members.length === 3, 'the join');
+    let rings = 0;
+    rig.sim.node(1).onConfiguration(({ kind }) => (rings += Number(kind === 'regular')));
+    await settled(rig.add(3, 'e'));
+    expect(rings).to.equal(1);
+  });
+
   it('refuses a rollback without a previous release, and changes without quorum', async () => {
     await start();
     await settled(rig.deploy(1, FIRST));

@@ -34,7 +34,8 @@ export function serviceError(service: string, thrown: unknown, hangsUp = false):
   const isMissing =
     code === CsErrorCode.ERR_NOT_SUPPORTED || isAbsentDaemon(thrown) || (hangsUp && code === CsErrorCode.ERR_LIBRARY);
   if (!isMissing) return connectError(thrown);
-  const remedy = 'load it with a "service" section, "chorale dev FILE" or the option "services" of startNode';
+  const remedy =
+    'run "chorale service deploy FILE", or load it with a "service" section, "chorale dev FILE" or the option "services" of startNode';
   return new ClusterError('NOT_SUPPORTED', `the node does not serve "${service}": ${remedy}, or see "chorale status"`);
 }
 

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { compileFunction } from 'node:vm';
@@ -25,10 +26,20 @@ export async function bundleService(named: string): Promise<Bundle> {
     throw failed(`${named} cannot be read: ${messageOf(error)}`);
   });
   const esbuild = findEsbuild(file);
-  if (esbuild !== undefined) return build(esbuild, file);
+  return esbuild === undefined ? withoutBundler(file, text) : build(esbuild, file);
+}
+
+/** For a JavaScript file that imports only Chorale and Node.js. A node refuses any other import. */
+export function withoutBundler(file: string, text: string): Bundle {
   if (!/\.[cm]?js$/.test(file))
-    throw failed(`${named} has to be compiled, which needs esbuild: run "npm install esbuild"`);
+    throw failed(`${file} has to be compiled, which needs esbuild: run "npm install esbuild"`);
   const isCommonJs = !file.endsWith('.mjs') && attempt(() => compileFunction(text)) !== undefined;
+  if (!isCommonJs) {
+    // Only this check gives the line of a module's syntax error.
+    const check = spawnSync(process.execPath, ['--input-type=module', '--check'], { input: text, encoding: 'utf8' });
+    const [, line, error] = /^\[stdin\]:(\d+)$[^]*^(SyntaxError: .*)/m.exec(check.stderr ?? '') ?? [];
+    if (error !== undefined) throw failed(`${file}:${line}: ${error}`);
+  }
   // The lines keep their numbers.
   const code = isCommonJs
     ? `${REQUIRE} const module = { exports: {} }; (function (exports) { ${text.replace(/^#!/, '//')}\n}).call(module.exports, module.exports); export default module.exports;`
@@ -45,6 +56,8 @@ async function build(esbuild: typeof Esbuild, file: string): Promise<Bundle> {
       ...{ platform: 'node', format: 'esm', target: 'node20', logLevel: 'silent' },
       // A node supplies its own copy.
       external: ['chorale', 'chorale/*'],
+      // Errors then name the lines of the sources.
+      ...{ sourcemap: 'inline', sourcesContent: false },
       banner: { js: REQUIRE },
     });
     const inputs = Object.keys(metafile.inputs).map((input) => resolve(directory, input));

@@ -80,7 +80,7 @@ export class Coordinator {
     for (const job of this.jobs.values()) {
       // The other members load this service only when they see it on this node.
       if (standing.state === 'unavailable' && standing.reason !== 'too-few-members') this.fail(job, standing.text);
-      else if (!isCurrent) job.progress.waiting = standing.text || 'the ring is forming';
+      else if (!isCurrent) job.progress.waiting = `the stored deployments (${standing.text || 'the ring is forming'})`;
       else if (job.step === 'switching') this.followSwitch(job);
       else if (job.step === 'trying') this.followTrial(job);
       else if (job.step !== 'queued') job.progress.waiting = 'the disks of the members';

@@ -119,6 +119,10 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
     this.timer.start(0);
   }
 
+  start(): void {
+    this.wake();
+  }
+
   configurationChanged({ kind, members }: Configuration): void {
     this.members = members;
     for (const node of this.reports.keys()) if (!members.includes(node)) this.reports.delete(node);

@@ -2,6 +2,7 @@ import { CsError, messageOf } from '../../base/errors.js';
 import { rethrowViolation } from '../../base/invariant.js';
 import { SHARED_SERVICE_ID } from '../../base/service-table.js';
 import type { HostedService } from '../../host/hosted-service.js';
+import { SERVICE_NAME } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { PluginHost } from '../../host/plugin-host.js';
 import { describeRelease } from '../../protocol/deployment.js';
@@ -19,6 +20,7 @@ import type { Deployment } from './state.js';
 const STEPS_PER_TURN = 4;
 /** The interval at which a deletion that has failed is tried again. */
 const RETRY_MS = 10_000;
+const NAMES_KEY = 'names';
 
 /** Loads, replaces and removes this node's services, as the stored deployments say. */
 export class Loader {
@@ -32,6 +34,9 @@ export class Loader {
   private readonly deleting = new Set<string>();
   private readonly announced = new Set<string>();
   private readonly failedDeletions = new Map<string, { readonly problem: string; readonly at: number }>();
+  /** The names of the last current state. They are stored apart, because the log takes a while to read. */
+  private names: readonly string[] | undefined;
+  private hadMore = false;
 
   constructor(
     private readonly engine: DeploymentEngine,
@@ -43,9 +48,12 @@ export class Loader {
     const { current, isCurrent } = this.engine;
     // An outdated state may have a service that was removed since, whose files must not meet those of a new one.
     const steps = isCurrent ? this.steps() : [];
-    for (const step of steps.slice(0, STEPS_PER_TURN)) step();
+    const hasMore = steps.length > STEPS_PER_TURN;
+    if (steps.length > 0 || this.hadMore)
+      this.host.batch(() => steps.slice(0, STEPS_PER_TURN).forEach((step) => step()), !hasMore);
+    this.hadMore = hasMore;
     this.reserveNames();
-    if (steps.length > STEPS_PER_TURN) return true;
+    if (hasMore) return true;
     if (isCurrent) for (const name of current.removals.keys()) this.deleteState(name);
     return false;
   }
@@ -62,7 +70,9 @@ export class Loader {
   }
 
   get warnings(): string[] {
-    const failures = [...this.reserved].filter(([, problem]) => problem !== '');
+    const { services } = this.engine.current;
+    const problems = Array.from(services, ([name, deployment]) => [name, this.problemOf(name, deployment)] as const);
+    const failures = problems.filter(([, problem]) => problem !== undefined);
     return [
       ...failures.map(
         ([name, problem]) => `the deployed service ${name} does not run on this node, because ${problem}`,
@@ -151,22 +161,39 @@ export class Loader {
   private reserveNames(): void {
     const { host, reserved } = this;
     const { current, context } = this.engine;
+    const names = this.deployedNames();
     for (const name of reserved.keys()) {
-      if (current.services.has(name)) continue;
+      if (names.has(name)) continue;
       reserved.delete(name);
       if (host.service(name) === undefined) host.reserve(name, undefined);
     }
-    for (const [name, deployment] of current.services) {
-      const problem = this.problemOf(name, deployment) ?? '';
+    for (const name of names) {
+      const deployment = current.services.get(name);
+      const problem = (deployment && this.problemOf(name, deployment)) ?? '';
       if (host.service(name) !== undefined || reserved.get(name) === problem) continue;
       reserved.set(name, problem);
       const text = `The deployed service ${name} does not run on node ${context.nodeId}`;
       if (problem !== '') context.log.log('error', `${text}, because ${problem}`);
       host.reserve(
         name,
-        new CsError(problem === '' ? 'ERR_TRY_AGAIN' : 'ERR_LIBRARY', `${text}: see "chorale status"`),
+        new CsError(problem === '' ? 'ERR_TRY_AGAIN' : 'ERR_NOT_SUPPORTED', `${text}: see "chorale status"`),
       );
     }
+  }
+
+  /** Until the state is current, they may include removed ones. */
+  private deployedNames(): ReadonlySet<string> {
+    const { current, context, isCurrent } = this.engine;
+    const names = [...current.services.keys()];
+    this.names ??= new TextDecoder()
+      .decode(context.store.load(NAMES_KEY))
+      .split('\n')
+      .filter((name) => SERVICE_NAME.test(name));
+    if (isCurrent && names.join() !== this.names.join()) {
+      this.names = names;
+      context.store.save(NAMES_KEY, new TextEncoder().encode(names.map((name) => `${name}\n`).join('')));
+    }
+    return new Set([...names, ...this.names]);
   }
 
   private reportOf(name: string, deployment: Deployment): ServiceReport | undefined {

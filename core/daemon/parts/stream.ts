@@ -45,7 +45,9 @@ function accessOf(daemon: Composition, native: NativeAddon): StreamAccess {
   const [rules, limit] = [accessRules(daemon), descriptorLimit()];
   // The other services trust a client's pid, or control the host.
   const hasSessions = (service: string): boolean =>
-    TUNNELLED_SESSIONS.includes(service) || SESSIONS in (host.service(service)?.engine ?? {});
+    TUNNELLED_SESSIONS.includes(service) ||
+    host.isReserved(service) ||
+    SESSIONS in (host.service(service)?.engine ?? {});
   return {
     identify: (descriptor) => native.socketPeer(descriptor),
     admit: (service, peer, descriptor) => {

@@ -13,7 +13,10 @@ export async function importBundle(chunks: readonly Uint8Array[]): Promise<Outli
   worker.close();
   if (result.kind === 'imported') return result.outline;
   if (result.kind === 'died') throw new Error(`it ${result.cause}`);
-  if (result.kind === 'threw') throw new Error(`${result.name}: ${result.message}`.slice(0, MAX_PROBLEM_LENGTH));
+  if (result.kind === 'threw') {
+    const place = /\n +at .*\/deployed\/(\S+:\d+):\d+/.exec(result.stack)?.[1];
+    throw new Error(`${result.name}: ${result.message}`.slice(0, MAX_PROBLEM_LENGTH) + (place ? ` (${place})` : ''));
+  }
   throw new Error('its default export is not the unchanged result of defineService');
 }
 

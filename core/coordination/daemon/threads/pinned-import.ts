@@ -30,6 +30,7 @@ export async function importPinned(
   const sources: Sources = pinned === undefined ? new Map() : deserialize(Buffer.from(pinned));
   if (bundle !== undefined)
     sources.set(`load ${url}`, { format: 'module', source: new TextDecoder().decode(bundle.slice()) });
+  if (bundle !== undefined) process.setSourceMapsEnabled(true);
   // `require` refuses a module that is still being evaluated.
   await Promise.resolve();
   const collect = pinModules(sources);
