@@ -67,6 +67,18 @@ describe('the deployment service', () => {
     expect(rings).to.equal(1);
   });
 
+  it('refuses one of two deployments that replace the same code', async () => {
+    await start();
+    await settled(rig.deploy(1, FIRST));
+    const outcomes = await settled(Promise.all([1, 2].map((node) => rig.deploy(node, { ...FIRST, mark: `${node}` }))));
+    expect(outcomes.filter((one) => one instanceof Error).join()).to.match(
+      /^Error: nothing was changed: another[^\n]*one$/,
+    );
+    expect(await settled(rig.add(3, 'a'))).to.include({
+      mark: `${1 + outcomes.findIndex((one) => !(one instanceof Error))}`,
+    });
+  });
+
   it('refuses a rollback without a previous release, and changes without quorum', async () => {
     await start();
     await settled(rig.deploy(1, FIRST));

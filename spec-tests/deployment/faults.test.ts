@@ -5,7 +5,8 @@ import { runDeployment } from '../sim/mutations/deployment-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('deployments under faults', () => {
-  for (const seed of seeds(64)) {
+  // With seed 6, a lower version is proposed just after the commit of a higher one.
+  for (const seed of seeds(64, [6])) {
     it(`keep their promises with seed ${seed}`, async () => {
       expect((await runDeployment(seed)).violations).to.deep.equal([]);
     });

@@ -86,7 +86,7 @@ export class Loader {
     const hosted = this.host.service(name);
     if (hosted !== undefined && !(DEFINITION in hosted.plugin))
       return `plugin ${hosted.plugin.name} has a service of that name: choose another name`;
-    const needed = this.definedEngine(name)?.current.agreedVersion ?? 0;
+    const needed = Math.max(this.definedEngine(name)?.current.agreedVersion ?? 0, this.comingVersion(name));
     if (version >= needed) return undefined;
     return `the state has version ${needed}, and no migration leads back to version ${version}: deploy the code that you want with version ${needed} or higher`;
   }
@@ -103,6 +103,14 @@ export class Loader {
   /** The announcement of a deletion may have been lost. */
   stateReplaced(): void {
     this.announced.clear();
+  }
+
+  /** The deployed version, unless it has failed here. It may migrate the state at any time before the next commit. */
+  private comingVersion(name: string): number {
+    const deployment = this.engine.current.services.get(name);
+    if (deployment === undefined || this.problemOf(name, deployment) !== undefined) return 0;
+    const isLoaded = this.host.deploymentOf(name) === deployment.revision;
+    return isLoaded && this.definedEngine(name)!.current.header.failure !== '' ? 0 : deployment.current.outline.version;
   }
 
   private get host(): PluginHost {

@@ -20,11 +20,11 @@ export const deploymentMutations: readonly Mutation[] = [
     'const nodes: number[] = [];',
   ),
   mutation(
-    'ignores-the-base',
-    'of two deployments at once, one is refused',
-    STATE,
-    '(this.services.get(name)?.revision ?? 0) !== base',
-    'false',
+    'ignores-the-coming-version',
+    'of two deployments at once, a lower version does not follow a higher one',
+    LOADER,
+    ', this.comingVersion(name))',
+    ')',
   ),
   mutation(
     'drops-the-serving-code',
