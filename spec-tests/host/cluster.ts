@@ -11,6 +11,8 @@ import { seededRandom } from '../support/ring-fake.js';
 
 /** Virtual time: nothing happens until it is moved. */
 export class VirtualClock implements Clock {
+  /** The least delay of a timer. On a real event loop, packets can overtake a timer of 0 ms. */
+  minDelayMs = 0;
   private time = 0;
   private order = 0;
   private readonly due: { at: number; order: number; run: () => void }[] = [];
@@ -38,7 +40,7 @@ export class VirtualClock implements Clock {
       },
       start: (delayMs: number): void => {
         cancel?.();
-        cancel = this.at(delayMs, () => {
+        cancel = this.at(Math.max(delayMs, this.minDelayMs), () => {
           cancel = undefined;
           onExpiry();
         });

@@ -195,6 +195,21 @@ describe('plugins at run time', () => {
     expect(engine(3).notes).to.include('activate');
   });
 
+  it('restart a service while the ring forms, and no member sees another one leave', async () => {
+    const nodeIds = [1, 2, 3, 4];
+    const { cluster, engine } = await notingCluster(...nodeIds);
+    cluster.clock.minDelayMs = 0.25;
+    cluster.node(2).host.load([{ plugin: notingPlugin('later', 50).plugin }]);
+    for (let i = 0; i < 300; i++) {
+      await cluster.clock.advance(0.3);
+      cluster.node(2).host.restart('later');
+    }
+    await cluster.until(() => !cluster.node(2).host.needsReform, 'the start of the service');
+    await cluster.formed(...nodeIds);
+    const departures = nodeIds.flatMap((nodeId) => engine(nodeId).notes.filter((note) => /left \d/.test(note)));
+    expect(departures).to.deep.equal([]);
+  });
+
   it('unload a service: it stops, its messages are ignored, later synchronizations go without it', async () => {
     const { cluster, engine } = await notingCluster(1, 2);
     cluster.node(2).host.unload('noting');

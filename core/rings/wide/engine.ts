@@ -38,6 +38,7 @@ const Fn = { PIECE: 0, HELLO: 1, REPORT: 2 } as const;
 const HELLO_VERSION = 1;
 /** A stopping daemon checks at this interval whether its messages have come back. */
 const DRAIN_MS = 10;
+const REFORM_RETRY_MS = 100;
 /** A node that has joined the ring within this time may be about to become a gateway, as in a rolling upgrade. */
 const SUCCESSOR_MS = 5000;
 
@@ -98,8 +99,8 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     const run = entropy.below(2 ** 32);
     this.firstPosition = outsidePosition(nodeId, run);
     const members = (this.members = new Members(options.ring, log));
-    // Deferred, because the ring is in the middle of a delivery.
-    const reform = clock.timer(() => listHost.reform());
+    // Deferred, because the ring is in the middle of a delivery. Members that have yet to install a new ring would see the others leave.
+    const reform = clock.timer(() => (ring.synchronizing ? reform.start(REFORM_RETRY_MS) : listHost.reform()));
     const namesChanged = (before: WideNames): void => {
       if (this.programs.namesChanged(before, this.replica.state.whole.nodes)) reform.start(0);
     };
