@@ -222,6 +222,9 @@ describe('the stream socket', () => {
     };
     await serve({ access: { identify: () => ({ pid: 1, uid: 77, gid: 77 }), admit } });
     expect(modes()).to.deep.equal(['755', '666']);
+    // As systemd does at a reload.
+    chmodSync(dirname(path), 0o700);
+    await eventually('an open directory', () => modes()[0] === '755');
     await rejects(open(), { spec: 'CS_ERR_ACCESS', message: /not user 77/ });
     expect(service.connected).to.equal(0);
   });

@@ -62,7 +62,7 @@ function connectError(path: string, error: unknown): CsError {
       return absentDaemon(`no daemon listens at ${path}: start choraled, or "chorale dev" for development`);
     case 'EAGAIN':
       return new CsError('ERR_TRY_AGAIN', `the daemon at ${path} is busy with other new clients`);
-    // It is not the daemon's refusal: systemd closes the directory for a moment at each start.
+    // It is not the daemon's refusal: systemd closes the directory for a moment at each start and reload.
     case 'EACCES':
       return absentDaemon(`this user may not open ${path}: check the permissions of the directories above it`);
     default:

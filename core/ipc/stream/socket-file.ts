@@ -1,13 +1,15 @@
 import { once } from 'node:events';
-import { chmodSync, existsSync, lstatSync, mkdirSync } from 'node:fs';
+import { chmodSync, existsSync, lstatSync, mkdirSync, watch } from 'node:fs';
 import { connect } from 'node:net';
 import type { Server } from 'node:net';
 import { dirname } from 'node:path';
+import { attempt } from '../../base/errors.js';
 import { removeDeadSocket } from '../../platform/dead-socket.js';
 import { socketAddress } from '../../platform/unix-socket.js';
 
 /** Holds the connections of a burst until their turn. */
 const BACKLOG = 1024;
+const PUBLIC_MODE = 0o755;
 
 /**
  * Listens at the path, in place of a stale socket. The directory is created if it is missing, and never replaced or removed: a
@@ -16,7 +18,7 @@ const BACKLOG = 1024;
  * @param isPrivate only this user may connect
  */
 export async function listenAt(server: Server, path: string, isPrivate: boolean): Promise<void> {
-  prepare(dirname(path), isPrivate ? 0o700 : 0o755);
+  prepare(dirname(path), isPrivate ? 0o700 : PUBLIC_MODE);
   const address = socketAddress(path);
   try {
     if (existsSync(path)) {
@@ -30,6 +32,24 @@ export async function listenAt(server: Server, path: string, isPrivate: boolean)
   }
   server.once('close', address.release);
   chmodSync(path, isPrivate ? 0o600 : 0o666);
+  if (!isPrivate) keepOpen(dirname(path), server);
+}
+
+/** systemd resets the mode whenever it runs a command of the unit, as for a reload. */
+function keepOpen(directory: string, server: Server): void {
+  const reopen = (): void => {
+    const found = lstatSync(directory);
+    if (found.isDirectory() && (found.mode & 0o777) !== PUBLIC_MODE) chmodSync(directory, PUBLIC_MODE);
+  };
+  try {
+    const watcher = watch(directory, { persistent: false }, () => attempt(reopen));
+    watcher.on('error', () => undefined);
+    server.once('close', () => watcher.close());
+  } catch {
+    // The user has reached its limit of inotify instances.
+    const timer = setInterval(() => attempt(reopen), 1000).unref();
+    server.once('close', () => clearInterval(timer));
+  }
 }
 
 function prepare(directory: string, mode: number): void {
@@ -37,7 +57,6 @@ function prepare(directory: string, mode: number): void {
   const found = lstatSync(directory);
   if (!found.isDirectory()) throw new Error(`${directory} is a symbolic link`);
   if (found.uid !== (process.geteuid?.() ?? 0)) throw new Error(`${directory} belongs to user ${found.uid}`);
-  // systemd resets the mode at each start.
   chmodSync(directory, mode);
 }
 
