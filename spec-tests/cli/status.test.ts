@@ -65,6 +65,14 @@ describe('cli: chorale status', () => {
     expect(statusText(overview({ clients }), plainStyle, { all: true }).match(/^cpg +\d+ +app/gm)).to.have.length(50);
   });
 
+  it('leaves out the sections of many services, and keeps the nodes', () => {
+    const fields = [{ name: 'keys', value: '0' }];
+    const plugins = Array.from({ length: 50 }, (_, i) => ({ service: `s${i}`, fields, commands: [], warnings: [] }));
+    const text = statusText(overview({ plugins }), plainStyle);
+    expect(text.split('\n')).to.have.length.below(24);
+    expect(text).to.match(/^ +2 +n2 +10\.0\.0\.2 +1 +member, this node$/m);
+  });
+
   it('lets no program name move the cursor', () => {
     const clients = [{ ...client(1, 'g', 1, 1), program: 'a\u001b[2Jb' }];
     expect(statusText(overview({ clients }), plainStyle, { all: true })).to.contain('a\\x1b[2Jb');

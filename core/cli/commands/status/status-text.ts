@@ -82,15 +82,22 @@ export function statusData(overview: Overview): unknown {
 
 /** The warnings come last, so that they stay on the screen whatever precedes them. */
 export function statusText(overview: Overview, style: Style, { all }: StatusOptions = {}): string {
+  if (all) return statusLines(overview, style, new Set(), Infinity).join('\n');
+  let hidden = partsToHide(overview, DETAILS);
+  // Without the sections of many services, there is room for the other parts again.
+  if (hidden.has('sections')) hidden = partsToHide(overview, ['sections', ...DETAILS]);
+  return statusLines(overview, style, hidden, MAX_ROWS).join('\n');
+}
+
+function partsToHide(overview: Overview, order: readonly string[]): Set<string> {
   const hidden = new Set<string>();
-  const render = (withStyle: Style): string[] => statusLines(overview, withStyle, hidden, all ? Infinity : MAX_ROWS);
   const faults = faultyParts(overview);
-  for (const part of all ? [] : DETAILS.filter((one) => !faults.includes(one))) {
-    const rows = render(plainStyle).map(({ length }) => Math.ceil(length / SCREEN_COLUMNS) || 1);
-    if (sum(rows) <= SCREEN_ROWS) break;
+  for (const part of order.filter((one) => !faults.includes(one))) {
+    const lines = statusLines(overview, plainStyle, hidden, MAX_ROWS);
+    if (sum(lines.map(({ length }) => Math.ceil(length / SCREEN_COLUMNS) || 1)) <= SCREEN_ROWS) break;
     hidden.add(part);
   }
-  return render(style).join('\n');
+  return hidden;
 }
 
 function faultyParts({ nodes, links, status, failover, keys }: Overview): string[] {
