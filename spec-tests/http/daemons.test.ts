@@ -146,6 +146,12 @@ describe('JSON over HTTP on real daemons', function () {
     });
   }
 
+  it('shows the names of queues in no metric without a monitoring token', async () => {
+    expect((await api.cluster.command(1, 'queue', 'add', 'shop/mail', '1')).stderr).to.equal('');
+    const metrics = await (await fetch(`${api.url(1)}/metrics`)).text();
+    expect(metrics).to.contain('chorale_tickets_operation_calls_total').and.not.contain('shop/mail');
+  });
+
   it('gives all requests with one key the first result', async () => {
     const sold = (await send(SOLD)).body.result;
     for (const [line, body, status] of [

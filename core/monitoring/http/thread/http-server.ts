@@ -70,7 +70,7 @@ export class HttpServer {
   ) {
     this.times = { ...TIMES, ...times };
     this.access = new Access(config);
-    this.routeOf = routesTo(daemon);
+    this.routeOf = routesTo(daemon, () => this.secrecy !== undefined);
   }
 
   /** Resolves when the server listens. Retries while the address is in use or a file is invalid. */
@@ -98,6 +98,11 @@ export class HttpServer {
 
   private get hasApplications(): boolean {
     return [...this.mounts.values()].some(({ isOn }) => isOn);
+  }
+
+  /** The refusal of names, if any local user could read them. */
+  private get secrecy(): Reply | undefined {
+    return this.hasApplications ? this.access.checkNames() : undefined;
   }
 
   private async attempt(): Promise<void> {
@@ -160,7 +165,7 @@ export class HttpServer {
     const from = request.socket.remoteAddress ?? '';
     const refusal = route.isOpen ? undefined : this.refusalOf(request, from);
     if (refusal !== undefined) return refusal;
-    const secrecy = route.showsNames && this.hasApplications ? this.access.checkNames() : undefined;
+    const secrecy = route.showsNames ? this.secrecy : undefined;
     if (secrecy !== undefined) return secrecy;
     const body = method === 'POST' ? await bodyOf(request) : '';
     return body === undefined

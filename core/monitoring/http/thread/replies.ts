@@ -4,6 +4,7 @@ import { attempt } from '../../../base/errors.js';
 import { plainJson } from '../../../base/plain-json.js';
 import type { OperationRequest } from '../../../host/plugin-monitoring.js';
 import { exposition, EXPOSITION_TYPE } from '../metrics/exposition.js';
+import type { Sample } from '../metrics/exposition.js';
 import { EXPORTER_METRICS } from '../metrics/exporter-metrics.js';
 import { NODE_METRICS } from '../metrics/node-metrics.js';
 import { PROCESS_METRICS } from '../metrics/process-metrics.js';
@@ -48,11 +49,16 @@ const PLUGIN_PATH = /^\/[a-z][\w-]*(\.js)?$/;
 
 export type RouteOf = (path: string) => Promise<Route | undefined>;
 
-/** Finds the route of a path. The daemon's own paths take precedence over those of plugins. */
-export function routesTo(daemon: Daemon): RouteOf {
+/**
+ * Finds the route of a path. The daemon's own paths take precedence over those of plugins.
+ *
+ * @param hidesNames whether readers must not learn the names that applications have chosen
+ */
+export function routesTo(daemon: Daemon, hidesNames: () => boolean): RouteOf {
   const metrics = sharedAnswer(METRICS_MS, async () => {
     const snapshot = await daemon.ask('node', null);
-    const ofPlugins = snapshot.pluginMetrics.map((metric) => ({ ...metric, samples: () => metric.samples }));
+    const isShown = (sample: Sample): boolean => typeof sample === 'number' || !('queue' in sample[0] && hidesNames());
+    const ofPlugins = snapshot.pluginMetrics.map((one) => ({ ...one, samples: () => one.samples.filter(isShown) }));
     const text = exposition([...NODE_METRICS, ...EXPORTER_METRICS, ...PROCESS_METRICS, ...ofPlugins], snapshot);
     return { answer: reply(200, EXPOSITION_TYPE, text), costMs: snapshot.costMs };
   });
