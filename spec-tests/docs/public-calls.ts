@@ -9,7 +9,8 @@ export interface PublicCall {
 
 /** Reads the declarations of each import path, and leaves out what the API reference leaves out. */
 export function publicCalls(importPaths: ReadonlyMap<string, string>): PublicCall[] {
-  const program = ts.createProgram([...importPaths.values()], { module: ts.ModuleKind.NodeNext, types: [] });
+  const options = { module: ts.ModuleKind.NodeNext, lib: ['lib.es2023.d.ts'], types: [] };
+  const program = ts.createProgram([...importPaths.values()], options);
   const checker = program.getTypeChecker();
   const calls = new Map<ts.Declaration, PublicCall>();
 

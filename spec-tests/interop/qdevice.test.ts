@@ -45,4 +45,25 @@ describe('interop: corosync-qdevice', function () {
       for (const daemon of [one, two]) await voting(daemon, 3, true);
     });
   }
+
+  it('votes at once on the ring that forms when a reload loads a plugin', async () => {
+    arbiter = new Arbiter(ARBITER, 'ffsplit');
+    // At real-time priority, the daemon often begins to synchronize while the device still reads the new settings.
+    const system = ['sched_rr: yes'];
+    const settings = { nodes: 2, hosts: 3, transport: 'knet', quorum: arbiter.section, system } as const;
+    lab = new Lab(settings);
+    const daemons = lab.start('chorale', 'chorale');
+    await lab.oneRing();
+    arbiter.start();
+    for (const daemon of daemons) arbiter.startDevice(daemon);
+    for (const daemon of daemons) await voting(daemon, 3, true);
+
+    const [{ output, name }] = daemons as [Daemon];
+    const from = output.count;
+    lab.configure({ ...settings, services: ['chorale/clm'], totem: ['config_version: 2'] });
+    daemons[0]!.exec('corosync-cfgtool', '-R');
+    const line = await output.find(/serves after/, from, name);
+    // A device that is blocked in a read of cmap holds the synchronization up for sync_timeout, 30 s.
+    expect(Number(/after (\d+) ms/.exec(line)![1]), line).to.be.below(25_000);
+  });
 });

@@ -395,7 +395,7 @@ export abstract class AisHandle<C extends object> {
   private lost(reason: Error | undefined): void {
     if (this.state !== 'open') return;
     this.state = 'lost';
-    const why = reason?.message ?? 'it was closed';
+    const why = reason?.message.replace(/\.$/, '') ?? 'it was closed';
     const error = new SaError('ERR_LIBRARY', `the service is gone: ${why}. Finalize this handle and initialize again`);
     this.end(error);
     this.pending.end(error);
