@@ -31,10 +31,9 @@ function writeBlocks(directory: string): void {
   }
 }
 
-/** Writes the programs of other pages that show how the package is used. */
+/** Writes the TypeScript programs of other pages that show how the package is used. */
 function writePrograms(directory: string): void {
-  const services = ['ais', 'ckpt', 'evt', 'lck', 'msg', 'amf'].map((name) => `docs/programming/${name}.md`);
-  for (const page of ['docs/programming/clients.md', ...services]) {
+  for (const page of ['docs/programming/clients.md', 'docs/programming/cluster-map.md']) {
     const programs = [...readFileSync(join(ROOT, page), 'utf8').matchAll(/```ts\n([^]*?)```/g)];
     expect(programs, page).to.not.have.length(0);
     for (const [at, [, program]] of programs.entries()) {
