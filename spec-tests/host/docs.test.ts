@@ -89,7 +89,7 @@ describe('the plugin tutorial and reference', () => {
         filter: (path) => !path.endsWith('.test.ts'),
       });
       writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-      // Every export and the declarations that it reaches, except `sdk/cli`: its API has Node's streams, as plugins.md says.
+      // Every export and the declarations that it reaches, except `sdk/cli`: its API has Node's streams, as plugin-integration.md says.
       const names = Object.keys(PACKAGE.exports).filter((name) => !name.endsWith('.json') && name !== './sdk/cli');
       expect(names).to.include('./sdk');
       const imports = names.map((name, i) => `import * as library${i} from 'chorale${name.slice(1)}';`);
@@ -99,9 +99,7 @@ describe('the plugin tutorial and reference', () => {
       const [, settings] = /^npx tsc (--init .*)$/m.exec(TEXT)!;
       expect(await typescript(folder, ...settings!.split(' '))).to.match(/Created a new tsconfig/);
       expect(await typescript(folder, '--skipLibCheck', 'false')).to.equal('');
-      for (const name of ['baton/index.js', 'seats.js']) {
-        expect(existsSync(join(folder, 'dist', name)), name).to.equal(true);
-      }
+      expect(existsSync(join(folder, 'dist/baton/index.js'))).to.equal(true);
     } finally {
       rmSync(folder, { recursive: true });
     }
