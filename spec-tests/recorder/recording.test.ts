@@ -53,6 +53,8 @@ async function record(): Promise<{ bytes: Buffer; state: unknown; kinds: Set<num
   port.backlog!(1);
   port.exiting!();
   port.close();
+  const grant = [{ services: ['echo'], read: [], write: [] }];
+  cluster.node(1).clients.open('echo', { pid: 2, uid: 1000, gid: 1000, grant }, SILENT_CHANNEL).close();
   cluster.node(1).reconfigure(
     cluster.node(1).members.map((nodeId) => ({ nodeId, address: `10.0.0.${nodeId}` })),
     {
