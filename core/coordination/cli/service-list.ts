@@ -46,7 +46,11 @@ export function addList(service: Command, { io, daemon }: CommandContext): void 
           ['Code', ({ hash }) => hash?.slice(0, 12) ?? 'from a file'],
           ['Deployed', ({ timeMs }) => (timeMs === undefined ? '' : new Date(timeMs).toISOString().slice(0, 19) + 'Z')],
           ['Previous', ({ previous }) => (previous ? describeRelease(previous) : '')],
-          ['State', ({ members }) => printable(statesOf(members))],
+          [
+            'State',
+            ({ members, source }) =>
+              printable(statesOf(members)) + (source === 'file' ? '; others were not asked' : ''),
+          ],
         ]);
       show(io, options, services, () => (services.length === 0 ? 'no defined services' : table().join('\n')));
     });

@@ -79,7 +79,8 @@ export class Coordinator {
     let isTurn = true;
     for (const job of this.jobs.values()) {
       // The other members load this service only when they see it on this node.
-      if (standing.state === 'unavailable' && standing.reason !== 'too-few-members') this.fail(job, standing.text);
+      if (standing.reason === 'too-few-members') job.progress.waiting = 'the other members to load service deployments';
+      else if (standing.state === 'unavailable') this.fail(job, standing.text);
       else if (!isCurrent) job.progress.waiting = `the stored deployments (${standing.text || 'the ring is forming'})`;
       else if (job.step === 'switching') this.followSwitch(job);
       else if (job.step === 'trying') this.followTrial(job);
