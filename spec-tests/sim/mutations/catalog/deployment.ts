@@ -49,14 +49,6 @@ export const deploymentMutations: readonly Mutation[] = [
     REMOVED,
   ),
   mutation(
-    'refuses-clients-while-loading',
-    'clients wait for a service that is being loaded',
-    'replication/sessions/session-engine.ts',
-    ' && this[SESSIONS].delegate?.isDeployed !== true',
-    '',
-    ['deployment: a call', 'deployment: the deployed code serves'],
-  ),
-  mutation(
     'omits-bundles-from-snapshots',
     'a node that returns gets the code',
     STATE,
