@@ -22,6 +22,7 @@ export type { Service } from '../coordination/defined/define.js';
 export type {
   ServiceContext,
   ServiceDefinition,
+  ServiceDescription,
   ServiceLimits,
   ServiceLog,
   ServiceReadContext,

@@ -34,6 +34,7 @@ export function echo(traits: EchoTraits = {}): LoadRequest {
           name: 'echo',
           priority: 9,
           version: 0,
+          grantedRequests: 'all',
           messages: [() => void state.heard++],
           requests: [
             (client) => {

@@ -74,7 +74,7 @@ const CHECKED: Readonly<Record<string, string>> = {
   "?(context: Omit<ServiceContext, 'caller'>, from: number) => void":
     "?(context: Omit<ServiceContext<NoInfer<Timer>>, 'caller'>, from: number) => void",
   'ServiceDefinition<Changes, Reads>':
-    'ServiceDefinition<Changes, Reads, Timer> & Checked<KnownChanges, KnownReads, Timers, Migrate, Validators>',
+    'ServiceDescription<Changes, Reads, Timer> & Checked<KnownChanges, KnownReads, Timers, Migrate, Validators>',
   'NoInfer<Service<Changes, Reads>>':
     'NoInfer<Service<WithInputs<Changes, KnownChanges, Validators>, WithInputs<Reads, KnownReads, Validators>>>',
 };
@@ -114,10 +114,9 @@ const REDECLARED: Readonly<Record<string, string>> = {
 
 /**
  * Properties that were released both as required and as optional. Programs pass these types in, so they stay optional, and
- * Chorale returns them as `Required`; programs only pass the id of a defined service in. No other property may become
- * optional: that breaks the programs that read it.
+ * Chorale returns them as `Required`. No other property may become optional: that breaks the programs that read it.
  */
-const NOW_OPTIONAL = ['RingTuning accelerated', 'TuningLimits accelerated', 'ServiceDefinition id'];
+const NOW_OPTIONAL = ['RingTuning accelerated', 'TuningLimits accelerated'];
 
 /** Methods of interfaces that programs implement and Chorale no longer calls. They are optional now, so old implementations still fit. */
 const NO_LONGER_CALLED = /^Witness (ask|answers|watch)\(/;

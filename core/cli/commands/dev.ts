@@ -65,7 +65,8 @@ async function develop(
     port === undefined ? undefined : { port, tokenFile: tokenFileBeside(path), services: ['coordination', ...names] };
   const node = await EmbeddedNode.start(
     { ...options, services: services.map(({ code }) => code.place), log, logLevel: 'info' },
-    { socketPath: path, ...(http && { http }) },
+    path,
+    http,
   );
   let isRunning = true;
   void node.ended.then(() => (isRunning = false));

@@ -104,13 +104,14 @@ export class EmbeddedNode implements LibraryBindings {
   /** @internal Resolves when the node runs, before it has formed a ring. */
   static async start(
     options: EmbeddedOptions,
-    development?: { socketPath: string; http?: { port: number; tokenFile: string; services: string[] } },
+    socketPath?: string,
+    http?: { port: number; tokenFile: string; services: string[] },
   ): Promise<EmbeddedNode> {
     const settings = settingsOf(options);
     const file = threadFile();
     const { log = (line: string) => void process.stderr.write(`chorale ${settings.self.name}: ${line}\n`) } = options;
     // Only the development node runs without the addon. It then has no native thread that logs.
-    const pipe = development !== undefined && optionalNative() === undefined ? undefined : openLogPipe(log);
+    const pipe = socketPath !== undefined && optionalNative() === undefined ? undefined : openLogPipe(log);
     const stateDir = await createStateDirectory(settings.stateDir).catch((error: unknown) => {
       pipe?.close();
       throw error;
@@ -126,7 +127,8 @@ export class EmbeddedNode implements LibraryBindings {
         stateDir,
         isTemporary: settings.stateDir === undefined,
         ...(pipe && { logFd: pipe.fd }),
-        ...development,
+        ...(socketPath !== undefined && { socketPath }),
+        ...(http && { http }),
       },
       log,
       cleanUp,

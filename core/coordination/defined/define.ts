@@ -1,9 +1,9 @@
-import { USER_SERVICE_IDS, USER_SERVICE_IDS_TEXT } from '../../base/service-table.js';
+import { SHARED_SERVICE_ID, USER_SERVICE_IDS, USER_SERVICE_IDS_TEXT } from '../../base/service-table.js';
 import { PluginError } from '../../host/errors.js';
 import { SERVICE_NAME, describe, isRecord } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import { own } from '../protocol/defined.js';
-import type { Defined, ServiceDefinition } from '../protocol/definition.js';
+import type { Defined, ServiceDescription } from '../protocol/definition.js';
 import type { Checked, WithInputs } from '../protocol/definition-checks.js';
 import { pluginOf } from './plugin.js';
 import { DEFAULT_LIMITS, checkLimit } from './thread.js';
@@ -29,13 +29,14 @@ export function defineService<
   Migrate = unknown,
   Validators = unknown,
 >(
-  definition: ServiceDefinition<Changes, Reads, Timer> & Checked<KnownChanges, KnownReads, Timers, Migrate, Validators>,
+  definition: ServiceDescription<Changes, Reads, Timer> &
+    Checked<KnownChanges, KnownReads, Timers, Migrate, Validators>,
 ): NoInfer<Service<WithInputs<Changes, KnownChanges, Validators>, WithInputs<Reads, KnownReads, Validators>>> {
   check(definition);
-  return pluginOf({ ...definition, version: definition.version ?? 1 });
+  return pluginOf({ ...definition, id: definition.id ?? SHARED_SERVICE_ID, version: definition.version ?? 1 });
 }
 
-function check(definition: ServiceDefinition): void {
+function check(definition: ServiceDescription): void {
   const unknown = entriesOf('the argument', definition ?? null).find(([field]) => !FIELDS.includes(field));
   if (unknown !== undefined) refuse(`there is no field "${unknown[0]}"; the fields are ${FIELDS.join(', ')}`);
   const { name, id, version = 1, changes, reads, migrate } = definition;

@@ -1,5 +1,4 @@
 import { concat } from '../../base/bytes.js';
-import { SHARED_SERVICE_ID } from '../../base/service-table.js';
 import type { Steps } from '../../base/turns.js';
 import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import type { Upgrade } from '../../host/durability.js';
@@ -92,9 +91,7 @@ export class DefinedEngine extends SessionEngine {
     readonly installed: Code,
     logLimits: EngineIdentity['logLimits'] = {},
   ) {
-    super(context, { id: installed.id ?? SHARED_SERVICE_ID, name: installed.name, logLimits }, [
-      (host) => new StatePart(host),
-    ]);
+    super(context, { id: installed.id, name: installed.name, logLimits }, [(host) => new StatePart(host)]);
     this.executor = new Executor(this);
     this.attempts = new MigrationAttempts(installed, context.replaced !== undefined && !installed.isDeployed);
     this.incidents = new Incidents(this.name, context, (incident) =>

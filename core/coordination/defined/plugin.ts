@@ -1,4 +1,3 @@
-import { SHARED_SERVICE_ID } from '../../base/service-table.js';
 import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import { DEFINITION } from '../../protocol/sessions.js';
@@ -11,7 +10,7 @@ import type { Code } from './thread.js';
 export const ONLY_DEFINITION = Symbol.for('chorale.only-definition');
 
 export function pluginOf<C extends Code>(code: C): Plugin & { readonly [DEFINITION]: C } {
-  const { id = SHARED_SERVICE_ID, name, version } = code;
+  const { id, name, version } = code;
   const manifest = definePlugin({
     name,
     version: String(version),

@@ -110,7 +110,8 @@ export interface Validation {
   readonly issues?: readonly { readonly message: string; readonly path?: readonly unknown[] | undefined }[] | undefined;
 }
 
-export interface ServiceDefinition<Changes = unknown, Reads = unknown, Timer extends string = string> {
+/** The argument of `defineService`. */
+export interface ServiceDescription<Changes = unknown, Reads = unknown, Timer extends string = string> {
   readonly name: string;
   /** Needed only to share a ring with release 0.4.0: from 51 to 63, and unique in the cluster. A deployment ignores it. */
   readonly id?: number;
@@ -126,6 +127,15 @@ export interface ServiceDefinition<Changes = unknown, Reads = unknown, Timer ext
   /** Converts the state of the version `from`, in one transaction. */
   readonly migrate?: (context: Omit<ServiceContext<NoInfer<Timer>>, 'caller'>, from: number) => void;
   readonly limits?: ServiceLimits;
+}
+
+/** The description of a service that has an id. */
+export interface ServiceDefinition<
+  Changes = unknown,
+  Reads = unknown,
+  Timer extends string = string,
+> extends ServiceDescription<Changes, Reads, Timer> {
+  readonly id: number;
 }
 
 export interface Defined<Changes = unknown, Reads = unknown> {

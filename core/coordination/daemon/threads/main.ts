@@ -79,7 +79,7 @@ function outlineOf({ name, id, version, limits = {}, changes, reads, timers }: D
   const names = (handlers = {}) => Object.fromEntries(Object.keys(handlers).map((handler) => [handler, true]));
   return {
     name,
-    ...(id !== undefined && { id }),
+    id,
     version,
     limits,
     changes: names(changes),
