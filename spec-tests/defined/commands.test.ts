@@ -62,7 +62,11 @@ describe('chorale service call, keys and timers', () => {
     const mistakes: [string[], number, RegExp][] = [
       [['call', 'seats', 'hold', 'A7'], 2, /argument 1 is not valid JSON.* '"A7"'/],
       [['call', 'seats', 'hold', '7'], 2, /argument 1 of seats.hold is invalid: no string/],
-      [['call', 'seats', 'hold', '"A7"'], 1, /seats.hold has thrown RangeError: the seat is taken .*"seat":"A7"/],
+      [
+        ['call', 'seats', 'hold', '"A7"'],
+        1,
+        /seats.hold has thrown RangeError: the seat is taken .*"seat":"A7".* at \S+:\d+:\d+$/m,
+      ],
       [['call', 'seats', 'hold', '"A7"', '--json'], 1, /^{"error":{"exitCode":1,"code":"TAKEN"/],
       [['call', 'seats', 'release'], 1, /no operation "release"; its operations are hold, fill/],
       [['call', 'none', 'hold'], 1, /does not serve "none"/],

@@ -58,5 +58,7 @@ function commandError(error: Error, handler: string): Error {
   const fields = Object.entries(error).filter(([field]) => field !== 'name');
   const details = fields.length === 0 ? '' : ` ${plainJson(Object.fromEntries(fields))}`;
   const { code = THROWN } = error as { code?: string | number };
-  return failed(printable(`${handler} has thrown ${name}: ${message}${details}`), String(code));
+  const [, place] = /\n +at \S+ \((.*:\d+:\d+)\)/.exec(error.stack ?? '') ?? [];
+  const text = `${handler} has thrown ${name}: ${message}${details}${place === undefined ? '' : ` at ${place}`}`;
+  return failed(printable(text), String(code));
 }
