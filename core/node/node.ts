@@ -297,6 +297,11 @@ export class ChoraleNode {
     return this.ring;
   }
 
+  /** @internal See `SingleRing.changeSyncMs`. */
+  get changeSyncMs(): number {
+    return this.ring.changeSyncMs;
+  }
+
   /** @internal The faulty paths, and the nodes that are slow or wait. */
   get health(): SingleRing['health'] {
     return this.ring.health;

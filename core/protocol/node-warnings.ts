@@ -182,11 +182,12 @@ function memberWarnings(overview: Overview): string[] {
 
 /**
  * Loading a plugin and agreeing on leases also re-form the ring. Only the node that asked knows the reason, but every
- * node can see that the interruption was too short for a token timeout or an expired lease.
+ * node can see that the interruption was too short for a token timeout or an expired lease. The synchronization
+ * does not count, because that of many services can take as long.
  */
-function mayHaveTimedOut({ changeTookMs, tokenTimeoutMs, failover }: Overview): boolean {
+function mayHaveTimedOut({ changeTookMs, changeSyncMs = 0, tokenTimeoutMs, failover }: Overview): boolean {
   const shortestMs = Math.min(tokenTimeoutMs, failover?.leaseMs || Infinity);
-  return changeTookMs === undefined || changeTookMs >= shortestMs / 2;
+  return changeTookMs === undefined || changeTookMs - changeSyncMs >= shortestMs / 2;
 }
 
 /** A link that is down while others work would otherwise go unnoticed until the last one fails. */

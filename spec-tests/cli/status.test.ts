@@ -147,10 +147,11 @@ describe('cli: what is worth attention', () => {
 
   it('is not a ring that was re-formed on purpose, sooner than any timeout can expire', () => {
     const lastChange = { timeMs: 4_650_000, joined: [], left: [], count: 3, departures: [] };
-    const after = (changeTookMs: number, leaseMs: number) =>
-      warningsOf({ ...withFailover({ leaseMs }), tokenTimeoutMs: 1000, lastChange, changeTookMs }).join();
+    const after = (changeTookMs: number, leaseMs: number, changeSyncMs = 0) =>
+      warningsOf({ ...withFailover({ leaseMs }), tokenTimeoutMs: 1000, lastChange, changeTookMs, changeSyncMs }).join();
     expect(after(40, 0)).to.equal('');
     expect(after(40, 400)).to.equal('');
+    expect(after(540, 400, 500)).to.equal('');
     expect(after(1040, 0)).to.contain('the ring broke');
     expect(after(280, 400)).to.contain('the ring broke');
   });

@@ -122,7 +122,10 @@ export class NodeOverview {
       ...(storeFailure === undefined ? {} : { storeFailure }),
       failover: this.failover(config),
       health: healthView(node, this.dependencies.knet),
-      ...(node.failover.changeTookMs === undefined ? {} : { changeTookMs: node.failover.changeTookMs }),
+      ...(node.failover.changeTookMs !== undefined && {
+        changeTookMs: node.failover.changeTookMs,
+        changeSyncMs: node.changeSyncMs,
+      }),
     });
   }
 

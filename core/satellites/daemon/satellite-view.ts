@@ -20,6 +20,7 @@ function satelliteOverview(overview: Overview, picture: SatelliteStatus): Overvi
   delete about.tokenAgeMs;
   delete about.lastChange;
   delete about.changeTookMs;
+  delete about.changeSyncMs;
   return {
     ...(about as Overview),
     status: {

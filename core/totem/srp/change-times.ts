@@ -9,6 +9,8 @@ const PHASES: readonly RingPhase[] = ['gather', 'commit', 'recovery', 'operation
 export class ChangeClock {
   /** The duration of the last completed change; undefined before the second ring. */
   lastMs: number | undefined;
+  /** @internal The part of it in which the services were synchronized. */
+  lastSyncMs = 0;
   /** The time since which a member has been silent, if that is why this node leaves the ring. */
   silentSince: number | undefined;
   private tokenAt = 0;
@@ -41,6 +43,7 @@ export class ChangeClock {
     const isFirst = this.tokenAt === 0 || steps.some(Number.isNaN);
     if (isFirst) return undefined;
     const all = (this.lastMs = steps.reduce((sum, step) => sum + step, 0));
+    this.lastSyncMs = steps.at(-1)!;
     const text = steps.map((step) => Math.round(step));
     return `${Math.round(all)} ms: ${text[0]} to detect, ${text[1]} to agree, ${text[2]} to commit, ${text[3]} to recover, ${text[4]} to synchronize`;
   }

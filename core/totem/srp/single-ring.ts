@@ -156,6 +156,11 @@ export class SingleRing implements RingPort, FrameReceiver {
     return this.ring.change.lastMs;
   }
 
+  /** @internal The part of `changeTookMs` in which the services were synchronized. */
+  get changeSyncMs(): number {
+    return this.ring.change.lastSyncMs;
+  }
+
   /** The reason why the previous ring ended, and the members that left. */
   get causes(): Readonly<Pick<ChangeCauses, 'begin' | 'departures'>> {
     return this.ring.causes;
