@@ -65,7 +65,7 @@ describe('cli: fence add and amf add in a cluster from init and join', function 
   it('adds a device on all nodes, with a password from standard input', async () => {
     const words = ['fence', 'add', 'pdu', path('agent'), 'ip=pdu', '--plug', 'n1=1', '--plug', 'n2=2'];
     const password = ['--password-file', '-', '--password-parameter', 'passwd'];
-    expect(await succeeds(2, [...words, ...password], `${PASSWORD}\n`)).not.to.include(PASSWORD);
+    expect(await succeeds(2, [...words, ...password], `\uFEFF${PASSWORD}\r\n\r\n`)).not.to.include(PASSWORD);
     await succeeds(3, ['fence', 'add', 'pdu', '--plug', 'n3=3']);
     for (const id of [1, 2, 3]) {
       expect(textOf(id)).to.include(`passwd: ${PASSWORD}\n`);

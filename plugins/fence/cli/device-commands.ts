@@ -166,7 +166,9 @@ function storedValue(key: string, value: string): string {
 async function readPassword({ io }: CommandContext, file: string): Promise<string> {
   if (file === '-' && io.stdin.isTTY) throw usage('a terminal would show the password: use a pipe or a file');
   try {
-    return (await (file === '-' ? readText(io.stdin) : readFile(file, 'utf8'))).replace(/\r?\n$/, '');
+    const text = await (file === '-' ? readText(io.stdin) : readFile(file, 'utf8'));
+    // Editors add a byte order mark and line ends.
+    return text.replace(/^\uFEFF|[\r\n]+$/g, '');
   } catch (error) {
     throw new CommandError(CommandExit.FAILED, `cannot read the password: ${messageOf(error)}`);
   }
