@@ -47,7 +47,7 @@ export function serviceDenial(service: string): string {
 
 /** The reason why a client with a grant is refused an operation that no grant covers. */
 export function operatorDenial(service: string, operation: number): string {
-  return `operation ${operation} of service "${service}" is only for operators: be root, or a user of a uidgid section`;
+  return `this call of service "${service}" (operation ${operation}) is only for operators: be root, or a user of a uidgid section`;
 }
 
 /** Whether `next` allows everything that `previous` does. */

@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { CHORALE, CHORALED, run } from '../cli/processes.js';
+import { freePort } from '../../core/platform/free-port.js';
+import { CHORALE, CHORALED, TestCluster, run } from '../cli/processes.js';
 import type { TestDaemon } from '../cli/processes.js';
 import { SATELLITE, configureSatellite, startSatellite } from '../coordination/satellite-daemon.js';
 import { sectionOf } from '../docs/pages.js';
@@ -299,5 +300,25 @@ describe('JSON over HTTPS beside the monitoring tokens', function () {
 
     writeFileSync(api.tokenFile(1, 'shop'), admin);
     expect((await api.cluster.command(1, 'reload')).stderr).to.contain(`has a token of ${path('admin_token')}`);
+  });
+});
+
+describe('the status page beside an access section without a token', function () {
+  this.timeout(120_000);
+  let cluster: TestCluster;
+  after(() => cluster.close());
+
+  it('stops listing names when a reload adds the section', async () => {
+    const port = await freePort(['127.0.0.1']);
+    cluster = await TestCluster.make();
+    appendFileSync(cluster.configFile(1), `system {\nhttp: 127.0.0.1:${port}\n}\n`);
+    await cluster.formed();
+    const statusOf = async (path: string) =>
+      (await fetch(`http://127.0.0.1:${port}${path}`).catch(() => undefined))?.status;
+    await eventually('the lists', async () => (await statusOf('/lists.json')) === 200);
+    appendFileSync(cluster.configFile(1), 'access {\nuid: 4711\nservices: coordination\nwrite: shop/\n}\n');
+    expect((await cluster.command(1, 'reload')).code).to.equal(0);
+    await eventually('the refusal', async () => (await statusOf('/lists.json')) === 403);
+    expect(await statusOf('/v1/map/shop/a')).to.equal(404);
   });
 });

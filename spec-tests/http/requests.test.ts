@@ -150,7 +150,8 @@ describe('the HTTP routes before the gateway', () => {
     const { port1: gateway, port2 } = new MessageChannel();
     const calls: CallMessage[] = [];
     gateway.on('message', (call: CallMessage) => calls.push(call));
-    gateway.postMessage({ tokens: tokens.map((token) => ({ file: token, digests: [digestOf(token)] })) });
+    const digests = tokens.map((token) => ({ file: token, digests: [digestOf(token)] }));
+    gateway.postMessage({ tokens: digests, hasSections: tokens.length > 0 });
     front.mounts.set('/v1/', await openApi(port2, { host: '127.0.0.1', port, ...config }));
     await front.listen();
     const answerAll = (): void =>

@@ -12,7 +12,7 @@ import type { ServiceConnection } from '../../../protocol/service-connection.js'
 import { ClusterError, DEFINITION, SERVICE_BY_NAME } from '../../../protocol/sessions.js';
 import { COORDINATION_SERVICE } from '../../protocol/service.js';
 import { Link } from './link.js';
-import type { CallMessage, CallOutcome, EncodedCall, GatewayMessage, GrantTokens } from './messages.js';
+import type { CallMessage, CallOutcome, EncodedCall, GatewayMessage, GrantTokens, Grants } from './messages.js';
 
 export interface GatewayHost extends Omit<SessionBindings, 'connect'> {
   readonly node: ChoraleNode;
@@ -29,14 +29,14 @@ interface Caller {
 export class Gateway {
   /** By token file. */
   private readonly callers = new Map<string, Caller>();
-  private tokens: readonly GrantTokens[] = [];
+  private grants: Grants = { tokens: [], hasSections: false };
   private port: MessagePort | undefined;
 
   constructor(private readonly host: GatewayHost) {}
 
   connect(port: MessagePort): void {
     this.port = port;
-    port.postMessage({ tokens: this.tokens } satisfies GatewayMessage);
+    port.postMessage(this.grants satisfies GatewayMessage);
     port.on('message', async ({ id, ...call }: CallMessage) =>
       port.postMessage({ id, ...(await this.outcomeOf(call)) } satisfies GatewayMessage),
     );
@@ -55,13 +55,14 @@ export class Gateway {
       const file = section.tokenFile;
       if (file !== undefined && !callers.has(file)) callers.set(file, { section, links: new Map() });
     }
-    this.tokens = tokens;
-    this.port?.postMessage({ tokens } satisfies GatewayMessage);
+    this.grants = { tokens, hasSections: sections.length > 0 };
+    this.port?.postMessage(this.grants satisfies GatewayMessage);
   }
 
   close(): void {
-    this.configure([], this.tokens);
+    // The HTTP thread must go on hiding the applications' names.
     this.port?.close();
+    this.configure([], []);
   }
 
   private async outcomeOf(call: EncodedCall): Promise<CallOutcome> {

@@ -19,7 +19,14 @@ export type CallMessage = EncodedCall & { readonly id: number };
 
 export type CallOutcome = { readonly reply: Uint8Array } | { readonly code: string; readonly message: string };
 
-export type GatewayMessage = { readonly tokens: readonly GrantTokens[] } | (CallOutcome & { readonly id: number });
+/** What the HTTP thread needs to know of the `access` sections. */
+export interface Grants {
+  readonly tokens: readonly GrantTokens[];
+  /** Sections without a token count too. */
+  readonly hasSections: boolean;
+}
+
+export type GatewayMessage = Grants | (CallOutcome & { readonly id: number });
 
 /** The longest time for which a call waits for the cluster. */
 export const CALL_TIMEOUT_MS = 15_000;

@@ -97,7 +97,7 @@ export class HttpServer {
   }
 
   private get hasApplications(): boolean {
-    return [...this.mounts.values()].some(({ isOn }) => isOn);
+    return [...this.mounts.values()].some((mount) => mount.hasApplications);
   }
 
   /** The refusal of names, if any local user could read them. */

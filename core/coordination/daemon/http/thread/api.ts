@@ -38,8 +38,8 @@ class Api implements MountedRoutes {
     private readonly config: HttpConfig,
   ) {}
 
-  get isOn(): boolean {
-    return this.gateway.tokens.length > 0;
+  get hasApplications(): boolean {
+    return this.gateway.grants.hasSections;
   }
 
   async reply(request: IncomingMessage, sent: Promise<void>): Promise<Reply> {
@@ -56,7 +56,8 @@ class Api implements MountedRoutes {
   }
 
   private authenticate(request: IncomingMessage): Holder {
-    if (!this.isOn) {
+    const { tokens } = this.gateway.grants;
+    if (tokens.length === 0) {
       throw new ClusterError('NO_SUCH_ROUTE', 'these routes are off, because no access section has a token_file');
     }
     if (isCrossOrigin(request, this.config)) {
@@ -65,7 +66,7 @@ class Api implements MountedRoutes {
     const token = bearerToken(request);
     const digest = digestOf(token);
     // Every token is compared, so that the time does not tell which one fits.
-    const [grant] = this.gateway.tokens.filter(
+    const [grant] = tokens.filter(
       ({ digests }) => digests.filter((known) => timingSafeEqual(known, digest)).length > 0,
     );
     if (grant !== undefined) return { file: grant.file, token };

@@ -1,20 +1,20 @@
 import type { MessagePort } from 'node:worker_threads';
 import { ClusterError } from '../../../../protocol/cluster-error.js';
 import { CALL_TIMEOUT_MS } from '../messages.js';
-import type { CallMessage, CallOutcome, EncodedCall, GatewayMessage, GrantTokens } from '../messages.js';
+import type { CallMessage, CallOutcome, EncodedCall, GatewayMessage, Grants } from '../messages.js';
 
 /** The gateway ends every call before this, unless the daemon's event loop has stalled. */
 const STALLED_MS = CALL_TIMEOUT_MS + 5000;
 
 /** The HTTP thread's end of the port to the gateway. */
 export class GatewayPort {
-  tokens: readonly GrantTokens[] = [];
+  grants: Grants = { tokens: [], hasSections: false };
   private readonly waiting = new Map<number, (outcome: CallOutcome) => void>();
   private lastId = 0;
 
   constructor(private readonly port: MessagePort) {
     port.on('message', (message: GatewayMessage) => {
-      if ('tokens' in message) this.tokens = message.tokens;
+      if ('tokens' in message) this.grants = message;
       else this.waiting.get(message.id)?.(message);
     });
   }
