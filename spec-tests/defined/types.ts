@@ -89,3 +89,12 @@ export function passed<C, R>(definition: ServiceDefinition<C, R>): [Service<C, R
 
 export const start: ServiceContext['timers']['start'] = (key: string, ms: number, handler: string) =>
   void [key, ms, handler];
+
+/** The compiler cannot compare a validator's output with another type parameter, so this needs the cast of the upgrade steps. */
+export function narrowed<Key extends string>() {
+  return defineService({
+    name,
+    changes: { drop: ({ state }, key: Key) => state.delete(key) },
+    validate: { drop: [text] as never[] },
+  });
+}
