@@ -65,12 +65,15 @@ describe('cli: chorale status', () => {
     expect(statusText(overview({ clients }), plainStyle, { all: true }).match(/^cpg +\d+ +app/gm)).to.have.length(50);
   });
 
-  it('leaves out the sections of many services, and keeps the nodes', () => {
+  it('leaves out the sections of many services, and keeps the nodes and the failure tolerance', () => {
     const fields = [{ name: 'keys', value: '0' }];
     const plugins = Array.from({ length: 50 }, (_, i) => ({ service: `s${i}`, fields, commands: [], warnings: [] }));
+    const tolerance = [{ name: 'failure tolerance', value: '1 more node may fail' }];
+    plugins.push({ service: 'maintenance', fields: tolerance, commands: [], warnings: [] });
     const text = statusText(overview({ plugins }), plainStyle);
     expect(text.split('\n')).to.have.length.below(24);
     expect(text).to.match(/^ +2 +n2 +10\.0\.0\.2 +1 +member, this node$/m);
+    expect(text).to.match(/^ +failure tolerance +1 more node may fail$/m);
   });
 
   it('lets no program name move the cursor', () => {

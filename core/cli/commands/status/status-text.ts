@@ -138,7 +138,9 @@ function statusLines(overview: Overview, style: Style, hidden: ReadonlySet<strin
 
 function pluginSection(plugin: PluginView, style: Style, hidden: ReadonlySet<string>): string[] {
   const names = new Set(plugin.workloads?.shown.map(({ name }) => name));
-  const others = hidden.has('sections') ? [] : plugin.fields.filter(({ name }) => !names.has(name));
+  // The failure tolerance is about the whole cluster, and operators check it before they stop a node.
+  const isHidden = hidden.has('sections') && plugin.service !== 'maintenance';
+  const others = isHidden ? [] : plugin.fields.filter(({ name }) => !names.has(name));
   const pairs = [
     ...(hidden.has('workload lines') ? groupedWorkloadFields : workloadFields)(plugin, style),
     ...others.map(({ name, value }) => [name, value] as const),
