@@ -19,7 +19,7 @@ export type CallMessage = EncodedCall & { readonly id: number };
 
 export type CallOutcome = { readonly reply: Uint8Array } | { readonly code: string; readonly message: string };
 
-/** What the HTTP thread needs to know of the `access` sections. */
+/** The `access` sections, as the HTTP thread needs them. */
 export interface Grants {
   readonly tokens: readonly GrantTokens[];
   /** Sections without a token count too. */
