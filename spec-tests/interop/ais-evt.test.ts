@@ -1,4 +1,5 @@
 // @slow
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -101,6 +102,9 @@ describe('EVT on three hosts', function () {
       await Promise.all(Array.from({ length: 200 }, (_, i) => retained(channel, `${200 * round + i}`, 0n)));
     }
     await eventually('them on its node', () => texts.length === 2000);
+    // The library dates the last loss by its age, which is too low by the delay of the node's message. It repeats the notice if that
+    // puts the loss after the dispatch of the first one, so the pause has to be longer than any such delay.
+    await sleep(3000);
     program.kill('SIGCONT');
     // The oldest are kept; while they fill the queue the next one is lost, too.
     await eventually('a loss notice, and what was kept', () => lines().includes('LOST') && lines().includes('999'));
