@@ -78,7 +78,14 @@ describe('cli: fence add and amf add in a cluster from init and join', function 
     const notifier = start(CHORALE, ['-i', 'n2', 'notify', '-f', '-o', '-n'], env());
     try {
       const notices = new Lines(notifier.stdout);
-      const added = await chorale(3, ['amf', 'add', 'shop', 'ocf:heartbeat:Dummy', `state=${path('missing/shop')}`]);
+      const added = await chorale(3, [
+        'amf',
+        'add',
+        '--force',
+        'shop',
+        'ocf:heartbeat:Dummy',
+        `state=${path('missing/shop')}`,
+      ]);
       expect([added.code, added.stderr.includes('no fencing')], added.stderr).to.deep.equal([1, false]);
       const status = await chorale(1, ['status', '--check']);
       expect(status.code).not.to.equal(0);

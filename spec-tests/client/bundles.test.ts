@@ -45,8 +45,9 @@ describe('a program that is bundled with all libraries', () => {
       });
       const env = { CHORALE_RUN_DIR: directory, TMPDIR: directory };
       const run = (): string => execFileSync(process.execPath, [outfile], { env, encoding: 'utf8' });
+      // Without the addon, connect() uses the stream socket.
       expect(run()).to.match(
-        /^START_FAILED .*install the package.*--external:chorale.*\nUNAVAILABLE .*--external:chorale/,
+        /^START_FAILED .*install the package.*--external:chorale.*\nUNAVAILABLE no daemon listens at \S+\.stream/,
       );
 
       mkdirSync(join(directory, 'node_modules'));
