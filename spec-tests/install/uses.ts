@@ -1,4 +1,4 @@
-/** What users do with the installed package. */
+/** Checks that use the installed package as an application does. */
 import { expect } from 'chai';
 import type { Project } from './project.js';
 

@@ -21,7 +21,7 @@ describe("a highly available database from the README's two commands, on Debian"
   /** The host that runs the application. */
   let active = 0;
 
-  /** What a command prints, whatever its exit code. */
+  /** The output of a command, whatever its exit code. */
   const output = (host: number, line: string): Promise<string> => hosts.exec(host, `${line} 2>&1 || true`);
   const isHealthy = (host: number): Promise<void> => hosts.untilShown(host, 'chorale status --check; echo =$?', '=0\n');
   const otherThan = (...some: number[]): number => OLD_HOSTS.find((host) => !some.includes(host))!;

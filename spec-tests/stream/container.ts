@@ -10,7 +10,7 @@ export interface ContainerOptions {
   readonly mounts?: Readonly<Record<string, string>>;
   /** Options of `setpriv`. Default: root. */
   readonly user?: readonly string[];
-  /** What the container shares with the host. */
+  /** The resource that the container shares with the host. */
   readonly shares?: 'network' | '/dev/shm';
   /** More options of `unshare`. */
   readonly unshare?: readonly string[];

@@ -1,4 +1,4 @@
-// What the compiler derives from a definition. A type that it cannot judge, such as `any` or a type parameter, passes the checks.
+// The compile-time checks of a definition, and the types derived from it. A type that it cannot judge, such as `any` or a type parameter, passes the checks.
 import type { StandardSchema } from './definition.js';
 
 /**
