@@ -29,8 +29,7 @@ export function setV8Flags(): void {
   for (const name of BUILT_IN) process.getBuiltinModule(name);
   growNewSpace();
   fixNewSpace();
-  // V8 resets that flag whenever it creates a heap. A worker may start a thread for its module hooks before its first message.
-  process.on('worker', (worker) => worker.once('online', fixNewSpace).once('message', fixNewSpace));
+  process.on('worker', keepNewSpaceFixed);
   // V8 discards a class's optimized code two collections after its last instance, so the connection code would be recompiled for each
   // client that connects alone.
   setFlagsFromString('--retain-maps-for-n-gc=1000000');
@@ -66,6 +65,20 @@ function growNewSpace(): void {
 
 function fixNewSpace(): void {
   setFlagsFromString('--semi-space-growth-factor=1');
+}
+
+/**
+ * V8 resets the growth factor when the new thread creates its heap. That is long before the thread is online, and no event
+ * reports it. A collection before the next tick can still double the new space once.
+ */
+function keepNewSpaceFixed(worker: Worker): void {
+  const timer = setInterval(fixNewSpace, 1).unref();
+  const finish = (): void => {
+    clearInterval(timer);
+    fixNewSpace();
+  };
+  // A worker may start a thread for its module hooks before its first message.
+  worker.once('online', finish).once('exit', finish).once('message', fixNewSpace);
 }
 
 function newSpace(): number {
