@@ -6,7 +6,7 @@ export interface AccessRule {
   /** Prefixes of names. The empty one covers all names, and `write` includes reading. */
   readonly read: readonly string[];
   readonly write: readonly string[];
-  /** No section has given it, but a service that runs a program as this user. A reload leaves it alone. */
+  /** @internal No section has given it, but a service that runs a program as this user. A reload leaves it alone. */
   readonly isOfProgram?: true;
 }
 

@@ -56,7 +56,7 @@ export function finishSteps<T>(steps: Steps<T>): T {
   }
 }
 
-/** Short work that has to keep its place among longer work. */
+/** @internal Short work that has to keep its place among longer work. */
 export function* oneStep(work: () => void): Steps {
   work();
 }

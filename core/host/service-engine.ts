@@ -43,9 +43,13 @@ export interface ServiceEngine {
    * for the service ids 51 to 63, and otherwise none.
    */
   readonly grantedRequests?: readonly number[] | 'all';
-  /** By id: the names of the requests that the host logs with the caller's uid and pid. */
+  /** @internal By id: the names of the requests that the host logs with the caller's uid and pid. */
   readonly administrativeRequests?: Readonly<Record<number, string>>;
-  /** The users, by name or number, as whom it runs programs on this node. Each is granted the service, and writing below the prefix. */
+  /**
+   * The users, by name or number, as whom it runs programs on this node. Each is granted the service, and writing below the prefix.
+   *
+   * @internal
+   */
   programUsers?(): readonly (readonly [user: string, prefix: string])[];
   /** Ids of requests that never have a response. */
   readonly unanswered?: ReadonlySet<number>;

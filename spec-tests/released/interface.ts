@@ -175,7 +175,7 @@ class ShapeReader {
     const visit = (node: ts.Node): void => {
       const name = ts.isTypeReferenceNode(node) ? text(node.typeName) : undefined;
       const declared = name === undefined ? undefined : this.#sources.find(file, name);
-      if (name !== undefined && declared !== undefined) this.#mentioned.push([name, declared]);
+      if (declared !== undefined && !this.#sources.hides(declared.node)) this.#mentioned.push([name!, declared]);
       ts.forEachChild(node, visit);
     };
     visit(type);

@@ -4,6 +4,8 @@ import type { StandardSchema } from './definition.js';
 /**
  * `unknown` for a correct definition, and otherwise a type that it lacks. The parameters are inferred from the fields once more, because
  * no conditional type is ever decided for a table whose own type is a type parameter.
+ *
+ * @internal
  */
 export type Checked<Changes, Reads, Timers, Migrate, Validators> = {
   readonly changes?: Members<Changes>;
@@ -67,7 +69,11 @@ type TypeOf<Schema, Side extends 'input' | 'output'> = Schema extends {
     : unknown
   : unknown;
 
-/** The handlers as a client calls them: it may also pass the input of their validators, and leave out an argument with a default. */
+/**
+ * The handlers as a client calls them: it may also pass the input of their validators, and leave out an argument with a default.
+ *
+ * @internal
+ */
 export type WithInputs<Table, Known, Validators> = [keyof Known & keyof Validators] extends [never]
   ? Table
   : string extends keyof Validators

@@ -68,7 +68,7 @@ export interface ServiceContext<Timer extends string = string> extends ServiceRe
   };
 }
 
-/** A name that is known at compile time has to be that of a timer. */
+/** @internal A name that is known at compile time has to be that of a timer. */
 type TimerName<Name extends string, Timer> = Record<never, never> extends Record<Name, true> ? Name : Timer;
 
 export interface ServiceTimer {
